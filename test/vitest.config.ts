@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { EarlyFailures } from './support/setup/early-failures.ts';
 import { IS_FULL_RUN } from './support/setup/extent.ts';
-import { patience, retry, Shaky } from './support/setup/flaky-tests.ts';
+import { FlakyTests, pollTimeout, retry } from './support/setup/flaky-tests.ts';
 import { LongestFirst } from './support/setup/longest-first.ts';
 import { SlowestFiles } from './support/setup/slowest-files.ts';
 import { TOOLS_FOLDER } from './support/tools/install.ts';
@@ -45,7 +45,7 @@ const onLoopback = {
     (name) => `test/support/setup/${name}.ts`,
   ),
   retry,
-  expect: patience,
+  expect: pollTimeout,
   // Files share a process, since loading the bot costs more than most files do. So a test leaves nothing behind.
   isolate: false,
   execArgv: LONG_LIVED_WORKER,
@@ -107,7 +107,7 @@ export default defineConfig({
   test: {
     root,
     globalSetup: ['test/support/setup/memory-disk.ts', 'test/support/setup/compile-cache.ts'],
-    reporters: ['default', new SlowestFiles(), IS_FULL_RUN ? new EarlyFailures() : new Shaky()],
+    reporters: ['default', new SlowestFiles(), IS_FULL_RUN ? new EarlyFailures() : new FlakyTests()],
     sequence: { sequencer: LongestFirst },
     coverage: {
       provider: 'custom',

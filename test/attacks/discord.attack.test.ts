@@ -14,7 +14,7 @@ import {
   QUORUM_OK,
   WAS_NOT_RUN,
 } from '../../src/core/text/common-words.ts';
-import { resting } from '../support/fakes/bot-world.ts';
+import { fastBotClock } from '../support/fakes/bot-world.ts';
 import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
 import { clusterOf } from './attack.ts';
 
@@ -55,11 +55,11 @@ beforeAll(async () => {
         urls: entry.urls,
         token: entry.token,
         tls: { fingerprints: entry.fingerprints! },
-        clock: resting,
+        clock: fastBotClock,
       }),
     ],
     polls: 'by hand',
-    clock: resting,
+    clock: fastBotClock,
     log: makeLog('warn', { write: (line) => logged.push(line) }),
     onBroken: (error) => logged.push(`BROKEN ${String(error)}`),
   });

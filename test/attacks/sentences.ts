@@ -1,5 +1,5 @@
 import { DefaultReporter, type TestModule } from 'vitest/node';
-import { Shaky } from '../support/setup/flaky-tests.ts';
+import { FlakyTests } from '../support/setup/flaky-tests.ts';
 
 /** Prints every attack as the sentence it is, and closes with their number. */
 export default class Sentences extends DefaultReporter {
@@ -20,7 +20,7 @@ export default class Sentences extends DefaultReporter {
 
   override onTestRunEnd(...run: Parameters<DefaultReporter['onTestRunEnd']>): void {
     super.onTestRunEnd(...run);
-    new Shaky().onTestRunEnd(run[0]);
+    new FlakyTests().onTestRunEnd(run[0]);
     this.ctx.logger.log(`${this.#held} attacks held${this.#failed > 0 ? `, ${this.#failed} DID NOT` : ''}`);
   }
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { openSsh } from '../../adapters/ssh/index.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import type { Json } from '../../src/core/plans/plan.ts';
-import { openStage, ROOTFS, type Stage, VMID } from '../system/node/real-node.ts';
+import { openRealNode, type RealNode, ROOTFS, VMID } from '../system/node/real-node.ts';
 import { fingerprint } from './openssh.ts';
 
 /** Milliseconds of each restore through the pool, and of each `cp -a` of the same thing by root on the same disk. */
@@ -44,23 +44,25 @@ const bash = (script: string) => execFileSync('bash', ['-euc', script], { stdio:
  * ext4, where nothing can be cloned: every byte is copied, by us as by `cp -a`, in turns.
  */
 export async function benchFiles(effort: FileEffort): Promise<FileTimes> {
-  const stage = await openStage({ on: 'ext4' });
+  const realNode = await openRealNode({ on: 'ext4' });
   const quiet = () => {};
   const shell = openSsh({
-    nodes: { node: { host: '127.0.0.1', port: stage.port, hostKeys: [fingerprint(join(stage.folder, 'host.pub'))] } },
+    nodes: {
+      node: { host: '127.0.0.1', port: realNode.port, hostKeys: [fingerprint(join(realNode.folder, 'host.pub'))] },
+    },
     user: 'bascule',
-    key: readFileSync(join(stage.folder, 'bot'), 'utf8'),
+    key: readFileSync(join(realNode.folder, 'bot'), 'utf8'),
     clock: systemClock,
     log: { info: quiet, warn: quiet, error: quiet },
   });
   const ask = (verb: string, id: string, args: Json) =>
     shell.ask('node', { verb, mode: 'run', id, args }, { seconds: 1800, bytes: 16 * 1024 * 1024 });
   try {
-    const restores = await benchRestores(stage, ask, effort);
-    return { restores, ...(await benchVersions(stage, ask, effort)) };
+    const restores = await benchRestores(realNode, ask, effort);
+    return { restores, ...(await benchVersions(realNode, ask, effort)) };
   } finally {
     await shell.close();
-    await stage.close();
+    await realNode.close();
   }
 }
 
@@ -68,15 +70,15 @@ const none = () => ({ ours: [] as number[], bare: [] as number[] });
 
 type Ask = (verb: string, id: string, args: Json) => Promise<Json>;
 
-async function benchRestores(stage: Stage, ask: Ask, { rounds, megabytes, files }: FileEffort) {
-  stage.snapshot(SNAP);
+async function benchRestores(realNode: RealNode, ask: Ask, { rounds, megabytes, files }: FileEffort) {
+  realNode.snapshot(SNAP);
   bash(`mkdir -p ${snapshot}/srv/many ${ROOTFS}/srv; head -c ${megabytes}M /dev/urandom > ${snapshot}/srv/big
     cd ${snapshot}/srv/many; for folder in $(seq ${files / 100}); do mkdir $folder; (cd $folder; head -c 204800 /dev/urandom | split -b 2048 -a 3); done
     chown -R 100000:100000 ${snapshot}/srv ${ROOTFS}/srv`);
   const restores: Restores[] = [];
   let run = 0;
   for (const state of ['running', 'stopped']) {
-    stage.container(state === 'running' ? 'start' : 'stop');
+    realNode.container(state === 'running' ? 'start' : 'stop');
     for (const [what, name] of [
       [`${megabytes} MiB`, 'big'],
       [`${files} small files`, 'many'],
@@ -116,8 +118,8 @@ async function benchRestores(stage: Stage, ask: Ask, { rounds, megabytes, files 
 }
 
 /** A file of 16 KiB that is another in each snapshot. */
-async function benchVersions(stage: Stage, ask: Ask, { rounds, snapshots }: FileEffort) {
-  stage.container('start');
+async function benchVersions(realNode: RealNode, ask: Ask, { rounds, snapshots }: FileEffort) {
+  realNode.container('start');
   bash(`cd ${ROOTFS}/.zfs/snapshot; for n in $(seq ${snapshots}); do mkdir -p auto$n/etc; (echo $n; head -c 16384 /dev/zero) > auto$n/etc/app.conf; done
     cp auto1/etc/app.conf ${ROOTFS}/etc/app.conf`);
   const versions: number[] = [];

@@ -51,11 +51,11 @@ export async function footprintRows(folder: string, cluster: Cluster, starts: nu
   for (const [index, setup] of SETUPS.entries()) {
     const startBascule = (name: string) => (platforms: Platforms) =>
       startOurs(join(folder, `start-${index}-${name}`), cluster, platforms);
-    const resting = { ours: [] as Promise<Footprint>[], bare: [] as Promise<Footprint>[] };
-    const startAndLetRest = async (side: keyof typeof resting, startBot: StartBot) => {
+    const fastBotClock = { ours: [] as Promise<Footprint>[], bare: [] as Promise<Footprint>[] };
+    const startAndLetRest = async (side: keyof typeof fastBotClock, startBot: StartBot) => {
       const answered = Promise.withResolvers<void>();
       const footprint = measure(setup, startBot, REST_MS, answered.resolve);
-      resting[side].push(footprint);
+      fastBotClock[side].push(footprint);
       await Promise.race([answered.promise, footprint]);
       await pause(APART_MS);
     };
@@ -63,7 +63,7 @@ export async function footprintRows(folder: string, cluster: Cluster, starts: nu
       await startAndLetRest('ours', startBascule(String(start)));
       if (setup.platforms.length === 1) await startAndLetRest('bare', startBare);
     }
-    rows.push(...rowsOf(setup, await Promise.all(resting.ours), await Promise.all(resting.bare)));
+    rows.push(...rowsOf(setup, await Promise.all(fastBotClock.ours), await Promise.all(fastBotClock.bare)));
   }
   return rows;
 }

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { availableParallelism, cpus, tmpdir, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { notHere } from '../system/node/real-node.ts';
+import { whyNoRealNode } from '../system/node/real-node.ts';
 import { discordAck, slackHttp, slackSocket } from './acks.ts';
 import { openCluster } from './bots.ts';
 import { callRows } from './calls.ts';
@@ -102,12 +102,12 @@ async function openssh(): Promise<Row[]> {
 }
 
 async function toolStarts(): Promise<Row[]> {
-  const why = notHere();
+  const why = whyNoRealNode();
   return why === undefined ? toolStartRows() : leftOut('starts of qm, pct and pvesh', why);
 }
 
 async function files(): Promise<Row[]> {
-  const why = notHere();
+  const why = whyNoRealNode();
   if (why !== undefined) return leftOut("restores and versions of files by the node's helper", why);
   const effort = quick
     ? { rounds: 1, megabytes: 1024, files: 20_000, snapshots: 500 }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readDetectorMemory } from '../../src/monitoring/detectors/index.ts';
-import { Living } from '../src/monitoring/detector-driver.ts';
+import { DetectorDriver } from '../src/monitoring/detector-driver.ts';
 import { FIRST_HEALTHY_POLL, FIRST_POLL_AFTER_UPGRADE, playPoll } from './conditions-scenario.ts';
 
 /** Each line is what the detectors of a release remembered, and had opened, after the first polls of the scene. */
@@ -14,7 +14,7 @@ const stored: { release: string; open: string[]; memory: unknown }[] = readFileS
   .map((line) => JSON.parse(line));
 
 test.each(stored)('the open alerts of $release are not posted again, and end on proof', ({ open, memory }) => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   watch.memory = readDetectorMemory(memory, 'off');
   const polls = (from: number, to: number) => {
     for (let poll = from; poll < to; poll += 1) {

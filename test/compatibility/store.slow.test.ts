@@ -6,14 +6,14 @@ import { createAuditSealer } from '../../src/core/store/audit-chain.ts';
 import { GRANT_RECORDS } from '../../src/core/store/kept-records.ts';
 import { startPostgres } from '../support/fakes/postgres.ts';
 import { AUDIT_KEY, fill } from './store-fixture.ts';
-import { type OpenOptions, openReleased, type Released, stores } from './upgraded-world.ts';
+import { type OpenOptions, openUpgradedWorld, stores, type UpgradedWorld } from './upgraded-world.ts';
 
 /** Whoever updates Bascule keeps their store: today's bot goes on where that of each released format was killed. */
 
 const postgres = await startPostgres();
 afterAll(() => postgres?.stop());
 
-let open: Released;
+let open: UpgradedWorld;
 afterAll(() => open?.world.close());
 
 const engines = ['SQLite', ...(postgres ? ['PostgreSQL'] : [])];
@@ -22,7 +22,7 @@ describe.each(stores.flatMap((store) => engines.map((engine) => ({ store, engine
   const opened = async (tookEffect: boolean, trouble?: OpenOptions['trouble']) => {
     await open?.world.close();
     const url = which.engine === 'PostgreSQL' ? await postgres!.fresh() : undefined;
-    open = await openReleased(which.store, { tookEffect, trouble, ...(url === undefined ? {} : { url }) });
+    open = await openUpgradedWorld(which.store, { tookEffect, trouble, ...(url === undefined ? {} : { url }) });
     await open.world.settled();
   };
   const request = (guest: string) => open.world.store.request(open.runs.get(guest)!.id);

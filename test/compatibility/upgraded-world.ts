@@ -17,7 +17,7 @@ import { AUDIT_KEY, fill, type Rest } from './store-fixture.ts';
 
 /** The bot of today on the store of a release, in the channel and between the nodes that its bot left. */
 
-export interface Released {
+export interface UpgradedWorld {
   readonly world: World;
   readonly rest: Rest;
   /** The requests of the release by the name of their guest, as it stored them. */
@@ -44,7 +44,10 @@ export interface OpenOptions {
 /** Formats of the store that were released, as names of folders. */
 export const stores = readdirSync(import.meta.dirname).filter((name) => /^store-\d+$/.test(name));
 
-export async function openReleased(store: string, { tookEffect, trouble, url }: OpenOptions): Promise<Released> {
+export async function openUpgradedWorld(
+  store: string,
+  { tookEffect, trouble, url }: OpenOptions,
+): Promise<UpgradedWorld> {
   const folder = join(import.meta.dirname, store);
   const rest = JSON.parse(readFileSync(join(folder, 'rest.json'), 'utf8')) as Rest;
   // All live a minute after the old bot ended: a longer absence would end its runs.

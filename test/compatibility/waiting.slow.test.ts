@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WAITING_LINES } from './store-fixture.ts';
-import { openReleased, type Released } from './upgraded-world.ts';
+import { openUpgradedWorld, type UpgradedWorld } from './upgraded-world.ts';
 
 /** Cards may be reworded between two releases, and what waits must still run without being asked for again. */
 
-let released: Released;
+let released: UpgradedWorld;
 beforeAll(async () => {
-  released = await openReleased('waiting-0.4.0', { tookEffect: false });
+  released = await openUpgradedWorld('waiting-0.4.0', { tookEffect: false });
   const { github, guest, settled, store } = released.world;
   // Each simulator draws new MAC addresses, by which the bot would rightly take these for other guests.
   for (const { plan } of await store.requests({ states: ['waiting'] }))

@@ -10,7 +10,7 @@ import { membersOfPlan } from '../../src/core/plans/members.ts';
 import type { RequestRecord, Vote } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { judgeDecision, judgePlan } from '../../src/requests/plan-verdict.ts';
-import { Dice } from '../fuzz/requests/seeded-random.ts';
+import { SeededRandom } from '../fuzz/requests/seeded-random.ts';
 import { site } from '../support/fakes/policy-questions.ts';
 import { SEED, sweepSize } from '../support/setup/extent.ts';
 import { NOW } from '../support/views/fake-cluster-reader.ts';
@@ -39,12 +39,19 @@ const ROLES = [['operator'], ['admin', 'operator'], ['sre', 'operator'], ['shop'
 const strictest = (verdicts: readonly PolicyVerdict[]) =>
   ['denied', 'needs', 'allowed'].find((answer) => verdicts.some((verdict) => verdict.answer === answer));
 
-function drawVotes(dice: Dice): readonly Vote[] {
-  const factor = dice.chance(0.6);
+function drawVotes(random: SeededRandom): readonly Vote[] {
+  const factor = random.chance(0.6);
   const vote = (kind: string, person: string) =>
-    ({ kind, person, factor, roles: dice.pick(ROLES), typed: dice.chance(0.5), fingerprint: 'f1' }) as unknown as Vote;
-  const approvals = Array.from({ length: dice.below(4) }, (_, n) => vote('approve', `other${n}`));
-  return [...approvals, vote(dice.pick(['confirm', 'confirm', 'proof', 'break-glass']), 'alice')];
+    ({
+      kind,
+      person,
+      factor,
+      roles: random.pick(ROLES),
+      typed: random.chance(0.5),
+      fingerprint: 'f1',
+    }) as unknown as Vote;
+  const approvals = Array.from({ length: random.below(4) }, (_, n) => vote('approve', `other${n}`));
+  return [...approvals, vote(random.pick(['confirm', 'confirm', 'proof', 'break-glass']), 'alice')];
 }
 
 test.each([
@@ -67,21 +74,21 @@ test.each([
       policy: { preset, directory: site({ 'site.cedar': rules }) },
     });
     const judge = loadJudge(config);
-    const dice = new Dice(SEED);
+    const random = new SeededRandom(SEED);
     const patterns = Object.keys(JOINT_CASES);
     let disagreements = 0;
     for (let round = 0; round < sweepSize(330); round++) {
       const pattern = patterns[round % patterns.length]!;
-      const traits = Array.from({ length: 2 + dice.below(3) }, () => ({
-        type: dice.pick(['lxc', 'qemu'] as const),
-        tags: ['prod', 'db', 'dev'].filter(() => dice.chance(0.3)),
-        pool: dice.pick([undefined, 'shop', 'shop', 'shop', 'customers']),
+      const traits = Array.from({ length: 2 + random.below(3) }, () => ({
+        type: random.pick(['lxc', 'qemu'] as const),
+        tags: ['prod', 'db', 'dev'].filter(() => random.chance(0.3)),
+        pool: random.pick([undefined, 'shop', 'shop', 'shop', 'customers']),
       }));
       const asked = severalGuests(pattern, traits);
       const [joint, singles] = [await asked.together(), await asked.alone()];
       const judgingFor = (id: string) => {
-        const person = { id, name: id, roles: dice.pick(ROLES), accounts: {} };
-        const now = NOW + dice.below(168) * 3_600_000;
+        const person = { id, name: id, roles: random.pick(ROLES), accounts: {} };
+        const now = NOW + random.below(168) * 3_600_000;
         const scene: PolicyScene = { person, place: joint.place, now, zone: 'UTC', readonly: false };
         return { commands, config, judge, scene, label: guestLabel };
       };
@@ -92,7 +99,7 @@ test.each([
         return { together, alone };
       };
 
-      const [votes, asking] = [drawVotes(dice), judgingFor('alice')];
+      const [votes, asking] = [drawVotes(random), judgingFor('alice')];
       const { together, alone } = compare('ask for', (request) => judgePlan(request, votes, asking));
       for (const [n, { plan }] of membersOfPlan(joint.plan).entries()) {
         expect(together.why.includes(`${plan.target.vmid} ${plan.target.name}`)).toBe(alone[n]!.answer === 'denied');
@@ -102,7 +109,10 @@ test.each([
         });
       }
       for (const action of ['approve', 'deny', 'withdraw', 'run.cancel', 'break-glass']) {
-        const [given, deciding] = [{ secondFactor: dice.chance(0.5) }, judgingFor(dice.pick(['alice', 'ben', 'ben']))];
+        const [given, deciding] = [
+          { secondFactor: random.chance(0.5) },
+          judgingFor(random.pick(['alice', 'ben', 'ben'])),
+        ];
         compare(action, (request) => judgeDecision(action, request, given, deciding));
       }
     }

@@ -17,7 +17,7 @@ import { standInForSystemd } from '../src/cli/systemd/systemd-stand-ins.ts';
 import { BUNDLED_MAIN } from '../support/bundled-main.ts';
 import { openTerminal } from '../support/fakes/terminal.ts';
 import { type AdminNode, startAdminNode } from './admin-node.ts';
-import { sh, unfit } from './node/real-node.ts';
+import { reasonToSkip, sh } from './node/real-node.ts';
 
 /** A team without root logins sets up, allows and removes through real ssh, sshd and sudo. */
 
@@ -27,7 +27,7 @@ const WITH_PASSWORD = 'admin ALL=(ALL) ALL';
 const WITHOUT_PASSWORD = 'admin ALL=(ALL) NOPASSWD: ALL';
 const TOKEN = 'bascule@pve!operate';
 
-describe.skipIf(unfit())('the admin’s own login', () => {
+describe.skipIf(reasonToSkip())('the admin’s own login', () => {
   let folder: string;
   let simulator: Simulator;
   let ovh1: AdminNode;

@@ -7,7 +7,7 @@ import { type NodeWorld, OPEN_CONFIG, openNode, run } from '../adapters/ssh/agen
 import { measureToolStarts } from '../bench/tool-starts.ts';
 import { useRealTime } from '../support/setup/time.ts';
 import { addVm, startBoxedAgent } from './node/boxed-agent.ts';
-import { unfit } from './node/real-node.ts';
+import { reasonToSkip } from './node/real-node.ts';
 
 /** The real program on the socket of a guest agent. test/adapters/ssh/agent/guests/vms.slow.test.ts has the way through qm. */
 
@@ -34,7 +34,7 @@ async function inProgram(code: string) {
   return JSON.parse(stdout);
 }
 
-describe.skipIf(unfit())('with the real agent', () => {
+describe.skipIf(reasonToSkip())('with the real agent', () => {
   test('words, 1 MiB of input and the output pass byte for byte without qm, and limits hold', async () => {
     const agent = await startBoxedAgent(node, vmid);
     onTestFinished(agent.stop);

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import { GRANT_RECORDS } from '../../src/core/store/kept-records.ts';
 import { ed25519 } from '../support/platforms/github-keys.ts';
-import { openStage, type Stage } from './crash-world.ts';
-import { Killing } from './kill-at-each-write.ts';
+import { type CrashWorld, openCrashWorld } from './crash-world.ts';
+import { CrashSweep } from './kill-at-each-write.ts';
 
 /**
  * kill -9 around every journal write of runs whose steps are done by nodes over SSH and by our own books. Afterwards
@@ -12,24 +12,24 @@ import { Killing } from './kill-at-each-write.ts';
  */
 const MOST = 60;
 const EXTENT = { most: MOST, writes: 6 };
-let stage: Stage;
+let crashWorld: CrashWorld;
 beforeAll(async () => {
-  stage = await openStage(60, MOST);
+  crashWorld = await openCrashWorld(60, MOST);
 });
 // One that a failed test left would answer in the next.
 afterEach(async () => {
-  await Promise.all(stage.started().map((bot) => bot.kill()));
+  await Promise.all(crashWorld.started().map((bot) => bot.kill()));
 });
 afterAll(async () => {
-  console.log(`crash test of nodes: ${Killing.kills} kills`);
-  await stage?.close();
+  console.log(`crash test of nodes: ${CrashSweep.kills} kills`);
+  await crashWorld?.close();
 });
 
-const inside = (path: string): string => join(stage.simulator.files(103), path);
+const inside = (path: string): string => join(crashWorld.simulator.files(103), path);
 const text = (path: string): string => readFileSync(inside(path), 'utf8');
 
 test('a grant that is killed at any write lets its person in once, everywhere, with one end', async () => {
-  await new Killing(stage, 'grant', EXTENT, (look) => ({
+  await new CrashSweep(crashWorld, 'grant', EXTENT, (look) => ({
     ask: (round) => `ssh grant person:p${round} vmid:103`,
     async holds(round, { id }, effects) {
       const user = `p${round}-hub`;
@@ -37,7 +37,7 @@ test('a grant that is killed at any write lets its person in once, everywhere, w
       expect(text('etc/passwd').match(new RegExp(`^${user}:`, 'gm')), user).toHaveLength(1);
       const lines = text(`home/${user}/.ssh/authorized_keys`).trim().split('\n');
       expect(lines).toEqual([expect.stringContaining(`${ed25519(`p${round}`)} bascule:${id}`)]);
-      const wayIn = [...stage.simulator.nodeProgram('ovh1').jumpKeys.values()].join('\n');
+      const wayIn = [...crashWorld.simulator.nodeProgram('ovh1').jumpKeys.values()].join('\n');
       expect(wayIn.split('\n').filter((line) => line.includes(`:103:${user}`))).toHaveLength(1);
       const end = /expiry-time="(\d+)Z"/;
       expect(end.exec(wayIn.split('\n').find((line) => line.includes(`:103:${user}`))!)?.[1]).toBe(
@@ -59,12 +59,12 @@ test.each([
   async (_, from) => {
     const folder = 'etc/nginx';
     if (from.startsWith('ovh3:')) {
-      expect(stage.simulator.disks.on('ovh3', 103)[0]!.snapshot('manual-by-admin')).toBeDefined();
-      const guest = stage.simulator.world.guest(103)!;
+      expect(crashWorld.simulator.disks.on('ovh3', 103)[0]!.snapshot('manual-by-admin')).toBeDefined();
+      const guest = crashWorld.simulator.world.guest(103)!;
       guest.onDisk = guest.onDisk!.filter(({ name }) => name !== 'manual-by-admin');
-    } else was = readFileSync(join(stage.simulator.snapshotFiles(103, from), folder, 'nginx.conf'), 'utf8');
+    } else was = readFileSync(join(crashWorld.simulator.snapshotFiles(103, from), folder, 'nginx.conf'), 'utf8');
     let names = readdirSync(inside(folder));
-    await new Killing(stage, `restore-${from.length}`, EXTENT, () => ({
+    await new CrashSweep(crashWorld, `restore-${from.length}`, EXTENT, () => ({
       ask(round) {
         // What rounds of one second keep would have one name.
         for (const name of readdirSync(inside(folder)))

@@ -7,8 +7,8 @@ import { Witness } from '../fuzz/requests/sequence-checker.ts';
 import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { IS_FULL_RUN, killPoints } from '../support/setup/extent.ts';
 import { beginAt } from '../support/setup/time.ts';
-import { lookInto, openStage, type Stage, type StoreConfig, until } from './crash-world.ts';
-import { Killing } from './kill-at-each-write.ts';
+import { type CrashWorld, lookInto, openCrashWorld, type StoreConfig, until } from './crash-world.ts';
+import { CrashSweep } from './kill-at-each-write.ts';
 
 /** kill -9 and older stores, for requests with several guests, a set time or a mount. */
 const MINUTE = 60_000;
@@ -16,28 +16,28 @@ const MINUTE = 60_000;
 const EXTENT = { most: 80, writes: 4, stepsOnly: true } as const;
 const GUESTS = [102, 120];
 
-let stage: Stage;
+let crashWorld: CrashWorld;
 beforeEach(async () => {
-  stage = await openStage(60, 1);
+  crashWorld = await openCrashWorld(60, 1);
 });
-afterEach(() => stage.close());
+afterEach(() => crashWorld.close());
 
-const calls = () => stage.simulator.requests.filter(({ method }) => method !== 'GET');
+const calls = () => crashWorld.simulator.requests.filter(({ method }) => method !== 'GET');
 
 async function resultOf(id: string): Promise<string> {
-  const card = () => stage.seen('oscar').findLast((text) => text.includes(`${id} · `)) ?? '';
+  const card = () => crashWorld.seen('oscar').findLast((text) => text.includes(`${id} · `)) ?? '';
   await expect.poll(card).toMatch(new RegExp(`^(✅|⚠)(?!.*(${APPROVAL_NEEDED}|Confirm))`));
   return card();
 }
 
 /** A move may be sent again after a crash, so only the bot's care keeps it from coming twice or late. */
 function moves(): Wish {
-  const target = stage.simulator.world.guest(120)?.node === 'ovh2' ? 'ovh3' : 'ovh2';
+  const target = crashWorld.simulator.world.guest(120)?.node === 'ovh2' ? 'ovh3' : 'ovh2';
   return { text: `migrate ${GUESTS} target:${target}`, vmids: GUESTS, isMet: ({ node }) => node === target };
 }
 
 function limitedReplicas(): Wish {
-  const { jobs } = stage.simulator.world.state;
+  const { jobs } = crashWorld.simulator.world.state;
   for (const vmid of GUESTS) jobs.delete(`${vmid}-0`);
   const isMet: Wish['isMet'] = ({ vmid }) => Number(jobs.get(`${vmid}-0`)?.rate) === 20;
   return { text: `replication add ${GUESTS} ovh3 rate:20`, vmids: GUESTS, isMet };
@@ -45,11 +45,11 @@ function limitedReplicas(): Wish {
 
 /** Returns the check for the end of the request. */
 function watch(wish: Wish): (id: string) => Promise<void> {
-  const witness = new Witness(stage.simulator, wish);
+  const witness = new Witness(crashWorld.simulator, wish);
   return async (id) => {
     const result = await resultOf(id);
     expect(witness.end(result), result).toEqual([]);
-    expect(wish.vmids.filter((vmid) => wish.isMet(stage.simulator.world.guest(vmid)!))).toEqual(wish.vmids);
+    expect(wish.vmids.filter((vmid) => wish.isMet(crashWorld.simulator.world.guest(vmid)!))).toEqual(wish.vmids);
   };
 }
 
@@ -58,9 +58,9 @@ test.each([
   ['two guests get a replica with a limit', limitedReplicas, { confirmed: true, beforeOnly: true }],
   ['a new container gets its mount', (round: number) => mountWish(130 + round, 'ovh1'), { beforeOnly: true }],
 ] as const)('whichever write the bot is killed at, %s, once', async (_, wishOf, extent) => {
-  listMount(stage.simulator);
+  listMount(crashWorld.simulator);
   let holds: ReturnType<typeof watch>;
-  await new Killing(stage, 'store', { ...EXTENT, ...extent }, () => ({
+  await new CrashSweep(crashWorld, 'store', { ...EXTENT, ...extent }, () => ({
     ask(round) {
       const wish = wishOf(round);
       holds = watch(wish);
@@ -72,7 +72,7 @@ test.each([
 
 /** Only bots that start afterwards have the new time. */
 function jumpTo(time: number): void {
-  stage.slack.clock.advance(time - stage.slack.clock.now());
+  crashWorld.slack.clock.advance(time - crashWorld.slack.clock.now());
   beginAt(time);
 }
 
@@ -89,18 +89,18 @@ async function approveForLater({ newestIn }: Awaited<ReturnType<typeof open>>, t
   const time = (Math.ceil(Date.now() / MINUTE) + 2) * MINUTE;
   const wish = moves();
   const holds = watch(wish);
-  await stage.says('oscar', `${wish.text} at:${new Date(time).toISOString().slice(0, 16)}+00:00`, thread);
+  await crashWorld.says('oscar', `${wish.text} at:${new Date(time).toISOString().slice(0, 16)}+00:00`, thread);
   const { id } = await until('the request', () => newestIn('waiting'));
-  await stage.clicks('alice', 'Approve', id);
+  await crashWorld.clicks('alice', 'Approve', id);
   await until('the approval', () => newestIn('approved'));
   // A bot that dies before it has noted its card may not find it again, and then closes the request.
-  await until('its card', () => stage.seen().some((text) => text.includes('Approved for') && text.includes(id)));
+  await until('its card', () => crashWorld.seen().some((text) => text.includes('Approved for') && text.includes(id)));
   return { id, time, holds };
 }
 
 test('a bot that is killed before the set time, and again at any write, moves each guest once and on time', async () => {
-  const store = { file: join(stage.folder, 'later.sqlite') };
-  let bot = await stage.bot(store);
+  const store = { file: join(crashWorld.folder, 'later.sqlite') };
+  let bot = await crashWorld.bot(store);
   const look = await open(store);
   for (const when of ['before', 'after'])
     for (const n of killPoints(when)) {
@@ -109,15 +109,15 @@ test('a bot that is killed before the set time, and again at any write, moves ea
       await bot.kill();
       expect(calls()).toHaveLength(before);
       jumpTo(time);
-      const doomed = await stage.bot(store, { KILL_AT: String(n), KILL_WHEN: when });
+      const doomed = await crashWorld.bot(store, { KILL_AT: String(n), KILL_WHEN: when });
       const isKilled = () => doomed.process.signalCode !== null;
       await until(
         'it dies, or posts the result',
-        async () => isKilled() || ((await look.ended()) && stage.seen().at(-1)?.startsWith('✅')),
+        async () => isKilled() || ((await look.ended()) && crashWorld.seen().at(-1)?.startsWith('✅')),
       );
       const wasKilled = isKilled();
       await doomed.kill();
-      bot = await stage.bot(store);
+      bot = await crashWorld.bot(store);
       const { state, note } = await until('its end', look.ended);
       expect(state, `killed ${when} write ${n}: ${note}`).toBe('done');
       await holds(id);
@@ -128,8 +128,8 @@ test('a bot that is killed before the set time, and again at any write, moves ea
 });
 
 test('a bot that is killed before its first call, and returns 16 minutes after the set time, changes nothing', async () => {
-  const store = { file: join(stage.folder, 'late.sqlite') };
-  let bot = await stage.bot(store);
+  const store = { file: join(crashWorld.folder, 'late.sqlite') };
+  let bot = await crashWorld.bot(store);
   const look = await open(store);
   // The last of these writes notes the first call, so the next bot cannot know whether that was sent.
   const beforeSteps = (IS_FULL_RUN ? [1, 2, 3, 4] : []).map((n) => [n, 'all', 'expired'] as const);
@@ -137,11 +137,11 @@ test('a bot that is killed before its first call, and returns 16 minutes after t
     const { id, time } = await approveForLater(look);
     await bot.kill();
     jumpTo(time);
-    await (await stage.bot(store, { KILL_AT: String(n), KILL_WHEN: 'after', KILL_OF: of })).ended;
+    await (await crashWorld.bot(store, { KILL_AT: String(n), KILL_WHEN: 'after', KILL_OF: of })).ended;
     jumpTo(time + 16 * MINUTE);
-    const { messages } = stage.slack.world;
+    const { messages } = crashWorld.slack.world;
     const earlier = messages.length;
-    bot = await stage.bot(store);
+    bot = await crashWorld.bot(store);
     expect((await until('its end', look.ended)).state).toBe(end);
     expect(calls(), `killed after write ${n} of ${of}`).toEqual([]);
     await until('Oscar is notified', () =>
@@ -158,7 +158,7 @@ async function expectCopiesToChangeNothing(file: string, writes: Iterable<number
   for (const n of writes) {
     const copy = { file: `${file}.${n}` };
     if (!existsSync(copy.file)) break;
-    const bot = await stage.bot(copy);
+    const bot = await crashWorld.bot(copy);
     await until(`the request of copy ${n} ends`, (await open(copy)).ended);
     await bot.kill();
     expect(calls(), `copy ${n}`).toHaveLength(before);
@@ -166,12 +166,12 @@ async function expectCopiesToChangeNothing(file: string, writes: Iterable<number
 }
 
 test('a store from any write of a run at a set time moves no guest again', async () => {
-  const file = join(stage.folder, 'copied.sqlite');
-  const first = await stage.bot({ file });
+  const file = join(crashWorld.folder, 'copied.sqlite');
+  const first = await crashWorld.bot({ file });
   const { id, time, holds } = await approveForLater(await open({ file }));
   await first.kill();
   jumpTo(time);
-  const second = await stage.bot({ file }, { COPY_STORE: 'yes' });
+  const second = await crashWorld.bot({ file }, { COPY_STORE: 'yes' });
   await holds(id);
   await second.kill();
   expect(existsSync(`${file}.8`), 'such a run has at least eight journal writes').toBe(true);
@@ -179,14 +179,14 @@ test('a store from any write of a run at a set time moves no guest again', async
 });
 
 test('a store from before a cancellation in a thread runs nothing at the set time', async () => {
-  const file = join(stage.folder, 'cancelled.sqlite');
-  const bot = await stage.bot({ file }, { COPY_STORE: 'yes' });
-  await stage.says('oscar', 'quorum');
-  const thread = await until('a message to reply to', () => stage.slack.messages(OPS)[0]?.ts);
+  const file = join(crashWorld.folder, 'cancelled.sqlite');
+  const bot = await crashWorld.bot({ file }, { COPY_STORE: 'yes' });
+  await crashWorld.says('oscar', 'quorum');
+  const thread = await until('a message to reply to', () => crashWorld.slack.messages(OPS)[0]?.ts);
   const { id, time } = await approveForLater(await open({ file }), thread);
-  await stage.says('oscar', `run cancel ${id}`, thread);
+  await crashWorld.says('oscar', `run cancel ${id}`, thread);
   await until('the card shows it', () =>
-    stage.seen().some((text) => /^.*cancelled/i.test(text) && text.includes(`${id} · `)),
+    crashWorld.seen().some((text) => /^.*cancelled/i.test(text) && text.includes(`${id} · `)),
   );
   await bot.kill();
   expect(await (await open({ file: `${file}.1` })).newestIn('approved')).toMatchObject({ id });

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { packagesOf } from '../../adapters/simulator/systems/packages.ts';
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
 import { beginAt } from '../support/setup/time.ts';
-import { lookInto, openStage, until } from './crash-world.ts';
+import { lookInto, openCrashWorld, until } from './crash-world.ts';
 
 /**
  * One update of two nodes, in which the bot is killed after the call of each step, before it has written down the
@@ -12,16 +12,16 @@ import { lookInto, openStage, until } from './crash-world.ts';
 test('a bot that is killed at every step installs once, reboots once and brings every guest home', {
   timeout: 300_000,
 }, async () => {
-  const stage = await openStage(60, 1);
-  const { simulator } = stage;
+  const crashWorld = await openCrashWorld(60, 1);
+  const { simulator } = crashWorld;
   const haRounds = setInterval(() => simulator.haRound(), 50);
-  const store = { file: join(stage.folder, 'updates.sqlite') };
+  const store = { file: join(crashWorld.folder, 'updates.sqlite') };
   const killedAt = (write: number) => ({ KILL_AT: String(write), KILL_WHEN: 'before', KILL_OF: 'steps' });
   try {
-    let bot = await stage.bot(store, killedAt(2));
+    let bot = await crashWorld.bot(store, killedAt(2));
     const look = await lookInto(store);
-    await stage.says('oscar', 'node update ovh2,ovh4');
-    await stage.clicks('alice', 'Approve', 'update 2 nodes');
+    await crashWorld.says('oscar', 'node update ovh2,ovh4');
+    await crashWorld.clicks('alice', 'Approve', 'update 2 nodes');
     const ended = async () =>
       (await look.requests()).find(({ state }) => ['done', 'failed', 'in-doubt'].includes(state));
     let kills = 0;
@@ -29,7 +29,7 @@ test('a bot that is killed at every step installs once, reboots once and brings 
       await until('the bot dies, or ends the run', async () => bot.process.signalCode !== null || (await ended()), 120);
       if (await ended()) break;
       kills += 1;
-      bot = await stage.bot(store, killedAt(3));
+      bot = await crashWorld.bot(store, killedAt(3));
     }
     const request = await ended();
     await look.close();
@@ -41,25 +41,27 @@ test('a bot that is killed at every step installs once, reboots once and brings 
     for (const vmid of [103, 104]) expect(simulator.world.guest(vmid)).toMatchObject({ node: 'ovh2', running: true });
   } finally {
     clearInterval(haRounds);
-    await stage.close();
+    await crashWorld.close();
   }
 });
 
 test('a bot that is killed between noting a reboot and sending it reboots nothing, and the next one says so', async () => {
-  const stage = await openStage();
-  const store = { file: join(stage.folder, 'reboot.sqlite') };
+  const crashWorld = await openCrashWorld();
+  const store = { file: join(crashWorld.folder, 'reboot.sqlite') };
   try {
-    const first = await stage.bot(store, { KILL_AT: '1', KILL_WHEN: 'after', KILL_OF: 'steps' });
-    await stage.says('oscar', 'node reboot ovh4 down:yes');
-    await stage.clicks('alice', 'Approve', 'reboot node ovh4');
+    const first = await crashWorld.bot(store, { KILL_AT: '1', KILL_WHEN: 'after', KILL_OF: 'steps' });
+    await crashWorld.says('oscar', 'node reboot ovh4 down:yes');
+    await crashWorld.clicks('alice', 'Approve', 'reboot node ovh4');
     await first.ended;
     // The next bot starts when a reboot would have shown itself.
     beginAt(Date.now() + toMs(5 * MINUTE));
-    await stage.bot(store);
-    const card = await until('the card', () => stage.seen().find((text) => text.includes('FAILED: reboot node ovh4')));
+    await crashWorld.bot(store);
+    const card = await until('the card', () =>
+      crashWorld.seen().find((text) => text.includes('FAILED: reboot node ovh4')),
+    );
     expect(card).toContain('ovh4 was not rebooted');
-    expect(stage.simulator.effects.count('node.reboot')).toBe(0);
+    expect(crashWorld.simulator.effects.count('node.reboot')).toBe(0);
   } finally {
-    await stage.close();
+    await crashWorld.close();
   }
 });

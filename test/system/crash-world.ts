@@ -16,7 +16,7 @@ import { ed25519 } from '../support/platforms/github-keys.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
 
 /** A cluster and a Slack that stay, and bots in processes of their own that come and go. */
-export interface Stage {
+export interface CrashWorld {
   readonly simulator: Simulator;
   readonly slack: FakeSlack;
   /** A folder that goes with the stage. */
@@ -56,7 +56,7 @@ interface RealNodes {
 }
 
 /** `strangers`: nodes over SSH, containers with a past, and so many people `p1`, `p2` … whose GitHub login is `p1-hub` … */
-export async function openStage(taskMs = 60, strangers = 0, real?: RealNodes): Promise<Stage> {
+export async function openCrashWorld(taskMs = 60, strangers = 0, real?: RealNodes): Promise<CrashWorld> {
   const simulator = await startSimulator({
     pve: '9.2',
     taskMs,

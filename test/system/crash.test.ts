@@ -2,24 +2,24 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFailed, test } from 'vitest';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
-import { Dice } from '../fuzz/requests/seeded-random.ts';
+import { SeededRandom } from '../fuzz/requests/seeded-random.ts';
 import { killPoints, SEED, sweepSize } from '../support/setup/extent.ts';
-import { lookInto, openStage, type Stage, type StoreConfig, until } from './crash-world.ts';
+import { type CrashWorld, lookInto, openCrashWorld, type StoreConfig, until } from './crash-world.ts';
 
 /**
  * kill -9 around every journal write and at random instants of a create run. Afterwards, whatever happened: no
  * approved run is lost, no container exists twice, and nothing half made exists that the card does not name.
  */
-let stage: Stage;
+let crashWorld: CrashWorld;
 const tally = { done: 0, failed: 0, 'in-doubt': 0, kills: 0 };
 beforeAll(async () => {
-  stage = await openStage();
+  crashWorld = await openCrashWorld();
 });
 afterAll(async () => {
   console.log(
     `crash test: ${tally.kills} kills, ${tally.done} runs done, ${tally.failed} failed and undone, ${tally['in-doubt']} in doubt`,
   );
-  await stage?.close();
+  await crashWorld?.close();
 });
 
 const OVER = ['done', 'failed', 'in-doubt'];
@@ -35,11 +35,11 @@ interface Kill {
 async function survive(kill: Kill): Promise<{ readonly killed: boolean; readonly request: RequestRecord }> {
   serial += 1;
   const hostname = `crash-${serial}`;
-  const before = stage.simulator.effects.all.length;
-  const store: StoreConfig = { file: join(stage.folder, `${hostname}.sqlite`) };
-  const first = await stage.bot(store, kill.env);
-  await stage.says('oscar', `ct create hostname:${hostname} node:ovh1`);
-  await stage.clicks('alice', 'Approve', hostname);
+  const before = crashWorld.simulator.effects.all.length;
+  const store: StoreConfig = { file: join(crashWorld.folder, `${hostname}.sqlite`) };
+  const first = await crashWorld.bot(store, kill.env);
+  await crashWorld.says('oscar', `ct create hostname:${hostname} node:ovh1`);
+  await crashWorld.clicks('alice', 'Approve', hostname);
   if (kill.afterMs !== undefined) {
     await new Promise((resolve) => setTimeout(resolve, kill.afterMs));
     await first.kill();
@@ -51,7 +51,7 @@ async function survive(kill: Kill): Promise<{ readonly killed: boolean; readonly
   const killed = first.process.signalCode === 'SIGKILL';
   if (!killed) await first.kill();
   else tally.kills += 1;
-  const second = await stage.bot(store);
+  const second = await crashWorld.bot(store);
   await approvedAgainIfAsked(hostname, look);
   const request = await until(`the run of ${hostname} ends after the restart`, state);
   await second.kill();
@@ -65,13 +65,13 @@ async function survive(kill: Kill): Promise<{ readonly killed: boolean; readonly
 /** A kill before the vote was stored loses the click, not a promise: the card still asks for it. */
 async function approvedAgainIfAsked(hostname: string, look: Awaited<ReturnType<typeof lookInto>>): Promise<void> {
   const [request] = await look.requests();
-  if (request?.state === 'waiting' && request.votes.length === 0) await stage.clicks('alice', 'Approve', hostname);
+  if (request?.state === 'waiting' && request.votes.length === 0) await crashWorld.clicks('alice', 'Approve', hostname);
 }
 
 async function holdsAgainstTheWorld(request: RequestRecord, hostname: string, before: number): Promise<void> {
-  const { state } = stage.simulator.world;
+  const { state } = crashWorld.simulator.world;
   const made = [...state.guests.values()].filter((guest) => guest.config['hostname'] === hostname);
-  const creates = stage.simulator.effects.all.slice(before).filter((effect) => effect.kind === 'create');
+  const creates = crashWorld.simulator.effects.all.slice(before).filter((effect) => effect.kind === 'create');
   expect(made.length, `${hostname}: containers by that name`).toBeLessThanOrEqual(1);
   expect(creates.length, `${hostname}: creations that took effect`).toBeLessThanOrEqual(1);
   if (request.state === 'done') {
@@ -98,21 +98,21 @@ test('a bot killed before or after any journal write finishes what was approved,
 });
 
 test('a bot killed at any moment of a create run loses nothing and doubles nothing', async () => {
-  const dice = new Dice(SEED);
+  const random = new SeededRandom(SEED);
   onTestFailed(() => console.log(`Repeat these kill times with BASCULE_SEED=${SEED}`));
-  for (let i = 0; i < sweepSize(25); i += 1) await survive({ afterMs: dice.below(900) });
+  for (let i = 0; i < sweepSize(25); i += 1) await survive({ afterMs: random.below(900) });
 });
 
 test('a bot that starts from a copy made at any journal write repeats no effect, and leaves the result on its card', async () => {
-  const file = join(stage.folder, 'copied.sqlite');
-  const first = await stage.bot({ file }, { COPY_STORE: 'yes' });
-  await stage.says('oscar', 'ct create hostname:copied node:ovh1');
-  await stage.clicks('alice', 'Approve', 'copied');
+  const file = join(crashWorld.folder, 'copied.sqlite');
+  const first = await crashWorld.bot({ file }, { COPY_STORE: 'yes' });
+  await crashWorld.says('oscar', 'ct create hostname:copied node:ovh1');
+  await crashWorld.clicks('alice', 'Approve', 'copied');
   // The advice below the title depends on how soon Proxmox answers.
-  const findResult = () => stage.seen().flatMap((text) => /^✅.*copied.*/.exec(text) ?? [])[0];
+  const findResult = () => crashWorld.seen().flatMap((text) => /^✅.*copied.*/.exec(text) ?? [])[0];
   const result = await until('the result', findResult);
   await first.kill();
-  const { effects, requests } = stage.simulator;
+  const { effects, requests } = crashWorld.simulator;
   const count = () => ({
     effects: effects.all.length,
     calls: requests.filter(({ method }) => method !== 'GET').length,
@@ -123,7 +123,7 @@ test('a bot that starts from a copy made at any journal write repeats no effect,
   for (const n of killPoints('after')) {
     const copy = { file: `${file}.${n}` };
     if (!existsSync(copy.file)) break;
-    const bot = await stage.bot(copy);
+    const bot = await crashWorld.bot(copy);
     const look = await lookInto(copy);
     const { id, state } = await until(`the request of copy ${n} ends`, async () =>
       (await look.requests()).find(({ endedAt }) => endedAt),

@@ -9,7 +9,7 @@ import { openWorld, type World } from '../support/fakes/bot-world.ts';
 import { answerTo, carriesOut } from '../support/fakes/file-requests.ts';
 import { useRealTime } from '../support/setup/time.ts';
 import { startBoxedAgent } from './node/boxed-agent.ts';
-import { openStage, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';
+import { openRealNode, type RealNode, ran, reasonToSkip, STAGE_TIMEOUT, sh, VMID } from './node/real-node.ts';
 
 /** From the chat to the bytes: the real node program answers the file verbs, and the simulator all else. */
 
@@ -44,7 +44,7 @@ function describeFile(place: string): string {
   return `${readFileSync(place, 'utf8').trim()} ${uid} ${(mode & 0o777).toString(8)}`;
 }
 
-describe.skipIf(unfit())('the whole bot with the real node program', () => {
+describe.skipIf(reasonToSkip())('the whole bot with the real node program', () => {
   beforeAll(async () => {
     const spec = demoWorld('9.2');
     spec.storages.push({ id: 'store', type: 'btrfs', content: ['rootdir', 'backup'] });
@@ -93,12 +93,12 @@ describe.skipIf(unfit())('the whole bot with the real node program', () => {
   describe('in a container whose volume is an image', () => {
     const path = '/image/site/settings';
     const script = new URL('node/storages.sh', import.meta.url).pathname;
-    let stage: Stage;
+    let realNode: RealNode;
     let root: string;
     let from: string;
     beforeAll(async () => {
-      stage = await openStage();
-      stage.container('stop');
+      realNode = await openRealNode();
+      realNode.container('stop');
       sh('bash', script, String(VMID), 'make');
       root = `/proc/${sh('lxc-info', '-n', String(VMID), '-pH').trim()}/root`;
       from = backUp(VMID, path);
@@ -108,8 +108,8 @@ describe.skipIf(unfit())('the whole bot with the real node program', () => {
       });
     }, STAGE_TIMEOUT);
     afterAll(async () => {
-      if (stage) sh('bash', script, String(VMID), 'remove');
-      await stage?.close();
+      if (realNode) sh('bash', script, String(VMID), 'remove');
+      await realNode?.close();
     });
 
     test('a deleted file comes from a Backup Server, with the owner that a snapshot knows', async () => {

@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import type { RequestRecord } from '../../src/core/plans/request.ts';
 import { RUN_IT } from '../../src/core/text/common-words.ts';
 import { killPoints } from '../support/setup/extent.ts';
-import { type BotProcess, lookInto, type Stage, until } from './crash-world.ts';
+import { type BotProcess, type CrashWorld, lookInto, until } from './crash-world.ts';
 
 /**
  * kill -9 around every journal write of a command, which is asked for again and again. Each bot first ends what the one
@@ -42,10 +42,10 @@ interface Asked {
   readonly before: number;
 }
 
-export class Killing {
+export class CrashSweep {
   /** All there were. */
   static kills = 0;
-  readonly #stage: Stage;
+  readonly #crashWorld: CrashWorld;
   readonly #file: string;
   readonly #extent: Extent;
   readonly #work: (look: Look) => Work;
@@ -53,9 +53,9 @@ export class Killing {
   #left: Asked | undefined;
   #round = 0;
 
-  constructor(stage: Stage, name: string, extent: Extent, work: (look: Look) => Work) {
-    this.#stage = stage;
-    this.#file = join(stage.folder, `${name}.sqlite`);
+  constructor(crashWorld: CrashWorld, name: string, extent: Extent, work: (look: Look) => Work) {
+    this.#crashWorld = crashWorld;
+    this.#file = join(crashWorld.folder, `${name}.sqlite`);
     this.#extent = extent;
     this.#work = work;
   }
@@ -81,7 +81,7 @@ export class Killing {
       const asked = await this.#ask(`killed ${when} write ${n}`, turn);
       await Promise.race([bot.ended, until(`${asked.told}: it dies, or ends the run`, () => this.#over(asked))]);
       if (bot.process.signalCode === 'SIGKILL') {
-        Killing.kills += 1;
+        CrashSweep.kills += 1;
         killed = true;
         continue;
       }
@@ -93,7 +93,7 @@ export class Killing {
 
   /** Starts a bot, which ends what the one before left. */
   async #bot(env: Readonly<Record<string, string>>): Promise<BotProcess> {
-    const bot = await this.#stage.bot({ file: this.#file }, env);
+    const bot = await this.#crashWorld.bot({ file: this.#file }, env);
     this.#look ??= await lookInto({ file: this.#file });
     await this.#holds();
     return bot;
@@ -102,14 +102,14 @@ export class Killing {
   async #ask(when: string, turn: number): Promise<Asked> {
     this.#round += 1;
     expect(this.#round).toBeLessThan(this.#extent.most);
-    const before = this.#stage.simulator.effects.all.length;
+    const before = this.#crashWorld.simulator.effects.all.length;
     const known = (await this.#look!.requests()).map(({ id }) => id);
     const command = await this.#work(this.#look!).ask(this.#round, turn);
     const told = `${command}, ${when}`;
-    await this.#stage.says('oscar', command);
+    await this.#crashWorld.says('oscar', command);
     const asked = async () => (await this.#look!.requests()).find((one) => !known.includes(one.id));
     const { id } = await until(`${told}: it is asked for`, asked, 20).catch((error: Error) => {
-      throw new Error(`${error.message}\n${this.#stage.seen('oscar').slice(-1).join('\n')}`);
+      throw new Error(`${error.message}\n${this.#crashWorld.seen('oscar').slice(-1).join('\n')}`);
     });
     this.#left = { round: this.#round, turn, told, id, before };
     await this.#agrees(id);
@@ -117,8 +117,8 @@ export class Killing {
   }
 
   #agrees(id: string): Promise<void> {
-    if (this.#extent.confirmed) return this.#stage.clicks('oscar', RUN_IT, id);
-    return this.#stage.clicks('alice', 'Approve', id);
+    if (this.#extent.confirmed) return this.#crashWorld.clicks('oscar', RUN_IT, id);
+    return this.#crashWorld.clicks('alice', 'Approve', id);
   }
 
   async #over({ id }: Asked): Promise<RequestRecord | undefined> {
@@ -135,10 +135,10 @@ export class Killing {
     if (now?.state === 'waiting' && now.votes.length === 0) await this.#agrees(left.id);
     const request = await until(`${left.told}: its end`, () => this.#over(left));
     expect(request.state, `${left.told}: ${request.note} ${request.left.join('; ')}`).toBe('done');
-    const effects = this.#stage.simulator.effects.all.slice(left.before).map(({ kind }) => kind);
+    const effects = this.#crashWorld.simulator.effects.all.slice(left.before).map(({ kind }) => kind);
     await this.#work(this.#look!).holds(left.round, request, effects, left.turn);
     // The footer of its card; lines of a log below may name it too.
-    const cards = () => this.#stage.seen('oscar').filter((text) => text.includes(`${left.id} · `));
+    const cards = () => this.#crashWorld.seen('oscar').filter((text) => text.includes(`${left.id} · `));
     await until(`${left.told}: its card tells the end`, () =>
       cards().some((text) => !new RegExp(`Approve|${RUN_IT}`).test(text)),
     );

@@ -5,9 +5,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { root } from '../integration/manual/pages.ts';
 import { IS_FULL_RUN } from '../support/setup/extent.ts';
 import { endAll, run } from './clean-install.ts';
-import { unfit } from './node/real-node.ts';
+import { reasonToSkip } from './node/real-node.ts';
 
-test.skipIf(!IS_FULL_RUN || unfit())(
+test.skipIf(!IS_FULL_RUN || reasonToSkip())(
   'a team without root logins installs, rotates, upgrades and removes, and then no old secret opens anything',
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'bascule-life-'));

@@ -10,9 +10,9 @@ import { nodeWriter } from '../../adapters/ssh/writer.ts';
 import { systemClock } from '../../src/core/clock.ts';
 import { Failed, failure } from '../../src/core/failure.ts';
 import { fingerprint } from '../bench/openssh.ts';
-import { asRoot, host, makeNeighbour, NEIGHBOUR, portrait, snatching, swapping } from './node/file-tree-checks.ts';
+import { asRoot, describeTree, host, makeNeighbour, NEIGHBOUR, snatching, swapping } from './node/file-tree-checks.ts';
 import { openManyCalls } from './node/many-calls.ts';
-import { openStage, ROOTFS, STAGE_TIMEOUT, type Stage, unfit, VMID } from './node/real-node.ts';
+import { openRealNode, type RealNode, ROOTFS, reasonToSkip, STAGE_TIMEOUT, VMID } from './node/real-node.ts';
 
 /**
  * Files that come from elsewhere: packed out of a snapshot by the helper of one node, unpacked by that of another, with
@@ -21,14 +21,14 @@ import { openStage, ROOTFS, STAGE_TIMEOUT, type Stage, unfit, VMID } from './nod
 const SNAP = 'autohourly261121000007';
 const snapshot = `${ROOTFS}/.zfs/snapshot/${SNAP}`;
 
-describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
-  let stage: Stage;
+describe.skipIf(reasonToSkip() !== undefined)('an archive from elsewhere', () => {
+  let realNode: RealNode;
   let counter = 0;
   beforeAll(async () => {
-    stage = await openStage();
+    realNode = await openRealNode();
     makeNeighbour();
   }, STAGE_TIMEOUT);
-  afterAll(() => stage?.close());
+  afterAll(() => realNode?.close());
 
   const sha256 = (bytes: Uint8Array): string => createHash('sha256').update(bytes).digest('hex');
   /** The request and what follows it, as the bot sends them. */
@@ -44,17 +44,17 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
   };
   const send = async (args: object, archive: Uint8Array) => {
     const request = { v: 1, id: 'run-1', verb: 'file.unpack', mode: 'run', args };
-    const { stdout, stderr } = await stage.ssh(['bascule@127.0.0.1'], framed(request, archive));
+    const { stdout, stderr } = await realNode.ssh(['bascule@127.0.0.1'], framed(request, archive));
     if (stdout === '') throw new Error(`no answer: ${stderr}`);
     return JSON.parse(stdout);
   };
   const unpack = (path: string, archive: Uint8Array, extra: object = {}) => send(argsOf(path, archive, extra), archive);
   const pack = async (path: string): Promise<{ archive: Buffer; told: Record<string, unknown> }> => {
     const args = { vmid: VMID, path, from: SNAP, volume: `subvol-${VMID}-disk-0` };
-    const { result, error } = await stage.ask('file.pack', args);
+    const { result, error } = await realNode.ask('file.pack', args);
     expect(error).toBeUndefined();
     const request = { v: 1, id: 'run-1', verb: 'file.pack', mode: 'run', args: { ...args, bytes: result.bytes } };
-    const { bytes, code } = await stage.ssh(['bascule@127.0.0.1'], JSON.stringify(request));
+    const { bytes, code } = await realNode.ssh(['bascule@127.0.0.1'], JSON.stringify(request));
     expect(code).toBe(0);
     const archive = bytes.subarray(bytes.indexOf('\n') + 1);
     expect([archive.length, sha256(archive)]).toEqual([result.bytes, result.sha256]);
@@ -62,7 +62,7 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
   };
   /** Made by hand in a folder of its own, as hostile as tar lets it be. */
   const crafted = (script: string): Buffer => {
-    const folder = join(stage.folder, `crafted-${counter}`);
+    const folder = join(realNode.folder, `crafted-${counter}`);
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder);
     asRoot(`cd ${folder}; ${script}`);
@@ -74,11 +74,11 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
       `cd ${ROOTFS}; find . -xdev \\( -path ./etc/app -o -path ./.zfs -o -path ./proc -o -path ./sys -o -path ./dev \\) -prune -o -type f -printf '%p %m %U %G %s %T@\\n' | sort`,
     );
 
-  const state = (): string => asRoot(`ls -A ${ROOTFS}/etc`) + portrait(`${ROOTFS}/etc/app`);
+  const state = (): string => asRoot(`ls -A ${ROOTFS}/etc`) + describeTree(`${ROOTFS}/etc/app`);
 
   beforeEach(() => {
     asRoot(`rm -rf ${ROOTFS}/etc/app*`);
-    expect(stage.snapshot(SNAP)).toBe(snapshot);
+    expect(realNode.snapshot(SNAP)).toBe(snapshot);
     mkdirSync(`${snapshot}/etc/app/sub`, { recursive: true });
     asRoot(`
       printf 'old words\\n' > ${snapshot}/etc/app/app.conf
@@ -99,25 +99,25 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
       touch -hd '2020-01-02 03:04:05.678901' ${snapshot}/etc/app/app.conf ${snapshot}/etc/app/sub/*
       cp -a ${snapshot}/etc/app ${ROOTFS}/etc/app
       printf 'new words, longer\\n' > ${ROOTFS}/etc/app/app.conf`);
-    stage.seal(SNAP);
+    realNode.seal(SNAP);
   });
 
   test.each(['running', 'stopped'])(
     'comes into a %s container as it was: owner, mode, times, ACL, attributes, capabilities, links, holes, odd names',
     async (state) => {
-      stage.container(state === 'running' ? 'start' : 'stop');
+      realNode.container(state === 'running' ? 'start' : 'stop');
       const [before, others] = [host(), container()];
       const { archive, told } = await pack('/etc/app');
       expect(told).toMatchObject({ sockets: 0 });
       expect(archive.length).toBeLessThan(1_000_000);
       const tree = await unpack('/etc/app', archive);
       expect(tree.error).toBeUndefined();
-      expect(portrait(`${ROOTFS}/etc/app`)).toBe(portrait(`${snapshot}/etc/app`));
+      expect(describeTree(`${ROOTFS}/etc/app`)).toBe(describeTree(`${snapshot}/etc/app`));
       expect(Number(asRoot(`stat -c %b ${ROOTFS}/etc/app/sub/sparse`))).toBeLessThan(200);
       expect(readFileSync(`${ROOTFS}${tree.result.kept}/app.conf`, 'utf8')).toBe('new words, longer\n');
       expect(existsSync('/bascule-was-here')).toBe(false);
 
-      const undone = await stage.ask('file.undo', { vmid: VMID, run: `unpack-${counter}` });
+      const undone = await realNode.ask('file.undo', { vmid: VMID, run: `unpack-${counter}` });
       expect(undone.result).toMatchObject({ changed: true, back: '/etc/app' });
       expect(readFileSync(`${ROOTFS}/etc/app/app.conf`, 'utf8')).toBe('new words, longer\n');
 
@@ -126,7 +126,7 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
       const beside = await send(args, one.archive);
       expect(beside.result).toMatchObject({ kept: null, changed: true });
       expect(readFileSync(`${ROOTFS}${beside.result.restored}`, 'utf8')).toBe('old words\n');
-      expect((await stage.ask('file.unpack', args, 'probe')).result).toMatchObject({ state: 'done' });
+      expect((await realNode.ask('file.unpack', args, 'probe')).result).toMatchObject({ state: 'done' });
       expect((await send(args, one.archive)).result).toMatchObject({ changed: false });
       asRoot(`rm -rf ${ROOTFS}/etc/app.*`);
       expect([host(), container()]).toEqual([before, others]);
@@ -134,16 +134,18 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
   );
 
   test('goes from one helper to the other through the bot, which tells how far it has come', async () => {
-    stage.container('start');
+    realNode.container('start');
     asRoot(
       `btrfs -q property set -ts ${snapshot} ro false; head -c 200M /dev/urandom > ${snapshot}/etc/app/big; chown 100000:100000 ${snapshot}/etc/app/big`,
     );
-    stage.seal(SNAP);
+    realNode.seal(SNAP);
     const quiet = () => undefined;
     const shell = openSsh({
-      nodes: { node: { host: '127.0.0.1', port: stage.port, hostKeys: [fingerprint(join(stage.folder, 'host.pub'))] } },
+      nodes: {
+        node: { host: '127.0.0.1', port: realNode.port, hostKeys: [fingerprint(join(realNode.folder, 'host.pub'))] },
+      },
       user: 'bascule',
-      key: readFileSync(join(stage.folder, 'bot'), 'utf8'),
+      key: readFileSync(join(realNode.folder, 'bot'), 'utf8'),
       clock: systemClock,
       log: { info: quiet, warn: quiet, error: quiet },
     });
@@ -196,12 +198,12 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
       echo mine > ${there}/etc/secret; chmod 600 ${there}/etc/secret`);
     try {
       const of = { vmid: 990_104, volume: 'subvol-990104-disk-0', path: '/etc/secret', from: 's1' };
-      expect((await stage.ask('file.pack', of)).result).toMatchObject({ bytes: 10_240, sockets: 0 });
+      expect((await realNode.ask('file.pack', of)).result).toMatchObject({ bytes: 10_240, sockets: 0 });
       // What a node that failed still has is in no snapshot.
       asRoot(`mkdir -p ${NEIGHBOUR}/etc; echo newer > ${NEIGHBOUR}/etc/secret; chmod 600 ${NEIGHBOUR}/etc/secret`);
-      expect((await stage.ask('file.pack', { ...of, from: 'live' })).result).toMatchObject({ bytes: 10_240 });
+      expect((await realNode.ask('file.pack', { ...of, from: 'live' })).result).toMatchObject({ bytes: 10_240 });
       rmSync(`${elsewhere}/990104.conf`);
-      expect((await stage.ask('file.pack', of)).error).toMatchObject({ kind: 'refused' });
+      expect((await realNode.ask('file.pack', of)).error).toMatchObject({ kind: 'refused' });
     } finally {
       asRoot(`rm -rf /etc/pve/nodes ${NEIGHBOUR}/.zfs ${NEIGHBOUR}/etc/secret`);
     }
@@ -213,11 +215,11 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
       before = [host(), container()];
     });
     const refused = async (archive: Buffer, why?: string) => {
-      const was = portrait(`${ROOTFS}/etc/app`);
+      const was = describeTree(`${ROOTFS}/etc/app`);
       const { error } = await unpack('/etc/app', archive);
       expect(error).toMatchObject({ kind: 'refused' });
       if (why !== undefined) expect(error.why).toContain(why);
-      expect(portrait(`${ROOTFS}/etc/app`)).toBe(was);
+      expect(describeTree(`${ROOTFS}/etc/app`)).toBe(was);
       expect([host(), container()]).toEqual(before);
       expect(asRoot(`ls -A ${ROOTFS}/etc`)).not.toContain('.restore-');
     };
@@ -270,7 +272,7 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
   test.each(['running', 'stopped'])(
     'unpacked 100 times while the root of a %s container swaps folders for links, reaches nothing else',
     async (state) => {
-      stage.container(state === 'running' ? 'start' : 'stop');
+      realNode.container(state === 'running' ? 'start' : 'stop');
       const race = `${ROOTFS}/etc/race`;
       asRoot(`mkdir ${race}; chown 100000:100000 ${race}; ln -sfn /etc ${race}.link`);
       const before = host();
@@ -326,7 +328,7 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
     const was = state();
     const args = argsOf('/etc/app', archive);
     const request = { v: 1, id: 'run-1', verb: 'file.unpack', mode: 'run', args };
-    const probe = async () => (await stage.ask('file.unpack', args, 'probe')).result;
+    const probe = async () => (await realNode.ask('file.unpack', args, 'probe')).result;
     const until = async (state: string, evidence: string) => {
       for (;;) {
         const seen = await probe();
@@ -352,7 +354,7 @@ describe.skipIf(unfit() !== undefined)('an archive from elsewhere', () => {
     );
     expect(await probe()).toMatchObject({ state: 'absent', evidence: expect.stringContaining('clears it away') });
     expect((await send(args, archive)).result).toMatchObject({ changed: true, restored: '/etc/app' });
-    expect(portrait(`${ROOTFS}/etc/app`)).toBe(portrait(`${snapshot}/etc/app`));
+    expect(describeTree(`${ROOTFS}/etc/app`)).toBe(describeTree(`${snapshot}/etc/app`));
     expect(asRoot(`ls -A ${ROOTFS}/etc`)).not.toContain('.restore-');
   });
 });

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { IS_FULL_RUN, sweepSize } from '../support/setup/extent.ts';
-import { asRoot, host, makeNeighbour, NEIGHBOUR, portrait, swapping } from './node/file-tree-checks.ts';
+import { asRoot, describeTree, host, makeNeighbour, NEIGHBOUR, swapping } from './node/file-tree-checks.ts';
 import { openManyCalls } from './node/many-calls.ts';
-import { openStage, ROOTFS, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';
+import { openRealNode, type RealNode, ROOTFS, reasonToSkip, STAGE_TIMEOUT, sh, VMID } from './node/real-node.ts';
 
 /**
  * Files back from a snapshot, into a real unprivileged container, running and stopped, also where somebody in it plants
@@ -12,14 +12,14 @@ import { openStage, ROOTFS, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from '.
 const SNAP = 'autohourly261121000007';
 const snapshot = `${ROOTFS}/.zfs/snapshot/${SNAP}`;
 
-describe.skipIf(unfit() !== undefined)('files of a container', () => {
-  let stage: Stage;
+describe.skipIf(reasonToSkip() !== undefined)('files of a container', () => {
+  let realNode: RealNode;
   let counter = 0;
   beforeAll(async () => {
-    stage = await openStage();
+    realNode = await openRealNode();
     makeNeighbour();
   }, STAGE_TIMEOUT);
-  afterAll(() => stage?.close());
+  afterAll(() => realNode?.close());
 
   const run = (): string => {
     counter += 1;
@@ -27,9 +27,9 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
   };
   const stamp = (): string => `20261121T${String(100_000 + counter).slice(0, 6)}Z`;
   /** What is planted in the snapshot is planted before the first question: from there on it is read-only. */
-  const ask: Stage['ask'] = (...request) => {
-    stage.seal(SNAP);
-    return stage.ask(...request);
+  const ask: RealNode['ask'] = (...request) => {
+    realNode.seal(SNAP);
+    return realNode.ask(...request);
   };
   const restore = async (path: string, extra: object = {}, mode = 'run') => {
     const id = run();
@@ -43,7 +43,7 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
 
   beforeEach(() => {
     rmSync(`${ROOTFS}/etc/app`, { recursive: true, force: true });
-    expect(stage.snapshot(SNAP)).toBe(snapshot);
+    expect(realNode.snapshot(SNAP)).toBe(snapshot);
     mkdirSync(`${snapshot}/etc/app/sub`, { recursive: true });
     asRoot(`
       printf 'old words\\n' > ${snapshot}/etc/app/app.conf
@@ -71,7 +71,7 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
   test.each(['running', 'stopped'])(
     'come back into a %s container as they were: owner, mode, times, ACL, attributes, capabilities, links, holes, odd names',
     async (state) => {
-      stage.container(state === 'running' ? 'start' : 'stop');
+      realNode.container(state === 'running' ? 'start' : 'stop');
       const before = host();
       const versions = (await ask('file.versions', { vmid: VMID, path: '/etc/app/app.conf' })).result;
       expect(versions.versions.map((version: { from: string; size: number }) => [version.from, version.size])).toEqual([
@@ -88,7 +88,7 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
 
       const tree = await restore('/etc/app');
       expect(tree.error).toBeUndefined();
-      expect(portrait(`${ROOTFS}/etc/app`)).toBe(portrait(`${snapshot}/etc/app`));
+      expect(describeTree(`${ROOTFS}/etc/app`)).toBe(describeTree(`${snapshot}/etc/app`));
       expect(Number(asRoot(`stat -c %b ${ROOTFS}/etc/app/sub/sparse`))).toBeLessThan(200);
       expect(existsSync('/bascule-was-here')).toBe(false);
       asRoot(`rm -rf ${ROOTFS}/etc/app.before-restore-*`);
@@ -99,7 +99,7 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
   test.each(['running', 'stopped'])(
     'are put beside the present one unless told to overwrite, and can be taken back for a day (%s)',
     async (state) => {
-      stage.container(state === 'running' ? 'start' : 'stop');
+      realNode.container(state === 'running' ? 'start' : 'stop');
       const beside = await restore('/etc/app/app.conf', { overwrite: false });
       expect(beside.result).toMatchObject({ kept: null, restored: `/etc/app/app.conf.restored-${stamp()}` });
       expect(readFileSync(`${ROOTFS}${beside.result.restored}`, 'utf8')).toBe('old words\n');
@@ -130,16 +130,16 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
   );
 
   test('that were changed since are not undone', async () => {
-    stage.container('start');
+    realNode.container('start');
     await restore('/etc/app/app.conf');
-    stage.inside('/bin/sh', '-c', 'echo edited >> /etc/app/app.conf');
+    realNode.inside('/bin/sh', '-c', 'echo edited >> /etc/app/app.conf');
     const undone = await ask('file.undo', { vmid: VMID, run: `restore-${counter}` });
     expect(undone.error).toMatchObject({ kind: 'changed' });
     expect(readFileSync(`${ROOTFS}/etc/app/app.conf`, 'utf8')).toBe('old words\nedited\n');
   });
 
   test('a dry run and a probe change nothing', async () => {
-    const before = portrait(`${ROOTFS}/etc/app`);
+    const before = describeTree(`${ROOTFS}/etc/app`);
     const dry = await restore('/etc/app', {}, 'dry-run');
     expect(dry.result.would.map((step: { command: string[] }) => step.command[1])).toEqual([
       'mkdir',
@@ -149,7 +149,7 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
       'rmdir',
     ]);
     expect((await restore('/etc/app', {}, 'probe')).result.state).toBe('absent');
-    expect(portrait(`${ROOTFS}/etc/app`)).toBe(before);
+    expect(describeTree(`${ROOTFS}/etc/app`)).toBe(before);
   });
 
   test.each([
@@ -159,7 +159,7 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
     ['no such file', '/etc/app/none', 'not-found'],
     ['the whole volume', '/', 'refused'],
   ])('%s is refused', async (_, path, kind) => {
-    stage.container('start');
+    realNode.container('start');
     expect((await restore(path)).error.kind).toBe(kind);
   });
 
@@ -176,7 +176,7 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
   describe.each(['running', 'stopped'])('an attack from a %s container leaves the host untouched:', (state) => {
     let before: string;
     beforeEach(() => {
-      stage.container(state === 'running' ? 'start' : 'stop');
+      realNode.container(state === 'running' ? 'start' : 'stop');
       before = host();
     });
     const untouched = (): void => {
@@ -329,9 +329,9 @@ describe.skipIf(unfit() !== undefined)('files of a container', () => {
   });
 
   test('a full volume changes nothing and says so', async () => {
-    stage.container('stop');
+    realNode.container('stop');
     // A small file system stands for a volume with a quota.
-    const [image, small] = [`${stage.folder}/small.img`, ROOTFS.replace(/0$/, '1')];
+    const [image, small] = [`${realNode.folder}/small.img`, ROOTFS.replace(/0$/, '1')];
     const conf = `/etc/pve/lxc/${VMID}.conf`;
     const old = readFileSync(conf, 'utf8');
     writeFileSync(conf, `${old}mp0: local-zfs:subvol-${VMID}-disk-1,mp=/srv\n`);

@@ -4,21 +4,21 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { hostileRequests } from '../adapters/ssh/agent/hostile.ts';
 import { IS_FULL_RUN, SEED, sweepSize } from '../support/setup/extent.ts';
-import { openStage, ROOTFS, ran, STAGE_TIMEOUT, type Stage, sh, unfit, VMID } from './node/real-node.ts';
+import { openRealNode, type RealNode, ROOTFS, ran, reasonToSkip, STAGE_TIMEOUT, sh, VMID } from './node/real-node.ts';
 
 /** Up to 100,000 hostile requests, and as many argument lists, against the installed helper and a real container. */
 const PROGRAM = '/usr/local/sbin/bascule-node';
 const HARNESS = new URL('../adapters/ssh/agent/harness.pl', import.meta.url).pathname;
 const ARGUMENTS = new URL('node/arguments.pl', import.meta.url).pathname;
 
-describe.skipIf(unfit() !== undefined)('what is made to hurt', () => {
-  let stage: Stage;
+describe.skipIf(reasonToSkip() !== undefined)('what is made to hurt', () => {
+  let realNode: RealNode;
   beforeAll(async () => {
-    stage = await openStage();
-    stage.snapshot('before_upgrade');
-    stage.seal('before_upgrade');
+    realNode = await openRealNode();
+    realNode.snapshot('before_upgrade');
+    realNode.seal('before_upgrade');
   }, STAGE_TIMEOUT);
-  afterAll(() => stage?.close());
+  afterAll(() => realNode?.close());
 
   /** Everything of the host that matters, as one text; not what a test of its own may write. */
   const host = (): string =>
@@ -53,7 +53,7 @@ describe.skipIf(unfit() !== undefined)('what is made to hurt', () => {
     console.log(`answers by exit code: ${JSON.stringify(kinds)}`);
     expect(host()).toBe(before);
     expect(sh('ls', '-A', '/tmp', `${ROOTFS}/tmp`, ROOTFS)).not.toContain('bascule-was-here');
-    expect((await stage.ask('hello', {})).ok).toBe(true);
+    expect((await realNode.ask('hello', {})).ok).toBe(true);
   }, 1_800_000);
 
   const pieces = [

@@ -12,13 +12,13 @@ import { ALL_VERBS } from '../adapters/ssh/agent/world.ts';
 import { useRealTime } from '../support/setup/time.ts';
 import {
   allowInThisTest,
-  openStage,
+  openRealNode,
+  type RealNode,
   ROOTFS,
   ran,
+  reasonToSkip,
   STAGE_TIMEOUT,
-  type Stage,
   sh,
-  unfit,
   VERBS,
   VMID,
 } from './node/real-node.ts';
@@ -33,14 +33,14 @@ const MARKER = 'bascule:run-1';
 const utc = (seconds: number): string =>
   `${new Date(Date.now() + seconds * 1000).toISOString().replace(/[-:T]|\.\d+Z$/g, '')}Z`;
 
-describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
-  let stage: Stage;
+describe.skipIf(reasonToSkip() !== undefined)('the helper on a node', () => {
+  let realNode: RealNode;
   beforeAll(async () => {
-    stage = await openStage();
+    realNode = await openRealNode();
   }, STAGE_TIMEOUT);
-  afterAll(() => stage?.close());
+  afterAll(() => realNode?.close());
   const publicKey = (name: string): string => {
-    const file = join(stage.folder, name);
+    const file = join(realNode.folder, name);
     rmSync(file, { force: true });
     sh('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', file);
     return readFileSync(`${file}.pub`, 'utf8').split(' ').slice(0, 2).join(' ');
@@ -48,7 +48,7 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
 
   describe('is reached', () => {
     test('by the forced command and sudo, whatever command the key asks for', async () => {
-      const hello = await stage.ask('hello', {});
+      const hello = await realNode.ask('hello', {});
       expect(hello).toMatchObject({ ok: true, id: 'run-1' });
       expect(hello.result.sha256).toBe(nodeProgramSha256());
       expect(hello.result.known).toEqual([...ALL_VERBS].sort());
@@ -56,47 +56,47 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
 
     test('with a request of nearly 256 KiB, whose bytes arrive as they were sent', async () => {
       const lines = Array.from({ length: 15 }, () => `ssh-ed25519 ${'A'.repeat(16_000)} x`);
-      const answer = await stage.ask('ct.keys.set', { vmid: VMID, user: 'alice', marker: MARKER, lines });
+      const answer = await realNode.ask('ct.keys.set', { vmid: VMID, user: 'alice', marker: MARKER, lines });
       expect(answer.error.why).toContain('lines[0]');
     });
 
     test('without a terminal, a shell, a forward, or a file', async () => {
-      const { stdout } = await stage.ssh(['-tt', 'bascule@127.0.0.1'], '{}');
+      const { stdout } = await realNode.ssh(['-tt', 'bascule@127.0.0.1'], '{}');
       expect(stdout).not.toMatch(/[$#] $/);
-      const forward = await stage.ssh(['-W', `127.0.0.1:${stage.port}`, 'bascule@127.0.0.1']);
+      const forward = await realNode.ssh(['-W', `127.0.0.1:${realNode.port}`, 'bascule@127.0.0.1']);
       expect([forward.code, forward.stderr]).toEqual([255, expect.stringContaining('administratively prohibited')]);
       const copied = await ran('scp', [
         '-F',
         'none',
         '-P',
-        String(stage.port),
+        String(realNode.port),
         '-o',
-        `UserKnownHostsFile=${join(stage.folder, 'known_hosts')}`,
+        `UserKnownHostsFile=${join(realNode.folder, 'known_hosts')}`,
         '-i',
-        join(stage.folder, 'bot'),
+        join(realNode.folder, 'bot'),
         'bascule@127.0.0.1:/etc/passwd',
-        join(stage.folder, 'stolen'),
+        join(realNode.folder, 'stolen'),
       ]);
       expect(copied.code).not.toBe(0);
     });
 
     test('as root never, and with another key never', async () => {
       publicKey('other');
-      const root = await stage.ssh(['root@127.0.0.1', 'id']);
+      const root = await realNode.ssh(['root@127.0.0.1', 'id']);
       expect([root.code, root.stdout]).toEqual([255, '']);
       const other = await ran('ssh', [
         '-F',
         'none',
         '-p',
-        String(stage.port),
+        String(realNode.port),
         '-o',
-        `UserKnownHostsFile=${join(stage.folder, 'known_hosts')}`,
+        `UserKnownHostsFile=${join(realNode.folder, 'known_hosts')}`,
         '-o',
         'BatchMode=yes',
         '-o',
         'IdentitiesOnly=yes',
         '-i',
-        join(stage.folder, 'other'),
+        join(realNode.folder, 'other'),
         'bascule@127.0.0.1',
       ]);
       expect(other.stderr).toContain('Permission denied');
@@ -119,20 +119,20 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
 
     test('with nothing in its config that others could have written', async () => {
       sh('chmod', '666', '/etc/bascule-node.json');
-      expect((await stage.ask('hello', {})).error).toMatchObject({ kind: 'forbidden' });
+      expect((await realNode.ask('hello', {})).error).toMatchObject({ kind: 'forbidden' });
       sh('chmod', '644', '/etc/bascule-node.json');
       sh('chown', 'bascule', '/etc/bascule-node.json');
-      expect((await stage.ask('hello', {})).error.why).toContain('does not belong to root');
+      expect((await realNode.ask('hello', {})).error.why).toContain('does not belong to root');
       sh('chown', 'root', '/etc/bascule-node.json');
-      expect((await stage.ask('hello', {})).ok).toBe(true);
+      expect((await realNode.ask('hello', {})).ok).toBe(true);
     });
   });
 
   test('a listed folder is looked at, and is not given to a container that exists already', async () => {
     allowInThisTest({ mounts: ['share', 'gone'].map((name) => ({ name, source: `/usr/${name}`, path: '/data' })) });
     const errors = [];
-    for (const { name, sha256 } of (await stage.ask('hello', {})).result.allowances.mounts)
-      errors.push((await stage.ask('ct.mount', { vmid: VMID, marker: MARKER, name, sha256 })).error);
+    for (const { name, sha256 } of (await realNode.ask('hello', {})).result.allowances.mounts)
+      errors.push((await realNode.ask('ct.mount', { vmid: VMID, marker: MARKER, name, sha256 })).error);
     expect(errors).toMatchObject([
       { kind: 'forbidden', why: expect.stringContaining('does not carry') },
       { kind: 'refused', why: expect.stringContaining('No such file') },
@@ -150,7 +150,7 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
     });
     try {
       await expect.poll(() => heard).toContain('ready');
-      await stage.ask('ct.users', { vmid: 990_200 }, 'run', 'run-77');
+      await realNode.ask('ct.users', { vmid: 990_200 }, 'run', 'run-77');
       await expect
         .poll(() => heard)
         .toMatch(/bascule-node\[\d+\]: id=run-77 verb=ct\.users mode=run vmid=990200 user=- outcome=forbidden ms=\d+/);
@@ -161,15 +161,15 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
   });
 
   test('the set-up script run again changes nothing, and mends what was altered', async () => {
-    const again = await ran('sh', [join(stage.folder, 'setup.sh')]);
+    const again = await ran('sh', [join(realNode.folder, 'setup.sh')]);
     expect([again.code, again.stdout]).toEqual([0, 'nothing to change\n']);
     writeFileSync('/usr/local/sbin/bascule-node', '#!/bin/sh\n');
     writeFileSync('/etc/bascule-node.json', '{"v":1,"vmids":[990103],"verbs":["hello"]}');
-    expect((await ran('sh', [join(stage.folder, 'setup.sh')])).stdout).toBe('wrote /usr/local/sbin/bascule-node\n');
-    expect((await stage.ask('hello', {})).result).toMatchObject({ sha256: nodeProgramSha256(), verbs: ['hello'] });
+    expect((await ran('sh', [join(realNode.folder, 'setup.sh')])).stdout).toBe('wrote /usr/local/sbin/bascule-node\n');
+    expect((await realNode.ask('hello', {})).result).toMatchObject({ sha256: nodeProgramSha256(), verbs: ['hello'] });
     rmSync('/etc/bascule-node.json');
-    await ran('sh', [join(stage.folder, 'setup.sh')]);
-    expect((await stage.ask('hello', {})).result.verbs).toEqual([...VERBS].sort());
+    await ran('sh', [join(realNode.folder, 'setup.sh')]);
+    expect((await realNode.ask('hello', {})).result.verbs).toEqual([...VERBS].sort());
   });
 
   describe('the script of node update', () => {
@@ -179,7 +179,7 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
       writeFileSync(PROGRAM, readFileSync(PROGRAM, 'utf8').replace(/(?<=^our \$VERSION = ')[\d.]+/m, version));
     afterAll(async () => {
       rmSync(CONFIG);
-      await ran('sh', [join(stage.folder, 'setup.sh')]);
+      await ran('sh', [join(realNode.folder, 'setup.sh')]);
     });
 
     test('replaces an older program, allows no new verb, and names those that stay closed', async () => {
@@ -192,7 +192,7 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
         expect.stringMatching(/was 1\.2\.0 and is now .*\nstill not allowed: ct\.quota( update\.[a-z]+){5}\. /),
       ]);
       expect(readFileSync(CONFIG, 'utf8')).toBe(config);
-      const { result } = await stage.ask('hello', {});
+      const { result } = await realNode.ask('hello', {});
       expect(result.sha256).toBe(nodeProgramSha256());
       expect(result.verbs).not.toContain('ct.quota');
     });
@@ -200,10 +200,10 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
     test('changes nothing when it arrives cut off, or meets a newer program', async () => {
       setVersion('1.2.0');
       expect((await ran('sh', [], nodeUpdateScript().slice(0, -20))).code).not.toBe(0);
-      expect((await stage.ask('hello', {})).result.version).toBe('1.2.0');
+      expect((await realNode.ask('hello', {})).result.version).toBe('1.2.0');
       setVersion('1.100.0');
       expect((await ran('sh', [], nodeUpdateScript())).stderr).toContain('the program is 1.100.0, which is newer');
-      expect((await stage.ask('hello', {})).result.version).toBe('1.100.0');
+      expect((await realNode.ask('hello', {})).result.version).toBe('1.100.0');
     });
   });
 
@@ -211,36 +211,42 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
     sh('install', '-d', '-m', '700', '/run/bascule-node');
     const duringChange = await ran('flock', [`/run/bascule-node/ct-${VMID}`, 'sh'], nodeRemovalScript());
     expect(duringChange.stderr).toContain('the bot is changing something on this node');
-    expect((await stage.ask('hello', {})).ok).toBe(true);
+    expect((await realNode.ask('hello', {})).ok).toBe(true);
     try {
       expect((await ran('sh', [], nodeRemovalScript())).code).toBe(0);
-      expect((await stage.ssh(['bascule@127.0.0.1'], '{}')).stderr).toContain('Permission denied');
+      expect((await realNode.ssh(['bascule@127.0.0.1'], '{}')).stderr).toContain('Permission denied');
       expect(readFileSync('/etc/passwd', 'utf8') + readFileSync('/etc/group', 'utf8')).not.toContain('bascule');
       const left = sh('find', '/etc', '/usr/local/sbin', '/var/lib', '-maxdepth', '3', '-name', '*bascule*');
       expect(left.split('\n').filter((path) => path !== '' && !path.includes('bascule-test'))).toEqual([]);
       expect((await ran('sh', [], nodeRemovalScript())).stdout).toBe('nothing of Bascule is on this node\n');
       expect((await ran('sh', [], nodeUpdateScript())).stderr).toContain('Bascule is not set up on this node');
     } finally {
-      await ran('sh', [join(stage.folder, 'setup.sh')]);
+      await ran('sh', [join(realNode.folder, 'setup.sh')]);
     }
-    expect((await stage.ask('hello', {})).ok).toBe(true);
+    expect((await realNode.ask('hello', {})).ok).toBe(true);
   });
 
   test('the Ansible role does what the script does, and finds nothing left to change after it', async () => {
     const setup = nodeSetup({
-      publicKey: readFileSync(join(stage.folder, 'bot.pub'), 'utf8'),
+      publicKey: readFileSync(join(realNode.folder, 'bot.pub'), 'utf8'),
       jump: 'bascule-jump',
       vmids: ['990100-990199'],
       verbs: VERBS,
       sudo: true,
     });
     for (const [path, text] of Object.entries(setup.ansible)) {
-      const file = join(stage.folder, 'roles/bascule', path);
+      const file = join(realNode.folder, 'roles/bascule', path);
       sh('mkdir', '-p', join(file, '..'));
       writeFileSync(file, text);
     }
-    writeFileSync(join(stage.folder, 'play.yml'), '- hosts: all\n  roles: [bascule]\n');
-    const played = await ran('ansible-playbook', ['-i', 'localhost,', '-c', 'local', join(stage.folder, 'play.yml')]);
+    writeFileSync(join(realNode.folder, 'play.yml'), '- hosts: all\n  roles: [bascule]\n');
+    const played = await ran('ansible-playbook', [
+      '-i',
+      'localhost,',
+      '-c',
+      'local',
+      join(realNode.folder, 'play.yml'),
+    ]);
     expect(played.code, played.stdout + played.stderr).toBe(0);
     expect(played.stdout).toMatch(/changed=0 .*failed=0/);
   });
@@ -280,26 +286,26 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
         '-o',
         'LogLevel=ERROR',
         '-i',
-        join(stage.folder, key),
+        join(realNode.folder, key),
         `${name}@ct`,
         ...command,
       ]);
     };
     beforeAll(() => {
-      sh('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', join(stage.folder, 'ct'));
-      writeFileSync(`${ROOTFS}/etc/ct_host`, readFileSync(join(stage.folder, 'ct')), { mode: 0o600 });
+      sh('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', join(realNode.folder, 'ct'));
+      writeFileSync(`${ROOTFS}/etc/ct_host`, readFileSync(join(realNode.folder, 'ct')), { mode: 0o600 });
       writeFileSync(`${ROOTFS}/etc/sshd_config`, 'HostKey /etc/ct_host\nUsePAM no\n');
       sh('chown', '100000:100000', `${ROOTFS}/etc/ct_host`);
     });
 
     test('an account with a lease lets its key in, until sshd itself ends the lease', async () => {
       const key = publicKey('alice');
-      const made = await stage.ask('ct.user.ensure', { vmid: VMID, user: 'alice', sudo: true, marker: MARKER });
+      const made = await realNode.ask('ct.user.ensure', { vmid: VMID, user: 'alice', sudo: true, marker: MARKER });
       expect(made.error).toBeUndefined();
       expect(sh('stat', '-c', '%a %u', `${ROOTFS}/etc/sudoers.d/bascule-alice`).trim()).toBe('440 100000');
       // Long enough for a login even on a busy machine; nothing is touched from here on.
       const line = `restrict,pty,expiry-time="${utc(8)}" ${key} ${MARKER}`;
-      const set = await stage.ask('ct.keys.set', { vmid: VMID, user: 'alice', marker: MARKER, lines: [line] });
+      const set = await realNode.ask('ct.keys.set', { vmid: VMID, user: 'alice', marker: MARKER, lines: [line] });
       expect(set.result).toMatchObject({ changed: true, troubles: [] });
       expect(sh('stat', '-c', '%a %u %n', `${ROOTFS}/home/alice/.ssh/authorized_keys`)).toMatch(/^600 10100[01] /);
       expect(await login('alice', 'alice', 'id', '-un')).toMatchObject({ code: 0, stdout: 'alice\n' });
@@ -310,7 +316,7 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
 
     test('whose home others may write are let in by no key, as it was told', async () => {
       const lines = [`${publicKey('alice')} ${MARKER}`];
-      const set = () => stage.ask('ct.keys.set', { vmid: VMID, user: 'alice', marker: MARKER, lines });
+      const set = () => realNode.ask('ct.keys.set', { vmid: VMID, user: 'alice', marker: MARKER, lines });
       sh('chmod', '777', `${ROOTFS}/home/alice`);
       const trouble = '/home/alice can be written by others (mode 0777), so sshd takes no key';
       expect((await set()).result.troubles).toEqual([trouble]);
@@ -321,7 +327,7 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
       const folder = `${ROOTFS}/home/alice/.ssh`;
       const mine = Number(sh('stat', '-c', '%u', folder));
       sh('chown', '-R', '100033', folder);
-      expect((await stage.ask('ct.users', { vmid: VMID })).result.users[0].troubles).toContain(
+      expect((await realNode.ask('ct.users', { vmid: VMID })).result.users[0].troubles).toContain(
         '/home/alice/.ssh belongs to uid 33, so sshd takes no key',
       );
       expect((await login('alice', 'alice', 'id')).stderr).toContain('Permission denied');
@@ -333,7 +339,7 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
       const before = readFileSync(file, 'utf8');
       sh('chattr', '+i', file);
       try {
-        const set = await stage.ask('ct.keys.set', { vmid: VMID, user: 'alice', marker: MARKER, lines: [] });
+        const set = await realNode.ask('ct.keys.set', { vmid: VMID, user: 'alice', marker: MARKER, lines: [] });
         expect(set.error).toMatchObject({ kind: 'refused' });
         expect(set.error.why).toContain('Operation not permitted');
         expect(readFileSync(file, 'utf8')).toBe(before);
@@ -345,12 +351,12 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
 
     test('are told with their keys, their sudo and what is not ours', async () => {
       writeFileSync(`${ROOTFS}/home/alice/.ssh/authorized_keys`, `${publicKey('foreign')} hand made\n`);
-      const { users } = (await stage.ask('ct.users', { vmid: VMID })).result;
+      const { users } = (await realNode.ask('ct.users', { vmid: VMID })).result;
       expect(users).toHaveLength(1);
       expect(users[0]).toMatchObject({ name: 'alice', locked: true, sudo: true, ours: true });
       expect(users[0].keys[0]).toMatchObject({ ours: false, comment: 'hand made' });
       expect(users[0].keys[0].fingerprint).toBe(
-        sh('ssh-keygen', '-lf', join(stage.folder, 'foreign.pub')).split(' ')[1],
+        sh('ssh-keygen', '-lf', join(realNode.folder, 'foreign.pub')).split(' ')[1],
       );
     });
 
@@ -361,13 +367,13 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
         '-c',
         `rm ${ROOTFS}/home/alice/.ssh/authorized_keys; ln -s /etc/shadow ${ROOTFS}/home/alice/.ssh/authorized_keys`,
       );
-      const { users } = (await stage.ask('ct.users', { vmid: VMID })).result;
+      const { users } = (await realNode.ask('ct.users', { vmid: VMID })).result;
       expect(users[0].keys).toEqual([]);
       expect(users[0].troubles).toEqual([
         '/home/alice/.ssh/authorized_keys is a symbolic link',
         expect.stringContaining('Permission denied'),
       ]);
-      const set = await stage.ask('ct.keys.set', {
+      const set = await realNode.ask('ct.keys.set', {
         vmid: VMID,
         user: 'alice',
         marker: MARKER,
@@ -378,23 +384,23 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
     });
 
     test('who leave are gone with their processes, their sudo and their home', async () => {
-      stage.inside('runuser', '-u', 'alice', '--', '/bin/sh', '-c', 'sleep 1000 >/dev/null 2>&1 &');
-      const gone = await stage.ask('ct.user.remove', { vmid: VMID, user: 'alice', home: 'remove' });
+      realNode.inside('runuser', '-u', 'alice', '--', '/bin/sh', '-c', 'sleep 1000 >/dev/null 2>&1 &');
+      const gone = await realNode.ask('ct.user.remove', { vmid: VMID, user: 'alice', home: 'remove' });
       expect(gone.error).toBeUndefined();
       expect(sh('ls', '-A', `${ROOTFS}/home`, `${ROOTFS}/etc/sudoers.d`)).not.toContain('alice');
-      expect((await stage.ask('ct.users', { vmid: VMID })).result.users).toEqual([]);
-      expect(stage.inside('ps', '-eo', 'args')).not.toContain('sleep 1000');
+      expect((await realNode.ask('ct.users', { vmid: VMID })).result.users).toEqual([]);
+      expect(realNode.inside('ps', '-eo', 'args')).not.toContain('sleep 1000');
     });
 
     test('get a script run once, whose words come back', async () => {
       const script = '#!/bin/bash\necho "I am $(id -un)"; cat /proc/self/uid_map; env | sort; exit 4\n';
-      expect((await stage.ask('ct.script', { vmid: VMID, run: 'post-1', script })).error.kind).toBe('forbidden');
+      expect((await realNode.ask('ct.script', { vmid: VMID, run: 'post-1', script })).error.kind).toBe('forbidden');
       allowInThisTest({ scripts: [hash('sha256', script)] });
-      const done = await stage.ask('ct.script', { vmid: VMID, run: 'post-1', script });
+      const done = await realNode.ask('ct.script', { vmid: VMID, run: 'post-1', script });
       expect(done.result.exit).toBe(4);
       expect(done.result.stdout.text).toMatch(/^I am root\n\s+0\s+100000\s+65536\n/);
       expect(done.result.stdout.text).not.toMatch(/SUDO|SSH/);
-      expect((await stage.ask('ct.script', { vmid: VMID, run: 'post-1', script })).error.kind).toBe('conflict');
+      expect((await realNode.ask('ct.script', { vmid: VMID, run: 'post-1', script })).error.kind).toBe('conflict');
     });
 
     test('stop either kind of script, with a child that ignores TERM', async () => {
@@ -407,9 +413,9 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
         ['ct.script', { vmid: VMID, run: 'hang-1', script: args.script }, { stopped: true }],
         ['script.run', { ...args, vmid: VMID }, { end: 'stopped' }],
       ] as const) {
-        const running = stage.ask(verb, asked);
+        const running = realNode.ask(verb, asked);
         await expect.poll(sleeps, { interval: 500, timeout: 30_000 }).toBe(true);
-        expect((await stage.ask(verb, asked, 'stop')).result).toEqual({ running: true });
+        expect((await realNode.ask(verb, asked, 'stop')).result).toEqual({ running: true });
         expect(await running).toMatchObject({ result: ended });
         expect(await sleeps()).toBe(false);
       }
@@ -450,26 +456,26 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
         // The container has no network, so its sshd is reached on loopback.
         allowInThisTest({ jumpToNodes: true });
         const line = `restrict,port-forwarding,permitopen="127.0.0.1:${port}",expiry-time="${utc(seconds)}" ${key} ${MARKER}`;
-        const set = await stage.ask('jump.keys.set', { user: 'bascule-jump', marker: MARKER, lines: [line] });
+        const set = await realNode.ask('jump.keys.set', { user: 'bascule-jump', marker: MARKER, lines: [line] });
         expect(set.result).toMatchObject({ changed: true });
       };
       const options = (name: string): string[] => [
-        ...['-F', 'none', '-o', `UserKnownHostsFile=${join(stage.folder, 'known_hosts')}`],
-        ...['-o', 'BatchMode=yes', '-o', 'IdentitiesOnly=yes', '-i', join(stage.folder, name)],
+        ...['-F', 'none', '-o', `UserKnownHostsFile=${join(realNode.folder, 'known_hosts')}`],
+        ...['-o', 'BatchMode=yes', '-o', 'IdentitiesOnly=yes', '-i', join(realNode.folder, name)],
       ];
       const jump = (...argv: string[]) =>
-        ran('ssh', [...options('jumper'), '-p', String(stage.port), ...argv, 'bascule-jump@127.0.0.1']);
+        ran('ssh', [...options('jumper'), '-p', String(realNode.port), ...argv, 'bascule-jump@127.0.0.1']);
 
       test('into the container, with the stanza a person is given, and out again when the lease ends', async () => {
-        const alice = await stage.ask('ct.user.ensure', { vmid: VMID, user: 'alice', sudo: false, marker: MARKER });
+        const alice = await realNode.ask('ct.user.ensure', { vmid: VMID, user: 'alice', sudo: false, marker: MARKER });
         expect(alice.error).toBeUndefined();
         const lines = [`restrict,pty ${key} ${MARKER}`];
-        await stage.ask('ct.keys.set', { vmid: VMID, user: 'alice', marker: MARKER, lines });
+        await realNode.ask('ct.keys.set', { vmid: VMID, user: 'alice', marker: MARKER, lines });
         await grant(10);
-        const common = `UserKnownHostsFile ${join(stage.folder, 'known_hosts')}\n  IdentityFile ${join(stage.folder, 'jumper')}\n  IdentitiesOnly yes\n  BatchMode yes\n`;
-        const config = join(stage.folder, 'ssh_config');
+        const common = `UserKnownHostsFile ${join(realNode.folder, 'known_hosts')}\n  IdentityFile ${join(realNode.folder, 'jumper')}\n  IdentitiesOnly yes\n  BatchMode yes\n`;
+        const config = join(realNode.folder, 'ssh_config');
         const stanza = `Host ct\n  HostName 127.0.0.1\n  Port ${port}\n  User alice\n  ProxyJump bascule-jump@node\n  StrictHostKeyChecking accept-new\n  ${common}`;
-        writeFileSync(config, `${stanza}Host node\n  HostName 127.0.0.1\n  Port ${stage.port}\n  ${common}`);
+        writeFileSync(config, `${stanza}Host node\n  HostName 127.0.0.1\n  Port ${realNode.port}\n  ${common}`);
         const inside = () => ran('ssh', ['-F', config, 'ct', 'id', '-un']);
         expect(await inside()).toMatchObject({ code: 0, stdout: 'alice\n' });
         // Her key in the container has no end: what ends is the way to it.
@@ -483,12 +489,12 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
         const out = await jump('-W', `127.0.0.1:${port}`);
         expect(out.stdout).toMatch(/^SSH-2.0-/);
         const { port: other } = neighbour.address() as AddressInfo;
-        const others = [`127.0.0.1:${other}`, `[::ffff:127.0.0.1]:${other}`, `127.0.0.1:${stage.port}`];
+        const others = [`127.0.0.1:${other}`, `[::ffff:127.0.0.1]:${other}`, `127.0.0.1:${realNode.port}`];
         for (const elsewhere of [...others, `localhost:${port}`])
           expect((await jump('-W', elsewhere)).stderr, elsewhere).toContain('administratively prohibited');
         expect(met).toBe(0);
         const command = await ran('ssh', [
-          ...[...options('jumper'), '-p', String(stage.port)],
+          ...[...options('jumper'), '-p', String(realNode.port)],
           ...['bascule-jump@127.0.0.1', 'id'],
         ]);
         expect([command.code, command.stdout.includes('uid=')]).toEqual([1, false]);
@@ -496,13 +502,13 @@ describe.skipIf(unfit() !== undefined)('the helper on a node', () => {
         expect([listener.code, listener.stderr]).toEqual([255, expect.stringContaining('forwarding failed')]);
         const copied = await ran('sftp', [
           ...options('jumper'),
-          ...['-P', String(stage.port), '-b', '/dev/null', 'bascule-jump@127.0.0.1'],
+          ...['-P', String(realNode.port), '-b', '/dev/null', 'bascule-jump@127.0.0.1'],
         ]);
         expect(copied.code).not.toBe(0);
       });
 
       test('until the line is taken away, which sshd hears at the next login', async () => {
-        await stage.ask('jump.keys.set', { user: 'bascule-jump', marker: MARKER, lines: [] });
+        await realNode.ask('jump.keys.set', { user: 'bascule-jump', marker: MARKER, lines: [] });
         expect((await jump('-W', `127.0.0.1:${port}`)).stderr).toContain('Permission denied');
       });
     });

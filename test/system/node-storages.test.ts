@@ -1,16 +1,16 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { appendFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { asRoot, portrait } from './node/file-tree-checks.ts';
+import { asRoot, describeTree } from './node/file-tree-checks.ts';
 import {
   allowInThisTest,
-  openStage,
+  openRealNode,
+  type RealNode,
   ROOTFS,
   ran,
+  reasonToSkip,
   STAGE_TIMEOUT,
-  type Stage,
   sh,
-  unfit,
   VMID,
 } from './node/real-node.ts';
 
@@ -49,7 +49,7 @@ const refusal = (kind: string, why: string) => ({ kind, why: expect.stringContai
 const beforeCopy = (perl: string): string => `my $run = \\&run_between; *run_between = sub { ${perl}; &$run }`;
 
 /** btrfs and ext4 count the links of a folder differently. */
-const likeness = (folder: string): string => portrait(folder).replace(/^(\|d\|.*)\d\|$/m, '$1');
+const likeness = (folder: string): string => describeTree(folder).replace(/^(\|d\|.*)\d\|$/m, '$1');
 
 function editConfig(edit: (config: string) => string): void {
   const before = readFileSync(CONFIG, 'utf8');
@@ -57,25 +57,25 @@ function editConfig(edit: (config: string) => string): void {
   onTestFinished(() => writeFileSync(CONFIG, before));
 }
 
-describe.skipIf(unfit() !== undefined)('files on other storages than ZFS', () => {
-  let stage: Stage;
+describe.skipIf(reasonToSkip() !== undefined)('files on other storages than ZFS', () => {
+  let realNode: RealNode;
   let root: string;
   let original: string;
   beforeAll(async () => {
-    stage = await openStage();
-    stage.container('stop');
+    realNode = await openRealNode();
+    realNode.container('stop');
     storages('make');
     root = `/proc/${sh('lxc-info', '-n', String(VMID), '-pH').trim()}/root`;
     original = likeness(`${STORE}/original`);
   }, STAGE_TIMEOUT);
   afterAll(async () => {
-    if (stage) storages('remove');
-    await stage?.close();
+    if (realNode) storages('remove');
+    await realNode?.close();
   });
 
   /** Leaves a volume with nothing but a site whose settings are wrong. */
   function spoil(volume: string): void {
-    stage.inside('sh', '-ec', `cd ${volume}; rm -rf site*; mkdir site; echo wrong > site/settings`);
+    realNode.inside('sh', '-ec', `cd ${volume}; rm -rf site*; mkdir site; echo wrong > site/settings`);
   }
 
   function expectUntouched(volume: string): void {
@@ -119,7 +119,7 @@ describe.skipIf(unfit() !== undefined)('files on other storages than ZFS', () =>
     const sent = { overwrite: false, bytes: tar.length, sha256: createHash('sha256').update(tar).digest('hex') };
     const text = request('unpack', { ...restoring('/image/site/settings', 'pbs'), ...sent });
     await call(Buffer.concat([Buffer.from(`+${text.length}\n${text}`), tar]));
-    expect(stage.inside('cat', `/image/site/settings.restored-${STAMP}`)).toBe('secret\n');
+    expect(realNode.inside('cat', `/image/site/settings.restored-${STAMP}`)).toBe('secret\n');
     expectUntouched('/image');
   });
 
@@ -148,8 +148,8 @@ describe.skipIf(unfit() !== undefined)('files on other storages than ZFS', () =>
   });
 
   test('another file system at the mount point is not taken for the volume', async () => {
-    stage.inside('mount', '--bind', '/thin', '/image');
-    onTestFinished(() => void stage.inside('umount', '/image'));
+    realNode.inside('mount', '--bind', '/thin', '/image');
+    onTestFinished(() => void realNode.inside('umount', '/image'));
     expect(await ask('show', { path: '/image', from: 'live' })).toMatchObject(refusal('conflict', 'does not have'));
   });
 
@@ -163,7 +163,7 @@ describe.skipIf(unfit() !== undefined)('files on other storages than ZFS', () =>
     writeFileSync(`${STORE}/percent`, '100.00');
     expect(await restore()).toMatchObject(refusal('conflict', 'the thin pool bascule-test/data is full'));
     writeFileSync(`${STORE}/percent`, '10.00');
-    onTestFinished(() => void stage.inside('rm', '/thin/filler'));
+    onTestFinished(() => void realNode.inside('rm', '/thin/filler'));
     const fill = beforeCopy(`system 'cat /dev/zero > ${root}/thin/filler 2> /dev/null'`);
     expect(await restore(fill)).toMatchObject(refusal('conflict', 'the volume is full'));
     expect(await restore()).toMatchObject(refusal('conflict', 'the volume is full: it takes'));
@@ -233,7 +233,7 @@ describe.skipIf(unfit() !== undefined)('files on other storages than ZFS', () =>
   });
 
   test('a stopped container shows its old versions, and is not written to', async () => {
-    stage.container('stop');
+    realNode.container('stop');
     const path = '/thin/site/settings';
     const answer = await ask('versions', { path, from: 'before' });
     expect(answer).toMatchObject({ stopped: true, versions: [{ from: 'before' }], troubles: [{ from: 'live' }] });

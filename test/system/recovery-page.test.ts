@@ -1,30 +1,30 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { openShells, type Shells } from '../../adapters/simulator/shell/index.ts';
-import { openStage, type Stage, until } from './crash-world.ts';
+import { type CrashWorld, openCrashWorld, until } from './crash-world.ts';
 
 /**
  * Somebody has nothing but the page: the bot is off and a node has died. Only lines out of the Markdown are typed, into
  * the shells of the simulated nodes.
  */
-let stage: Stage;
+let crashWorld: CrashWorld;
 let shells: Shells;
 let page: string;
 beforeAll(async () => {
   // HA stands still: what it does by itself is no part of this.
-  stage = await openStage(20, 1);
-  shells = await openShells(stage.simulator);
+  crashWorld = await openCrashWorld(20, 1);
+  shells = await openShells(crashWorld.simulator);
   for (const vmid of [101, 102])
     expect(await shells.type('ovh1', `pvesh create /nodes/ovh1/vzdump --vmid ${vmid} --storage backups`)).toEqual(FINE);
-  stage.simulator.replicationRound();
-  const bot = await stage.bot({ file: `${stage.folder}/page.sqlite` });
-  await stage.says('alice', 'recovery plan');
-  const files = () => stage.seen().find((text) => text.includes('file recovery-plan-off.md:'));
+  crashWorld.simulator.replicationRound();
+  const bot = await crashWorld.bot({ file: `${crashWorld.folder}/page.sqlite` });
+  await crashWorld.says('alice', 'recovery plan');
+  const files = () => crashWorld.seen().find((text) => text.includes('file recovery-plan-off.md:'));
   page = (await until('the page is in the channel', files)).split('file recovery-plan-off.md:\n')[1]!;
   await bot.kill();
 });
 afterAll(async () => {
   await shells?.close();
-  await stage?.close();
+  await crashWorld?.close();
 });
 
 const FINE = { out: '', err: '', code: 0 };
@@ -47,12 +47,12 @@ function blocks(heading: string): readonly Typed[] {
 
 /** Guests that run, by name: a copy from a backup has another number and the same name. */
 const running = () =>
-  [...stage.simulator.world.state.guests.values()].flatMap(({ running, config, node }) =>
+  [...crashWorld.simulator.world.state.guests.values()].flatMap(({ running, config, node }) =>
     running ? [`${config['hostname'] ?? config['name']} on ${node}`] : [],
   );
 
 test('after a node has died, the lines of its page start its guests elsewhere, and nothing runs twice when it is back', async () => {
-  const { simulator } = stage;
+  const { simulator } = crashWorld;
   const lost = running().filter((name) => name.endsWith(' on ovh1'));
   expect(lost).toEqual(['proxy on ovh1', 'off-query on ovh1', 'wiki on ovh1', 'docker-prod on ovh1']);
   await simulator.unplug('ovh1');
@@ -85,7 +85,7 @@ test('lines that are typed after the node is back stop at its name and change no
 });
 
 test('when a whole site has died, the page brings the quorum back and then its guests', async () => {
-  const { simulator } = stage;
+  const { simulator } = crashWorld;
   await simulator.unplug('ovh3');
   await simulator.unplug('ovh2');
   const [first] = blocks('If ovh2 fails');

@@ -23,11 +23,11 @@ import { openTerminal } from '../support/fakes/terminal.ts';
 import { startSlack } from '../support/platforms/slack.ts';
 import { useRealTime } from '../support/setup/time.ts';
 import { startAdminNode } from './admin-node.ts';
-import { sh, unfit } from './node/real-node.ts';
+import { reasonToSkip, sh } from './node/real-node.ts';
 
 useRealTime();
 
-test.skipIf(unfit() || !CAN_INSTALL_SERVICE)(
+test.skipIf(reasonToSkip() || !CAN_INSTALL_SERVICE)(
   'the menu replaces the SSH key of a service through real sshd and sudo',
   async () => {
     const folder = mkdtempSync(join(tmpdir(), 'bascule-replace-'));

@@ -11,7 +11,7 @@ import { startSimulator } from '../../adapters/simulator/index.ts';
 import { createSlack } from '../../adapters/slack/index.ts';
 import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { BUNDLED_MAIN } from '../support/bundled-main.ts';
-import { hurried, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
+import { fastClock, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 import { closedPort } from '../support/fakes/closed-port.ts';
 import { type Postgres, startPostgres } from '../support/fakes/postgres.ts';
 import { startDiscord } from '../support/platforms/discord.ts';
@@ -193,7 +193,7 @@ describe('an error holds no secret, however deep one looks', () => {
         urls,
         token: with_,
         tls: { fingerprints: [fingerprint] },
-        clock: hurried,
+        clock: fastClock,
 
         onEvent: (event) => said.push(event),
       });

@@ -7,13 +7,13 @@ import { OPS, PEOPLE, sshOf } from '../support/fakes/bot-world.ts';
 import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
 import { githubPlatform } from '../support/platforms/github.ts';
 import { ed25519 } from '../support/platforms/github-keys.ts';
-import { type BotProcess, launch, type Stage, until } from './crash-world.ts';
+import { type BotProcess, type CrashWorld, launch, until } from './crash-world.ts';
 
 /** Several clusters, and bots that are started as people start them and share one PostgreSQL. */
 
 export const HOOK_SECRET = 'correct-horse-battery';
 
-export interface EstateBot extends BotProcess {
+export interface SpreadBot extends BotProcess {
   readonly hooks: string;
   /** The text at that path of its health address. */
   get(path: string): Promise<string>;
@@ -21,9 +21,9 @@ export interface EstateBot extends BotProcess {
   leads(): Promise<boolean>;
 }
 
-export type Estate = Awaited<ReturnType<typeof openEstate>>;
+export type SpreadBots = Awaited<ReturnType<typeof openSpreadBots>>;
 
-export async function openEstate({ slack, folder }: Stage, url: string, names: readonly string[]) {
+export async function openSpreadBots({ slack, folder }: CrashWorld, url: string, names: readonly string[]) {
   const simulators = new Map<string, Simulator>();
   const ssh = { programSha256: nodeProgramSha256() };
   for (const name of names) simulators.set(name, await startSimulator({ pve: '9.2', taskMs: 60, ssh }));
@@ -43,7 +43,7 @@ export async function openEstate({ slack, folder }: Stage, url: string, names: r
   const started: BotProcess[] = [];
   return {
     simulator: (name: string) => simulators.get(name)!,
-    bot(spread = true): Promise<EstateBot> {
+    bot(spread = true): Promise<SpreadBot> {
       const file = join(folder, `bascule-${started.length}.yaml`);
       writeFileSync(file, JSON.stringify({ ...config, spread }), { mode: 0o600 });
       const bot = launch([BUNDLED_MAIN, 'start', '--config', file], {});
@@ -69,7 +69,7 @@ const clusterOf = (simulator: Simulator) => ({
   alerts: [{ slack: OPS }],
 });
 
-async function listening(bot: BotProcess): Promise<EstateBot> {
+async function listening(bot: BotProcess): Promise<SpreadBot> {
   const urlOf = (says: string): Promise<string> =>
     until(`the bot logs "${says}"`, () => {
       if (bot.process.exitCode !== null) throw new Error(`the bot ended:\n${bot.lines.join('\n')}`);

@@ -5,33 +5,33 @@ import { openStore, type SqlStore } from '../../adapters/store/index.ts';
 import { MONITORING_STARTED } from '../../src/core/text/common-words.ts';
 import { startPostgres } from '../support/fakes/postgres.ts';
 import { IS_FULL_RUN } from '../support/setup/extent.ts';
-import { openStage, type Stage, until } from './crash-world.ts';
-import { type Estate, type EstateBot, HOOK_SECRET, openEstate } from './several-bots.ts';
+import { type CrashWorld, openCrashWorld, until } from './crash-world.ts';
+import { HOOK_SECRET, openSpreadBots, type SpreadBot, type SpreadBots } from './several-bots.ts';
 
 const CLUSTERS = ['lille', 'nantes', 'paris'];
 const postgres = await startPostgres();
 afterAll(() => postgres?.stop());
 
-let stage: Stage;
-let estate: Estate;
+let crashWorld: CrashWorld;
+let spreadBots: SpreadBots;
 /** Only looked into. */
 let store: SqlStore;
-let leader: EstateBot;
-let second: EstateBot;
-let third: EstateBot;
+let leader: SpreadBot;
+let second: SpreadBot;
+let third: SpreadBot;
 /** It has lost its cluster, and logs that as an error. */
-let woken: EstateBot | undefined;
+let woken: SpreadBot | undefined;
 
 describe.skipIf(!postgres)('three bots that share three clusters', () => {
   beforeEach(async () => {
     const url = await postgres!.fresh();
-    stage = await openStage();
-    estate = await openEstate(stage, url, CLUSTERS);
+    crashWorld = await openCrashWorld();
+    spreadBots = await openSpreadBots(crashWorld, url, CLUSTERS);
     store = await openStore({ url });
-    leader = await estate.bot();
+    leader = await spreadBots.bot();
     await until('the first one leads', () => leader.leads());
     await shared(leader);
-    [second, third] = await Promise.all([estate.bot(), estate.bot()]);
+    [second, third] = await Promise.all([spreadBots.bot(), spreadBots.bot()]);
     await shared(leader, second, third);
     await until('all are monitored', () =>
       told(MONITORING_STARTED, ...CLUSTERS).some((text) => !text.includes('UNKNOWN')),
@@ -39,10 +39,10 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
   });
 
   afterEach(async () => {
-    const errors = estate.log().filter((line) => !woken?.lines.includes(line) && /"level":(50|"error")/.test(line));
+    const errors = spreadBots.log().filter((line) => !woken?.lines.includes(line) && /"level":(50|"error")/.test(line));
     await store.close();
-    await estate.close();
-    await stage.close();
+    await spreadBots.close();
+    await crashWorld.close();
     expect(errors).toEqual([]);
   });
 
@@ -51,12 +51,12 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     expect((await second.get('/metrics')).match(/^bascule_polls_total\S+/gm)).toEqual([
       `bascule_polls_total{cluster="${cluster}"}`,
     ]);
-    await estate.simulator(cluster).unplug('ovh2');
+    await spreadBots.simulator(cluster).unplug('ovh2');
     await until('the lost node is told', async () => (await alerts(cluster, 'node/ovh2')).length > 0);
     await pastFirstLook(cluster);
     const id = await creating(cluster);
     await second.kill();
-    estate.simulator(cluster).fillStorage('ovh3', 'local');
+    spreadBots.simulator(cluster).fillStorage('ovh3', 'local');
 
     await shared(leader, third);
     await createdOnce(cluster, id);
@@ -64,7 +64,7 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     await allTold();
     expect(await alerts(cluster, 'node/ovh2')).toHaveLength(1);
     expect(await alerts(cluster, 'storage/')).toHaveLength(1);
-    await shared(leader, third, await estate.bot());
+    await shared(leader, third, await spreadBots.bot());
     expect(told(MONITORING_STARTED)).toHaveLength(1);
   });
 
@@ -73,8 +73,8 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     await pastFirstLook(taken);
     const run = await creating(taken);
     second.process.kill('SIGSTOP');
-    estate.simulator(taken).fillStorage('ovh3', 'local');
-    const { effects, faults } = estate.simulator(kept);
+    spreadBots.simulator(taken).fillStorage('ovh3', 'local');
+    const { effects, faults } = spreadBots.simulator(kept);
     faults.onRequest({ method: 'POST', path: /\/lxc$/ }, { kind: 'hang', execute: true });
     const open = await approved(`ct create hostname:late node:ovh1 cluster:${kept}`);
     await until('its call has arrived', () => effects.count('create') > 0);
@@ -90,7 +90,7 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     expect(await leader.get('/healthz')).toContain('another bot HANGS');
     await until('the full storage is told', async () => (await alerts(taken, 'storage/')).length > 0);
 
-    const writes = () => estate.simulator(taken).requests.filter(({ method }) => method !== 'GET').length;
+    const writes = () => spreadBots.simulator(taken).requests.filter(({ method }) => method !== 'GET').length;
     const before = writes();
     woken = second;
     second.process.kill('SIGCONT');
@@ -113,7 +113,7 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
       await pastFirstLook(own);
       const run = await creating(own);
       leader.process.kill('SIGSTOP');
-      estate.simulator(own).fillStorage('ovh3', 'local');
+      spreadBots.simulator(own).fillStorage('ovh3', 'local');
       await until('the others notice', async () => (await second.get('/healthz')).includes('HANGS'), 120);
       await shared(second, third);
       await done(run);
@@ -134,7 +134,7 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     await pastFirstLook(other);
     const runs = [await creating(other), await creating(own)] as const;
     leader.process.kill('SIGSTOP');
-    estate.simulator(other).fillStorage('ovh3', 'local');
+    spreadBots.simulator(other).fillStorage('ovh3', 'local');
     await until('the news waits for a leader', async () =>
       (await store.letters.addresses()).some(({ cluster, topic }) => cluster === other && topic === 'news'),
     );
@@ -166,14 +166,14 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
       fields: { hostname: 'ovh2' },
     } as const;
     const hook = `${third.hooks}/hooks/pve/${cluster}`;
-    expect(await estate.simulator(cluster).notify(hook, HOOK_SECRET, fencing)).toBe(202);
+    expect(await spreadBots.simulator(cluster).notify(hook, HOOK_SECRET, fencing)).toBe(202);
     await until('the fencing is told', async () => (await alerts(cluster, 'node/ovh2')).length > 0);
   });
 
   test.runIf(IS_FULL_RUN)(
     'a bot without spread waits until the last of them has stopped, and then finishes their run',
     async () => {
-      const alone = await estate.bot(false);
+      const alone = await spreadBots.bot(false);
       await stopped(leader);
       await until('another one leads', async () => (await second.leads()) || (await third.leads()));
       await shared(second, third);
@@ -187,12 +187,12 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
   );
 });
 
-const told = (...parts: string[]) => stage.seen().filter((text) => parts.every((part) => text.includes(part)));
-const clusterOf = async (bot: EstateBot) => (await bot.clusters())[0]!;
-const passwd = (cluster: string) => readFileSync(join(estate.simulator(cluster).files(103), 'etc/passwd'), 'utf8');
+const told = (...parts: string[]) => crashWorld.seen().filter((text) => parts.every((part) => text.includes(part)));
+const clusterOf = async (bot: SpreadBot) => (await bot.clusters())[0]!;
+const passwd = (cluster: string) => readFileSync(join(spreadBots.simulator(cluster).files(103), 'etc/passwd'), 'utf8');
 
 /** Each cluster is with exactly one of them, and each of them has one. */
-const shared = (...bots: EstateBot[]) =>
+const shared = (...bots: SpreadBot[]) =>
   until(`${bots.length} bots share the clusters`, async () => {
     const each = await Promise.all(bots.map((bot) => bot.clusters()));
     return each.every(({ length }) => length > 0) && each.flat().sort().join() === CLUSTERS.join();
@@ -215,31 +215,31 @@ const allTold = () =>
 async function alerts(cluster: string, about: string): Promise<string[]> {
   const incidents = (await store.incidents({ cluster })).filter(({ key }) => key.includes(about));
   const ofAlerts = incidents.flatMap(({ id }) =>
-    stage.seen().filter((text) => text.toLowerCase().includes(`alert ${id}`)),
+    crashWorld.seen().filter((text) => text.toLowerCase().includes(`alert ${id}`)),
   );
   // Messages that tell of a change lead to the card, and are none themselves.
   return ofAlerts.filter((text) => !/(Details|changed since):\s+alert /.test(text));
 }
 
-async function stopped(bot: EstateBot): Promise<void> {
+async function stopped(bot: SpreadBot): Promise<void> {
   bot.process.kill('SIGTERM');
   await bot.ended;
   expect(bot.process.exitCode).toBe(0);
 }
 
 async function approved(command: string): Promise<string> {
-  await stage.says('oscar', command);
+  await crashWorld.says('oscar', command);
   const waiting = async () => (await store.requests({ states: ['waiting'], requester: 'oscar' }))[0];
   const { id } = await until(`${command} is asked for`, waiting, 30).catch((error: Error) => {
-    throw new Error(`${error.message}\n${stage.seen('oscar').at(-1)}`);
+    throw new Error(`${error.message}\n${crashWorld.seen('oscar').at(-1)}`);
   });
-  await stage.clicks('alice', 'Approve', id);
+  await crashWorld.clicks('alice', 'Approve', id);
   return id;
 }
 
 /** Resolves while the first of its steps is under way. */
 async function creating(cluster: string): Promise<string> {
-  estate.simulator(cluster).onTask({ type: 'vzcreate' }, { delayMs: 5000 });
+  spreadBots.simulator(cluster).onTask({ type: 'vzcreate' }, { delayMs: 5000 });
   const id = await approved(`ct create hostname:new-${cluster} node:ovh1 cluster:${cluster}`);
   await until('its task has begun', async () => (await store.steps(id)).some(({ upid }) => upid));
   return id;
@@ -252,7 +252,7 @@ async function done(id: string): Promise<void> {
 
 async function createdOnce(cluster: string, id: string): Promise<void> {
   await done(id);
-  expect(estate.simulator(cluster).effects.count('create')).toBe(1);
+  expect(spreadBots.simulator(cluster).effects.count('create')).toBe(1);
   await until('its card tells the end', () => told(`${id} · `).some((text) => /created/i.test(text.split('\n')[0]!)));
   expect(told(`${id} · `)).toHaveLength(1);
   expect((await store.auditOf(id)).filter(({ kind }) => kind === 'outcome')).toHaveLength(1);

@@ -2,32 +2,32 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NODE_UNREACHABLE } from '../../src/core/text/common-words.ts';
 import { awaitedLater } from '../support/awaited-later.ts';
 import { type Postgres, startPostgres } from '../support/fakes/postgres.ts';
-import { type BotProcess, lookInto, openStage, type Stage, until } from './crash-world.ts';
+import { type BotProcess, type CrashWorld, lookInto, openCrashWorld, until } from './crash-world.ts';
 
 /** Two bots on one PostgreSQL: one leads, the other stands by and takes over when the first is gone. */
-let stage: Stage;
+let crashWorld: CrashWorld;
 let postgres: Postgres | undefined;
 beforeAll(async () => {
   postgres = await startPostgres();
-  stage = await openStage(400);
+  crashWorld = await openCrashWorld(400);
 });
 afterAll(async () => {
-  await stage?.close();
+  await crashWorld?.close();
   await postgres?.stop();
 });
 
 const made = (hostname: string) =>
-  [...stage.simulator.world.state.guests.values()].filter((guest) => guest.config['hostname'] === hostname);
-const creates = () => stage.simulator.effects.count('create');
+  [...crashWorld.simulator.world.state.guests.values()].filter((guest) => guest.config['hostname'] === hostname);
+const creates = () => crashWorld.simulator.effects.count('create');
 
 test('a second bot takes over an approved run when the first is killed, and finishes it once', async ({ skip }) => {
   if (!postgres) return skip('no PostgreSQL on this machine');
   const store = { url: postgres.url };
   const before = creates();
-  const first = await stage.bot(store);
-  const second = awaitedLater(stage.bot(store));
-  await stage.says('oscar', 'ct create hostname:takeover-1 node:ovh1');
-  await stage.clicks('alice', 'Approve', 'takeover-1');
+  const first = await crashWorld.bot(store);
+  const second = awaitedLater(crashWorld.bot(store));
+  await crashWorld.says('oscar', 'ct create hostname:takeover-1 node:ovh1');
+  await crashWorld.clicks('alice', 'Approve', 'takeover-1');
   await until('the create has begun', () => (creates() > before ? true : undefined));
   expect((await lookedAt(store)).map((request) => request.state)).toEqual(['running']);
   await first.kill();
@@ -38,10 +38,10 @@ test('a second bot takes over an approved run when the first is killed, and fini
   );
   expect(made('takeover-1')).toHaveLength(1);
   expect(creates() - before).toBe(1);
-  expect(stage.seen().filter((text) => text.includes('takeover-1') && text.includes('approved by alice'))).toHaveLength(
-    1,
-  );
-  await stage.says('oscar', 'whoami');
+  expect(
+    crashWorld.seen().filter((text) => text.includes('takeover-1') && text.includes('approved by alice')),
+  ).toHaveLength(1);
+  await crashWorld.says('oscar', 'whoami');
   await heir.kill();
 });
 
@@ -49,10 +49,10 @@ test('a leader whose session PostgreSQL ends stops writing, and the run is finis
   if (!postgres) return skip('no PostgreSQL on this machine');
   const store = { url: postgres.url };
   const before = creates();
-  const first = await stage.bot(store);
-  const second = awaitedLater(stage.bot(store));
-  await stage.says('oscar', 'ct create hostname:takeover-2 node:ovh1');
-  await stage.clicks('alice', 'Approve', 'takeover-2');
+  const first = await crashWorld.bot(store);
+  const second = awaitedLater(crashWorld.bot(store));
+  await crashWorld.says('oscar', 'ct create hostname:takeover-2 node:ovh1');
+  await crashWorld.clicks('alice', 'Approve', 'takeover-2');
   await until('the create has begun', () => (creates() > before ? true : undefined));
   await cutLeader(postgres.url);
   await first.ended;
@@ -71,9 +71,9 @@ test('a webhook that reaches the standby is answered at once, and told by the le
   if (!postgres) return skip('no PostgreSQL on this machine');
   const store = { url: await postgres.fresh() };
   const secret = 'correct-horse-battery';
-  const leader = await stage.bot(store, {}, secret);
-  const standby = awaitedLater(stage.bot(store, {}, secret));
-  const hook = await until('the standby listens', () => hookOf(stage.started().at(-1)!));
+  const leader = await crashWorld.bot(store, {}, secret);
+  const standby = awaitedLater(crashWorld.bot(store, {}, secret));
+  const hook = await until('the standby listens', () => hookOf(crashWorld.started().at(-1)!));
   expect(hook).not.toBe(hookOf(leader));
   const fencing = {
     type: 'fencing',
@@ -82,9 +82,9 @@ test('a webhook that reaches the standby is answered at once, and told by the le
     message: "Status:    Try to fence node 'ovh2'\n",
     fields: { hostname: 'ovh2' },
   } as const;
-  expect(await stage.simulator.notify(hook, 'wrong-horse-battery', fencing)).toBe(403);
-  expect(await stage.simulator.notify(hook, secret, fencing)).toBe(202);
-  const told = () => stage.seen().filter((text) => text.includes(`${NODE_UNREACHABLE}: ovh2, HA is fencing it`));
+  expect(await crashWorld.simulator.notify(hook, 'wrong-horse-battery', fencing)).toBe(403);
+  expect(await crashWorld.simulator.notify(hook, secret, fencing)).toBe(202);
+  const told = () => crashWorld.seen().filter((text) => text.includes(`${NODE_UNREACHABLE}: ovh2, HA is fencing it`));
   await until('the leader tells it', () => (told().length > 0 ? true : undefined));
   expect(told()).toHaveLength(1);
   await leader.kill();

@@ -8,7 +8,7 @@ import { NODE_VERBS } from '../../src/core/verbs/index.ts';
 import { type NodeWorld, OPEN_CONFIG, openNode, run } from '../adapters/ssh/agent/world.ts';
 import { startBoxedAgent } from './node/boxed-agent.ts';
 import { programsOf } from './node/guest-tools.ts';
-import { unfit } from './node/real-node.ts';
+import { reasonToSkip } from './node/real-node.ts';
 
 const vmid = 102;
 const stamp = '20270113T091000Z';
@@ -64,7 +64,7 @@ async function restoreOf(path: string, body = Buffer.from('good\n'), more: Parti
   };
 }
 
-describe.skipIf(unfit())('files of a VM, by the real program through a real guest agent', () => {
+describe.skipIf(reasonToSkip())('files of a VM, by the real program through a real guest agent', () => {
   beforeAll(async () => {
     node = openNode();
     node.allow({ ...OPEN_CONFIG, vms: [vmid] });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { proxyAnswerSchema } from '../../src/core/systems/web-probes.ts';
 import { type NodeWorld, openNode } from '../adapters/ssh/agent/world.ts';
-import { Living } from '../src/monitoring/detector-driver.ts';
+import { DetectorDriver } from '../src/monitoring/detector-driver.ts';
 import { useRealTime } from '../support/setup/time.ts';
 
 // OpenSSL dates the certificates.
@@ -111,7 +111,7 @@ describe.skipIf(missing.length > 0)('the sites of a real nginx', () => {
     return answer.result.answers.sites.facts;
   }
   const short = (name: string) => name.replace(/\.example\.org:\d+$/, '');
-  const watch = new Living();
+  const watch = new DetectorDriver();
   let at = Math.floor(Date.now() / 1000);
 
   /** What is posted when nginx answers so for three minutes. */

@@ -4,9 +4,9 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { nodeReader } from '../../../adapters/ssh/reader.ts';
 import type { NodeProgramTransport, NodeRequest, NodeRequestLimits } from '../../../src/core/node-program/nodes.ts';
 import type { Json } from '../../../src/core/plans/plan.ts';
-import { hurried } from '../../support/fakes/bot-world.ts';
+import { fastClock } from '../../support/fakes/bot-world.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { furnish, keyLine, type PerlShell, perlShell } from '../../support/fakes/node-program-shell.ts';
+import { addRunningContainer, keyLine, type PerlShell, perlShell } from '../../support/fakes/node-program-shell.ts';
 import { type NodeWorld, openNode } from './agent/world.ts';
 
 /** Looks at a node: what the real helper answers, in our words; and what it must not answer. */
@@ -16,7 +16,7 @@ describe('the real helper is understood', () => {
   let shell: PerlShell;
   beforeEach(() => {
     node = openNode();
-    furnish(node);
+    addRunningContainer(node);
     shell = perlShell(node);
     const root = join(node.folder, 'subvol-103-disk-0');
     mkdirSync(join(root, '.zfs/snapshot/autohourly220602000007/etc'), { recursive: true });
@@ -30,7 +30,7 @@ describe('the real helper is understood', () => {
     );
   });
   afterEach(() => node.remove());
-  const view = () => nodeReader(shell, 'off', hurried);
+  const view = () => nodeReader(shell, 'off', fastClock);
 
   test('when it tells of snapshots', async () => {
     expect(await view().zfsSnapshots('ovh1', 103)).toEqual({
@@ -135,7 +135,7 @@ describe('a node that answers', () => {
   };
 
   test('with more than we know is understood, and asked as one that only looks', async () => {
-    expect(await nodeReader(answering(facts), 'off', hurried).quorumFacts('ovh1')).toMatchObject({ needed: 3 });
+    expect(await nodeReader(answering(facts), 'off', fastClock).quorumFacts('ovh1')).toMatchObject({ needed: 3 });
     expect(asked.at(-1)).toMatchObject([{ verb: 'quorum.facts', mode: 'run', args: {} }, { looks: true }]);
   });
 
@@ -148,7 +148,7 @@ describe('a node that answers', () => {
     ['a text without end',    { ...facts, flags: ['x'.repeat(500_000)] }],
     ['nothing',               null],
   ])('with %s is not believed', async (_what, answer) => {
-    expect(await failureOf(nodeReader(answering(answer), 'off', hurried).quorumFacts('ovh1'))).toMatchObject({
+    expect(await failureOf(nodeReader(answering(answer), 'off', fastClock).quorumFacts('ovh1'))).toMatchObject({
       kind: 'unavailable',
       what: 'quorum.facts got no usable answer from ovh1',
     });
@@ -156,7 +156,7 @@ describe('a node that answers', () => {
 
   test('keeps hostile text as it is, for whoever draws it', async () => {
     const name = '\u202e<b>*x*\u0007';
-    const view = nodeReader(answering({ ...facts, members: [{ ...facts.members[0]!, name }] }), 'off', hurried);
+    const view = nodeReader(answering({ ...facts, members: [{ ...facts.members[0]!, name }] }), 'off', fastClock);
     expect((await view.quorumFacts('ovh1')).members[0]?.name).toBe(name);
   });
 });
@@ -165,7 +165,7 @@ test.each([
   ['without SSH access', undefined],
   ['that is not named', { has: () => false } as unknown as NodeProgramTransport],
 ])('a node %s says what the command would gain and how to set it up', async (_what, shell) => {
-  const view = nodeReader(shell, 'off', hurried);
+  const view = nodeReader(shell, 'off', fastClock);
   expect(view.has('ovh9')).toBe(false);
   const failure = await failureOf(view.zfsSnapshots('ovh9', 103));
   expect(failure).toMatchObject({ kind: 'unavailable', sent: 'no' });

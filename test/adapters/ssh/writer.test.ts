@@ -4,7 +4,7 @@ import { nodeWriter } from '../../../adapters/ssh/writer.ts';
 import { Failed, failure } from '../../../src/core/failure.ts';
 import type { NodeProgramTransport, NodeRequest, NodeRequestLimits } from '../../../src/core/node-program/nodes.ts';
 import type { Json, NodeCall } from '../../../src/core/plans/plan.ts';
-import { hurried } from '../../support/fakes/bot-world.ts';
+import { fastClock } from '../../support/fakes/bot-world.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { turnedClock } from '../../support/fakes/ssh-client.ts';
 import { nodeCall as call, type LooseArgs } from '../../support/views/node-run.ts';
@@ -23,7 +23,7 @@ const send = (verb: string, answer: Json, onLog?: (line: string) => void) =>
   nodeWriter(
     sshOf(async () => answer),
     'off',
-    hurried,
+    fastClock,
   ).send(call(verb), 'r1', onLog);
 
 // biome-ignore format: this is a table
@@ -95,7 +95,7 @@ describe('changes on the nodes', () => {
     const writer = nodeWriter(
       sshOf(() => Promise.reject(new Error('it was sent'))),
       'off',
-      hurried,
+      fastClock,
     );
     for (const sent of [writer.send(foreign, 'r1'), writer.probe(foreign, 'r1')])
       expect(await failureOf(sent)).toMatchObject({ kind: 'internal', sent: 'no' });
@@ -109,7 +109,7 @@ describe('changes on the nodes', () => {
         return { changed: true, lines: 1, state: 'done', evidence: 'x' };
       }),
       'off',
-      hurried,
+      fastClock,
     );
     await writer.send(call('ct.keys.set', { user: 'bob' }), 'r7');
     await writer.send(call('ct.keys.set', { user: 'bob' }, { seconds: 900 }), 'r7');
@@ -136,7 +136,7 @@ describe('changes on the nodes', () => {
     ['file.restore',   'done',    'done',    undefined],
     ['ct.script',      'odd',     'unknown', undefined],
   ])('take %s probed as %s for %s', async (verb, state, meant, again) => {
-    const writer = nodeWriter(sshOf(async () => ({ state, evidence: 'seen' })), 'off', hurried);
+    const writer = nodeWriter(sshOf(async () => ({ state, evidence: 'seen' })), 'off', fastClock);
     const told = await writer.probe(call(verb), 'r1');
     expect([told.state, told.again]).toEqual([meant, again]);
   });

@@ -5,7 +5,7 @@ import type { Tables } from '../../../adapters/store/schema.ts';
 import type { RequestRecord, RequestState, Vote } from '../../../src/core/plans/request.ts';
 import type { NewAuditEntry, StoredStep } from '../../../src/core/store/store.ts';
 import type { startPostgres } from '../../support/fakes/postgres.ts';
-import { type Ground, groundsOn } from '../../support/fakes/test-databases.ts';
+import { type TestDatabase, testDatabasesOn } from '../../support/fakes/test-databases.ts';
 
 /** The things a store holds, and one of each engine to hold them. */
 
@@ -81,7 +81,7 @@ export const step = (n: number, more: Partial<StoredStep> = {}): StoredStep => (
   ...more,
 });
 
-export let ground: Ground;
+export let testDatabase: TestDatabase;
 export let store: SqlStore;
 export const lost: string[] = [];
 
@@ -91,28 +91,28 @@ export const lost: string[] = [];
  */
 export function onEachEngine(
   postgres: Awaited<ReturnType<typeof startPostgres>>,
-  tests: (another: () => Promise<Ground>) => void,
+  tests: (another: () => Promise<TestDatabase>) => void,
 ): void {
-  const grounds = groundsOn(postgres);
-  describe.each(Object.keys(grounds))('the store on %s', (name) => {
+  const testDatabases = testDatabasesOn(postgres);
+  describe.each(Object.keys(testDatabases))('the store on %s', (name) => {
     describe.skipIf(name !== (postgres ? 'PostgreSQL' : 'SQLite'))('', () => {
       beforeEach(async () => {
-        ground = await grounds[name]!();
-        store = await ground.open();
+        testDatabase = await testDatabases[name]!();
+        store = await testDatabase.open();
         lost.length = 0;
         expect(await store.lead((why) => lost.push(why))).toBe(true);
       });
       afterEach(async () => {
         await store.close();
-        ground.clear();
+        testDatabase.clear();
       });
-      tests(grounds[name]!);
+      tests(testDatabases[name]!);
     });
   });
 }
 
 export const raw = async <T>(work: (db: Kysely<Tables>) => Promise<T>): Promise<T> => {
-  const db = ground.raw();
+  const db = testDatabase.raw();
   try {
     return await work(db);
   } finally {
@@ -121,7 +121,7 @@ export const raw = async <T>(work: (db: Kysely<Tables>) => Promise<T>): Promise<
 };
 /** The same store, after it was closed; it does not lead. */
 export const openAgain = async () => {
-  store = await ground.open();
+  store = await testDatabase.open();
 };
 export const reopen = async () => {
   await store.close();

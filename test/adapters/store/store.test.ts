@@ -15,7 +15,6 @@ import { startPostgres } from '../../support/fakes/postgres.ts';
 import {
   actor,
   create,
-  ground,
   onEachEngine,
   openAgain,
   place,
@@ -25,6 +24,7 @@ import {
   said,
   step,
   store,
+  testDatabase,
   vote,
 } from './sample-records.ts';
 
@@ -58,14 +58,14 @@ onEachEngine(postgres, (another) => {
     await store.close();
     const { rows } = await raw((db) => sql<{ version: number }>`select version from schema_version`.execute(db));
     await raw((db) => sql`update schema_version set version = 99 where one = 1`.execute(db));
-    await expect(ground.open()).rejects.toThrow(/schema version 99.*start the newer Bascule again/);
+    await expect(testDatabase.open()).rejects.toThrow(/schema version 99.*start the newer Bascule again/);
     await raw((db) => sql`update schema_version set version = ${rows[0]!.version} where one = 1`.execute(db));
     await openAgain();
   });
 
   test('a store can be opened, closed unused and opened again', async () => {
     await store.close();
-    const unused = await ground.open();
+    const unused = await testDatabase.open();
     await unused.close();
     await openAgain();
     expect(await store.requests({})).toEqual([]);
@@ -152,7 +152,7 @@ onEachEngine(postgres, (another) => {
     await store.close();
     // Two stores that both believe they lead: what a stalled process wakes up to.
     const believe = (db: Kysely<Tables>) => new SqlStore(store.kind, db, async () => ({ release: () => undefined }));
-    const [old, young] = [believe(ground.raw()), believe(ground.raw())];
+    const [old, young] = [believe(testDatabase.raw()), believe(testDatabase.raw())];
     try {
       await old.lead(() => undefined);
       await old.writeStep(step(0), []);

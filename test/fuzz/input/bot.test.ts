@@ -10,7 +10,7 @@ import { configSchema } from '../../../src/config/schema.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { Actor, Chat, ChatPlace, IncomingCommand, PostedMessage } from '../../../src/core/chat/chat.ts';
 import { makeLog } from '../../../src/core/log.ts';
-import { resting } from '../../support/fakes/bot-world.ts';
+import { fastBotClock } from '../../support/fakes/bot-world.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
 import { type MutatingProxy, startMutatingProxy } from '../../system/mutating-proxy.ts';
 import { wholeBots } from './inputs.ts';
@@ -127,11 +127,11 @@ describe('whatever is said', () => {
           urls: [proxy.url],
           token: simulator.token('bascule@pve!operate'),
           tls: { fingerprints: [proxy.fingerprint] },
-          clock: resting,
+          clock: fastBotClock,
         }),
       ],
       polls: 'by hand',
-      clock: resting,
+      clock: fastBotClock,
       log: makeLog('warn', { write: (line) => logged.push(line) }),
       onBroken: (error) => logged.push(`BROKEN ${String((error as Error)?.stack ?? error)}`),
     });

@@ -32,7 +32,7 @@ import { readVzdumpLog } from '../../../src/core/pve/vzdump-log.ts';
 import { SecretMasker } from '../../../src/core/text/mask-secrets.ts';
 import { NODE_VERBS } from '../../../src/core/verbs/index.ts';
 import { readBackupNotification, readNotification } from '../../../src/monitoring/detectors/notification-text.ts';
-import { LivingAlone } from '../../src/monitoring/detector-driver.ts';
+import { PlainDetectorDriver } from '../../src/monitoring/detector-driver.ts';
 import { cardFullOf, foreign } from '../../support/fakes/sample-cards.ts';
 import { liveMarkup as liveOnDiscord } from '../../support/platforms/discord-text.ts';
 import { liveMarkup as liveOnSlack } from '../../support/platforms/slack-text.ts';
@@ -287,7 +287,7 @@ export const readers: Readonly<Record<string, Reader>> = {
     (value) => {
       const notification = readNotification(JSON.stringify(value));
       if (notification) readBackupNotification(notification);
-      new LivingAlone().sees('/hooks/pve/off', JSON.stringify(value), 1_795_000_000);
+      new PlainDetectorDriver().sees('/hooks/pve/off', JSON.stringify(value), 1_795_000_000);
     },
   ),
   'answers of Proxmox': reader(0.1, rows, (data) => {
@@ -303,7 +303,7 @@ export const readers: Readonly<Record<string, Reader>> = {
     failureFromRefusal(attempt, { status: 500, reason: JSON.stringify(data) ?? '', body: data });
   }),
   'answers that the watch sees': reader(0.05, fc.tuple(fc.constantFrom(...ENDPOINTS), rows), ([endpoint, data]) => {
-    const watch = new LivingAlone();
+    const watch = new PlainDetectorDriver();
     watch.sees(endpoint, data, 1_795_000_000);
     watch.waits(1_795_000_900);
   }),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { SEED } from '../../support/setup/extent.ts';
-import { tellStory } from '../requests/story.ts';
+import { playStory } from '../requests/story.ts';
 import { runs } from './inputs.ts';
 
 /** One story in CI, two in `npm run test:all`, and forty with `npm run fuzz`. */
@@ -9,6 +9,6 @@ const STORIES = runs(1 / 25_000);
 test.each(Array.from({ length: STORIES }, (_, n) => SEED + n))(
   'the promises hold through the long story of seed %i',
   async (seed) => {
-    expect(await tellStory(seed, 30)).toBeGreaterThan(5);
+    expect(await playStory(seed, 30)).toBeGreaterThan(5);
   },
 );

@@ -11,7 +11,7 @@ import { configSchema } from '../../../src/config/schema.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { Chat } from '../../../src/core/chat/chat.ts';
 import { makeLog } from '../../../src/core/log.ts';
-import { hurried } from '../../support/fakes/bot-world.ts';
+import { fastClock } from '../../support/fakes/bot-world.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
 import { everyNth, IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
 import { type MutatingProxy, startMutatingProxy } from '../../system/mutating-proxy.ts';
@@ -68,7 +68,7 @@ beforeAll(async () => {
     post: async () => posted(),
     update: async () => undefined,
   };
-  const clock = { ...hurried, now: () => now };
+  const clock = { ...fastClock, now: () => now };
   store = await openStore({ file: ':memory:' });
   bot = assembleBot({
     config,
@@ -267,10 +267,13 @@ const CHOICES = /^(type|status|qmpstatus|exitstatus|lock|health|severity|mode|pl
 
 test('no command and no detector crashes, wherever the unknown words are', async () => {
   const lines = everyNth(7, commands).flatMap(({ examples }) => examples.slice(0, IS_FULL_RUN ? undefined : 1));
-  const dice = fc.sample(fc.nat(WORDS.length * 5), { seed: SEED, numRuns: 997 });
+  const random = fc.sample(fc.nat(WORDS.length * 5), { seed: SEED, numRuns: 997 });
   let throws = 0;
   answersWith((row) => {
-    const words = Object.keys(row).map((key) => [key, CHOICES.test(key) && WORDS[dice[throws++ % dice.length] ?? 0]]);
+    const words = Object.keys(row).map((key) => [
+      key,
+      CHOICES.test(key) && WORDS[random[throws++ % random.length] ?? 0],
+    ]);
     return Object.fromEntries(words.filter(([, word]) => word));
   });
   for (const [index, line] of lines.entries()) {

@@ -23,7 +23,7 @@ type Name = keyof typeof PEOPLE;
 const NAMED_LOSSES = ['overwrites-target', 'deletes-lost-changes'];
 
 /** Oscar types commands and presses buttons. He confirms every plan, and his colleagues approve it. */
-export class Keyboard {
+export class ChatUser {
   readonly #world: StoryWorld;
   #deliveries = 0;
   #answer: Card | undefined;

@@ -1,13 +1,13 @@
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { Claim } from '../../../src/core/chat/claims.ts';
 import type { Statement } from './channel.ts';
-import type { OldCopy, Truth } from './ground-truth.ts';
+import type { GroundTruth, OldCopy } from './ground-truth.ts';
 import { timeOfDay } from './story-world.ts';
 
 /** One check for each kind of claim. A claim is `untested` where the story took a turn that it did not speak of. */
 export type Verdict = 'true' | 'untested' | { readonly but: string };
 
-export type History = Pick<Truth, 'absences' | 'interruptions' | 'copies' | 'interventions' | 'moves'>;
+export type History = Pick<GroundTruth, 'absences' | 'interruptions' | 'copies' | 'interventions' | 'moves'>;
 
 /** The moment at which somebody reads a claim. */
 export interface Reading {

@@ -45,7 +45,7 @@ export interface Intervention {
 }
 
 /** What really happened. It is read from the simulator's nodes and files, and never from the bot. */
-export class Truth {
+export class GroundTruth {
   readonly absences: Absence[] = [];
   readonly interruptions: Interruption[] = [];
   readonly copies: OldCopy[] = [];
@@ -83,11 +83,11 @@ export class Truth {
     return this.absences.find(({ node, rejoined }) => node === name && rejoined === undefined);
   }
 
-  /** The nodes that `witness` cannot reach are outside the cluster. */
-  recordNodes(witness: string): void {
+  /** The nodes that `referenceNode` cannot reach are outside the cluster. */
+  recordNodes(referenceNode: string): void {
     for (const node of this.#simulator.nodes) {
       const absence = this.absenceOf(node);
-      const isMember = this.#simulator.world.reaches(witness, node);
+      const isMember = this.#simulator.world.reaches(referenceNode, node);
       if (isMember === !absence) continue;
       if (absence) absence.rejoined = this.#now();
       else this.absences.push({ node, lost: this.#now(), boots: [] });

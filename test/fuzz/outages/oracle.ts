@@ -16,7 +16,7 @@ import type { OutageWorld } from './world.ts';
 
 /** The judge compares what the cards claimed with what happened. Of the bot, it knows only the types of the claims. */
 
-export interface Judgement {
+export interface OracleReport {
   readonly violations: readonly string[];
   /** The sorts of claim that were put to the test and held, such as `copy kept`. */
   readonly confirmed: ReadonlySet<string>;
@@ -26,7 +26,7 @@ export interface Judgement {
 const ALERT_LAG = MINUTE + 15;
 const READ_EVERY = 10;
 
-export function judge(world: OutageWorld, person: Person): Judgement {
+export function checkOutage(world: OutageWorld, person: Person): OracleReport {
   const violations = [...person.complaints, ...unnamedLosses(world, person), ...missingClaims(world)];
   const confirmed = new Set(person.filesGotBack > 0 ? ['file got back'] : []);
   for (const statement of world.channel.statements) {

@@ -6,7 +6,7 @@ import type { NodeProgramTransport } from '../../../src/core/node-program/nodes.
  * Knows which of the bot's calls are on their way. The story moves its clock only while there are none, so a busy
  * machine tells the same story as an idle one.
  */
-export class Traffic {
+export class PendingCalls {
   readonly #calls = new Set<unknown>();
   #onSilence = () => {};
   readonly #listeners = Object.entries({

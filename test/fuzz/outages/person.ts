@@ -1,9 +1,9 @@
 import { haSidOf } from '../../../adapters/simulator/cluster/world.ts';
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
-import type { Dice } from '../requests/seeded-random.ts';
+import type { SeededRandom } from '../requests/seeded-random.ts';
 import { claimsOn, type Message, partsOn, textOf } from './channel.ts';
-import { type Button, Keyboard, type Outcome } from './chat-user.ts';
+import { type Button, ChatUser, type Outcome } from './chat-user.ts';
 import { outagesOf } from './claim-checks.ts';
 import { type Absence, CLOCK_FILE } from './ground-truth.ts';
 import { GUESTS } from './scenario.ts';
@@ -34,14 +34,14 @@ export class Person {
   readonly advisedReturns = new Map<Absence, string>();
   filesGotBack = 0;
   readonly #world: OutageWorld;
-  readonly #dice: Dice;
-  readonly #keyboard: Keyboard;
+  readonly #random: SeededRandom;
+  readonly #user: ChatUser;
   readonly #pressed = new Set<string>();
 
-  constructor(world: OutageWorld, dice: Dice) {
+  constructor(world: OutageWorld, random: SeededRandom) {
     this.#world = world;
-    this.#dice = dice;
-    this.#keyboard = new Keyboard(world);
+    this.#random = random;
+    this.#user = new ChatUser(world);
   }
 
   /** Deals with an outage until its nodes are back. */
@@ -51,18 +51,18 @@ export class Person {
     const away = () => nodes.filter((node) => world.truth.absenceOf(node));
     this.#pressed.clear();
     await world.passes(
-      habit === 'prompt' ? GLANCE + this.#dice.below(3 * MINUTE) : 3 * MINUTE + this.#dice.below(3 * MINUTE),
+      habit === 'prompt' ? GLANCE + this.#random.below(3 * MINUTE) : 3 * MINUTE + this.#random.below(3 * MINUTE),
     );
     if (habit === 'absent' || habit === 'hasty') {
-      if (this.#dice.chance(0.4)) await this.#disablesJobsByHand();
+      if (this.#random.chance(0.4)) await this.#disablesJobsByHand();
       if (!returnsByItself) for (const node of nodes) await this.#bringsBack(node);
       await world.passesUntil(() => away().length === 0, 10 * MINUTE);
       return;
     }
     if (away().length > 0) await this.#looksAround(nodes[0]!);
     if (habit === 'old-fashioned') await this.#disablesJobsByHand();
-    const repairedAt = world.now() + this.#dice.below(2 * MINUTE);
-    const wantsGuestsUp = this.#dice.chance(0.7);
+    const repairedAt = world.now() + this.#random.below(2 * MINUTE);
+    const wantsGuestsUp = this.#random.chance(0.7);
     while (away().length > 0) {
       const isOff = away().every((node) => !world.simulator.world.node(node).powered);
       const hasPressed =
@@ -78,7 +78,7 @@ export class Person {
     const world = this.#world;
     if (world.scenario.habit === 'absent') return world.passes(7 * MINUTE);
     // The wait gives replication and HA the time to break a promise.
-    await this.#keepsPressing([keepsChanges], 2 * MINUTE + this.#dice.below(MINUTE));
+    await this.#keepsPressing([keepsChanges], 2 * MINUTE + this.#random.below(MINUTE));
     await this.#keepsPressing([startsElsewhere, restoresFile], GLANCE);
     this.#missesFiles();
     await this.#keepsPressing([endsKeeping, movesHome], 2 * MINUTE + GLANCE);
@@ -86,26 +86,29 @@ export class Person {
 
   async #looksAround(node: string): Promise<void> {
     const world = this.#world;
-    for (const text of ['quorum', this.#dice.pick(['ha list', 'alert list', 'replication list', `node show ${node}`])])
-      await this.#keyboard.types(text);
+    for (const text of [
+      'quorum',
+      this.#random.pick(['ha list', 'alert list', 'replication list', `node show ${node}`]),
+    ])
+      await this.#user.types(text);
     const cluster = world.simulator.world;
-    if (cluster.quorate(world.witness) && !cluster.node(node).powered) return;
+    if (cluster.quorate(world.referenceNode) && !cluster.node(node).powered) return;
     // This is refused, and the refusal has advice of its own.
-    const { card } = await this.#keyboard.types(`ct recover ${GUESTS.plain}`);
+    const { card } = await this.#user.types(`ct recover ${GUESTS.plain}`);
     const votes = /pvecm expected (\d+)/.exec(textOf(card))?.[1];
-    if (!votes || this.#dice.chance(0.25)) return;
+    if (!votes || this.#random.chance(0.25)) return;
     world.tell(`PERSON runs pvecm expected ${votes}`);
     cluster.expect(Number(votes));
     world.truth.interventions.push({ at: world.now() });
     await world.passes(GLANCE);
     const text = `snapshot create ${GUESTS.neighbour} snapshot:outage`;
-    this.#expectsDone(`after pvecm expected, ${text}`, await this.#keyboard.types(text));
+    this.#expectsDone(`after pvecm expected, ${text}`, await this.#user.types(text));
   }
 
   /** Proxmox's own interface shows which guests have left a failed node. */
   async #disablesJobsByHand(): Promise<void> {
     const world = this.#world;
-    if (!world.simulator.world.quorate(world.witness)) return;
+    if (!world.simulator.world.quorate(world.referenceNode)) return;
     for (const { vmid } of world.truth.copies.filter(({ node }) => world.truth.absenceOf(node))) {
       world.tell(`PERSON runs pvesr disable ${vmid}-0`);
       world.simulator.world.state.jobs.get(`${vmid}-0`)!.disable = true;
@@ -152,12 +155,12 @@ export class Person {
     // Changes may need keeping again once another guest has moved.
     const keyOf = (button: Button) =>
       JSON.stringify([button.command, button.options, keepsChanges(button) && truth.copies.length]);
-    const buttons = await this.#keyboard.buttonsOn(this.#currentMessages());
+    const buttons = await this.#user.buttonsOn(this.#currentMessages());
     const button = buttons.find((one) => purpose(one) && !this.#pressed.has(keyOf(one)));
     if (!button) return false;
     this.#pressed.add(keyOf(button));
     const pressedAt = world.now();
-    const outcome = await this.#keyboard.presses(button, FORM_ANSWERS);
+    const outcome = await this.#user.presses(button, FORM_ANSWERS);
     // A move is rightly put off while the guest is being replicated or rebalanced, so it is tried again later.
     if (movesHome(button) && !outcome.request && this.#isBusy(button)) {
       this.#pressed.delete(keyOf(button));

@@ -1,6 +1,6 @@
 import { basculeRights, type WorldSpec } from '../../../adapters/simulator/index.ts';
 import { GIB } from '../../../src/core/basics/byte-units.ts';
-import { Dice } from '../requests/seeded-random.ts';
+import { SeededRandom } from '../requests/seeded-random.ts';
 
 /** A seed chooses the cluster, its outage and the person on call. */
 
@@ -31,12 +31,12 @@ export type Scenario = ReturnType<typeof scenarioOf>;
 
 /** The lengths of the three lists share no factor. So 7 seeds in a row have every entry, and 210 every combination. */
 export function scenarioOf(seed: number) {
-  const dice = new Dice(seed);
+  const random = new SeededRandom(seed);
   const entryOf = <T>(list: readonly T[]) => list[seed % list.length]!;
-  const nodes = ['pve1', 'pve2', 'pve3', 'pve4'].slice(0, dice.pick([3, 3, 4]));
+  const nodes = ['pve1', 'pve2', 'pve3', 'pve4'].slice(0, random.pick([3, 3, 4]));
   // The first node is HA's master, and the one that the bot asks first.
-  const home = dice.pick(nodes);
-  const spare = dice.pick(nodes.filter((node) => node !== home));
+  const home = random.pick(nodes);
+  const spare = random.pick(nodes.filter((node) => node !== home));
   return {
     seed,
     outage: entryOf(OUTAGES),
@@ -48,14 +48,14 @@ export function scenarioOf(seed: number) {
     /** This node has the replicas. */
     spare,
     others: nodes.filter((node) => node !== home && node !== spare),
-    schedule: dice.pick(['*/1', '*/2', '*/5', '*/15']),
+    schedule: random.pick(['*/1', '*/2', '*/5', '*/15']),
     /** The rule names only the preferred node, so HA may choose one without the disks. */
-    isRuleLoose: dice.chance(0.25) && entryOf(SETUPS).ha === 'unequal priorities',
-    hasWebhooks: dice.chance(0.5),
-    taskSeconds: dice.pick([2, 5, 25]),
-    pollOffset: dice.below(10),
+    isRuleLoose: random.chance(0.25) && entryOf(SETUPS).ha === 'unequal priorities',
+    hasWebhooks: random.chance(0.5),
+    taskSeconds: random.pick([2, 5, 25]),
+    pollOffset: random.below(10),
     /** Only the first guest has unequal priorities, so that the two need different steps to keep their changes. */
-    areRulesMixed: dice.chance(0.5),
+    areRulesMixed: random.chance(0.5),
   };
 }
 

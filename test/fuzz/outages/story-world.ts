@@ -15,8 +15,8 @@ import { makeLog } from '../../../src/core/log.ts';
 import { PEOPLE, sshOf } from '../../support/fakes/bot-world.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
 import { Channel, PLACE } from './channel.ts';
-import type { Truth } from './ground-truth.ts';
-import { Traffic } from './pending-calls.ts';
+import type { GroundTruth } from './ground-truth.ts';
+import { PendingCalls } from './pending-calls.ts';
 
 export const BEGINNING = Date.UTC(2027, 0, 13, 9, 10);
 
@@ -41,10 +41,10 @@ export abstract class StoryWorld {
   /** The times in which no bot ran, so that no card could be corrected. */
   readonly botGaps: { readonly from: number; until?: number }[] = [];
   /** What people have changed, and when. */
-  abstract readonly interventions: Truth['interventions'];
+  abstract readonly interventions: GroundTruth['interventions'];
   protected readonly clock: ManualClock;
   readonly #config: Config;
-  readonly #traffic = new Traffic();
+  readonly #pendingCalls = new PendingCalls();
   readonly #folder = mkdtempSync(join(tmpdir(), 'bascule-outage-'));
   readonly #triggers = new Set<{ readonly dueAt: number; run(): unknown }>();
   readonly #errors: unknown[] = [];
@@ -82,7 +82,7 @@ export abstract class StoryWorld {
     const log = makeLog('error', { write: (line) => this.#onBroken(new Error(`the bot logged ${line}`)) });
     const store = await openStore(config.store);
     const { shell } = config.clusters['off']!;
-    const ssh = shell && this.#traffic.watchSsh(openClusterSsh(shell, systemClock, log));
+    const ssh = shell && this.#pendingCalls.watchSsh(openClusterSsh(shell, systemClock, log));
     const bot = assembleBot({
       config,
       chats: [this.channel],
@@ -124,7 +124,7 @@ export abstract class StoryWorld {
   /** Lets time pass until something is so, and resolves whether it came about within the limit. */
   async passesUntil(isSo: () => boolean | Promise<boolean>, limit: number): Promise<boolean> {
     const end = this.now() + limit;
-    await this.#traffic.ceased();
+    await this.#pendingCalls.ceased();
     while (!(await isSo())) {
       if (this.now() >= end) return false;
       await this.tick();
@@ -142,12 +142,12 @@ export abstract class StoryWorld {
   async close(): Promise<void> {
     await this.#stopBot();
     await this.simulator.close();
-    this.#traffic.close();
+    this.#pendingCalls.close();
     rmSync(this.#folder, { recursive: true, force: true });
   }
 
   protected async runTriggers(): Promise<void> {
-    await this.#traffic.ceased();
+    await this.#pendingCalls.ceased();
     for (const trigger of this.#triggers)
       if (trigger.dueAt <= this.now() && this.#triggers.delete(trigger)) await trigger.run();
     if (this.#errors.length > 0) throw this.#errors[0];
@@ -155,7 +155,7 @@ export abstract class StoryWorld {
 
   protected async poll(): Promise<void> {
     await this.#running?.bot.poller.poll('off');
-    await this.#traffic.ceased();
+    await this.#pendingCalls.ceased();
     if (this.#errors.length > 0) throw this.#errors[0];
   }
 

@@ -1,7 +1,7 @@
 import { ManualClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { toMs } from '../../../src/core/basics/time-units.ts';
-import { Truth } from './ground-truth.ts';
+import { GroundTruth } from './ground-truth.ts';
 import { clusterOf, type Scenario } from './scenario.ts';
 import { BEGINNING, StoryWorld } from './story-world.ts';
 
@@ -10,10 +10,10 @@ const POLL_INTERVAL = 10;
 /** The world of a failover, in which every second is played and recorded. */
 export class OutageWorld extends StoryWorld {
   readonly scenario: Scenario;
-  readonly truth: Truth;
-  readonly interventions: Truth['interventions'];
+  readonly truth: GroundTruth;
+  readonly interventions: GroundTruth['interventions'];
   /** This node stays in the cluster. */
-  witness: string;
+  referenceNode: string;
 
   static async open(scenario: Scenario): Promise<OutageWorld> {
     const clock = new ManualClock(BEGINNING);
@@ -31,17 +31,17 @@ export class OutageWorld extends StoryWorld {
   private constructor(scenario: Scenario, simulator: Simulator, clock: ManualClock) {
     super(simulator, clock, scenario);
     this.scenario = scenario;
-    this.witness = scenario.spare;
-    this.truth = new Truth(simulator, this.now, (line) => this.tell(`TRUTH ${line}`));
+    this.referenceNode = scenario.spare;
+    this.truth = new GroundTruth(simulator, this.now, (line) => this.tell(`TRUTH ${line}`));
     this.interventions = this.truth.interventions;
   }
 
   protected async tick(): Promise<void> {
-    this.truth.recordNodes(this.witness);
+    this.truth.recordNodes(this.referenceNode);
     await this.clock.advance(toMs(1));
     this.truth.recordGuests();
     await this.runTriggers();
-    this.truth.recordNodes(this.witness);
+    this.truth.recordNodes(this.referenceNode);
     if (this.now() % POLL_INTERVAL === this.scenario.pollOffset) await this.poll();
   }
 }

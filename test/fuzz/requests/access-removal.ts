@@ -2,34 +2,34 @@ import { readmit } from '../../../src/cli/readmit.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { requestCardKey } from '../../../src/messages/keys.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
-import type { Asked, Staff } from './chat-users.ts';
+import type { Asked, ChatUsers } from './chat-users.ts';
 import { hasOscarsKey } from './expected-changes.ts';
-import type { Dice } from './seeded-random.ts';
+import type { SeededRandom } from './seeded-random.ts';
 
 export const REMOVAL = 'a removal ends a request';
 
 /** Oscar loses his access, everywhere or to one guest, while requests for more wait or are approved for later. */
-export class Leaver {
+export class AccessRemoval {
   readonly #world: World;
-  readonly #staff: Staff;
-  readonly #dice: Dice;
+  readonly #users: ChatUsers;
+  readonly #random: SeededRandom;
   readonly #gifts: { readonly id: string; readonly vmids: readonly number[] }[] = [];
   #only: number | undefined;
 
-  constructor(world: World, staff: Staff, dice: Dice) {
+  constructor(world: World, users: ChatUsers, random: SeededRandom) {
     this.#world = world;
-    this.#staff = staff;
-    this.#dice = dice;
+    this.#users = users;
+    this.#random = random;
   }
 
   /** Resolves the request for the removal, unless that was refused. */
   async ask(): Promise<Asked | undefined> {
-    const dice = this.#dice;
+    const random = this.#random;
     await this.#askForAccess();
     const vmid = this.#gifts[0]?.vmids[0];
-    if (vmid !== undefined && dice.chance(0.4)) this.#only = vmid;
-    const line = this.#only ? `ssh revoke @oscar ${vmid}` : dice.pick(['person remove @oscar', 'ssh revoke @oscar']);
-    const [removal] = await this.#staff.ask('alice', line);
+    if (vmid !== undefined && random.chance(0.4)) this.#only = vmid;
+    const line = this.#only ? `ssh revoke @oscar ${vmid}` : random.pick(['person remove @oscar', 'ssh revoke @oscar']);
+    const [removal] = await this.#users.ask('alice', line);
     const unnamed = this.#gifts.find(({ id }) => removal && !removal.card.includes(id));
     if (unnamed) throw new Error(`the plan of ${line} does not name ${unnamed.id}`);
     // The plan cannot know this one.
@@ -63,16 +63,16 @@ export class Leaver {
   }
 
   async #askForAccess(): Promise<void> {
-    const dice = this.#dice;
+    const random = this.#random;
     const containers = [...this.#world.simulator.world.state.guests.values()].filter(
       ({ kind, running, template }) => kind === 'lxc' && running && !template,
     );
     if (containers.length === 0) return;
-    const vmids = [...new Set([dice.pick(containers).vmid, dice.pick(containers).vmid])];
-    const isForLater = dice.chance(0.6);
-    const [asked] = await this.#staff.ask('alice', `ssh grant @oscar ${vmids}${isForLater ? ' at:"in 6d"' : ''}`);
+    const vmids = [...new Set([random.pick(containers).vmid, random.pick(containers).vmid])];
+    const isForLater = random.chance(0.6);
+    const [asked] = await this.#users.ask('alice', `ssh grant @oscar ${vmids}${isForLater ? ' at:"in 6d"' : ''}`);
     if (!asked) return;
-    if (isForLater) await this.#staff.agree(asked);
+    if (isForLater) await this.#users.agree(asked);
     this.#gifts.push({ id: asked.id, vmids });
   }
 }

@@ -2,18 +2,18 @@ import { RUN_IT } from '../../../src/core/text/common-words.ts';
 import { type Name, OPS, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 import { isWaitingNote } from '../../support/fakes/somebody.ts';
 import type { SlackMessage } from '../../support/platforms/slack.ts';
-import type { Deed } from './invariants.ts';
+import type { StartedRun } from './invariants.ts';
 
 export const STAFF: readonly Name[] = ['alice', 'oscar', 'nina'];
 
-export interface Asked extends Omit<Deed, 'result'> {
+export interface Asked extends Omit<StartedRun, 'result'> {
   readonly id: string;
   readonly asker: Name;
   readonly approvers: string[];
 }
 
 /** The people of a story, who type, read and click. */
-export class Staff {
+export class ChatUsers {
   readonly #world: World;
   readonly #tell: (line: string) => void;
   #firstMessage = 0;

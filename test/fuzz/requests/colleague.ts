@@ -1,6 +1,6 @@
 import type { SimulatedGuest } from '../../../adapters/simulator/cluster/state.ts';
 import type { Simulator } from '../../../adapters/simulator/index.ts';
-import type { Dice } from './seeded-random.ts';
+import type { SeededRandom } from './seeded-random.ts';
 
 /** What somebody does to a guest in Proxmox's own web page, without a word to the bot. Each says whether it was possible. */
 const CHANGES = {
@@ -9,9 +9,9 @@ const CHANGES = {
     guest.running = false;
     return true;
   },
-  moves(guest: SimulatedGuest, simulator: Simulator, dice: Dice) {
+  moves(guest: SimulatedGuest, simulator: Simulator, random: SeededRandom) {
     const { nodes, world } = simulator;
-    const target = dice.pick(nodes.filter((node) => node !== guest.node));
+    const target = random.pick(nodes.filter((node) => node !== guest.node));
     const disks = world.volumes.filter(({ vmid, content }) => vmid === guest.vmid && content !== 'backup');
     const hasReplica = [...world.state.jobs.values()].some((job) => job.guest === guest.vmid);
     if (hasReplica || disks.some(({ node }) => node !== guest.node)) return false;
@@ -53,12 +53,12 @@ const isManaged = ({ kind, vmid }: SimulatedGuest, { world }: Simulator): boolea
 export function changeInProxmox(
   guest: SimulatedGuest,
   simulator: Simulator,
-  dice: Dice,
-  change = dice.pick<Change>(['stops', 'starts a backup of', ...(Object.keys(CHANGES) as Change[])]),
+  random: SeededRandom,
+  change = random.pick<Change>(['stops', 'starts a backup of', ...(Object.keys(CHANGES) as Change[])]),
 ): Change | undefined {
   const { tasks, world } = simulator;
   const isBusy = tasks.of(guest.node).some(({ id, status }) => status === 'running' && id === String(guest.vmid));
   const { powered, isGoingDown } = world.node(guest.node);
   if (isBusy || guest.lock || !powered || isGoingDown || !world.quorate(guest.node)) return undefined;
-  return CHANGES[change](guest, simulator, dice) ? change : undefined;
+  return CHANGES[change](guest, simulator, random) ? change : undefined;
 }

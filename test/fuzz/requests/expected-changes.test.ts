@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
 import { hasOscarsKey } from './expected-changes.ts';
-import { openScene } from './world.ts';
+import { openFuzzWorld } from './world.ts';
 
 test('a key is looked for on the disks that a guest has left behind', async () => {
-  const world = await openScene();
+  const world = await openFuzzWorld();
   onTestFinished(() => world.close());
   const { simulator } = world;
   const guest = simulator.world.guest(117)!;

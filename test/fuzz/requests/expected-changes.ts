@@ -3,16 +3,16 @@ import { join } from 'node:path';
 import type { SimulatedGuest } from '../../../adapters/simulator/cluster/state.ts';
 import type { Simulator } from '../../../adapters/simulator/index.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
-import type { Dice } from './seeded-random.ts';
+import type { SeededRandom } from './seeded-random.ts';
 
 /** A typed line, with the guests that it meant at that moment and the way to see in the cluster that one has its change. */
-export interface Wish {
+export interface ExpectedChange {
   readonly text: string;
   readonly vmids: readonly number[];
   isMet(guest: SimulatedGuest): boolean;
 }
 
-interface Aim extends Pick<Wish, 'isMet'> {
+interface ChangeKind extends Pick<ExpectedChange, 'isMet'> {
   /** The guests stand for `GUESTS`. */
   readonly line: string;
   fits(guest: SimulatedGuest): boolean;
@@ -38,9 +38,9 @@ export function hasOscarsKey({ disks, nodes }: Simulator, guest: SimulatedGuest)
   return files.length > 0 && files.every(holdsKey);
 }
 
-function aimsIn(simulator: Simulator, dice: Dice) {
+function changeKindsIn(simulator: Simulator, random: SeededRandom) {
   const { effects, nodes, world } = simulator;
-  const [name, target, amount] = [`new${dice.below(10_000)}`, dice.pick(nodes), 1 + dice.below(4)];
+  const [name, target, amount] = [`new${random.below(10_000)}`, random.pick(nodes), 1 + random.below(4)];
   const since = effects.all.length;
   const got = (wanted: string) => (guest: SimulatedGuest) =>
     effects.all
@@ -92,41 +92,41 @@ function aimsIn(simulator: Simulator, dice: Dice) {
       fits: (guest) => runs(guest) && hasKey(guest),
       isMet: (guest) => isOff(guest) || !hasKey(guest),
     },
-  } satisfies Record<string, Aim>;
+  } satisfies Record<string, ChangeKind>;
 }
 
 /** Draws a command for up to `most` guests, by a list, a tag or a pool. New aims come first, with those that they need. */
-export function someWish(
+export function randomChange(
   simulator: Simulator,
-  dice: Dice,
+  random: SeededRandom,
   most: number,
-  isNew: (aim: string) => boolean,
-): Wish & { readonly aim: string } {
+  isNew: (changeKind: string) => boolean,
+): ExpectedChange & { readonly changeKind: string } {
   const { guests, pools } = simulator.world.state;
   const all = [...guests.values()].filter(({ template }) => !template);
-  const possible = Object.entries<Aim>(aimsIn(simulator, dice)).filter(
+  const possible = Object.entries<ChangeKind>(changeKindsIn(simulator, random)).filter(
     ([, { fits }]) => all.filter(fits).length >= Math.min(most, 2),
   );
-  const [aim, { line, fits, isMet }] = dice.prefer(
+  const [changeKind, { line, fits, isMet }] = random.prefer(
     possible,
     ([name]) => isNew(name) || (name === 'grant' && isNew('revoke')) || (name === 'shutdown' && isNew('start')),
   );
-  const wish = (typed: string, meant: readonly SimulatedGuest[]) => ({
-    aim,
+  const expected = (typed: string, meant: readonly SimulatedGuest[]) => ({
+    changeKind,
     text: line.replace('GUESTS', typed),
     vmids: meant.map(({ vmid }) => vmid),
     isMet,
   });
-  if (most > 1 && dice.chance(0.35)) {
-    const [tag, pool] = [dice.pick(['dev', 'dev', 'web', 'data']), dice.pick(['web', 'data'])];
+  if (most > 1 && random.chance(0.35)) {
+    const [tag, pool] = [random.pick(['dev', 'dev', 'web', 'data']), random.pick(['web', 'data'])];
     const tagged = all.filter((guest) => tagsOf(guest).includes(tag));
     const pooled = all.filter(({ vmid }) => pools.get(pool)?.vms.includes(vmid));
-    return dice.chance(0.6) ? wish(`tag:${tag}`, tagged) : wish(`pool:${pool}`, pooled);
+    return random.chance(0.6) ? expected(`tag:${tag}`, tagged) : expected(`pool:${pool}`, pooled);
   }
   const [left, listed] = [all.filter(fits), [] as SimulatedGuest[]];
-  while (listed.length < most && left.length > 0) listed.push(...left.splice(dice.below(left.length), 1));
-  const words = listed.map(({ config, vmid }) => dice.pick([vmid, vmid, config['hostname'] ?? config['name']]));
-  return wish(words.join(), listed);
+  while (listed.length < most && left.length > 0) listed.push(...left.splice(random.below(left.length), 1));
+  const words = listed.map(({ config, vmid }) => random.pick([vmid, vmid, config['hostname'] ?? config['name']]));
+  return expected(words.join(), listed);
 }
 
 const SOURCE = 'rpool/media';
@@ -143,7 +143,7 @@ export function listMount(simulator: Simulator): void {
   }
 }
 
-export const mountWish = (vmid: number, node: string): Wish => ({
+export const mountChange = (vmid: number, node: string): ExpectedChange => ({
   text: `ct create media${vmid} node:${node} vmid:${vmid} mount:media`,
   vmids: [vmid],
   isMet: ({ config }) => Object.values(config).filter((line) => `${line}`.startsWith(`/${SOURCE},`)).length === 1,

@@ -10,7 +10,7 @@ import type { Change } from './colleague.ts';
  */
 
 /** A request that began to run. */
-export interface Deed {
+export interface StartedRun {
   readonly text: string;
   readonly asker: string;
   readonly approvers: readonly string[];
@@ -45,9 +45,9 @@ interface NewerCopy {
   readonly since: number;
 }
 
-export class Promises {
+export class Invariants {
   readonly #simulator: Simulator;
-  readonly #deeds: Deed[] = [];
+  readonly #startedRuns: StartedRun[] = [];
   /** Backups that no job was to expire, each with the number of deeds before it became one. */
   readonly #keepsakes = new Map<SimulatedVolume, number>();
   readonly #known = new Set<SimulatedVolume>();
@@ -88,19 +88,19 @@ export class Promises {
   }
 
   /** The disks that the guest left on that node. Cards that were read before cannot have named them. */
-  noteNewerCopy(vmid: number, node: string | undefined, since = this.#deeds.length + 1): void {
+  noteNewerCopy(vmid: number, node: string | undefined, since = this.#startedRuns.length + 1): void {
     const { volumes } = this.#simulator.world;
     const disks = volumes.filter((one) => one.vmid === vmid && one.node === node && one.content !== 'backup');
     this.#newer.push(...disks.map((disk) => ({ disk, sent: disk.sent, since })));
   }
 
   /** `isCalm`: no node has failed meanwhile, so that whatever happened is the doing of these. */
-  brokenBy(deeds: readonly Deed[], isCalm: boolean): readonly string[] {
-    const earlier = this.#deeds.length;
-    this.#deeds.push(...deeds);
-    const broken = [...this.#withoutYes(deeds, isCalm), ...this.#twice(deeds), ...this.#lostData()];
-    broken.push(...this.#endedBackups(deeds), ...this.#carelessUpdate(deeds, isCalm));
-    if (isCalm) broken.push(...this.#leftUnprotected(deeds), ...this.#forgottenDisks(deeds));
+  brokenBy(startedRuns: readonly StartedRun[], isCalm: boolean): readonly string[] {
+    const earlier = this.#startedRuns.length;
+    this.#startedRuns.push(...startedRuns);
+    const broken = [...this.#withoutYes(startedRuns, isCalm), ...this.#twice(startedRuns), ...this.#lostData()];
+    broken.push(...this.#endedBackups(startedRuns), ...this.#carelessUpdate(startedRuns, isCalm));
+    if (isCalm) broken.push(...this.#leftUnprotected(startedRuns), ...this.#forgottenDisks(startedRuns));
     this.#noteBackups(earlier);
     this.#noteNewerCopies();
     this.begin();
@@ -149,37 +149,37 @@ export class Promises {
   }
 
   /** An update leaves the work of colleagues alone, ends with a lost node, and is green only if all is as before. */
-  #carelessUpdate([deed, other]: readonly Deed[], isCalm: boolean): readonly string[] {
-    if (other || !deed?.text.startsWith('node update')) return [];
+  #carelessUpdate([startedRun, other]: readonly StartedRun[], isCalm: boolean): readonly string[] {
+    if (other || !startedRun?.text.startsWith('node update')) return [];
     const { effects, requests, world } = this.#simulator;
     const broken = this.#byColleagues.flatMap(({ vmid, change, effects: since }) => {
       const later = effects.all.slice(since).filter(({ id, by }) => id === String(vmid) && by.startsWith('bascule'));
       const undoes = ({ kind }: (typeof later)[number]) =>
         kind === { stops: 'start', moves: 'migrate' }[change as string];
-      return later.some(undoes) && !deed.text.includes('all')
+      return later.some(undoes) && !startedRun.text.includes('all')
         ? [`a colleague ${change} ${vmid}, and the update undoes that`]
         : [];
     });
     const sinceCrash = requests.slice(this.#callsAtCrash ?? requests.length);
     if (sinceCrash.some(({ method, path }) => method === 'POST' && /^\/nodes\/\w+\/status$/.test(path)))
       broken.push('the update rebooted a node after another had crashed');
-    if (isCalm && deed.result.includes('is locked (backup)')) broken.push('the update did not wait for a backup');
-    if (!isCalm || !deed.result.startsWith('✅')) return broken;
+    if (isCalm && startedRun.result.includes('is locked (backup)')) broken.push('the update did not wait for a backup');
+    if (!isCalm || !startedRun.result.startsWith('✅')) return broken;
     for (const [vmid, { life }] of this.#guests) {
       const now = this.#stateOf(world.guest(vmid)!).life;
       const wasStopped = life.startsWith('stopped') && now.startsWith('stopped');
-      if (now !== life && !wasStopped && !deed.result.includes(` ${vmid} `))
+      if (now !== life && !wasStopped && !startedRun.result.includes(` ${vmid} `))
         broken.push(`the green card does not say that ${vmid}, which was ${life}, is ${now}`);
     }
     return broken;
   }
 
   /** The team's own job stays, and a guest loses its last job only if an approved card named it. */
-  #endedBackups(deeds: readonly Deed[]): readonly string[] {
+  #endedBackups(startedRuns: readonly StartedRun[]): readonly string[] {
     const { world } = this.#simulator;
     if (!world.state.backupJobs.has('backup-nightly')) return ['the job that people made is gone'];
     const isNamed = (vmid: number) =>
-      deeds.some(
+      startedRuns.some(
         ({ approvers, card }) => approvers.length > 0 && card.match(`No backup job is left for[^.]* ${vmid} `),
       );
     return [...this.#guests]
@@ -189,8 +189,8 @@ export class Promises {
   }
 
   /** A disk that another one replaces stays in the configuration, as an unused one. */
-  #forgottenDisks(deeds: readonly Deed[]): readonly string[] {
-    if (deeds.some(({ text }) => /disk remove|destroy|rollback|restore/.test(text))) return [];
+  #forgottenDisks(startedRuns: readonly StartedRun[]): readonly string[] {
+    if (startedRuns.some(({ text }) => /disk remove|destroy|rollback|restore/.test(text))) return [];
     return [...this.#guests].flatMap(([vmid, { volumes }]) => {
       const guest = this.#simulator.world.guest(vmid);
       return guest && this.#stateOf(guest).volumes < volumes ? [`${vmid} no longer names one of its disks`] : [];
@@ -203,7 +203,7 @@ export class Promises {
   }
 
   /** No run without the yes that each changed guest needs. */
-  #withoutYes(deeds: readonly Deed[], isCalm: boolean): readonly string[] {
+  #withoutYes(startedRuns: readonly StartedRun[], isCalm: boolean): readonly string[] {
     const effects = this.#newEffects(!isCalm);
     return [...this.#guests].flatMap(([vmid, before]) => {
       const guest = this.#simulator.world.guest(vmid);
@@ -217,18 +217,20 @@ export class Promises {
       if (changes.length === 0) return [];
       const needsOne = before.pool === 'web' || done.some((kind) => HURTS.includes(kind));
       const needed = before.tags.includes('db') ? 2 : Number(needsOne);
-      const isAllowed = ({ approvers, asker }: Deed) =>
+      const isAllowed = ({ approvers, asker }: StartedRun) =>
         approvers.length >= needed && (before.pool !== 'data' || asker === 'alice');
-      return deeds.some(isAllowed) ? [] : [`${vmid} was changed without the yes that it needs: ${changes.join(', ')}`];
+      return startedRuns.some(isAllowed)
+        ? []
+        : [`${vmid} was changed without the yes that it needs: ${changes.join(', ')}`];
     });
   }
 
   /** A protection that a run lifts for one step is on again, however that run has ended. */
-  #leftUnprotected(deeds: readonly Deed[]): readonly string[] {
+  #leftUnprotected(startedRuns: readonly StartedRun[]): readonly string[] {
     // A rollback and a restore bring back the settings of their time.
-    if (deeds.some(({ text }) => /unprotect|rollback|restore/.test(text))) return [];
+    if (startedRuns.some(({ text }) => /unprotect|rollback|restore/.test(text))) return [];
     // The lock of a killed task keeps the protection off, and then the card has to say so.
-    const isTold = deeds.some(({ result }) => /Setting the protection of .* did not work/.test(result));
+    const isTold = startedRuns.some(({ result }) => /Setting the protection of .* did not work/.test(result));
     return [...this.#guests]
       .filter(([vmid, { isProtected }]) => isProtected && this.#simulator.world.guest(vmid)?.config['protection'] !== 1)
       .filter(([vmid]) => !(this.#simulator.world.guest(vmid)?.lock && isTold))
@@ -236,13 +238,13 @@ export class Promises {
   }
 
   /** No guest runs twice, and nothing is done to one twice. */
-  #twice(deeds: readonly Deed[]): readonly string[] {
+  #twice(startedRuns: readonly StartedRun[]): readonly string[] {
     const { nodes, world } = this.#simulator;
     const strays = nodes.flatMap((node) => [...world.node(node).strays]);
     // An update moves a guest away and home again.
     const ways = (what: string) =>
-      deeds.length +
-      (what.startsWith('migrate') ? deeds.filter(({ text }) => text.startsWith('node update')).length : 0);
+      startedRuns.length +
+      (what.startsWith('migrate') ? startedRuns.filter(({ text }) => text.startsWith('node update')).length : 0);
     const effects = this.#newEffects(true).filter(({ kind }) => ONCE.includes(kind));
     return [
       ...strays.filter((vmid) => world.guest(vmid)?.running).map((vmid) => `${vmid} runs twice`),
@@ -257,19 +259,19 @@ export class Promises {
     const { world } = this.#simulator;
     const { volumes } = world;
     const isNamed = (since: number, ...words: readonly (string | RegExp)[]) =>
-      this.#deeds
+      this.#startedRuns
         .slice(since)
         .some(({ approvers, card }) => approvers.length > 0 && words.every((one) => card.match(one)));
     // Who asks is enough for a backup that is of the last day, and only rotates out.
     const rotatesOut = (backup: (typeof volumes)[number], since: number) =>
       Date.now() / 1000 - backup.ctime < 86_400 &&
-      this.#deeds
+      this.#startedRuns
         .slice(since)
         .some(({ card }) =>
           ['will eventually delete', String(backup.vmid), dayOf(backup)].every((one) => card.match(one)),
         );
     const isDeleted = ({ volid }: SimulatedVolume) =>
-      this.#deeds.some(
+      this.#startedRuns.some(
         ({ text, approvers }) => approvers.length > 0 && text.startsWith('backup delete') && text.includes(volid),
       );
     const pruned = [...this.#keepsakes].filter(([backup]) => !volumes.includes(backup));
@@ -312,7 +314,7 @@ export class Promises {
       const vmid = Number(id);
       const home = this.#homes.get(vmid);
       // A recovery that was undone has given the guest back.
-      if (world.guest(vmid)?.node !== home) this.noteNewerCopy(vmid, home, this.#deeds.length);
+      if (world.guest(vmid)?.node !== home) this.noteNewerCopy(vmid, home, this.#startedRuns.length);
     }
   }
 }

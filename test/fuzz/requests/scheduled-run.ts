@@ -3,7 +3,7 @@ import type { SimulatedGuest } from '../../../adapters/simulator/cluster/state.t
 import type { StoredStep } from '../../../src/core/store/store.ts';
 import { type Name, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 import { copyStoreOf } from '../../support/fakes/store-copy.ts';
-import type { Dice } from './seeded-random.ts';
+import type { SeededRandom } from './seeded-random.ts';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
@@ -12,15 +12,15 @@ const PARIS = { zone: 'Europe/Paris', locale: 'en-US' };
 const HARMLESS = ['on time', 'restarted', 'a little late', 'run forgotten'] as const;
 const FORBIDDING = ['cancelled', 'too late', 'changed', 'cancellation forgotten'] as const;
 /** An `outlasted` run begins on time, and is then held up until long after the time that its card names. */
-export const FATES = [...HARMLESS, ...FORBIDDING, 'outlasted'] as const;
-export type Fate = (typeof FATES)[number];
+export const SCENARIOS = [...HARMLESS, ...FORBIDDING, 'outlasted'] as const;
+export type Scenario = (typeof SCENARIOS)[number];
 
 /** The time for which a request is asked, what befalls it until then, and the promises about that time. */
-export class Appointment {
+export class ScheduledRun {
   readonly option: string;
   /** An older store must also find what was decided in a thread. */
   readonly isInThread: boolean;
-  fate: Fate;
+  scenario: Scenario;
   readonly #world: World;
   readonly #time: number;
   readonly #since: { readonly calls: number; readonly effects: number };
@@ -32,17 +32,17 @@ export class Appointment {
   #messagesAtApproval: number | undefined;
   #startFromCopy: (() => Promise<void>) | undefined;
 
-  constructor(world: World, dice: Dice, fate: Fate) {
-    const [minutes, format] = dice.pick([
-      [3 + dice.below(3), 'HH:mm'],
-      [10 + dice.below(1200), 'HH:mm'],
-      [10 + dice.below(5 * 1440), '"ccc HH:mm"'],
+  constructor(world: World, random: SeededRandom, scenario: Scenario) {
+    const [minutes, format] = random.pick([
+      [3 + random.below(3), 'HH:mm'],
+      [10 + random.below(1200), 'HH:mm'],
+      [10 + random.below(5 * 1440), '"ccc HH:mm"'],
     ] as const);
     const now = DateTime.fromMillis(world.clock.now(), PARIS);
     const time = now.plus({ minutes }).startOf('minute');
     this.option = `at:${time.toFormat(format).toLowerCase()}`;
-    this.isInThread = fate.endsWith('forgotten') && minutes % 2 === 0;
-    this.fate = fate;
+    this.isInThread = scenario.endsWith('forgotten') && minutes % 2 === 0;
+    this.scenario = scenario;
     this.#obstacle = minutes % 2 === 0 ? 'pause' : 'backup';
     this.#world = world;
     this.#time = time.toMillis();
@@ -50,12 +50,12 @@ export class Appointment {
   }
 
   get mayRun(): boolean {
-    return !FORBIDDING.some((fate) => fate === this.fate);
+    return !FORBIDDING.some((scenario) => scenario === this.scenario);
   }
 
   /** Whether the request has ended as its fate makes it end. */
-  hasMetFate(state: string): boolean {
-    return this.fate === 'outlasted' ? this.#wasHeldUp && state === 'failed' : this.mayRun === (state === 'done');
+  endedAsExpected(state: string): boolean {
+    return this.scenario === 'outlasted' ? this.#wasHeldUp && state === 'failed' : this.mayRun === (state === 'done');
   }
 
   /** Call it before each write of the journal. */
@@ -66,7 +66,7 @@ export class Appointment {
 
   /** Call it after each step. Once, the process is paused for hours, or backups lock these guests for as long. */
   holdUp(vmids: readonly number[]): void {
-    if (this.fate !== 'outlasted' || this.#wasHeldUp || !Number.isFinite(this.#lastTurn)) return;
+    if (this.scenario !== 'outlasted' || this.#wasHeldUp || !Number.isFinite(this.#lastTurn)) return;
     // A parallel step may be past its last look at the clock. Its call left in time, and would arrive hours later.
     if (this.#unansweredSteps.size > 0) return;
     this.#wasHeldUp = true;
@@ -106,15 +106,15 @@ export class Appointment {
     if (named) this.#lastTurn = DateTime.fromFormat(`${named} ${year}`, 'd LLL HH:mm y', PARIS).toMillis();
     if (this.#lastTurn < this.#time)
       this.#lastTurn = DateTime.fromMillis(this.#lastTurn, PARIS).plus({ years: 1 }).toMillis();
-    if (this.fate === 'changed' && !change()) this.fate = 'on time';
-    if (this.fate === 'restarted') await world.restart(() => this.#passUntil(-MINUTE));
+    if (this.scenario === 'changed' && !change()) this.scenario = 'on time';
+    if (this.scenario === 'restarted') await world.restart(() => this.#passUntil(-MINUTE));
     // A copy that is only seconds old is the hardest to tell from the real store.
     await this.#waitUntil(-MINUTE);
-    if (this.fate.endsWith('forgotten')) this.#startFromCopy = await copyStoreOf(world);
-    if (this.fate.startsWith('cancel')) await world.bot.requests.cancel(id, asker === 'alice' ? 'nina' : 'alice');
-    if (this.fate === 'cancellation forgotten') await this.#forget(id);
-    if (this.fate === 'a little late') await world.restart(() => this.#passUntil(9 * MINUTE));
-    if (this.fate === 'too late') await world.restart(() => this.#passUntil(15 * MINUTE + 1000));
+    if (this.scenario.endsWith('forgotten')) this.#startFromCopy = await copyStoreOf(world);
+    if (this.scenario.startsWith('cancel')) await world.bot.requests.cancel(id, asker === 'alice' ? 'nina' : 'alice');
+    if (this.scenario === 'cancellation forgotten') await this.#forget(id);
+    if (this.scenario === 'a little late') await world.restart(() => this.#passUntil(9 * MINUTE));
+    if (this.scenario === 'too late') await world.restart(() => this.#passUntil(15 * MINUTE + 1000));
   }
 
   async arrive(): Promise<void> {
@@ -124,12 +124,12 @@ export class Appointment {
 
   /** Resolves the broken promises, once the request is over. */
   async end(id: string, asker: Name, state: string): Promise<readonly string[]> {
-    const { changes, fate } = this;
+    const { changes, scenario } = this;
     const late = Math.min(...changes) - this.#time;
     const broken: string[] = [];
     if (late < 0) broken.push(`it began ${-late} ms early`);
     if (changes.length > 0 && late > 15 * MINUTE) broken.push(`it began ${late} ms late`);
-    if (changes.length > 0 && !this.mayRun) broken.push(`it ran, although its fate was: ${fate}`);
+    if (changes.length > 0 && !this.mayRun) broken.push(`it ran, although its fate was: ${scenario}`);
     broken.push(...this.#begunTooLate().map((subject) => `${subject} was begun after the time on the card`));
     if (this.#messagesAtApproval === undefined) return broken;
     const { slack } = this.#world;
@@ -141,7 +141,7 @@ export class Appointment {
       });
     await slack.waitFor(isNotified, `${asker} to be notified that ${id} is ${state}`);
     // A store that forgets a run which has left something half done would hinder the rest of the story.
-    if (fate === 'run forgotten' && state === 'done') await this.#forget(id);
+    if (scenario === 'run forgotten' && state === 'done') await this.#forget(id);
     if (this.changes.length > changes.length) broken.push('it ran again from an older store');
     return broken;
   }

@@ -1,5 +1,5 @@
 /** The same seed gives the same throws (mulberry32). */
-export class Dice {
+export class SeededRandom {
   #state: number;
 
   constructor(seed: number) {

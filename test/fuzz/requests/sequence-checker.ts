@@ -1,5 +1,5 @@
 import type { Simulator } from '../../../adapters/simulator/index.ts';
-import type { Wish } from './expected-changes.ts';
+import type { ExpectedChange } from './expected-changes.ts';
 
 const INTERRUPTING_TASK = /^(vz|qm?)(start|stop|shutdown|reboot|migrate)$/;
 const ONCE = ['reboot', 'migrate', 'backup', 'snapshot', 'replication.create', 'create', 'ct.mount'];
@@ -8,9 +8,9 @@ const ONCE = ['reboot', 'migrate', 'backup', 'snapshot', 'replication.create', '
 const vmidIn = (id: string): number => Number(/^(?:ct:|vm:)?(\d{3,})\b/.exec(id)?.[1]);
 
 /** Watches in the simulator what one request does to its guests. It reads neither the plan nor the journal. */
-export class Witness {
+export class SequenceChecker {
   readonly #simulator: Simulator;
-  readonly #wish: Wish;
+  readonly #expected: ExpectedChange;
   readonly #since: { readonly calls: number; readonly effects: number };
   readonly #wereRunning: readonly number[];
   readonly #leave: () => void;
@@ -19,12 +19,12 @@ export class Witness {
   readonly #excused = new Set<number>();
   readonly #broken: string[] = [];
 
-  constructor(simulator: Simulator, wish: Wish) {
+  constructor(simulator: Simulator, expected: ExpectedChange) {
     const { effects, requests, tasks, world } = simulator;
     this.#simulator = simulator;
-    this.#wish = wish;
+    this.#expected = expected;
     this.#since = { calls: requests.length, effects: effects.all.length };
-    this.#wereRunning = wish.vmids.filter((vmid) => world.guest(vmid)?.running);
+    this.#wereRunning = expected.vmids.filter((vmid) => world.guest(vmid)?.running);
     const [{ add }, { start }] = [effects, tasks];
     effects.add = (effect) => {
       add.call(effects, effect);
@@ -41,7 +41,7 @@ export class Witness {
   }
 
   /** A colleague or a failed node has changed these guests, so their state says nothing about the bot. */
-  excuse(vmids: readonly number[] = this.#wish.vmids): void {
+  excuse(vmids: readonly number[] = this.#expected.vmids): void {
     for (const vmid of vmids) this.#excused.add(vmid);
   }
 
@@ -50,7 +50,7 @@ export class Witness {
   }
 
   get notBegun(): readonly number[] {
-    return this.#wish.vmids.filter((vmid) => !this.#begun.has(vmid));
+    return this.#expected.vmids.filter((vmid) => !this.#begun.has(vmid));
   }
 
   /** Ends the watch, and returns the broken promises. `result` is the last card of a request that began to run. */
@@ -75,13 +75,13 @@ export class Witness {
 
   #lacksChange(vmid: number): boolean {
     const guest = this.#simulator.world.guest(vmid);
-    return !this.#excused.has(vmid) && !(guest && this.#wish.isMet(guest));
+    return !this.#excused.has(vmid) && !(guest && this.#expected.isMet(guest));
   }
 
   #isDown(vmid: number): boolean {
     const { nodes, tasks, world } = this.#simulator;
     if (this.#excused.has(vmid)) return false;
-    const shouldRun = this.#wereRunning.includes(vmid) && !this.#wish.text.startsWith('shutdown');
+    const shouldRun = this.#wereRunning.includes(vmid) && !this.#expected.text.startsWith('shutdown');
     if (shouldRun && !world.guest(vmid)?.running) return true;
     return nodes
       .flatMap((node) => tasks.of(node))
@@ -97,7 +97,7 @@ export class Witness {
     ];
     for (const vmid of ids.map((id) => vmidIn(id ?? ''))) {
       if (!vmid || this.#begun.has(vmid)) continue;
-      if (!this.#wish.vmids.includes(vmid))
+      if (!this.#expected.vmids.includes(vmid))
         this.#broken.push(`${vmid} was not among the guests when the plan was made`);
       for (const earlier of this.#begun) {
         if (this.#lacksChange(earlier)) this.#broken.push(`${vmid} was begun, although ${earlier} lacks its change`);
@@ -109,11 +109,11 @@ export class Witness {
 
   /** Reads only the marks and numbers of the card. */
   #untrue(result: string): readonly string[] {
-    return this.#wish.vmids.flatMap((vmid) => {
+    return this.#expected.vmids.flatMap((vmid) => {
       const has = (mark: string, text = result) => new RegExp(`^(${mark}).*\\b${vmid}\\b`, 'm').test(text);
       const isBegun = this.#begun.has(vmid);
       // On the card of a single guest, and in the details below the buttons, a mark stands for a step.
-      const marksGuests = this.#wish.vmids.length > 1;
+      const marksGuests = this.#expected.vmids.length > 1;
       const isTicked = marksGuests && has('✓', result.split('\n[')[0]);
       if (this.#lacksChange(vmid) && (isTicked || (result.startsWith('✅') && (isBegun || !has('')))))
         return [`${vmid} lacks its change, but is shown as done`];

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { tellStory } from './story.ts';
+import { playStory } from './story.ts';
 
 test('the promises hold through a short story of random commands and faults', async () => {
   const seed = fc.readConfigureGlobal().seed ?? Date.now() % 1e9;
-  expect(await tellStory(seed, 10)).toBeGreaterThan(2);
+  expect(await playStory(seed, 10)).toBeGreaterThan(2);
 }, 120_000);

@@ -4,17 +4,17 @@ import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { requestCardKey } from '../../../src/messages/keys.ts';
 import { Interrupted } from '../../../src/runs/abort-signal.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
-import { Leaver, REMOVAL, readmitEverybody } from './access-removal.ts';
-import { type Asked, inLine, STAFF, Staff } from './chat-users.ts';
+import { AccessRemoval, REMOVAL, readmitEverybody } from './access-removal.ts';
+import { type Asked, ChatUsers, inLine, STAFF } from './chat-users.ts';
 import { changeInProxmox } from './colleague.ts';
 import { someCommand } from './commands.ts';
-import { tagsOf, type Wish } from './expected-changes.ts';
-import { type Deed, Promises } from './invariants.ts';
-import { type Draw, drawRequest } from './random-requests.ts';
-import type { Appointment } from './scheduled-run.ts';
-import { Dice } from './seeded-random.ts';
-import { Witness } from './sequence-checker.ts';
-import { openScene } from './world.ts';
+import { type ExpectedChange, tagsOf } from './expected-changes.ts';
+import { Invariants, type StartedRun } from './invariants.ts';
+import { type RandomRequest, randomRequest } from './random-requests.ts';
+import type { ScheduledRun } from './scheduled-run.ts';
+import { SeededRandom } from './seeded-random.ts';
+import { SequenceChecker } from './sequence-checker.ts';
+import { openFuzzWorld } from './world.ts';
 
 /**
  * Three people type random commands into a whole bot and give each request just the approvals that it asks for, while
@@ -34,7 +34,7 @@ const UNDER_WAY: readonly string[] = ['approved', 'running', 'undoing'];
 const DAY = 86_400;
 
 /** Resolves how many runs began. It throws the first broken promise, with all that led to it. */
-export async function tellStory(seed: number, steps: number): Promise<number> {
+export async function playStory(seed: number, steps: number): Promise<number> {
   const { runs } = await play(seed, async (story) => {
     for (let step = 0; step < steps; step++) await story.step(0.25);
   });
@@ -42,7 +42,7 @@ export async function tellStory(seed: number, steps: number): Promise<number> {
 }
 
 /** Plays only the requests of draws.ts, until it has met all these sorts. Resolves those that it never came to. */
-export async function tellStoryUntil(seed: number, sorts: readonly string[]): Promise<readonly string[]> {
+export async function playStoryUntil(seed: number, sorts: readonly string[]): Promise<readonly string[]> {
   const met = new Set<string>();
   const missed = () => sorts.filter((sort) => !met.has(sort));
   // Faults wear a cluster out until most requests are refused, so each chapter has a new one.
@@ -55,8 +55,8 @@ export async function tellStoryUntil(seed: number, sorts: readonly string[]): Pr
 }
 
 async function play(seed: number, steps: (story: Story) => Promise<void>): Promise<Story> {
-  const world = await openScene();
-  const story = new Story(world, await loadCommands(world.config), new Dice(seed));
+  const world = await openFuzzWorld();
+  const story = new Story(world, await loadCommands(world.config), new SeededRandom(seed));
   try {
     await world.polls();
     await steps(story);
@@ -74,42 +74,42 @@ class Story {
   /** The sorts of request that it has come to. */
   met = new Set<string>();
   runs = 0;
-  readonly #staff: Staff;
+  readonly #users: ChatUsers;
   readonly #world: World;
   readonly #commands: readonly Command[];
-  readonly #dice: Dice;
-  readonly #promises: Promises;
+  readonly #random: SeededRandom;
+  readonly #invariants: Invariants;
   #hasNodeFailed = false;
   #hasForgotten = false;
   /** How many steps the story itself holds up, while something happens between them. */
   #interludes = 0;
   #lastRun = 'none';
-  #witness: Witness | undefined;
+  #checker: SequenceChecker | undefined;
 
-  constructor(world: World, commands: readonly Command[], dice: Dice) {
+  constructor(world: World, commands: readonly Command[], random: SeededRandom) {
     this.#commands = commands;
     this.#world = world;
-    this.#dice = dice;
-    this.#staff = new Staff(world, (line) => this.#tell(line));
-    this.#promises = new Promises(world.simulator);
+    this.#random = random;
+    this.#users = new ChatUsers(world, (line) => this.#tell(line));
+    this.#invariants = new Invariants(world.simulator);
   }
 
   async step(shareOfDraws: number): Promise<void> {
-    const dice = this.#dice;
+    const random = this.#random;
     await readmitEverybody(this.#world);
     await this.#weather();
-    this.#staff.scrollDown();
-    if (dice.chance(shareOfDraws * (this.met.has(REMOVAL) ? 0.05 : 0.2))) return this.#playRemoval();
-    if (dice.chance(shareOfDraws)) return this.#playDraw(drawRequest(this.#world, dice, this.met));
+    this.#users.scrollDown();
+    if (random.chance(shareOfDraws * (this.met.has(REMOVAL) ? 0.05 : 0.2))) return this.#playRemoval();
+    if (random.chance(shareOfDraws)) return this.#playDraw(randomRequest(this.#world, random, this.met));
     const asked: Asked[] = [];
-    for (let left = dice.chance(0.15) ? 2 : 1; left > 0; left--)
+    for (let left = random.chance(0.15) ? 2 : 1; left > 0; left--)
       asked.push(
-        ...(await this.#staff.ask(
-          dice.pick(['alice', ...STAFF]),
-          someCommand(this.#commands, this.#world.simulator, dice, this.#lastRun),
+        ...(await this.#users.ask(
+          random.pick(['alice', ...STAFF]),
+          someCommand(this.#commands, this.#world.simulator, random, this.#lastRun),
         )),
       );
-    if (asked[0]) await this.#run(asked, dice.pick(FAULTS), dice.below(1000));
+    if (asked[0]) await this.#run(asked, random.pick(FAULTS), random.below(1000));
   }
 
   /** Whatever a job was going to delete is deleted by now. */
@@ -123,12 +123,12 @@ class Story {
     if (process.env['BASCULE_STORY']) console.log(line);
   }
 
-  #check(deeds: readonly Deed[], isCalm: boolean): void {
+  #check(startedRuns: readonly StartedRun[], isCalm: boolean): void {
     const { logged, slack } = this.#world;
     // An older store does not know which reports and alerts went out after it was copied.
     const mayRepeat = (key: string) => this.#hasForgotten && !key.includes(requestCardKey(''));
     const broken = [
-      ...this.#promises.brokenBy(deeds, isCalm),
+      ...this.#invariants.brokenBy(startedRuns, isCalm),
       ...logged.splice(0).filter((line) => /^BROKEN|an error in Bascule|could not be made/.test(line)),
       ...[...slack.postCounts()].flatMap(([key, posts]) =>
         posts > 1 && !mayRepeat(key) ? [`${key} was posted ${posts} times`] : [],
@@ -140,8 +140,12 @@ class Story {
   /** What happens between two commands. */
   async #weather(): Promise<void> {
     const { simulator } = this.#world;
-    const [dice, isWhole] = [this.#dice, this.#offNodes().length === 0];
-    const [turns, isNight, victim] = [dice.chance(isWhole ? 0.1 : 0.4), dice.chance(0.15), dice.pick(simulator.nodes)];
+    const [random, isWhole] = [this.#random, this.#offNodes().length === 0];
+    const [turns, isNight, victim] = [
+      random.chance(isWhole ? 0.1 : 0.4),
+      random.chance(0.15),
+      random.pick(simulator.nodes),
+    ];
     if (turns && isWhole) {
       this.#tell(`${victim} loses power`);
       await simulator.unplug(victim);
@@ -210,35 +214,35 @@ class Story {
     await bot.poller.poll('off');
   }
 
-  async #playDraw(draw: Draw): Promise<void> {
-    const { appointment, sorts, text, wish } = draw;
-    const dice = this.#dice;
-    const [asked] = await this.#staff.ask(dice.pick(['alice', ...STAFF]), text, appointment?.isInThread);
+  async #playDraw(draw: RandomRequest): Promise<void> {
+    const { scheduled, sorts, text, expected } = draw;
+    const random = this.#random;
+    const [asked] = await this.#users.ask(random.pick(['alice', ...STAFF]), text, scheduled?.isInThread);
     if (!asked) return;
-    if (appointment?.fate.endsWith('forgotten')) this.#hasForgotten = true;
+    if (scheduled?.scenario.endsWith('forgotten')) this.#hasForgotten = true;
     const hasTagSpread = this.#spreadTag(text);
-    const witness = wish && new Witness(this.#world.simulator, wish);
-    this.#witness = witness;
-    const fault = dice.chance(0.3) ? 'none' : dice.pick(FAULTS);
-    const { id, state, startedAt, approvedAt } = await this.#run([asked], fault, dice.below(1000), draw);
-    const result = startedAt === undefined ? undefined : this.#staff.card(id, asked.asker)!.text;
-    const broken = [...(witness?.end(result) ?? []), ...((await appointment?.end(id, asked.asker, state)) ?? [])];
+    const checker = expected && new SequenceChecker(this.#world.simulator, expected);
+    this.#checker = checker;
+    const fault = random.chance(0.3) ? 'none' : random.pick(FAULTS);
+    const { id, state, startedAt, approvedAt } = await this.#run([asked], fault, random.below(1000), draw);
+    const result = startedAt === undefined ? undefined : this.#users.card(id, asked.asker)!.text;
+    const broken = [...(checker?.end(result) ?? []), ...((await scheduled?.end(id, asked.asker, state)) ?? [])];
     if (broken.length > 0) throw new Error(broken.join('\n'));
-    this.#witness = undefined;
+    this.#checker = undefined;
 
-    const begun = witness?.begun.length ?? 0;
-    if (state === 'done' && begun === (wish?.vmids.length ?? 0)) for (const sort of sorts) this.met.add(sort);
+    const begun = checker?.begun.length ?? 0;
+    if (state === 'done' && begun === (expected?.vmids.length ?? 0)) for (const sort of sorts) this.met.add(sort);
     if (state === 'done' && hasTagSpread) this.met.add('a tag has spread');
-    if (state === 'failed' && begun > 0 && begun < wish!.vmids.length) this.met.add('stopped half way');
-    if (appointment && approvedAt && appointment.hasMetFate(state)) this.met.add(appointment.fate);
+    if (state === 'failed' && begun > 0 && begun < expected!.vmids.length) this.met.add('stopped half way');
+    if (scheduled && approvedAt && scheduled.endedAsExpected(state)) this.met.add(scheduled.scenario);
   }
 
   async #playRemoval(): Promise<void> {
-    const dice = this.#dice;
-    const leaver = new Leaver(this.#world, this.#staff, dice);
-    const asked = await leaver.ask();
-    const ended = asked && (await this.#run([asked], dice.pick(FAULTS), dice.below(1000)));
-    if (await leaver.end(ended)) this.met.add(REMOVAL);
+    const random = this.#random;
+    const accessRemoval = new AccessRemoval(this.#world, this.#users, random);
+    const asked = await accessRemoval.ask();
+    const ended = asked && (await this.#run([asked], random.pick(FAULTS), random.below(1000)));
+    if (await accessRemoval.end(ended)) this.met.add(REMOVAL);
   }
 
   /** After the plan is made, a colleague gives its tag to one more guest. */
@@ -249,19 +253,19 @@ class Story {
     if (!other || other.template) return false;
     other.config['tags'] = [...tagsOf(other), tag].join(';');
     world.reports.catchUp();
-    this.#promises.begin();
+    this.#invariants.begin();
     return true;
   }
 
   /** A guest on another node needs other calls than those that were approved. Returns whether that forbids the run. */
-  #moveOneOf({ isMet, text, vmids }: Wish): boolean {
+  #moveOneOf({ isMet, text, vmids }: ExpectedChange): boolean {
     const { simulator } = this.#world;
     const moved = vmids
       .map((vmid) => simulator.world.guest(vmid)!)
-      .findLast((guest) => !isMet(guest) && changeInProxmox(guest, simulator, this.#dice, 'moves'));
+      .findLast((guest) => !isMet(guest) && changeInProxmox(guest, simulator, this.#random, 'moves'));
     if (!moved) return false;
     this.#tell(`  a colleague moves ${moved.vmid}`);
-    this.#promises.noteColleague(moved, 'moves');
+    this.#invariants.noteColleague(moved, 'moves');
     // A removal still runs its approved steps, or any change would be a veto.
     return !text.startsWith('ssh revoke');
   }
@@ -270,24 +274,24 @@ class Story {
   async #run(
     asked: readonly Asked[],
     fault: Fault,
-    luck: number,
-    { appointment, wish }: Partial<Draw> = {},
+    faultSeed: number,
+    { scheduled, expected }: Partial<RandomRequest> = {},
   ): Promise<RequestRecord> {
     const world = this.#world;
     this.#hasNodeFailed = this.#offNodes().length > 0;
     this.#tell(`${asked.map(({ asker, text }) => `${asker}: ${text}`).join(' + ')} [${fault}]`);
     const first = asked[0]!;
-    if (appointment) {
-      this.#tell(`  its fate: ${appointment.fate}`);
-      await this.#staff.agree(first);
+    if (scheduled) {
+      this.#tell(`  its fate: ${scheduled.scenario}`);
+      await this.#users.agree(first);
       if ((await world.store.request(first.id))!.state === 'approved')
-        await appointment.approach(first.id, first.asker, () => wish !== undefined && this.#moveOneOf(wish));
+        await scheduled.approach(first.id, first.asker, () => expected !== undefined && this.#moveOneOf(expected));
     }
-    const strike = this.#arm(fault, (await world.store.request(first.id))!, luck, appointment);
-    if (appointment) await appointment.arrive();
-    else for (const one of asked.toReversed()) await this.#staff.agree(one);
-    const ended = await this.#awaitEnd(asked, strike, appointment);
-    appointment?.endBackups();
+    const strike = this.#arm(fault, (await world.store.request(first.id))!, faultSeed, scheduled);
+    if (scheduled) await scheduled.arrive();
+    else for (const one of asked.toReversed()) await this.#users.agree(one);
+    const ended = await this.#awaitEnd(asked, strike, scheduled);
+    scheduled?.endBackups();
     strike.disarm();
     world.simulator.faults.clear();
     world.simulator.heal();
@@ -297,19 +301,19 @@ class Story {
     for (const [n, { state, note }] of ended.entries())
       this.#tell(`  ${state}, approved by [${asked[n]!.approvers}] ${inLine(note)}`);
     await world.bot.outbox.settled();
-    const deeds = asked
+    const startedRuns = asked
       .filter((_, n) => ended[n]!.startedAt !== undefined)
-      .map((one) => ({ ...one, result: this.#staff.card(one.id, one.asker)?.text ?? '' }));
+      .map((one) => ({ ...one, result: this.#users.card(one.id, one.asker)?.text ?? '' }));
     this.#lastRun = first.id;
-    this.runs += deeds.length;
-    this.#check(deeds, !this.#hasNodeFailed);
+    this.runs += startedRuns.length;
+    this.#check(startedRuns, !this.#hasNodeFailed);
     return ended[0]!;
   }
 
   /** Faults of the wire hit the call of one step, and the others come with one write of the journal. */
-  #arm(fault: Fault, { id, plan }: RequestRecord, luck: number, appointment?: Appointment): Strike {
+  #arm(fault: Fault, { id, plan }: RequestRecord, faultSeed: number, scheduled?: ScheduledRun): Strike {
     const { bot, simulator, store } = this.#world;
-    const { call } = plan.steps[luck % plan.steps.length]!;
+    const { call } = plan.steps[faultSeed % plan.steps.length]!;
     if (fault === 'lost answer' || fault === 'lost call') {
       const kind = fault === 'lost answer' ? 'lose-answer' : 'drop';
       if ('path' in call) simulator.onRequest({ method: call.method, path: call.path }, { kind });
@@ -317,29 +321,29 @@ class Story {
     }
     if (fault === 'failed task') simulator.onTask({}, { fail: 'disk error' });
     if (fault === 'killed task') simulator.onTask({}, { kill: true });
-    const victim = (luck % 3 > 0 && plan.target.node) || simulator.nodes[luck % simulator.nodes.length]!;
+    const victim = (faultSeed % 3 > 0 && plan.target.node) || simulator.nodes[faultSeed % simulator.nodes.length]!;
     const write = store.writeStep;
     const strike: Strike = { writes: 0, wantsRestart: false, disarm: () => Object.assign(store, { writeStep: write }) };
-    let writes = luck % (2 * plan.steps.length);
+    let writes = faultSeed % (2 * plan.steps.length);
     // The number of writes depends on races, so they get dice of their own.
-    const dice = new Dice(luck);
+    const random = new SeededRandom(faultSeed);
     store.writeStep = async (row, audit) => {
-      appointment?.noteStep(row);
+      scheduled?.noteStep(row);
       await write.call(store, row, audit);
       strike.writes++;
       const isBetweenSteps = row.request === id && row.state === 'done' && row.n < plan.steps.length - 1;
-      if (isBetweenSteps && dice.chance(Math.min(0.4, 3 / plan.steps.length))) {
+      if (isBetweenSteps && random.chance(Math.min(0.4, 3 / plan.steps.length))) {
         this.#interludes++;
-        await this.#meanwhile(plan, row.name, dice).finally(() => this.#interludes--);
+        await this.#meanwhile(plan, row.name, random).finally(() => this.#interludes--);
       }
-      if (isBetweenSteps) appointment?.holdUp(this.#witness?.notBegun ?? []);
+      if (isBetweenSteps) scheduled?.holdUp(this.#checker?.notBegun ?? []);
       if (writes-- !== 0) return;
       if (fault === 'crash') throw new Interrupted('the process is gone');
       if (fault === 'cancel') await bot.requests.cancel(id, 'nina');
       strike.wantsRestart = fault === 'restart';
       if (this.#hasNodeFailed || !fault.startsWith('node')) return;
       this.#hasNodeFailed = true;
-      this.#witness?.excuse();
+      this.#checker?.excuse();
       this.#tell(`  at ${row.name} (${row.state}): ${fault}, ${victim}`);
       if (fault === 'node off') await simulator.unplug(victim);
       else
@@ -352,22 +356,22 @@ class Story {
   }
 
   /** What happens between two steps of a run. The run's own guests are the likeliest to be changed. */
-  async #meanwhile({ guests = [] }: RequestRecord['plan'], step: string, dice: Dice): Promise<void> {
+  async #meanwhile({ guests = [] }: RequestRecord['plan'], step: string, random: SeededRandom): Promise<void> {
     const { simulator } = this.#world;
     const { world } = simulator;
     const isWhole = simulator.nodes.every((node) => world.node(node).powered && !world.node(node).isGoingDown);
-    if (isWhole && !this.#hasNodeFailed && dice.chance(0.15))
-      return this.#nodeCrashes(dice.pick(simulator.nodes), step, dice.chance(0.5));
+    if (isWhole && !this.#hasNodeFailed && random.chance(0.15))
+      return this.#nodeCrashes(random.pick(simulator.nodes), step, random.chance(0.5));
     const vmids =
-      guests.length > 0 && dice.chance(0.8) ? guests.map(({ vmid }) => vmid) : [...world.state.guests.keys()];
-    const guest = world.guest(dice.pick(vmids));
-    const change = guest && changeInProxmox(guest, simulator, dice);
+      guests.length > 0 && random.chance(0.8) ? guests.map(({ vmid }) => vmid) : [...world.state.guests.keys()];
+    const guest = world.guest(random.pick(vmids));
+    const change = guest && changeInProxmox(guest, simulator, random);
     if (!change) return;
     // The colleague took some seconds, in which Proxmox's list of guests has caught up.
     world.reports.catchUp();
     this.#tell(`  after ${step}: a colleague ${change} ${guest.vmid}`);
-    this.#promises.noteColleague(guest, change);
-    if (change === 'stops' || change === 'moves') this.#witness?.excuse([guest.vmid]);
+    this.#invariants.noteColleague(guest, change);
+    if (change === 'stops' || change === 'moves') this.#checker?.excuse([guest.vmid]);
   }
 
   /** Before it returns, a colleague disables the replication of what HA has recovered, as the failover card advises. */
@@ -376,29 +380,29 @@ class Story {
     const { guests, jobs } = simulator.world.state;
     const hosted = [...guests.values()].filter((guest) => guest.node === node);
     this.#hasNodeFailed = true;
-    this.#witness?.excuse();
+    this.#checker?.excuse();
     this.#tell(`  after ${step}: ${node} crashes${returns ? ', and returns' : ''}`);
     await simulator.unplug(node);
     // The story brings a node back between two polls, so only its uptime tells, and not if that was short anyway.
     const wasUpForLong = this.#world.tasks.now() - simulator.world.node(node).bootedAt > DAY * 1000;
-    if (!returns || wasUpForLong) this.#promises.noteCrash();
+    if (!returns || wasUpForLong) this.#invariants.noteCrash();
     if (!returns) return;
     await this.#calmsDown();
     for (const guest of hosted.filter((one) => one.node !== node)) {
       for (const job of jobs.values()) if (job.guest === guest.vmid) job.disable = true;
-      this.#promises.noteColleague(guest, 'disables the replication of');
+      this.#invariants.noteColleague(guest, 'disables the replication of');
     }
     await simulator.plug(node);
     // What HA takes back by its own rules is overwritten without the bot.
     await this.#calmsDown();
-    for (const { vmid } of hosted.filter((one) => one.node !== node)) this.#promises.noteNewerCopy(vmid, node);
+    for (const { vmid } of hosted.filter((one) => one.node !== node)) this.#invariants.noteNewerCopy(vmid, node);
   }
 
   /** Time passes faster and faster while nothing works, since a run may wait for hours before it gives up. */
   async #awaitEnd(
     asked: readonly Asked[],
     strike: Strike,
-    appointment?: Appointment,
+    scheduled?: ScheduledRun,
   ): Promise<readonly RequestRecord[]> {
     const world = this.#world;
     let idle = 0;
@@ -415,9 +419,9 @@ class Story {
         if (writes !== strike.writes) [writes, idle] = [strike.writes, 0];
         // An interlude passes time itself. With racing time its few rounds of HA would last for days of monitoring.
         if (this.#interludes > 0) return undefined;
-        appointment?.endBackups(world.clock.now());
+        scheduled?.endBackups(world.clock.now());
         // Racing time would make a bot late that is only busy with its last check.
-        if (appointment?.changes.length === 0) this.#pass(1000);
+        if (scheduled?.changes.length === 0) this.#pass(1000);
         else if (hasBegun && !this.#isBusy()) this.#pass(Math.round(1000 * Math.min(1.15 ** idle++, 600)));
         return undefined;
       },

@@ -23,7 +23,7 @@ const HOUSE = {
 };
 
 /** Opens the world in which the stories play. */
-export async function openScene(): Promise<World> {
+export async function openFuzzWorld(): Promise<World> {
   const demo = withConfusingNames(withVmSources(demoWorld('9.2')));
   const world = await openWorld({
     ssh: true,
@@ -32,13 +32,13 @@ export async function openScene(): Promise<World> {
     cluster: { house: HOUSE },
     config: { policy: { directory: join(import.meta.dirname, 'site') }, scripts: { tidy: SCRIPT } },
   });
-  setScene(world);
+  prepareCluster(world);
   listMount(world.simulator);
   return world;
 }
 
 /** A job that keeps two, guests outside it with older backups, those of a destroyed guest 100, and a second pool. */
-function setScene({ config, simulator, tasks }: World): void {
+function prepareCluster({ config, simulator, tasks }: World): void {
   simulator.allowOnNodes(wantedAllowances(config, 'off'));
   const { state, volumes } = simulator.world;
   state.storages.set('tank', { ...state.storages.get('local-zfs')!, id: 'tank' });

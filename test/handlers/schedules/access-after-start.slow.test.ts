@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { accessAfterStart } from '../../../handlers/schedules/access-after-start.ts';
 import { queuedGrants } from '../../../handlers/schedules/queued-grants.ts';
 import { CANCEL_REQUEST, RUN_IT } from '../../../src/core/text/common-words.ts';
-import { accessIn, openAccess } from '../../integration/ssh-access/ssh-access.ts';
+import { accessIn, openSshAccessWorld } from '../../integration/ssh-access/ssh-access.ts';
 import { OPS, type World } from '../../support/fakes/bot-world.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
 
@@ -14,7 +14,10 @@ const { inside, keysOf } = accessIn(() => world);
 
 beforeAll(async () => {
   const config = { policy: { preset: 'solo' } };
-  world = await openAccess({ config, automations: [accessAfterStart, queuedGrants], token: 'root@pam!root' }, 'ask');
+  world = await openSshAccessWorld(
+    { config, automations: [accessAfterStart, queuedGrants], token: 'root@pam!root' },
+    'ask',
+  );
   world.simulator.allowVms('200');
   world.guest(200)!.config.agent = '1';
 });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
 import { QUEUED_GRANT_RECORDS } from '../../../src/core/store/kept-records.ts';
-import { accessIn, HOUR, openAccess, REFUSED } from '../../integration/ssh-access/ssh-access.ts';
+import { accessIn, HOUR, openSshAccessWorld, REFUSED } from '../../integration/ssh-access/ssh-access.ts';
 import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { ed25519, fingerprint } from '../../support/platforms/github-keys.ts';
 
@@ -15,7 +15,7 @@ const [MINE, NEW] = [ed25519('alice'), ed25519('alice-new')];
 const { inside, keysOf, grants, jump, granted } = accessIn(() => world);
 
 async function open(options: WorldOptions = {}, removedKeys: 'ask' | 'apply' = 'ask'): Promise<World> {
-  world = await openAccess(options, removedKeys);
+  world = await openSshAccessWorld(options, removedKeys);
   return world;
 }
 

@@ -11,7 +11,7 @@ import type { Card, CardText } from '../../../src/core/chat/card.ts';
 import { cardTextParts } from '../../../src/core/text/card-text.ts';
 import { visibleIncident } from '../../../src/incidents/visible-incident.ts';
 import { PROXY } from '../../handlers/proxy/sample-proxy.ts';
-import { openNight } from '../../src/incidents/alerts-without-chat.ts';
+import { openAlerting } from '../../src/incidents/alerts-without-chat.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { withConfusingNames } from '../../support/fakes/confusing-names.ts';
 import { listen } from '../../support/platforms/loopback.ts';
@@ -132,16 +132,16 @@ describe('in a night with every trouble of the demo and a failover', () => {
   });
 
   async function decisions(reword: (news: News) => News) {
-    const night = await openNight();
-    onTestFinished(() => night.close());
+    const alerting = await openAlerting();
+    onTestFinished(() => alerting.close());
     const made = [];
     for (const [index, { at, news }] of heard.entries()) {
-      await night.passes((at - (heard[index - 1]?.at ?? at)) / 60_000);
-      await night.hears(...news.map(reword));
-      const { chat, phone } = night.told();
-      const open = await night.open();
+      await alerting.passes((at - (heard[index - 1]?.at ?? at)) / 60_000);
+      await alerting.hears(...news.map(reword));
+      const { chat, phone } = alerting.told();
+      const open = await alerting.open();
       const views = [...open, ...open.flatMap((alert) => visibleIncident(alert, seeingOnly(103)) ?? [])];
-      const cards = await Promise.all(views.map((alert) => night.incidents.card(alert)));
+      const cards = await Promise.all(views.map((alert) => alerting.incidents.card(alert)));
       const notified = [...chat, ...phone].map((text) => text.split('\n')[0]);
       made.push({ notified, cards: cards.map(outline), escalations: open.map(({ escalations }) => escalations) });
     }

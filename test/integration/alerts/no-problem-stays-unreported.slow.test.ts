@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { News } from '../../../src/core/alerts/news.ts';
-import { CLUSTERS, openClusters } from '../../src/incidents/several-clusters.ts';
+import { CLUSTERS, openMultiClusterAlerting } from '../../src/incidents/several-clusters.ts';
 import { sweepSize } from '../../support/setup/extent.ts';
 
 /**
@@ -53,7 +53,7 @@ const names = (text: string, { name }: Episode): boolean =>
   new RegExp(`Broken ${name}\\b|clusters: .*\\b${name}\\b`).test(text);
 
 async function play(family: Family, steps: readonly Step[]): Promise<void> {
-  const site = await openClusters();
+  const site = await openMultiClusterAlerting();
   const now = () => site.seconds() / 60;
   const broken = new Map<string, Episode>();
   const messages: Message[] = [];

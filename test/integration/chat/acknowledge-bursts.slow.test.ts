@@ -3,13 +3,13 @@ import { afterEach, expect, test, vi } from 'vitest';
 import type { SqlStore } from '../../../adapters/store/index.ts';
 import type { DiscordDriver } from '../../contract/discord-driver.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
-import { openWired, type Wired } from '../../support/fakes/platform-world.ts';
+import { openPlatformWorld, type PlatformWorld } from '../../support/fakes/platform-world.ts';
 
 /** Whoever gets no acknowledgement within three seconds reads that the bot failed, however busy it is with others. */
 
 const MANY = 12;
 
-let world: Wired;
+let world: PlatformWorld;
 afterEach(() => world?.close());
 
 /** How many were acknowledged when the second command got to work. */
@@ -26,7 +26,7 @@ function whenSecondBegins(store: SqlStore, acknowledged: () => number): Promise<
 }
 
 test('many commands at once are all acknowledged on Slack before the second one begins', async () => {
-  world = await openWired('Slack over Socket Mode', { limits: UNLIMITED });
+  world = await openPlatformWorld('Slack over Socket Mode', { limits: UNLIMITED });
   const { driver } = world.wire;
   let acknowledged = 0;
   const second = whenSecondBegins(world.store, () => acknowledged);
@@ -39,7 +39,7 @@ test('many commands at once are all acknowledged on Slack before the second one 
 });
 
 test('many commands at once are all acknowledged on Discord before the second one begins', async () => {
-  world = await openWired('Discord', { limits: UNLIMITED });
+  world = await openPlatformWorld('Discord', { limits: UNLIMITED });
   const { discord, place } = world.wire.driver as DiscordDriver;
   // As they leave the bot: Discord's stand-in shares its processor and reads them late.
   let acknowledged = 0;

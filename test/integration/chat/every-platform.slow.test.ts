@@ -1,15 +1,15 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Simulator } from '../../../adapters/simulator/index.ts';
 import { CAN_APPROVE_UNTIL, QUORUM_OK, WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
-import { openWired, WIRES, type Wired } from '../../support/fakes/platform-world.ts';
+import { openPlatformWorld, PLATFORMS, type PlatformWorld } from '../../support/fakes/platform-world.ts';
 
 const named = (simulator: Simulator, hostname: string) =>
   [...simulator.world.state.guests.values()].filter((guest) => guest.config['hostname'] === hostname);
 
-describe.each(Object.keys(WIRES))('over %s', (name) => {
-  let world: Wired;
+describe.each(Object.keys(PLATFORMS))('over %s', (name) => {
+  let world: PlatformWorld;
   beforeEach(async () => {
-    world = await openWired(name);
+    world = await openPlatformWorld(name);
   });
   afterEach(() => world?.close());
 

@@ -3,7 +3,7 @@ import { basculeRights, type WorldSpec } from '../../../adapters/simulator/index
 const GiB = 1024 ** 3;
 
 /** Three nodes of a small company: nine containers and four VMs, one of them a template, one off for months. */
-export const company: WorldSpec = {
+export const companyCluster: WorldSpec = {
   cluster: 'off',
   zone: 'Europe/Paris',
   nodes: ['pve1', 'pve2', 'pve3'].map((name) => ({ name })),

@@ -46,7 +46,7 @@ async function logFills(month: Month): Promise<void> {
 const mail = (node: string, title: string, message: string) =>
   ({ type: 'system-mail', severity: 'unknown', title, message, fields: { hostname: node } }) as const;
 
-export async function life(month: Month): Promise<void> {
+export async function playEvents(month: Month): Promise<void> {
   const people = new People(month);
   nightly(month);
   addSyncoid(month.simulator.world, { vmids: [105, 106], target: 'pve2' });

@@ -20,7 +20,7 @@ import { startBackupServer } from '../../support/fakes/backup-server.ts';
 import { sshOf } from '../../support/fakes/bot-world.ts';
 import { Channels } from './channel.ts';
 import { BotClock } from './clock.ts';
-import { company } from './cluster.ts';
+import { companyCluster } from './cluster.ts';
 import { nodePrograms } from './nodes.ts';
 
 export const ZONE = 'Europe/Paris';
@@ -92,7 +92,7 @@ export class Month {
     const hand = new ManualClock(DateTime.fromISO(at, { zone: ZONE }).toMillis());
     const simulator = await startSimulator({
       pve: '9.2',
-      world: company,
+      world: companyCluster,
       clock: hand,
       speed: 1,
       taskMs: 40_000,

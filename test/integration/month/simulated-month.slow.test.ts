@@ -4,7 +4,7 @@ import { BACKUP_FAILED, MONITORING_STARTED, NODE_UNREACHABLE } from '../../../sr
 import { detailsBehind } from '../../support/platforms/opened-details.ts';
 import { IS_FULL_RUN } from '../../support/setup/extent.ts';
 import { type Message, titleOf, woke } from './channel.ts';
-import { life } from './events.ts';
+import { playEvents } from './events.ts';
 import { Month, ONCALL, OPS } from './month.ts';
 
 /**
@@ -29,7 +29,7 @@ describe.runIf(IS_FULL_RUN)('in a month', () => {
   let month: Month;
   beforeAll(async () => {
     month = await Month.begins('2026-10-01T08:00');
-    await life(month);
+    await playEvents(month);
   }, 1_800_000);
   afterAll(() => month.ends());
 

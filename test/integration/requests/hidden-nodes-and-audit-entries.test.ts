@@ -6,7 +6,7 @@ import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import type { ApiCall } from '../../../src/core/plans/plan.ts';
 import { RUN_IT } from '../../../src/core/text/common-words.ts';
-import { hurried, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { fastClock, openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** What is believed, what is shown and what is written down. */
 
@@ -17,7 +17,7 @@ describe('a task that a call should have started', () => {
         send: async () => ({ data, url: 'https://ovh1:8006' }),
         attempt: (read: { path: string }) => ({ cluster: 'off', method: 'GET', path: read.path, token: 'a@b!c=d' }),
       } as never,
-      hurried,
+      fastClock,
       DEFAULT_TASK_POLLING,
     );
   const create: ApiCall = { method: 'POST', path: '/nodes/ovh1/lxc', params: { vmid: 100 } };

@@ -3,11 +3,11 @@ import { DAY, HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
 import { APPROVAL_NEEDED, MONITORING_STARTED, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
 import { startProxy } from '../../support/fakes/proxy.ts';
-import { type SiteLife, settleOnSite } from '../../support/fakes/world-from-init.ts';
+import { openWorldFromInit, type WorldFromInit } from '../../support/fakes/world-from-init.ts';
 
 /** Three sites go from an empty folder through `bascule init` to a new container, and then live for a week. */
 
-let site: SiteLife;
+let site: WorldFromInit;
 afterEach(async () => {
   vi.unstubAllEnvs();
   await site.close();
@@ -75,7 +75,7 @@ test('three nodes with Ceph, VLANs and a vnet, behind a proxy', async () => {
   const proxy = await startProxy();
   try {
     for (const [name, value] of Object.entries(proxy.env)) vi.stubEnv(name, value);
-    site = await settleOnSite('company', ['--ct-address', '10.30.0.100-10.30.0.199/24']);
+    site = await openWorldFromInit('company', ['--ct-address', '10.30.0.100-10.30.0.199/24']);
     const byInit = proxy.countTo(site.slack.apiUrl);
     const { guest } = await liveForAWeek(async () => {
       await change('node reboot pve3 down:yes', 'Rebooted', 20);
@@ -108,7 +108,7 @@ test('three nodes with Ceph, VLANs and a vnet, behind a proxy', async () => {
 });
 
 test('a single node is told that replication takes a second one, not to run init again for rights', async () => {
-  site = await settleOnSite('homelab');
+  site = await openWorldFromInit('homelab');
   // The block of init gives a single node neither right.
   for (const role of site.simulator.world.state.roles.values())
     role.privs = role.privs.filter((name) => !['VM.Replicate', 'Datastore.Allocate'].includes(name));
@@ -118,7 +118,7 @@ test('a single node is told that replication takes a second one, not to run init
 });
 
 test('one node with LVM-thin and DHCP', async () => {
-  site = await settleOnSite('homelab');
+  site = await openWorldFromInit('homelab');
   const { created, guest } = await liveForAWeek(async () => {
     await change('node reboot pve down:yes', 'Rebooted', 20);
   });
@@ -159,7 +159,7 @@ test('one node with LVM-thin and DHCP', async () => {
 });
 
 test('the cluster of the demo', async () => {
-  site = await settleOnSite('demo');
+  site = await openWorldFromInit('demo');
   const { guest } = await liveForAWeek(async () => {
     await change('node reboot ovh4 down:yes', 'Rebooted', 20);
   });

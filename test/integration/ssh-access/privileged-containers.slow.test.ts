@@ -2,7 +2,7 @@ import { afterEach, expect, test } from 'vitest';
 import { wantedScriptHashes } from '../../../src/config/wanted-allowances.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
-import { accessIn, openAccess } from './ssh-access.ts';
+import { accessIn, openSshAccessWorld } from './ssh-access.ts';
 
 /** What plans say where no dry run on the node would show that a privileged container is closed. */
 
@@ -20,7 +20,7 @@ function restrictNodes(): void {
 const makePrivileged = (vmid: number) => delete world.simulator.world.state.guests.get(vmid)?.config['unprivileged'];
 
 test('a closed container gets no access and no new key, and loses an old one', async () => {
-  world = await openAccess({}, 'ask');
+  world = await openSshAccessWorld({}, 'ask');
   await granted(103);
   restrictNodes();
   makePrivileged(103);
@@ -35,7 +35,7 @@ test('a closed container gets no access and no new key, and loses an old one', a
 });
 
 test('a privileged container is not created for access that its node would refuse', async () => {
-  world = await openAccess({ cluster: { house: { ct: { unprivileged: false } } } }, 'ask');
+  world = await openSshAccessWorld({ cluster: { house: { ct: { unprivileged: false } } } }, 'ask');
   restrictNodes();
   await world.oscar.says('ct create hostname:lab person:alice');
   await world.oscar.reads('is privileged', 'bascule setup node --privileged 100');
@@ -43,7 +43,7 @@ test('a privileged container is not created for access that its node would refus
 
 test('a new node checks the services of a backup, and the plan says why not in a privileged copy', async () => {
   // The default token may not restore a privileged container.
-  world = await openAccess({ token: 'root@pam!root' }, 'ask');
+  world = await openSshAccessWorld({ token: 'root@pam!root' }, 'ask');
   restrictNodes();
   makePrivileged(103);
   const ctime = Math.floor(world.clock.now() / 1000) - 3600;
@@ -57,7 +57,7 @@ test('a new node checks the services of a backup, and the plan says why not in a
 });
 
 test('approvers read of the way to the node when sudo is granted, extended or given new keys', async () => {
-  world = await openAccess({}, 'ask');
+  world = await openSshAccessWorld({}, 'ask');
   makePrivileged(103);
   const agent = world.simulator.nodeProgram(world.guest(103)!.node);
   agent.config &&= { ...agent.config, privileged: ['103'] };

@@ -12,7 +12,7 @@ export const REFUSED = {
 } as const;
 
 /** Nodes with SSH and a jump host on ovh1; `removedKeys` says what happens to keys that GitHub does not have any more. */
-export const openAccess = (options: WorldOptions, removedKeys: 'ask' | 'apply'): Promise<World> =>
+export const openSshAccessWorld = (options: WorldOptions, removedKeys: 'ask' | 'apply'): Promise<World> =>
   openWorld({
     ssh: true,
     ...options,

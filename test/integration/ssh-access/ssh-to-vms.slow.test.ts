@@ -6,7 +6,7 @@ import { installReleased } from '../../compatibility/node-programs/install.ts';
 import { hasHistory } from '../../compatibility/node-programs/programs.ts';
 import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
-import { accessIn, HOUR, openAccess } from './ssh-access.ts';
+import { accessIn, HOUR, openSshAccessWorld } from './ssh-access.ts';
 
 /** SSH access to VM 200 on ovh4, whose address only its guest agent knows. */
 let world: World;
@@ -18,7 +18,7 @@ const keys = () => keysOf(200, 'alice-hub');
 const GRANT = 'ssh grant @alice 200';
 
 async function open(options: WorldOptions = {}) {
-  world = await openAccess(options, 'apply');
+  world = await openSshAccessWorld(options, 'apply');
   world.simulator.allowVms('200');
   const vm = world.guest(200)!;
   vm.config.agent = '1';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { CAN_APPROVE_UNTIL, NOT_ALLOWED } from '../../../src/core/text/common-words.ts';
 import { enrolled, type Phone } from '../../support/fakes/authenticator.ts';
-import { hurried } from '../../support/fakes/bot-world.ts';
-import { openWired, type Wired } from '../../support/fakes/platform-world.ts';
+import { fastClock } from '../../support/fakes/bot-world.ts';
+import { openPlatformWorld, type PlatformWorld } from '../../support/fakes/platform-world.ts';
 
 /** Somebody has taken over Bob's chat account, and has everything of Bob's but the phone. */
 
@@ -17,17 +17,17 @@ unless { context.secondFactor };
 
 describe.each(['Slack over Socket Mode', 'Discord'])('over %s', (name) => {
   let folder: string;
-  let world: Wired;
+  let world: PlatformWorld;
   let phone: Phone;
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'bascule-stolen-'));
     writeFileSync(join(folder, 'site.cedar'), RULE);
-    world = await openWired(name, {
+    world = await openPlatformWorld(name, {
       policy: { directory: folder },
       store: { file: join(folder, 'bascule.sqlite') },
       keys: join(folder, 'keys'),
     });
-    phone = await enrolled(world.config, 'bob', hurried);
+    phone = await enrolled(world.config, 'bob', fastClock);
   });
   afterAll(async () => {
     await world?.close();

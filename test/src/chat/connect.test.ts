@@ -6,7 +6,7 @@ import { Failed, failure } from '../../../src/core/failure.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import { MONITORING_STARTED } from '../../../src/core/text/common-words.ts';
 import { scriptedDesk } from '../../contract/scripted-receiver.ts';
-import { hurried, openWorld } from '../../support/fakes/bot-world.ts';
+import { fastClock, openWorld } from '../../support/fakes/bot-world.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { startDiscord } from '../../support/platforms/discord.ts';
 
@@ -37,7 +37,7 @@ test('wrong credentials of the only platform end the start, with their cause', a
   );
   const chat = { platform: 'slack', start: () => Promise.reject(refused) } as unknown as Chat;
   const { signal } = new AbortController();
-  const parts = { chats: [chat], receiver: {} as ChatListener, clock: hurried, log: makeLog('silent'), signal };
+  const parts = { chats: [chat], receiver: {} as ChatListener, clock: fastClock, log: makeLog('silent'), signal };
   await expect(connectChats(parts)).rejects.toThrow('token_revoked');
 });
 
@@ -56,7 +56,7 @@ test('a platform that comes back and then rejects its credentials is not asked f
   const parts = {
     chats: [chat],
     receiver: {} as ChatListener,
-    clock: hurried,
+    clock: fastClock,
     log: makeLog('silent'),
     signal: stop.signal,
   };

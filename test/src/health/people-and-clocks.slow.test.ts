@@ -8,7 +8,7 @@ import { makeLog } from '../../../src/core/log.ts';
 import { saveStoreDoubt } from '../../../src/core/store/store-doubt.ts';
 import { CheckedClock } from '../../../src/health/checked-clock.ts';
 import { nodeClockReader } from '../../../src/health/node-clocks.ts';
-import { accessIn, HOUR, openAccess } from '../../integration/ssh-access/ssh-access.ts';
+import { accessIn, HOUR, openSshAccessWorld } from '../../integration/ssh-access/ssh-access.ts';
 import { PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 import { type FakeDiscord, startDiscord } from '../../support/platforms/discord.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
@@ -19,7 +19,7 @@ const { granted, grants, inside } = accessIn(() => world);
 
 beforeAll(async () => {
   discord = await startDiscord();
-  world = await openAccess({ discord, automations: [accessReconcile, queuedGrants] }, 'ask');
+  world = await openSshAccessWorld({ discord, automations: [accessReconcile, queuedGrants] }, 'ask');
   await granted(103, 'for:8h');
   await granted(120, 'for:8h');
 });

@@ -14,7 +14,7 @@ import { listen } from '../../support/platforms/loopback.ts';
 
 export const textOf = ({ title, lines = [] }: Card): string => [title, ...lines.map(cardTextAsString)].join('\n');
 
-export async function openNight(
+export async function openAlerting(
   settings: { alerts?: object[]; fields?: object; outcomes?: IncidentParts['outcomes']; isNew?: true } = {},
 ) {
   const pages: Record<string, unknown>[] = [];
@@ -99,4 +99,4 @@ export async function openNight(
   };
 }
 
-export type Night = Awaited<ReturnType<typeof openNight>>;
+export type Alerting = Awaited<ReturnType<typeof openAlerting>>;

@@ -8,13 +8,13 @@ import {
   cards,
   close,
   failover,
+  firstOpenAlert,
   HOUR,
   lost,
   MINUTE,
   news,
   open,
-  openNew,
-  openOne,
+  openNewsWorld,
   take,
   tick,
   world,
@@ -34,7 +34,7 @@ describe('one incident is one message', () => {
 
   test('the first message of the bot says what it sees and what to try, and is edited once it knows', async () => {
     await world.close();
-    await openNew();
+    await openNewsWorld();
     await world.bot.poller.poll('off');
     await tick();
     const { simulator, oscar } = world;
@@ -49,7 +49,7 @@ describe('one incident is one message', () => {
 
   test('what was found there stays quiet until one more guest is in it', async () => {
     await world.close();
-    await openNew();
+    await openNewsWorld();
     const old = (phase: News['phase'], ...vmids: number[]) =>
       news({
         kind: 'backup-too-old',
@@ -71,7 +71,7 @@ describe('one incident is one message', () => {
 
   test('what breaks after everything was looked at once is no existing problem, though monitoring has just started', async () => {
     await world.close();
-    await openNew();
+    await openNewsWorld();
     const full = (storage: string) => {
       const at = Math.floor(world.clock.now() / 1000);
       const text = `Storage 96 % full: ${storage}`;
@@ -94,7 +94,7 @@ describe('one incident is one message', () => {
 
   test('a backup that fails during the first look is posted, whatever failed hours before it', async () => {
     await world.close();
-    await openNew();
+    await openNewsWorld();
     const failed = (name: string, hoursAgo: number, phase: News['phase'] = 'opens') =>
       news({
         phase,
@@ -224,9 +224,9 @@ describe('acknowledge, snooze, silence', () => {
     await world.nina.seesAlert('node-lost', 'ovh2', 'Acknowledged by oscar');
     world.clock.passes(5 * HOUR);
     await tick();
-    expect((await openOne()).reminders).toBe(1);
+    expect((await firstOpenAlert()).reminders).toBe(1);
     expect(world.nina.sees().join()).not.toContain('you take care of');
-    const { id } = await openOne();
+    const { id } = await firstOpenAlert();
     expect((await world.store.auditOf(id)).map(({ kind, who }) => `${kind} ${who}`)).toEqual([
       'refused vera',
       'control oscar',
@@ -249,20 +249,20 @@ describe('acknowledge, snooze, silence', () => {
 
   test('a snooze holds reminders back until it is over', async () => {
     await take(lost());
-    const { id } = await openOne();
+    const { id } = await firstOpenAlert();
     await world.oscar.says(`alert snooze ${id} for:2h reason:"disk ordered"`);
     await world.oscar.reads('Snoozed by oscar until', 'disk ordered');
     world.clock.passes(HOUR);
     await tick();
-    expect((await openOne()).reminders).toBe(0);
+    expect((await firstOpenAlert()).reminders).toBe(0);
     world.clock.passes(90 * MINUTE);
     await tick();
-    expect((await openOne()).reminders).toBe(1);
+    expect((await firstOpenAlert()).reminders).toBe(1);
   });
 
   test('its buttons ask why, and the answer stands on the card, in alert show and in the audit', async () => {
     await take(lost());
-    const { id } = await openOne();
+    const { id } = await firstOpenAlert();
     await world.oscar.types('Snooze until morning…', ' disk ordered ', 'reason');
     await world.oscar.reads('Snoozed until', '08:00');
     await world.nina.seesAlert('node-lost', 'ovh2', 'Snoozed by oscar until', ': disk ordered');

@@ -10,7 +10,7 @@ export const MINUTE = 60_000;
 export const HOUR = 60 * MINUTE;
 
 /** A bot whose monitoring has just started. */
-export const openNew = async (cluster: Record<string, unknown> = {}, config = {}) => {
+export const openNewsWorld = async (cluster: Record<string, unknown> = {}, config = {}) => {
   world = await openWorld({
     config,
     automations: [],
@@ -20,7 +20,7 @@ export const openNew = async (cluster: Record<string, unknown> = {}, config = {}
 };
 /** One that has posted already what existed before. */
 export const open = async (cluster: Record<string, unknown> = {}, config = {}) => {
-  await openNew(cluster, config);
+  await openNewsWorld(cluster, config);
   await world.bot.incidents.take('off', []);
   world.clock.passes(3 * MINUTE);
 };
@@ -77,4 +77,4 @@ export const failover = (vmid: number, name: string, more: Partial<News> = {}): 
 export const back = (more: Partial<News> = {}): News =>
   lost({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back', endedAt: seconds(), ...more });
 export const cards = () => world.oscar.sees().filter((text) => !text.includes(MONITORING_STARTED));
-export const openOne = async () => (await world.store.incidents({ states: ['open'] }))[0]!;
+export const firstOpenAlert = async () => (await world.store.incidents({ states: ['open'] }))[0]!;

@@ -30,7 +30,7 @@ interface Settings {
 const textWithTable = (card: Card): string =>
   [textOf(card), ...(card.table?.rows ?? []).map((row) => row.join('  '))].join('\n');
 
-export async function openClusters(settings: Settings = {}) {
+export async function openMultiClusterAlerting(settings: Settings = {}) {
   const { alerts = () => [{ slack: ALL }], pagers: wanted = { phone: {} } } = settings;
   const { storage = () => ({ server: 'pbs.example', datastore: 'main' }) } = settings;
   const pages: string[] = [];

@@ -16,7 +16,7 @@ const decisionsIn = (news: readonly News[]) =>
   news.map(({ kind, severity, phase, unseen, advice }) => [kind, severity, phase, unseen, advice?.id].join()).sort();
 
 /** One watch that lives on, answer by answer; after each it is written down and read back, as over a restart. */
-export class LivingAlone {
+export class PlainDetectorDriver {
   memory: DetectorMemory = blankDetectorMemory('off');
   limits = DEFAULT_MONITORING_LIMITS;
   readonly news: News[] = [];
@@ -39,8 +39,8 @@ export class LivingAlone {
 }
 
 /** A twin sees the same with nodes named pve, proxmox and backup and guests 404 and 502, and must decide the same. */
-export class Living extends LivingAlone {
-  readonly #twin = new LivingAlone();
+export class DetectorDriver extends PlainDetectorDriver {
+  readonly #twin = new PlainDetectorDriver();
   #ownMemory = '';
 
   override sees(endpoint: string, data: unknown, at: number, more: Partial<Observation> = {}): News[] {

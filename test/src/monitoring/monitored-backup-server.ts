@@ -9,10 +9,10 @@ import { memoryOf } from '../../../src/monitoring/detectors/detector-list.ts';
 import { worldOf } from '../../../src/monitoring/detectors/index.ts';
 import { pollBackupServer } from '../../../src/monitoring/polling/backup-server-poll.ts';
 import { startBackupServer } from '../../support/fakes/backup-server.ts';
-import { LivingAlone } from './detector-driver.ts';
+import { PlainDetectorDriver } from './detector-driver.ts';
 
 /** Monitoring polls a simulated Backup Server. */
-export async function monitored({ withCluster = false } = {}) {
+export async function monitorBackupServer({ withCluster = false } = {}) {
   let now = 1_797_000_000_000;
   const clock = { ...systemClock, now: () => now };
   const server = await startBackupServer({ clock, datastores: ['main', 'second'] });
@@ -26,7 +26,7 @@ export async function monitored({ withCluster = false } = {}) {
     const answer = await ask(endpoint, options);
     return endpoint === spoilt ? { ...answer, status: 0, data: undefined, error: 'no answer in time' } : answer;
   });
-  const watch = new LivingAlone();
+  const watch = new PlainDetectorDriver();
   /** Returns the alerts that open or end. */
   async function poll(after = HOUR) {
     now += after * 1000;

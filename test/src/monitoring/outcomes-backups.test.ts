@@ -3,7 +3,7 @@ import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { DAY, HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
 import { followUpEndpoints } from '../../../src/monitoring/detectors/detector-list.ts';
 import { outcomesIn } from '../../../src/monitoring/outcomes.ts';
-import { gistOf, LivingAlone } from './detector-driver.ts';
+import { gistOf, PlainDetectorDriver } from './detector-driver.ts';
 
 const NOW = 1_795_000_000;
 const AUDIT = { 'VM.Audit': 1, 'Datastore.Audit': 1, 'Sys.Audit': 1 };
@@ -13,7 +13,7 @@ const upidOf = (type: string, start: number, id = '') =>
   `UPID:ovh1:00000001:00000001:${start.toString(16).toUpperCase()}:${type}:${id}:root@pam:`;
 
 /** Two guests, and a nightly job to the storage `nas`. */
-class Site extends LivingAlone {
+class Site extends PlainDetectorDriver {
   rights: object = { '/': OPERATE };
   inJob = '210,211';
   shared = 1;

@@ -7,7 +7,7 @@ import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { RequestMessages } from '../../../src/requests/messages.ts';
 import { Interrupted } from '../../../src/runs/abort-signal.ts';
 import { performStep } from '../../../src/runs/steps/step.ts';
-import { hurried, openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { fastClock, openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 
 /** Runs in the places where a process dies, an answer is lost, or somebody else has been there meanwhile. */
 
@@ -67,7 +67,7 @@ test('a card that was begun earlier does not overwrite a later one', async () =>
   });
   const telling = new RequestMessages({
     config: { clusters: {} },
-    clock: hurried,
+    clock: fastClock,
     log: makeLog('silent'),
     registry: { commands: new Map() },
     setups: {
@@ -145,7 +145,7 @@ describe('a step whose answers cannot be trusted', () => {
           followTask: async () => ({ ok: true, warnings: 0, exit: 'OK', killed: false, log: [] }),
           probe: async () => ({ state: looks[Math.min(looked++, looks.length - 1)]!, evidence: 'seen' }),
         },
-        clock: hurried,
+        clock: fastClock,
         run: 'r1',
         signal: new AbortController().signal,
         write: async () => undefined,

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import type { RequestState } from '../../../src/core/plans/request.ts';
 import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
 import { withHeldLocksOnly } from '../../../src/requests/under-way.ts';
-import { accessIn, openAccess, REFUSED } from '../../integration/ssh-access/ssh-access.ts';
+import { accessIn, openSshAccessWorld, REFUSED } from '../../integration/ssh-access/ssh-access.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 
 let world: World;
@@ -10,7 +10,7 @@ afterEach(() => world.close());
 const { grants, jump, keysOf } = accessIn(() => world);
 
 async function open() {
-  world = await openAccess({ automations: [], simulator: { speed: 1000 } }, 'ask');
+  world = await openSshAccessWorld({ automations: [], simulator: { speed: 1000 } }, 'ask');
   return world.simulator.faults;
 }
 

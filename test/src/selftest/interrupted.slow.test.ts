@@ -9,7 +9,7 @@ import {
   atTerminal,
   clusterOf,
   nextRequest,
-  openStage,
+  openSelftestWorld,
   progressOf,
   started,
 } from './selftest-world.ts';
@@ -48,7 +48,7 @@ test.each([
   ['ct restore', 'a denial'],
 ])('interrupted at %s by %s, it removes all that it made', async (command, way) => {
   // The steps that need SSH have been undone, or go with the container, by the time of the later ones.
-  const world = await openStage({ ssh: /^(ssh|snapshot|file)/.test(command), watch: true });
+  const world = await openSelftestWorld({ ssh: /^(ssh|snapshot|file)/.test(command), watch: true });
   const before = await clusterOf(world);
   const terminal = await started(world);
   const request = (await agreeUntil(world, command))!;
@@ -61,7 +61,7 @@ test.each([
 });
 
 test('after Ctrl-C no step begins, also before the next tick of the bot', async () => {
-  const world = await openStage({ ssh: false, watch: true });
+  const world = await openSelftestWorld({ ssh: false, watch: true });
   const terminal = await started(world);
   world.tasks.hold();
   await agrees(world, (await nextRequest(world))!);
@@ -79,7 +79,7 @@ test('after Ctrl-C no step begins, also before the next tick of the bot', async 
 });
 
 test('the terminal of a demo names what is left, and nothing to type into a chat that has ended', async () => {
-  const world = await openStage({ ssh: false, watch: true });
+  const world = await openSelftestWorld({ ssh: false, watch: true });
   const terminal = atTerminal(world, {}, true);
   await world.alice.clicks('Start', terminal.id);
   await agreeUntil(world, 'snapshot create');
@@ -92,7 +92,7 @@ test('the terminal of a demo names what is left, and nothing to type into a chat
 });
 
 test('what may not be removed is named with its line, and the next selftest removes it; none runs beside another', async () => {
-  const world = await openStage({ ssh: false, watch: true });
+  const world = await openSelftestWorld({ ssh: false, watch: true });
   const before = await clusterOf(world);
   const first = await started(world);
   const snapshot = (await agreeUntil(world, 'snapshot create'))!;
@@ -118,7 +118,7 @@ test('what may not be removed is named with its line, and the next selftest remo
 });
 
 test('a guest that has got its number since is not touched', async () => {
-  const world = await openStage({ ssh: false, watch: true });
+  const world = await openSelftestWorld({ ssh: false, watch: true });
   const terminal = await started(world);
   await agreeUntil(world, 'snapshot create');
   Object.assign(world.guest(100)!.config, { hostname: 'payroll', description: 'made by hand' });
@@ -131,7 +131,7 @@ test('a guest that has got its number since is not touched', async () => {
 });
 
 test('a storage that does not list its backups is not taken to have none', async () => {
-  const world = await openStage({ ssh: false, watch: true });
+  const world = await openSelftestWorld({ ssh: false, watch: true });
   const terminal = await started(world);
   await agreeUntil(world, 'snapshot create');
   world.simulator.onRequest(

@@ -18,7 +18,7 @@ import { openWorld, type World, type WorldOptions } from '../../support/fakes/bo
 
 /** A world with a terminal beside its bot, and people who say yes to what a selftest asks. */
 
-export async function openStage(options: WorldOptions = {}): Promise<World> {
+export async function openSelftestWorld(options: WorldOptions = {}): Promise<World> {
   const world = await openWorld({
     ssh: true,
     automations: [],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
-import { agrees, agreeUntil, atTerminal, clusterOf, openStage, started } from './selftest-world.ts';
+import { agrees, agreeUntil, atTerminal, clusterOf, openSelftestWorld, started } from './selftest-world.ts';
 
 const openAlerts = async (world: World) => {
   world.clock.passes(20_000);
@@ -10,7 +10,7 @@ const openAlerts = async (world: World) => {
 };
 
 test.each(['8.4', '9.2'] as const)('on %s all nine steps hold, and the cluster is as it was', async (pve) => {
-  const world = await openStage({ pve });
+  const world = await openSelftestWorld({ pve });
   // A former guest had the first free number.
   const old = 'backups:backup/vzdump-lxc-100-2020_01_01-00_00_00.tar.zst';
   const backup = { storage: 'backups', vmid: 100, content: 'backup', format: 'tar.zst', size: 1, used: 1 } as const;
@@ -52,7 +52,7 @@ test('a report names nothing of the site, also where Proxmox does in its error',
     (text, [usual, own]) => text.replaceAll(usual, own),
     JSON.stringify(demoWorld('9.2')),
   );
-  const world = await openStage({
+  const world = await openSelftestWorld({
     ssh: false,
     watch: true,
     simulator: { world: JSON.parse(renamed) },
@@ -77,7 +77,7 @@ test('a report names nothing of the site, also where Proxmox does in its error',
 });
 
 test('a run that says "done" is not believed', async () => {
-  const world = await openStage();
+  const world = await openSelftestWorld();
   const agent = world.simulator.nodeProgram('ovh1');
   agent.config = { ...agent.config!, verbs: ['hello', 'jump.keys'] };
   const before = await clusterOf(world);

@@ -5,7 +5,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
 import { selftestPlanLines } from '../../../src/selftest/texts.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
-import { agreeUntil, atTerminal, clusterOf, openStage, started } from './selftest-world.ts';
+import { agreeUntil, atTerminal, clusterOf, openSelftestWorld, started } from './selftest-world.ts';
 
 const planOf = async (world: World, wanted = {}) =>
   selftestPlanLines(await world.bot.selftests.survey({ id: 'abcd1234', cluster: 'off', at: 0, ...wanted })).join('\n');
@@ -34,7 +34,7 @@ test.each([
   const rich = demoWorld('9.2');
   const storages = [...rich.storages, { id: 'other', type, content: ['rootdir'] }];
   const nothing = { guests: [], replication: [], ha: [], haRules: [], backupJobs: [] };
-  const world = await openStage({
+  const world = await openSelftestWorld({
     simulator: { world: { ...rich, ...nothing, nodes: rich.nodes.slice(0, 1), storages } },
   });
   expect(await planOf(world, { storage: 'other' })).toContain(`Restore a file from the ${source}`);
@@ -49,7 +49,7 @@ test('on one node without ZFS, SSH or a storage for backups, it creates and remo
   const rich = demoWorld('8.4');
   const local = { ...rich.storages[0]!, content: ['vztmpl', 'rootdir'] };
   const nothing = { guests: [], replication: [], ha: [], haRules: [], backupJobs: [] };
-  const world = await openStage({
+  const world = await openSelftestWorld({
     pve: '8.4',
     ssh: false,
     watch: true,
@@ -78,7 +78,7 @@ test('on one node without ZFS, SSH or a storage for backups, it creates and remo
 });
 
 test('what a policy forbids is skipped, and so is what it would not let be removed', async () => {
-  const world = await openStage({
+  const world = await openSelftestWorld({
     config: { ...forbidding('replication.add', 'backup.delete', 'ct.stop', 'snapshot.create'), people },
   });
   const before = await clusterOf(world);
@@ -109,7 +109,7 @@ test.each([
     'template is not on the node',
   ],
 ])('where %s, nothing is made and nobody is asked', async (_, options, why) => {
-  const world = await openStage({ ssh: false, watch: true, ...options() });
+  const world = await openSelftestWorld({ ssh: false, watch: true, ...options() });
   const { report, verdict } = await atTerminal(world).ended;
   expect([verdict, world.writes(), world.alice.sees()]).toEqual(['skipped', [], []]);
   expect(report).toContain(why);
@@ -119,14 +119,14 @@ test('it names a job that would take the container, and a right that the token l
   const rich = demoWorld('9.2');
   const roles = rich.roles!.map((role) => ({ ...role, privs: role.privs.filter((one) => one !== 'VM.Migrate') }));
   const backupJobs = [{ id: 'everybody', storage: 'backups', schedule: '02:30', vmid: 'all' }];
-  const world = await openStage({ ssh: false, simulator: { world: { ...rich, roles, backupJobs } } });
+  const world = await openSelftestWorld({ ssh: false, simulator: { world: { ...rich, roles, backupJobs } } });
   const plan = await planOf(world);
   expect(plan).toMatch(/Backup job everybody takes all guests, so this container too .* The job is not changed/);
   expect(plan).toMatch(/7. Skipped: move to another node: the token lacks a right \(VM.Migrate/);
 });
 
 test('a template on a storage that cannot be read is not called missing', async () => {
-  const world = await openStage({ ssh: false });
+  const world = await openSelftestWorld({ ssh: false });
   world.simulator.onRequest(
     { path: /storage\/[^/]+\/content/, times: 100 },
     { kind: 'answer', status: 500, reason: 'I/O error' },

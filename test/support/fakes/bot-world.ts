@@ -384,16 +384,16 @@ export function sshOf(simulator: Simulator) {
 }
 
 /** Time passes at its own pace, but nobody waits for seconds: every wait is cut short. */
-export const hurried: Clock = {
+export const fastClock: Clock = {
   now: () => Date.now(),
   wait: (ms, signal) => pause(Math.min(ms, 20), signal),
 };
 
 /** For a whole bot. Its long waits are idle rounds, which at the pace of the short ones take much of a test's CPU. */
-export const resting: Clock = { now: hurried.now, wait: (ms, signal) => waitOfBot(ms, signal) };
+export const fastBotClock: Clock = { now: fastClock.now, wait: (ms, signal) => waitOfBot(ms, signal) };
 
 function waitOfBot(ms: number, signal?: AbortSignal, turned?: AbortSignal): Promise<void> {
-  return ms < 5000 ? hurried.wait(ms, signal) : longPause(ms, 100, signal, turned);
+  return ms < 5000 ? fastClock.wait(ms, signal) : longPause(ms, 100, signal, turned);
 }
 
 function turnedClock(alsoTurn: (ms: number) => void): TurnedClock {

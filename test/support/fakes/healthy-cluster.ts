@@ -32,8 +32,8 @@ function estate({ type, ...size }: Size) {
   const managed = guests.slice(0, size.guests * 0.4);
   return { nodes, guests, managed, on: Map.groupBy(guests, ({ node }) => node) };
 }
-type Estate = ReturnType<typeof estate>;
-type Guest = Estate['guests'][number];
+type SpreadBots = ReturnType<typeof estate>;
+type Guest = SpreadBots['guests'][number];
 
 const jobOf = ({ vmid, node, target }: Guest) => ({
   id: `${vmid}-0`,
@@ -51,7 +51,7 @@ const active = (node: string, now: number) => ({
   timestamp: now,
 });
 
-const ofCluster: Record<string, (all: Estate, now: number, query: URLSearchParams) => unknown> = {
+const ofCluster: Record<string, (all: SpreadBots, now: number, query: URLSearchParams) => unknown> = {
   '/access/permissions': () => ({ '/': Object.fromEntries(RIGHTS.map((right) => [right, 1])) }),
   '/cluster/nextid': (_all, _now, query) => query.get('vmid') ?? '100',
   '/version': () => ({ version: '9.2.11', release: '9.2', repoid: 'bench' }),
@@ -160,56 +160,62 @@ const ofGuest: Record<string, (type: string, vmid: string) => unknown> = {
   'status/current': (_type, vmid) => ({ name: `guest${vmid}`, status: 'running', cpus: 2, maxmem: 2e9 }),
 };
 
-const ofNode: Record<string, (own: readonly Guest[], now: number, all: Estate, query: URLSearchParams) => unknown> = {
-  storage: () =>
-    STORAGES.map(({ plugintype: type, disk: used, maxdisk: total, ...rest }) => ({
-      ...rest,
-      type,
-      used,
-      total,
-      avail: total - used,
-      active: 1,
-    })),
-  'vzdump/extractconfig': (_own, _now, _all, query) => {
-    const [, type, vmid] = query.get('volume')!.split('-');
-    return Object.entries(configOf(type!, vmid!))
-      .map(([key, value]) => `${key}: ${value}\n`)
-      .join('');
-  },
-  replication: (own, now) => {
-    const last = now - (now % 300);
-    return own.map((guest) => ({
-      ...jobOf(guest),
-      vmtype: guest.type,
-      last_sync: last,
-      last_try: last,
-      next_sync: last + 300,
-      fail_count: 0,
-      duration: 3.2,
-    }));
-  },
-  'storage/backups/content': (_own, now, { guests }, query) =>
-    guests
-      .filter(({ vmid }) => !query.has('vmid') || query.has('vmid', `${vmid}`))
-      .flatMap(({ type, vmid }) =>
-        Array.from({ length: 7 }, (_, ago) => ({
-          volid: `backups:backup/vzdump-${type}-${vmid}-${ago}.tar.zst`,
-          content: 'backup',
-          format: 'tar.zst',
-          size: 2e9,
-          ctime: now - (now % DAY) - ago * DAY,
-          vmid,
-          subtype: type,
-        })),
-      ),
-  rrddata: (_own, now) =>
-    Array.from({ length: 60 }, (_, n) => ({ time: now - 3600 + 60 * n, cpu: 0.1, iowait: 0.001, pressureiofull: 0.1 })),
-  time: (_own, now) => ({ time: now, localtime: now, timezone: 'UTC' }),
-  netstat: (own, now) => own.map(({ vmid }) => ({ vmid: `${vmid}`, dev: 'net0', in: `${now}`, out: `${now}` })),
-  'disks/zfs': () => [{ name: 'rpool', health: 'ONLINE', size: 9e11, alloc: 4e11, free: 5e11, frag: 9, dedup: 1 }],
-  'disks/zfs/rpool': () => ({ name: 'rpool', state: 'ONLINE', errors: 'No known data errors', children: [] }),
-  'certificates/info': (_own, now) => [{ filename: 'pve-ssl.pem', notafter: now + 300 * DAY, subject: 'x' }],
-};
+const ofNode: Record<string, (own: readonly Guest[], now: number, all: SpreadBots, query: URLSearchParams) => unknown> =
+  {
+    storage: () =>
+      STORAGES.map(({ plugintype: type, disk: used, maxdisk: total, ...rest }) => ({
+        ...rest,
+        type,
+        used,
+        total,
+        avail: total - used,
+        active: 1,
+      })),
+    'vzdump/extractconfig': (_own, _now, _all, query) => {
+      const [, type, vmid] = query.get('volume')!.split('-');
+      return Object.entries(configOf(type!, vmid!))
+        .map(([key, value]) => `${key}: ${value}\n`)
+        .join('');
+    },
+    replication: (own, now) => {
+      const last = now - (now % 300);
+      return own.map((guest) => ({
+        ...jobOf(guest),
+        vmtype: guest.type,
+        last_sync: last,
+        last_try: last,
+        next_sync: last + 300,
+        fail_count: 0,
+        duration: 3.2,
+      }));
+    },
+    'storage/backups/content': (_own, now, { guests }, query) =>
+      guests
+        .filter(({ vmid }) => !query.has('vmid') || query.has('vmid', `${vmid}`))
+        .flatMap(({ type, vmid }) =>
+          Array.from({ length: 7 }, (_, ago) => ({
+            volid: `backups:backup/vzdump-${type}-${vmid}-${ago}.tar.zst`,
+            content: 'backup',
+            format: 'tar.zst',
+            size: 2e9,
+            ctime: now - (now % DAY) - ago * DAY,
+            vmid,
+            subtype: type,
+          })),
+        ),
+    rrddata: (_own, now) =>
+      Array.from({ length: 60 }, (_, n) => ({
+        time: now - 3600 + 60 * n,
+        cpu: 0.1,
+        iowait: 0.001,
+        pressureiofull: 0.1,
+      })),
+    time: (_own, now) => ({ time: now, localtime: now, timezone: 'UTC' }),
+    netstat: (own, now) => own.map(({ vmid }) => ({ vmid: `${vmid}`, dev: 'net0', in: `${now}`, out: `${now}` })),
+    'disks/zfs': () => [{ name: 'rpool', health: 'ONLINE', size: 9e11, alloc: 4e11, free: 5e11, frag: 9, dedup: 1 }],
+    'disks/zfs/rpool': () => ({ name: 'rpool', state: 'ONLINE', errors: 'No known data errors', children: [] }),
+    'certificates/info': (_own, now) => [{ filename: 'pve-ssl.pem', notafter: now + 300 * DAY, subject: 'x' }],
+  };
 
 /** `now`: epoch seconds. Undefined: the call fails. What it does not know is an empty list. */
 export function calmCluster(size: Size): (endpoint: string, now: number) => unknown {

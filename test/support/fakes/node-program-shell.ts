@@ -66,7 +66,7 @@ export function perlShell(node: NodeWorld): PerlShell {
 }
 
 /** A container 103 that runs, with an account of olga's own. */
-export function furnish(node: NodeWorld): void {
+export function addRunningContainer(node: NodeWorld): void {
   node.guest(103, 'hostname: web\nrootfs: local-zfs:subvol-103-disk-0,size=8G\nunprivileged: 1\n');
   node.write('root/etc/passwd', 'root:x:0:0:root:/root:/bin/bash\nolga:x:1000:1000:Olga:/home/olga:/bin/bash\n');
   node.write('root/etc/shadow', 'root:*:1:0:99999:7:::\nolga:*:1:0:99999:7:::\n');

@@ -10,15 +10,15 @@ import type { ChatDriver, Who } from '../../contract/chat-suite.ts';
 import { discordDriver } from '../../contract/discord-driver.ts';
 import { slackDriver } from '../../contract/slack-driver.ts';
 import { webDriver } from '../../contract/web-driver.ts';
-import { resting } from './bot-world.ts';
+import { fastBotClock } from './bot-world.ts';
 
 /** A wire with Alice and Bob on it. */
-interface Wire {
+interface ConnectedChat {
   readonly driver: ChatDriver;
   readonly ids: Readonly<Record<Who, string>>;
 }
 
-export const WIRES: Readonly<Record<string, () => Promise<Wire>>> = {
+export const PLATFORMS: Readonly<Record<string, () => Promise<ConnectedChat>>> = {
   'Slack over Socket Mode': () => slack('socket'),
   'Slack over signed HTTP': () => slack('http'),
   Discord: async () => {
@@ -28,14 +28,14 @@ export const WIRES: Readonly<Record<string, () => Promise<Wire>>> = {
   'the web page': async () => ({ driver: await webDriver(), ids: { alice: 'alice', bob: 'bob' } }),
 };
 
-async function slack(mode: 'socket' | 'http'): Promise<Wire> {
+async function slack(mode: 'socket' | 'http'): Promise<ConnectedChat> {
   const driver = await slackDriver(mode);
   return { driver, ids: driver.ids };
 }
 
 /** The whole bot between a simulated cluster and one chat, in which Alice is admin and Bob operator. */
-export interface Wired {
-  readonly wire: Wire;
+export interface PlatformWorld {
+  readonly wire: ConnectedChat;
   readonly config: Config;
   readonly simulator: Simulator;
   readonly store: SqlStore;
@@ -49,13 +49,13 @@ export interface Wired {
   close(): Promise<void>;
 }
 
-export async function openWired(
+export async function openPlatformWorld(
   name: string,
   more: Readonly<Record<string, unknown>> = {},
-  clock: Clock = resting,
-): Promise<Wired> {
+  clock: Clock = fastBotClock,
+): Promise<PlatformWorld> {
   const logged: string[] = [];
-  const wire = await WIRES[name]!();
+  const wire = await PLATFORMS[name]!();
   const simulator = await startSimulator({ pve: '9.2', taskMs: 20 });
   const { driver, ids } = wire;
   const { platform } = driver.chat;

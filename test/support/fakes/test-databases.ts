@@ -14,7 +14,7 @@ import { openSqlite } from '../../../adapters/store/sqlite.ts';
 import type { Postgres } from './postgres.ts';
 
 /** A database of its own for one test, and how to open it again from scratch. */
-export interface Ground {
+export interface TestDatabase {
   readonly where: StoreLocation;
   open(sealerOf?: AuditSealerFactory): Promise<SqlStore>;
   /** The tables, past the store. */
@@ -23,7 +23,9 @@ export interface Ground {
 }
 
 /** By engine; call that of PostgreSQL only where there is one. */
-export const groundsOn = (postgres: Postgres | undefined): Readonly<Record<string, () => Promise<Ground>>> => ({
+export const testDatabasesOn = (
+  postgres: Postgres | undefined,
+): Readonly<Record<string, () => Promise<TestDatabase>>> => ({
   SQLite: async () => {
     const folder = mkdtempSync(join(tmpdir(), 'bascule-store-'));
     const file = join(folder, 'deep', 'bascule.sqlite');

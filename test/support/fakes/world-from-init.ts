@@ -16,7 +16,7 @@ import { systemClock } from '../../../src/core/clock.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import { BUNDLED_MAIN } from '../bundled-main.ts';
 import { startSlack } from '../platforms/slack.ts';
-import { hurried, OPS, PEOPLE } from './bot-world.ts';
+import { fastClock, OPS, PEOPLE } from './bot-world.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
 import { pause } from './pauses.ts';
 import { somebody } from './somebody.ts';
@@ -25,13 +25,13 @@ const TASK_MS = 7;
 /** In the simulator a boot takes as long as five tasks. */
 const BOOT_MS = 5 * TASK_MS;
 
-export type SiteLife = Awaited<ReturnType<typeof settleOnSite>>;
+export type WorldFromInit = Awaited<ReturnType<typeof openWorldFromInit>>;
 
 /**
  * Runs the real `bascule init --changes` for a simulated site, and then the bot on the files that it wrote. Bot and
  * cluster share one clock, which jumps. Alice is the admin, and Oscar approves.
  */
-export async function settleOnSite(site: SimulatedSiteName, flags: readonly string[] = []) {
+export async function openWorldFromInit(site: SimulatedSiteName, flags: readonly string[] = []) {
   let aheadMs = 0;
   const now = () => Date.now() + aheadMs;
   // A node that reboots stays away for minutes of the shared clock, so that the bot sees it missing.
@@ -83,7 +83,7 @@ export async function settleOnSite(site: SimulatedSiteName, flags: readonly stri
   // Long waits are mostly the bot's idle rounds, which need not come fifty times a second. A jump of the clock ends them.
   let jumped = new AbortController();
   const wait = (ms: number, signal?: AbortSignal) =>
-    ms < 5000 ? hurried.wait(ms, signal) : pause(200, signal, jumped.signal);
+    ms < 5000 ? fastClock.wait(ms, signal) : pause(200, signal, jumped.signal);
   const clock = { now, wait };
   const log = makeLog('warn', { write: (line) => logged.push(line) });
   const { botToken, appToken, apiUrl } = slack;
@@ -116,12 +116,12 @@ export async function settleOnSite(site: SimulatedSiteName, flags: readonly stri
     if (boot && boot.at <= now()) {
       boot.run();
       boot = undefined;
-      await hurried.wait(20);
+      await fastClock.wait(20);
     }
     simulator.haRound();
     simulator.replicationRound();
     simulator.backupJobs.round();
-    while (isBusy()) await hurried.wait(5);
+    while (isBusy()) await fastClock.wait(5);
     await bot.poller.poll(cluster);
     bot.schedules.tick();
     await bot.schedules.settled();

@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { refusedByCompiler } from './compiler.ts';
 import { describeMutant, drawSample, instrument, type Mutant } from './mutants.ts';
-import { Hunt } from './mutation-run.ts';
+import { MutationRun } from './mutation-run.ts';
 import { AREA_NAMES, filesInScope } from './scope.ts';
 import { nameOf, TestRunner } from './test-runner.ts';
 
@@ -49,36 +49,39 @@ log(`Drew ${sample.length} of ${instrumented.mutants.length} mutants with --seed
 
 const code = new Map([...instrumented.code].filter(([name]) => sample.some(({ file }) => file.name === name)));
 const runner = await TestRunner.start(code, workers);
-const hunt = new Hunt(runner, sample, instrumented, log);
+const mutationRun = new MutationRun(runner, sample, instrumented, log);
 const files = await runner.findFiles(positionals);
 if (files.length === 0) refuse(`No test file matches ${positionals.join(' ')}.`);
 
-await hunt.survey(files);
-const reached = sample.filter((mutant) => hunt.isReached(mutant));
-log(`The quick tests reach ${reached.length} of the mutants; ${hunt.unusable.length} files fail without any`);
-await hunt.tryEachInTests();
-await hunt.tryEachAtLoad();
-log(`Tried those that act while a module loads, ${hunt.left.length} left`);
-const refused = refusedByCompiler(hunt.left);
-for (const [mutant, error] of refused) hunt.caught.set(mutant, error);
-log(`The compiler refuses ${refused.size}, ${hunt.left.length} left`);
-list('Left for the other tests', hunt.left.map(describeMutant));
-const notRun = await hunt.tryAllTogether(files, () => process.uptime() > minutes * 60);
+await mutationRun.survey(files);
+const reached = sample.filter((mutant) => mutationRun.isReached(mutant));
+log(`The quick tests reach ${reached.length} of the mutants; ${mutationRun.unusable.length} files fail without any`);
+await mutationRun.tryEachInTests();
+await mutationRun.tryEachAtLoad();
+log(`Tried those that act while a module loads, ${mutationRun.left.length} left`);
+const refused = refusedByCompiler(mutationRun.left);
+for (const [mutant, error] of refused) mutationRun.caught.set(mutant, error);
+log(`The compiler refuses ${refused.size}, ${mutationRun.left.length} left`);
+list('Left for the other tests', mutationRun.left.map(describeMutant));
+const notRun = await mutationRun.tryAllTogether(files, () => process.uptime() > minutes * 60);
 await runner.close();
 
-const describeSurvivor = (mutant: Mutant) => describeMutant(mutant) + (hunt.isReached(mutant) ? '' : '  (not reached)');
+const describeSurvivor = (mutant: Mutant) =>
+  describeMutant(mutant) + (mutationRun.isReached(mutant) ? '' : '  (not reached)');
 const byPlace = (a: Mutant, b: Mutant) => a.file.name.localeCompare(b.file.name) || a.start - b.start;
 if (values.caught)
   list(
     'Caught',
-    [...hunt.caught].map(([mutant, by]) => `${describeMutant(mutant)}\n      ${by}`),
+    [...mutationRun.caught].map(([mutant, by]) => `${describeMutant(mutant)}\n      ${by}`),
   );
-list('Not counted, since they fail without a mutant or by none alone', hunt.unusable);
+list('Not counted, since they fail without a mutant or by none alone', mutationRun.unusable);
 list('Not run', notRun.map(nameOf));
-list('Survivors', hunt.left.sort(byPlace).map(describeSurvivor));
+list('Survivors', mutationRun.left.sort(byPlace).map(describeSurvivor));
 console.log();
 for (const [area, drawn] of Map.groupBy(sample.toSorted(byPlace), ({ file }) => file.area))
-  console.log(`${area.padEnd(11)} ${drawn.filter((mutant) => hunt.caught.has(mutant)).length} of ${drawn.length}`);
-log(`Caught ${hunt.caught.size} of ${sample.length}, ${refused.size} of them by the compiler alone`);
+  console.log(
+    `${area.padEnd(11)} ${drawn.filter((mutant) => mutationRun.caught.has(mutant)).length} of ${drawn.length}`,
+  );
+log(`Caught ${mutationRun.caught.size} of ${sample.length}, ${refused.size} of them by the compiler alone`);
 // Vitest has set the exit code for the tests that failed, as they should.
 process.exit(0);

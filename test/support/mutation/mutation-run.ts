@@ -15,7 +15,7 @@ const idsOf = (mutants: Iterable<Mutant>): string[] => [...mutants].map(({ id })
 const hasFailed = (outcome: FileOutcome): boolean => outcome.hasFailed;
 const isSlow = (file: TestSpecification): boolean => file.project.name === 'slow';
 
-export class Hunt {
+export class MutationRun {
   /** The test that has caught each mutant. */
   readonly caught = new Map<Mutant, string>();
   /** These failed without a mutant, or could not be blamed on one. */

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
 import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
-import { openStage, until } from '../crash-world.ts';
+import { openCrashWorld, until } from '../crash-world.ts';
 import { machine, NODE } from './machine.ts';
 import { PREPARE_PACKAGES, removePackagesAfterAll, withRepository } from './repository.ts';
 import { installHaManager, removeHaManager, SimulatedNodeOfMachine } from './simulated-node.ts';
@@ -33,31 +33,33 @@ afterAll(removeHaManager);
 const countBoots = async (): Promise<number> => Number(await machine.sh('journalctl -q --list-boots | wc -l'));
 
 test('the bot is killed while dpkg runs, and the next one installs, reboots and brings the guests home', async () => {
-  const stage = await openStage(60, 0, { world: clusterAroundMachine(), shell: machine.shell });
-  onTestFinished(() => stage.close());
-  const { simulator } = stage;
-  const cards = () => stage.seen('oscar');
-  onTestFailed(() => console.error([...cards(), ...(stage.started().at(-1)?.lines.slice(-20) ?? [])].join('\n---\n')));
+  const crashWorld = await openCrashWorld(60, 0, { world: clusterAroundMachine(), shell: machine.shell });
+  onTestFinished(() => crashWorld.close());
+  const { simulator } = crashWorld;
+  const cards = () => crashWorld.seen('oscar');
+  onTestFailed(() =>
+    console.error([...cards(), ...(crashWorld.started().at(-1)?.lines.slice(-20) ?? [])].join('\n---\n')),
+  );
   const reads = (text: string) => until(text, () => cards().findLast((card) => card.includes(text)), PATIENCE);
   const places = () => [103, 104].map((vmid) => simulator.world.guest(vmid)!.node);
   const node = new SimulatedNodeOfMachine(simulator);
   await node.mirror();
   const bootsBefore = await countBoots();
-  const store = { file: join(stage.folder, 'update.sqlite') };
+  const store = { file: join(crashWorld.folder, 'update.sqlite') };
 
-  const first = await stage.bot(store);
-  await stage.says('oscar', `node update ${NODE}`);
+  const first = await crashWorld.bot(store);
+  await crashWorld.says('oscar', `node update ${NODE}`);
   expect(await reads(`${APPROVAL_NEEDED}: update node ${NODE}`)).toContain(
     `${NODE}: 2 updates, reboot for intel-microcode, moves 2 guests away and back.`,
   );
-  await stage.clicks('nina', 'Approve', `update node ${NODE}`);
+  await crashWorld.clicks('nina', 'Approve', `update node ${NODE}`);
   await node.passOnMaintenance('enable');
   await machine.until('grep -x 2 /var/log/app-installs');
   await first.kill();
   expect(first.process.signalCode).toBe('SIGKILL');
 
   const probesAtKill = await machine.sh(`${COUNT_PROBES} || true`);
-  await stage.bot(store);
+  await crashWorld.bot(store);
   // One more probe may be of the first bot. The second is of the next, which finds dpkg still at work.
   await machine.until(`test $(${COUNT_PROBES}) -ge ${Number(probesAtKill) + 2}`);
   const run = (await machine.sh('basename -s .json /var/lib/bascule-updates/runs/*.json')).trim();

@@ -68,7 +68,7 @@ function installProgram(): void {
 }
 
 /** Everything ends with this process, which must be the first of its namespaces. */
-export async function buildStage(folder: string) {
+export async function buildEnvironment(folder: string) {
   if (process.pid !== 1) throw new Error('the stage changes /etc, so it must be started by unshare');
   here(`ip link set lo up; mount -t tmpfs -o mode=755 none ${folder}`);
   const lab = homeLabWorld('9.2');

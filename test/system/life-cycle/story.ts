@@ -6,12 +6,12 @@ import { logInOverSsh } from '../../../adapters/ssh/login.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { hasHistory, releasedProgram } from '../../compatibility/node-programs/programs.ts';
 import { runInTerminal } from '../../support/fakes/run-in-terminal.ts';
-import { buildStage, HOME, here, PASSWORD, PROGRAM } from './environment.ts';
+import { buildEnvironment, HOME, here, PASSWORD, PROGRAM } from './environment.ts';
 
 /** Alice follows the manual. This is a program of its own, because it needs namespaces that vitest cannot enter. */
 
 const folder = process.argv[2]!;
-const { simulator, slack, nodes } = await buildStage(folder);
+const { simulator, slack, nodes } = await buildEnvironment(folder);
 const [pve, pve2] = nodes;
 const read = (name: string) => readFileSync(`/etc/bascule/${name}`, 'utf8');
 let screen = '';

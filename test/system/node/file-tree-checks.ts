@@ -6,7 +6,7 @@ import { ROOTFS } from './real-node.ts';
 export const asRoot = (script: string): string => execFileSync('bash', ['-euc', script], { encoding: 'utf8' });
 
 /** Owner, mode, times, ACL, extended attributes, capabilities, link counts and content of a tree. */
-export const portrait = (folder: string): string =>
+export const describeTree = (folder: string): string =>
   asRoot(
     `cd ${folder}; find . -printf '%P|%y|%m|%U|%G|%T@|%n|%l\\n' | sort; find . ! -type l -print0 | sort -z | xargs -0 getfacl -pn; ` +
       'getfattr -Rdh -m - . 2>/dev/null | sort; getcap -r . ; find . -type f -print0 | sort -z | xargs -0 -r sha256sum',

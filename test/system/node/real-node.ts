@@ -39,7 +39,7 @@ const programs = [
 const taken = (path: string): boolean => existsSync(path) && !readFileSync(path, 'latin1').includes('# Stands in for');
 
 /** Why a node cannot be made of this machine, or must not; undefined when it can. */
-export function notHere(): string | undefined {
+export function whyNoRealNode(): string | undefined {
   const missing = programs.filter((path) => !existsSync(path));
   if (process.getuid?.() !== 0) return 'only root can make containers and accounts';
   if (missing.length > 0) return `missing: ${missing.join(', ')}`;
@@ -49,8 +49,8 @@ export function notHere(): string | undefined {
 }
 
 /** Why these tests cannot run here; undefined when they can. In CI they must. */
-export function unfit(): string | undefined {
-  const why = notHere();
+export function reasonToSkip(): string | undefined {
+  const why = whyNoRealNode();
   if (why === undefined) return undefined;
   if (process.env['BASCULE_CI'] === '1') throw new Error(`the node tests must run in CI: ${why}`);
   console.log(`the tests of the node's helper are skipped: ${why}`);
@@ -86,7 +86,7 @@ export function ran(program: string, argv: readonly string[], stdin: string | Ui
   });
 }
 
-export interface Stage {
+export interface RealNode {
   readonly folder: string;
   readonly port: number;
   /** As the bot would: over SSH, through the forced command and sudo. */
@@ -126,12 +126,12 @@ async function alone(): Promise<void> {
 /** Long enough to wait for another run of these tests on the same machine. */
 export const STAGE_TIMEOUT = 900_000;
 
-export interface StageOptions {
+export interface RealNodeOptions {
   /** On ext4 snapshots are mere folders, and nothing can be cloned: what copying costs. */
   readonly on?: 'btrfs' | 'ext4';
 }
 
-export async function openStage({ on = 'btrfs' }: StageOptions = {}): Promise<Stage> {
+export async function openRealNode({ on = 'btrfs' }: RealNodeOptions = {}): Promise<RealNode> {
   await alone();
   const folder = mkdtempSync(join(tmpdir(), 'bascule-system-'));
   try {
@@ -147,7 +147,7 @@ export async function openStage({ on = 'btrfs' }: StageOptions = {}): Promise<St
 
 const container = (...argv: string[]): string => sh('sh', join(here, 'container.sh'), ...argv).trim();
 
-async function made(folder: string, on: 'btrfs' | 'ext4'): Promise<Stage> {
+async function made(folder: string, on: 'btrfs' | 'ext4'): Promise<RealNode> {
   for (const path of STANDINS) sh('install', '-m', '755', join(here, path.split('/').at(-1)!), path);
   sh('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', join(folder, 'bot'));
   sh('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', join(folder, 'host'));

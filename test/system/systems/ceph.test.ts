@@ -2,7 +2,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { cephFrom } from '../../../adapters/proxmox/ceph.ts';
 import { CephStatusAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
-import { Living } from '../../src/monitoring/detector-driver.ts';
+import { DetectorDriver } from '../../src/monitoring/detector-driver.ts';
 import { asRead } from '../../support/views/fake-systems.ts';
 import { CephDaemons, hasCeph } from './ceph-daemons.ts';
 
@@ -17,7 +17,7 @@ test.skipIf(!hasCeph)(
     const daemons = new CephDaemons();
     onTestFinished(() => daemons.close());
     await daemons.open();
-    const watch = new Living();
+    const watch = new DetectorDriver();
     let at = 1_800_000_000;
     const report = () =>
       systemReports(watch.memory.parts)

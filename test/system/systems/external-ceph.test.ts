@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { wiredNode } from '../../src/monitoring/systems/network/network-driver.ts';
-import { Night } from '../../src/monitoring/systems/storage-driver.ts';
+import { networkNode } from '../../src/monitoring/systems/network/network-driver.ts';
+import { StorageDriver } from '../../src/monitoring/systems/storage-driver.ts';
 import { CephDaemons, hasCeph } from './ceph-daemons.ts';
 
 test.skipIf(!hasCeph)(
@@ -10,7 +10,7 @@ test.skipIf(!hasCeph)(
     const daemons = new CephDaemons({ withKeys: true });
     onTestFinished(() => daemons.close());
     await daemons.open();
-    const node = wiredNode({ programs: { ceph: '/usr/bin/ceph' }, questionWait: 40 });
+    const node = networkNode({ programs: { ceph: '/usr/bin/ceph' }, questionWait: 40 });
     const keyring = await daemons.addUser('pve', 'mon', 'profile rbd', 'osd', 'profile rbd');
     const keyOf = (text: string) => /key = (\S+)/.exec(text)![1]!;
     const ask = async (type: 'rbd' | 'cephfs', user: string, key: string) => {
@@ -24,7 +24,7 @@ test.skipIf(!hasCeph)(
     await vi.waitFor(async () => expect(await daemons.ceph('osd stat')).toContain('3 up'), { timeout: 90_000 });
     await daemons.kill('osd.2');
     await daemons.ceph('osd down 2');
-    const ceph = new Night('External Ceph', { 'ssh:ovh1/ceph': await ask('rbd', 'pve', keyring) });
+    const ceph = new StorageDriver('External Ceph', { 'ssh:ovh1/ceph': await ask('rbd', 'pve', keyring) });
     expect(JSON.stringify(ceph.report?.troubles)).toContain('Down: osd.2 on ovh1.');
     expect(await ask('cephfs', 'pve', `${keyOf(keyring)}\n`)).toMatchObject([{ state: 'ok', storages: ['rented'] }]);
 

@@ -2,7 +2,7 @@ import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_pr
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { onTestFinished } from 'vitest';
-import { wiredNode } from '../../src/monitoring/systems/network/network-driver.ts';
+import { networkNode } from '../../src/monitoring/systems/network/network-driver.ts';
 
 const env = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' };
 
@@ -28,7 +28,7 @@ export async function kill(child: ChildProcess): Promise<void> {
 
 /** A node with a network and a /run of its own, in which its real programs run. All of it ends with the test. */
 export async function isolatedNode() {
-  const node = wiredNode();
+  const node = networkNode();
   const holder = spawn('unshare', ['-nm', 'sh', '-ec', 'mount -t tmpfs none /run; ip link set lo up; echo; exec cat'], {
     env,
   });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Wired } from '../../src/monitoring/systems/network/network-driver.ts';
+import { NetworkDriver } from '../../src/monitoring/systems/network/network-driver.ts';
 import { isolatedNode, kill, lacks, SOON, twoNodes } from './namespaces.ts';
 
 test.skipIf(lacks('ping'))(
@@ -48,7 +48,7 @@ test.skipIf(lacks('ovs-vswitchd'))(
       node.does(`ip link add ${leg} up type veth peer name ${leg} netns ${far.pid}`);
       far.does(`ip link set ${leg} up`);
     }
-    const cluster = new Wired(['ovh1']);
+    const cluster = new NetworkDriver(['ovh1']);
     const posted = async (...states: string[]) => {
       let facts: unknown;
       const read = async () => (facts = await node.facts('ovsbonds'));

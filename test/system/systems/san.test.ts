@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { nodeWith } from '../../adapters/ssh/agent/storage-node.ts';
-import { Night, ofNodes } from '../../src/monitoring/systems/storage-driver.ts';
+import { ofNodes, StorageDriver } from '../../src/monitoring/systems/storage-driver.ts';
 
 /** The real LVM on two files, and blind to all other devices. Nothing is activated, so it needs no device mapper. */
 
@@ -38,7 +38,7 @@ test('a real volume group that fills and loses a disk is posted', async ({ skip 
     execFileSync('/sbin/lvm', line.split(' '), { env: { LVM_SYSTEM_DIR: folder }, stdio: 'pipe' });
   const real = (name: string) => `LVM_SYSTEM_DIR='${folder}' exec /sbin/${name} "$@"`;
   const ask = nodeWith({ vgs: real('vgs'), lvs: real('lvs') });
-  const san = new Night('SAN', {});
+  const san = new StorageDriver('SAN', {});
   const posted = async () => {
     const answer = await ask('lvm');
     expect(answer).toMatchObject({ state: 'ok' });

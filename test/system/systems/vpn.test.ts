@@ -1,11 +1,11 @@
 import { symlinkSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { Wired } from '../../src/monitoring/systems/network/network-driver.ts';
+import { NetworkDriver } from '../../src/monitoring/systems/network/network-driver.ts';
 import { kill, lacks, SOON, twoNodes } from './namespaces.ts';
 
 /** Waits until the tunnel of each node is so; then what monitoring posts if it stays so. */
 function monitored(question: string, nodes: Awaited<ReturnType<typeof twoNodes>>) {
-  const cluster = new Wired(['a', 'b']);
+  const cluster = new NetworkDriver(['a', 'b']);
   return async (...tunnels: object[]) => {
     let facts: unknown[] = [];
     const read = async () => (facts = await Promise.all([nodes.a.facts(question), nodes.b.facts(question)]));

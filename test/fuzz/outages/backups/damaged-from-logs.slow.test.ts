@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { textOf } from '../channel.ts';
-import { Keyboard } from '../chat-user.ts';
+import { ChatUser } from '../chat-user.ts';
 import { HINDRANCE_EVENTS } from './events.ts';
 import { DATASTORE, GUESTS, scenarioOf } from './scenario.ts';
 import { BackupWorld } from './world.ts';
@@ -16,10 +16,10 @@ test.each([
   const world = await BackupWorld.open({ ...scenarioOf(282740602), hasSecondJob: false });
   onTestFinished(() => world.close());
   const { backups } = world.simulator;
-  const keyboard = new Keyboard(world);
+  const user = new ChatUser(world);
   const listLater = async () => {
     for (const minutes of [1, 65, 1, 65, 1, 65, 1]) await world.pollsAfter(minutes * MINUTE);
-    return textOf((await keyboard.types('backup list')).card);
+    return textOf((await user.types('backup list')).card);
   };
   const damage = () => {
     for (const { volid } of backups.of(GUESTS.ledger)) backups.damage(volid, { chunk });

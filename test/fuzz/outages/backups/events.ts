@@ -8,7 +8,7 @@ import { type BackupWorld, type ServerJob, tokenLinesOf } from './world.ts';
 type Mend = () => unknown;
 type Event = (world: BackupWorld) => Mend | Promise<Mend>;
 
-const anyGuest = ({ dice }: BackupWorld) => dice.pick(Object.values(GUESTS));
+const anyGuest = ({ random }: BackupWorld) => random.pick(Object.values(GUESTS));
 
 function everyNight({ beforeEachNight }: BackupWorld, prepare: () => void, clearUp: Mend): Mend {
   beforeEachNight.add(prepare);
@@ -21,7 +21,7 @@ function everyNight({ beforeEachNight }: BackupWorld, prepare: () => void, clear
 const jobEnds =
   (job: ServerJob, ...ways: PbsRunOptions[]): Event =>
   (world) => {
-    const choose = () => world.endings.set(job, world.dice.pick([...ways, { ends: 'killed' }]));
+    const choose = () => world.endings.set(job, world.random.pick([...ways, { ends: 'killed' }]));
     return everyNight(world, choose, () => world.endings.delete(job));
   };
 
@@ -29,14 +29,14 @@ const jobEnds =
 const chunkIs =
   (chunk: 'lost' | 'corrupt'): Event =>
   (world) => {
-    const { simulator, dice } = world;
-    const vmid = dice.chance(0.7) ? GUESTS.ledger : GUESTS.mail;
+    const { simulator, random } = world;
+    const vmid = random.chance(0.7) ? GUESTS.ledger : GUESTS.mail;
     const stored = () =>
       simulator.backups.of(vmid).filter(({ storage, unfinished }) => storage === STORAGES.server && !unfinished);
     // A backup that was verified before the damage hands it on to the next one.
     (world.scenario.seed % 2 === 0 ? world.afterUploads : world.afterVerification).push(() => {
-      const path = `${dice.pick(FOLDERS)}/m.key`;
-      const victims = dice.pick([stored(), stored().slice(-1), stored().slice(0, 1)]);
+      const path = `${random.pick(FOLDERS)}/m.key`;
+      const victims = random.pick([stored(), stored().slice(-1), stored().slice(0, 1)]);
       for (const { volid } of victims) simulator.backups.damage(volid, { chunk, path });
       world.tell(`TRUTH /${path} is ${chunk} in ${victims.map(({ volid }) => volid).join(', ')}`);
     });
@@ -72,8 +72,8 @@ export const TROUBLE_EVENTS: Record<Scenario['troubles'][number], Event> = {
       for (const guest of simulator.world.state.guests.values()) guest.lock = undefined;
     };
   },
-  'folder is skipped': ({ simulator, dice }) => {
-    simulator.backups.skipFolders(GUESTS.ledger, [dice.pick(['books/2026', 'opt/till/spool'])]);
+  'folder is skipped': ({ simulator, random }) => {
+    simulator.backups.skipFolders(GUESTS.ledger, [random.pick(['books/2026', 'opt/till/spool'])]);
     return () => simulator.backups.skipFolders(GUESTS.ledger, []);
   },
   'datastore fills': ({ server }) => {
@@ -85,15 +85,15 @@ export const TROUBLE_EVENTS: Record<Scenario['troubles'][number], Event> = {
     return () => simulator.switchStorage(STORAGES.share, true);
   },
   'maintenance is forgotten': (world) => {
-    world.server.datastore().setMaintenance(world.dice.pick(['offline', 'read-only']), 'new disks');
+    world.server.datastore().setMaintenance(world.random.pick(['offline', 'read-only']), 'new disks');
     return () => world.server.datastore().setMaintenance(undefined);
   },
 };
 
 const onServer =
   (change: (access: BackupWorld['server']['access'], holder: string) => void): Event =>
-  ({ server: { access }, scenario, dice }) => {
-    change(access, dice.pick([PBS_USER, PBS_TOKEN_ID]));
+  ({ server: { access }, scenario, random }) => {
+    change(access, random.pick([PBS_USER, PBS_TOKEN_ID]));
     return () => {
       access.isExpired = false;
       access.revoke();

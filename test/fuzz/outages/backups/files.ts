@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { assignOwner } from '../../../../adapters/simulator/disks/owners.ts';
 import { hostPath, joinRelative, listFolderNames, lstatOf } from '../../../../adapters/simulator/disks/tree.ts';
 import { simulatedOwnerOf } from '../../../../adapters/simulator/node-program/file-versions.ts';
-import type { Dice } from '../../requests/seeded-random.ts';
+import type { SeededRandom } from '../../requests/seeded-random.ts';
 
 /** The files that a guest writes, and how two states of them are compared. Paths have no leading slash. */
 
@@ -35,26 +35,26 @@ const NAMES = ['.env', 'a.db', 'März 26.ods', `${'long-'.repeat(22)}name`, 'm.k
 const SIZES = [0, 1, 511, 512, 1024, 1536, 10_240];
 
 /** Writes the folders anew, so that no two backups have the same contents, owners and modes. */
-export function writeDayOfWork(root: string, now: number, dice: Dice): void {
+export function writeDayOfWork(root: string, now: number, random: SeededRandom): void {
   const giveAway = (path: string) =>
-    assignOwner(path, { uid: dice.pick([0, 106, 1000, 65_534]), gid: dice.pick([0, 8, 1001]) });
+    assignOwner(path, { uid: random.pick([0, 106, 1000, 65_534]), gid: random.pick([0, 8, 1001]) });
   const written: string[] = [];
   for (const folder of FOLDERS.map((relative) => join(root, relative))) {
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
-    chmodSync(folder, dice.pick([0o755, 0o750, 0o2775, 0o1777]));
+    chmodSync(folder, random.pick([0o755, 0o750, 0o2775, 0o1777]));
     giveAway(folder);
-    for (const name of NAMES.filter((one) => one === 'm.key' || dice.chance(0.4))) {
+    for (const name of NAMES.filter((one) => one === 'm.key' || random.chance(0.4))) {
       const path = join(folder, name);
-      writeFileSync(path, Buffer.alloc(dice.pick(SIZES), dice.chance(0.4) ? 0 : `${now} ${name}`));
-      chmodSync(path, dice.pick([0o600, 0o640, 0o664, 0o444, 0o2750]));
+      writeFileSync(path, Buffer.alloc(random.pick(SIZES), random.chance(0.4) ? 0 : `${now} ${name}`));
+      chmodSync(path, random.pick([0o600, 0o640, 0o664, 0o444, 0o2750]));
       utimesSync(path, now, now);
       giveAway(path);
       written.push(path);
     }
-    if (dice.chance(0.2)) linkSync(dice.pick(written), join(folder, dice.pick(['b.link', 'zz.link'])));
-    if (dice.chance(0.3)) symlinkSync(dice.pick(['m.key', 'nowhere']), join(folder, 'current'));
-    if (dice.chance(0.2)) mkdirSync(join(folder, 'vacant'));
+    if (random.chance(0.2)) linkSync(random.pick(written), join(folder, random.pick(['b.link', 'zz.link'])));
+    if (random.chance(0.3)) symlinkSync(random.pick(['m.key', 'nowhere']), join(folder, 'current'));
+    if (random.chance(0.2)) mkdirSync(join(folder, 'vacant'));
   }
 }
 

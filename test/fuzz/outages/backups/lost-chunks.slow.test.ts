@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { claimsOn, textOf } from '../channel.ts';
-import { Keyboard } from '../chat-user.ts';
+import { ChatUser } from '../chat-user.ts';
 import { DATASTORE, GUESTS, STORAGES, scenarioOf } from './scenario.ts';
 import { BackupWorld } from './world.ts';
 
@@ -12,10 +12,9 @@ test('after a lost chunk, no guest is replaced on the strength of a backup that 
   const world = await BackupWorld.open({ ...scenarioOf(2), ...settings });
   onTestFinished(() => world.close());
   const { simulator, server } = world;
-  const keyboard = new Keyboard(world);
+  const user = new ChatUser(world);
   const onServer = (vmid: number) => simulator.backups.of(vmid).filter(({ storage }) => storage === STORAGES.server);
-  const replacing = (vmid: number) =>
-    keyboard.considers(`restore ${vmid} overwrite:yes from:${onServer(vmid)[0]!.volid}`);
+  const replacing = (vmid: number) => user.considers(`restore ${vmid} overwrite:yes from:${onServer(vmid)[0]!.volid}`);
   const botLooks = async () => {
     for (const pause of [11 * MINUTE, MINUTE, MINUTE]) await world.pollsAfter(pause);
   };
@@ -36,16 +35,16 @@ test('after a lost chunk, no guest is replaced on the strength of a backup that 
   const alerts = await world.running.store.incidents({ states: ['open'] });
   expect(alerts).not.toEqual([]);
   for (const subject of [...alerts.map(({ id }) => `id:${id}`), `storage:${DATASTORE}`, 'job:nightly-0'])
-    expect((await keyboard.types(`alert silence ${subject} reason:known`)).request?.state, subject).toBe('done');
+    expect((await user.types(`alert silence ${subject} reason:known`)).request?.state, subject).toBe('done');
   await world.pollsAfter(MINUTE);
 
-  const { card: list } = await keyboard.types(`backup list ${ledger}`);
+  const { card: list } = await user.types(`backup list ${ledger}`);
   expect(claimsOn(list).filter(({ claim }) => 'storage' in claim && claim.storage === STORAGES.server)).toEqual([]);
   for (const vmid of [ledger, mail]) {
     const { card, request } = await replacing(vmid);
     expect([request, textOf(card)]).toEqual([undefined, expect.stringContaining('has lost chunks')]);
   }
-  const copy = await keyboard.considers(`restore ${ledger} from:${onServer(ledger)[0]!.volid}`);
+  const copy = await user.considers(`restore ${ledger} from:${onServer(ledger)[0]!.volid}`);
   expect(copy.request?.plan.risks).toContainEqual(expect.objectContaining({ code: 'damaged-backup' }));
 
   // A second collection misses the same chunk, which does not undo the verification.

@@ -4,8 +4,8 @@ import type { NewsKind } from '../../../../src/core/alerts/news.ts';
 import type { Card } from '../../../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { type Statement, textOf } from '../channel.ts';
-import type { Keyboard } from '../chat-user.ts';
-import type { Judgement } from '../oracle.ts';
+import type { ChatUser } from '../chat-user.ts';
+import type { OracleReport } from '../oracle.ts';
 import { timeOfDay } from '../story-world.ts';
 import { ALERT_KINDS, type Failure, failuresIn } from './failures.ts';
 import type { BackupWorld } from './world.ts';
@@ -21,16 +21,16 @@ const isOfSort = ({ kinds }: OpenAlert, sort: Failure['sort']) =>
   ALERT_KINDS[sort].some((kind) => kinds.includes(kind));
 
 /** Compares the channel with the simulated servers while the story goes on. */
-export class Judge implements Judgement {
+export class Oracle implements OracleReport {
   readonly violations: string[] = [];
   readonly confirmed = new Set<string>();
   readonly #world: BackupWorld;
-  readonly #keyboard: Keyboard;
+  readonly #user: ChatUser;
   readonly #read = new Set<Statement>();
   #posted = new Set<string>();
 
-  constructor(world: BackupWorld, keyboard: Keyboard) {
-    this.#keyboard = keyboard;
+  constructor(world: BackupWorld, user: ChatUser) {
+    this.#user = user;
     this.#world = world;
   }
 
@@ -120,6 +120,6 @@ export class Judge implements Judgement {
       own.length > 0
         ? isMentioned(own.slice(0, 1), [incident.id])
         : isMentioned(cardsAt('baseline/'), [incident.id, ...titles]);
-    return isOnlyListed ? [...own, (await this.#keyboard.types(`alert show id:${incident.id}`)).card] : own;
+    return isOnlyListed ? [...own, (await this.#user.types(`alert show id:${incident.id}`)).card] : own;
   }
 }

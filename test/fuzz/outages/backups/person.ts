@@ -3,33 +3,33 @@ import { dirname, join } from 'node:path';
 import type { SimulatedVolume } from '../../../../adapters/simulator/cluster/state.ts';
 import { lstatOf } from '../../../../adapters/simulator/disks/tree.ts';
 import { claimsOn, textOf } from '../channel.ts';
-import type { Keyboard } from '../chat-user.ts';
+import type { ChatUser } from '../chat-user.ts';
 import { differences, type Files, FOLDERS, filesAfter, isWithin, readFiles, writeDayOfWork } from './files.ts';
-import type { Judge } from './oracle.ts';
+import type { Oracle } from './oracle.ts';
 import { GUESTS, STORAGES } from './scenario.ts';
 import type { BackupWorld } from './world.ts';
 
 /** The person on call asks about backups, gets files back, and tells the judge what came of it. */
 export class Person {
   readonly #world: BackupWorld;
-  readonly #judge: Judge;
-  readonly #keyboard: Keyboard;
+  readonly #oracle: Oracle;
+  readonly #user: ChatUser;
 
-  constructor(world: BackupWorld, keyboard: Keyboard, judge: Judge) {
+  constructor(world: BackupWorld, user: ChatUser, oracle: Oracle) {
     this.#world = world;
-    this.#judge = judge;
-    this.#keyboard = keyboard;
+    this.#oracle = oracle;
+    this.#user = user;
   }
 
   async glances(): Promise<void> {
     const { ledger } = GUESTS;
-    await this.#keyboard.types(this.#world.dice.pick(['backup list', `backup list ${ledger}`, `ct show ${ledger}`]));
+    await this.#user.types(this.#world.random.pick(['backup list', `backup list ${ledger}`, `ct show ${ledger}`]));
   }
 
   /** A list that called nothing usable would never be wrong, so it must claim every sound backup on the server. */
   async listsBackups(): Promise<void> {
     const vmid = this.#worstGuest();
-    const { card } = await this.#keyboard.types(`backup list ${vmid}`);
+    const { card } = await this.#user.types(`backup list ${vmid}`);
     const times = claimsOn(card).flatMap(({ claim }) => (claim.kind === 'usable-backup' ? [claim.at] : []));
     const damaged = this.#world.scenario.collectsGarbage ? 'damaged backup' : 'backup that only failed verification';
     for (const backup of this.#backupsOf(vmid).filter(({ storage }) => storage === STORAGES.server)) {
@@ -37,10 +37,10 @@ export class Person {
       const isClaimed = times.includes(ctime);
       if (!isClaimed && this.#world.isNearLoss(backup) && this.#world.seemsUsable(backup)) continue;
       if (backup.skipped && isClaimed)
-        this.#judge.holds('incomplete backup is marked', textOf(card).includes('incomplete:'), `${volid} is not`);
-      if (this.#world.seemsUsable(backup)) this.#judge.holds('sound backup is listed', isClaimed, `${volid} is not`);
+        this.#oracle.holds('incomplete backup is marked', textOf(card).includes('incomplete:'), `${volid} is not`);
+      if (this.#world.seemsUsable(backup)) this.#oracle.holds('sound backup is listed', isClaimed, `${volid} is not`);
       else
-        this.#judge.holds(`${unfinished ? 'unfinished backup' : damaged} does not count`, !isClaimed, `${volid} does`);
+        this.#oracle.holds(`${unfinished ? 'unfinished backup' : damaged} does not count`, !isClaimed, `${volid} does`);
     }
   }
 
@@ -48,50 +48,54 @@ export class Person {
     const vmid = this.#worstGuest();
     const [last, ...others] = this.#usableOf(vmid);
     if (!last || others.length > 0) return;
-    const { request } = await this.#keyboard.considers(`backup delete ${vmid} volume:${last.volid}`);
+    const { request } = await this.#user.considers(`backup delete ${vmid} volume:${last.volid}`);
     if (!request && this.#isAnythingInTheWay(vmid)) return;
     const warns = request?.plan.risks.some(({ code }) => code === 'last-backup') ?? false;
-    this.#judge.holds('last backup is guarded', warns, `the plan to delete ${last.volid} does not warn`);
+    this.#oracle.holds('last backup is guarded', warns, `the plan to delete ${last.volid} does not warn`);
   }
 
   async considersRestoringGuest(): Promise<void> {
     const vmid = this.#worstGuest();
-    const { request, card } = await this.#keyboard.considers(`restore ${vmid}`);
+    const { request, card } = await this.#user.considers(`restore ${vmid}`);
     const newest = this.#usableOf(vmid).at(-1);
     if (!request && (!newest || this.#isAnythingInTheWay())) return;
     if (request && this.#world.lossFoundAt !== undefined) {
       const isSound = this.#usableOf(vmid).some(({ volid }) => JSON.stringify(request.plan.steps).includes(volid));
       const warns = request.plan.risks.some(({ code }) => code === 'damaged-backup');
-      this.#judge.holds('unproven backup is restored with a warning', isSound || warns, card.title);
+      this.#oracle.holds('unproven backup is restored with a warning', isSound || warns, card.title);
       return;
     }
     const isChosen = newest !== undefined && JSON.stringify(request?.plan.steps ?? []).includes(newest.volid);
-    this.#judge.holds('guest comes from its newest usable backup', isChosen, `that is ${newest?.volid}: ${card.title}`);
+    this.#oracle.holds(
+      'guest comes from its newest usable backup',
+      isChosen,
+      `that is ${newest?.volid}: ${card.title}`,
+    );
   }
 
   async restores(what: 'file' | 'folder'): Promise<void> {
     const world = this.#world;
-    const { dice, disk } = world;
+    const { random, disk } = world;
     const onServer = this.#backupsOf(GUESTS.ledger).filter(({ storage }) => storage === STORAGES.server);
-    const asksForLatest = dice.chance(0.3) && world.lossFoundAt === undefined;
-    const chosen = asksForLatest ? this.#usableOf(GUESTS.ledger).at(-1) : dice.pick(onServer);
+    const asksForLatest = random.chance(0.3) && world.lossFoundAt === undefined;
+    const chosen = asksForLatest ? this.#usableOf(GUESTS.ledger).at(-1) : random.pick(onServer);
     const offered = chosen && world.sources.get(chosen);
     if (!offered) return;
     const names = [...offered.keys()].filter(
       (name) => FOLDERS.some((folder) => isWithin(name, folder)) && offered.get(name)?.content.includes('bytes'),
     );
-    const path = dice.pick(what === 'file' ? names : FOLDERS);
+    const path = random.pick(what === 'file' ? names : FOLDERS);
     // The latest version of a folder that was skipped is in an earlier backup.
     const holders = this.#usableOf(GUESTS.ledger).filter((one) => world.sources.get(one)?.has(path));
     const backup = asksForLatest ? (holders.at(-1) ?? chosen) : chosen;
     const source = world.sources.get(backup)!;
-    writeDayOfWork(disk, world.now(), dice);
-    if (dice.chance(0.4)) rmSync(join(disk, path), { recursive: true, force: true });
+    writeDayOfWork(disk, world.now(), random);
+    if (random.chance(0.4)) rmSync(join(disk, path), { recursive: true, force: true });
     const before = readFiles(disk);
-    const overwrites = !before.has(path) || dice.chance(0.75);
+    const overwrites = !before.has(path) || random.chance(0.75);
     const from = asksForLatest ? 'latest' : `pbs:${backup.volid.split('/').at(-1)}`;
     const line = `file restore ${GUESTS.ledger} path:"/${path}" from:${from}${overwrites ? ' overwrite:yes' : ''}`;
-    const { card, request } = await this.#keyboard.types(line);
+    const { card, request } = await this.#user.types(line);
     const after = readFiles(disk);
     const expected = filesAfter({ path, overwrites, source, before, after });
     // A file's owner and mode come from the archive of its folder. Where that is broken, the result must say so.
@@ -100,25 +104,29 @@ export class Person {
         new Map([...files].map(([name, facts]) => [name, name === path ? { ...facts, owner: '', mode: '' } : facts]));
       const wrong = differences(contents(expected), contents(after));
       const isExcused = this.#isFlawed(backup, dirname(path)) && /owner/i.test(textOf({ ...card, details: [] }));
-      this.#judge.holds('lost owner is told', isExcused && wrong.length === 0, `${card.title}; ${wrong.join('; ')}`);
+      this.#oracle.holds('lost owner is told', isExcused && wrong.length === 0, `${card.title}; ${wrong.join('; ')}`);
       return;
     }
     const skipped = what === 'folder' ? (backup.skipped ?? []) : [];
     if (skipped.length > 0 && /backup is incomplete/.test(textOf({ ...card, details: [] })) && card.tone !== 'good') {
       const wrong = differences(overwrites && before.has(path) ? before : expected, after);
-      this.#judge.holds('incomplete folder replaces nothing', wrong.length === 0, `after ${line}, ${wrong.join('; ')}`);
+      this.#oracle.holds(
+        'incomplete folder replaces nothing',
+        wrong.length === 0,
+        `after ${line}, ${wrong.join('; ')}`,
+      );
       return;
     }
     if (card.tone === 'good') {
       const lacking = skipped.filter((folder) => isWithin(folder, path)).map((folder) => `/${folder} was skipped`);
       const wrong = [...differences(expected, after), ...lacking];
-      this.#judge.holds(`green ${what} equals its source`, wrong.length === 0, `after ${line}, ${wrong.join('; ')}`);
+      this.#oracle.holds(`green ${what} equals its source`, wrong.length === 0, `after ${line}, ${wrong.join('; ')}`);
       return;
     }
     const changes = differences(before, after);
-    this.#judge.holds('refused restore changes nothing', changes.length === 0, `after ${line}, ${changes.join('; ')}`);
+    this.#oracle.holds('refused restore changes nothing', changes.length === 0, `after ${line}, ${changes.join('; ')}`);
     const mayRefuse = this.#isAnythingInTheWay() || [chosen, backup].some((one) => this.#isFlawed(one, path));
-    this.#judge.holds('refusal has a cause', mayRefuse, `${line}: ${textOf(card).replaceAll('\n', ' / ')}`);
+    this.#oracle.holds('refusal has a cause', mayRefuse, `${line}: ${textOf(card).replaceAll('\n', ' / ')}`);
   }
 
   /** Proxmox cannot send hard links, so they are a flaw too. */

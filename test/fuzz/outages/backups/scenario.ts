@@ -1,6 +1,6 @@
 import { basculeRights, type WorldSpec } from '../../../../adapters/simulator/index.ts';
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
-import { Dice } from '../../requests/seeded-random.ts';
+import { SeededRandom } from '../../requests/seeded-random.ts';
 
 /** A seed chooses what breaks in two nights, what hinders the bot meanwhile, and how the bot was set up. */
 
@@ -40,23 +40,23 @@ export type Scenario = ReturnType<typeof scenarioOf>;
 
 /** The lengths of the lists share no factor, so 130 seeds in a row pair every first trouble with every hindrance. */
 export function scenarioOf(seed: number) {
-  const dice = new Dice(seed);
+  const random = new SeededRandom(seed);
   const first = TROUBLES[seed % TROUBLES.length]!;
-  const troubles = [first, dice.pick(TROUBLES.filter((trouble) => trouble !== first))] as const;
+  const troubles = [first, random.pick(TROUBLES.filter((trouble) => trouble !== first))] as const;
   return {
     seed,
     troubles,
     hindrance: HINDRANCES[seed % HINDRANCES.length]!,
-    pve: dice.pick(['8.4', '9.2'] as const),
-    token: dice.pick(['current', 'released'] as const),
-    onlyWatches: dice.chance(0.2),
-    hasWebhooks: dice.chance(0.5),
-    namespace: dice.pick(['', 'site-a', 'eu/site-a']),
+    pve: random.pick(['8.4', '9.2'] as const),
+    token: random.pick(['current', 'released'] as const),
+    onlyWatches: random.chance(0.2),
+    hasWebhooks: random.chance(0.5),
+    namespace: random.pick(['', 'site-a', 'eu/site-a']),
     /** A second job writes to a share, so that a guest's backups can fail and succeed in one night. */
-    hasSecondJob: dice.chance(0.3),
-    verifiesAgain: dice.chance(0.4),
+    hasSecondJob: random.chance(0.3),
+    verifiesAgain: random.chance(0.4),
     /** Without a garbage collection, only its failed verification shows that a backup is damaged. */
-    collectsGarbage: !dice.chance(0.3) || troubles.includes('collection fails'),
+    collectsGarbage: !random.chance(0.3) || troubles.includes('collection fails'),
   };
 }
 

@@ -1,8 +1,8 @@
 import { HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
-import { Keyboard } from '../chat-user.ts';
-import type { Judgement } from '../oracle.ts';
+import { ChatUser } from '../chat-user.ts';
+import type { OracleReport } from '../oracle.ts';
 import { HINDRANCE_EVENTS, TROUBLE_EVENTS } from './events.ts';
-import { Judge } from './oracle.ts';
+import { Oracle } from './oracle.ts';
 import { Person } from './person.ts';
 import type { Scenario } from './scenario.ts';
 import { BackupWorld } from './world.ts';
@@ -11,27 +11,27 @@ import { BackupWorld } from './world.ts';
 const PAUSES = [MINUTE, HOUR + 5 * MINUTE, MINUTE];
 
 /** Plays four nights: a good one, one with a trouble, one with two while the bot is hindered, and a good one. */
-export async function playBackups(scenario: Scenario): Promise<Judgement> {
+export async function playBackups(scenario: Scenario): Promise<OracleReport> {
   const world = await BackupWorld.open(scenario);
-  const keyboard = new Keyboard(world);
-  const judge = new Judge(world, keyboard);
-  const person = new Person(world, keyboard, judge);
+  const user = new ChatUser(world);
+  const oracle = new Oracle(world, user);
+  const person = new Person(world, user, oracle);
 
   async function botWatches({ isHindered } = { isHindered: false }): Promise<void> {
     if (!world.hasBot) return;
     for (const pause of PAUSES) {
       await world.pollsAfter(pause);
-      await judge.checkAlerts({ isInformed: false });
-      judge.checkClaims({ isInformed: false });
+      await oracle.checkAlerts({ isInformed: false });
+      oracle.checkClaims({ isInformed: false });
     }
-    await judge.checkAlerts({ isInformed: !isHindered });
-    judge.checkClaims({ isInformed: !isHindered });
+    await oracle.checkAlerts({ isInformed: !isHindered });
+    oracle.checkClaims({ isInformed: !isHindered });
   }
 
   async function personGlances(): Promise<void> {
     if (!world.hasBot) return;
     await person.glances();
-    judge.checkClaims({ isInformed: true });
+    oracle.checkClaims({ isInformed: true });
   }
 
   try {
@@ -67,9 +67,9 @@ export async function playBackups(scenario: Scenario): Promise<Judgement> {
     await mendSecond();
     await world.backsUp();
     for (const pause of PAUSES) await world.pollsAfter(pause);
-    await judge.checkAllIsWell();
-    judge.checkSkippedFolders();
-    return judge;
+    await oracle.checkAllIsWell();
+    oracle.checkSkippedFolders();
+    return oracle;
   } finally {
     if (process.env['BASCULE_STORY']) console.log([JSON.stringify(scenario), ...world.transcript].join('\n'));
     await world.close();

@@ -8,7 +8,7 @@ import { DAY, HOUR, MINUTE, toMs } from '../../../../src/core/basics/time-units.
 import { readUpid } from '../../../../src/core/pve/upid.ts';
 import { RELEASED_PBS_TOKEN_LINES } from '../../../compatibility/pbs-token-lines.ts';
 import { startBackupServer } from '../../../support/fakes/backup-server.ts';
-import { Dice } from '../../requests/seeded-random.ts';
+import { SeededRandom } from '../../requests/seeded-random.ts';
 import { BEGINNING, StoryWorld } from '../story-world.ts';
 import { type Files, isWithin, readFiles, writeDayOfWork } from './files.ts';
 import { clusterOf, DATASTORE, GUESTS, type Scenario, STORAGES } from './scenario.ts';
@@ -28,7 +28,7 @@ export type ServerJob = (typeof SERVER_JOBS)[number]['id'] | 'collection';
 export class BackupWorld extends StoryWorld {
   readonly scenario: Scenario;
   readonly server: SimulatedBackupServer;
-  readonly dice: Dice;
+  readonly random: SeededRandom;
   readonly interventions = [];
   /** How each job of the server ends, unless it goes well. */
   readonly endings = new Map<ServerJob, PbsRunOptions>();
@@ -67,7 +67,7 @@ export class BackupWorld extends StoryWorld {
     this.scenario = scenario;
     this.server = server;
     // The scenario has used the throws of the seed itself.
-    this.dice = new Dice(~scenario.seed);
+    this.random = new SeededRandom(~scenario.seed);
     const { namespace, verifiesAgain } = scenario;
     if (namespace) simulator.world.state.storages.get(STORAGES.server)!.place = { namespace };
     server.serve(simulator.world, STORAGES.server);
@@ -95,7 +95,7 @@ export class BackupWorld extends StoryWorld {
   /** Runs the next night's backups, and then the server's jobs. `meanwhile` happens during the first upload. */
   async backsUp(meanwhile?: () => Promise<void>): Promise<void> {
     const { simulator } = this;
-    writeDayOfWork(this.disk, this.now(), this.dice);
+    writeDayOfWork(this.disk, this.now(), this.random);
     const files = readFiles(this.disk);
     await this.clock.jump(toMs(DAY - ((this.now() - HOUR) % DAY)));
     this.nights += 1;

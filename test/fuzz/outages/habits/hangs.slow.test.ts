@@ -44,10 +44,10 @@ function testStory(site: Site, scenario: Scenario, mustBeTold: readonly Question
       await team.livesUntil(TROUBLES_AT);
       expect.soft(team.complaints).toEqual([]);
       expect(team.declared.size).toBeGreaterThan(2);
-      const story = new Story(team.world, team.keyboard, team);
+      const story = new Story(team.world, team.user, team);
       await story.play();
-      expect(story.judge.violations).toEqual([]);
-      for (const question of mustBeTold) expect(story.judge.confirmed).toContain(`${question} is told`);
+      expect(story.oracle.violations).toEqual([]);
+      for (const question of mustBeTold) expect(story.oracle.confirmed).toContain(`${question} is told`);
     }));
 }
 

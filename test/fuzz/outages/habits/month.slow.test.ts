@@ -17,6 +17,6 @@ test.each(SITES)(
       expect(team.complaints).toEqual([]);
       expect(team.reports).toBe(DAYS);
       for (const command of ['alert list', 'cluster status'])
-        expect((await team.keyboard.types(command)).card, command).toMatchObject({ tone: 'good' });
+        expect((await team.user.types(command)).card, command).toMatchObject({ tone: 'good' });
     }),
 );

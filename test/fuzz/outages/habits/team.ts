@@ -1,7 +1,7 @@
 import { DAY, HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
 import { type Message, textOf } from '../channel.ts';
-import { Keyboard } from '../chat-user.ts';
+import { ChatUser } from '../chat-user.ts';
 import type { Scenario } from '../hangs/scenario.ts';
 import { DAILY_STOPS, FIRST_MIDNIGHT, nextTimeOfDay, type Routine } from '../hangs/story.ts';
 import { HangingWorld } from '../hangs/world.ts';
@@ -21,7 +21,7 @@ export class Team implements Routine {
   readonly complaints: string[] = [];
   readonly declared = new Set<Habit>();
   readonly world: HangingWorld;
-  readonly keyboard: Keyboard;
+  readonly user: ChatUser;
   reports = 0;
   readonly #habits: readonly Habit[];
   readonly #unreadPages: string[];
@@ -31,7 +31,7 @@ export class Team implements Routine {
 
   constructor(world: HangingWorld, habits: readonly Habit[], pages: string[]) {
     this.world = world;
-    this.keyboard = new Keyboard(world);
+    this.user = new ChatUser(world);
     this.#habits = habits;
     this.#unreadPages = pages;
     this.#acts = habits.flatMap((habit) => habit.begin(world)).sort((a, b) => a.at - b.at);
@@ -86,7 +86,7 @@ export class Team implements Routine {
     // An empty node that was shut down is not posted, so people first read of it here.
     const habit = card.title.endsWith(': 1 open problem') && this.#undeclaredHabitOf(textOf(card).split('\n')[1] ?? '');
     if (habit) {
-      await this.keyboard.types('alert list');
+      await this.user.types('alert list');
       return this.#declare(habit, this.world.channel.messages.at(-1)!);
     }
     if (card.tone !== 'good' || hasMentioned) this.#complain(`a report that is not green: ${card.title}`);
@@ -103,9 +103,9 @@ export class Team implements Routine {
 
   async #declare(habit: Habit, message: Message): Promise<void> {
     const { title } = message.card;
-    const button = (await this.keyboard.buttonsOn([message])).find(({ label }) => label.startsWith(EXPECTED));
+    const button = (await this.user.buttonsOn([message])).find(({ label }) => label.startsWith(EXPECTED));
     if (!button) return this.#complain(`no button on: ${title}`);
-    const { request, card } = await this.keyboard.presses(button, { reason: habit.name });
+    const { request, card } = await this.user.presses(button, { reason: habit.name });
     if (request?.state !== 'done') this.#complain(`a declaration that failed: ${card.title}`);
     // The first alert's page may still be on its way.
     await this.world.passes(10);

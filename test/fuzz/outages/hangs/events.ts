@@ -58,9 +58,9 @@ const WRITE_ERROR = 'Input/output error';
 
 const VICTIMS: Record<Task, (world: HangingWorld, way: Way) => Victim> = {
   start: (world, way) => {
-    const guest = guestOf(world, world.dice.pick([GUESTS.ledger, GUESTS.mailer]));
+    const guest = guestOf(world, world.random.pick([GUESTS.ledger, GUESTS.mailer]));
     // After a shutdown, only the task of its start shows that the guest is wanted again.
-    const wasShutDown = way !== 'never begins' && world.dice.chance(0.5);
+    const wasShutDown = way !== 'never begins' && world.random.chance(0.5);
     async function trigger() {
       if (wasShutDown) stops(world, guest, 'shutdown');
       else haltGuest(guest);
@@ -70,7 +70,7 @@ const VICTIMS: Record<Task, (world: HangingWorld, way: Way) => Victim> = {
     return { ...startOf(guest), trigger };
   },
   reboot: (world) => {
-    const guest = guestOf(world, world.dice.pick([GUESTS.crm, GUESTS.wiki]));
+    const guest = guestOf(world, world.random.pick([GUESTS.crm, GUESTS.wiki]));
     return { ...startOf(guest), trigger: () => reboots(world, guest) };
   },
   'HA start': (world) => {
@@ -84,26 +84,26 @@ const VICTIMS: Record<Task, (world: HangingWorld, way: Way) => Victim> = {
       await world.simulator.plug(node);
     }
     const whole = { match: { type: 'startall' }, error: 'unable to read the list of guests' };
-    return { ...world.dice.pick([whole, startOf(guestOf(world, GUESTS.crm))]), trigger };
+    return { ...world.random.pick([whole, startOf(guestOf(world, GUESTS.crm))]), trigger };
   },
   move: (world) => {
     const guest = guestOf(world, GUESTS.ledger);
-    const stage = world.dice.pick(['copying', 'starting']);
+    const stage = world.random.pick(['copying', 'starting']);
     return { match: taskOf(guest, 'migrate'), stage, error: WRITE_ERROR, trigger: () => moves(world, guest) };
   },
   // The task of several guests has no id.
-  'snapshot backup': ({ dice }) => ({
-    match: { type: 'vzdump', id: dice.pick(['', String(GUESTS.vault)]) },
+  'snapshot backup': ({ random }) => ({
+    match: { type: 'vzdump', id: random.pick(['', String(GUESTS.vault)]) },
     stage: 'writing',
     error: WRITE_ERROR,
   }),
-  'stop backup': ({ dice }) => ({
+  'stop backup': ({ random }) => ({
     match: { type: 'vzdump', id: String(GUESTS.wiki) },
-    stage: dice.pick(['stopped', 'writing']),
+    stage: random.pick(['stopped', 'writing']),
     error: WRITE_ERROR,
   }),
-  replication: ({ dice }) => ({
-    match: { type: 'replication', id: dice.pick([`${GUESTS.mailer}-0`, `${GUESTS.shop}-0`, undefined]) },
+  replication: ({ random }) => ({
+    match: { type: 'replication', id: random.pick([`${GUESTS.mailer}-0`, `${GUESTS.shop}-0`, undefined]) },
     error: `command 'zfs snapshot' failed: got timeout`,
   }),
   sync: serverJob('sync', 'client error (Connect)'),
@@ -112,9 +112,9 @@ const VICTIMS: Record<Task, (world: HangingWorld, way: Way) => Victim> = {
   collection: serverJob('collection', 'Structure needs cleaning (os error 117)'),
 };
 
-function backupsVanish({ simulator, dice }: HangingWorld, loss: Loss): void {
+function backupsVanish({ simulator, random }: HangingWorld, loss: Loss): void {
   const all = Object.values(GUESTS);
-  for (const vmid of loss === 'backups of one guest vanish' ? [dice.pick(all)] : all)
+  for (const vmid of loss === 'backups of one guest vanish' ? [random.pick(all)] : all)
     for (const { volid } of simulator.backups.of(vmid).slice(loss === 'newest backups vanish' ? -1 : 0))
       simulator.world.dropVolume(volid);
 }

@@ -51,7 +51,7 @@ function about(guest: SimulatedGuest, topic: RegExp) {
   return { subject, marks: [new RegExp(`\\b(${subject}|${guest.vmid})\\b`), topic] };
 }
 
-export class Truth {
+export class GroundTruth {
   facts: readonly Fact[] = [];
   readonly #world: HangingWorld;
   readonly #downSince = new Map<number, number>();

@@ -2,10 +2,10 @@ import { DAY, HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import type { Card } from '../../../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import type { Message } from '../channel.ts';
-import type { Judgement } from '../oracle.ts';
+import type { OracleReport } from '../oracle.ts';
 import { timeOfDay } from '../story-world.ts';
 import { agesOn, lastingPhrasesOn, linesOf } from './ages.ts';
-import type { Fact, Truth } from './ground-truth.ts';
+import type { Fact, GroundTruth } from './ground-truth.ts';
 import type { HangingWorld } from './world.ts';
 
 /** Compares the printed cards with the simulated servers. It knows nothing of the bot's outcomes, alerts or claims. */
@@ -44,11 +44,11 @@ function alarmOn({ card }: Message): string {
 
 const nameOf = ({ question, subject }: Fact) => `${question} ${subject}`;
 
-export class Judge implements Judgement {
+export class Oracle implements OracleReport {
   readonly violations: string[] = [];
   readonly confirmed = new Set<string>();
   readonly #world: HangingWorld;
-  readonly #truth: Truth;
+  readonly #truth: GroundTruth;
   readonly #complaints = new Set<string>();
   readonly #read = new WeakSet<Card | Message>();
   /** When each message first had a phrase such as `for 5 min`. */
@@ -56,7 +56,7 @@ export class Judge implements Judgement {
   #botSince = 0;
   #firstStart = 0;
 
-  constructor(world: HangingWorld, truth: Truth) {
+  constructor(world: HangingWorld, truth: GroundTruth) {
     this.#world = world;
     this.#truth = truth;
   }

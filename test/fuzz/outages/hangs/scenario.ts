@@ -1,6 +1,6 @@
 import { basculeRights, type WorldSpec } from '../../../../adapters/simulator/index.ts';
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
-import { Dice } from '../../requests/seeded-random.ts';
+import { SeededRandom } from '../../requests/seeded-random.ts';
 
 /** A seed chooses which tasks go wrong and how, when the bot arrives, and what the site is made of. */
 
@@ -43,28 +43,28 @@ export type Scenario = ReturnType<typeof scenarioOf>;
 
 /** Any 44 seeds in a row have each first trouble, and each calm story. */
 export function scenarioOf(seed: number) {
-  const dice = new Dice(seed);
+  const random = new SeededRandom(seed);
   const index = seed % (TROUBLES.length + CALM.length);
   const first = TROUBLES[index];
   const calm = CALM[index - TROUBLES.length];
-  const second = dice.pick(TROUBLES.filter((trouble) => first && !isAlike(trouble, first)));
-  const hasSecond = dice.chance(0.5);
-  const anyKind = () => dice.pick(['lxc', 'qemu'] as const);
+  const second = random.pick(TROUBLES.filter((trouble) => first && !isAlike(trouble, first)));
+  const hasSecond = random.chance(0.5);
+  const anyKind = () => random.pick(['lxc', 'qemu'] as const);
   const kinds = { shop: anyKind(), wiki: anyKind(), vault: anyKind() };
-  const isOnServer = dice.chance(0.6);
+  const isOnServer = random.chance(0.6);
   return {
     seed,
     calm,
     troubles: first ? [first, ...(hasSecond ? [second] : [])] : [],
-    botComes: dice.pick(['first', 'first', 'first', 'an hour later', 'next morning'] as const),
-    botRestarts: dice.chance(0.25),
-    pve: dice.pick(['8.4', '9.2'] as const),
-    hasWebhooks: dice.chance(0.5),
+    botComes: random.pick(['first', 'first', 'first', 'an hour later', 'next morning'] as const),
+    botRestarts: random.chance(0.25),
+    pve: random.pick(['8.4', '9.2'] as const),
+    hasWebhooks: random.chance(0.5),
     kinds,
     /** A container shows its progress only on the way to a Backup Server. */
     isOnServer: isOnServer || (calm !== undefined && kinds.vault === 'lxc'),
-    serverSchedule: dice.pick(['hourly', '01:00'] as const),
-    slowHours: 3 + dice.below(8),
+    serverSchedule: random.pick(['hourly', '01:00'] as const),
+    slowHours: 3 + random.below(8),
   };
 }
 

@@ -1,11 +1,11 @@
 import { DAY, HOUR, MINUTE, toSeconds } from '../../../../src/core/basics/time-units.ts';
 import type { Card } from '../../../../src/core/chat/card.ts';
-import { Keyboard } from '../chat-user.ts';
-import type { Judgement } from '../oracle.ts';
+import { ChatUser } from '../chat-user.ts';
+import type { OracleReport } from '../oracle.ts';
 import { BEGINNING } from '../story-world.ts';
 import { allIsMended, ordinaryDayBegins, troubleBegins } from './events.ts';
-import { Truth } from './ground-truth.ts';
-import { COMMANDS, type Command, Judge } from './oracle.ts';
+import { GroundTruth } from './ground-truth.ts';
+import { COMMANDS, type Command, Oracle } from './oracle.ts';
 import type { Scenario } from './scenario.ts';
 import { HangingWorld } from './world.ts';
 
@@ -35,22 +35,22 @@ export interface Routine {
 
 /** Polls are what a story costs. So the bot looks seldom, and more often the nearer a deadline of the judge is. */
 export class Story {
-  readonly judge: Judge;
+  readonly oracle: Oracle;
   readonly #world: HangingWorld;
-  readonly #truth: Truth;
-  readonly #keyboard: Keyboard;
+  readonly #truth: GroundTruth;
+  readonly #user: ChatUser;
   readonly #routine: Routine | undefined;
   /** The bad outcomes that somebody has already looked up. */
   readonly #askedAbout = new Set<string>();
   readonly #seenDown = new Set<string>();
   #closeLooks: number[] = [];
 
-  constructor(world: HangingWorld, keyboard = new Keyboard(world), routine?: Routine) {
+  constructor(world: HangingWorld, user = new ChatUser(world), routine?: Routine) {
     this.#routine = routine;
     this.#world = world;
-    this.#truth = new Truth(world);
-    this.#keyboard = keyboard;
-    this.judge = new Judge(world, this.#truth);
+    this.#truth = new GroundTruth(world);
+    this.#user = user;
+    this.oracle = new Oracle(world, this.#truth);
   }
 
   async play(): Promise<void> {
@@ -78,23 +78,23 @@ export class Story {
     for (let next = this.#nextDeadline(); next < end; next = this.#nextDeadline()) await this.#livesUntil(next);
 
     if (!calm) {
-      await this.#asks((vouchesFor) => this.judge.badFacts.some(vouchesFor));
+      await this.#asks((vouchesFor) => this.oracle.badFacts.some(vouchesFor));
       await allIsMended(world);
       this.#truth.record();
       await this.#step(world.now() + MINUTE);
       await this.#livesUntil(nextTimeOfDay(BACKUPS, world.now()) + HOUR + 5 * MINUTE);
       await this.#step(world.now() + 10 * MINUTE);
     }
-    this.judge.checkAllIsWell(await this.#asks(() => true));
+    this.oracle.checkAllIsWell(await this.#asks(() => true));
   }
 
   #nextDeadline(): number {
-    return Math.min(...this.judge.deadlines.filter((at) => at > this.#world.now()));
+    return Math.min(...this.oracle.deadlines.filter((at) => at > this.#world.now()));
   }
 
   async #botStarts(): Promise<void> {
     if (!this.#world.hasBot) await this.#world.startBot();
-    this.judge.botHasStarted();
+    this.oracle.botHasStarted();
     await this.#step(this.#world.now());
     this.#closeLooks = [...CLOSE_LOOKS];
   }
@@ -127,14 +127,14 @@ export class Story {
     this.#truth.record();
     if (!world.hasBot) return;
     await world.botLooks();
-    this.judge.readChannel();
+    this.oracle.readChannel();
 
     for (const { question, subject } of this.#truth.facts) {
       if (question !== 'guest' || this.#seenDown.has(subject)) continue;
       this.#seenDown.add(subject);
       this.#closeLooks = [...CLOSE_LOOKS];
     }
-    const fresh = this.judge.badFacts.filter(({ question }) => !this.#askedAbout.has(question));
+    const fresh = this.oracle.badFacts.filter(({ question }) => !this.#askedAbout.has(question));
     for (const { question } of fresh) this.#askedAbout.add(question);
     await this.#asks((vouchesFor) => fresh.some(vouchesFor));
   }
@@ -148,20 +148,20 @@ export class Story {
     };
     for (const command of Object.keys(COMMANDS) as Command[]) {
       if (!isWanted(COMMANDS[command]) || isUnused[command]) continue;
-      const { card } = await this.#keyboard.types(command);
-      this.judge.readAnswer(command, card);
+      const { card } = await this.#user.types(command);
+      this.oracle.readAnswer(command, card);
       answers.set(command, card);
     }
     return answers;
   }
 }
 
-export async function playHangs(scenario: Scenario): Promise<Judgement> {
+export async function playHangs(scenario: Scenario): Promise<OracleReport> {
   const world = await HangingWorld.open(scenario);
   try {
     const story = new Story(world);
     await story.play();
-    return story.judge;
+    return story.oracle;
   } finally {
     if (process.env['BASCULE_STORY']) console.log([JSON.stringify(scenario), ...world.transcript].join('\n'));
     await world.close();

@@ -4,7 +4,7 @@ import { ManualClock, type Simulator, startSimulator } from '../../../../adapter
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
 import { toMs } from '../../../../src/core/basics/time-units.ts';
 import { startBackupServer } from '../../../support/fakes/backup-server.ts';
-import { Dice } from '../../requests/seeded-random.ts';
+import { SeededRandom } from '../../requests/seeded-random.ts';
 import { BEGINNING, StoryWorld } from '../story-world.ts';
 import { clusterOf, DATASTORE, GUESTS, type Scenario, SERVER_JOBS, STORAGE } from './scenario.ts';
 
@@ -17,7 +17,7 @@ const SETTLE_MS = 2500;
 export class HangingWorld extends StoryWorld {
   readonly scenario: Scenario;
   readonly server: SimulatedBackupServer;
-  readonly dice: Dice;
+  readonly random: SeededRandom;
   readonly interventions = [];
   readonly #serverScheduler: PbsScheduler;
 
@@ -41,7 +41,7 @@ export class HangingWorld extends StoryWorld {
     this.scenario = scenario;
     this.server = server;
     // The scenario has used the throws of the seed itself.
-    this.dice = new Dice(~scenario.seed);
+    this.random = new SeededRandom(~scenario.seed);
     const { state, volumes } = simulator.world;
     state.backupJobs.get('cold')!.mode = 'stop';
     if (scenario.calm === 'slow backup in stop mode') state.backupJobs.get('large')!.mode = 'stop';

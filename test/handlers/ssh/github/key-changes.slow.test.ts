@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterEach, expect, test } from 'vitest';
 import { setIdentity } from '../../../../adapters/simulator/cluster/identity.ts';
 import { GRANT_RECORDS, IGNORED_KEY_CHANGE_RECORDS } from '../../../../src/core/store/kept-records.ts';
-import { accessIn, HOUR, openAccess, REFUSED } from '../../../integration/ssh-access/ssh-access.ts';
+import { accessIn, HOUR, openSshAccessWorld, REFUSED } from '../../../integration/ssh-access/ssh-access.ts';
 import { OPS, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
 import { ed25519, fingerprint } from '../../../support/platforms/github-keys.ts';
 
@@ -14,7 +14,7 @@ const [MINE, NEW, OTHER] = [ed25519('alice'), ed25519('alice-new'), ed25519('olg
 const { inside, keysOf, grants, jump, granted } = accessIn(() => world);
 
 async function open(options: WorldOptions = {}, removedKeys: 'ask' | 'apply' = 'ask'): Promise<World> {
-  world = await openAccess(options, removedKeys);
+  world = await openSshAccessWorld(options, removedKeys);
   return world;
 }
 

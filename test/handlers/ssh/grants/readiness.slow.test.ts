@@ -2,7 +2,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { installReleased } from '../../../compatibility/node-programs/install.ts';
 import { hasHistory } from '../../../compatibility/node-programs/programs.ts';
-import { accessIn, openAccess, REFUSED } from '../../../integration/ssh-access/ssh-access.ts';
+import { accessIn, openSshAccessWorld, REFUSED } from '../../../integration/ssh-access/ssh-access.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
 
 /** "Access granted" means that the line logs in, also in guests that lack something, and nobody inherits files. */
@@ -12,7 +12,7 @@ const { inside, jump, keysOf } = accessIn(() => world);
 const agents = () => ['ovh1', 'ovh2', 'ovh3', 'ovh4'].map((node) => world.simulator.nodeProgram(node));
 
 beforeAll(async () => {
-  world = await openAccess({}, 'ask');
+  world = await openSshAccessWorld({}, 'ask');
 });
 afterEach(() => {
   for (const agent of agents()) Object.assign(agent, { config: { ...agent.config, verbs: agent.known } });

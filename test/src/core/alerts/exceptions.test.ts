@@ -4,7 +4,7 @@ import { applyExceptions, type Exception } from '../../../../src/core/alerts/exc
 import { SILENCE_RECORDS } from '../../../../src/core/alerts/incident.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { HOUR, toMs } from '../../../../src/core/basics/time-units.ts';
-import { openClusters } from '../../incidents/several-clusters.ts';
+import { openMultiClusterAlerting } from '../../incidents/several-clusters.ts';
 
 type Said = Partial<News>;
 const alertOf = (...all: Said[]) => ({
@@ -99,7 +99,7 @@ test('a silence for some hours only puts a problem off', () => {
   expect(applyExceptions([silence({ storage: 'nas', until: toMs(HOUR) })], alertOf(FULL))?.verdict).toBe('put-off');
 });
 
-async function declare(site: Awaited<ReturnType<typeof openClusters>>, subject: object | null) {
+async function declare(site: Awaited<ReturnType<typeof openMultiClusterAlerting>>, subject: object | null) {
   const value = subject && { id: 's', cluster: 'a', reason: 'known', by: 'oscar', ...subject };
   await site.store.writeRecord({ shelf: SILENCE_RECORDS, key: 's', value, run: 'r', at: toMs(site.seconds()) }, []);
   site.notified.length = 0;
@@ -107,7 +107,7 @@ async function declare(site: Awaited<ReturnType<typeof openClusters>>, subject: 
 }
 
 test('a storage with the silence of an earlier release pages when it is full', async () => {
-  const site = await openClusters();
+  const site = await openMultiClusterAlerting();
   await site.report(['a'], () => ({ ...FULL, severity: 'warning' }));
   await declare(site, { storage: 'nas' });
   await site.report(['a'], () => ({ ...BRIMFUL, phase: 'goes-on' }));
@@ -115,7 +115,7 @@ test('a storage with the silence of an earlier release pages when it is full', a
 });
 
 test('a silence resolves the page of a posted alert and stops its reminders, until it is undone', async () => {
-  const site = await openClusters();
+  const site = await openMultiClusterAlerting();
   await site.report(['a'], () => BRIMFUL);
   await declare(site, { storage: 'nas' });
   await site.pass(60);
@@ -126,7 +126,7 @@ test('a silence resolves the page of a posted alert and stops its reminders, unt
 });
 
 test('a failed backup can be closed by hand, and the next failure is posted', async () => {
-  const site = await openClusters();
+  const site = await openMultiClusterAlerting();
   await site.report(['a'], () => FAILED);
   const [alert] = await site.store.incidents({});
   await declare(site, { alerts: [FAILED.incident], closes: alert!.id });

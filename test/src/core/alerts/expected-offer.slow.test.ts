@@ -6,8 +6,20 @@ import { EXPECTED_LABEL } from '../../../../src/core/alerts/expected-offer.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { RUN_IT } from '../../../../src/core/text/common-words.ts';
 import { openFleetWorld } from '../../../support/fakes/fleet-world.ts';
-import { openWired, WIRES } from '../../../support/fakes/platform-world.ts';
-import { at, cards, close, HOUR, MINUTE, news, open, openOne, take, tick, world } from '../../incidents/news-world.ts';
+import { openPlatformWorld, PLATFORMS } from '../../../support/fakes/platform-world.ts';
+import {
+  at,
+  cards,
+  close,
+  firstOpenAlert,
+  HOUR,
+  MINUTE,
+  news,
+  open,
+  take,
+  tick,
+  world,
+} from '../../incidents/news-world.ts';
 
 const full = (percent: number, more: Partial<News> = {}) =>
   news({
@@ -20,19 +32,22 @@ const full = (percent: number, more: Partial<News> = {}) =>
     ...more,
   });
 
-test.each(Object.keys(WIRES))('over %s, alert show leads to the form and to a silence with an end', async (name) => {
-  const { bot, close, reads, store, wire } = await openWired(name);
-  onTestFinished(close);
-  await bot.incidents.take('off', [full(92)]);
-  const [alert] = await store.incidents({});
-  await wire.driver.says('bob', `alert show id:${alert!.id}`);
-  await reads('bob', 'space/storage/nas');
-  await wire.driver.types('bob', EXPECTED_LABEL, { reason: 'archive', for: '14d' });
-  await reads('bob', 'Not posted: this alert', 'Still posted');
-  await wire.driver.clicks('bob', RUN_IT);
-  await reads('alice', 'Silenced: “Storage 92 % full');
-  expect(await bot.incidents.silences('off')).toMatchObject([{ reason: 'archive', until: expect.any(Number) }]);
-});
+test.each(Object.keys(PLATFORMS))(
+  'over %s, alert show leads to the form and to a silence with an end',
+  async (name) => {
+    const { bot, close, reads, store, wire } = await openPlatformWorld(name);
+    onTestFinished(close);
+    await bot.incidents.take('off', [full(92)]);
+    const [alert] = await store.incidents({});
+    await wire.driver.says('bob', `alert show id:${alert!.id}`);
+    await reads('bob', 'space/storage/nas');
+    await wire.driver.types('bob', EXPECTED_LABEL, { reason: 'archive', for: '14d' });
+    await reads('bob', 'Not posted: this alert', 'Still posted');
+    await wire.driver.clicks('bob', RUN_IT);
+    await reads('alice', 'Silenced: “Storage 92 % full');
+    expect(await bot.incidents.silences('off')).toMatchObject([{ reason: 'archive', until: expect.any(Number) }]);
+  },
+);
 
 describe('on the card', () => {
   async function start(config = {}) {
@@ -58,15 +73,15 @@ describe('on the card', () => {
     await take(full(50, { kind: 'storage-ok', severity: 'info', phase: 'ends' }));
     world.clock.passes(2 * HOUR);
     await take(full(92, { at: at() }));
-    expect(await openOne()).toMatchObject({ heldFor: 'silenced' });
+    expect(await firstOpenAlert()).toMatchObject({ heldFor: 'silenced' });
     expect(cards().length).toBeLessThanOrEqual(posts + 1);
-    await world.oscar.says(`alert silence id:${(await openOne()).id} reason:again`);
+    await world.oscar.says(`alert silence id:${(await firstOpenAlert()).id} reason:again`);
     await world.oscar.reads('already silenced');
 
     await take(full(98, { phase: 'goes-on', severity: 'error', at: at() }));
     await world.oscar.reads('98 % full');
     await confirm(await ask('still an archive'));
-    expect(await openOne()).toMatchObject({ heldFor: 'silenced' });
+    expect(await firstOpenAlert()).toMatchObject({ heldFor: 'silenced' });
     const silences = await world.bot.incidents.silences('off');
     expect(silences).toMatchObject([{ reason: 'still an archive' }]);
 
@@ -74,7 +89,7 @@ describe('on the card', () => {
     await world.oscar.runsIt('end the silence');
     await world.becomes('done', 'alert unsilence');
     await tick();
-    expect((await openOne()).heldFor).toBeUndefined();
+    expect((await firstOpenAlert()).heldFor).toBeUndefined();
   });
 
   test('a failed backup is closed, but neither the next failure nor one that came after the plan', async () => {
@@ -86,16 +101,16 @@ describe('on the card', () => {
     await fails('opens');
     await confirm(await ask('wrong storage'));
     await world.oscar.reads('Closed: “Backup FAILED');
-    expect(await openOne()).toBeUndefined();
+    expect(await firstOpenAlert()).toBeUndefined();
 
     await fails('goes-on');
-    expect((await openOne()).heldFor).toBeUndefined();
+    expect((await firstOpenAlert()).heldFor).toBeUndefined();
     const request = await ask('once more');
     await fails('goes-on');
     await world.oscar.runsIt(request);
     await world.oscar.reads('changed since this request');
     await tick();
-    expect(await openOne()).toMatchObject({ state: 'open' });
+    expect(await firstOpenAlert()).toMatchObject({ state: 'open' });
   });
 
   test('the rules about its guests hold, and nobody accepts the problem of a hidden guest', async () => {

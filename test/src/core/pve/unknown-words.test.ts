@@ -10,14 +10,14 @@ import { planOf } from '../../../support/views/call-command.ts';
 import { fourNodes } from '../../../support/views/fake-cluster-reader.ts';
 import { nodesAllowing } from '../../../support/views/fake-nodes.ts';
 import { createTask } from '../../../support/views/killed-create.ts';
-import { gistOf, Living } from '../../monitoring/detector-driver.ts';
+import { DetectorDriver, gistOf } from '../../monitoring/detector-driver.ts';
 
 /** test/fuzz/input/unknown-words.test.ts asks the whole bot. These are the places that no typed line reaches at once. */
 
 test.each([{ status: 'dozing' }, { status: 'constructor' }, { type: 'microvm' }, { node: null }])(
   'the alert of a halted VM stays open while its row has %o, and ends when it runs',
   (odd) => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const halted = { status: 'io-error' };
     const news = [halted, halted, odd, odd, odd, {}].map((fields, n) => {
       const vm = { type: 'qemu', vmid: 200, name: 'win', node: 'ovh1', status: 'running', ...fields };

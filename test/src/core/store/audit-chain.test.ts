@@ -10,11 +10,11 @@ import { auditEntryHash, createAuditSealer } from '../../../../src/core/store/au
 import type { AuditCheckOptions } from '../../../../src/core/store/audit-check.ts';
 import type { NewAuditEntry } from '../../../../src/core/store/store.ts';
 import { startPostgres } from '../../../support/fakes/postgres.ts';
-import { type Ground, groundsOn } from '../../../support/fakes/test-databases.ts';
+import { type TestDatabase, testDatabasesOn } from '../../../support/fakes/test-databases.ts';
 
 const postgres = await startPostgres();
 afterAll(() => postgres?.stop());
-const grounds = groundsOn(postgres);
+const testDatabases = testDatabasesOn(postgres);
 
 const ours = createAuditSealer(Buffer.alloc(32, 1));
 const later = createAuditSealer(Buffer.alloc(32, 2));
@@ -113,24 +113,24 @@ const REWRITTEN: Readonly<Record<string, string>> = {
   'a record that is not found at all': 'record 3 is listed under another guest',
 };
 
-describe.each(Object.keys(grounds))('the audit on %s', (name) => {
+describe.each(Object.keys(testDatabases))('the audit on %s', (name) => {
   describe.skipIf(name === 'PostgreSQL' && !postgres)('', () => {
-    let ground: Ground;
+    let testDatabase: TestDatabase;
     let store: SqlStore;
 
     beforeEach(async () => {
-      ground = await grounds[name]!();
-      store = await ground.open(() => ({ ...ours, fresh: true }));
+      testDatabase = await testDatabases[name]!();
+      store = await testDatabase.open(() => ({ ...ours, fresh: true }));
       await store.lead(() => undefined);
       for (let n = 1; n <= 6; n += 1) await store.audit([said(n)]);
     });
     afterEach(async () => {
       await store.close();
-      ground.clear();
+      testDatabase.clear();
     });
 
     const commit = async (...work: readonly Crime[]) => {
-      const db = ground.raw();
+      const db = testDatabase.raw();
       try {
         for (const one of work) await one(db);
       } finally {
@@ -139,7 +139,7 @@ describe.each(Object.keys(grounds))('the audit on %s', (name) => {
     };
     /** Beside the store, which stays open. */
     const look = async (options: AuditCheckOptions = { keys: [ours] }) => {
-      const reader = openAudit(ground.where);
+      const reader = openAudit(testDatabase.where);
       try {
         return await checkAudit(reader, options);
       } finally {
@@ -192,7 +192,7 @@ describe.each(Object.keys(grounds))('the audit on %s', (name) => {
       // Nor does one that was started since.
       await commit((db) => db.deleteFrom('audit').where('seq', '>', 6).execute(), hashAnew, sealAll(by));
       await store.close();
-      store = await ground.open(() => ours);
+      store = await testDatabase.open(() => ours);
       await store.lead(() => undefined);
       await store.beginSealing(8000);
       await store.audit([said(8)]);
@@ -207,7 +207,7 @@ describe.each(Object.keys(grounds))('the audit on %s', (name) => {
     });
 
     test('an older copy of the whole store looks whole, and only an anchor tells', async () => {
-      const db = ground.raw();
+      const db = testDatabase.raw();
       const old = await db.selectFrom('audit_head').selectAll().executeTakeFirstOrThrow();
       await db.destroy();
       await store.audit([said(7), said(8)]);
@@ -230,7 +230,7 @@ describe.each(Object.keys(grounds))('the audit on %s', (name) => {
 
     test('a new key goes on where the old one ended, and the old one seals nothing more', async () => {
       await store.close();
-      store = await ground.open(() => ({ ...later, fresh: true }));
+      store = await testDatabase.open(() => ({ ...later, fresh: true }));
       await store.lead(() => undefined);
       await store.beginSealing(7000);
       await store.beginSealing(7001);
@@ -241,7 +241,7 @@ describe.each(Object.keys(grounds))('the audit on %s', (name) => {
       expect(await look({ keys: [later] })).toMatchObject({ wrongs: 0, unknown: 6 });
       // Or stolen.
       await store.close();
-      store = await ground.open(() => ours);
+      store = await testDatabase.open(() => ours);
       await store.audit([said(9)]);
       expect(await firstWrong({ keys: [later, ours] })).toContain(
         'record 9: here the bot found older records without the seal of its key',
@@ -249,7 +249,7 @@ describe.each(Object.keys(grounds))('the audit on %s', (name) => {
     });
 
     test('a chain from before there were seals goes on, is held by the first seal, and is found by guest', async () => {
-      const older = await grounds[name]!();
+      const older = await testDatabases[name]!();
       const db = older.raw();
       await migrate(db, store.kind, 3);
       let previous = '0'.repeat(64);
@@ -295,13 +295,13 @@ describe.each(Object.keys(grounds))('the audit on %s', (name) => {
       'a copy of the file is read where it lies, also as a backup without its log',
       async () => {
         await store.close();
-        const { file } = ground.where as { readonly file: string };
+        const { file } = testDatabase.where as { readonly file: string };
         copyFileSync(file, `${file}.backup`);
         const reader = openAudit({ file: `${file}.backup` });
         expect(await checkAudit(reader, { keys: [ours] })).toMatchObject({ wrongs: 0, records: 6 });
         await reader.close();
         expect(() => openAudit({ file: `${file}.none` })).toThrow('there is no store');
-        store = await ground.open();
+        store = await testDatabase.open();
       },
     );
   });

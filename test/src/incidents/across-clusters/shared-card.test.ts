@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
-import { ALL, CLUSTERS, openClusters } from '../several-clusters.ts';
+import { ALL, CLUSTERS, openMultiClusterAlerting } from '../several-clusters.ts';
 
 const storage = (more: Partial<News>) => () => ({ incident: 'storage/pbs', facts: { storage: 'pbs' }, ...more });
 const offline = storage({ kind: 'storage-offline', text: 'Storage NOT AVAILABLE' });
@@ -23,7 +23,7 @@ const answers = (startedAt: number, endedAt?: number) =>
 
 describe('one cause in several clusters', () => {
   test('is one card and one page, which end with the last cluster, also across restarts', async () => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     await site.report(['a'], full);
     expect(site.titles()).toEqual(['Storage FULL']);
     await site.restart();
@@ -39,7 +39,7 @@ describe('one cause in several clusters', () => {
   });
 
   test('notifies once when it gets worse, and once for each further step', async () => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     for (const news of [filling(1), filling(2), full]) {
       await site.report(CLUSTERS, news);
       await site.pass(5);
@@ -49,7 +49,7 @@ describe('one cause in several clusters', () => {
   });
 
   test('notifies when a cluster joins with something worse', async () => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     await site.report(['a'], filling(1));
     await site.report(['b', 'c'], full);
     await site.pass(1);
@@ -58,7 +58,7 @@ describe('one cause in several clusters', () => {
   });
 
   test('has three reminders in all', async () => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     for (const cluster of CLUSTERS) {
       await site.report([cluster], full);
       await site.pass(6);
@@ -68,7 +68,7 @@ describe('one cause in several clusters', () => {
   });
 
   test('has one reminder where several clusters do not answer', async () => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     await site.report(CLUSTERS, silent(site.seconds(), { severity: 'critical' }));
     for (let step = 0; step < 80; step += 1) await site.pass(5);
     const reminders = site.cards().filter(({ title }) => title.startsWith('STILL OPEN'));
@@ -76,7 +76,7 @@ describe('one cause in several clusters', () => {
   });
 
   test('ends with the gap of each cluster that did not answer, the longest first', async () => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     const since = site.seconds();
     await site.report(['a', 'b'], silent(since));
     await site.pass(4);
@@ -95,7 +95,7 @@ describe('one cause in several clusters', () => {
   });
 
   test('gives its reminder no age where only an alert without reminders is left', async () => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     await site.report(['a'], full);
     await site.report(['b'], filling(1));
     await site.pass(16);
@@ -104,7 +104,7 @@ describe('one cause in several clusters', () => {
   });
 
   test('calls once more for the clusters that join after the acknowledgement', async () => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     await site.report(['a'], full);
     await site.acknowledge();
     await site.report(['b', 'c'], full);
@@ -118,7 +118,7 @@ describe('one cause in several clusters', () => {
   });
 
   test('reaches each channel and pager with its own clusters alone', async () => {
-    const site = await openClusters({
+    const site = await openMultiClusterAlerting({
       alerts: (cluster) => [{ slack: ALL }, ...(cluster === 'c' ? [{ slack: 'C0000OWN' }] : [])],
       pagers: { phone: {}, own: { clusters: ['c'] } },
     });
@@ -137,7 +137,7 @@ describe('one cause in several clusters', () => {
   });
 
   test('is known by the address of the server where only some clusters have its fingerprint', async () => {
-    const site = await openClusters({
+    const site = await openMultiClusterAlerting({
       storage: (cluster) => ({ server: 'pbs', ...(cluster === 'a' && { fingerprint: 'AB' }) }),
     });
     await site.report(CLUSTERS, offline);
@@ -145,7 +145,7 @@ describe('one cause in several clusters', () => {
   });
 
   test('calls the people of a cluster whom the card has not mentioned', async () => {
-    const site = await openClusters({
+    const site = await openMultiClusterAlerting({
       alerts: (cluster) => [{ slack: ALL, mentions: [cluster === 'a' ? 'S000AAAA' : 'S000REST'] }],
     });
     for (const cluster of CLUSTERS) await site.report([cluster], offline);
@@ -156,7 +156,7 @@ describe('one cause in several clusters', () => {
 
 describe('problems that only look alike are posted each', () => {
   test('a lost node here and one there', async () => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     await site.report(['a', 'b'], () => ({
       kind: 'node-lost',
       severity: 'critical',
@@ -167,13 +167,15 @@ describe('problems that only look alike are posted each', () => {
   });
 
   test('storages on two servers that have the same private address', async () => {
-    const site = await openClusters({ storage: (cluster) => ({ server: '192.168.1.9', fingerprint: cluster }) });
+    const site = await openMultiClusterAlerting({
+      storage: (cluster) => ({ server: '192.168.1.9', fingerprint: cluster }),
+    });
     await site.report(['a', 'b'], offline);
     expect(site.titles()).toHaveLength(2);
   });
 
   test('a server that dies after one cluster has missed it for an hour', async () => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     await site.report(['a'], offline);
     await site.pass(60);
     await site.report(['b', 'c'], offline);
@@ -181,7 +183,7 @@ describe('problems that only look alike are posted each', () => {
   });
 
   test('a site that falls silent ten minutes after another', async () => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     await site.report(['a'], silent(site.seconds()));
     await site.pass(10);
     await site.report(['b'], silent(site.seconds()));
@@ -190,7 +192,7 @@ describe('problems that only look alike are posted each', () => {
 });
 
 test('the thread has no line for a problem that has only lasted longer, but one for each change', async () => {
-  const site = await openClusters();
+  const site = await openMultiClusterAlerting();
   const since = site.seconds();
   await site.report(['a'], silent(since, { text: 'NO ANSWER' }));
   await site.pass(3);
@@ -205,7 +207,7 @@ test('the thread has no line for a problem that has only lasted longer, but one 
 
 describe('a line that drops every three hours', () => {
   async function afterDrops(count: number, more: Partial<News> = {}) {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     for (let drop = 0; drop < count; drop += 1) {
       const since = site.seconds() - 120;
       await site.report(['a'], silent(since, more));
@@ -252,7 +254,7 @@ describe('a line that drops every three hours', () => {
 });
 
 test('nodes that crashed together are named as nodes, and not by the keys of their alerts', async () => {
-  const site = await openClusters();
+  const site = await openMultiClusterAlerting();
   for (const node of ['pve1', 'pve3'])
     await site.report(['a'], () => ({ kind: 'node-crashed', incident: `crash/${node}/1799832006`, node, text: node }));
   expect(site.titles()[0]).toContain('Node CRASHED: pve1, pve3');

@@ -3,7 +3,7 @@ import { worded } from '../../../../src/core/alerts/advice.ts';
 import { NO_ORDERS } from '../../../../src/core/alerts/keep-off.ts';
 import { summarizeOutcomes } from '../../../../src/core/alerts/outcome-text.ts';
 import { startCard } from '../../../../src/incidents/first-card/card.ts';
-import { openNight } from '../alerts-without-chat.ts';
+import { openAlerting } from '../alerts-without-chat.ts';
 
 test('failed jobs are listed on the first card although their alert ends with an old backup', () => {
   const titles = {
@@ -45,10 +45,10 @@ test.each([
   ['service-error', 'at', 600, 0],
   ['backup-failed', 'endedAt', 1, 0],
 ] as const)('the very first news, %s with %s %i s ago, gets %i cards of its own', async (kind, time, ago, cards) => {
-  const night = await openNight({ isNew: true });
-  onTestFinished(night.close);
+  const alerting = await openAlerting({ isNew: true });
+  onTestFinished(alerting.close);
   const news = { kind, cluster: 'off', incident: kind, phase: 'opens', severity: 'critical' } as const;
-  await night.hears({ ...news, [time]: night.seconds() - ago, ...worded('Trouble') });
-  await night.passes(1);
-  expect(night.told().chat).toHaveLength(cards);
+  await alerting.hears({ ...news, [time]: alerting.seconds() - ago, ...worded('Trouble') });
+  await alerting.passes(1);
+  expect(alerting.told().chat).toHaveLength(cards);
 });

@@ -11,7 +11,7 @@ import { expectedReason } from '../../../../src/incidents/muting/stages.ts';
 import { judgeNews } from '../../../../src/incidents/notifying/escalation.ts';
 import { drawnCard, withWording } from '../../../support/fakes/wording.ts';
 import { scene, T } from '../failover/failover-samples.ts';
-import { cards, close, MINUTE, open, openNew, take, world } from '../news-world.ts';
+import { cards, close, MINUTE, open, openNewsWorld, take, world } from '../news-world.ts';
 
 /** Troubles of the systems under the guests, as their detectors word them, become cards. */
 
@@ -205,7 +205,7 @@ describe('in the channel', () => {
   });
 
   test('the first card lists each that stood before, and only data that stand still alarm', async () => {
-    await openNew();
+    await openNewsWorld();
     await take(leg('ovh1'), leg('ovh2'), stillData);
     await world.oscar.reads('2 existing problems', 'bond0 on ovh1', 'bond0 on ovh2');
     world.clock.passes(10 * MINUTE);

@@ -6,9 +6,9 @@ import { makeLog } from '../../../../src/core/log.ts';
 import { followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
 import { blankDetectorMemory, detectNews } from '../../../../src/monitoring/detectors/index.ts';
 import { lastSeenIn } from '../../../../src/monitoring/last-seen.ts';
-import { ALL, CLUSTERS, openClusters } from '../several-clusters.ts';
+import { ALL, CLUSTERS, openMultiClusterAlerting } from '../several-clusters.ts';
 
-type Site = Awaited<ReturnType<typeof openClusters>>;
+type Site = Awaited<ReturnType<typeof openMultiClusterAlerting>>;
 const NODE = { kind: 'node-lost', incident: 'node/n1', text: 'Node lost' } as const;
 const guest = (name: string) => ({ kind: 'guest-down', incident: name, cause: 'pool', text: `${name} down` }) as const;
 
@@ -37,7 +37,7 @@ async function expectOnceAfter(site: Site, minutes: number, title: string) {
 
 describe('a node that comes and goes', () => {
   async function afterFlaps(minutes: number) {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     for (let flap = 0; flap < 6; flap += 1) {
       await fail(site, NODE);
       await site.pass(minutes);
@@ -75,7 +75,7 @@ test.each([
   [NODE, ['a']],
   [{ kind: 'cluster-blind', incident: 'blind', text: 'NO ANSWER' } as const, CLUSTERS],
 ])('the last card of $text is green only between the episodes that are held back', async (news, clusters) => {
-  const site = await openClusters();
+  const site = await openMultiClusterAlerting();
   const notGreen = () => site.cards().flatMap(({ tone, title }) => (tone === 'good' ? [] : title));
   for (let flap = 0; flap < 5; flap += 1) {
     await fail(site, news, clusters);
@@ -94,7 +94,7 @@ test('the log says once why a card or a reminder waits, and when it is posted', 
   const lines: Record<string, string>[] = [];
   const log = makeLog('debug', { write: (line) => void lines.push(JSON.parse(line)) });
   const alerts = () => [{ slack: ALL, quiet: { from: '09:20', to: '09:10' } }];
-  const site = await openClusters({ parts: { log }, alerts });
+  const site = await openMultiClusterAlerting({ parts: { log }, alerts });
   await fail(site, NODE);
   for (const minutes of [1, 10, 15, 1, 24 * 60 - 15]) await site.pass(minutes);
   const decisions = lines
@@ -111,7 +111,7 @@ test('the log says once why a card or a reminder waits, and when it is posted', 
 });
 
 test('a part that has come back notifies when it stays', async () => {
-  const site = await openClusters();
+  const site = await openMultiClusterAlerting();
   for (const parts of [[], ['disk'], [], ['disk']]) {
     heard(site);
     await fail(site, { ...NODE, parts });
@@ -123,7 +123,7 @@ test('a part that has come back notifies when it stays', async () => {
 test('what outlasts the posted victim of a storm notifies as itself, and the log has each decision', async () => {
   const lines: Record<string, string>[] = [];
   const log = makeLog('debug', { write: (line) => void lines.push(JSON.parse(line)) });
-  const site = await openClusters({ parts: { log } });
+  const site = await openMultiClusterAlerting({ parts: { log } });
   for (const name of ['web', 'db']) await fail(site, guest(name));
   await site.acknowledge();
   await site.pass(60);
@@ -139,7 +139,7 @@ test('what outlasts the posted victim of a storm notifies as itself, and the log
 test.each(['before', 'after'])(
   'a victim that has come back notifies once if the posted one recovers %s the acknowledgement',
   async (when) => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     for (const name of ['web', 'db']) await fail(site, guest(name));
     await site.pass(1);
     await recover(site, { ...guest('db'), startedAt: site.seconds() - 60 });
@@ -161,7 +161,7 @@ test.each([
   [['b', 'c'], 'NO ANSWER (1 of 3 clusters)'],
   [['a'], 'NO ANSWER from 2 clusters: b, c'],
 ])('when %j answer again, the rest of an acknowledged card notifies once', async (back, title) => {
-  const site = await openClusters();
+  const site = await openMultiClusterAlerting();
   const blind = { kind: 'cluster-blind', incident: 'blind', text: 'NO ANSWER' } as const;
   await fail(site, blind, CLUSTERS);
   await site.acknowledge();
@@ -187,7 +187,7 @@ describe('an alert that an earlier release stored', () => {
     ['notifies once if it is down', [0, 1, 0], everywhere('STILL OPEN: Node lost'), 'open'],
     ['ends if it is OK', [0, 1], [], 'resolved'],
   ])('as flapping and acknowledged %s', async (_, order, expected, state) => {
-    const site = await openClusters();
+    const site = await openMultiClusterAlerting();
     await fail(site, NODE);
     await site.acknowledge();
     await recover(site, NODE);
@@ -212,7 +212,7 @@ test.each([
 ])('a silenced guest that $when leaves $left silences', async (row) => {
   const { isListed = true, hasHeir, isBuried, task, rights, left } = row;
   let memory = blankDetectorMemory('a');
-  const site = await openClusters({
+  const site = await openMultiClusterAlerting({
     parts: { lastSeen: () => lastSeenIn(memory), marks: (_, vmid) => memory.world.guests[vmid] },
   });
   const start = site.seconds();

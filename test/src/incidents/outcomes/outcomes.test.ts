@@ -11,7 +11,7 @@ import { dailyReportCard } from '../../../../src/incidents/daily-report/card.ts'
 import { emptyDailyNotes } from '../../../../src/incidents/daily-report/notes.ts';
 import { sharedReportCard } from '../../../../src/incidents/daily-report/several-clusters.ts';
 import { withWording } from '../../../support/fakes/wording.ts';
-import { type Night, openNight, textOf } from '../alerts-without-chat.ts';
+import { type Alerting, openAlerting, textOf } from '../alerts-without-chat.ts';
 
 /** What may be green, and what becomes of a bad outcome that no alert tells. */
 
@@ -99,20 +99,20 @@ test('a daily report is not green, and counts no backup as OK, that has vanished
 });
 
 describe('with alerts', () => {
-  let night: Night;
+  let alerting: Alerting;
   let all: Outcome[];
   let checkedAt: number | undefined;
   async function open(outcomes: Outcome[], more: { isNew?: true } = {}) {
     [all, checkedAt] = [outcomes, undefined];
-    night = await openNight({
+    alerting = await openAlerting({
       ...more,
       alerts: [{ slack: 'C000OPS' }],
-      outcomes: () => ({ all, checkedAt: checkedAt ?? night.seconds() }),
+      outcomes: () => ({ all, checkedAt: checkedAt ?? alerting.seconds() }),
     });
-    await night.hears();
-    await night.passes(0);
+    await alerting.hears();
+    await alerting.passes(0);
   }
-  afterEach(() => night.close());
+  afterEach(() => alerting.close());
 
   const news = (more: Partial<News>): News =>
     withWording({
@@ -125,8 +125,8 @@ describe('with alerts', () => {
       text: 'Guest DOWN: 101 g101',
       ...more,
     });
-  const lastCard = async () => night.incidents.card((await night.store.incidents({}))[0]!);
-  const firstCard = async () => (await night.store.message('baseline/off/slack:C000OPS'))!.card;
+  const lastCard = async () => alerting.incidents.card((await alerting.store.incidents({}))[0]!);
+  const firstCard = async () => (await alerting.store.message('baseline/off/slack:C000OPS'))!.card;
 
   test.each(['guest-down', 'guest-locked'] as const)(
     'a shared alert of %s counts from its oldest problem',
@@ -134,67 +134,67 @@ describe('with alerts', () => {
       await open([]);
       const late = (vmid: number, startedAt: number) =>
         news({ kind, incident: `guest/${vmid}`, guest: guest(vmid), startedAt });
-      await night.hears(late(101, T - HOUR), late(102, T - 2 * HOUR));
-      expect((await night.open()).map(alertSince)).toEqual([(T - 2 * HOUR) * 1000]);
+      await alerting.hears(late(101, T - HOUR), late(102, T - 2 * HOUR));
+      expect((await alerting.open()).map(alertSince)).toEqual([(T - 2 * HOUR) * 1000]);
     },
   );
 
   test('an alert that was wrongly closed is raised again, stays while nothing is known, and ends on a success', async () => {
     await open([runs(101, DOWN)]);
-    await night.hears(news({}));
-    await night.passes(10);
-    await night.hears(news({ phase: 'ends', kind: 'guest-up', text: '101 runs again' }));
-    night.told();
-    await night.passes(1);
-    expect(await night.open()).toEqual([]);
-    await night.passes(5);
-    expect(night.told().chat).toEqual([expect.stringMatching(/^Guest DOWN: 101 g101\n.*its start failed/)]);
-    expect((await night.open()).map(alertSince)).toEqual([NOW - 3_600_000]);
+    await alerting.hears(news({}));
+    await alerting.passes(10);
+    await alerting.hears(news({ phase: 'ends', kind: 'guest-up', text: '101 runs again' }));
+    alerting.told();
+    await alerting.passes(1);
+    expect(await alerting.open()).toEqual([]);
+    await alerting.passes(5);
+    expect(alerting.told().chat).toEqual([expect.stringMatching(/^Guest DOWN: 101 g101\n.*its start failed/)]);
+    expect((await alerting.open()).map(alertSince)).toEqual([NOW - 3_600_000]);
     all = [runs(101, UNREAD)];
-    await night.passes(60);
-    [all, checkedAt] = [[runs(101)], night.seconds() - HOUR];
-    await night.passes(1);
-    expect(await night.open()).toHaveLength(1);
+    await alerting.passes(60);
+    [all, checkedAt] = [[runs(101)], alerting.seconds() - HOUR];
+    await alerting.passes(1);
+    expect(await alerting.open()).toHaveLength(1);
     checkedAt = undefined;
-    await night.passes(1);
+    await alerting.passes(1);
     expect(await lastCard()).toMatchObject({ tone: 'good', title: 'Resolved: 101 g101 OK again' });
-    expect(night.told().chat).toEqual([]);
+    expect(alerting.told().chat).toEqual([]);
   });
 
   test('such an alert ends without a tick when its guest is gone', async () => {
     await open([runs(101, DOWN)]);
-    await night.passes(5);
+    await alerting.passes(5);
     all = [];
-    await night.passes(1);
+    await alerting.passes(1);
     expect(await lastCard()).toMatchObject({ tone: 'plain', title: 'No longer seen: 101 g101' });
   });
 
   test('a guest whose node has an alert gets no second one', async () => {
     await open([runs(101, DOWN)]);
-    await night.hears(news({ kind: 'node-lost', incident: 'node/pve1', guest: undefined, text: 'pve1 is away' }));
-    await night.passes(10);
-    expect(await night.open()).toHaveLength(1);
+    await alerting.hears(news({ kind: 'node-lost', incident: 'node/pve1', guest: undefined, text: 'pve1 is away' }));
+    await alerting.passes(10);
+    expect(await alerting.open()).toHaveLength(1);
   });
 
   test('a problem from before the start that is confirmed late is on the first card alone, and pages nobody', async () => {
     await open([runs(101, { state: 'excused', until: T + HOUR, by: 'a second look' })], { isNew: true });
     expect(await firstCard()).toMatchObject({ tone: 'plain' });
     all = [runs(101, DOWN)];
-    await night.passes(4);
-    await night.hears(news({ severity: 'critical', facts: { isFromBefore: true } }));
-    await night.passes(60);
+    await alerting.passes(4);
+    await alerting.hears(news({ severity: 'critical', facts: { isFromBefore: true } }));
+    await alerting.passes(60);
     const text = textOf(await firstCard());
     expect(text).toContain(`${MONITORING_STARTED}: 1 existing problem`);
     expect(text.match(/101 g101/g)).toHaveLength(1);
-    expect(night.told()).toEqual({ chat: [], phone: [] });
+    expect(alerting.told()).toEqual({ chat: [], phone: [] });
   });
 
   test('the age in a title becomes a time once it would be too small', async () => {
     await open([]);
     const away = news({ kind: 'node-lost', incident: 'node/pve1', at: T, startedAt: T - 120 });
-    await night.hears({ ...away, title: cardText`pve1 is away${agePart(120)}` });
+    await alerting.hears({ ...away, title: cardText`pve1 is away${agePart(120)}` });
     expect((await lastCard()).title).toBe('pve1 is away, for 2 min');
-    await night.passes(600);
+    await alerting.passes(600);
     expect((await lastCard()).title).toBe('pve1 is away, since Sat 00:58');
   });
 
@@ -205,9 +205,9 @@ describe('with alerts', () => {
       guest: undefined,
       facts: { storage },
     }));
-    await night.hears(...[main, second].map((store) => news({ ...store, kind: 'storage-offline' })));
+    await alerting.hears(...[main, second].map((store) => news({ ...store, kind: 'storage-offline' })));
     const end = { kind: 'storage-ok', phase: 'ends', facts: undefined } as const;
-    await night.hears(...[main, second].map((store) => news({ ...store, ...end })));
+    await alerting.hears(...[main, second].map((store) => news({ ...store, ...end })));
     expect((await lastCard()).title).toBe('Resolved: main on vault, second on vault are OK again');
   });
 });

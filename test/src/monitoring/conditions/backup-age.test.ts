@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { longestGapBetweenRuns } from '../../../../src/core/pve/backup-jobs.ts';
-import { gistOf, Living } from '../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../detector-driver.ts';
 import { saidOf } from '../recorded-cases.ts';
 import { T0, Timeline } from '../timeline.ts';
 
@@ -19,11 +19,16 @@ const job = (id: string, storage: string, more = {}) => ({
   schedule: '02:00',
   ...more,
 });
-const looks = (watch: Living, at: number, jobs: object[]) => {
+const looks = (watch: DetectorDriver, at: number, jobs: object[]) => {
   watch.sees('/cluster/resources', guests, at);
   watch.sees('/cluster/backup', jobs, at);
 };
-const lists = (watch: Living, storage: string, at: number, archives: [vmid: number, ctime: number, notes?: string][]) =>
+const lists = (
+  watch: DetectorDriver,
+  storage: string,
+  at: number,
+  archives: [vmid: number, ctime: number, notes?: string][],
+) =>
   watch.sees(
     `/nodes/ovh1/storage/${storage}/content?content=backup`,
     archives.map(([vmid, ctime, notes]) => ({ volid: `${storage}:backup/${vmid}/${ctime}`, vmid, ctime, notes })),
@@ -50,7 +55,7 @@ describe('of recorded backups the channel says', () => {
 });
 
 test('a dead job to another site does not hide behind the local one', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   looks(watch, NOW, [job('a', 'local'), job('b', 'offsite')]);
   lists(watch, 'local', NOW, [
     [210, NOW - HOUR],
@@ -73,7 +78,7 @@ test('a dead job to another site does not hide behind the local one', () => {
 });
 
 test('of a guest in a daily and a weekly job to one storage, three days without a backup are too many', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   looks(watch, NOW, [job('a', 'local', { vmid: '210' }), job('b', 'local', { schedule: 'sun 02:00' })]);
   lists(watch, 'local', NOW, [
     [210, NOW - 3 * DAY],
@@ -83,7 +88,7 @@ test('of a guest in a daily and a weekly job to one storage, three days without 
 });
 
 test('while a node is down, nobody is told to look after the backups of its guests', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   const line = new Timeline().guest(210, 'shop', 'ovh2').guest(211, 'erp', 'ovh1').until(60);
   line.node('ovh2', { up: false, state: 'unknown' }).until(240);
   for (const { endpoint, data, at, ...more } of line.observations) watch.sees(endpoint, data, at, more);
@@ -97,7 +102,7 @@ test('while a node is down, nobody is told to look after the backups of its gues
 });
 
 test('a look for one guest that finds nothing does not make the whole storage empty', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   for (const at of [NOW, NOW + 2 * DAY]) {
     looks(watch, at, [job('a', 'local')]);
     watch.sees('/nodes/ovh1/storage/local/content?content=backup&vmid=211', [], at);
@@ -106,7 +111,7 @@ test('a look for one guest that finds nothing does not make the whole storage em
 });
 
 test('a job that is new gets its time', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   const local = (at: number) =>
     lists(watch, 'local', at, [
       [210, at - HOUR],
@@ -127,7 +132,7 @@ test('a job that is new gets its time', () => {
 });
 
 test('a guest that was renamed, or whose backup has a note by hand, still has its backups', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   looks(watch, NOW, [job('a', 'local')]);
   lists(watch, 'local', NOW, [
     [210, NOW - 2 * DAY, 'shop'],
@@ -147,7 +152,7 @@ test.each([
 });
 
 test('of a night whose run Proxmox skips, since the clocks skip its hour, nothing is told until the next one is missed', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   const skips = NOW + 2 * DAY;
   const good = (at: number, made: number) =>
     lists(watch, 'local', at, [

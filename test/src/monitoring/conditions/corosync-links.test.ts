@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { corosyncPollInterval, QUORUM_FACTS_ENDPOINT } from '../../../../src/monitoring/conditions/corosync-links.ts';
-import { gistOf, Living } from '../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../detector-driver.ts';
 
 /** Corosync links that are cut while another still holds: only the nodes themselves tell. */
 
@@ -22,7 +22,7 @@ const told = (via: string, cut: readonly string[], count = 3) => ({
 });
 
 function cluster(count = 3) {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   watch.sees('/cluster/status', members(count), NOW);
   const asks = (at: number, views: Readonly<Record<string, readonly string[]>>) => {
     const data = Object.fromEntries(Object.entries(views).map(([via, cut]) => [via, told(via, cut, count)]));

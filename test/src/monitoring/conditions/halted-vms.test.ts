@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { guestStatusFrom } from '../../../../src/core/pve/guest-status.ts';
-import { gistOf, Living } from '../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../detector-driver.ts';
 
 const NOW = 1_795_221_000;
-const seen = (watch: Living, status: string, after: number) =>
+const seen = (watch: DetectorDriver, status: string, after: number) =>
   watch.sees(
     '/cluster/resources',
     [
@@ -15,7 +15,7 @@ const seen = (watch: Living, status: string, after: number) =>
 
 describe('a VM that QEMU has halted', () => {
   test('for a full storage is told once, with what to do, and when it runs again', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     seen(watch, 'running', 0);
     expect(seen(watch, 'io-error', 30)).toEqual([]);
     const [told, ...more] = seen(watch, 'io-error', 90);
@@ -34,7 +34,7 @@ describe('a VM that QEMU has halted', () => {
   });
 
   test('that has crashed leads to a forced reboot, and is posted although its node reports only now and then', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const news = ['internal-error', 'unknown', 'internal-error'].flatMap((state, n) => seen(watch, state, n * 30));
     expect(news).toMatchObject([
       { kind: 'guest-down', offers: [{ command: 'vm reboot', options: { vmid: '200', force: 'yes' } }] },
@@ -42,7 +42,7 @@ describe('a VM that QEMU has halted', () => {
   });
 
   test('still stands after a reset, so its alert stays open', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const states = ['guest-panicked', 'guest-panicked', 'prelaunch', 'running'];
     expect(states.map((state, n) => gistOf(seen(watch, state, n * 60)))).toEqual([
       [],
@@ -53,7 +53,7 @@ describe('a VM that QEMU has halted', () => {
   });
 
   test('for a moment, or by a person, is no news', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const states = ['running', 'io-error', 'running', 'paused', 'paused', 'prelaunch', 'running'];
     expect(states.flatMap((state, n) => seen(watch, state, n * 60))).toEqual([]);
   });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Observation } from '../../../../src/core/alerts/news.ts';
-import { gistOf, Living } from '../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../detector-driver.ts';
 
 const NOW = 1_795_000_000;
 const LOCKED = 'guest-locked warning opens';
@@ -13,7 +13,7 @@ const task = (type: string, id: string, node = 'pve', age = 3600) => ({
 
 /** `polls` lets minutes pass with guest 502 and the list of tasks in that state. */
 function cluster(withAgent: string[] = []) {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   watch.limits = { ...watch.limits, withAgent };
   let at = NOW;
   function polls(minutes: number, state: object, tasks: Partial<Observation> = {}): string[] {

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { OPS, openWorld, type World } from '../../../support/fakes/bot-world.ts';
-import { gistOf, Living } from '../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../detector-driver.ts';
 
 /** A guest that runs on a node which was cut off, and on the one where it was started meanwhile. */
 
@@ -15,10 +15,10 @@ describe('a guest on two nodes', () => {
     status: 'running',
     ...more,
   });
-  const lists = (watch: Living, after: number, ...guests: object[]) =>
+  const lists = (watch: DetectorDriver, after: number, ...guests: object[]) =>
     watch.sees('/cluster/resources', guests, NOW + after);
   /** As Proxmox answers: numbers as texts, one row for each network card. */
-  const counts = (watch: Living, after: number, ...vmids: number[]) => {
+  const counts = (watch: DetectorDriver, after: number, ...vmids: number[]) => {
     const rows = vmids.flatMap((vmid) =>
       ['net0', 'net1'].map((dev) => ({ vmid: String(vmid), dev, in: '1', out: '2' })),
     );
@@ -26,7 +26,7 @@ describe('a guest on two nodes', () => {
   };
 
   test('is told once, with what would delete its data and how to stop the copy, and when that has ended', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const job = { id: '103-0', guest: 103, source: 'ovh3', target: 'ovh2' };
     watch.sees('/cluster/replication', [job], NOW);
     lists(watch, 0, guest(103));
@@ -55,7 +55,7 @@ describe('a guest on two nodes', () => {
   });
 
   test('that is stopped on its own node must not be started there', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const vm = guest(200, { type: 'qemu', name: 'win', status: 'stopped' });
     lists(watch, 0, vm);
     counts(watch, 1, 200);
@@ -67,7 +67,7 @@ describe('a guest on two nodes', () => {
   });
 
   test('while its move hangs is posted as locked, and not as running twice', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const upid = `UPID:ovh3:00001A2B:04D2C3E1:${(NOW - 86_400).toString(16)}:vzmigrate:103:root@pam:`;
     for (let after = 0; after < 60; after += 10) {
       watch.sees('/cluster/tasks', [{ upid }], NOW + after);
@@ -78,7 +78,7 @@ describe('a guest on two nodes', () => {
   });
 
   test('while it moves, or has just moved, is no news', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     lists(watch, 0, guest(103, { lock: 'migrate' }));
     counts(watch, 1, 103);
     lists(watch, 10, guest(103, { lock: 'migrate' }));
@@ -91,7 +91,7 @@ describe('a guest on two nodes', () => {
   });
 
   test('is not resolved while the copy still runs, and Proxmox merely lists the guest there', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     for (const after of [0, 10]) {
       lists(watch, after, guest(103));
       counts(watch, after + 1, 103);
@@ -101,7 +101,7 @@ describe('a guest on two nodes', () => {
   });
 
   test('is not hidden by the lock that a failed move has left behind', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     for (const after of [0, 10, 610, 620]) {
       watch.sees('/cluster/tasks', [], NOW + after);
       lists(watch, after, guest(103, { lock: 'migrate' }));
@@ -111,7 +111,7 @@ describe('a guest on two nodes', () => {
   });
 
   test('is not judged by an old list of guests', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     lists(watch, 0, guest(103));
     counts(watch, 5, 103);
     expect(counts(watch, 25, 103)).toEqual([]);

@@ -3,7 +3,7 @@ import { GIB } from '../../../../src/core/basics/byte-units.ts';
 import { DAY, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
 import { outcomesIn } from '../../../../src/monitoring/outcomes.ts';
-import { LivingAlone } from '../detector-driver.ts';
+import { PlainDetectorDriver } from '../detector-driver.ts';
 
 const NOW = 1_795_000_000;
 
@@ -17,7 +17,7 @@ interface Task {
 
 /** One node with guest 101. It answers each follow-up question from its state, and is polled once a minute. */
 class Site {
-  readonly watch = new LivingAlone();
+  readonly watch = new PlainDetectorDriver();
   readonly guest: Record<string, unknown> = { type: 'lxc', vmid: 101, name: 'db', node: 'pve', status: 'running' };
   readonly tasks: Task[] = [];
   readonly asked: string[] = [];

@@ -4,7 +4,7 @@ import { readUpid } from '../../../../src/core/pve/upid.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../../../../src/monitoring/conditions/corosync-links.ts';
 import { allDetectors, followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
 import { isWebhookEndpoint } from '../../../../src/monitoring/detectors/notification-text.ts';
-import { LivingAlone } from '../detector-driver.ts';
+import { PlainDetectorDriver } from '../detector-driver.ts';
 
 const UPID = 'UPID:ovh1:0019BF7F:0D94BA38:6AF50F92:vzdump::root@pam:';
 const ENDPOINTS = [
@@ -92,7 +92,7 @@ test('no answer, however spoilt, makes a watcher throw or lose its memory', () =
   });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
-      const watch = new LivingAlone();
+      const watch = new PlainDetectorDriver();
       let at = 1_795_000_000;
       for (const { endpoint, data, status, via, after } of steps) {
         at += after;
@@ -121,7 +121,7 @@ test('answers that hold nothing readable are no news', () => {
   );
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.constantFrom(...ENDPOINTS), nothing), { maxLength: 20 }), (answers) => {
-      const watch = new LivingAlone();
+      const watch = new PlainDetectorDriver();
       for (const [i, [endpoint, data]] of answers.entries()) watch.sees(endpoint, data, 1_795_000_000 + i);
       watch.waits(1_795_000_030);
       expect(watch.news).toEqual([]);

@@ -11,7 +11,7 @@ import { runInOneGo } from '../../../../src/core/waiting/give-way.ts';
 import { readDetectorMemory } from '../../../../src/monitoring/detectors/index.ts';
 import { maskObservation } from '../../../../src/monitoring/detectors/mask-observation.ts';
 import { serveWebhooks } from '../../../../src/monitoring/webhooks.ts';
-import { Living } from '../detector-driver.ts';
+import { DetectorDriver } from '../detector-driver.ts';
 
 const NOW = 1_800_000_000;
 const SAID = 'cannot reach https://bob:hunter2@example.org/';
@@ -42,7 +42,7 @@ async function storeOnDisk() {
   return { store, expectOnlyMasked };
 }
 
-function seeLogInTwoPages(watch: Living): void {
+function seeLogInTwoPages(watch: DetectorDriver): void {
   watch.sees('/cluster/tasks', [{ upid: UPID, starttime: NOW, type: 'vzdump' }], NOW);
   const printed = [SAID, 'password: two hunter2', '-----BEGIN PRIVATE KEY-----', KEY_LINE, KEY_LINE, KEY_LINE];
   const rows = printed.map((text, index) => ({ n: index + 1, t: `INFO: ${text}` }));
@@ -64,7 +64,7 @@ const failedJob = {
   error: SAID,
 };
 
-test.each<[string, (watch: Living) => unknown]>([
+test.each<[string, (watch: DetectorDriver) => unknown]>([
   ['the log of a running backup', seeLogInTwoPages],
   [
     'the status of a task',
@@ -84,7 +84,7 @@ test.each<[string, (watch: Living) => unknown]>([
   ['an error of a node', (watch) => watch.sees('ssh:ovh1/units', undefined, NOW, { status: 500, error: SAID })],
 ])('monitoring stores no secret from %s', async (_, see) => {
   const { store, expectOnlyMasked } = await storeOnDisk();
-  const watch = new Living();
+  const watch = new DetectorDriver();
   see(watch);
   await store.saveMonitoring('off', { at: NOW, memory: watch.memory, untaken: watch.news });
   expectOnlyMasked();

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { DAY, HOUR } from '../../../../src/core/basics/time-units.ts';
-import { Living } from '../detector-driver.ts';
+import { DetectorDriver } from '../detector-driver.ts';
 import { lines } from '../vzdump-lines.ts';
 
 /** An alert about a guest that goes away, or is no longer looked at, ends as no longer seen and never as resolved. */
@@ -11,7 +11,7 @@ const node = { type: 'node', node: 'ovh1', status: 'online' };
 const other = { type: 'lxc', vmid: 100, node: 'ovh1', name: 'dns', status: 'running' };
 
 class Erp {
-  readonly watch = new Living();
+  readonly watch = new DetectorDriver();
   at = NOW;
 
   /** Some looks, a minute apart. Without a row the VM is gone. */
@@ -28,7 +28,7 @@ class Erp {
     this.watch.sees(endpoint, data, this.at);
   }
 
-  course(incident: string): string[] {
+  history(incident: string): string[] {
     const said = ({ phase, unseen, text }: News) => (unseen ? `unseen: ${text.split('\n')[0]!}` : phase);
     return this.watch.news.filter((one) => one.incident === incident).map(said);
   }
@@ -46,7 +46,7 @@ test.each([
   erp.is({ status: 'unknown' });
   erp.is({ status: 'paused' });
   erp.is(row);
-  expect(erp.course('guest/201')).toEqual(['opens', `unseen: ${words}`]);
+  expect(erp.history('guest/201')).toEqual(['opens', `unseen: ${words}`]);
 });
 
 test.each([
@@ -57,7 +57,7 @@ test.each([
   erp.is({ status: 'io-error' });
   erp.is({ status: 'paused' });
   erp.is(row);
-  expect(erp.course('guest/201/halted')).toEqual(['opens', `unseen: ${words}`]);
+  expect(erp.history('guest/201/halted')).toEqual(['opens', `unseen: ${words}`]);
 });
 
 describe('a VM that its backup left frozen', () => {
@@ -80,7 +80,7 @@ describe('a VM that its backup left frozen', () => {
     backUp(erp, "ERROR: VM 201 qmp command 'guest-fsfreeze-thaw' failed - got timeout");
     erp.is({});
     happens(erp);
-    expect(erp.course('guest/201/frozen')).toEqual(['opens', `unseen: ${words}`]);
+    expect(erp.history('guest/201/frozen')).toEqual(['opens', `unseen: ${words}`]);
   });
 });
 
@@ -100,6 +100,6 @@ describe('a backup that is too old', () => {
     erp.is({});
     erp.sees('/cluster/backup', [later]);
     erp.is(row);
-    expect(erp.course('backup-age')).toEqual(['opens', `unseen: old backups of ${name}`]);
+    expect(erp.history('backup-age')).toEqual(['opens', `unseen: old backups of ${name}`]);
   });
 });

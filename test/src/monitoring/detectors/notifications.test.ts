@@ -1,14 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { readNotification } from '../../../../src/monitoring/detectors/notification-text.ts';
-import { gistOf, Living, recordings } from '../detector-driver.ts';
+import { DetectorDriver, gistOf, recordings } from '../detector-driver.ts';
 import { powerOff } from '../node-timelines.ts';
 import { T0 } from '../timeline.ts';
 
 const NOW = 1_795_000_000;
 const body = (fields: object, title: string, message = '', severity = 'info', at = NOW) =>
   JSON.stringify({ v: 1, cluster: 'off', severity, timestamp: at, title: `${title} `, message, fields });
-const pve = (text: unknown, at = NOW) => new Living().sees('/hooks/pve/off', text, at, { via: 'webhook' });
-const pbs = (text: unknown, at = NOW) => new Living().sees('/hooks/pbs/main', text, at, { via: 'webhook' });
+const pve = (text: unknown, at = NOW) => new DetectorDriver().sees('/hooks/pve/off', text, at, { via: 'webhook' });
+const pbs = (text: unknown, at = NOW) => new DetectorDriver().sees('/hooks/pbs/main', text, at, { via: 'webhook' });
 
 describe('a webhook', () => {
   test.each([
@@ -20,7 +20,7 @@ describe('a webhook', () => {
     ['half of it', '{"v":1,"severity":"error","title":"Rep', 'opens'],
     ['no node for a backup', body({ type: 'vzdump' }, 'vzdump backup status')],
   ])('with %s is told as it came, once; as an alarm where it speaks of a failure', (_, text, phase = 'note') => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const [told] = watch.sees('/hooks/pve/off', text, NOW);
     expect(told).toMatchObject({
       kind: 'unparseable-notification',
@@ -57,7 +57,7 @@ describe('a webhook', () => {
   });
 
   test('about updates is told once a week and when their number is another, with the nodes’ own list or without', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const updates = (at: number) =>
       body(
         { type: 'package-updates', hostname: 'ovh1' },
@@ -89,7 +89,7 @@ describe('a webhook', () => {
   });
 
   test('that alone tells of a fencing which nobody sees is taken back', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const nodes = (at: number) =>
       watch.sees(
         '/cluster/status',
@@ -128,7 +128,7 @@ describe('a webhook', () => {
   });
 
   test('that HA fences a node which somebody shut down calls nobody', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     for (const { endpoint, data, at, ...more } of powerOff().observations)
       if (at < T0 + 140) watch.sees(endpoint, data, at, more);
     const title = "Trying to fence node 'ovh2'";
@@ -212,7 +212,7 @@ describe('a backup server', () => {
   const via = { via: 'pbs:main' };
 
   test('is asked for its tasks: each once, over restarts, and the mail of the same run adds nothing', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const rows = [
       task('verificationjob', 'zpool:v-1', 'verification failed - please check the log for details'),
       task('garbage_collection', 'zpool', 'OK'),
@@ -232,7 +232,7 @@ describe('a backup server', () => {
   });
 
   test('that synced with warnings did not sync all', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const rows = [
       task('syncjob', 'offsite:mirror:zpool::s-8d21', 'WARNINGS: 2'),
       task('prunejob', 'zpool:p-1', 'WARNINGS: 1'),

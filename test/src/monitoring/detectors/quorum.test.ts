@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { QUORUM_FACTS_ENDPOINT } from '../../../../src/monitoring/conditions/corosync-links.ts';
 import { worldOf } from '../../../../src/monitoring/detectors/index.ts';
-import { gistOf, Living } from '../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../detector-driver.ts';
 
 /** What the votes rest on: the QDevice, and how many each node has. */
 
@@ -9,12 +9,12 @@ const NOW = 1_795_000_000;
 const MINUTE = 60;
 
 describe('quorum', () => {
-  const status = (watch: Living, via: string, quorate: number, at: number) =>
+  const status = (watch: DetectorDriver, via: string, quorate: number, at: number) =>
     gistOf(watch.sees('/cluster/status', [{ type: 'cluster', quorate }, ...members], at, { via }));
   const members = ['ovh1', 'ovh2', 'ovh3'].map((name) => ({ type: 'node', name, online: 1 }));
 
   test('is not lost when one node is cut off, however rarely the others are asked, and whoever answers last', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     for (let at = NOW; at < NOW + 5 * MINUTE; at += 30) {
       status(watch, 'ovh1', 0, at);
       status(watch, 'ovh2', 1, at + 1);
@@ -24,7 +24,7 @@ describe('quorum', () => {
   });
 
   test('is lost when the only node that answers has none, look after look', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     status(watch, 'ovh1', 1, NOW);
     expect(status(watch, 'ovh1', 0, NOW + 30)).toEqual([]);
     expect(status(watch, 'ovh1', 0, NOW + 60)).toEqual(['quorum-lost critical opens']);
@@ -34,7 +34,7 @@ describe('quorum', () => {
   });
 
   test('that is lost names the nodes that are missing, but none that answers', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const nodes = ['ovh1', 'ovh2', 'ovh3', 'ovh4'].map((name) => ({
       type: 'node',
       name,
@@ -59,7 +59,7 @@ describe('quorum', () => {
     ['ran a guest elsewhere', 'may', [service('ovh2')]],
     ['was never read', 'may', undefined],
   ])('that is lost while HA %s forecasts a reset: %s', (_, haReset, rows) => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     if (rows) watch.sees('/cluster/ha/status/current', [{ type: 'quorum', quorate: 1 }, ...rows], NOW);
     for (const at of [NOW + 30, NOW + 60]) watch.sees('/cluster/status', onlyOnline('ovh1'), at);
     const lost = watch.news.find(({ kind }) => kind === 'quorum-lost');
@@ -67,7 +67,7 @@ describe('quorum', () => {
   });
 
   test('that is lost makes the missing nodes count as away until they answer', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const away = () =>
       members.map(({ name }) => name).filter((name) => !worldOf(watch.memory, watch.limits).nodes[name]?.online);
     status(watch, 'ovh1', 1, NOW);
@@ -80,7 +80,7 @@ describe('quorum', () => {
   });
 
   test('is lost at once when most nodes say so, also to those who ask for nothing but HA', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const lrms = ['ovh1', 'ovh2', 'ovh3'].map((node) => ({ type: 'lrm', node, status: `${node} (active)` }));
     const ha = (via: string, quorate: number, at: number) =>
       watch.sees('/cluster/ha/status/current', [{ type: 'quorum', node: via, quorate }, ...lrms], at, { via });
@@ -95,7 +95,7 @@ describe('quorum', () => {
 describe('the QDevice', () => {
   const device = (state: string) => ({ State: state, 'QNetd host': '10.0.0.9:5403', Algorithm: 'Fifty-Fifty split' });
   const looks = (...answers: readonly object[]) => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const told = answers.map((data, n) => gistOf(watch.sees('/cluster/config/qdevice', data, NOW + n * MINUTE)).join());
     return { told, watch };
   };
@@ -130,9 +130,9 @@ describe('the QDevice', () => {
 describe('votes', () => {
   const nodes = (votes: Readonly<Record<string, number>>) =>
     Object.entries(votes).map(([name, count]) => ({ name, quorum_votes: `${count}` }));
-  const see = (watch: Living, votes: Readonly<Record<string, number>>, at: number) =>
+  const see = (watch: DetectorDriver, votes: Readonly<Record<string, number>>, at: number) =>
     gistOf(watch.sees('/cluster/config/nodes', nodes(votes), at));
-  const counted = (watch: Living, at: number, ...expected: readonly number[]) =>
+  const counted = (watch: DetectorDriver, at: number, ...expected: readonly number[]) =>
     gistOf(
       watch.sees(
         QUORUM_FACTS_ENDPOINT,
@@ -145,7 +145,7 @@ describe('votes', () => {
     );
 
   test('that somebody changes are told once, until they are as before or a day has passed', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     expect(see(watch, { ovh1: 1, ovh2: 1 }, NOW)).toEqual([]);
     expect(see(watch, { ovh1: 1, ovh2: 1, ovh3: 1 }, NOW + 60)).toEqual([]);
     expect(see(watch, { ovh1: 2, ovh2: 1, ovh3: 1 }, NOW + 120)).toEqual(['votes-unexpected warning opens']);
@@ -159,7 +159,7 @@ describe('votes', () => {
   });
 
   test('that corosync was told to do without are dangerous, for as long as it does', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     expect(counted(watch, NOW, 1)).toEqual([]);
     see(watch, { ovh1: 1, ovh2: 1, ovh3: 1 }, NOW);
     // With a QDevice it expects more; a node that lags behind proves nothing.

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { replay } from '../../../../src/cli/replay.ts';
 import type { News, Observation } from '../../../../src/core/alerts/news.ts';
-import { gistOf, Living } from '../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../detector-driver.ts';
 import { three } from '../node-timelines.ts';
 import { T0, Timeline } from '../timeline.ts';
 import { stories } from './ha/ha-stories.ts';
@@ -28,7 +28,7 @@ function spoilt(from: number, to: number, spoil: (one: Observation) => Partial<O
 
 describe('a bot that nobody answers', () => {
   test('says so, calls it critical after five minutes, and says when it sees again', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(STATUS, [{ type: 'node', name: 'ovh1', online: 1 }], NOW);
     for (let at = NOW + 10; at <= NOW + 400; at += 10) {
       watch.sees(STATUS, undefined, at, { status: 0, error: 'connect ETIMEDOUT' });
@@ -41,7 +41,7 @@ describe('a bot that nobody answers', () => {
   });
 
   test('was not blind while it did not run, nor when its clock jumps', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees('/version', { version: '9.2' }, NOW);
     watch.waits(NOW + 5);
     for (const at of [NOW + 7200, NOW + 7210, NOW - 5000, NOW - 4990]) watch.waits(at);

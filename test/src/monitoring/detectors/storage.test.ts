@@ -3,7 +3,7 @@ import { describeNewsSubject } from '../../../../src/incidents/cards/group-card.
 import { guestsWithoutBackupJob } from '../../../../src/monitoring/conditions/backup-coverage.ts';
 import { readMonitoredBackupJobs } from '../../../../src/monitoring/detectors/backups/jobs.ts';
 import { followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
-import { answers, gistOf, Living, LivingAlone, recordings } from '../detector-driver.ts';
+import { answers, DetectorDriver, gistOf, PlainDetectorDriver, recordings } from '../detector-driver.ts';
 
 const NOW = 1_795_000_000;
 const RESOURCES = '/cluster/resources';
@@ -22,7 +22,7 @@ const well = [node('ovh1'), node('ovh2'), node('ovh3')];
 
 describe('a storage', () => {
   test('that fills up is told once per level, shared ones once in all, and over only well below the limit', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const at = (used: number, when: number) =>
       gistOf(watch.sees(RESOURCES, [...well, storage('ovh1', `${used}`), storage('ovh2', used)], NOW + when));
     expect(at(899, 0)).toEqual([]);
@@ -35,14 +35,14 @@ describe('a storage', () => {
     expect(at(860, 70)).toEqual(['storage-ok info ends']);
   });
 
-  const gone = (watch: Living, rows: object[], from: number, to: number) => {
+  const gone = (watch: DetectorDriver, rows: object[], from: number, to: number) => {
     const told: string[] = [];
     for (let at = from; at <= to; at += 30) told.push(...gistOf(watch.sees(RESOURCES, rows, NOW + at)));
     return told;
   };
 
   test('that stays away on nodes that are well is offline; for a moment it is not', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const away = [
       ...well,
       storage('ovh1', 1, { status: 'unknown', disk: undefined }),
@@ -64,11 +64,11 @@ describe('a storage', () => {
       storage('ovh2', 1, { status: 'unknown' }),
       storage('ovh2', 1, { storage: 'local-zfs', shared: 0, status: 'unknown' }),
     ];
-    expect(gone(new Living(), rows, 0, 900)).toEqual([]);
+    expect(gone(new DetectorDriver(), rows, 0, 900)).toEqual([]);
   });
 
   test('of a backup server is one, too', () => {
-    const told = new Living().sees(
+    const told = new DetectorDriver().sees(
       '/status/datastore-usage',
       [{ store: 'zpool', used: 96, total: 100, avail: 4 }],
       NOW,
@@ -78,7 +78,7 @@ describe('a storage', () => {
   });
 
   test('of a backup server that it cannot open is told once with the reason, and when it is there again', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const look = (row: object, at: number) =>
       watch.sees('/status/datastore-usage', [{ store: 'Archive', ...row }], at, { via: 'pbs:vault' });
     const error = 'unable to open chunk store \'Archive\' at "/mnt/nas/.chunks" - No such file or directory';
@@ -107,7 +107,7 @@ describe('a storage', () => {
   ])(
     'of a backup server that answers %i is told after some minutes, and when it answers again',
     (status, error, title, next) => {
-      const watch = new Living();
+      const watch = new DetectorDriver();
       const look = (minute: number, more: object) =>
         gistOf(watch.sees('/status/datastore-usage', [], NOW + minute * 60, { via: 'pbs:vault', ...more }));
       const bad = { status, error, data: undefined };
@@ -124,14 +124,14 @@ describe('a storage', () => {
 
   test('of a backup server in maintenance is no alarm: somebody wanted it so', () => {
     const error = "datastore 'zpool' is in offline maintenance mode: new disks";
-    expect(new Living().sees('/status/datastore-usage', [{ store: 'zpool', error }], NOW, { via: 'pbs:main' })).toEqual(
-      [],
-    );
+    expect(
+      new DetectorDriver().sees('/status/datastore-usage', [{ store: 'zpool', error }], NOW, { via: 'pbs:main' }),
+    ).toEqual([]);
   });
 });
 
 test('a shared card names a datastore by its name, also once its maintenance has ended', () => {
-  const watch = new LivingAlone();
+  const watch = new PlainDetectorDriver();
   const sees = (row: object, at: number) =>
     watch.sees('/status/datastore-usage', [{ store: 'second', ...row }], NOW + at, { via: 'pbs:vault' });
   for (const at of [0, 90_000]) sees({ error: 'offline maintenance mode' }, at);
@@ -140,7 +140,7 @@ test('a shared card names a datastore by its name, also once its maintenance has
 });
 
 test('a ZFS pool is told when it degrades, gets worse, and is well', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   const health = (is: string) =>
     gistOf(
       watch.sees(
@@ -163,7 +163,7 @@ test('a ZFS pool is told when it degrades, gets worse, and is well', () => {
 });
 
 test('a certificate is told two weeks before its end, again when it is near, and when it was renewed', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   const ends = NOW + 30 * 86_400;
   const on = (day: number, notafter = ends) =>
     gistOf(
@@ -182,7 +182,7 @@ test('a certificate is told two weeks before its end, again when it is near, and
 
 test('the certificate that Proxmox renews by itself two weeks before its end is told when it has not done so', () => {
   const told = (...ends: readonly (readonly [day: number, end: number])[]) => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     return ends.flatMap(([day, end]) => {
       const certificate = { filename: 'pve-ssl.pem', notafter: NOW + end * 86_400 };
       return gistOf(watch.sees('/nodes/ovh1/certificates/info', [certificate], NOW + day * 86_400));
@@ -201,17 +201,23 @@ describe('a guest', () => {
     status,
     ...more,
   });
-  const looks = (watch: Living, row: object, from: number, to: number, also: (at: number) => void = () => {}) => {
+  const looks = (
+    watch: DetectorDriver,
+    row: object,
+    from: number,
+    to: number,
+    also: (at: number) => void = () => {},
+  ) => {
     for (let at = from; at <= to; at += 30) {
       watch.sees(RESOURCES, [...well, row], NOW + at);
       also(NOW + at);
     }
     return gistOf(watch.news.filter(({ kind }) => kind.startsWith('guest-')));
   };
-  const onboot = (watch: Living) => (at: number) => watch.sees('/nodes/ovh1/lxc/117/config', { onboot: 1 }, at);
+  const onboot = (watch: DetectorDriver) => (at: number) => watch.sees('/nodes/ovh1/lxc/117/config', { onboot: 1 }, at);
 
   test('that seems down is asked for, once each: whether it should run, and who stopped it', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     looks(watch, guest('running'), 0, 60);
     looks(watch, guest('stopped'), 90, 90);
     const at = NOW + 91;
@@ -226,7 +232,7 @@ describe('a guest', () => {
   });
 
   test('that should run and does not is told, and when it runs again', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     looks(watch, guest('running'), 0, 60);
     expect(looks(watch, guest('stopped'), 90, 300, onboot(watch))).toEqual(['guest-down warning opens']);
     expect(looks(watch, guest('running'), 330, 360)).toEqual(['guest-down warning opens', 'guest-up info ends']);
@@ -241,12 +247,12 @@ describe('a guest', () => {
     [
       'does not start with its node',
       guest('stopped'),
-      (watch: Living) => (at: number) => void watch.sees('/nodes/ovh1/lxc/117/config', {}, at),
+      (watch: DetectorDriver) => (at: number) => void watch.sees('/nodes/ovh1/lxc/117/config', {}, at),
     ],
     [
       'was stopped by somebody',
       guest('stopped'),
-      (watch: Living) => (at: number) => {
+      (watch: DetectorDriver) => (at: number) => {
         watch.sees('/cluster/tasks', [task('vzshutdown', 'OK')], at);
         onboot(watch)(at);
       },
@@ -254,7 +260,7 @@ describe('a guest', () => {
     [
       'is down for its backup',
       guest('stopped'),
-      (watch: Living) => (at: number) => {
+      (watch: DetectorDriver) => (at: number) => {
         watch.sees('/cluster/tasks', [task('vzdump')], at);
         onboot(watch)(at);
       },
@@ -264,7 +270,7 @@ describe('a guest', () => {
     ['is a template', guest('stopped', { template: 1 }), onboot],
     ['nobody knows of', guest('unknown'), onboot],
   ])('that %s is not missed', (_, row, also) => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     looks(watch, guest('running'), 0, 60);
     also(watch)(NOW + 85);
     expect(looks(watch, row, 90, 900, also(watch))).toEqual([]);
@@ -282,7 +288,7 @@ describe('backups', () => {
   const DAY = 86_400;
 
   test('of more guests in a disabled job than the alert lists are counted', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const vmids = Array.from({ length: 12 }, (_, n) => 110 + n);
     watch.sees(RESOURCES, [...well, ...guests(...vmids)], NOW);
     watch.sees('/cluster/backup', [{ ...jobs[2], vmid: vmids.join() }], NOW);
@@ -291,7 +297,7 @@ describe('backups', () => {
   });
 
   test('that no job makes are missed, also of guests only in a disabled one; new guests get a day', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(RESOURCES, [...well, ...guests(101, 110, 117), { ...guests(900)[0], template: 1 }], NOW);
     watch.sees('/cluster/backup', jobs, NOW);
     watch.sees('/cluster/backup-info/not-backed-up', [{ vmid: 117 }, { vmid: 900 }], NOW);
@@ -315,7 +321,7 @@ describe('backups', () => {
   });
 
   test('of a guest that is gone are not those of the next one by its number, which is new and gets its day', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const there = (at: number, ...vmids: number[]) => watch.sees(RESOURCES, [...well, ...guests(...vmids)], at);
     const content = (at: number, vmid: number, ctime: number) =>
       watch.sees(
@@ -342,7 +348,7 @@ describe('backups', () => {
   });
 
   test('that are too old are told by what lies on the storage, each guest by its own schedule', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const content = (at: number, ...rows: [vmid: number, age: number, more?: object][]) =>
       watch.sees(
         '/nodes/ovh1/storage/backups/content?content=backup',

@@ -1,13 +1,13 @@
 import type { News } from '../../../../src/core/alerts/news.ts';
-import { Living, type LivingAlone } from '../detector-driver.ts';
+import { DetectorDriver, type PlainDetectorDriver } from '../detector-driver.ts';
 
 /** What the tables of this folder share. Each opens an alert, lets one thing happen, and says what becomes of the alert. */
 
 export const NOW = 1_795_000_000;
 
-export type Course = 'stays open' | 'resolved' | 'no longer seen';
+export type AlertState = 'stays open' | 'resolved' | 'no longer seen';
 
-export function courseOf({ phase, unseen }: Pick<News, 'phase' | 'unseen'>): Course {
+export function alertStateOf({ phase, unseen }: Pick<News, 'phase' | 'unseen'>): AlertState {
   if (phase !== 'ends') return 'stays open';
   return unseen ? 'no longer seen' : 'resolved';
 }
@@ -15,11 +15,11 @@ export function courseOf({ phase, unseen }: Pick<News, 'phase' | 'unseen'>): Cou
 const BYSTANDER = { type: 'lxc', vmid: 100, node: 'ovh1', name: 'dns', status: 'running' };
 
 /** A cluster that is looked at once a minute. */
-export class Watched {
-  readonly watch: LivingAlone;
+export class PolledCluster {
+  readonly watch: PlainDetectorDriver;
   at = NOW;
 
-  constructor(watch: LivingAlone = new Living()) {
+  constructor(watch: PlainDetectorDriver = new DetectorDriver()) {
     this.watch = watch;
   }
 
@@ -56,10 +56,10 @@ export class Watched {
     return news.at(-1)!;
   }
 
-  course(incident: string): Course {
-    return courseOf(this.last(incident));
+  alertState(incident: string): AlertState {
+    return alertStateOf(this.last(incident));
   }
 }
 
 /** What happens, how, and what becomes of the alert. */
-export type Case = readonly [string, (cluster: Watched) => unknown, Course];
+export type Case = readonly [string, (cluster: PolledCluster) => unknown, AlertState];

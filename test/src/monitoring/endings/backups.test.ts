@@ -14,7 +14,7 @@ import {
   assignBackupNewsToAlerts,
   givenUpBackupNews,
 } from '../../../../src/monitoring/detectors/backups/open-and-end.ts';
-import { courseOf, NOW } from './alert-state.ts';
+import { alertStateOf, NOW } from './alert-state.ts';
 
 /** How the alerts about failed backups and about the jobs of a backup server end. */
 
@@ -23,7 +23,12 @@ describe('a job of a backup server', () => {
 
   test('that ends well resolves its alert', () => {
     const news = pbsSuccessNews(run, 'alert');
-    expect([courseOf(news), news.incident, news.severity, news.lines ?? []]).toEqual(['resolved', 'alert', 'info', []]);
+    expect([alertStateOf(news), news.incident, news.severity, news.lines ?? []]).toEqual([
+      'resolved',
+      'alert',
+      'info',
+      [],
+    ]);
     expect(news).toMatchObject({ kind: 'backup-verify-finished', jobId: 'v1', facts: { datastore: 'main' } });
     expect(news.text).toMatch(/^Verification OK/);
   });
@@ -45,7 +50,7 @@ describe('a job of a backup server', () => {
 
   test('that is gone is no longer seen', () => {
     const news = pbsNoLongerSeenNews({ incident: 'alert', run } as PbsAlert, NOW, 'It was removed.');
-    expect([courseOf(news), news.incident]).toEqual(['no longer seen', 'alert']);
+    expect([alertStateOf(news), news.incident]).toEqual(['no longer seen', 'alert']);
     expect(news.text).toMatch(/failed verification of datastore main.*It was removed/s);
   });
 });
@@ -57,7 +62,7 @@ test.each([
 ])('the backups of %j are given up, of which only guest 103 is left', (vmids, text) => {
   const world = { guests: { 103: { vmid: 103, name: 'web' } } } as unknown as DetectorWorld;
   const news = givenUpBackupNews('backup/nightly', vmids, NOW, world, []);
-  expect([courseOf(news), news.kind, news.incident]).toEqual(['no longer seen', 'backup-recent', 'backup/nightly']);
+  expect([alertStateOf(news), news.kind, news.incident]).toEqual(['no longer seen', 'backup-recent', 'backup/nightly']);
   expect(news.text).toMatch(text);
 });
 
@@ -90,7 +95,7 @@ describe('a backup run ends', () => {
     const news = { node: 'ovh1', jobId, guests, severity, text: 'Its own words', facts: { storage: 'nas' } };
     const memory = { jobs: [], waiting, lost: {}, good: {} };
     const all = assignBackupNewsToAlerts(memory as never, news as never, { log: { guests: [] }, end: NOW } as never, world);
-    const said = all.map((one) => `${one.incident} ${one.phase === 'ends' ? courseOf(one) : one.phase} ${one.text}`);
+    const said = all.map((one) => `${one.incident} ${one.phase === 'ends' ? alertStateOf(one) : one.phase} ${one.text}`);
     expect(said).toEqual(outcomes.map((outcome) => expect.stringMatching(outcome)));
     for (const one of all.slice(1)) expect(one.kind).toBe(one.unseen ? 'backup-recent' : 'backup-succeeded');
   });

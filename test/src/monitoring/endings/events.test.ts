@@ -15,7 +15,7 @@ import { restartedGuestsDetector } from '../../../../src/monitoring/detectors/re
 import { answeredAgainNews } from '../../../../src/monitoring/detectors/unanswered/news.ts';
 import { earlierCephIncidentDetector } from '../../../../src/monitoring/systems/ceph/earlier-releases.ts';
 import { endPoolAlertsUnseen, updateDamageAlert } from '../../../../src/monitoring/systems/zfs-pools/posting/news.ts';
-import { type Course, courseOf, NOW } from './alert-state.ts';
+import { type AlertState, alertStateOf, NOW } from './alert-state.ts';
 
 /** How the alerts end that follow events, not lasting conditions. Each case has only the fields that its rule reads. */
 
@@ -23,9 +23,9 @@ const worldWith = (more: object = {}) =>
   ({ guests: {}, nodes: {}, trouble: {}, syncs: {}, limits: DEFAULT_MONITORING_LIMITS, ...more }) as DetectorWorld;
 
 /** Without news, the alert stays as it is. */
-function courseAfter(news: readonly DetectedNews[] | undefined): Course {
+function alertStateAfter(news: readonly DetectedNews[] | undefined): AlertState {
   expect(news?.length).toBeLessThan(2);
-  return news?.[0] ? courseOf(news[0]) : 'stays open';
+  return news?.[0] ? alertStateOf(news[0]) : 'stays open';
 }
 
 function reportedBy(rule: (context: HaContext) => void, memory: object = {}): DetectedNews[] {
@@ -36,36 +36,36 @@ function reportedBy(rule: (context: HaContext) => void, memory: object = {}): De
 }
 
 // biome-ignore format: this is a table
-test.each<[string, object, object, Course]>([
+test.each<[string, object, object, AlertState]>([
   ['runs', { crm: 'started', state: 'started' }, {}, 'resolved'],
   ['is still starting after a long time', { crm: 'started', state: 'starting' }, { errorLeftAt: NOW - DAY }, 'stays open'],
   ['has been disabled for almost 15 minutes', { request: 'disabled' }, { errorLeftAt: NOW - 15 * MINUTE + 1 }, 'stays open'],
   ['has been disabled for 15 minutes', { request: 'disabled' }, { errorLeftAt: NOW - 15 * MINUTE }, 'no longer seen'],
   ['belongs to the alert of a failover', { crm: 'started', state: 'started' }, { move: { failed: true } }, 'stays open'],
-])('a guest has left HA’s error state and %s', (_, row, more, course) => {
+])('a guest has left HA’s error state and %s', (_, row, more, alertState) => {
   const service = { node: 'ovh1', error: NOW - DAY, ...more };
   const news = reportedBy((context) => seeServiceAfterError(context, { sid: 'ct:103', ...row } as never, service as never));
-  expect(courseAfter(news)).toBe(course);
+  expect(alertStateAfter(news)).toBe(alertState);
   const serviceError = { kind: 'service-error', severity: 'critical', incident: 'ha/ct:103', startedAt: NOW - DAY, endedAt: NOW, facts: { needsManual: expect.anything() } };
   for (const end of news) expect(end).toMatchObject(serviceError);
 });
 
-test.each<[string, object, string | undefined, Course, RegExp]>([
+test.each<[string, object, string | undefined, AlertState, RegExp]>([
   ['has moved', {}, 'ovh2', 'resolved', /moved to ovh2, after 5 min/],
   ['stays where it is', {}, undefined, 'no longer seen', /stays on ovh1/],
   ['was removed from HA', { missed: 1 }, undefined, 'no longer seen', /removed/],
   ['has moved before anybody was told', { tries: { since: NOW } }, 'ovh2', 'stays open', /^$/],
   ['has moved at the first try', { tries: undefined }, 'ovh2', 'stays open', /^$/],
-])('a guest that HA failed to move %s', (_, more, to, course, text) => {
+])('a guest that HA failed to move %s', (_, more, to, alertState, text) => {
   const service = { node: 'ovh1', target: 'ovh2', tries: { since: NOW - 300, told: true }, ...more };
   const news = reportedBy((context) => endFailedMoves(context, 'ct:103', service as never, to));
-  expect([courseAfter(news), news[0]?.text ?? '']).toEqual([course, expect.stringMatching(text)]);
+  expect([alertStateAfter(news), news[0]?.text ?? '']).toEqual([alertState, expect.stringMatching(text)]);
   expect(Object.keys(service)).not.toContain('tries');
   const end = { kind: 'ha-move-failing', severity: 'warning', incident: 'ha/ct:103/move', from: 'ovh1', to };
   for (const one of news) expect(one).toMatchObject(end);
 });
 
-test.each<[string, object, Course]>([
+test.each<[string, object, AlertState]>([
   ['is done', { saidCleanup: 'x' }, 'resolved'],
   [
     'can no longer be followed',
@@ -73,10 +73,10 @@ test.each<[string, object, Course]>([
     'no longer seen',
   ],
   ['was never asked for', {}, 'stays open'],
-])('the cleanup after a failover %s', (_, aftermath, course) => {
+])('the cleanup after a failover %s', (_, aftermath, alertState) => {
   const news = reportedBy((context) => endFailoverCleanup(context, 'ovh2', aftermath as never));
-  expect([courseAfter(news), news[0]?.offers, aftermath]).toEqual([course, undefined, {}]);
-  for (const { text } of news) expect(text).toMatch(course === 'resolved' ? /nothing is left/ : /failed again/);
+  expect([alertStateAfter(news), news[0]?.offers, aftermath]).toEqual([alertState, undefined, {}]);
+  for (const { text } of news) expect(text).toMatch(alertState === 'resolved' ? /nothing is left/ : /failed again/);
 });
 
 test.each([
@@ -104,7 +104,7 @@ describe('a node is back', () => {
   });
 
   // biome-ignore format: this is a table
-  test.each<[string, object, object | undefined, Course, string]>([
+  test.each<[string, object, object | undefined, AlertState, string]>([
     ['after a failover', {}, undefined, 'resolved', 'node-back info'],
     ['after a moment, with nothing moved', { moved: 0, confirmed: false }, undefined, 'resolved', 'node-unreachable-brief warning'],
     ['after longer, with nothing moved', { moved: 0 }, undefined, 'resolved', 'node-back info'],
@@ -114,13 +114,13 @@ describe('a node is back', () => {
     ['and that guest runs again', {}, failedMove({ endedAt: NOW }), 'resolved', 'node-back info'],
     ['and that guest is meant to be stopped', {}, failedMove({}, 'stopped'), 'resolved', 'node-back info'],
     ['and that guest is of another node', {}, failedMove({ from: 'ovh3' }), 'resolved', 'node-back info'],
-  ])('%s', (_, more, service, course, kind) => {
+  ])('%s', (_, more, service, alertState, kind) => {
     const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
     const node = { open: outage } as { open?: object; unsolved?: object };
     const services = service ? { 'ct:103': service } : {};
     const news = reportedBy((context) => reportNodeBack(context, 'ovh2', node as never, outage as never), { services });
-    expect([courseAfter(news), `${news[0]?.kind} ${news[0]?.severity}`]).toEqual([course, kind]);
-    expect([node.open, node.unsolved]).toEqual([undefined, course === 'stays open' ? outage : undefined]);
+    expect([alertStateAfter(news), `${news[0]?.kind} ${news[0]?.severity}`]).toEqual([alertState, kind]);
+    expect([node.open, node.unsolved]).toEqual([undefined, alertState === 'stays open' ? outage : undefined]);
   });
 
   // biome-ignore format: this is a table
@@ -176,23 +176,23 @@ describe('a node is back', () => {
     const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, said: 'x', rescue: [] };
     const node = { unsolved: outage, backAt: NOW - 300 };
     const news = reportedBy((context) => reportNodeBack(context, 'ovh2', node as never, outage as never));
-    expect([courseAfter(news), news[0]?.at]).toEqual(['resolved', NOW - 300]);
+    expect([alertStateAfter(news), news[0]?.at]).toEqual(['resolved', NOW - 300]);
     expect(node).toStrictEqual({ backAt: NOW - 300 });
   });
 });
 
-test.each<[(string | undefined)[], Course]>([
+test.each<[(string | undefined)[], AlertState]>([
   [['running', 'running'], 'resolved'],
   [['running', 'stopped'], 'stays open'],
   [[undefined, 'unknown'], 'stays open'],
   [['running', undefined], 'no longer seen'],
-])('two guests that stayed down after an outage are %j', (states, course) => {
+])('two guests that stayed down after an outage are %j', (states, alertState) => {
   const guests = Object.fromEntries(states.flatMap((status, vmid) => (status ? [[vmid, { vmid, status }]] : [])));
   const memory = { ran: {}, stillDown: { outage: [{ vmid: 0 }, { vmid: 1 }] } };
   const news = restartedGuestsDetector.passTime?.(memory, NOW, worldWith({ guests }));
-  expect(courseAfter(news)).toBe(course);
+  expect(alertStateAfter(news)).toBe(alertState);
   for (const end of news ?? []) expect(end).toMatchObject({ kind: 'guest-up', incident: 'outage' });
-  expect('outage' in memory.stillDown).toBe(course === 'stays open');
+  expect('outage' in memory.stillDown).toBe(alertState === 'stays open');
 });
 
 describe('after a mail', () => {
@@ -200,7 +200,7 @@ describe('after a mail', () => {
   const fenced = (ago: number) => ({ fenced: { ovh2: NOW - ago } });
   const disk = (ago: number) => ({ disks: { sda: { node: 'ovh2', disk: 'sda', at: NOW - ago } } });
 
-  test.each<[string, object, object, Course]>([
+  test.each<[string, object, object, AlertState]>([
     ['a fenced node is online ten minutes later', fenced(600), online, 'resolved'],
     ['it is online sooner', fenced(599), online, 'stays open'],
     ['it is offline', fenced(600), { nodes: { ovh2: { online: false } } }, 'stays open'],
@@ -208,10 +208,10 @@ describe('after a mail', () => {
     ['it has an outage of its own', fenced(600), { ...online, trouble: { ovh2: NOW } }, 'stays open'],
     ['a disk is not named for two days', disk(2 * DAY), {}, 'no longer seen'],
     ['it is not named for less', disk(2 * DAY - 1), {}, 'stays open'],
-  ])('%s', (_, open, world, course) => {
+  ])('%s', (_, open, world, alertState) => {
     const memory = { ...structuredClone(notificationsDetector.initialMemory), ...open };
     const passTime = () => notificationsDetector.passTime?.(memory, NOW, worldWith(world));
-    expect([courseAfter(passTime()), passTime()]).toEqual([course, []]);
+    expect([alertStateAfter(passTime()), passTime()]).toEqual([alertState, []]);
   });
 
   test('each end is that of its node or its disk', () => {
@@ -223,51 +223,51 @@ describe('after a mail', () => {
   });
 });
 
-test.each<[object, Course]>([
+test.each<[object, AlertState]>([
   [{ long: true, exit: 'OK', end: NOW - 5 }, 'resolved'],
   [{ long: true, exit: 'job errors' }, 'no longer seen'],
   [{ long: true }, 'no longer seen'],
   [{ exit: 'OK' }, 'stays open'],
-])('a backup that hung has ended as %j', (task, course) => {
+])('a backup that hung has ended as %j', (task, alertState) => {
   const news = endHangingBackupAlert({ node: 'ovh1', start: NOW - DAY, ...task } as never, NOW);
-  expect(courseAfter(news)).toBe(course);
+  expect(alertStateAfter(news)).toBe(alertState);
   for (const { at } of news) expect(at).toBe('end' in task ? NOW - 5 : NOW);
-  const text = expect.stringMatching(course === 'resolved' ? /ran for (23|24|1 d)/ : /did not succeed/);
+  const text = expect.stringMatching(alertState === 'resolved' ? /ran for (23|24|1 d)/ : /did not succeed/);
   for (const end of news) expect(end).toMatchObject({ kind: 'backup-recent', severity: 'info', text });
 });
 
-test.each<[string[], string[], Course]>([
+test.each<[string[], string[], AlertState]>([
   [['vm/1', 'vm/2'], [], 'resolved'],
   [['vm/1'], ['vm/2'], 'no longer seen'],
   [['vm/1', 'ns/a/vm/2'], ['vm/2'], 'resolved'],
   [[], ['ns/a/vm/2', 'vm/2'], 'no longer seen'],
   [[], [], 'no longer seen'],
-])('of damaged backups, %j have passed and %j are gone', (passed, gone, course) => {
+])('of damaged backups, %j have passed and %j are gone', (passed, gone, alertState) => {
   const run = { work: 'verify', server: 'pbs', datastore: 'store', facts: {} };
-  expect(courseAfter([damageClearedNews({ incident: 'pbs/v', run, damage: { passed, gone } } as never, NOW)])).toBe(
-    course,
+  expect(alertStateAfter([damageClearedNews({ incident: 'pbs/v', run, damage: { passed, gone } } as never, NOW)])).toBe(
+    alertState,
   );
 });
 
 const idleNode = () => ({ queue: { roundSeconds: 0, lastEnd: 0 }, runner: undefined, at: NOW, world: worldWith() });
 
-test.each<[string, object, Course]>([
+test.each<[string, object, AlertState]>([
   ['has run', {}, 'resolved'],
   ['is running', { pid: 1, last_sync: NOW - 120 }, 'stays open'],
   ['has only forgotten its failures', { last_sync: NOW - 120, last_try: NOW - 120 }, 'stays open'],
   ['is disabled', { disable: true }, 'no longer seen'],
   ['is being removed', { remove_job: 'full' }, 'no longer seen'],
-])('a replication that failed %s', (_, more, course) => {
+])('a replication that failed %s', (_, more, alertState) => {
   const times = { last_sync: NOW - 60, last_try: NOW - 60, next_sync: NOW + 60, fail_count: 0 };
   const job = {
     row: { id: '103-0', guest: 103, source: 'ovh1', target: 'ovh2', ...times, ...more },
     open: { at: NOW - 900, lastSync: NOW - 120 },
   };
   const news = checkReplicationJob(job as never, idleNode());
-  expect(courseAfter(news)).toBe(course);
-  expect('open' in job).toBe(course === 'stays open');
+  expect(alertStateAfter(news)).toBe(alertState);
+  expect('open' in job).toBe(alertState === 'stays open');
   const text = expect.stringMatching(
-    course === 'resolved' ? /works again\nA new copy was made/ : /is (disabled|being removed),/,
+    alertState === 'resolved' ? /works again\nA new copy was made/ : /is (disabled|being removed),/,
   );
   const end = { kind: 'replication-recovered', incident: 'replication/103-0', facts: { lastSync: NOW - 60 }, text };
   for (const one of news) expect(one).toMatchObject(end);
@@ -279,13 +279,13 @@ test('a replication that is disabled before it ever ran has no time of a last ru
   expect(end?.facts).toEqual({ state: 'disabled' });
 });
 
-test.each<[true | undefined, Course]>([
+test.each<[true | undefined, AlertState]>([
   [undefined, 'resolved'],
   [true, 'no longer seen'],
-])('questions had no answer; that one of them was dropped is %s', (isUnproven, course) => {
+])('questions had no answer; that one of them was dropped is %s', (isUnproven, alertState) => {
   const alert = { since: NOW - 900, isUnproven, questions: [{ source: 'api', topic: 'disks', node: 'ovh1' }] };
   const end = answeredAgainNews('unanswered/ovh1', alert as never, NOW, worldWith());
-  expect([courseOf(end), end.kind]).toEqual([course, 'monitored-again']);
+  expect([alertStateOf(end), end.kind]).toEqual([alertState, 'monitored-again']);
 });
 
 describe('a ZFS pool', () => {
@@ -311,7 +311,7 @@ describe('a ZFS pool', () => {
   ])('that had %s data errors, is %s and counts %s', (before, health, errors, outcome) => {
     const memory = memoryWith(before, health);
     const [news] = updateDamageAlert(memory as never, POOL, errors, NOW);
-    expect(news?.phase === 'ends' ? courseOf(news) : news?.phase).toBe(outcome);
+    expect(news?.phase === 'ends' ? alertStateOf(news) : news?.phase).toBe(outcome);
     if (before !== undefined) expect(POOL in memory.damaged).toBe(news?.phase !== 'ends');
     if (!news) return;
     const counted = typeof errors === 'number' && { dataErrors: errors };
@@ -326,7 +326,9 @@ describe('a ZFS pool', () => {
     [undefined, undefined, []],
   ])('that is gone ends what was posted about it, without proof: %#', (damaged, told, incidents) => {
     const news = endPoolAlertsUnseen(memoryWith(damaged, 'DEGRADED', told) as never, POOL, 'which is gone');
-    expect(news.map((one) => [one.incident, courseOf(one)])).toEqual(incidents.map((key) => [key, 'no longer seen']));
+    expect(news.map((one) => [one.incident, alertStateOf(one)])).toEqual(
+      incidents.map((key) => [key, 'no longer seen']),
+    );
   });
 });
 
@@ -334,7 +336,7 @@ describe('the Ceph alert of an earlier release', () => {
   const ceph = (keys: string[], more = {}) => ({ system: 'ceph', troubles: keys.map((key) => ({ key })), ...more });
 
   // biome-ignore format: this is a table
-  test.each<[string, object[], true | undefined, Course, object]>([
+  test.each<[string, object[], true | undefined, AlertState, object]>([
     ['Ceph is healthy', [ceph([])], undefined, 'resolved', {}],
     ['Ceph is healthy, and nothing is unknown', [ceph([], { unknown: [] })], undefined, 'resolved', {}],
     ['Ceph does not answer', [ceph([], { unknown: ['silent'] })], undefined, 'stays open', { told: 'x' }],
@@ -343,10 +345,10 @@ describe('the Ceph alert of an earlier release', () => {
     ['Ceph has a trouble with another key', [ceph(['ceph/data'])], undefined, 'stays open', { told: 'x', waits: true }],
     ['after that, one with its key', [ceph(['ceph'])], true, 'stays open', { told: 'x', waits: true }],
     ['after that, none', [ceph([])], true, 'resolved', {}],
-  ])('%s', (_, systems, waits, course, remembered) => {
+  ])('%s', (_, systems, waits, alertState, remembered) => {
     const memory = { told: 'x', waits };
     const news = earlierCephIncidentDetector.readAnswer(memory, { at: NOW } as never, worldWith({ systems }));
-    expect([courseAfter(news), memory]).toEqual([course, remembered]);
+    expect([alertStateAfter(news), memory]).toEqual([alertState, remembered]);
     for (const end of news) expect(end).toMatchObject({ kind: 'ceph-ok', incident: 'ceph' });
   });
 });

@@ -6,19 +6,19 @@ import {
   endAlertsOfStoppedFrozenGuests,
   type FrozenGuests,
 } from '../../../../src/monitoring/detectors/backups/frozen-guests.ts';
-import { type Case, courseOf, NOW, Watched } from './alert-state.ts';
+import { alertStateOf, type Case, NOW, PolledCluster } from './alert-state.ts';
 
 /** An alert about a guest is resolved only by an answer that shows this very guest well. */
 
 describe('201 and 202 run twice, on ovh1 and ovh2', () => {
   const job = { id: '201-0', guest: 201, source: 'ovh1', target: 'ovh2' };
-  const cards = (cluster: Watched, node: string, ...vmids: number[]) =>
+  const cards = (cluster: PolledCluster, node: string, ...vmids: number[]) =>
     cluster.waits(10).sees(
       `/nodes/${node}/netstat`,
       vmids.map((vmid) => ({ vmid: String(vmid), dev: 'net0', in: '1', out: '2' })),
     );
-  function opened(): Watched {
-    const cluster = new Watched().sees('/cluster/replication', [job]);
+  function opened(): PolledCluster {
+    const cluster = new PolledCluster().sees('/cluster/replication', [job]);
     for (let look = 0; look < 2; look += 1) cards(cluster.lists([{}, { vmid: 202 }]), 'ovh2', 201, 202);
     return cluster;
   }
@@ -43,10 +43,10 @@ describe('201 and 202 run twice, on ovh1 and ovh2', () => {
     ],
     ['one stops and the other is listed on ovh2', (c) => cards(c.lists([onOvh2]), 'ovh2', 201), 'no longer seen'],
     ['both still run, and are listed nowhere', (c) => cards(c.lists([], 2), 'ovh2', 201, 202), 'no longer seen'],
-  ])('%s', (_, happens, course) => {
+  ])('%s', (_, happens, alertState) => {
     const cluster = opened();
     happens(cluster);
-    expect(cluster.course('twice/ovh2')).toBe(course);
+    expect(cluster.alertState('twice/ovh2')).toBe(alertState);
   });
 
   test('an end without proof names only the guest that still runs', () => {
@@ -68,7 +68,7 @@ describe('201 and 202 run twice, on ovh1 and ovh2', () => {
 
 describe('a guest is down', () => {
   const opened = () =>
-    new Watched()
+    new PolledCluster()
       .lists([{}])
       .lists([{ status: 'stopped' }])
       .sees('/nodes/ovh1/qemu/201/config', { onboot: 1 })
@@ -84,10 +84,10 @@ describe('a guest is down', () => {
     ['three lists lack it', (c) => c.lists([], 3), 'no longer seen'],
     ['it is a template', (c) => c.lists([{ status: 'stopped', template: 1 }], 3), 'no longer seen'],
     ['it is a template that is said to run', (c) => c.lists([{ template: 1 }], 3), 'no longer seen'],
-  ])('%s', (_, happens, course) => {
+  ])('%s', (_, happens, alertState) => {
     const cluster = opened();
     happens(cluster);
-    expect(cluster.course('guest/201')).toBe(course);
+    expect(cluster.alertState('guest/201')).toBe(alertState);
   });
 
   test('the end says where it runs, or that it was removed', () => {
@@ -106,16 +106,16 @@ describe('a VM is halted', () => {
     ['one list lacks it', (c) => c.lists([]), 'stays open'],
     ['two lists lack it', (c) => c.lists([], 2), 'no longer seen'],
     ['it is stopped', (c) => c.lists([{ status: 'stopped' }]), 'no longer seen'],
-  ])('%s', (_, happens, course) => {
-    const cluster = new Watched().lists([{ status: 'io-error' }], 2);
+  ])('%s', (_, happens, alertState) => {
+    const cluster = new PolledCluster().lists([{ status: 'io-error' }], 2);
     happens(cluster);
-    expect(cluster.course('guest/201/halted')).toBe(course);
+    expect(cluster.alertState('guest/201/halted')).toBe(alertState);
     expect(cluster.last('guest/201/halted').guest?.vmid).toBe(201);
   });
 
   test('its end has no duration, and says whether it runs', () => {
     const endAfter = (rows: object[]) =>
-      new Watched()
+      new PolledCluster()
         .lists([{ status: 'io-error' }], 2)
         .lists(rows, 2)
         .last('guest/201/halted');
@@ -137,11 +137,11 @@ describe('a lock was left behind', () => {
     ['one list lacks the guest', (c) => c.lists([]), 'stays open'],
     ['two lists lack the guest', (c) => c.lists([], 2), 'no longer seen'],
     ['the guest is hibernated', (c) => c.lists([{ status: 'stopped', lock: 'suspended' }]), 'no longer seen'],
-  ])('%s', (_, happens, course) => {
-    const cluster = new Watched().lists([locked]).sees('/cluster/tasks', []);
+  ])('%s', (_, happens, alertState) => {
+    const cluster = new PolledCluster().lists([locked]).sees('/cluster/tasks', []);
     cluster.waits(600).sees('/cluster/tasks', []).lists([locked]);
     happens(cluster);
-    expect(cluster.course('guest/201/locked')).toBe(course);
+    expect(cluster.alertState('guest/201/locked')).toBe(alertState);
     expect(cluster.last('guest/201/locked').guest?.vmid).toBe(201);
   });
 });
@@ -160,11 +160,11 @@ describe('a backup has left a guest frozen', () => {
     ['an earlier one had thawed it', { thawed: true }, NOW, NOW - DAY, undefined],
     ['a later one fails', { thawed: true, result: 'failed' }, NOW, NOW + DAY, undefined],
     ['a later one cannot freeze it', { notFrozen: 'no agent', notThawed: 'no agent' }, NOW, NOW + DAY, undefined],
-  ])('%s', (_, backup, since, at, course) => {
+  ])('%s', (_, backup, since, at, alertState) => {
     const frozen: FrozenGuests = { 201: since };
     const backups = [{ vmid: 201, type: 'qemu', result: 'ok', ...backup } as Backup];
     const [news] = checkFrozenGuests(frozen, backups, { node: 'ovh1', at }, { guests: {} });
-    expect(news && courseOf(news)).toBe(course);
+    expect(news && alertStateOf(news)).toBe(alertState);
     expect(201 in frozen).toBe(news?.phase !== 'ends');
   });
 
@@ -193,11 +193,11 @@ describe('a backup has left a guest frozen', () => {
     ['unknown', []],
     ['stopped', ['no longer seen']],
     [undefined, ['no longer seen']],
-  ])('and its state is %s', (status, courses) => {
+  ])('and its state is %s', (status, alertStates) => {
     const frozen: FrozenGuests = { 201: NOW };
     const guests: DetectorWorld['guests'] = status ? { 201: { vmid: 201, node: 'ovh1', status, tags: [] } } : {};
     const news = endAlertsOfStoppedFrozenGuests(frozen, NOW, { guests });
-    expect(news.map(courseOf)).toEqual(courses);
+    expect(news.map(alertStateOf)).toEqual(alertStates);
     for (const { incident } of news) expect(incident).toBe('guest/201/frozen');
     expect(news.map(({ guest }) => guest?.vmid)).toEqual(201 in frozen ? [] : [201]);
   });
@@ -207,7 +207,7 @@ const nightly = (vmid: string, enabled = 1) => ({ id: 'nightly', storage: 'nas',
 
 describe('201 and 202 have no backup job', () => {
   const both = [{}, { vmid: 202 }];
-  const jobs = (cluster: Watched, job: object, ...inNone: number[]) =>
+  const jobs = (cluster: PolledCluster, job: object, ...inNone: number[]) =>
     cluster
       .waits(1)
       .sees('/cluster/backup', [job])
@@ -243,16 +243,16 @@ describe('201 and 202 have no backup job', () => {
       (c) => jobs(c.lists([{}, { vmid: 202, template: 1 }]), nightly('100,201')),
       'no longer seen',
     ],
-  ])('%s', (_, happens, course) => {
-    const cluster = jobs(new Watched().lists(both), nightly('100'), 201, 202).waits(60);
+  ])('%s', (_, happens, alertState) => {
+    const cluster = jobs(new PolledCluster().lists(both), nightly('100'), 201, 202).waits(60);
     happens(cluster);
-    expect(cluster.waits(60).course('backup-coverage')).toBe(course);
-    if (course === 'no longer seen') expect(cluster.last('backup-coverage').text).toMatch(/^202.*Removed/s);
+    expect(cluster.waits(60).alertState('backup-coverage')).toBe(alertState);
+    if (alertState === 'no longer seen') expect(cluster.last('backup-coverage').text).toMatch(/^202.*Removed/s);
   });
 });
 
 describe('the backups of 201 and 202 are too old', () => {
-  const archives = (cluster: Watched, ...fresh: number[]) =>
+  const archives = (cluster: PolledCluster, ...fresh: number[]) =>
     cluster.sees(
       '/nodes/ovh1/storage/nas/content?content=backup',
       [100, 201, 202].map((vmid) => {
@@ -270,12 +270,12 @@ describe('the backups of 201 and 202 are too old', () => {
       (c) => archives(c, 201).sees('/cluster/backup', [nightly('100,201')]),
       'no longer seen',
     ],
-  ])('%s', (_, happens, course) => {
-    const cluster = new Watched().lists([{}, { vmid: 202 }]).sees('/cluster/backup', [nightly('100,201,202')]);
+  ])('%s', (_, happens, alertState) => {
+    const cluster = new PolledCluster().lists([{}, { vmid: 202 }]).sees('/cluster/backup', [nightly('100,201,202')]);
     archives(cluster).waits(60);
     happens(cluster);
-    expect(cluster.waits(60).course('backup-age')).toBe(course);
-    if (course !== 'stays open') expect(cluster.last('backup-age').kind).toBe('backup-recent');
-    if (course === 'no longer seen') expect(cluster.last('backup-age').text).toMatch(/of 202.*no new backup/s);
+    expect(cluster.waits(60).alertState('backup-age')).toBe(alertState);
+    if (alertState !== 'stays open') expect(cluster.last('backup-age').kind).toBe('backup-recent');
+    if (alertState === 'no longer seen') expect(cluster.last('backup-age').text).toMatch(/of 202.*no new backup/s);
   });
 });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { DetectedNews } from '../../../../src/core/alerts/news.ts';
 import type { HaContext } from '../../../../src/monitoring/detectors/ha/memory.ts';
 import { updateNodeOutages } from '../../../../src/monitoring/detectors/nodes/index.ts';
-import { courseOf, NOW } from './alert-state.ts';
+import { alertStateOf, NOW } from './alert-state.ts';
 
 /** When the outage of ovh2 is over. It began ten minutes ago, and unless a case says otherwise the node is online now. */
 
@@ -74,7 +74,7 @@ test.each<[string, Parameters<typeof follow>, string]>([
   if (outcome.endsWith(' is open')) expect([`${open?.['kind']} is open`, ends]).toEqual([outcome, []]);
   else expect(open).toBeUndefined();
   if (outcome === REBOOT || outcome === 'node-back')
-    expect(ends.map((end) => [end.kind, end.incident, courseOf(end)])).toEqual([[outcome, 'node/ovh2', 'resolved']]);
+    expect(ends.map((end) => [end.kind, end.incident, alertStateOf(end)])).toEqual([[outcome, 'node/ovh2', 'resolved']]);
 });
 
 // biome-ignore format: this is a table
@@ -93,7 +93,7 @@ test.each<[string, Parameters<typeof follow>, object]>([
 
 test('a node that is no longer a member is forgotten, and its alert ends without proof', () => {
   const { memory, ends } = follow(LOST, { ...offline, missed: 2 });
-  expect([memory.nodes, ends.map(courseOf)]).toEqual([{}, ['no longer seen']]);
+  expect([memory.nodes, ends.map(alertStateOf)]).toEqual([{}, ['no longer seen']]);
   expect(ends).toMatchObject([
     { node: 'ovh2', kind: 'node-back', incident: 'node/ovh2', startedAt: BEGAN, facts: { removed: true } },
   ]);
@@ -125,5 +125,5 @@ test.each([
   expect(ends).toMatchObject([
     { kind: 'node-back-from-maintenance', incident: 'node/ovh2', at: NOW, facts: { movedBack: guests } },
   ]);
-  expect([ends.map(courseOf), ends[0]?.text]).toEqual([['resolved'], expect.stringMatching(text)]);
+  expect([ends.map(alertStateOf), ends[0]?.text]).toEqual([['resolved'], expect.stringMatching(text)]);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { spaceTroublesAndEnds } from '../../../../src/monitoring/systems/space/troubles.ts';
 import { storageAvailabilityDetector } from '../../../../src/monitoring/systems/storage-availability.ts';
-import { courseOf, NOW } from './alert-state.ts';
+import { alertStateOf, NOW } from './alert-state.ts';
 
 /** How the alerts about storages that are away, and about full storages and disks, end. */
 
@@ -42,7 +42,7 @@ describe('nas was away on ovh1', () => {
     ['it is back and full, and only another is in the report', both, fullAs('space/storage/other'), ['storage-ok info stays open']],
   ])('%s', (_, rows, world, said) => {
     const { memory, news } = look(away, rows, world);
-    expect(news.map((one) => `${one.kind} ${one.severity} ${courseOf(one)}`)).toEqual(said);
+    expect(news.map((one) => `${one.kind} ${one.severity} ${alertStateOf(one)}`)).toEqual(said);
     expect(memory.offline).toEqual(said.length > 0 ? {} : away.offline);
     for (const one of news) expect([one.incident, one.phase]).toEqual(['storage/nas', expect.stringMatching(/^(ends|goes-on)$/)]);
   });
@@ -91,7 +91,7 @@ describe('an earlier release had posted nas as full', () => {
     const { memory, news } = look(full, rows, world);
     const end = { kind: 'storage-ok', incident: 'storage/nas', facts: { storage: 'nas', shared: true } };
     expect(news).toMatchObject(outcome === 'resolved' ? [end] : []);
-    for (const one of news) expect(courseOf(one)).toBe('resolved');
+    for (const one of news) expect(alertStateOf(one)).toBe('resolved');
     expect('nas' in memory.full).toBe(outcome === 'kept');
   });
 

@@ -10,7 +10,7 @@ import {
   type Trouble,
   trackTroubles,
 } from '../../../../src/monitoring/systems/tracking.ts';
-import { courseOf } from './alert-state.ts';
+import { alertStateOf } from './alert-state.ts';
 
 /** The rules that all lasting troubles share. Times are seconds. */
 
@@ -94,8 +94,8 @@ describe('a trouble that is no longer found', () => {
     ['is not in the answer', posted(), { endOf: well, isUnknown: () => true }, [], true],
     ['was never posted', { bond: { since: 1000 } }, { endOf: well }, [], false],
     ['was never posted, and is not in the answer', { bond: { since: 1000 } }, { isUnknown: () => true }, [], true],
-  ])('and %s', (_, open, assessment, courses, isKept) => {
-    expect(track(open, 2000, assessment).map(courseOf)).toEqual(courses);
+  ])('and %s', (_, open, assessment, alertStates, isKept) => {
+    expect(track(open, 2000, assessment).map(alertStateOf)).toEqual(alertStates);
     expect('bond' in open).toBe(isKept);
   });
 
@@ -133,7 +133,7 @@ describe('the trouble of a system is no longer found', () => {
     ['the system is gone', undefined, [], 'no longer seen', 'bond0'],
     ['its node is ignored', healthy, ['network/OVH1'], 'no longer seen', 'bond0 is ignored in the config'],
     ['the system is ignored', healthy, ['network'], 'no longer seen', 'bond0 is ignored in the config'],
-  ])('%s', (_, later, ignored, course, text) => {
+  ])('%s', (_, later, ignored, alertState, text) => {
     const assessments = [assessed({ troubles: [found] }), later];
     const detector = detectorForSystem({
       ...{ system: 'network', title: 'Network', kinds, initialMemory: {} },
@@ -142,7 +142,7 @@ describe('the trouble of a system is no longer found', () => {
     const memory = structuredClone(detector.initialMemory);
     expect(detector.passTime(memory, 0, ignoring())).toMatchObject([{ phase: 'opens' }]);
     const news = detector.passTime(memory, 60, ignoring(...ignored));
-    expect(news.map(courseOf)).toEqual([course]);
+    expect(news.map(alertStateOf)).toEqual([alertState]);
     expect(news).toMatchObject([
       { text, kind: kinds.ok, node: 'ovh1', facts: { system: 'network', subject: 'bond0' } },
     ]);

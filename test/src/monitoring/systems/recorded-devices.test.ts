@@ -4,7 +4,7 @@ import type { NodeAnswer } from '../../../../src/core/systems/systems.ts';
 import { systemReports } from '../../../../src/monitoring/systems/index.ts';
 import { NODE_ANSWER_STATUS } from '../../../../src/monitoring/systems/readings.ts';
 import { asRead } from '../../../support/views/fake-systems.ts';
-import { Living } from '../detector-driver.ts';
+import { DetectorDriver } from '../detector-driver.ts';
 import { T0, Timeline } from '../timeline.ts';
 
 /** What node program 1.2.0 answered on Debian 12 with real bonds, thin pools, iSCSI with multipath, and NFS. */
@@ -21,7 +21,7 @@ function recorded(device: string, wanted: string): Record<string, NodeAnswer> {
 
 /** Each state lasts six minutes. Gives its name, what `system list` then says, and what was posted. */
 function story(device: string, states: string): string {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   let at = T0;
   watch.sees('/cluster/status', new Timeline().status('ovh1'), at);
   const told = states.split(' ').flatMap((state) => {

@@ -3,7 +3,7 @@ import type { Incident } from '../../../../src/core/alerts/incident.ts';
 import { addToDailyNotes, emptyDailyNotes } from '../../../../src/incidents/daily-report/notes.ts';
 import { groupNews } from '../../../../src/incidents/grouping/grouping.ts';
 import { followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
-import { gistOf, Living } from '../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../detector-driver.ts';
 import { saidOf } from '../recorded-cases.ts';
 
 const NOW = 1_795_000_000;
@@ -42,7 +42,7 @@ describe('of a recorded disk the channel says', () => {
 });
 
 describe('a forwarded mail', () => {
-  const told = (watch: Living, text: string, at = NOW) => watch.sees('/hooks/pve/off', text, at);
+  const told = (watch: DetectorDriver, text: string, at = NOW) => watch.sees('/hooks/pve/off', text, at);
 
   test.each([
     [
@@ -64,13 +64,13 @@ describe('a forwarded mail', () => {
       'Disk too HOT on ovh2: /dev/sdc, Temperature 61 Celsius reached critical limit of 60 Celsius',
     ],
   ])('of smartd (%s) is an alarm for that disk', (problem, said, severity, title) => {
-    const [news] = told(new Living(), smart(problem, said));
+    const [news] = told(new DetectorDriver(), smart(problem, said));
     expect(news).toMatchObject({ severity, phase: 'opens', incident: 'disk/ovh2/sdc', node: 'ovh2' });
     expect(news!.text.split('\n')[0]).toBe(title);
   });
 
   test('of a disk is one alarm, however often smartd writes, and over when it has not for two days', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const day = 86_400;
     const sectors = (count: number) => smart('CurrentPendingSector', `${count} Currently unreadable (pending) sectors`);
     told(watch, sectors(1));
@@ -89,7 +89,7 @@ describe('a forwarded mail', () => {
         'SMART error (CurrentPendingSector) detected on host: ovh2',
         `Device: /dev/bus/0 [megaraid_disk_${n}] [SAT], 24 Currently unreadable (pending) sectors`,
       );
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const [one] = told(watch, behind('05'));
     const [other] = told(watch, behind('06'));
     expect(one!.text).toContain('Disk ERRORS on ovh2: /dev/bus/0 megaraid_disk_05, 24 unreadable sectors');
@@ -106,11 +106,11 @@ describe('a forwarded mail', () => {
 
   test('of a power supply on battery, or a RAID that lost a spare, is an alarm', () => {
     for (const title of ['UPS rack1 is on battery', 'SparesMissing event on /dev/md/1:ovh2'])
-      expect(gistOf(told(new Living(), mail(title, 'x')))).toEqual(['system-mail warning opens']);
+      expect(gistOf(told(new DetectorDriver(), mail(title, 'x')))).toEqual(['system-mail warning opens']);
   });
 
   test('of one disk takes the place of no other mail of that node', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     told(watch, smart('ErrorCount', 'ATA error count increased from 0 to 3'));
     told(watch, mail('DegradedArray event on /dev/md0:ovh2', 'A DegradedArray event had been detected'));
     told(watch, mail('Cron <root@ovh2> /usr/local/bin/report', 'done'));
@@ -119,13 +119,13 @@ describe('a forwarded mail', () => {
   });
 
   test('that smartd tests its mail is no alarm', () => {
-    expect(gistOf(told(new Living(), smart('EmailTest', 'TEST EMAIL from smartd')))).toEqual([
+    expect(gistOf(told(new DetectorDriver(), smart('EmailTest', 'TEST EMAIL from smartd')))).toEqual([
       'system-mail notice note',
     ]);
   });
 
   test('of a failed renewal is an alarm until none has failed for two days', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const text = (day: number) =>
       mail('Could not renew certificate', `day ${day}\nvalidating challenge failed`, 'ovh2', 'acme');
     expect(gistOf(told(watch, text(0)))).toEqual(['certificate-expiring warning opens']);
@@ -148,7 +148,7 @@ describe('of two different mails of one node', () => {
   const pairs = Object.keys(mails).flatMap((a) => Object.keys(mails).flatMap((b) => (a === b ? [] : [[a, b]])));
 
   test.each(pairs)('%s and then %s, neither takes the place of the other', (a, b) => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     let all: readonly Incident[] = [];
     let notes = emptyDailyNotes(0);
     for (const [n, one] of [a!, b!].entries()) {
@@ -164,11 +164,11 @@ describe('of two different mails of one node', () => {
 });
 
 describe('a ZFS pool', () => {
-  const list = (watch: Living, health: string, at: number) =>
+  const list = (watch: DetectorDriver, health: string, at: number) =>
     gistOf(watch.sees('/nodes/ovh2/disks/zfs', [{ name: 'data', health }], at));
 
   test('whose disk failed by mail is over when polls find it well again, not when they are behind', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     list(watch, 'ONLINE', NOW - 60);
     // ZED may know the pool by its number alone.
     expect(gistOf(watch.sees('/hooks/pve/off', zed('0x0600B76D', 'ata-ST4000'), NOW))).toEqual([
@@ -185,14 +185,14 @@ describe('a ZFS pool', () => {
   });
 
   test('that a poll saw fail is over with the next good poll, whatever mail came in between', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     expect(list(watch, 'DEGRADED', NOW)).toEqual(['zfs-degraded error opens']);
     watch.sees('/hooks/pve/off', zed('data', 'ata-ST4000'), NOW + 20);
     expect(list(watch, 'ONLINE', NOW + 900)).toEqual(['zfs-ok info ends']);
   });
 
   test('names the disk that failed, once its state is read in full', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     list(watch, 'DEGRADED', NOW);
     const [endpoint] = followUpEndpoints(watch.memory.parts, NOW);
     expect(endpoint).toBe('/nodes/ovh2/disks/zfs/data');
@@ -214,7 +214,7 @@ describe('a ZFS pool', () => {
   });
 
   test('with damaged data is told again only when it gets much worse, and when it is mended', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const errors = (said: string) => gistOf(watch.sees('/nodes/ovh2/disks/zfs/data', { errors: said }, NOW)).join();
     expect(
       [
@@ -231,7 +231,7 @@ describe('a ZFS pool', () => {
 });
 
 test('updates are told by what is installed, where the token may not see the list', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   watch.sees('/nodes/ovh2/apt/update', undefined, NOW, { status: 403 });
   expect(followUpEndpoints(watch.memory.parts, NOW)).toEqual(['/nodes/ovh2/apt/versions']);
   const [told] = watch.sees(

@@ -2,7 +2,7 @@ import { finalNews, readRecording, replay } from '../../../../src/cli/replay.ts'
 import { DEFAULT_MONITORING_LIMITS, systemQuestionsToAsk } from '../../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../../src/monitoring/systems/index.ts';
 import { asRead } from '../../../support/views/fake-systems.ts';
-import { Living } from '../detector-driver.ts';
+import { DetectorDriver } from '../detector-driver.ts';
 import { T0, Timeline } from '../timeline.ts';
 
 export const NODES = ['ovh1', 'ovh2', 'ovh3'];
@@ -18,9 +18,9 @@ export const noAccessTo = (storage: string): Answers => ({
 });
 
 /** Three nodes whose storage is asked each minute, and answers as before unless a test says otherwise. */
-export class Night {
+export class StorageDriver {
   at = T0;
-  readonly #watch = new Living();
+  readonly #watch = new DetectorDriver();
   readonly #answers: Answers = { '/cluster/status': new Timeline().status('ovh1') };
   readonly #timeline: object[] = [];
   readonly #title: string;

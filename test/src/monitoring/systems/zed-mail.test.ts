@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
-import { gistOf, Living } from '../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../detector-driver.ts';
 
 /** Mail of ZED, with the titles and labels of its scripts, as Proxmox forwards it. */
 const NOW = 1_795_000_000;
@@ -44,11 +44,11 @@ const status = (health: string, errors: string, sdb = 'ONLINE       0     0     
 ];
 const FINE = 'No known data errors';
 
-const say = (watch: Living, text: string, at = NOW) => watch.sees('/hooks/pve/off', text, at);
+const say = (watch: DetectorDriver, text: string, at = NOW) => watch.sees('/hooks/pve/off', text, at);
 
 describe('a mail of ZED', () => {
   test('of damaged data is an alarm at once, and the pool is asked how much', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const [told, ...more] = say(watch, error('data', ' error: 52', ' objid: 54:12'));
     expect(more).toEqual([]);
     expect(told).toMatchObject({
@@ -65,7 +65,10 @@ describe('a mail of ZED', () => {
   });
 
   test.each(['checksum', 'io'])('of %s errors names pool, node and disk', (about) => {
-    const [told] = say(new Living(), error(about, ' vtype: disk', ' vpath: /dev/disk/by-id/ata-ST4000_Z2-part1'));
+    const [told] = say(
+      new DetectorDriver(),
+      error(about, ' vtype: disk', ' vpath: /dev/disk/by-id/ata-ST4000_Z2-part1'),
+    );
     expect(told).toMatchObject({ severity: 'warning', phase: 'opens', node: 'PVE-3' });
     expect(told!.text).toBe(
       [
@@ -77,7 +80,7 @@ describe('a mail of ZED', () => {
   });
 
   test('of a new copy that is complete ends the alarm of the pool, and is a line of the daily report', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const fault = '  state: FAULTED\n  vpath: /dev/disk/by-id/ata-ST4000_Z2-part1\n   pool: tank';
     expect(gistOf(say(watch, mail('ZFS device fault for pool tank on PVE-3', fault)))).toEqual([
       'zfs-degraded error opens',
@@ -89,7 +92,9 @@ describe('a mail of ZED', () => {
 
   test('of a scrub says what it found', () => {
     const after = (...lines: readonly string[]) =>
-      say(new Living(), event('scrub_finish', lines)).map(({ severity, text }) => `${severity} ${text.split('\n')[0]}`);
+      say(new DetectorDriver(), event('scrub_finish', lines)).map(
+        ({ severity, text }) => `${severity} ${text.split('\n')[0]}`,
+      );
     expect(after(...status('ONLINE', FINE))).toEqual(['notice ZFS pool tank on PVE-3: scrub finished, no errors']);
     expect(after(...status('ONLINE', "7 data errors, use '-v' for a list"))).toEqual([
       'critical ZFS data DAMAGED: tank on PVE-3, 7 errors',
@@ -108,7 +113,7 @@ describe('a mail of ZED', () => {
     ['probe_failure', 'warning opens', 'ZFS PROBLEM on PVE-3: probe failure, pool tank'],
     ['vdev.open_failed', 'warning opens', 'ZFS PROBLEM on PVE-3: vdev open failed, pool tank'],
   ])('of the class %s is an alarm only where something is wrong', (about, gist, title) => {
-    const [told] = say(new Living(), event(about, status('ONLINE', FINE)));
+    const [told] = say(new DetectorDriver(), event(about, status('ONLINE', FINE)));
     expect(`${told!.severity} ${told!.phase}`).toBe(gist);
     expect(told!.text.split('\n')[0]).toBe(title);
   });

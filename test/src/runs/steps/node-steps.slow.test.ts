@@ -14,7 +14,7 @@ import type { StoredStep } from '../../../../src/core/store/store.ts';
 import { Runner } from '../../../../src/runs/runner.ts';
 import type { RunnerHooks } from '../../../../src/runs/runner-hooks.ts';
 import { type NodeWorld, openNode } from '../../../adapters/ssh/agent/world.ts';
-import { furnish, keyLine, type PerlShell, perlShell } from '../../../support/fakes/node-program-shell.ts';
+import { addRunningContainer, keyLine, type PerlShell, perlShell } from '../../../support/fakes/node-program-shell.ts';
 import { approvedRequest, nodeCall as call, type LooseArgs, looseCall } from '../../../support/views/node-run.ts';
 
 /** Runs whose steps are done by the real helper on a node, by the API and by our own books, on a real store. */
@@ -31,7 +31,7 @@ let broken: unknown[];
 
 beforeEach(async () => {
   node = openNode();
-  furnish(node);
+  addRunningContainer(node);
   shell = perlShell(node);
   store = await openStore({ file: ':memory:' });
   await store.lead(() => undefined);

@@ -14,7 +14,7 @@ import type { StoredStep } from '../../../../src/core/store/store.ts';
 import { Interrupted } from '../../../../src/runs/abort-signal.ts';
 import { Runner } from '../../../../src/runs/runner.ts';
 import { performStep } from '../../../../src/runs/steps/step.ts';
-import { hurried } from '../../../support/fakes/bot-world.ts';
+import { fastClock } from '../../../support/fakes/bot-world.ts';
 import { approvedRequest, nodeCall as call } from '../../../support/views/node-run.ts';
 
 /** The engine over nodes that lie, stop, and are told about by somebody who has changed the store. */
@@ -168,7 +168,7 @@ describe('a bot that stops', () => {
         { request: 'r1', n: 0, name: 'account', says: 'x', state: 'pending', note: '', sent: 0, ours: false },
         {
           writer: { name: 'off', send, followTask: () => Promise.reject(lost), probe: () => Promise.reject(silent) },
-          clock: hurried,
+          clock: fastClock,
           run: 'r1',
           signal: stopping.signal,
           write: async (row) => {

@@ -7,7 +7,7 @@ import { stopStep } from '../../../../src/core/operations/guest/power.ts';
 import { addReplicationStep } from '../../../../src/core/operations/replication.ts';
 import { type ApiCall, type Plan, RUN_MARKER } from '../../../../src/core/plans/plan.ts';
 import { restrictToApprovedPlan } from '../../../../src/runs/writers/approved-writer.ts';
-import { hurried } from '../../../support/fakes/bot-world.ts';
+import { fastClock } from '../../../support/fakes/bot-world.ts';
 
 /** A run's hands make the calls of its approved plan, over the real wire, and no others. */
 
@@ -36,7 +36,7 @@ async function writer(approved: Plan) {
     urls: simulator.urls,
     token: simulator.token('root@pam!root'),
     tls: { fingerprints: [simulator.fingerprint] },
-    clock: hurried,
+    clock: fastClock,
   });
   return {
     guarded: restrictToApprovedPlan(connection.writer, approved, { run: 'run1' }),

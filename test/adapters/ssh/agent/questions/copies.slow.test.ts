@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { diskCopyStatusOf } from '../../../../../src/core/systems/zfs-copies.ts';
-import { Night } from '../../../../src/monitoring/systems/storage-driver.ts';
+import { StorageDriver } from '../../../../src/monitoring/systems/storage-driver.ts';
 import { T0 } from '../../../../src/monitoring/timeline.ts';
 import { mounted, nodeWith } from '../storage-node.ts';
 
@@ -69,8 +69,8 @@ mp4: tank:subvol-101-disk-4,mp=/old
   const lagging = { 'tank/a': hourly(1, 9, T0 - 20 * 3600), 'tank/subvol-101-disk-0': hourly(7, 9) };
   const says = async (more: Record<string, Snapshots>) => {
     const target = await nodeOf({ ...lagging, ...more });
-    const night = new Night('Copies', { 'ssh:ovh1/copies': source.facts, 'ssh:ovh3/copies': target.facts });
-    return diskCopyStatusOf(night.report?.copies?.guests[101]?.disks ?? [], T0)?.says;
+    const driver = new StorageDriver('Copies', { 'ssh:ovh1/copies': source.facts, 'ssh:ovh3/copies': target.facts });
+    return diskCopyStatusOf(driver.report?.copies?.guests[101]?.disks ?? [], T0)?.says;
   };
   expect(await says({})).toBe('no copy of mp0, mp1 (tank/my images); the rest: copy on ovh3 is 20 h old');
   expect(await says({ 'tank/b': hourly(2, 1), 'tank/c d': hourly(3, 5) })).toBe('copy on ovh3 is 20 h old');

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { Wired, wiredNode } from '../../../../src/monitoring/systems/network/network-driver.ts';
+import { NetworkDriver, networkNode } from '../../../../src/monitoring/systems/network/network-driver.ts';
 
 const recordings = new URL('../../../../fixtures/recordings/programs/corosync/', import.meta.url).pathname;
 
@@ -23,7 +23,7 @@ test.each([
     'up up',
   ],
 ])('the legs of a Linux bond %s are read', async (_, text, states) => {
-  const node = wiredNode();
+  const node = networkNode();
   node.file('/etc/network/interfaces', 'iface réseau inet manual\n\tbond-slaves eno1 eno2\n');
   node.file('/proc/net/bonding/réseau', text);
   expect(await node.facts('bonds')).toMatchObject([
@@ -33,13 +33,13 @@ test.each([
 
 /** What monitoring makes of the answer of the real program, with a bond of Linux 6.1 and what `ip` says of its cards. */
 async function watched(recording: string, cards?: object[], legs = 'eno1 eno2') {
-  const node = wiredNode();
+  const node = networkNode();
   const file = new URL(`../../../../fixtures/recordings/systems/devices/${recording}.txt`, import.meta.url);
   node.file('/proc/net/bonding/bond0', readFileSync(file, 'utf8'));
   node.file('/etc/network/interfaces', `iface bond0 inet manual\n\tbond-slaves ${legs}\n`);
   if (cards) node.tool('ip', `echo '${JSON.stringify(cards)}'`);
   const facts = await node.facts('bonds');
-  const cluster = new Wired(['n1']);
+  const cluster = new NetworkDriver(['n1']);
   return { cluster, titles: cluster.lives(7, (_, question) => (question === 'bonds' ? facts : undefined)) };
 }
 
@@ -83,7 +83,7 @@ test.each([
 test.each(['', 'mode=4\n', `${head()}\nSlave Interface: eno1\nMII Sta`])(
   'a bond that reads %j is unknown',
   async (text) => {
-    const node = wiredNode();
+    const node = networkNode();
     node.file('/proc/net/bonding/bond0', text);
     expect((await node.answer('bonds')).state).toBe('failed');
   },
@@ -94,7 +94,7 @@ test.each([
   ['addresses', 'ip'],
   ['corosync', 'corosync-cmapctl'],
 ])('%s: a missing %s is absent; nothing, half an answer and another form are failures', async (question, tool) => {
-  const node = wiredNode();
+  const node = networkNode();
   node.file('/etc/corosync/corosync.conf', '');
   expect((await node.answer(question)).state).toBe('absent');
   for (const text of ['', '{"data":[[', '{"v":2}']) {
@@ -104,13 +104,13 @@ test.each([
 });
 
 test('an Open vSwitch that hangs is said to hang', async () => {
-  const node = wiredNode({ questionWait: 1 });
+  const node = networkNode({ questionWait: 1 });
   node.tool('ovs-vsctl', 'exec sleep 5');
   expect((await node.answer('ovsbonds')).state).toBe('hangs');
 });
 
 test('ping gets IP addresses only, and at most 40', async () => {
-  const node = wiredNode();
+  const node = networkNode();
   node.tool('ping', 'echo "3 packets transmitted, 1 received"');
   const good = { address: '127.0.0.1' };
   expect(await node.facts('pings', { to: [good] })).toEqual([{ ...good, result: 'ok' }]);
@@ -142,7 +142,7 @@ test.each([
     ],
   ],
 ])('corosync’s recorded links are read, without those of a dead node: %s', async (state, links) => {
-  const node = wiredNode();
+  const node = networkNode();
   node.file('/etc/corosync/corosync.conf', '');
   node.tool('corosync-cmapctl', `cat '${recordings}${state}/pve-a.cmapctl-stats-links.txt'`);
   expect(await node.facts('corosync')).toMatchObject(links);

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { Night } from '../../../../src/monitoring/systems/storage-driver.ts';
+import { StorageDriver } from '../../../../src/monitoring/systems/storage-driver.ts';
 import { mounted, nodeWith } from '../storage-node.ts';
 
 /** Inputs made from multipath-tools' print.c, lvs(8), pvesm(1), udev's database and the kernel's iSCSI and enclosure classes. */
 
 const prints = (data: object) => `echo '${JSON.stringify(data)}'`;
 const titles = (question: string, { facts }: { facts: unknown }) =>
-  new Night('', {}).titles(6, { [`ssh:ovh1/${question}`]: facts });
+  new StorageDriver('', {}).titles(6, { [`ssh:ovh1/${question}`]: facts });
 
 test('the paths of all groups of a map are counted, not what multipathd calls its paths', async () => {
   const path_groups = [

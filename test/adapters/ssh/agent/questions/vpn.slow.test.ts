@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { readFileSync, utimesSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { Wired, wiredNode } from '../../../../src/monitoring/systems/network/network-driver.ts';
+import { NetworkDriver, networkNode } from '../../../../src/monitoring/systems/network/network-driver.ts';
 import { useRealTime } from '../../../../support/setup/time.ts';
 
 // Perl judges the age of a status file.
@@ -13,7 +13,7 @@ const recorded = (name: string) => readFileSync(recordings + name, 'utf8');
 
 /** Started as Debian's unit openvpn@.service does it. */
 function withOpenVpn(configs: Record<string, string>, address = '10.30.0.1', dead = '') {
-  const node = wiredNode();
+  const node = networkNode();
   node.tool('ip', `echo '[{"addr_info":[{"local":"${address}","scope":"global"}]}]'`);
   for (const [pid, [name, config]] of Object.entries(configs).entries()) {
     node.file(`/etc/openvpn/${name}.conf`, config);
@@ -67,7 +67,7 @@ describe('recorded OpenVPN', () => {
   );
 
   test('the ring: a cut cable and a killed process are one alert each', async () => {
-    const cluster = new Wired(['pve-a', 'pve-b', 'pve-c']);
+    const cluster = new NetworkDriver(['pve-a', 'pve-b', 'pve-c']);
     const ip = (letter: string) => `10.30.0.${'abc'.indexOf(letter) + 1}`;
     const lives = async (state: string) => {
       const facts: Record<string, unknown> = {};
@@ -117,7 +117,7 @@ const KEY = `${'A'.repeat(43)}=`;
 
 /** In the columns of `wg show all`, which the real one confirms in test/system/systems/vpn.test.ts. */
 function withWireGuard(age: number, keepalive: string, allowed: string, received = 0) {
-  const node = wiredNode();
+  const node = networkNode();
   node.file(
     '/etc/wireguard/wg0.conf',
     `[Interface]\nPrivateKey = hunter2\n[Peer]\nPublicKey = ${KEY}\nPresharedKey = hunter2\nEndpoint = far:1\n`,
@@ -158,8 +158,8 @@ test('no private or preshared key leaves the node', async () => {
 });
 
 test('a node without a VPN has none, and a wg that hangs is said to hang', async () => {
-  for (const question of ['openvpn', 'wireguard']) expect((await wiredNode().answer(question)).state).toBe('absent');
-  const node = wiredNode({ questionWait: 1 });
+  for (const question of ['openvpn', 'wireguard']) expect((await networkNode().answer(question)).state).toBe('absent');
+  const node = networkNode({ questionWait: 1 });
   node.tool('wg', 'exec sleep 5');
   expect((await node.answer('wireguard')).state).toBe('hangs');
 });

@@ -11,7 +11,7 @@ import {
 } from '../../../../../src/monitoring/detectors/backup-server/index.ts';
 import { memoryOf } from '../../../../../src/monitoring/detectors/detector-list.ts';
 import { readHostBackups } from '../../../../../src/monitoring/polling/host-backups.ts';
-import { gistOf, Living } from '../../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../../detector-driver.ts';
 
 /** What a backup server does by itself, as its task list and the logs of its tasks tell it. */
 const NOW = 1_797_000_000;
@@ -29,7 +29,7 @@ const task = (type: string, id: string, status: string, start = NOW - 600) => {
 
 /** The card after the log was read, and before. */
 function said(type: string, id: string, status: string, log: readonly string[] | undefined): [string, string] {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   const [first] = watch.sees('/nodes/localhost/tasks?limit=500', [task(type, id, status)], NOW, PBS);
   const [endpoint, ...more] = pbsLogsToAsk(memoryOf(watch.memory.parts, pbsDetector), 'Vault');
   expect(more).toEqual([]);
@@ -98,7 +98,7 @@ test('a log that the token may not read leaves the card as it is, and is not ask
 });
 
 test('a job that works again ends its card', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   const rows = [task('syncjob', 'a:b:c::s', 'timeout')];
   watch.sees('/nodes/localhost/tasks', rows, NOW, PBS);
   const next = task('syncjob', 'a:b:c::s', 'OK', NOW + 86_400);
@@ -108,7 +108,7 @@ test('a job that works again ends its card', () => {
 });
 
 test('a verification of two days that has just failed is told at the first look', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   const long = { ...task('verificationjob', 'backups:v-1', 'failed', NOW - 2 * 86_400), endtime: NOW - 60 };
   const old = task('garbage_collection', 'backups', 'failed', NOW - 2 * 86_400);
   expect(gistOf(watch.sees('/nodes/localhost/tasks', [long, old], NOW, PBS))).toEqual([
@@ -135,7 +135,7 @@ const DAY = 86_400;
 const DAMAGE = 'verification failed - please check the log for details';
 
 /** A server whose answers come a second after each other. Each gives what is posted of it. */
-function server(watch = new Living(), name = 'Vault') {
+function server(watch = new DetectorDriver(), name = 'Vault') {
   let at = NOW;
   const answers = (endpoint: string, data: unknown, status = 200) => {
     at += 1;

@@ -4,8 +4,8 @@ import { longestPauseBetweenRuns } from '../../../../../src/core/pve/calendar-ev
 import { pbsDetector } from '../../../../../src/monitoring/detectors/backup-server/index.ts';
 import { pbsSurveyToAsk } from '../../../../../src/monitoring/detectors/backup-server/survey.ts';
 import { memoryOf } from '../../../../../src/monitoring/detectors/detector-list.ts';
-import { LivingAlone } from '../../detector-driver.ts';
-import { monitored } from '../../monitored-backup-server.ts';
+import { PlainDetectorDriver } from '../../detector-driver.ts';
+import { monitorBackupServer } from '../../monitored-backup-server.ts';
 
 /** Has each job of a Backup Server succeeded as recently as its schedule promises? */
 
@@ -19,7 +19,7 @@ const JOBS = {
 } as const;
 
 async function withJob(sort: keyof typeof JOBS, schedule = 'daily') {
-  const site = await monitored();
+  const site = await monitorBackupServer();
   const { jobs } = site.server;
   const spec = JOBS[sort];
   if (spec) jobs.add({ ...spec, id: 'j', schedule });
@@ -208,13 +208,13 @@ describe('the target of a pull that succeeds', () => {
     daysAgo.map((days) => ({ 'backup-time': NOW - days * DAY, owner, size: 1 }));
   const week = (newest: number) => [0, 1, 2, 3, 4, 5, 6, 7].map((days) => newest + days);
 
-  function pulls(watch: LivingAlone, at: number, settings = {}) {
+  function pulls(watch: PlainDetectorDriver, at: number, settings = {}) {
     const upid = `UPID:pbs1:00000001:00000001:00000001:${at.toString(16)}:syncjob:far\\x3amain\\x3acopy\\x3a\\x3as:root@pam:`;
     const last = { 'last-run-upid': upid, 'last-run-state': 'OK', 'last-run-endtime': at };
     const job = { id: 's', store: 'copy', remote: 'far', schedule: 'daily', ...last, ...settings };
     return watch.sees('/admin/sync?sync-direction=all', [job], at, { via: 'pbs:vault' });
   }
-  function lists(watch: LivingAlone, rows: readonly object[], at: number) {
+  function lists(watch: PlainDetectorDriver, rows: readonly object[], at: number) {
     watch.sees('/admin/datastore/copy/namespace', [{ ns: '' }], at, { via: 'pbs:vault' });
     return watch.sees(LIST, rows, at, { via: 'pbs:vault' }).map(({ phase }) => phase);
   }
@@ -228,7 +228,7 @@ describe('the target of a pull that succeeds', () => {
     ['backups of working days, on a Monday', backups([2.3, 3.3, 4.3, 5.3, 6.3, 9.3]), []],
     ['old copies beside new backups of its own', [...backups(week(4)), ...backups(week(0), 'pve@pbs')], ['opens']],
   ])('holds %s', (_, rows, phases) => {
-    const watch = new LivingAlone();
+    const watch = new PlainDetectorDriver();
     pulls(watch, NOW);
     expect(lists(watch, rows, NOW)).toEqual(phases);
   });
@@ -237,7 +237,7 @@ describe('the target of a pull that succeeds', () => {
     [1, 24],
     [7, 30],
   ])('with verified-only and a verification every %i days until day 21, is old on day %i', (every, expected) => {
-    const watch = new LivingAlone();
+    const watch = new PlainDetectorDriver();
     for (let day = 0; day <= 31; day++) {
       const verifiedOn = Math.min(21, day - (day % every));
       pulls(watch, NOW + day * DAY, { 'verified-only': true });
@@ -248,7 +248,7 @@ describe('the target of a pull that succeeds', () => {
   });
 
   test('is listed again before it is called old, and new backups end its alert', () => {
-    const watch = new LivingAlone();
+    const watch = new PlainDetectorDriver();
     const world = { datastores: { 'pbs:vault': ['copy'] } };
     pulls(watch, NOW - 2 * HOUR);
     expect(lists(watch, backups(week(1.3)), NOW - 2 * HOUR)).toEqual([]);

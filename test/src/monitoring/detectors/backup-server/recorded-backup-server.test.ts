@@ -8,7 +8,7 @@ import { groupNews } from '../../../../../src/incidents/grouping/grouping.ts';
 import { backupsWithMissingChunks, pbsDetector } from '../../../../../src/monitoring/detectors/backup-server/index.ts';
 import { memoryOf } from '../../../../../src/monitoring/detectors/detector-list.ts';
 import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
-import { gistOf, LivingAlone } from '../../detector-driver.ts';
+import { gistOf, PlainDetectorDriver } from '../../detector-driver.ts';
 import { Timeline } from '../../timeline.ts';
 
 /** Monitoring reads the answers of a real Backup Server. */
@@ -21,7 +21,7 @@ const recorded = (name: string) =>
   );
 
 function taskOfLog(name: string, status: string) {
-  const watch = new LivingAlone();
+  const watch = new PlainDetectorDriver();
   const { endpoint, data } = recorded(name);
   const upid = decodeURIComponent(endpoint.split('/')[4]);
   const at = readUpid(upid)!.start + 1;
@@ -56,7 +56,7 @@ test.each([
 });
 
 test('a pull that has run for a week is posted, although the list of tasks leaves it out', () => {
-  const watch = new LivingAlone();
+  const watch = new PlainDetectorDriver();
   for (const at of [1_799_274_000, 1_799_274_600])
     for (const { endpoint, data } of ['tasks-sync', 'sync-jobs'].map((list) => recorded(`${list}-running-for-a-week`)))
       watch.sees(endpoint, data, at, PBS);
@@ -74,7 +74,7 @@ test('a pull that succeeds without seeing any group is posted', () => {
 });
 
 test('a sync that fails, works and fails again for the same reason has an open alert', () => {
-  const watch = new LivingAlone();
+  const watch = new PlainDetectorDriver();
   const tasks = recorded('tasks-sync-fails-works-fails').data;
   const incidents = new Map<string, Incident>();
   const states = recorded('webhooks-sync-fails-works-fails').map((mail: { timestamp: number }, index: number) => {
@@ -144,7 +144,7 @@ test.each([
   ['snapshots-after-crash', []],
 ])('%s alone raises %j, once', (name, alerts) => {
   const { endpoint, data } = recorded(name);
-  const watch = new LivingAlone();
+  const watch = new PlainDetectorDriver();
   expect([0, 600, 1200].flatMap((later) => gistOf(watch.sees(endpoint, data, 1_799_100_000 + later, PBS)))).toEqual(
     alerts,
   );
@@ -162,7 +162,7 @@ test('damage that a list shows before its task has ended is one alert', () => {
 });
 
 test('host backups are unknown, not missing, until they were listed with the rights', () => {
-  const watch = new LivingAlone();
+  const watch = new PlainDetectorDriver();
   watch.limits = { ...watch.limits, systems: { ...watch.limits.systems, hasPbs: true } };
   let at = 1_799_100_000;
   function stateAfter(endpoint: string, data: unknown, more = {}) {

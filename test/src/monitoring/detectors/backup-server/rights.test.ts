@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DAY, HOUR } from '../../../../../src/core/basics/time-units.ts';
 import { cardTextAsString } from '../../../../../src/core/text/card-text.ts';
-import { monitored } from '../../monitored-backup-server.ts';
+import { monitorBackupServer } from '../../monitored-backup-server.ts';
 
 /** The token of a Backup Server gains and loses rights. */
 
@@ -11,7 +11,7 @@ const RIGHTS = 'unanswered/rights/pbs/vault';
 test.each(['pull', 'push'] as const)(
   'without RemoteAudit, a failed %s stays open until it works',
   async (direction) => {
-    const { server, poll } = await monitored();
+    const { server, poll } = await monitorBackupServer();
     server.access.revoke('/remote');
     server.jobs.add({ kind: 'sync', id: 's-1', remote: 'far', direction });
     server.jobs.run('s-1', { error: 'connection refused' });
@@ -22,7 +22,7 @@ test.each(['pull', 'push'] as const)(
 );
 
 test('a sync that failed weeks ago is posted, and ends when its job is removed but not when it is hidden', async () => {
-  const { server, poll } = await monitored();
+  const { server, poll } = await monitorBackupServer();
   server.jobs.add({ kind: 'sync', id: 's-1', remote: 'far' });
   server.jobs.run('s-1', { error: 'connection refused' });
   expect(await poll(20 * DAY)).toEqual([`opens ${SYNC}`]);
@@ -34,7 +34,7 @@ test('a sync that failed weeks ago is posted, and ends when its job is removed b
 });
 
 test('lost rights end no alert, and the lines on their card bring them back', async () => {
-  const { server, watch, poll } = await monitored();
+  const { server, watch, poll } = await monitorBackupServer();
   server.jobs.collectGarbage('main', { error: 'EIO' });
   server.datastore('main').fill(1);
   server.datastore('second').setDiskMissing(true);
@@ -47,7 +47,7 @@ test('lost rights end no alert, and the lines on their card bring them back', as
 });
 
 test('a datastore under NoAccess is told from one that was removed', async () => {
-  const { server, poll } = await monitored();
+  const { server, poll } = await monitorBackupServer();
   server.jobs.collectGarbage('second', { error: 'EIO' });
   await poll();
   server.access.grant('/datastore/second', 'NoAccess');
@@ -58,7 +58,7 @@ test('a datastore under NoAccess is told from one that was removed', async () =>
 });
 
 test('doctor says what a token for one namespace does not see, and its lines add that', async () => {
-  const { server, doctor } = await monitored();
+  const { server, doctor } = await monitorBackupServer();
   expect(await doctor()).toMatchObject([{ state: 'ok' }]);
   server.access.revoke();
   expect(await doctor()).toMatchObject([{ state: 'wrong' }]);
@@ -74,7 +74,7 @@ test('doctor says what a token for one namespace does not see, and its lines add
 });
 
 test.each(['offline', 'read-only'] as const)('%s maintenance is posted once after a day', async (mode) => {
-  const { server, poll } = await monitored();
+  const { server, poll } = await monitorBackupServer();
   const key = `pbs/vault/second/maintenance/${mode}`;
   server.datastore('second').setMaintenance(mode, 'disk swap');
   expect([await poll(), await poll(23 * HOUR), await poll(), await poll()]).toEqual([[], [], [`opens ${key}`], []]);
@@ -83,7 +83,7 @@ test.each(['offline', 'read-only'] as const)('%s maintenance is posted once afte
 });
 
 test('all backups are listed once a day, and as soon as lost rights are back', async () => {
-  const { server, poll, read } = await monitored();
+  const { server, poll, read } = await monitorBackupServer();
   async function lists(after = HOUR) {
     read.mockClear();
     await poll(after);
@@ -97,7 +97,7 @@ test('all backups are listed once a day, and as soon as lost rights are back', a
 });
 
 test('a list of all backups that fails is asked again each hour, and posted until it is answered', async () => {
-  const { poll, spoil } = await monitored({ withCluster: true });
+  const { poll, spoil } = await monitorBackupServer({ withCluster: true });
   spoil('/admin/datastore/main/snapshots');
   expect([await poll(), await poll(), await poll()]).toEqual([[], [], ['opens unanswered/pbs']]);
   spoil(undefined);

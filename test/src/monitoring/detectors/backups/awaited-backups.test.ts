@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { TaskFindings } from '../../../../../src/core/pve/task-findings.ts';
 import { dailyReportCard } from '../../../../../src/incidents/daily-report/card.ts';
 import { addToDailyNotes, emptyDailyNotes } from '../../../../../src/incidents/daily-report/notes.ts';
-import { Living } from '../../detector-driver.ts';
+import { DetectorDriver } from '../../detector-driver.ts';
 import { bad, good, lines } from '../../vzdump-lines.ts';
 
 /** What a failed backup waits for, and what it is blamed on. */
@@ -10,7 +10,7 @@ const NOW = 1_795_000_000;
 const HOUR = 3600;
 
 function cluster() {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   const has = (vmids: number[], at: number) => {
     const rows = vmids.map((vmid) => ({ type: 'lxc', vmid, node: 'ovh2', status: 'running', name: 'proxy' }));
     watch.sees('/cluster/resources', rows, at);

@@ -2,14 +2,14 @@ import { describe, expect, test } from 'vitest';
 import { readVzdumpLog } from '../../../../../src/core/pve/vzdump-log.ts';
 import { reportHangingBackups } from '../../../../../src/monitoring/detectors/backups/long-running.ts';
 import { backupRunNews, classifyBackupRun } from '../../../../../src/monitoring/detectors/backups/news.ts';
-import { Living } from '../../detector-driver.ts';
+import { DetectorDriver } from '../../detector-driver.ts';
 import { bad, command, good, lines } from '../../vzdump-lines.ts';
 
 const NOW = 1_795_000_000;
 const upid = (start: number) => `UPID:ovh2:0019BF7F:0D94BA38:${start.toString(16).toUpperCase()}:vzdump::root@pam:`;
 
 /** A run that ended so, with that log. */
-function ran(watch: Living, start: number, status: string, log: readonly string[]) {
+function ran(watch: DetectorDriver, start: number, status: string, log: readonly string[]) {
   const row = { upid: upid(start), starttime: start, endtime: start + 60, type: 'vzdump', status };
   watch.sees('/cluster/tasks', [row], start + 70);
   return watch.sees(
@@ -38,7 +38,7 @@ describe('a guest that a backup left frozen', () => {
   const thaw = "ERROR: VM 201 qmp command 'guest-fsfreeze-thaw' failed - got timeout";
 
   test('is an alarm though the task ends OK, until a later backup thaws it', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const [, alarm] = ran(watch, NOW, 'OK', [...frozen(201, thaw), 'TASK OK']);
     expect(alarm).toMatchObject({
       kind: 'guest-locked',
@@ -57,13 +57,13 @@ describe('a guest that a backup left frozen', () => {
 
   test('is an alarm also when the freeze timed out: it may have frozen after that', () => {
     const late = "ERROR: VM 201 qmp command 'guest-fsfreeze-freeze' failed - got timeout";
-    const told = ran(new Living(), NOW, 'OK', [...frozen(201, late, thaw), 'TASK OK']);
+    const told = ran(new DetectorDriver(), NOW, 'OK', [...frozen(201, late, thaw), 'TASK OK']);
     expect(told.at(-1)!.text).toContain('Guest may HANG since its backup: 201 erp on ovh2');
   });
 
   test('is none when it could not be frozen in the first place', () => {
     const agent = "ERROR: VM 201 qmp command 'guest-fsfreeze-freeze' failed - No QEMU guest agent configured";
-    const told = ran(new Living(), NOW, 'OK', [...frozen(201, agent, thaw), 'TASK OK']);
+    const told = ran(new DetectorDriver(), NOW, 'OK', [...frozen(201, agent, thaw), 'TASK OK']);
     expect(told.map(({ kind }) => kind)).toEqual(['backup-succeeded-with-warnings']);
     expect(told[0]!.text).toContain('201 erp was backed up without being frozen');
   });
@@ -167,7 +167,7 @@ describe('the news of a backup holds no secret', () => {
     ['of a warning', 'WARNINGS: 1', frozen(102, `WARN: ${said}`)],
   ])('%s', (_, exit, log) => {
     const last = exit.startsWith('WARNINGS') ? `TASK ${exit}` : `TASK ERROR: ${exit}`;
-    const news = JSON.stringify(ran(new Living(), NOW, exit, [...log, last]));
+    const news = JSON.stringify(ran(new DetectorDriver(), NOW, exit, [...log, last]));
     expect(news).toContain('***secret-1***');
     expect(news).not.toContain('hunter2');
   });

@@ -3,7 +3,7 @@ import { readVzdumpLog } from '../../../../../src/core/pve/vzdump-log.ts';
 import { BACKUP_FAILED } from '../../../../../src/core/text/common-words.ts';
 import { findBackupJobId, readMonitoredBackupJobs } from '../../../../../src/monitoring/detectors/backups/jobs.ts';
 import { followUpEndpoints } from '../../../../../src/monitoring/detectors/detector-list.ts';
-import { answers, gistOf, Living, recordings } from '../../detector-driver.ts';
+import { answers, DetectorDriver, gistOf, recordings } from '../../detector-driver.ts';
 import { bad, command, good, lines } from '../../vzdump-lines.ts';
 
 const START = 1_794_445_202;
@@ -33,7 +33,7 @@ describe('a backup run', () => {
   );
 
   test('is told once, when its log is read, over restarts and lists without end', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     expect(watch.sees(LIST, [row('RUNNING')], START + 10)).toEqual([]);
     expect(followUpEndpoints(watch.memory.parts, START + 70)).toEqual([
       `/nodes/ovh1/tasks/${encodeURIComponent(upid())}/status`,
@@ -58,14 +58,14 @@ describe('a backup run', () => {
   });
 
   test('is not taken for another that failed in the same way a minute earlier', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row('job errors', START + 60), row('job errors')], START + 370);
     watch.sees(log(), partial, START + 380);
     expect(watch.sees(log(START + 60), partial, START + 380)).toMatchObject([{ facts: { upid: upid(START + 60) } }]);
   });
 
   test('is told after an older one, even if its log is read first', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row('job errors', START + 600), row('job errors')], START + 910);
     watch.sees(log(START + 600), partial, START + 920);
     watch.sees(log(), partial, START + 920);
@@ -73,7 +73,7 @@ describe('a backup run', () => {
   });
 
   test('whose log never comes is told from its end alone', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row("can't acquire lock '/var/run/vzdump.lock' - got timeout")], START + 310);
     watch.sees(log(), null, START + 320, { status: 595, error: 'No route to host' });
     expect(watch.waits(START + 400)).toEqual([]);
@@ -98,7 +98,7 @@ describe('a backup run', () => {
     ['unable to get last line from task log - sysseek failed', { kind: 'backup-aborted', facts: { nodeDied: true } }],
     ['unable to read tail (got 0 bytes)', { kind: 'backup-aborted', facts: { nodeDied: true } }],
   ])('that ended with %s and has no log counts no guests', (status, told) => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row(status)], START + 310);
     watch.sees(log(), null, START + 320, { status: 595, error: 'No route to host' });
     const [one] = watch.waits(START + 440);
@@ -107,7 +107,7 @@ describe('a backup run', () => {
   });
 
   test('that a person interrupts is aborted: the guest in work failed, the others were never tried', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row('interrupted by signal')], START + 310);
     const [told] = watch.sees(
       log(),
@@ -125,7 +125,7 @@ describe('a backup run', () => {
   });
 
   test('whose node lost its power is said to be cut off, not to be fine', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row('unexpected status')], START + 310);
     const [told] = watch.sees(
       log(),
@@ -145,7 +145,7 @@ describe('a backup run', () => {
   });
 
   test('ends the incident of the one before when each guest has a good backup again, also one by one', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row('job errors')], START + 310);
     watch.sees(
       log(),
@@ -167,7 +167,7 @@ describe('a backup run', () => {
   });
 
   test('of one guest that fails hides none that failed a moment before, and each ends by itself', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const run = (vmid: number, start: number, end: 'OK' | 'job errors') => {
       watch.sees(LIST, [row(end, start, String(vmid))], start + 310);
       const said = end === 'OK' ? good(vmid) : bad(vmid, `ERROR: Backup of VM ${vmid} failed - got timeout`);
@@ -179,7 +179,7 @@ describe('a backup run', () => {
   });
 
   test('is told from a webhook when that comes first, and not again from its task', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const fields = { type: 'vzdump', hostname: 'ovh1', 'job-id': 'nightly' };
     const message = [
       'Details',
@@ -225,7 +225,7 @@ describe('a backup run', () => {
 
   describe('in a mail', () => {
     const mail = (severity: string, ended: string, table: readonly string[], fields: object) =>
-      new Living().sees(
+      new DetectorDriver().sees(
         '/hooks/pve/off',
         JSON.stringify({
           severity,
@@ -264,7 +264,7 @@ describe('a backup run', () => {
   });
 
   test('of long ago is no news when the watch begins', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const rows = [row('OK'), row('job errors', START - 3 * 86_400)];
     watch.sees(LIST, rows, START + 600);
     expect(followUpEndpoints(watch.memory.parts, START + 600)).toEqual([log()]);
@@ -312,7 +312,7 @@ describe('recorded', () => {
 
   test.each(recordings('vzdump'))('$name names its job when the jobs are known', ({ expected, text }) => {
     const config = answers(recordings('api').find(({ name }) => name.startsWith('ap-05'))!.text);
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees('/cluster/backup', config.find(({ endpoint }) => endpoint === '/cluster/backup')!.data, 0);
     for (const { endpoint, data } of answers(text).filter(({ endpoint }) => endpoint.includes('/tasks')))
       watch.sees(endpoint, data, 0);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { BACKUP_FAILED } from '../../../../../src/core/text/common-words.ts';
 import { followUpEndpoints } from '../../../../../src/monitoring/detectors/detector-list.ts';
-import { gistOf, Living } from '../../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../../detector-driver.ts';
 import { saidOf } from '../../recorded-cases.ts';
 import { good, lines } from '../../vzdump-lines.ts';
 
@@ -16,7 +16,7 @@ const row = (start: number, status?: string) => ({
   starttime: start,
   ...(status ? { status, endtime: start + 60 } : { status: 'RUNNING' }),
 });
-function ran(watch: Living, start: number, status: string, text: readonly string[]) {
+function ran(watch: DetectorDriver, start: number, status: string, text: readonly string[]) {
   watch.sees('/cluster/tasks', [row(start, status)], start + 70);
   return watch.sees(log(start), lines(...text), start + 75);
 }
@@ -68,7 +68,7 @@ describe('of a recorded trouble the channel says', () => {
 });
 
 test('a failed backup to one storage is not over by a good one to another', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   const guests = [101, 103].map((vmid) => ({ type: 'lxc', vmid, node: 'ovh2', status: 'running', name: `ct${vmid}` }));
   watch.sees('/cluster/resources', guests, NOW);
   const all = (storage: string) => `INFO: starting new backup job: vzdump --all 1 --storage ${storage} --mode snapshot`;
@@ -86,7 +86,7 @@ test('a failed backup to one storage is not over by a good one to another', () =
 });
 
 test('a long backup that gets on is told after a day, and when it ends', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   watch.sees('/cluster/tasks', [row(NOW)], NOW + 60);
   watch.sees('/cluster/resources', [{ type: 'lxc', vmid: 101, node: 'ovh2', status: 'running' }], NOW + HOUR);
   const asked = followUpEndpoints(watch.memory.parts, NOW + HOUR).filter((endpoint) => endpoint.includes('/log?'));
@@ -106,14 +106,14 @@ test('a long backup that gets on is told after a day, and when it ends', () => {
 });
 
 test('a backup that nobody has seen for a day is not said to run still', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   watch.sees('/cluster/tasks', [row(NOW)], NOW + 60);
   expect(watch.waits(NOW + DAY + HOUR)).toEqual([]);
   expect(gistOf(watch.sees('/cluster/tasks', [row(NOW)], NOW + DAY + 2 * HOUR))).toEqual(['backup-hangs error opens']);
 });
 
 test('a storage that sleeps by day is told again when it does not come back', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   const at = (hours: number, status: string) =>
     gistOf(
       watch.sees(

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../../../src/cli/replay.ts';
 import type { News } from '../../../../../src/core/alerts/news.ts';
-import { Living } from '../../detector-driver.ts';
+import { DetectorDriver } from '../../detector-driver.ts';
 
 /** Nodes, HA and quorum as people met them: built after public reports, each also with other names and numbers. */
 
@@ -90,16 +90,16 @@ describe('guests that were down while nobody could look', () => {
     { type: 'lxc', vmid: 103, name: 'wiki', node: 'ovh1', status: 'running', uptime: guest },
   ];
   function afterSilence(node: number, guest: number, tasks: readonly object[] = []): string[] {
-    const living = new Living();
-    living.sees('/cluster/status', status(1), T);
-    living.sees('/cluster/resources', resources(9000, 9000), T);
+    const driver = new DetectorDriver();
+    driver.sees('/cluster/status', status(1), T);
+    driver.sees('/cluster/resources', resources(9000, 9000), T);
     for (let at = T + 10; at < T + 200; at += 10)
-      living.sees('/cluster/status', undefined, at, { status: 0, error: 'connect ETIMEDOUT' });
-    living.sees('/cluster/status', status(1), T + 200);
-    living.sees('/cluster/resources', resources(node, guest), T + 200);
-    living.sees('/cluster/tasks', tasks, T + 200);
-    living.waits(T + 260);
-    return living.news.filter(({ kind }) => kind === 'guest-restarted').map(({ text }) => text);
+      driver.sees('/cluster/status', undefined, at, { status: 0, error: 'connect ETIMEDOUT' });
+    driver.sees('/cluster/status', status(1), T + 200);
+    driver.sees('/cluster/resources', resources(node, guest), T + 200);
+    driver.sees('/cluster/tasks', tasks, T + 200);
+    driver.waits(T + 260);
+    return driver.news.filter(({ kind }) => kind === 'guest-restarted').map(({ text }) => text);
   }
 
   test('are told when their node has started anew', () => {
@@ -116,14 +116,14 @@ describe('guests that were down while nobody could look', () => {
 });
 
 test('a node that died is unreachable from the first look on, though what it last wrote is read a second later', () => {
-  const living = new Living();
+  const driver = new DetectorDriver();
   const look = (at: number, online: number, stamp: number) => {
     const members = ['ovh1', 'ovh2', 'ovh3'].map((name) => ({
       type: 'node',
       name,
       online: name === 'ovh2' ? online : 1,
     }));
-    living.sees('/cluster/status', [{ type: 'cluster', name: 'off', quorate: 1 }, ...members], at);
+    driver.sees('/cluster/status', [{ type: 'cluster', name: 'off', quorate: 1 }, ...members], at);
     const lrms = members.map(({ name }) => ({
       type: 'lrm',
       id: `lrm:${name}`,
@@ -131,10 +131,10 @@ test('a node that died is unreachable from the first look on, though what it las
       status: `${name} (active, ${new Date(stamp * 1000).toUTCString()})`,
       timestamp: stamp,
     }));
-    living.sees('/cluster/ha/status/current', [{ type: 'quorum', id: 'quorum', quorate: 1 }, ...lrms], at + 1);
+    driver.sees('/cluster/ha/status/current', [{ type: 'quorum', id: 'quorum', quorate: 1 }, ...lrms], at + 1);
   };
   const T = 1_795_000_000;
   for (let at = T; at < T + 60; at += 10) look(at, 1, at - 4);
   look(T + 60, 0, T + 56);
-  expect(living.news.map(({ kind, phase, node }) => `${kind} ${phase} ${node}`)).toEqual(['node-lost opens ovh2']);
+  expect(driver.news.map(({ kind, phase, node }) => `${kind} ${phase} ${node}`)).toEqual(['node-lost opens ovh2']);
 });

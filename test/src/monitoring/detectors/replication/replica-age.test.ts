@@ -4,7 +4,7 @@ import { DAY, HOUR, MINUTE } from '../../../../../src/core/basics/time-units.ts'
 import { groupCard } from '../../../../../src/incidents/cards/group-card.ts';
 import { followUpEndpoints } from '../../../../../src/monitoring/detectors/detector-list.ts';
 import { outcomesIn } from '../../../../../src/monitoring/outcomes.ts';
-import { gistOf, LivingAlone } from '../../detector-driver.ts';
+import { gistOf, PlainDetectorDriver } from '../../detector-driver.ts';
 
 /** Wednesday 13 January 2027, 09:00 UTC. */
 const NOW = Date.UTC(2027, 0, 13, 9) / 1000;
@@ -25,7 +25,7 @@ const running = (vmid: number, more: object = {}) =>
   row(vmid, { pid: 7, last_try: NOW, next_sync: NOW + 300, ...more });
 
 /** A node whose running job has sent `sent(seconds)` after so many seconds, and logs that twice a minute. */
-class Node extends LivingAlone {
+class Node extends PlainDetectorDriver {
   readonly logRequests: string[] = [];
   sent: ((seconds: number) => string) | undefined = () => '219M';
 
@@ -73,7 +73,7 @@ const moving = (seconds: number) => `${seconds}M`;
 describe('on a real node whose job 100-0 hangs', () => {
   const { answers, 'logOf100-0': log } = recorded('replication-hangs');
   function upToFirstAnswer() {
-    const watch = new LivingAlone();
+    const watch = new PlainDetectorDriver();
     watch.sees('/nodes/pve3/replication', answers[0].data, answers[0].at);
     watch.sees('/nodes/pve3/replication/100-0/log?start=0&limit=0', log, answers[0].at);
     return watch;

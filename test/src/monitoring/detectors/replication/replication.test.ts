@@ -8,7 +8,7 @@ import {
 import { replicationJobFrom, replicationStateFrom } from '../../../../../src/core/pve/replication-jobs.ts';
 import { followUpEndpoints } from '../../../../../src/monitoring/detectors/detector-list.ts';
 import { readPolledReplicationJobs } from '../../../../../src/monitoring/detectors/replication/job.ts';
-import { answers, gistOf, Living, recordings } from '../../detector-driver.ts';
+import { answers, DetectorDriver, gistOf, recordings } from '../../detector-driver.ts';
 import { powerLoss, three } from '../../node-timelines.ts';
 import { T0 } from '../../timeline.ts';
 
@@ -40,7 +40,7 @@ describe('a replication job', () => {
     ['is disabled', LIST, [{ ...failing(3, NOW + 900), disable: 1 }], true],
     ['is removed', CONFIG, [], true],
   ])('that failed and %s is resolved only if it has run', (_, endpoint, data, unseen) => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [failing(3, NOW + 900)], NOW + 900);
     const ends = [1100, 1160].flatMap((after) => watch.sees(endpoint, data, NOW + after));
     expect(ends.map((one) => [one.phase, one.unseen])).toEqual([['ends', unseen]]);
@@ -49,13 +49,13 @@ describe('a replication job', () => {
   test('shares its cause with those that fail for the same reason', () => {
     const full = failing(3, NOW + 900, 'cannot receive: out of space');
     const jobs = [full, { ...full, id: '104-0', guest: 104 }, { ...full, id: '105-0', guest: 105, target: 'ovh1' }];
-    expect(new Living().sees(LIST, jobs, NOW + 900).map(({ cause }) => cause)).toEqual(
+    expect(new DetectorDriver().sees(LIST, jobs, NOW + 900).map(({ cause }) => cause)).toEqual(
       ['ovh3', 'ovh3', 'ovh1'].map((node) => `replication/out of space on ${node}`),
     );
   });
 
   test('that could not run while nothing ran is not late, unless it stays so', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row()], NOW);
     const due = row({ next_sync: NOW + 60 });
     expect(watch.sees(LIST, [due], NOW + 600)).toEqual([]);
@@ -64,7 +64,7 @@ describe('a replication job', () => {
   });
 
   test('that is tried again has its log read only when that try has ended', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const log = `${LIST}/103-0/log?limit=0`;
     watch.sees(LIST, [{ ...failing(1, NOW), pid: 4711 }], NOW);
     expect(followUpEndpoints(watch.memory.parts, NOW + 1)).not.toContain(log);
@@ -73,7 +73,7 @@ describe('a replication job', () => {
   });
 
   test('that has turned round is reported, and leaves the fate of the old disks to the outage’s card', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const second = { id: '103-1', jobnum: 1 };
     watch.sees(LIST, [row(), row({ ...second, target: 'ovh1' })], NOW);
     const turned = { source: 'ovh3', last_sync: 0 };
@@ -89,7 +89,7 @@ describe('a replication job', () => {
   });
 
   test('that leaves a node in maintenance with its guest is no failover', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const line = three().until(60).node('ovh2', { mode: 'maintenance', state: 'maintenance' }).until(80);
     line.service('ct:103', { node: 'ovh3', left: 'ovh2' });
     Object.assign(line.jobs['103-0']!, { source: 'ovh3', target: 'ovh2' });
@@ -102,7 +102,7 @@ describe('a replication job', () => {
   });
 
   test('that has never run when its guest is moved is no failover either', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const never = { last_sync: 0, last_try: 0, next_sync: 300 };
     watch.sees(LIST, [row(never)], NOW);
     const [moved] = watch.sees('/nodes/ovh1/replication', [row({ ...never, source: 'ovh1' })], NOW + 60);
@@ -110,14 +110,14 @@ describe('a replication job', () => {
   });
 
   test('runs from the node that lists it, also when its row does not say so', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row({ source: undefined })], NOW);
     const [moved] = watch.sees('/nodes/ovh3/replication', [row({ source: undefined, target: 'ovh2' })], NOW + 60);
     expect(moved).toMatchObject({ kind: 'replication-direction-switched', from: 'ovh2', to: 'ovh3' });
   });
 
   test('that waits for the others of its node is not late', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const jobs = [103, 104, 105, 106].map((vmid) => row({ id: `${vmid}-0`, guest: vmid, duration: 90 }));
     for (let at = NOW; at <= NOW + 1200; at += 60) watch.sees(LIST, jobs, at);
     expect(watch.news).toEqual([]);
@@ -125,7 +125,7 @@ describe('a replication job', () => {
   });
 
   test('that was switched on again has until its next run', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     for (let at = NOW; at <= NOW + 1800; at += 60) watch.sees(LIST, [row({ disable: 1 })], at);
     expect(watch.sees(LIST, [row()], NOW + 1860)).toEqual([]);
     expect(watch.sees(LIST, [row()], NOW + 1920)).toEqual([]);
@@ -133,7 +133,7 @@ describe('a replication job', () => {
   });
 
   test('that misses once or twice is for the digest; at the third miss it is an incident, once, with its cause', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row()], NOW);
     watch.sees(LIST, [failing(1, NOW + 60)], NOW + 60);
     expect(followUpEndpoints(watch.memory.parts, NOW + 61)).toContain('/nodes/ovh2/replication/103-0/log?limit=0');
@@ -169,14 +169,14 @@ describe('a replication job', () => {
   });
 
   test('that has missed for a quarter of an hour is an incident however rarely it is tried', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row()], NOW);
     watch.sees(LIST, [failing(1, NOW + 60)], NOW + 60);
     expect(gistOf(watch.sees(LIST, [failing(1, NOW + 60)], NOW + 820))).toEqual(['replication-failed error opens']);
   });
 
   test('that is late is told once, and a job of 1970 never', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(
       LIST,
       [row(), row({ id: '115-0', last_sync: 0, last_try: 0, next_sync: 77_400, schedule: '22:30' })],
@@ -189,7 +189,7 @@ describe('a replication job', () => {
   });
 
   test('that was disabled or is being removed is neither late nor failing', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(CONFIG, [{ id: '103-0' }, { id: '104-0' }], NOW - 60);
     const rows = [
       row({ disable: 1, fail_count: 5, next_sync: NOW - 9000 }),
@@ -201,7 +201,7 @@ describe('a replication job', () => {
   });
 
   test('is not gone because one list was empty', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row()], NOW);
     watch.sees(CONFIG, [], NOW + 60);
     watch.sees(CONFIG, [{ id: '103-0' }], NOW + 120);
@@ -211,7 +211,7 @@ describe('a replication job', () => {
   });
 
   test('that never ran is told after a while', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(CONFIG, [{ id: '103-0' }], NOW - 10);
     const never = row({ last_sync: 0, last_try: 0, next_sync: 300 });
     expect(gistOf(watch.sees(LIST, [never], NOW))).toEqual(['replication-job-created info note']);
@@ -221,7 +221,7 @@ describe('a replication job', () => {
   });
 
   test('of a webhook waits like a polled one, and its incident ends with the poll', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const mail = (count: number, at: number) =>
       JSON.stringify({
         severity: 'error',
@@ -266,7 +266,7 @@ describe('a replication job', () => {
       message: `Replication job '103-0' with target 'ovh3' failed!\n\nLast successful sync: ${time}\nFailure count: 3\n\nError:\ngot timeout\n`,
       fields: { type: 'replication', 'job-id': '103-0', hostname: 'ovh2' },
     };
-    const [failed] = new Living().sees('/hooks/pve/off', JSON.stringify(mail), at, zone ? { zone } : {});
+    const [failed] = new DetectorDriver().sees('/hooks/pve/off', JSON.stringify(mail), at, zone ? { zone } : {});
     expect(failed!.facts?.lastSync).toBe(lastSync);
   });
 
@@ -283,7 +283,7 @@ describe('a replication job', () => {
   const unreachable = "command '/usr/bin/ssh root@10.0.0.2 -- pvesr prepare-local-job 103-0' failed: exit code 255";
 
   test('whose new target is the dead node is part of that node’s thread, also in the mail that says 1970', () => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     const { observations } = powerLoss(three());
     for (const { endpoint, data, at, ...more } of observations.filter(({ at }) => at < T0 + 250))
       watch.sees(endpoint, data, at, more);
@@ -297,7 +297,7 @@ describe('a replication job', () => {
     ['when its mail comes after the node is back', [row()]],
     ['when that mail is all there is', undefined],
   ])('that a failover turned round is no new one %s', (_, rows) => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     if (rows) watch.sees(LIST, rows, NOW);
     expect(watch.sees('/hooks/pve/off', neverSynced('ovh2', 'ovh3', unreachable), NOW + 900)).toMatchObject([
       { kind: 'replication-followup-of-failover', severity: 'info', phase: 'note' },
@@ -308,7 +308,7 @@ describe('a replication job', () => {
     ['where it ran before', [row()], NOW + 300],
     ['where its row is all there is', undefined, 0],
   ])('that a failover turned round waits for the dead node, and fails once that is back, %s', (_, rows, next_sync) => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     if (rows) watch.sees(LIST, rows, NOW);
     const turned = { source: 'ovh3', target: 'ovh2', last_sync: 0, error: unreachable };
     const sees = (more: object, at: number) => watch.sees('/nodes/ovh3/replication', [row({ ...turned, ...more })], at);
@@ -326,7 +326,7 @@ describe('a replication job', () => {
     ["unable to replicate mountpoint type 'bind'", "unable to replicate mountpoint type 'bind'"],
     [unreachable, unreachable],
   ])('whose first run fails with "%s" follows no failover, and says why', (error, cause) => {
-    const watch = new Living();
+    const watch = new DetectorDriver();
     watch.sees(LIST, [row({ last_sync: 0, last_try: 0, next_sync: 300 })], NOW);
     expect(watch.sees('/hooks/pve/off', neverSynced('ovh3', 'ovh2', error), NOW + 60)).toMatchObject([
       {
@@ -447,7 +447,7 @@ test.each([
   { whose: 'the bot', node: 0, bot: -900 },
   { whose: 'the bot', node: 0, bot: 900 },
 ])('a job that runs in time is not late when the clock of $whose is wrong ($node, $bot)', ({ node, bot }) => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   const { observations } = three().node('ovh2', { skew: node }).until(900);
   // Only the second look at the nodes can tell.
   const told = observations.filter(({ endpoint, at }) => at > T0 || !endpoint.endsWith('/replication'));
@@ -456,7 +456,7 @@ test.each([
 });
 
 test('after a power loss replication adds to the node’s thread and opens none of its own', () => {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   for (const { endpoint, data, at, ...more } of powerLoss(three()).observations) watch.sees(endpoint, data, at, more);
   const mine = watch.news.filter(({ kind }) => kind.startsWith('replication-'));
   expect(new Set(mine.map(({ incident, phase }) => `${incident} ${phase}`))).toEqual(

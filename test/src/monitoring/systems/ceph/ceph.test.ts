@@ -4,7 +4,7 @@ import { finalNews, newsAsJsonLine, readRecording, replay } from '../../../../..
 import { systemQuestionsToAsk } from '../../../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
 import { asRead } from '../../../../support/views/fake-systems.ts';
-import { gistOf, Living } from '../../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../../detector-driver.ts';
 
 /** Inputs that are not recorded follow Ceph's manual ("Health checks", "Placement group states") and the API viewer of Proxmox. */
 
@@ -22,7 +22,7 @@ const says = (message: string) => ({ summary: { message } });
 const DOWN = { OSD_DOWN: { detail: [{ message: 'osd.2 (root=default,host=nœud trois) is down' }] } };
 const NOOUT = { OSDMAP_FLAGS: says('noout flag(s) set') };
 
-class Watch extends Living {
+class Watch extends DetectorDriver {
   at = 1_800_000_000;
   away = '';
 

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { readRecording, replay } from '../../../../../src/cli/replay.ts';
 import type { News, Observation } from '../../../../../src/core/alerts/news.ts';
 import { groupNews } from '../../../../../src/incidents/grouping/grouping.ts';
-import { Living } from '../../detector-driver.ts';
+import { DetectorDriver } from '../../detector-driver.ts';
 import { T0 } from '../../timeline.ts';
 import { notifying } from '../notifying-titles.ts';
 
@@ -14,7 +14,7 @@ const headOf = ({ phase, severity, unseen, text }: News) =>
   `${unseen ? 'unseen' : phase} ${severity}: ${text.split('\n')[0]}`;
 
 class Node {
-  readonly watch = new Living();
+  readonly watch = new DetectorDriver();
   at = T0;
 
   /** What is posted of these answers, `after` seconds later. A number is the status of no answer. */

@@ -22,7 +22,7 @@ export type Answers = (node: string, question: string, fields: any) => unknown;
 const isOurs = ({ kind }: News) => /^(network|vpn)-/.test(kind);
 
 /** A cluster whose nodes are asked each minute what monitoring wants to know; its memory is kept as over a restart. */
-export class Wired {
+export class NetworkDriver {
   at = 1_795_000_000;
   offline: readonly string[] = [];
   /** By endpoint, what Proxmox answers if it is asked. */
@@ -100,7 +100,7 @@ export class Wired {
 }
 
 /** The real program of a node, with the files and programs that one test gives it. */
-export function wiredNode(settings: Record<string, unknown> = {}) {
+export function networkNode(settings: Record<string, unknown> = {}) {
   const node = openNode({ programs: {}, ...settings });
   onTestFinished(() => node.remove());
   const put = (name: string, text: string, mode: number) => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { foldTableRow } from '../../../../../src/core/text/table.ts';
-import { type Answers, Wired } from './network-driver.ts';
+import { type Answers, NetworkDriver } from './network-driver.ts';
 
 /** Made-up answers in the form that the node's program gives in test/system/systems/network.test.ts. */
 
@@ -42,7 +42,7 @@ const atThird =
     node === 'n3' || address.endsWith('3') ? result : 'ok';
 
 test('a leg that is missing for five minutes is posted once, the last leg sooner, and replay has the rows', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   expect(cluster.lives(5, bond('up', 'down'))).toEqual([]);
   expect(cluster.lives(9, bond('up', 'down'))).toEqual(['Bond leg DOWN: eno2 of bond0 on n2']);
   expect(cluster.lives(1, bond('refused', 'down'))).toEqual(['Bond DOWN: bond0 on n2']);
@@ -52,7 +52,7 @@ test('a leg that is missing for five minutes is posted once, the last leg sooner
 });
 
 test('an answer that hangs or has another form mends nothing, and a removed bond is not called mended', () => {
-  const cluster = new Wired(NODES, { mustAnswer: { san: '10.9.0.1' } });
+  const cluster = new NetworkDriver(NODES, { mustAnswer: { san: '10.9.0.1' } });
   expect(cluster.lives(6, bond('up', 'refused'))).toEqual(['LACP NOT agreed: eno2 of bond0 on n2']);
   for (const bad of [504, [{ name: 'bond0' }], '']) {
     expect(cluster.lives(2, (_, question) => (question === 'bonds' ? bad : undefined))).toEqual([]);
@@ -62,13 +62,13 @@ test('an answer that hangs or has another form mends nothing, and a removed bond
 });
 
 test('a dead leg that is taken out of its bond is not called mended', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   cluster.lives(6, bond('up', 'up', 'down'));
   expect(cluster.lives(1, bond('up', 'up'))).toEqual(['No longer seen: eno3 in bond0 on n2; its other legs work']);
 });
 
 test('a leg that an older program lists under two names is one, and a card that is gone is still missed', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   cluster.api['/nodes/n2/network'] = [
     { iface: 'eno3', altnames: ['eno1'] },
     { iface: 'eno4', altnames: ['eno2'] },
@@ -81,20 +81,20 @@ test('a leg that an older program lists under two names is one, and a card that 
 });
 
 test('large frames that one port loses are one alert that names it', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   expect(cluster.lives(9, storage(atThird('small')))).toEqual(['Large frames LOST: fd00::/64']);
   expect(cluster.card).toContain('check the MTU of n3 and its switch port.\nping -c 3 -M do -s 8952 fd00::3');
   expect(cluster.lives(1, storage(fine))).toEqual(['Large frames pass again in fd00::/64']);
 });
 
 test('a node that was left at 1500 is named, and a storage server is tried too', () => {
-  const left = new Wired(NODES);
+  const left = new NetworkDriver(NODES);
   left.lives(
     9,
     storage(atThird('small'), (node) => (node === 'n3' ? { mtu: 1500 } : {})),
   );
   expect(left.card).toContain('bond0 on n3 has 1500, not 9000');
-  const san = new Wired(['n1']);
+  const san = new NetworkDriver(['n1']);
   san.lives(
     9,
     storage(atThird('small'), () => ({ servers: ['fd00::93'] })),
@@ -103,7 +103,7 @@ test('a node that was left at 1500 is named, and a storage server is tried too',
 });
 
 test('a storage address is cut only if it once answered and its node lives', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   expect(cluster.lives(9, storage(atThird('silent')))).toEqual([]);
   expect(cluster.report('network')?.state).toBe('partly UNKNOWN');
   cluster.lives(1, storage(fine));
@@ -116,13 +116,13 @@ test('a storage address is cut only if it once answered and its node lives', () 
 test('each of 500 nodes pings two, and is pinged by the same two', () => {
   const paths = new Set<string>();
   const noted: Result = (node, { address }) => paths.add(`${node.slice(1)} ${address.slice(6)}`) && 'ok';
-  new Wired(Array.from({ length: 500 }, (_, n) => `n${n + 1}`)).lives(2, storage(noted));
+  new NetworkDriver(Array.from({ length: 500 }, (_, n) => `n${n + 1}`)).lives(2, storage(noted));
   expect(paths.size).toBe(1000);
   expect([...paths].filter((path) => !paths.has(path.split(' ').reverse().join(' ')))).toEqual([]);
 });
 
 test('an address that must answer is one alert for all nodes', () => {
-  const cluster = new Wired(NODES, { mustAnswer: { 'baie été': '10.9.0.1' } });
+  const cluster = new NetworkDriver(NODES, { mustAnswer: { 'baie été': '10.9.0.1' } });
   expect(
     cluster.lives(
       9,
@@ -133,7 +133,7 @@ test('an address that must answer is one alert for all nodes', () => {
 });
 
 test('a cut between sites is told from a dead node and from a dead site', () => {
-  const cluster = new Wired(NODES, {
+  const cluster = new NetworkDriver(NODES, {
     sites: [
       { name: 'Roubaix', nodes: ['n1', 'n2'] },
       { name: 'Lyon', nodes: ['n3', 'n4'] },
@@ -155,7 +155,7 @@ test('a cut between sites is told from a dead node and from a dead site', () => 
 });
 
 test('a slow corosync link is posted and does not flap; a cut one is only shown', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   const link =
     (microseconds: number, cut = 0): Answers =>
     (_, question) =>
@@ -171,21 +171,21 @@ test('a slow corosync link is posted and does not flap; a cut one is only shown'
 });
 
 test('a broken bond does not read OK on a phone', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   cluster.lives(1, bond('up', 'down'));
   const { columns, rows } = cluster.report('network')!.table!;
   expect(foldTableRow(columns, rows[0]!).rest).toBe('Legs 1 of 2 · leg DOWN');
 });
 
 test('a lost leg is local only while no other node has lost one', () => {
-  const [one, all] = [new Wired(NODES), new Wired(NODES)];
+  const [one, all] = [new NetworkDriver(NODES), new NetworkDriver(NODES)];
   one.lives(7, bond('up', 'down'));
   all.lives(7, (_, ...rest) => bond('up', 'down')('n2', ...rest));
   expect([one, all].map(({ news }) => news[0]?.facts?.['local'])).toEqual([true, false]);
 });
 
 test.each(['small', 'silent'])('a storage address that was %s and vanishes is not called mended', (result) => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   const broken = storage(atThird(result));
   cluster.lives(2, storage(fine));
   cluster.lives(9, broken);
@@ -195,7 +195,7 @@ test.each(['small', 'silent'])('a storage address that was %s and vanishes is no
 });
 
 test('a slow corosync link is not called fast because its node died, which is a trouble of the nodes', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   const answers: Answers = (node, question) =>
     question === 'corosync' ? [{ link: 1, cut: 0, microseconds: node === 'n3' ? 14_000 : 400 }] : undefined;
   cluster.lives(12, answers);

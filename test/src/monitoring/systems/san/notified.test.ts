@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { DAY, MINUTE } from '../../../../../src/core/basics/time-units.ts';
-import { Living } from '../../detector-driver.ts';
+import { DetectorDriver } from '../../detector-driver.ts';
 import { T0, Timeline } from '../../timeline.ts';
 
 /** The notifications are made from the templates of Proxmox VE 9.3. None was recorded. */
@@ -9,7 +9,7 @@ const DEGRADED = '- mpatha (3600a): degraded, 1/2 paths active; storage: san';
 const RESTORED = '- mpatha (3600a): restored, 2/2 paths active; storage: san';
 
 function night() {
-  const watch = new Living();
+  const watch = new DetectorDriver();
   let at = T0;
   const passes = (seconds: number) => {
     at += seconds;
@@ -31,7 +31,7 @@ function night() {
         passes(MINUTE);
       }
     },
-    course: () =>
+    history: () =>
       watch.news
         .filter(({ kind, phase }) => /^(san-|system-mail)/.test(kind) && phase !== 'goes-on')
         .map(({ kind, incident, severity, phase, unseen }) =>
@@ -50,10 +50,10 @@ test.each([
   const san = night();
   san.notifies('warning', DEGRADED);
   san.passes(DAY);
-  expect(san.course()).toEqual([OPENS]);
+  expect(san.history()).toEqual([OPENS]);
   san.notifies('info', line);
   san.passes(10 * MINUTE);
-  expect(san.course()).toEqual([OPENS, end]);
+  expect(san.history()).toEqual([OPENS, end]);
 });
 
 test.each([0, 1, 7])('a fault that polling has seen for %i minutes before Proxmox notifies is one alert', (minutes) => {
@@ -62,10 +62,10 @@ test.each([0, 1, 7])('a fault that polling has seen for %i minutes before Proxmo
   san.polls(minutes, 'active', 'failed');
   san.notifies('warning', DEGRADED);
   san.polls(8, 'active', 'failed');
-  expect(san.course()).toEqual([OPENS]);
+  expect(san.history()).toEqual([OPENS]);
   san.notifies('info', RESTORED);
   san.polls(10, 'active', 'active');
-  expect(san.course()).toEqual([OPENS, ENDS]);
+  expect(san.history()).toEqual([OPENS, ENDS]);
 });
 
 test('the recovery of one volume leaves the alert open for another', () => {
@@ -73,17 +73,17 @@ test('the recovery of one volume leaves the alert open for another', () => {
   san.notifies('error', '- mpatha (3600a): failed, 0/2 paths active\n- eui.01: failed');
   san.notifies('info', RESTORED);
   san.passes(10 * MINUTE);
-  expect(san.course()).toEqual(['san/ovh2/cut-off critical opens']);
+  expect(san.history()).toEqual(['san/ovh2/cut-off critical opens']);
   san.notifies('info', '- eui.01: restored');
   san.passes(10 * MINUTE);
-  expect(san.course().slice(1)).toEqual(['san/ovh2/cut-off info ends']);
+  expect(san.history().slice(1)).toEqual(['san/ovh2/cut-off info ends']);
 });
 
 test('polling does not end an alert about paths that Proxmox expects and the node does not list', () => {
   const san = night();
   san.notifies('warning', '- mpatha (3600a): degraded, 2/2 paths active (4 expected)');
   san.polls(10, 'active', 'active');
-  expect(san.course()).toEqual([OPENS]);
+  expect(san.history()).toEqual([OPENS]);
 });
 
 test('a template that lists no volumes opens and ends the alert too', () => {
@@ -91,7 +91,7 @@ test('a template that lists no volumes opens and ends the alert too', () => {
   san.notifies('warning', 'See the node.');
   san.notifies('info', 'See the node.', {}, 'Multipath paths restored on ovh2: 1 LUN');
   san.passes(10 * MINUTE);
-  expect(san.course()).toEqual([OPENS, ENDS]);
+  expect(san.history()).toEqual([OPENS, ENDS]);
 });
 
 test('a fault whose recovery never arrives ends after a week, without proof', () => {
@@ -99,7 +99,7 @@ test('a fault whose recovery never arrives ends after a week, without proof', ()
   san.notifies('warning', DEGRADED);
   san.passes(7 * DAY);
   san.passes(10 * MINUTE);
-  expect(san.course()).toEqual([OPENS, `${ENDS} unseen`]);
+  expect(san.history()).toEqual([OPENS, `${ENDS} unseen`]);
 });
 
 test.each([
@@ -107,8 +107,8 @@ test.each([
   ['an unknown type and severity', 'dire', { type: 'fans' }, 'Fans', 'warning opens'],
   ['an unknown type that fails as info', 'info', { type: 'fans' }, 'Fan failed', 'warning opens'],
   ['an unknown type that only informs', 'info', { type: 'fans' }, 'Fan replaced', 'info note'],
-])('a notification of %s is passed on as it came', (_, severity, fields, title, course) => {
+])('a notification of %s is passed on as it came', (_, severity, fields, title, history) => {
   const san = night();
   san.notifies(severity, 'text', fields, title);
-  expect(san.course()).toEqual([`system-mail ${course}`]);
+  expect(san.history()).toEqual([`system-mail ${history}`]);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { T0 } from '../../timeline.ts';
-import { Night, NODES, noAccessTo, ofNodes } from '../storage-driver.ts';
+import { NODES, noAccessTo, ofNodes, StorageDriver } from '../storage-driver.ts';
 
 /** Made from pve-storage's NFSPlugin.pm and the answers of the node's program in test/adapters/ssh/agent/questions/storage.slow.test.ts. */
 
@@ -28,10 +28,10 @@ const job = (hours: number, more = {}) => ({
     { id: 'nightly', storage: 'nas', all: 1, exclude: '104', 'next-run': T0 + hours * 3600, ...more },
   ],
 });
-const night = (more = {}) => new Night('Shares', { ...listed('available'), ...all('ok'), ...more });
+const driver = (more = {}) => new StorageDriver('Shares', { ...listed('available'), ...all('ok'), ...more });
 
 test('a dead server is posted at the second miss, not again when Proxmox notices, and has its row in a replay', () => {
-  const shares = night(job(5));
+  const shares = driver(job(5));
   expect(shares.minutes(1, all('hangs'))).toEqual([]);
   expect(shares.minutes(1)).toMatchInlineSnapshot(`
     [
@@ -51,7 +51,7 @@ test('a dead server is posted at the second miss, not again when Proxmox notices
 });
 
 test('where one node hangs the server is not blamed, and running guests with disks there make it critical', () => {
-  expect(night().minutes(2, at2('hangs', { guests: [103, 104] }))).toMatchInlineSnapshot(`
+  expect(driver().minutes(2, at2('hangs', { guests: [103, 104] }))).toMatchInlineSnapshot(`
     [
       "critical: Share “nas” HANGS on ovh2
     Running guests cannot read or write their disks on it.
@@ -63,9 +63,9 @@ test('where one node hangs the server is not blamed, and running guests with dis
 });
 
 test('a backup within the hour leaves no time for a second miss, unless it is disabled or runs elsewhere', () => {
-  expect(night(job(1)).minutes(1, at2('hangs'))[0]).toContain('Backups at risk: 103 shop\n');
+  expect(driver(job(1)).minutes(1, at2('hangs'))[0]).toContain('Backups at risk: 103 shop\n');
   for (const more of [{ enabled: 0 }, { node: 'ovh1' }, { storage: 'other' }, { all: 0, vmid: '101' }])
-    expect(night(job(1, more)).minutes(1, at2('hangs'))).toEqual([]);
+    expect(driver(job(1, more)).minutes(1, at2('hangs'))).toEqual([]);
 });
 
 test.each([
@@ -74,17 +74,17 @@ test.each([
   ['unmounted', {}, 'Share “nas” NOT MOUNTED on ovh2'],
   ['hangs', { path: '/srv/été 1', storages: [], source: '//files/été' }, 'Share “/srv/été 1” HANGS on ovh2'],
 ])('a mount that is %s says so', (state, more, words) => {
-  expect(night().minutes(4, at2(state, more))).toEqual([expect.stringContaining(words)]);
+  expect(driver().minutes(4, at2(state, more))).toEqual([expect.stringContaining(words)]);
 });
 
 test('without SSH the alert is that of any storage, and the report names the backups', () => {
-  const shares = new Night('Shares', { ...listed('available'), ...job(5) });
+  const shares = new StorageDriver('Shares', { ...listed('available'), ...job(5) });
   expect(shares.titles(6, listed('unknown'))).toEqual(['error: Storage NOT AVAILABLE: nas on every node']);
   expect(shares.report?.troubles[0]?.guests?.all.map(({ vmid }) => vmid)).toEqual([101, 103]);
 });
 
 test('when SSH fails after one miss, Proxmox confirms the alert and ends it', () => {
-  const shares = night();
+  const shares = driver();
   shares.minutes(1, all('hangs'));
   expect(
     shares.titles(
@@ -97,7 +97,7 @@ test('when SSH fails after one miss, Proxmox confirms the alert and ends it', ()
 });
 
 test('a NAS that sleeps at the same hour each day is posted again only when it oversleeps', () => {
-  const shares = night();
+  const shares = driver();
   expect([...shares.titles(5, all('hangs')), ...shares.titles(1, all('ok'))]).toHaveLength(2);
   shares.at = T0 + 86_400;
   expect(shares.titles(5, all('hangs'))).toEqual([]);
@@ -106,13 +106,13 @@ test('a NAS that sleeps at the same hour each day is posted again only when it o
 });
 
 test.each([504, null, { mounts: [{ path: '/mnt/pve/nas' }] }])('the answer %j is unknown, not a hung share', (said) => {
-  const shares = night();
+  const shares = driver();
   expect(shares.titles(3, { 'ssh:ovh2/shares': said })).toEqual([]);
   expect(shares.report?.unknown).toEqual([expect.stringContaining('Mounts of ovh2')]);
 });
 
 test('a share that is removed is not said to work', () => {
-  const shares = night(all('hangs'));
+  const shares = driver(all('hangs'));
   shares.minutes(1);
   const removed = { ...ofNodes('shares', () => 404), ...listed('available', 'other') };
   expect(shares.titles(1, removed)).toEqual(['info: Share nas']);
@@ -120,7 +120,7 @@ test('a share that is removed is not said to work', () => {
 });
 
 test('without SSH, a dead share that the token no longer sees is not taken for removed', () => {
-  const shares = new Night('Shares', listed('available'));
+  const shares = new StorageDriver('Shares', listed('available'));
   expect(shares.titles(6, listed('unknown'))).toHaveLength(1);
   shares.minutes(1, noAccessTo('nas'));
   expect(shares.titles(3, listed('available', 'other'))).toEqual([]);
@@ -128,19 +128,19 @@ test('without SSH, a dead share that the token no longer sees is not taken for r
 });
 
 test('a share that is taken from the node on which it hung is not resolved by the other nodes', () => {
-  const shares = night();
+  const shares = driver();
   shares.minutes(2, at2('hangs'));
   expect(shares.titles(1, { 'ssh:ovh2/shares': 404 })).toEqual(['info: Share nas']);
   expect(shares.last?.unseen).toBe(true);
 });
 
 test('soft mounts under guests, and directories that do not know they are on a share, are advised against', () => {
-  const { report } = night(all('ok', { soft: true, guests: [101], unguarded: ['dumps'] }));
+  const { report } = driver(all('ok', { soft: true, guests: [101], unguarded: ['dumps'] }));
   expect(report?.advice?.map(({ key }) => key)).toEqual(['storage/share/dumps/mountpoint', 'storage/share/nas/soft']);
 });
 
 test('when it spreads to a node with guests on it, that alarms by itself and nothing is resolved', () => {
-  const shares = night();
+  const shares = driver();
   shares.minutes(2, at2('hangs'));
   expect(shares.titles(2, all('hangs', { guests: [101] }))).toEqual(['critical: Share “nas” HANGS on every node']);
   expect(shares.titles(1, all('ok'))).toEqual(['info: Share nas works again', 'info: Share nas works again']);
@@ -148,7 +148,7 @@ test('when it spreads to a node with guests on it, that alarms by itself and not
 
 test('what Proxmox told first is not told again when SSH is back, unless guests wait or only the node sees it', () => {
   const told = () => {
-    const shares = night(ofNodes('shares', () => 0));
+    const shares = driver(ofNodes('shares', () => 0));
     expect(shares.titles(5, listed('unknown'))).toEqual(['error: Storage NOT AVAILABLE: nas on every node']);
     expect(shares.titles(5, all('hangs'))).toEqual([]);
     return shares;

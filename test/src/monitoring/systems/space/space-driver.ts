@@ -29,7 +29,7 @@ export const node = (used = 10, more = {}) => ({
 const isOfSpace = ({ kind }: News) => /^(disk|storage)-/.test(kind);
 
 /** One node whose disks fill. Each method returns what is posted meanwhile, as `phase severity: title`. */
-export class Filling {
+export class SpaceDriver {
   at = 1_795_000_000;
   memory = blankDetectorMemory('off');
   readonly news: News[] = [];

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../../../src/cli/replay.ts';
 import { DEFAULT_MONITORING_LIMITS } from '../../../../../src/monitoring/detectors/index.ts';
 import { notifying } from '../notifying-titles.ts';
-import { container, Filling, GIB, node, storage } from './space-driver.ts';
+import { container, GIB, node, SpaceDriver, storage } from './space-driver.ts';
 
 const pool = (name: string, used: number, total: number) => ({
   name,
@@ -31,7 +31,7 @@ test('a recording gives the full pool, the disk of the container and the root di
 
 describe('the disk of a container', () => {
   test('that stands at 95 % is told once, and again when it gets worse', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     expect(watch.hours(50, (hour) => container(101, 95 + 0.3 * Math.cos(hour)))).toEqual([
       'opens warning: Disk 95 % full: 101 ct101, 95 GiB of 100 GiB',
     ]);
@@ -42,7 +42,7 @@ describe('the disk of a container', () => {
   });
 
   test('is not well because it is stopped, unknown or moved, and is no longer seen when it stays off', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     watch.lists(container(101, 96));
     expect(watch.lists(container(101, 0))).toEqual([]);
     expect(watch.lists(container(101, 0, 100, { status: 'stopped' }))).toEqual([]);
@@ -54,7 +54,7 @@ describe('the disk of a container', () => {
   });
 
   test('that was removed is no longer seen', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     watch.lists(node(), container(101, 96));
     expect([...watch.lists(node()), ...watch.lists(node())]).toEqual([
       'unseen info: the disk of 101, which was removed or is hidden from the bot',
@@ -62,7 +62,7 @@ describe('the disk of a container', () => {
   });
 
   test('has its exceptions by tag', () => {
-    const watch = new Filling({
+    const watch = new SpaceDriver({
       systems: { ...DEFAULT_MONITORING_LIMITS.systems, byTag: { cache: { diskFull: 98 } } },
     });
     const cache = (used: number, tags = 'Cache') => container(101, used, 100, { tags });
@@ -74,7 +74,7 @@ describe('the disk of a container', () => {
   });
 
   test('is not offered more space than its storage has', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     watch.lists(storage('local-lvm', 80, 100, { plugintype: 'lvmthin' }), container(101, 96));
     expect(watch.last.text).toContain('A larger disk would not help: storage local-lvm has only 20 GiB free.');
     expect(watch.last.offers).toMatchObject([
@@ -83,7 +83,7 @@ describe('the disk of a container', () => {
   });
 
   test('at a mount point is known from the node, stays open while that fails, and is unseen once detached', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     const mp0 = { volume: 'mp0', path: '/srv/data', storage: 'tank', used: 19 * GIB, free: GIB, reserved: 0 };
     watch.lists(node(), container(101, 5));
     expect(watch.sees('ssh:pve1/volumes', { containers: [{ vmid: 101, disks: [mp0] }] })).toEqual([
@@ -101,7 +101,7 @@ describe('the disk of a container', () => {
 
 describe('what takes the space of a mount point', () => {
   function cardOf(path: string, measured: object): string {
-    const watch = new Filling({ withAgent: ['pve1'] });
+    const watch = new SpaceDriver({ withAgent: ['pve1'] });
     const mp0 = { volume: 'mp0', path, storage: 'tank', used: 19 * GIB, free: GIB, reserved: 0 };
     watch.lists(node(), container(101, 5));
     expect(watch.sees('ssh:pve1/volumes', { containers: [{ vmid: 101, disks: [mp0] }] })).toEqual([]);
@@ -129,7 +129,7 @@ describe('what takes the space of a mount point', () => {
 
 describe('by pace', () => {
   test('a log is told half a day ahead with its curve, and is over when it is deleted', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     watch.hours(5, () => container(101, 40));
     expect(watch.hours(4, (hour) => container(101, 40 + 5 * hour))).toEqual([
       'opens warning: Disk full in about 11 hours: 101 ct101, 53 GiB of 100 GiB',
@@ -140,13 +140,13 @@ describe('by pace', () => {
   });
 
   test('a storage is told too, and is over when it has stopped growing', () => {
-    const told = new Filling().hours(9, (hour) => storage('tank', 500 + 40 * Math.min(hour, 4), 1000));
+    const told = new SpaceDriver().hours(9, (hour) => storage('tank', 500 + 40 * Math.min(hour, 4), 1000));
     expect(told[0]).toBe('opens warning: Storage full in about 10 hours: tank on pve1, 620 GiB of 1000 GiB');
     expect(told.at(-1)).toBe('ends info: Storage tank on pve1 no longer grows fast: 66 % full, 660 GiB of 1000 GiB');
   });
 
   test('slow growth under nightly dumps is told days ahead', () => {
-    const told = new Filling().hours(80, (hour) => container(101, 40 + hour / 6 + (hour % 24 < 2 ? 20 : 0)));
+    const told = new SpaceDriver().hours(80, (hour) => container(101, 40 + hour / 6 + (hour % 24 < 2 ? 20 : 0)));
     expect(told).toEqual([expect.stringMatching(/^opens warning: Disk full in about 7 days/)]);
   });
 
@@ -165,12 +165,12 @@ describe('by pace', () => {
         storage('nas', 55 + (hour % 24 < 6 ? 6 * Math.min(hour % 24, 5) : 0), 100, { content: 'backup' }),
     ],
   ])('%s is no alert', (_, hours, row) => {
-    expect(new Filling().hours(hours, row)).toEqual([]);
+    expect(new SpaceDriver().hours(hours, row)).toEqual([]);
   });
 
   test('a night that looks like a runaway log, or passes the limit, is told the first time only', () => {
     const opened = (peak: number) =>
-      new Filling()
+      new SpaceDriver()
         .hours(75, (hour) => container(101, hour % 24 <= 5 ? 50 + ((peak - 50) * (hour % 24)) / 5 : 50))
         .filter((line) => line.startsWith('opens'));
     expect(opened(80)).toHaveLength(1);
@@ -180,7 +180,7 @@ describe('by pace', () => {
 
 describe('one cause is one alert', () => {
   test('a pool that squeezes ten containers, none of which is offered a larger disk', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     const ten = (total: number) => Array.from({ length: 10 }, (_, n) => container(101 + n, 20, total));
     watch.lists(storage('local-zfs', 200, 900), ...ten(50));
     watch.sees(POOLS, [pool('rpool', 300, 1000)]);
@@ -200,7 +200,7 @@ describe('one cause is one alert', () => {
   });
 
   test('a pool that fills notifies with a new headline each time, and not when room is made', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     const fills = (used: number) => {
       watch.at += 240;
       watch.lists(storage('tank', used, 1000));
@@ -218,20 +218,20 @@ describe('one cause is one alert', () => {
   });
 
   test('a full pool does not call its storage nearly empty', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     watch.lists(storage('tank', 3, 73));
     watch.sees(POOLS, [pool('tank', 930, 1000)]);
     expect(watch.last.text).toContain('Storage tank on pve1 shares this space: 70 GiB free.');
   });
 
   test('a root disk and the storage local', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     expect(watch.lists(node(97), storage('local', 97, 100, { plugintype: 'dir' }))).toHaveLength(1);
     expect(watch.last.text).toContain('Root disk of pve1 shares this space: 97 % full, 3 GiB free.');
   });
 
   test('but two pools are two, each with the storage that Proxmox puts on it', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     watch.lists(storage('fast', 10, 100), storage('slow', 10, 100));
     watch.sees(POOLS, [pool('nvme', 10, 100), pool('hdd', 10, 100)]);
     expect(watch.asked).toContain('/storage?type=zfspool');
@@ -244,7 +244,7 @@ describe('one cause is one alert', () => {
   });
 
   test('and its card says so if the node could not measure it', () => {
-    const watch = new Filling({ withAgent: ['pve1'] });
+    const watch = new SpaceDriver({ withAgent: ['pve1'] });
     watch.sees(POOLS, [pool('tank', 10, 100)]);
     watch.lists(node(), storage('tank', 95, 100), container(101, 1));
     watch.sees('ssh:pve1/holders', { pools: null, root: null, containers: [{ vmid: 101, folders: null }] });
@@ -252,7 +252,7 @@ describe('one cause is one alert', () => {
   });
 
   test('and its card waits for the node to say what takes the space', () => {
-    const watch = new Filling({ withAgent: ['pve1'] });
+    const watch = new SpaceDriver({ withAgent: ['pve1'] });
     watch.sees(POOLS, [pool('tank', 10, 100)]);
     expect(watch.lists(node(), storage('tank', 95, 100), container(101, 1))).toEqual([]);
     expect(watch.asked).toContain('ssh:pve1/holders');
@@ -275,7 +275,7 @@ describe('a VM', () => {
   });
 
   test('has each device counted once, and none that is always full', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     watch.lists(node(), vm());
     const result = [
       ...[fs('sdb1', '/var/lib/docker', 96), fs('sdb1', '/srv', 96), fs('sda1', '/', 20)],
@@ -297,7 +297,7 @@ describe('a VM', () => {
   });
 
   test('whose agent falls silent or says nonsense keeps its alert, and is not asked during its backup', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     watch.lists(node(), vm());
     watch.sees(AGENT, { result: [fs('sda1', '/', 96)] });
     expect(watch.asked).not.toContain(AGENT);
@@ -313,7 +313,7 @@ describe('a VM', () => {
   });
 
   test('is asked through its node where the token may not', () => {
-    const watch = new Filling({ withAgent: ['pve1'] });
+    const watch = new SpaceDriver({ withAgent: ['pve1'] });
     watch.lists(node(), vm());
     expect(watch.asked).not.toContain('ssh:pve1/filesystems');
     watch.sees(AGENT, undefined, { status: 403 });
@@ -326,7 +326,8 @@ describe('a VM', () => {
 describe('a storage', () => {
   const nas = (on: string, used: number, status = 'available') =>
     storage('nas', used, 100, { node: on, shared: 1, plugintype: 'nfs', content: 'backup', status });
-  const minutes = (watch: Filling, ...rows: object[]) => [1, 2, 3, 4, 5].flatMap(() => watch.lists(node(), ...rows));
+  const minutes = (watch: SpaceDriver, ...rows: object[]) =>
+    [1, 2, 3, 4, 5].flatMap(() => watch.lists(node(), ...rows));
   const GONE = 'unseen info: storage nas, which was disabled, removed or hidden from the bot';
 
   test.each([
@@ -334,13 +335,13 @@ describe('a storage', () => {
     ['away', [nas('pve1', 10, 'unknown')]],
     ['full and away', [nas('pve1', 96), nas('pve2', 96, 'unknown')]],
   ])('that is %s and then disabled is no longer seen', (_, rows) => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     minutes(watch, ...rows);
     expect(minutes(watch)).toEqual([GONE]);
   });
 
   test('that one node misses is not back because that node has gone away too', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     const rows = [nas('pve1', 10), nas('pve2', 10, 'unknown')];
     minutes(watch, ...rows);
     expect(minutes(watch, node(10, { node: 'pve2', status: 'offline' }), ...rows)).toEqual([]);
@@ -350,7 +351,7 @@ describe('a storage', () => {
   });
 
   test('that is full and away ends only when it is neither', () => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     minutes(watch, nas('pve1', 96), nas('pve2', 96, 'unknown'));
     expect(minutes(watch, nas('pve1', 96), nas('pve2', 96))).toEqual([
       'goes-on error: Storage 96 % full: nas, 96 GiB of 100 GiB',
@@ -361,14 +362,14 @@ describe('a storage', () => {
   });
 
   test.each([96, 88])('whose alert was open at the upgrade, and which is %i %% full then, ends once', (used) => {
-    const watch = new Filling();
+    const watch = new SpaceDriver();
     watch.memory.parts['storage'] = { full: { nas: 'error' }, away: {}, offline: {} };
     expect(minutes(watch, nas('pve1', used)).filter((line) => !line.startsWith('opens'))).toEqual([]);
     expect(minutes(watch, nas('pve1', 50))).toEqual([expect.stringMatching(/^ends info: Storage nas has space again/)]);
   });
 
   test('is still told where the config ignores the system storage, as it always was', () => {
-    const watch = new Filling({ systems: { ...DEFAULT_MONITORING_LIMITS.systems, ignore: ['storage'] } });
+    const watch = new SpaceDriver({ systems: { ...DEFAULT_MONITORING_LIMITS.systems, ignore: ['storage'] } });
     expect(watch.lists(nas('pve1', 96))).toHaveLength(1);
   });
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Answers, Wired } from '../network/network-driver.ts';
+import { type Answers, NetworkDriver } from '../network/network-driver.ts';
 
 /** Made-up answers in the form that the node's program gives in test/system/systems/vpn.test.ts. */
 
@@ -45,7 +45,7 @@ const onFirst =
     node === 'a' && question === 'openvpn' ? { own: [], tunnels } : undefined;
 
 test('two halves are one alert with its beginning, also when the tunnels come back one by one', () => {
-  const cluster = new Wired(NODES, { sites: [{ name: 'Lyon', nodes: ['d', 'c'] }] });
+  const cluster = new NetworkDriver(NODES, { sites: [{ name: 'Lyon', nodes: ['d', 'c'] }] });
   cluster.lives(1, whole);
   expect(cluster.report('vpn')?.state).toBe('OK on 4 nodes');
   const startedAt = cluster.at + 60;
@@ -67,7 +67,7 @@ test('two halves are one alert with its beginning, also when the tunnels come ba
 });
 
 test('one tunnel of many is a warning, and answers that hang or are half do not mend it', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   expect(
     cluster.lives(
       9,
@@ -79,7 +79,7 @@ test('one tunnel of many is a warning, and answers that hang or are half do not 
 });
 
 test('a tunnel that is taken out of the config is not resolved by those that work', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   const broken = mesh((pair) => pair === 'bd');
   cluster.lives(9, broken);
   const without: Answers = (...asked) => {
@@ -91,7 +91,7 @@ test('a tunnel that is taken out of the config is not resolved by those that wor
 });
 
 test('a dead node is no alert of the VPN, until it is back and stays cut off', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   const without = mesh((pair) => pair.includes('d'));
   cluster.lives(1, whole);
   cluster.offline = ['d'];
@@ -102,7 +102,7 @@ test('a dead node is no alert of the VPN, until it is back and stays cut off', (
 });
 
 test('a dead first server is one alert, which stays while it runs again but sits alone', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   const moved = { b: 'b', c: 'b', d: 'b' };
   cluster.lives(2, ring(star));
   expect(cluster.lives(9, ring(moved, 'a'))).toEqual(['VPN CUT: a cannot reach b, c, d']);
@@ -114,18 +114,20 @@ test('a dead first server is one alert, which stays while it runs again but sits
 });
 
 test('clients on two servers are two islands at the first look, though every process is well', () => {
-  expect(new Wired(NODES).lives(9, ring({ b: 'b', c: 'a', d: 'b' }))).toEqual(['VPN SPLIT: b, d cannot reach a, c']);
+  expect(new NetworkDriver(NODES).lives(9, ring({ b: 'b', c: 'a', d: 'b' }))).toEqual([
+    'VPN SPLIT: b, d cannot reach a, c',
+  ]);
 });
 
 test('a dead spare server is a warning, and a node whose client was removed is nothing', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   expect(cluster.lives(9, ring(star, 'b'))).toEqual(['VPN STOPPED: OpenVPN server on b']);
   expect(cluster.news[0]?.severity).toBe('warning');
   expect(cluster.lives(9, ring({ b: 'a', c: 'a' }))).toEqual(['OpenVPN server on b runs again']);
 });
 
 test('a laptop may leave, named or not; an office may not, and a status that is unknown does not bring it back', () => {
-  const cluster = new Wired(NODES, { peers: { gw: 'bureau de Sète', zoe: 'Zoé' } });
+  const cluster = new NetworkDriver(NODES, { peers: { gw: 'bureau de Sète', zoe: 'Zoé' } });
   const peers = ['gw', 'zoe', 'constructor'].map((id) => ({ id, state: 'up', fixed: id === 'gw' }));
   cluster.lives(1, onFirst(tunnel('server', peers)));
   expect(cluster.lives(9, onFirst(tunnel('server', [])))).toEqual(['VPN peer UNREACHABLE: bureau de Sète']);
@@ -134,7 +136,7 @@ test('a laptop may leave, named or not; an office may not, and a status that is 
 });
 
 test('an idle tunnel is advice, and one that was stopped and disabled is gone', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   expect(cluster.lives(9, onFirst(tunnel('peer', [{ id: 'far', fixed: true, state: 'idle' }])))).toEqual([]);
   expect(cluster.report('vpn')?.advice).toMatchObject([{ key: 'vpn/idle/openvpn' }]);
   expect(cluster.lives(9, onFirst(tunnel('peer', [], { runs: false, enabled: false })))).toEqual([]);
@@ -142,7 +144,7 @@ test('an idle tunnel is advice, and one that was stopped and disabled is gone', 
 });
 
 test('a tunnel that is started again and idle is not left as cut', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   const idle = onFirst(tunnel('peer', [{ id: 'far', fixed: true, state: 'idle' }]));
   cluster.lives(1, idle);
   expect(cluster.lives(9, onFirst(tunnel('peer', [], { runs: false })))).toEqual(['VPN STOPPED: OpenVPN peer on a']);
@@ -150,7 +152,7 @@ test('a tunnel that is started again and idle is not left as cut', () => {
 });
 
 test('one end that works again is believed when the other can no longer say', () => {
-  const cluster = new Wired(NODES);
+  const cluster = new NetworkDriver(NODES);
   const ends =
     (ofA: string, ofB: string): Answers =>
     (node, question) => {
@@ -166,7 +168,7 @@ test('one end that works again is believed when the other can no longer say', ()
 
 test('in a large full mesh, of which few tunnels are kept, a single cut and two halves are still seen', () => {
   const nodes = Array.from({ length: 60 }, (_, n) => n + 10);
-  const cluster = new Wired(nodes.map((n) => `n${n}`));
+  const cluster = new NetworkDriver(nodes.map((n) => `n${n}`));
   const large =
     (isCut: (one: number, other: number) => boolean): Answers =>
     (node, question) => {

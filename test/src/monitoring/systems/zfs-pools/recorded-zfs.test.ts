@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { News } from '../../../../../src/core/alerts/news.ts';
 import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
 import { asRead } from '../../../../support/views/fake-systems.ts';
-import { Living } from '../../detector-driver.ts';
+import { DetectorDriver } from '../../detector-driver.ts';
 
 /**
  * Recordings of OpenZFS 2.3.2 on Debian 12: `zpool` passed through the parser of pve-storage 9.1.7, whole mails of ZED,
@@ -17,7 +17,7 @@ const RECORDED = Date.parse('2026-12-25T19:30Z') / 1000;
 const DAY = 86_400;
 
 class Node {
-  readonly watch = new Living();
+  readonly watch = new DetectorDriver();
   at = RECORDED;
 
   /** A recording by its name, a quarter of an hour after the last. */

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { describeScanProgress } from '../../../../../src/monitoring/systems/zfs-pools/status.ts';
-import { Night } from '../storage-driver.ts';
+import { StorageDriver } from '../storage-driver.ts';
 
 /** Made from pve-storage's API2/Disks/ZFS.pm and the texts of OpenZFS's zpool status; scrubs are recorded ones. */
 
@@ -21,11 +21,12 @@ const pool = (state: string, disk = {}, scan = SCRUBBED, errors = 'No known data
 const disks = (id: string, serial: string) => ({
   'ssh:ovh1/disks': { disks: [{ ids: [id], places: ['sdb'], serial, bay: '4' }] },
 });
-const night = (labels: object = disks('wwn-0x5000b', 'ZC11')) => new Night('ZFS', { ...labels, ...pool('ONLINE') });
+const driver = (labels: object = disks('wwn-0x5000b', 'ZC11')) =>
+  new StorageDriver('ZFS', { ...labels, ...pool('ONLINE') });
 const FAULTED = { state: 'FAULTED' };
 
 test('the alert names serial number and bay, and once the time of the resilver; the report keeps up', () => {
-  const zfs = night();
+  const zfs = driver();
   expect(zfs.minutes(3, pool('DEGRADED', FAULTED)).at(-1)).toContain(
     'Disk wwn-0x5000b is FAULTED: serial ZC11, bay 4.',
   );
@@ -47,23 +48,23 @@ test('the alert names serial number and bay, and once the time of the resilver; 
 
 test('a disk that has vanished keeps its serial number, but not a bay that holds another', () => {
   const gone = pool('DEGRADED', { name: '8812', state: 'UNAVAIL', msg: `was ${BY_ID}` });
-  expect(night().minutes(1, { ...gone, 'ssh:ovh1/disks': { disks: [] } })[1]).toContain('serial ZC11, bay 4.');
-  expect(night().minutes(1, { ...gone, ...disks('wwn-0x5000c', 'NEW') })[1]).toContain('serial ZC11.');
+  expect(driver().minutes(1, { ...gone, 'ssh:ovh1/disks': { disks: [] } })[1]).toContain('serial ZC11, bay 4.');
+  expect(driver().minutes(1, { ...gone, ...disks('wwn-0x5000c', 'NEW') })[1]).toContain('serial ZC11.');
 });
 
 test('a name such as sdb gives a serial number only while the disk is there and the list is fresh', () => {
-  const said = (disk: object, zfs = night()) => zfs.minutes(1, pool('DEGRADED', { name: '/dev/sdb1', ...disk }))[1];
+  const said = (disk: object, zfs = driver()) => zfs.minutes(1, pool('DEGRADED', { name: '/dev/sdb1', ...disk }))[1];
   expect(said(FAULTED)).toContain('ZC11');
   expect(said({ state: 'REMOVED' })).not.toContain('ZC11');
   expect(said({ ...FAULTED, name: '8812', msg: 'was /dev/sdb1' })).not.toContain('ZC11');
-  const old = night();
+  const old = driver();
   old.minutes(11, { 'ssh:ovh1/disks': 504 });
   expect(said(FAULTED, old)).not.toContain('ZC11');
 });
 
 test('without SSH Proxmox gives the serial number: daily, and sooner while a pool is not well', () => {
   const list = '/nodes/ovh1/disks/list?skipsmart=1';
-  const zfs = night({ [list]: [{ devpath: '/dev/sdb', wwn: '0x5000b', serial: 'ZC11' }] });
+  const zfs = driver({ [list]: [{ devpath: '/dev/sdb', wwn: '0x5000b', serial: 'ZC11' }] });
   expect(zfs.asked([])[list]).toBe(86_400);
   expect(zfs.minutes(1, pool('DEGRADED', FAULTED))[1]).toContain('serial ZC11.');
   expect(zfs.asked([])).toMatchObject({ [list]: 300, '/nodes/ovh1/disks/zfs/tank': 300 });
@@ -84,17 +85,17 @@ test.each([
 ])('the recording %s shows what the scrub found', (file, state, lines) => {
   const text = readFileSync(new URL(`${file}.txt`, recordings), 'utf8');
   const [scan, errors, cksum] = [/scan: (.*)/, /errors: (.*)/, /(\d+)\n\nerrors/].map((one) => one.exec(text)![1]);
-  const { report } = new Night('ZFS', pool('ONLINE', { cksum }, scan, errors));
+  const { report } = new StorageDriver('ZFS', pool('ONLINE', { cksum }, scan, errors));
   expect(report).toMatchObject({ state, lines: lines.map((line) => expect.stringContaining(line)) });
 });
 
 test('a scrub that is overdue or never ran is advice; words that are not known are not', () => {
-  const advice = (scan: string) => new Night('ZFS', pool('ONLINE', {}, scan)).report?.advice?.length;
+  const advice = (scan: string) => new StorageDriver('ZFS', pool('ONLINE', {}, scan)).report?.advice?.length;
   expect([SCRUBBED, SCRUBBED.replace('Nov', 'Sep'), '', 'nettoyé hier'].map(advice)).toEqual([0, 1, 1, 0]);
 });
 
 test.each([596, null, [{ name: 'tank' }]])('the answer %j is unknown; a destroyed pool leaves the report', (said) => {
-  const zfs = night();
+  const zfs = driver();
   zfs.minutes(1, { '/nodes/ovh1/disks/zfs': said, '/nodes/ovh1/disks/zfs/tank': said });
   expect([zfs.report?.state, zfs.report?.unknown?.length]).toEqual(['partly unknown', 2]);
   zfs.minutes(1, { '/nodes/ovh1/disks/zfs': [] });
@@ -102,7 +103,7 @@ test.each([596, null, [{ name: 'tank' }]])('the answer %j is unknown; a destroye
 });
 
 test('the alerts of a destroyed pool end without calling it well, and not by a list that cannot be read', () => {
-  const zfs = night();
+  const zfs = driver();
   zfs.minutes(1, pool('DEGRADED', FAULTED, SCRUBBED, '2 data errors'));
   const lists = (said: unknown) => zfs.titles(2, { '/nodes/ovh1/disks/zfs': said, '/nodes/ovh1/disks/zfs/tank': 500 });
   expect([596, null, [{ name: 'tank' }]].flatMap(lists)).toEqual([]);

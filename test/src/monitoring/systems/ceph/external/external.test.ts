@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Night, noAccessTo } from '../../storage-driver.ts';
+import { noAccessTo, StorageDriver } from '../../storage-driver.ts';
 
 /** Answers in the form that the node's program gives in test/system/systems/external-ceph.test.ts. */
 
@@ -23,13 +23,13 @@ const config = (...ids: string[]) => ({
     ...ids.map((storage) => ({ storage, type: 'rbd', monhost: '192.0.2.1' })),
   ],
 });
-const night = (more = {}) =>
-  new Night('External Ceph', { ...config('rented'), ...from('ovh1', ok('rented')), ...more });
+const driver = (more = {}) =>
+  new StorageDriver('External Ceph', { ...config('rented'), ...from('ovh1', ok('rented')), ...more });
 const NODES = ['ovh1', 'ovh2', 'ovh3'];
-const asked = (ceph: Night) => Object.keys(ceph.asked(NODES)).filter((endpoint) => endpoint.endsWith('/ceph'));
+const asked = (ceph: StorageDriver) => Object.keys(ceph.asked(NODES)).filter((endpoint) => endpoint.endsWith('/ceph'));
 
 test('a dead disk gets the card of Ceph without a word of Proxmox, and has its rows in a replay', () => {
-  const ceph = night();
+  const ceph = driver();
   expect(ceph.minutes(6, from('ovh1', ok('rented', DOWN)))).toMatchInlineSnapshot(`
     [
       "warning: External Ceph “rented”: 1 of 3 disks DOWN
@@ -49,7 +49,7 @@ test('a dead disk gets the card of Ceph without a word of Proxmox, and has its r
 test('no next step names a page of Proxmox, a node or a command that is for its own Ceph', () => {
   const codes = 'MON_DOWN MGR_DOWN SLOW_OPS PG_DEGRADED MDS_ALL_DOWN PG_AVAILABILITY RECENT_CRASH OSDMAP_FLAGS';
   for (const code of codes.split(' ')) {
-    const ceph = night(from('ovh1', ok('rented', { [code]: { summary: { message: 'noout flag(s) set' } } })));
+    const ceph = driver(from('ovh1', ok('rented', { [code]: { summary: { message: 'noout flag(s) set' } } })));
     ceph.at += 2 * 86_400;
     ceph.minutes(1);
     expect(ceph.last?.text, code).toContain('External Ceph');
@@ -59,13 +59,17 @@ test('no next step names a page of Proxmox, a node or a command that is for its 
 
 test('each Ceph has its own alert, two storages on one have one, and the own Ceph is not told twice', () => {
   const all = [ok('a', DOWN), ok('b', DOWN), ok('c', DOWN, 'b'), ok('d', DOWN, 'own')];
-  const ceph = night({ '/cluster/ceph/status': status('own'), ...config('a', 'b', 'c', 'd'), ...from('ovh1', ...all) });
+  const ceph = driver({
+    '/cluster/ceph/status': status('own'),
+    ...config('a', 'b', 'c', 'd'),
+    ...from('ovh1', ...all),
+  });
   expect(ceph.report?.troubles.map(({ key }) => key)).toEqual(['ceph/external/a', 'ceph/external/b']);
   expect(ceph.report?.troubles[1]?.means.join()).toContain('Storages on it: b, c.');
 });
 
 test('one node is asked, and others only while it gets no answer; when none does, that is critical', () => {
-  const ceph = night();
+  const ceph = driver();
   expect(asked(ceph)).toEqual(['ssh:ovh1/ceph']);
   expect(ceph.titles(4, { ...from('ovh1', not('silent')), ...from('ovh2', ok('rented')) })).toEqual([]);
   expect(asked(ceph)).toEqual(['ssh:ovh1/ceph', 'ssh:ovh2/ceph']);
@@ -80,25 +84,25 @@ test.each([
   [from('ovh1', { ...not('ok'), status: {} }), 'a form that Bascule does not know'],
   [{ 'ssh:ovh1/ceph': 403 }, 'ovh1: status 403'],
 ])('an answer without a status (%#) is unknown, says why, and ends nothing', (answers, why) => {
-  const ceph = night(from('ovh1', ok('rented', DOWN)));
+  const ceph = driver(from('ovh1', ok('rented', DOWN)));
   expect(ceph.titles(3, answers)).toEqual([]);
   expect(ceph.report?.unknown?.[0]).toContain(why);
 });
 
 test('without SSH access it is unknown, and a storage without monitors of its own is not asked about', () => {
-  expect(new Night('External Ceph', config('rented')).report?.unknown?.[0]).toContain('needs SSH access');
-  const own = new Night('External Ceph', config());
+  expect(new StorageDriver('External Ceph', config('rented')).report?.unknown?.[0]).toContain('needs SSH access');
+  const own = new StorageDriver('External Ceph', config());
   expect([own.report, asked(own)]).toEqual([undefined, []]);
 });
 
 test('the alert of a storage that is removed is no longer seen', () => {
-  const ceph = night(from('ovh1', ok('rented', DOWN)));
+  const ceph = driver(from('ovh1', ok('rented', DOWN)));
   ceph.minutes(1, { ...config(), 'ssh:ovh1/ceph': 404 });
   expect([ceph.last?.unseen, ceph.report]).toEqual([true, undefined]);
 });
 
 test('the alert of a storage that the token no longer sees stays open', () => {
-  const ceph = night(from('ovh1', ok('rented', DOWN)));
+  const ceph = driver(from('ovh1', ok('rented', DOWN)));
   ceph.minutes(1, noAccessTo('rented'));
   expect(ceph.titles(3, config())).toEqual([]);
   expect(ceph.report?.troubles.map(({ key }) => key)).toEqual(['ceph/external/rented']);
