@@ -1,12 +1,9 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createDiscord, registerCommands } from '../../adapters/discord/index.ts';
-import { connectProxmox } from '../../adapters/proxmox/index.ts';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
-import { assembleBot } from '../../src/app.ts';
 import type { Bot } from '../../src/bot.ts';
 import { configSchema } from '../../src/config/schema.ts';
-import { makeLog } from '../../src/core/log.ts';
 import {
   CAN_APPROVE_UNTIL,
   CANCEL_REQUEST,
@@ -15,6 +12,7 @@ import {
   WAS_NOT_RUN,
 } from '../../src/core/text/common-words.ts';
 import { fastBotClock } from '../support/fakes/bot-world.ts';
+import { assembleTestBot } from '../support/fakes/test-bot.ts';
 import { type FakeDiscord, startDiscord } from '../support/platforms/discord.ts';
 import { clusterOf } from './attack.ts';
 
@@ -42,26 +40,13 @@ beforeAll(async () => {
     github: { apiUrl: `${simulator.urls[0]}/api/v3` },
     store: { file: ':memory:' },
   });
-  const entry = config.clusters['off']!;
   const { token: botToken, guildId, apiUrl } = discord;
   store = await openStore({ file: ':memory:' });
-  bot = assembleBot({
+  bot = assembleTestBot(logged, {
     config,
     chats: [createDiscord({ botToken, guildId, apiUrl, log: () => undefined })],
     store,
-    clusters: [
-      connectProxmox({
-        name: 'off',
-        urls: entry.urls,
-        token: entry.token,
-        tls: { fingerprints: entry.fingerprints! },
-        clock: fastBotClock,
-      }),
-    ],
-    polls: 'by hand',
     clock: fastBotClock,
-    log: makeLog('warn', { write: (line) => logged.push(line) }),
-    onBroken: (error) => logged.push(`BROKEN ${String(error)}`),
   });
   await bot.start();
   await registerCommands({ botToken, guildId, apiUrl }, bot.receiver.menu);

@@ -1,17 +1,15 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { connectProxmox } from '../../../adapters/proxmox/index.ts';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
 import { commands } from '../../../handlers/index.ts';
-import { assembleBot } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { Actor, Chat, ChatPlace, IncomingCommand, PostedMessage } from '../../../src/core/chat/chat.ts';
-import { makeLog } from '../../../src/core/log.ts';
 import { fastBotClock } from '../../support/fakes/bot-world.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
+import { assembleTestBot } from '../../support/fakes/test-bot.ts';
 import { type MutatingProxy, startMutatingProxy } from '../../system/mutating-proxy.ts';
 import { wholeBots } from './inputs.ts';
 
@@ -117,23 +115,11 @@ describe('whatever is said', () => {
       limits: UNLIMITED,
     });
     store = await openStore({ file: ':memory:' });
-    bot = assembleBot({
+    bot = assembleTestBot(logged, {
       config,
       chats: [web.chat],
       store,
-      clusters: [
-        connectProxmox({
-          name: 'off',
-          urls: [proxy.url],
-          token: simulator.token('bascule@pve!operate'),
-          tls: { fingerprints: [proxy.fingerprint] },
-          clock: fastBotClock,
-        }),
-      ],
-      polls: 'by hand',
       clock: fastBotClock,
-      log: makeLog('warn', { write: (line) => logged.push(line) }),
-      onBroken: (error) => logged.push(`BROKEN ${String((error as Error)?.stack ?? error)}`),
     });
     await bot.start();
   });

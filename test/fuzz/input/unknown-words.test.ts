@@ -1,18 +1,16 @@
 import fc from 'fast-check';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
-import { connectProxmox } from '../../../adapters/proxmox/index.ts';
 import { realClock } from '../../../adapters/simulator/cluster/clock.ts';
 import { demoWorld, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
 import { commands } from '../../../handlers/index.ts';
-import { assembleBot } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { Chat } from '../../../src/core/chat/chat.ts';
-import { makeLog } from '../../../src/core/log.ts';
 import { fastClock } from '../../support/fakes/bot-world.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
+import { assembleTestBot } from '../../support/fakes/test-bot.ts';
 import { everyNth, IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
 import { type MutatingProxy, startMutatingProxy } from '../../system/mutating-proxy.ts';
 
@@ -70,15 +68,11 @@ beforeAll(async () => {
   };
   const clock = { ...fastClock, now: () => now };
   store = await openStore({ file: ':memory:' });
-  bot = assembleBot({
+  bot = assembleTestBot(logged, {
     config,
     chats: [chat],
     store,
-    clusters: [connectProxmox({ name: 'off', urls, token, tls: { fingerprints }, clock })],
-    polls: 'by hand',
     clock,
-    log: makeLog('warn', { write: (line) => logged.push(line) }),
-    onBroken: (error) => logged.push(`BROKEN ${String((error as Error)?.stack ?? error)}`),
   });
   await bot.start();
 });

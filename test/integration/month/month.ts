@@ -12,12 +12,11 @@ import type { PveNotification } from '../../../adapters/simulator/notifications/
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { connectNodes } from '../../../adapters/ssh/cluster.ts';
 import { openStore } from '../../../adapters/store/index.ts';
-import { assembleBot } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { type Config, configSchema } from '../../../src/config/schema.ts';
-import { makeLog } from '../../../src/core/log.ts';
 import { startBackupServer } from '../../support/fakes/backup-server.ts';
 import { sshOf } from '../../support/fakes/bot-world.ts';
+import { assembleTestBot } from '../../support/fakes/test-bot.ts';
 import { Channels } from './channel.ts';
 import { BotClock } from './clock.ts';
 import { companyCluster } from './cluster.ts';
@@ -123,7 +122,6 @@ export class Month {
   }
 
   async botStarts(): Promise<void> {
-    const log = makeLog('warn', { write: (line) => this.logged.push(line) });
     const [clock, config] = [this.#clock, this.#config];
     clock.begins();
     const { urls, fingerprints = [] } = config.clusters['off']!;
@@ -132,7 +130,7 @@ export class Month {
     const pbs = Object.entries(config.pbs).map(([name, one]) =>
       connectPbs({ name, url: one.url, token: one.token, tls: { fingerprints: one.fingerprints ?? [] }, clock }),
     );
-    this.#bot = assembleBot({
+    this.#bot = assembleTestBot(this.logged, {
       config,
       chats: [this.channels],
       store: await openStore(config.store as { file: string }),
@@ -140,10 +138,7 @@ export class Month {
       ssh: [connectNodes('off', nodePrograms(this.simulator), clock)],
       pbs,
       clock,
-      polls: 'by hand',
-      log,
       schedules: [],
-      onBroken: (error) => this.logged.push(`BROKEN ${String((error as Error)?.stack ?? error)}`),
     });
     await this.#bot.start();
     this.happens();

@@ -9,7 +9,7 @@ import { type Simulator, type SimulatorOptions, startSimulator } from '../../../
 import { createSlack } from '../../../adapters/slack/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
-import { assembleBot, connectBackupServers, loadCommands } from '../../../src/app.ts';
+import { connectBackupServers, loadCommands } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { connectSsh } from '../../../src/cli/connect-ssh.ts';
 import { type Config, configSchema } from '../../../src/config/schema.ts';
@@ -31,6 +31,7 @@ import { longPause, pause } from './pauses.ts';
 import { tinyPng } from './sample-cards.ts';
 import { labels, OPS, type Somebody, somebody } from './somebody.ts';
 import { type GiveUp, Standstill } from './standstill.ts';
+import { assembleTestBot } from './test-bot.ts';
 
 /**
  * A small named world: a simulated cluster `off` of four nodes, a Slack workspace, and the whole bot between
@@ -164,6 +165,7 @@ export interface TaskGate extends SimulatorClock {
   passes(ms: number): void;
 }
 
+/** The usual way to open a bot for a test. Close it afterwards, as in `afterEach(() => world.close())`. */
 export async function openWorld(options: WorldOptions = {}): Promise<World> {
   const pve = options.pve ?? '9.2';
   const tasks = taskGate();
@@ -484,7 +486,7 @@ async function openBot({ config, simulator, slack, logged, clock, standstill, op
       ...(options.timings ? { timings: options.timings } : {}),
     }),
   );
-  const bot = assembleBot({
+  const bot = assembleTestBot(logged, {
     config,
     commands: await loadCommands(config),
     chats: options.discord ? [chat, discordOf(options.discord, log, options.shortMenu)] : [chat],
@@ -498,9 +500,6 @@ async function openBot({ config, simulator, slack, logged, clock, standstill, op
     wires: systemClock,
     polls: options.polls ?? 'by hand',
     log,
-    onBroken: (error) => {
-      logged.push(`BROKEN ${String((error as Error)?.stack ?? error)}`);
-    },
   });
   standstill.watch(bot);
   await bot.start();

@@ -10,7 +10,7 @@ import { createSlack } from '../../../adapters/slack/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { connectNodes } from '../../../adapters/ssh/cluster.ts';
 import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
-import { assembleBot, connectBackupServers, connectClusters } from '../../../src/app.ts';
+import { connectBackupServers } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { type Config, configSchema } from '../../../src/config/schema.ts';
 import { DAY, MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
@@ -23,6 +23,7 @@ import { type SlackMessage, startSlack } from '../platforms/slack.ts';
 import { OPS, PEOPLE, sshOf } from './bot-world.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
 import { somebody } from './somebody.ts';
+import { assembleTestBot } from './test-bot.ts';
 
 /**
  * The whole bot on the simulator's site of many clusters, in a time that passes only when the test says so. All alerts
@@ -107,11 +108,10 @@ export async function openFleetWorld(options: FleetWorldOptions) {
     const { botToken, appToken, apiUrl } = slack;
     const { now } = clock;
     store = await openStore(config.store);
-    bot = assembleBot({
+    bot = assembleTestBot(logged, {
       config,
       chats: [createSlack({ botToken, appToken, apiUrl, root: '/pve', log: () => undefined, now, editEveryMs: 1 })],
       store,
-      clusters: connectClusters(config, clock, log),
       pbs: connectBackupServers(config, clock),
       ssh: fleet.names.map((name) =>
         connectNodes(
@@ -123,9 +123,7 @@ export async function openFleetWorld(options: FleetWorldOptions) {
       schedules: options.automations,
       clock,
       wires: systemClock,
-      polls: 'by hand',
       log,
-      onBroken: (error) => logged.push(`BROKEN ${String((error as Error)?.stack ?? error)}`),
     });
     await bot.start();
     await botLooks(bot);

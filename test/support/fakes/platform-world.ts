@@ -1,7 +1,5 @@
-import { connectProxmox } from '../../../adapters/proxmox/index.ts';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
-import { assembleBot } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { type Config, configSchema } from '../../../src/config/schema.ts';
 import type { Clock } from '../../../src/core/clock.ts';
@@ -11,6 +9,7 @@ import { discordDriver } from '../../contract/discord-driver.ts';
 import { slackDriver } from '../../contract/slack-driver.ts';
 import { webDriver } from '../../contract/web-driver.ts';
 import { fastBotClock } from './bot-world.ts';
+import { assembleTestBot } from './test-bot.ts';
 
 /** A wire with Alice and Bob on it. */
 interface ConnectedChat {
@@ -76,16 +75,14 @@ export async function openPlatformWorld(
     store: { file: ':memory:' },
     ...more,
   });
-  const { urls, token, fingerprints = [] } = config.clusters['off']!;
   const store = await openStore(config.store);
-  const bot = assembleBot({
+  const bot = assembleTestBot(logged, {
     config,
     chats: [driver.chat],
     store,
-    clusters: [connectProxmox({ name: 'off', urls, token, tls: { fingerprints }, clock })],
     clock,
+    polls: 'always',
     log: makeLog('debug', { write: (line) => logged.push(line) }),
-    onBroken: (error) => logged.push(`BROKEN ${String(error)}`),
   });
   await bot.start();
   const find = (who: Who, ...parts: string[]) =>

@@ -8,18 +8,17 @@ import { SITE_WORLDS, type SimulatedSiteName, startSimulator } from '../../../ad
 import { createSlack } from '../../../adapters/slack/index.ts';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { openStore } from '../../../adapters/store/index.ts';
-import { assembleBot, connectClusters } from '../../../src/app.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
 import { readConfig } from '../../../src/config/read.ts';
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import { systemClock } from '../../../src/core/clock.ts';
-import { makeLog } from '../../../src/core/log.ts';
 import { BUNDLED_MAIN } from '../bundled-main.ts';
 import { startSlack } from '../platforms/slack.ts';
 import { fastClock, OPS, PEOPLE } from './bot-world.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
 import { pause } from './pauses.ts';
 import { somebody } from './somebody.ts';
+import { assembleTestBot } from './test-bot.ts';
 
 const TASK_MS = 7;
 /** In the simulator a boot takes as long as five tasks. */
@@ -85,18 +84,13 @@ export async function openWorldFromInit(site: SimulatedSiteName, flags: readonly
   const wait = (ms: number, signal?: AbortSignal) =>
     ms < 5000 ? fastClock.wait(ms, signal) : pause(200, signal, jumped.signal);
   const clock = { now, wait };
-  const log = makeLog('warn', { write: (line) => logged.push(line) });
   const { botToken, appToken, apiUrl } = slack;
-  const bot = assembleBot({
+  const bot = assembleTestBot(logged, {
     config,
     chats: [createSlack({ botToken, appToken, apiUrl, root: '/pve', log: () => undefined, now, editEveryMs: 20 })],
     store: await openStore(config.store),
-    clusters: connectClusters(config, clock, log),
     clock,
     wires: systemClock,
-    polls: 'by hand',
-    log,
-    onBroken: (error) => logged.push(`BROKEN ${String((error as Error).stack)}`),
   });
   await bot.start();
 
