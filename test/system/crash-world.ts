@@ -19,7 +19,7 @@ import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
 export interface CrashWorld {
   readonly simulator: Simulator;
   readonly slack: FakeSlack;
-  /** A folder that goes with the stage. */
+  /** A folder that is removed when the world closes. */
   readonly folder: string;
   /**
    * Starts a bot on a store; resolves when its process prints `ready` (or died on the way there). With `hookSecret` it

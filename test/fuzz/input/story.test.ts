@@ -7,7 +7,7 @@ import { runs } from './inputs.ts';
 const STORIES = runs(1 / 25_000);
 
 test.each(Array.from({ length: STORIES }, (_, n) => SEED + n))(
-  'the promises hold through the long story of seed %i',
+  'the invariants hold through the long story of seed %i',
   async (seed) => {
     expect(await playStory(seed, 30)).toBeGreaterThan(5);
   },

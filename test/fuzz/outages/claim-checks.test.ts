@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { Claim } from '../../../src/core/chat/claims.ts';
 import { checkClaim, type History } from './claim-checks.ts';
 
-/** While the cards are right, no story shows that the judge can object. So it is given wrong claims here. */
+/** While the cards are right, no story shows that the oracle can object. So it is given wrong claims here. */
 
 const [vmid, node] = [101, 'pve1'];
 const copy = { vmid, node, since: 220, lastLine: '100' };

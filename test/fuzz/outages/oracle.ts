@@ -14,7 +14,7 @@ import { GUESTS } from './scenario.ts';
 import { timeOfDay } from './story-world.ts';
 import type { OutageWorld } from './world.ts';
 
-/** The judge compares what the cards claimed with what happened. Of the bot, it knows only the types of the claims. */
+/** The oracle compares what the cards claimed with what happened. Of the bot, it knows only the types of the claims. */
 
 export interface OracleReport {
   readonly violations: readonly string[];

@@ -9,7 +9,7 @@ import { OutageWorld } from './world.ts';
 /** Plays one outage, from a healthy cluster to the last thing that was left to do, and judges its cards. */
 export async function playOutage(scenario: Scenario): Promise<OracleReport> {
   const world = await OutageWorld.open(scenario);
-  // The scenario has used the throws of the seed itself.
+  // The scenario has used the random numbers of the seed itself.
   const random = new SeededRandom(~scenario.seed);
   const person = new Person(world, random);
   try {

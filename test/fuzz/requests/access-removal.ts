@@ -37,7 +37,7 @@ export class AccessRemoval {
     return removal;
   }
 
-  /** Throws a broken promise. Resolves whether the removal has ended a request. */
+  /** Throws a broken invariant. Resolves whether the removal has ended a request. */
   async end(removal: RequestRecord | undefined): Promise<boolean> {
     const { id = 'no removal', startedAt, state } = removal ?? {};
     const { bot, simulator, store } = this.#world;

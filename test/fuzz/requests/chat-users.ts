@@ -4,7 +4,7 @@ import { isWaitingNote } from '../../support/fakes/somebody.ts';
 import type { SlackMessage } from '../../support/platforms/slack.ts';
 import type { StartedRun } from './invariants.ts';
 
-export const STAFF: readonly Name[] = ['alice', 'oscar', 'nina'];
+export const USERS: readonly Name[] = ['alice', 'oscar', 'nina'];
 
 export interface Asked extends Omit<StartedRun, 'result'> {
   readonly id: string;
@@ -87,7 +87,7 @@ export class ChatUsers {
       await clicks(asker, label, () => own.clicks(label, this.card(id, asker)!.message));
       await clicks(asker, `${label}…`, () => own.fills(`${label}…`, { typed: target.id }));
     }
-    for (const other of STAFF.filter((name) => name !== asker)) {
+    for (const other of USERS.filter((name) => name !== asker)) {
       const approves = () => this.#world[other].clicks('Approve', this.card(id, other)!.message);
       if (await clicks(other, 'Approve', approves)) asked.approvers.push(other);
     }

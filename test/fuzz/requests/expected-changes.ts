@@ -95,7 +95,7 @@ function changeKindsIn(simulator: Simulator, random: SeededRandom) {
   } satisfies Record<string, ChangeKind>;
 }
 
-/** Draws a command for up to `most` guests, by a list, a tag or a pool. New aims come first, with those that they need. */
+/** Draws a command for up to `most` guests, by a list, a tag or a pool. New kinds come first, with those that they need. */
 export function randomChange(
   simulator: Simulator,
   random: SeededRandom,

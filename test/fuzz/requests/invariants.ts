@@ -48,7 +48,7 @@ interface NewerCopy {
 export class Invariants {
   readonly #simulator: Simulator;
   readonly #startedRuns: StartedRun[] = [];
-  /** Backups that no job was to expire, each with the number of deeds before it became one. */
+  /** Backups that no job was to expire, each with the number of runs before it became one. */
   readonly #keepsakes = new Map<SimulatedVolume, number>();
   readonly #known = new Set<SimulatedVolume>();
   #newer: NewerCopy[] = [];

@@ -15,7 +15,7 @@ const FORBIDDING = ['cancelled', 'too late', 'changed', 'cancellation forgotten'
 export const SCENARIOS = [...HARMLESS, ...FORBIDDING, 'outlasted'] as const;
 export type Scenario = (typeof SCENARIOS)[number];
 
-/** The time for which a request is asked, what befalls it until then, and the promises about that time. */
+/** The time for which a request is asked, what happens to it until then, and the invariants about that time. */
 export class ScheduledRun {
   readonly option: string;
   /** An older store must also find what was decided in a thread. */
@@ -53,7 +53,7 @@ export class ScheduledRun {
     return !FORBIDDING.some((scenario) => scenario === this.scenario);
   }
 
-  /** Whether the request has ended as its fate makes it end. */
+  /** Whether the request has ended as its scenario makes it end. */
   endedAsExpected(state: string): boolean {
     return this.scenario === 'outlasted' ? this.#wasHeldUp && state === 'failed' : this.mayRun === (state === 'done');
   }
@@ -122,14 +122,14 @@ export class ScheduledRun {
     if (!this.mayRun) await this.#waitUntil(0);
   }
 
-  /** Resolves the broken promises, once the request is over. */
+  /** Resolves the broken invariants, once the request is over. */
   async end(id: string, asker: Name, state: string): Promise<readonly string[]> {
     const { changes, scenario } = this;
     const late = Math.min(...changes) - this.#time;
     const broken: string[] = [];
     if (late < 0) broken.push(`it began ${-late} ms early`);
     if (changes.length > 0 && late > 15 * MINUTE) broken.push(`it began ${late} ms late`);
-    if (changes.length > 0 && !this.mayRun) broken.push(`it ran, although its fate was: ${scenario}`);
+    if (changes.length > 0 && !this.mayRun) broken.push(`it ran, although its scenario was: ${scenario}`);
     broken.push(...this.#begunTooLate().map((subject) => `${subject} was begun after the time on the card`));
     if (this.#messagesAtApproval === undefined) return broken;
     const { slack } = this.#world;

@@ -1,4 +1,4 @@
-/** The same seed gives the same throws (mulberry32). */
+/** The same seed gives the same random numbers (mulberry32). */
 export class SeededRandom {
   #state: number;
 

@@ -53,7 +53,7 @@ export class SequenceChecker {
     return this.#expected.vmids.filter((vmid) => !this.#begun.has(vmid));
   }
 
-  /** Ends the watch, and returns the broken promises. `result` is the last card of a request that began to run. */
+  /** Ends the watch, and returns the broken invariants. `result` is the last card of a request that began to run. */
   end(result?: string): readonly string[] {
     this.#look();
     this.#leave();

@@ -5,7 +5,7 @@ import { requestCardKey } from '../../../src/messages/keys.ts';
 import { Interrupted } from '../../../src/runs/abort-signal.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { AccessRemoval, REMOVAL, readmitEverybody } from './access-removal.ts';
-import { type Asked, ChatUsers, inLine, STAFF } from './chat-users.ts';
+import { type Asked, ChatUsers, inLine, USERS } from './chat-users.ts';
 import { changeInProxmox } from './colleague.ts';
 import { someCommand } from './commands.ts';
 import { type ExpectedChange, tagsOf } from './expected-changes.ts';
@@ -19,7 +19,7 @@ import { openFuzzWorld } from './world.ts';
 /**
  * Three people type random commands into a whole bot and give each request just the approvals that it asks for, while
  * answers get lost, tasks and nodes die, and backup jobs and replication run. Between any two steps of a run a node may
- * fail or return, a backup begin, or a colleague change a guest. The promises are checked after each command.
+ * fail or return, a backup begin, or a colleague change a guest. The invariants are checked after each command.
  * Its nodes and two guests have names that also occur in the bot's sentences.
  * A seed fixes every choice, but not who wins a race. `BASCULE_STORY=1` prints the story as it goes.
  */
@@ -33,7 +33,7 @@ type Fault = (typeof FAULTS)[number];
 const UNDER_WAY: readonly string[] = ['approved', 'running', 'undoing'];
 const DAY = 86_400;
 
-/** Resolves how many runs began. It throws the first broken promise, with all that led to it. */
+/** Resolves how many runs began. It throws the first broken invariant, with all that led to it. */
 export async function playStory(seed: number, steps: number): Promise<number> {
   const { runs } = await play(seed, async (story) => {
     for (let step = 0; step < steps; step++) await story.step(0.25);
@@ -105,7 +105,7 @@ class Story {
     for (let left = random.chance(0.15) ? 2 : 1; left > 0; left--)
       asked.push(
         ...(await this.#users.ask(
-          random.pick(['alice', ...STAFF]),
+          random.pick(['alice', ...USERS]),
           someCommand(this.#commands, this.#world.simulator, random, this.#lastRun),
         )),
       );
@@ -217,7 +217,7 @@ class Story {
   async #playDraw(draw: RandomRequest): Promise<void> {
     const { scheduled, sorts, text, expected } = draw;
     const random = this.#random;
-    const [asked] = await this.#users.ask(random.pick(['alice', ...STAFF]), text, scheduled?.isInThread);
+    const [asked] = await this.#users.ask(random.pick(['alice', ...USERS]), text, scheduled?.isInThread);
     if (!asked) return;
     if (scheduled?.scenario.endsWith('forgotten')) this.#hasForgotten = true;
     const hasTagSpread = this.#spreadTag(text);
@@ -282,7 +282,7 @@ class Story {
     this.#tell(`${asked.map(({ asker, text }) => `${asker}: ${text}`).join(' + ')} [${fault}]`);
     const first = asked[0]!;
     if (scheduled) {
-      this.#tell(`  its fate: ${scheduled.scenario}`);
+      this.#tell(`  its scenario: ${scheduled.scenario}`);
       await this.#users.agree(first);
       if ((await world.store.request(first.id))!.state === 'approved')
         await scheduled.approach(first.id, first.asker, () => expected !== undefined && this.#moveOneOf(expected));
@@ -325,7 +325,7 @@ class Story {
     const write = store.writeStep;
     const strike: Strike = { writes: 0, wantsRestart: false, disarm: () => Object.assign(store, { writeStep: write }) };
     let writes = faultSeed % (2 * plan.steps.length);
-    // The number of writes depends on races, so they get dice of their own.
+    // The number of writes depends on races, so they get a generator of their own.
     const random = new SeededRandom(faultSeed);
     store.writeStep = async (row, audit) => {
       scheduled?.noteStep(row);

@@ -15,7 +15,7 @@ import { withConfusingNames } from '../../support/fakes/confusing-names.ts';
 const decisionsIn = (news: readonly News[]) =>
   news.map(({ kind, severity, phase, unseen, advice }) => [kind, severity, phase, unseen, advice?.id].join()).sort();
 
-/** One watch that lives on, answer by answer; after each it is written down and read back, as over a restart. */
+/** Feeds answers to all detectors. After each, their memory is stored and read back, as over a restart. */
 export class PlainDetectorDriver {
   memory: DetectorMemory = blankDetectorMemory('off');
   limits = DEFAULT_MONITORING_LIMITS;
@@ -38,7 +38,7 @@ export class PlainDetectorDriver {
   }
 }
 
-/** A twin sees the same with nodes named pve, proxmox and backup and guests 404 and 502, and must decide the same. */
+/** Also feeds each answer with nodes named pve, proxmox and backup and guests 404 and 502, and expects the same decisions. */
 export class DetectorDriver extends PlainDetectorDriver {
   readonly #twin = new PlainDetectorDriver();
   #ownMemory = '';

@@ -11,7 +11,7 @@ import { webDriver } from '../../contract/web-driver.ts';
 import { fastBotClock } from './bot-world.ts';
 import { assembleTestBot } from './test-bot.ts';
 
-/** A wire with Alice and Bob on it. */
+/** A chat with Alice and Bob in it. */
 interface ConnectedChat {
   readonly driver: ChatDriver;
   readonly ids: Readonly<Record<Who, string>>;

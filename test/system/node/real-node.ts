@@ -103,12 +103,12 @@ export interface RealNode {
   close(): Promise<void>;
 }
 
-/** The stage is this very machine, whose packages and sources no test may touch. test/system/emulated-node tries those verbs. */
+/** The node is this very machine, whose packages and sources no test may touch. test/system/emulated-node tries those verbs. */
 export const VERBS = ALL_VERBS.filter((verb) => !verb.startsWith('update.'));
 
 const LOCK = '/run/bascule-test.pid';
 
-/** The stage takes accounts, programs and a container of the whole machine: one run at a time, others wait. */
+/** The node takes accounts, programs and a container of the whole machine: one run at a time, others wait. */
 async function alone(): Promise<void> {
   for (;;) {
     try {
@@ -201,7 +201,7 @@ async function made(folder: string, on: 'btrfs' | 'ext4'): Promise<RealNode> {
   };
 }
 
-/** Takes away everything a stage makes, also what one that was killed left behind. */
+/** Takes away everything that `openRealNode` makes, also what a run that was killed left behind. */
 function clear(): void {
   container('remove', String(VMID));
   for (const path of [

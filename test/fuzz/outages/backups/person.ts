@@ -9,7 +9,7 @@ import type { Oracle } from './oracle.ts';
 import { GUESTS, STORAGES } from './scenario.ts';
 import type { BackupWorld } from './world.ts';
 
-/** The person on call asks about backups, gets files back, and tells the judge what came of it. */
+/** The person on call asks about backups, gets files back, and tells the oracle what came of it. */
 export class Person {
   readonly #world: BackupWorld;
   readonly #oracle: Oracle;

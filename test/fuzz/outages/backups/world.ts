@@ -66,7 +66,7 @@ export class BackupWorld extends StoryWorld {
     super(simulator, clock, { ...scenario, pbs: { keep } });
     this.scenario = scenario;
     this.server = server;
-    // The scenario has used the throws of the seed itself.
+    // The scenario has used the random numbers of the seed itself.
     this.random = new SeededRandom(~scenario.seed);
     const { namespace, verifiesAgain } = scenario;
     if (namespace) simulator.world.state.storages.get(STORAGES.server)!.place = { namespace };

@@ -33,7 +33,7 @@ export interface Routine {
   doWhatIsDue(): Promise<void>;
 }
 
-/** Polls are what a story costs. So the bot looks seldom, and more often the nearer a deadline of the judge is. */
+/** Polls are what a story costs. So the bot looks seldom, and more often the nearer a deadline of the oracle is. */
 export class Story {
   readonly oracle: Oracle;
   readonly #world: HangingWorld;

@@ -40,7 +40,7 @@ export class HangingWorld extends StoryWorld {
     super(simulator, clock, { hasWebhooks: scenario.hasWebhooks, onlyWatches: true, pbs: { keep }, pagerUrl });
     this.scenario = scenario;
     this.server = server;
-    // The scenario has used the throws of the seed itself.
+    // The scenario has used the random numbers of the seed itself.
     this.random = new SeededRandom(~scenario.seed);
     const { state, volumes } = simulator.world;
     state.backupJobs.get('cold')!.mode = 'stop';
