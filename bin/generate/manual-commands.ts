@@ -4,16 +4,49 @@ import { type Command, type CommandOption, shownCommandName } from '../../src/co
 import { initStepsFor, type SetupStep } from '../../src/core/site/init-steps.ts';
 import { markdownTable } from './markdown-table.ts';
 
-/** The reference of commands: a table with one line for each, then a section for each with its options. */
+/** What is described together: one command, or a `ct` command and its counterpart for VMs. */
+type Entry = readonly [Command] | readonly [ct: Command, vm: Command];
+
+/** The reference of commands: a table with one line for each entry, then a section for each with its options. */
 export function commandsPage(): string {
-  const overview = markdownTable(['Command', 'What it does', 'Risk', 'Needs `init`'], commands.map(overviewRow));
-  return [overview, ...commands.map(commandSection)].join('\n\n');
+  const counterparts = new Set(commands.map(counterpartForVms));
+  const entries = commands.filter((command) => !counterparts.has(command)).map(entryOf);
+  const overview = markdownTable(['Command', 'What it does', 'Risk', 'Needs `init`'], entries.map(overviewRow));
+  return [overview, ...entries.map(entrySection)].join('\n\n');
 }
 
-function overviewRow(command: Command): readonly string[] {
-  const name = shownCommandName(command);
-  const anchor = name.replaceAll(' ', '-');
-  return [`[\`${name}\`](#${anchor})`, command.summary, command.risk, formatSteps(initStepsFor(command))];
+/** `ct create` and `vm create` work differently, and each has many options of its own. */
+function counterpartForVms({ name }: Command): Command | undefined {
+  if (!name.startsWith('ct ') || name === 'ct create') return undefined;
+  return commands.find((command) => command.name === name.replace('ct ', 'vm '));
+}
+
+function entryOf(command: Command): Entry {
+  const forVms = counterpartForVms(command);
+  return forVms ? [command, forVms] : [command];
+}
+
+const titleOf = (entry: Entry): string => entry.map(shownCommandName).join(', ');
+
+/** Says once what a pair has in common, and keeps both texts where they differ in more than the kind of guest. */
+function describe([first, second]: Entry, textOf: (command: Command) => string | undefined): string {
+  const ct = textOf(first);
+  const vm = second ? textOf(second) : ct;
+  if (ct === vm) return ct ?? '';
+  if (!ct) return vm ? `VMs only: ${vm}` : '';
+  if (!vm) return `Containers only: ${ct}`;
+  if (ct.replaceAll('container', 'VM') === vm) return ct.replaceAll(/container(s?)/g, 'container$1 or VM$1');
+  return `\`ct\`: ${ct}. \`vm\`: ${vm}`;
+}
+
+function overviewRow(entry: Entry): readonly string[] {
+  const names = entry.map((command) => `\`${shownCommandName(command)}\``).join(', ');
+  return [
+    `[${names}](#${titleOf(entry).replaceAll(/,? /g, '-')})`,
+    describe(entry, ({ summary }) => summary),
+    describe(entry, ({ risk }) => risk),
+    describe(entry, (command) => formatSteps(initStepsFor(command))),
+  ];
 }
 
 const formatSteps = (steps: readonly SetupStep[]): string => steps.map((step) => `\`--${step}\``).join(', ');
@@ -30,24 +63,30 @@ export function goalsTable(): string {
   return markdownTable(['You want to', 'Type', 'Needs `init`'], sorted);
 }
 
-function commandSection(command: Command): string {
+function entrySection(entry: Entry): string {
+  const [first, second] = entry;
+  const examples = [...first.examples, ...(second?.examples.slice(0, 1) ?? [])];
   const parts = [
-    `## ${shownCommandName(command)}`,
-    `${command.summary}.`,
-    `\`\`\`\n${command.examples.join('\n')}\n\`\`\``,
+    `## ${titleOf(entry)}`,
+    `${describe(entry, ({ summary }) => summary)}.`,
+    `\`\`\`\n${examples.join('\n')}\n\`\`\``,
   ];
-  const options = Object.entries(command.options).map(([name, option]) => optionRow(name, option));
-  if (options.length > 0) parts.push(markdownTable(['Option', 'Needed', 'What it is'], options));
-  const spellings = otherSpellings(command).map((text) => `\`${text}\``);
+  const names = new Set(entry.flatMap(({ options }) => Object.keys(options)));
+  const rows = [...names].map((name) => optionRow(entry, name));
+  if (rows.length > 0) parts.push(markdownTable(['Option', 'Needed', 'What it is'], rows));
+  const spellings = entry.flatMap(otherSpellings).map((text) => `\`${text}\``);
   if (spellings.length > 0) parts.push(`Also understood: ${spellings.join(', ')}.`);
   return parts.join('\n\n');
 }
 
-function optionRow(name: string, option: CommandOption): readonly string[] {
-  const isRequired = !option.schema.safeParse(undefined).success;
-  let summary = option.summary;
-  if (option.choices) summary += ` (${option.choices.join(', ')})`;
-  return [`\`${name}:\``, isRequired ? 'yes' : '', summary];
+function optionRow(entry: Entry, name: string): readonly string[] {
+  const cell = (textOf: (option: CommandOption) => string) =>
+    describe(entry, ({ options }) => options[name] && textOf(options[name]));
+  return [
+    `\`${name}:\``,
+    cell(({ schema }) => (schema.safeParse(undefined).success ? '' : 'yes')),
+    cell(({ summary, choices }) => (choices ? `${summary} (${choices.join(', ')})` : summary)),
+  ];
 }
 
 /** A command also answers to its name in earlier releases, and to what people type on a node. */
