@@ -27,7 +27,7 @@ export function codeLines(page: string): readonly string[] {
 /** These are the ways to call the program. What follows one of them are its arguments. */
 const CALLS = [
   /bascule/,
-  /npx (?:--no )?bascule/,
+  /npx (?:--no )?(?:-- )?bascule/,
   /npm run (?:--silent )?bascule --/,
   /node (?:src\/main\.ts|bin\/bascule\.cjs)/,
   /docker (?:compose )?(?:run|exec) .*(?: bascule| bin\/bascule\.cjs)/,
