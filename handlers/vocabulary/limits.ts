@@ -12,6 +12,9 @@ const asInHelp = (word: string): string =>
 
 const NAME_THE_GUESTS = cardText`Bascule needs the guests by name, tag or pool. Write web1,web2 or tag:web or pool:staging in place of the guest. ${asCode('{root}list')} shows the guests.`;
 const ROLES_ARE_IN_CONFIG = cardText`Roles are set in the config of Bascule, not from the chat. ${asCode('{root}whoami')} shows yours.`;
+const JOB_EXAMPLE = asCode('{root}replication add GUEST NODE schedule:*/30 rate:50');
+const CHANGE_A_JOB = cardText`Bascule changes the schedule or rate of a job with ${JOB_EXAMPLE}. For other settings, in Proxmox: the guest → Replication.`;
+const NODE_SERVICES = cardText`Bascule does not restart the services of a node. In Proxmox: the node → System. ${asCode('{root}node log NODE UNIT')} shows the log of one.`;
 
 /** These count only where no command explains the whole line. */
 // biome-ignore format: a table reads best with one row on each line
@@ -33,8 +36,8 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('upload|push|scp, edit|write|DELETE {path} !LOST|RESTORE', 'Bascule shows and restores files, but does not upload, edit or delete them. Use your own ssh.'),
   limit('start|REBOOT|SHUTDOWN all|everything', NAME_THE_GUESTS),
   limit('stop|destroy|delete all|everything', cardText`Bascule does this for one guest or node at a time. ${asCode('{root}list')} shows the guests.`),
-  limit('change|edit|modify|limit|throttle REPLICA', cardText`Bascule changes the schedule or rate of a job with ${asCode('{root}replication add GUEST NODE schedule:*/30 rate:50')}. For other settings, in Proxmox: the guest → Replication.`),
-  limit('pveproxy|pvedaemon|pvestatd, REBOOT corosync, REBOOT service|daemon {node}', cardText`Bascule does not restart the services of a node. In Proxmox: the node → System. ${asCode('{root}node log NODE UNIT')} shows the log of one.`),
+  limit('change|edit|modify|limit|throttle REPLICA', CHANGE_A_JOB),
+  limit('pveproxy|pvedaemon|pvestatd, REBOOT corosync, REBOOT service|daemon {node}', NODE_SERVICES),
   limit('renew|order certificate|cert {node}', 'Bascule does not renew the certificate of a node. In Proxmox: the node → System → Certificates.'),
   limit('token|subscription', 'Bascule does not manage API tokens or subscriptions from the chat. Do that in Proxmox.'),
   limit('rebalance|balance', cardText`Bascule does not balance the load. ${asCode('{root}node list')} shows it, and ${asCode('{root}migrate')} moves a guest.`),

@@ -17,6 +17,8 @@ const ABOUT_SPACE =
   'storage space, ct resize, vm resize, disk list, disk add, disk move, disk remove, snapshot delete, backup retention, backup delete, node show';
 const ONLY_NODES_ARE_UPDATED =
   'These update the nodes, not what is inside guests. bascule node update, in a terminal, replaces only the program of Bascule on the nodes.';
+const WHERE_TEMPLATES_ARE =
+  'The bot has no list of templates. In Proxmox: the storage → CT Templates, and the resource tree for templates of guests.';
 
 // biome-ignore format: a table reads best with one row on each line
 export const TOPICS: readonly Topic[] = [
@@ -57,7 +59,7 @@ export const TOPICS: readonly Topic[] = [
   topic('console shell terminal vnc password', 'ssh grant, ssh who', 'The bot has no console. In Proxmox: the guest → Console.'),
   topic('systemctl systemd unit daemon', 'service restart, service log, system list'),
   topic('firewall', 'set, ct show, vm show', 'The bot does not change firewall rules. In Proxmox: Datacenter, the node or the guest → Firewall.'),
-  topic('cloud cloud-init image qcow2 template', 'vm create, ct create, clone', 'The bot has no list of templates. In Proxmox: the storage → CT Templates, and the resource tree for templates of guests.'),
+  topic('cloud cloud-init image qcow2 template', 'vm create, ct create, clone', WHERE_TEMPLATES_ARE),
   topic('iso', 'vm create, ct create', 'The bot installs from no ISO. In Proxmox: the storage → ISO Images, then Create VM.'),
 ];
 
