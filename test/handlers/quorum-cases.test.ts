@@ -8,7 +8,7 @@ import type { ReadCommand, ReadContext } from '../../src/core/commands/command.t
 import type { QuorumFacts } from '../../src/core/node-program/nodes.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { noAlerts, parse } from '../support/views/call-command.ts';
-import { type CommandScene, cases, contextOf, typed } from '../support/views/command-cases.ts';
+import { type CommandScene, contextOf, expectOutcome, type Row, typed } from '../support/views/command-cases.ts';
 import { fakeNodes, quorumFacts } from '../support/views/fake-nodes.ts';
 import { all, around, failure, type Given, ssh, world } from './checks/tables/given.ts';
 
@@ -56,7 +56,6 @@ test.for<[string, number, number[], Partial<Membership>?]>([
   expect(nodesThatMayFail(membershipOf(votes, more))).toBe(spare);
 });
 
-// biome-ignore format: this is a table
 test.for<[name: string, fatal: boolean, says: RegExp, layout: string, votes: number[], more?: Partial<Membership>]>([
   ['equal halves', true, /link A–B fails, both sides lose/, '12 34', FOUR],
   ['equal thirds', true, /A, B, C fail, all sides lose/, '1 2 3', [1, 1, 1]],
@@ -70,7 +69,10 @@ test.for<[name: string, fatal: boolean, says: RegExp, layout: string, votes: num
   ['halves whose QDevice is away', true, /both sides lose/, '12 34', FOUR, device(false)],
   ['a site and the other nodes', false, /without a site keeps/, '1 9', FOUR],
 ])('a cut between %s is fatal: %s', ([, fatal, says, layout, votes, more]) => {
-  expect(forecastLinkCut(membershipOf(votes, more), sitesOf(layout))).toMatchObject({ fatal, says: expect.stringMatching(says) });
+  expect(forecastLinkCut(membershipOf(votes, more), sitesOf(layout))).toMatchObject({
+    fatal,
+    says: expect.stringMatching(says),
+  });
 });
 
 test.for<[string, RegExp, number[], Partial<Membership>]>([
@@ -130,14 +132,12 @@ const usual = all(votes(FOUR), corosync());
 const [ASKED, NEXT, UNCHECKED] = [/^Asked ovh1/, /^Next/, /links are not checked/];
 
 // biome-ignore format: this is a table
-cases('quorum', ask, usual, [
-  ['is brief when all is well', { title: /^Quorum OK, can lose 1/, tone: 'good', nodes: 'any', summary: '4 of 4 votes, 3 needed. No QDevice.', lines: [], details: [ASKED, /3 needed; flags none$/], table: undefined }],
+test.each<Row>([
   ['names heavy nodes', { summary: /\(ovh2 has 2\)/ }, votes([1, 2, 1, 1])],
   ['has nothing to add for a host alone', { tone: 'good', title: /alone/, summary: /needed\.$/, lines: [] }, votes([1]), noSsh],
   ['warns of a node that is down, even with one to spare', { tone: 'warning', summary: /Unreachable: ovh5\./, advice: { id: 'start-node', needs: ['ovh5'] } }, votes([1, 1, 1, 1, -1])],
   ['warns of a node that is cut off', { tone: 'warning', lines: [/Cut off: ovh4/, NEXT], advice: { id: 'check-network', needs: ['ovh4'] } }, votes(FOUR, { cutOff: ['ovh4'] })],
   ['says when votes are assumed', { lines: [/assumed/] }, votes(FOUR, { votesKnown: false })],
-  ['is lost with half of the votes', { tone: 'bad', title: /^NO quorum:/, lines: [/Nothing can be changed/, /Only ovh1/, NEXT], advice: { id: 'check-network', needs: [] } }, votes([1, 1, -1, -1]), noSsh, sites('12 34')],
   ['speaks only for a node that is isolated', { title: /^ovh1 has NO/ }, votes([1, -1]), noSsh],
   ['does not call a host alone isolated', { title: /^NO quorum:/ }, votes([1], { quorate: false }), noSsh],
   ['is lost if corosync blocks', { tone: 'bad', lines: [/blocks/, NEXT] }, corosync({ blocked: true })],
@@ -161,7 +161,6 @@ cases('quorum', ask, usual, [
   ['does not deny one that is unknown', { summary: /unknown/ }, votes(FOUR, { qdeviceUnknown: true })],
   ['does not deny one on the word of one node', { summary: /knows of no/ }, votes(FOUR, { qdeviceUnconfirmed: true }), noSsh],
   ['denies one on the word of corosync', { summary: /No QDevice/ }, votes(FOUR, { qdeviceUnconfirmed: true })],
-  ['lists the votes on request', { details: [ASKED, /^Corosync/], table: { columns: ['Node', 'Votes', 'QDevice'], rows: [['10.0.0.2 (asked)', '1', '-']] } }, details, corosync({ members: members.slice(1, 2) })],
   ['says on request that SSH would show more', { details: [ASKED, /SSH/] }, details, noSsh],
   ['says on request why the node failed', { details: [ASKED, /ovh1: timeout/] }, details, silent],
   ['otherwise says only that the links are unknown', { title: /lose 1 more/, lines: [/links is unknown/], details: [ASKED] }, silent],
@@ -169,7 +168,49 @@ cases('quorum', ask, usual, [
   ['skips a node of the config without SSH', { asked: ['ovh2'], lines: [] }, sites('92134')],
   ['asks another if that one is down', { asked: ['ovh1', 'ovh2'], details: [ASKED, /on ovh2/] }, sites('1234'), votes([-1, 1, 1, 1])],
   ['asks one node without sites', { asked: ['ovh1'] }],
-]);
+])('quorum %s', (_name, expected, ...given) => expectOutcome(ask, expected, usual, ...given));
+
+test('quorum is brief when all is well', () =>
+  expectOutcome(
+    ask,
+    {
+      title: /^Quorum OK, can lose 1/,
+      tone: 'good',
+      nodes: 'any',
+      summary: '4 of 4 votes, 3 needed. No QDevice.',
+      lines: [],
+      details: [ASKED, /3 needed; flags none$/],
+      table: undefined,
+    },
+    usual,
+  ));
+
+test('quorum is lost with half of the votes', () =>
+  expectOutcome(
+    ask,
+    {
+      tone: 'bad',
+      title: /^NO quorum:/,
+      lines: [/Nothing can be changed/, /Only ovh1/, NEXT],
+      advice: { id: 'check-network', needs: [] },
+    },
+    usual,
+    votes([1, 1, -1, -1]),
+    noSsh,
+    sites('12 34'),
+  ));
+
+test('quorum lists the votes on request', () =>
+  expectOutcome(
+    ask,
+    {
+      details: [ASKED, /^Corosync/],
+      table: { columns: ['Node', 'Votes', 'QDevice'], rows: [['10.0.0.2 (asked)', '1', '-']] },
+    },
+    usual,
+    details,
+    corosync({ members: members.slice(1, 2) }),
+  ));
 
 /** Each list has the peers that one link does not reach. */
 const links = (cuts: number[][], peers = [2, 3, 4], more: Partial<QuorumFacts> = {}) =>
@@ -197,8 +238,7 @@ function alerted(...news: object[]): Given {
 const LAST_SEEN = /Link 1, as last seen/;
 
 // biome-ignore format: this is a table
-cases('quorum', ask, usual, [
-  ['names the peer of a link by its address', { tone: 'warning', title: /1 link DOWN/, lines: [/link 1 .* and ovh3\./, /repair link 1/], advice: { id: 'repair-link', needs: [] } }, links([[], [3]])],
+test.each<Row>([
   ['names two of three peers', { lines: [/and ovh2, ovh3\./, NEXT] }, links([[], [2, 3]])],
   ['names the only peer', { lines: [/and ovh2\./, NEXT] }, links([[], [2]], [2])],
   ['sums up all peers that are reached otherwise', { lines: [/every other node/, NEXT] }, links([[4], [2, 3, 4]])],
@@ -213,4 +253,17 @@ cases('quorum', ask, usual, [
   ['forgets a link that is up again', { lines: [] }, alerted(down(1), { ...down(1), kind: 'link-up', phase: 'ends' })],
   ['ignores other alerts', { lines: [] }, alerted({ ...down(1), kind: 'node-down' })],
   ['answers if the alerts cannot be read', { title: /^Quorum OK/ }, around({ alerts: { ...noAlerts, list: async () => failure() } })],
-]);
+])('quorum %s', (_name, expected, ...given) => expectOutcome(ask, expected, usual, ...given));
+
+test('quorum names the peer of a link by its address', () =>
+  expectOutcome(
+    ask,
+    {
+      tone: 'warning',
+      title: /1 link DOWN/,
+      lines: [/link 1 .* and ovh3\./, /repair link 1/],
+      advice: { id: 'repair-link', needs: [] },
+    },
+    usual,
+    links([[], [3]]),
+  ));

@@ -1,9 +1,9 @@
-import { expect } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import type { Defaults } from '../../src/core/site/house-rules.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
 import { defaults } from '../support/views/call-command.ts';
-import { planCases, typed } from '../support/views/command-cases.ts';
+import { expectPlan, type Row, typed } from '../support/views/command-cases.ts';
 import { card } from '../support/views/fake-cluster-reader.ts';
 import { fakeGrant, withGrants } from '../support/views/fake-grants.ts';
 import { all, answering, around, type Given, guest, hidden, off, ssh, underHa, world } from './checks/tables/given.ts';
@@ -26,22 +26,47 @@ const PLANNED = { refused: false };
 const stopped = guest(103, { status: 'stopped' });
 
 // biome-ignore format: this is a table
-planCases('set', usual, [
+test.each<Row>([
   ['needs a setting', { refused: 'bad-input' }],
   ['needs the node of the guest', { refused: 'unavailable', what: /not changed/ }, typed({ tags: 'a' }), off('ovh1')],
   ['is tied to this very guest', { intent: { node: 'ovh1' }, target: { identity: 'BC:24:11:00:01:03', protected: false }, reserves: [], dangers: [] }, typed({ tags: 'a' })],
   ['does not need that right for a pool', PLANNED, typed({ pool: 'web' }), without('VM.Config.Options')],
   ['shows a single change as the summary', { title: /^Change tags of/, preview: { summary: /added: a$/, lines: [] }, result: { lines: [/added: a$/], offers: undefined } }, typed({ tags: 'a' })],
-  ['shows several changes as equals', { title: /tags, start at boot and pool/, preview: { lines: [/added/, /boot: yes → no/, /none → web/, /rights/] }, result: { lines: [/added/, /boot/, /Pool/] } }, typed({ tags: 'a', onboot: 'no', pool: 'web' })],
-  ['switches the start at boot on without a danger', { sent: [{ onboot: '1' }], steps: [{ call: { replaces: { value: '0' } } }], dangers: [], facts: [], preview: { summary: /yes$/ } }, typed({ onboot: 'yes' }), guest(103, { onboot: false })],
   ['switches it off for a stopped guest without a danger', { sent: [{ onboot: '0' }], steps: [{ call: { replaces: { value: '1' } } }], dangers: [] }, typed({ onboot: 'no' }), stopped],
   ['says that HA ignores it', { preview: { lines: [/^HA: .*ignores/] } }, typed({ onboot: 'no' }), underHa(103)],
-]);
+])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, ...given));
+
+test('set shows several changes as equals', () =>
+  expectPlan(
+    'set',
+    {
+      title: /tags, start at boot and pool/,
+      preview: { lines: [/added/, /boot: yes → no/, /none → web/, /rights/] },
+      result: { lines: [/added/, /boot/, /Pool/] },
+    },
+    usual,
+    typed({ tags: 'a', onboot: 'no', pool: 'web' }),
+  ));
+
+test('set switches the start at boot on without a danger', () =>
+  expectPlan(
+    'set',
+    {
+      sent: [{ onboot: '1' }],
+      steps: [{ call: { replaces: { value: '0' } } }],
+      dangers: [],
+      facts: [],
+      preview: { summary: /yes$/ },
+    },
+    usual,
+    typed({ onboot: 'yes' }),
+    guest(103, { onboot: false }),
+  ));
 
 const tags = (old: string, edit: string) => all(setting('tags', old), typed({ tags: edit }));
 
 // biome-ignore format: this is a table
-planCases('set', usual, [
+test.each<Row>([
   ['keeps the order of tags, and shows them sorted', { sent: [{ tags: 'z;y;x;a' }], preview: { details: [/: a, x, y, z$/] } }, tags('z, y x;', 'a')],
   ['says that no tag is left', { facts: [/none$/], result: { lines: [/removed: a$/] } }, tags('a', '-a')],
   ['swaps one tag for another', { intent: { tags: { added: ['b'], removed: ['a'] } } }, tags('a', 'b,-a')],
@@ -49,12 +74,12 @@ planCases('set', usual, [
   ['says so if there are none', { refused: 'not-found', next: /no tags/ }, tags('', '-c')],
   ['asks for the reason of an exception', { refused: 'bad-input', next: /reason:…/ }, tags('', 'except-swap')],
   ['refuses a registered tag', { refused: 'no-privilege' }, tags('', 'paid'), world({ tagRules: { registered: ['paid'] } })],
-]);
+])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, ...given));
 
 const notes = (description: string, edit: string) => all(guest(103, { description }), typed({ notes: edit }));
 
 // biome-ignore format: this is a table
-planCases('set', usual, [
+test.each<Row>([
   ['writes the first notes without a danger', { sent: [{ description: 'a' }], dangers: [], preview: { summary: /^Notes: .?a/ } }, notes('', 'a')],
   ['counts the deleted lines that have text', { risks: [{ says: /2 lines/ }], preview: { summary: 'Notes: none' } }, notes('one\n  \n\ntwo', 'none')],
   ['adds what is only part of a line', { sent: [{ description: 'abc\n\nb' }], preview: { summary: /^Added/ } }, notes('abc', '+b')],
@@ -67,14 +92,14 @@ planCases('set', usual, [
   ['shows 60 characters once', { preview: { summary: /x{60}/, details: undefined } }, notes('', 'x'.repeat(60))],
   ['shows longer notes whole in the details', { preview: { summary: /…/, details: [/x{61}/] } }, notes('', 'x'.repeat(61))],
   ['does so beside another change too', { preview: { details: [/x{61}/] } }, notes('', 'x'.repeat(61)), typed({ onboot: 'no' })],
-]);
+])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, ...given));
 
 const pool = (from: string | undefined, to: string) => all(guest(103, { pool: from }), typed({ pool: to }));
 const movesTo = (to: string) => ({ intent: { pool: { to } } });
 const elevenPools = all(...[...'kjihgfedcba'].map((name, index) => guest(300 + index, { pool: name })));
 
 // biome-ignore format: this is a table
-planCases('set', usual, [
+test.each<Row>([
   ['leaves a pool', { dangers: [], preview: { summary: /web → none$/, lines: [/rights/] } }, pool('web', 'None')],
   ['takes a pool whose name begins with none', movesTo('nonessential'), pool('web', 'nonessential'), world({ pools: ['nonessential'] })],
   ['takes a pool whose name ends with none', movesTo('ha-none'), pool('web', 'ha-none'), world({ pools: ['ha-none'] })],
@@ -93,7 +118,7 @@ planCases('set', usual, [
   ['does not deny a pool that it cannot see', lacks('Pool.Audit', '/pool/x'), pool('web', 'x'), without('Pool.Audit')],
   ['offers the first ten pools', { refused: 'not-found', next: /as a, b, .* j, or/ }, pool(undefined, 'x'), elevenPools],
   ['offers no pool of a hidden guest', { next: /^create/ }, pool(undefined, 'x'), guest(110, { pool: 'web' }), hidden(110)],
-]);
+])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, ...given));
 
 const [OLD, NEW] = ['10.1.0.103', '10.1.0.240'];
 const V4 = `ip=${OLD}/24,gw=10.1.0.1`;
@@ -131,7 +156,7 @@ const NO_CARD = { refused: 'conflict', why: /no network card/ };
 const AWAITS_NOTHING = { steps: [expect.not.objectContaining({ settle: expect.anything() })] };
 
 // biome-ignore format: this is a table
-planCases('set', all(usual, net(V4)), [
+test.each<Row>([
   ['needs a network card', NO_CARD, moved, world({ settings: {} })],
   ['needs it on a bridge', NO_CARD, moved, setting('net0', 'name=eth0')],
   ['takes a container of a known system', PLANNED, moved, setting('ostype', 'debian')],
@@ -160,11 +185,10 @@ planCases('set', all(usual, net(V4)), [
   ['sees no change in a card that is set as typed', UNCHANGED, net(BOTH), typed({ address6: 'FD00::3' })],
   ['names the leased IPv4 address that is left', { facts: expect.arrayContaining([expect.stringMatching(/use 10.1.0.77$/)]) }, leased, moved],
   ['names the leased IPv6 address that is left', { facts: [/use fd00::77$/] }, leased, typed({ address6: 'none' })],
-]);
+])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, net(V4), ...given));
 
 // biome-ignore format: this is a table
-planCases('set', all(usual, net(V4), stopped, moved), [
-  ['offers to update a site of the old address', { dangers: ['sites-left'], result: { lines: [/^Address/, /s0.example.org/], offers: [{ options: { domain: 's0.example.org', vmid: '103', port: '80' } }] } }, sites([OLD, 103])],
+test.each<Row>([
   ['counts sites without a guest, and offers three', { result: { offers: [{}, {}, {}] } }, sites([OLD], [OLD], [OLD], [OLD])],
   ['takes an address to which its own site leads', { dangers: [] }, sites([NEW, 103])],
   ['warns of one to which another site leads', { dangers: ['address-still-routed'] }, sites([NEW, 110])],
@@ -177,4 +201,21 @@ planCases('set', all(usual, net(V4), stopped, moved), [
   ['ignores access without the jump host', { dangers: [] }, access(OLD, { jump: undefined })],
   ['warns if the guest is one of the DNS servers', { dangers: ['nameserver-left'] }, ct({ nameserver: `10.1.0.53 ${OLD}` })],
   ['does without a DNS server', { dangers: [] }, ct({ nameserver: undefined })],
-]);
+])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, net(V4), stopped, moved, ...given));
+
+test('set offers to update a site of the old address', () =>
+  expectPlan(
+    'set',
+    {
+      dangers: ['sites-left'],
+      result: {
+        lines: [/^Address/, /s0.example.org/],
+        offers: [{ options: { domain: 's0.example.org', vmid: '103', port: '80' } }],
+      },
+    },
+    usual,
+    net(V4),
+    stopped,
+    moved,
+    sites([OLD, 103]),
+  ));

@@ -1,11 +1,11 @@
-import { describe, expect } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { ArchiveGap } from '../../../src/core/backups/archive-source.ts';
 import { GIB, job, prunable } from '../../support/views/fake-cluster-reader.ts';
 import { fileVersion } from '../../support/views/fake-files.ts';
 import { among, failing, has, lacks, refused, silent, without } from '../../support/views/outcomes.ts';
 import {
   BOUND,
-  cases,
+  expectFileOutcome,
   hoursAgo,
   LIVE,
   listingOf,
@@ -15,6 +15,7 @@ import {
   onServer,
   PATH,
   pbsName,
+  type Row,
   restore,
   type Scene,
   storage,
@@ -43,7 +44,7 @@ describe('a restore from a snapshot', () => {
       ],
     },
   });
-  cases(restore, {}, [
+  test.each<Row>([
     [
       'saves a copy that only root can read',
       {},
@@ -192,12 +193,11 @@ describe('a restore from a snapshot', () => {
     ],
     ['needs a version', { typed: { from: undefined } }, refused('bad-input', 'No version')],
     ...['current', 'live', 'NOW'].map(
-      (from) =>
-        [
-          `takes ${from} for the current version`,
-          { typed: { from } },
-          refused('bad-input', 'current version'),
-        ] as const,
+      (from): Row => [
+        `takes ${from} for the current version`,
+        { typed: { from } },
+        refused('bad-input', 'current version'),
+      ],
     ),
     [
       'takes the own node before the name, in any case',
@@ -249,7 +249,7 @@ describe('a restore from a snapshot', () => {
       { typed: { from: 'latest' }, noSsh: ['ovh3'] },
       { preview: { lines: among(has('newer version: ovh3')) } },
     ],
-  ]);
+  ])('%s', (_name, ...row) => expectFileOutcome(restore, ...row));
 });
 
 describe('a restore from a replica', () => {
@@ -265,7 +265,7 @@ describe('a restore from a replica', () => {
       ],
     },
   };
-  cases(restore, { typed: { from: 'ovh3:old' }, replica: [LIVE, theirs] }, [
+  test.each<Row>([
     [
       'travels as an archive, whose hash is approved',
       mounted({}),
@@ -321,7 +321,9 @@ describe('a restore from a replica', () => {
       refused('conflict', 'earlier release', 'rpool/103@keep'),
     ],
     ['passes other refusals on', { ...lost, nodes: { measureArchive: silent } }, refused('unavailable', 'no answer')],
-  ]);
+  ])('%s', (_name, scene, expected) =>
+    expectFileOutcome(restore, scene, expected, { typed: { from: 'ovh3:old' }, replica: [LIVE, theirs] }),
+  );
 });
 
 describe('a restore from a backup', () => {
@@ -343,7 +345,7 @@ describe('a restore from a backup', () => {
   });
   const snapshots = { listing: { unopened: [unopened('new', 1), unopened('near', 25), unopened('far', 90)] } };
   const vzdump = { backups: [VZDUMP], typed: { from: VZDUMP_NAME } };
-  cases(restore, { backups: [onServer(24)], typed: { from: pbsName(24) } }, [
+  test.each<Row>([
     [
       'gives a file its owner, mode and time',
       { typed: REPLACE },
@@ -481,13 +483,15 @@ describe('a restore from a backup', () => {
       { ...vzdump, nodes: { opensAnyStorage: async () => false } },
       refused('conflict', 'too old'),
     ],
-  ]);
+  ])('%s', (_name, scene, expected) =>
+    expectFileOutcome(restore, scene, expected, { backups: [onServer(24)], typed: { from: pbsName(24) } }),
+  );
 });
 
 describe('a restore into a bind mount', () => {
   const oldProgram = { nodes: { opensBindMounts: async () => false } };
   const accepted = { steps: ['restore'] };
-  cases(restore, mounted(BOUND), [
+  test.each<Row>([
     ['takes a snapshot', {}, accepted],
     ['takes one that is named with its node', { typed: { from: 'ovh1:old' } }, accepted],
     ['takes no replica', { typed: { from: 'ovh3:old' } }, refused('unavailable', 'No replica or backup')],
@@ -514,5 +518,5 @@ describe('a restore into a bind mount', () => {
       { ...oldProgram, ...mounted({}, { ...BOUND, mountpoint: '/srv/app' }, { mountpoint: '/sr' }) },
       refused('unavailable', '(mp1)'),
     ],
-  ]);
+  ])('%s', (_name, scene, expected) => expectFileOutcome(restore, scene, expected, mounted(BOUND)));
 });

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect } from 'vitest';
 import { searchVersions } from '../../../handlers/file/versions/by-time.ts';
 import type { FilePath } from '../../../src/core/backups/archive-source.ts';
 import type { Backup } from '../../../src/core/backups/backups.ts';
@@ -166,14 +166,15 @@ export const search = asking(async (guest, path, context) => {
   return { ...found, names: found.versions.map(({ name }) => name), missing: asStrings(found.missing) };
 });
 
-/** Each row says what `ask` makes of a scene. It names only the parts of the answer or refusal that it is about. */
-export function cases<S extends Scene>(
+export type Row<S = Scene> = [name: string, scene: S, expected: unknown];
+
+/** `expected` names only the parts of the answer or refusal that matter. `scene` is laid over `usual`. */
+export async function expectFileOutcome<S extends Scene>(
   ask: (scene: S) => Promise<unknown>,
-  usual: NoInfer<S>,
-  rows: readonly (readonly [string, NoInfer<S>, unknown])[],
-): void {
-  test.each(rows)('%s', async (_sentence, scene, expected) => {
-    const outcome = await orRefusal(() => ask({ ...usual, ...scene, typed: { ...usual.typed, ...scene.typed } }));
-    expect({ outcome }).toMatchObject({ outcome: expected });
-  });
+  scene: NoInfer<S>,
+  expected: unknown,
+  usual: Scene = {},
+): Promise<void> {
+  const outcome = await orRefusal(() => ask({ ...usual, ...scene, typed: { ...usual.typed, ...scene.typed } }));
+  expect({ outcome }).toMatchObject({ outcome: expected });
 }

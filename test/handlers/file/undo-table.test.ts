@@ -8,7 +8,18 @@ import { commandNamed, parse } from '../../support/views/call-command.ts';
 import { NOW } from '../../support/views/fake-cluster-reader.ts';
 import { restoredBefore } from '../../support/views/fake-files.ts';
 import { among, describePlan, has, refused, without } from '../../support/views/outcomes.ts';
-import { cases, contextOf, hoursAgo, old, onServer, PATH, pbsName, planRestore, type Scene } from './table.ts';
+import {
+  contextOf,
+  expectFileOutcome,
+  hoursAgo,
+  old,
+  onServer,
+  PATH,
+  pbsName,
+  planRestore,
+  type Row,
+  type Scene,
+} from './table.ts';
 
 /** The restore r-7 replaced the file an hour ago. */
 interface UndoScene extends Scene {
@@ -41,7 +52,7 @@ describe('file undo', () => {
   const folder = { restoredIn: { versions: [old({ type: 'directory' })] } };
   const oldProgram = { nodes: { undoChecksFolders: async () => false } };
   const otherCall = { cluster: 'off', node: 'ovh1', verb: 'file.undo', args: { vmid: 103, run: 'r-1' } } as const;
-  cases(undo, {}, [
+  test.each<Row<UndoScene>>([
     [
       'brings the kept version back',
       { run: { steps: [stepWith({ result: { back: '/a', aside: '/b' } })] } },
@@ -118,7 +129,7 @@ describe('file undo', () => {
       { request: { state: 'failed' }, step: { state: 'failed' } },
       refused('conflict', 'nothing to undo'),
     ],
-  ]);
+  ])('%s', (_name, ...row) => expectFileOutcome(undo, ...row));
 
   test.each([
     ['-r7', '-r7'],

@@ -1,10 +1,11 @@
-import { planCases, typed } from '../../support/views/command-cases.ts';
+import { test } from 'vitest';
+import { expectPlan, type Row, typed } from '../../support/views/command-cases.ts';
 import { createTask } from '../../support/views/killed-create.ts';
-import { all, guest, underHa, world } from '../checks/tables/given.ts';
+import { guest, underHa, world } from '../checks/tables/given.ts';
 
 const runs = (type: string, vmid = 103) => world({ tasks: [{ ...createTask(vmid, type), exit: undefined }] });
 
-planCases('ct reboot', all(typed({ vmid: '103', force: 'yes' })), [
+test.each<Row>([
   ['with force stops and starts', { steps: [{ name: 'stop' }, { name: 'start' }], dangers: [] }],
   ['with force takes no timeout', { refused: 'bad-input' }, typed({ timeout: '2m' })],
   ['names the task of somebody else', { risks: [{ says: /root@pam.*task stop id:\w+$/ }] }, runs('vzshutdown')],
@@ -12,4 +13,6 @@ planCases('ct reboot', all(typed({ vmid: '103', force: 'yes' })), [
   ['names the task behind a lock', { why: /root@pam.*locked/ }, runs('vzdump'), guest(103, { lock: 'backup' })],
   ['ignores an open console', { dangers: [] }, runs('vncproxy')],
   ['ignores the task of another guest', { dangers: [] }, runs('vzshutdown', 104)],
-]);
+])('ct reboot %s', (_name, expected, ...given) =>
+  expectPlan('ct reboot', expected, typed({ vmid: '103', force: 'yes' }), ...given),
+);

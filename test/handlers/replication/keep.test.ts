@@ -9,7 +9,7 @@ import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { isUrgent, passesWorkInPlace } from '../../../src/runs/queue.ts';
 import { commandNamed, planContext, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { planCases, typed } from '../../support/views/command-cases.ts';
+import { expectPlan, type Row, typed } from '../../support/views/command-cases.ts';
 import { job } from '../../support/views/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/views/fake-nodes.ts';
 import {
@@ -83,8 +83,7 @@ describe('the plan to keep lost changes', () => {
     ['does not try that where Proxmox has no such setting', 'pause-103-0', balanced, placed({ autoRebalance: undefined })],
     ['does not exempt it twice', 'pause-103-0', balanced, placed({ autoRebalance: false })],
     ['stops the failback under a rule that it cannot read', 'pause-103-0 failback-103', placed({ unknown: 'a new rule' })],
-    ['holds a guest that would take it along', 'pause-103-0 failback-103 failback-150',
-      prefersOld, guest(150), ruled(150, { ovh3: 2, ovh1: 1 }), placed({ together: ['ct:150'] })],
+    ['holds a guest that would take it along', 'pause-103-0 failback-103 failback-150', prefersOld, guest(150), ruled(150, { ovh3: 2, ovh1: 1 }), placed({ together: ['ct:150'] })],
     ['disables all jobs before it turns to HA', 'pause-103-0 pause-150-0 failback-103', prefersOld, secondGuest(0)],
     ['leaves a job alone that has always copied to the node', 'pause-103-0', secondGuest(1)],
     ['leaves a hidden guest alone', 'pause-103-0', secondGuest(0), hidden(150)],
@@ -220,12 +219,10 @@ test('a disabled job whose target does not list its disks is not enabled without
 });
 
 // biome-ignore format: this is a table
-planCases('replication keep', all(failedOver, typed({ node: 'ovh3' })), [
+test.each<Row>([
   ['is about the guest if there is one', { target: { kind: 'guest', vmid: 103 }, locks: [/103/], notes: undefined, steps: [{ observes: { nodes: ['ovh3'], vmids: [103] } }] }],
   ['is about the node if there are two', { target: { kind: 'node', id: 'ovh3' }, locks: [/103/, /150/] }, secondGuest(0)],
   ['takes only the guests that were named', { intent: { vmids: [150], jobs: ['150-0'] } }, secondGuest(0), typed({ vmid: '150' })],
-  ['names the jobs that it disables', { preview: { lines: [/keep it offline/], dangers: [{ code: 'caution', says: /103-0/ }] }, result: { lines: expect.arrayContaining([expect.stringMatching(/103-0 is disabled/)]) } }],
-  ['names none if it only holds HA', { preview: { dangers: expect.not.arrayContaining([expect.objectContaining({ says: expect.stringMatching(/disables replication/) })]) }, result: { lines: expect.not.arrayContaining([expect.stringMatching(/is disabled/)]) } }, prefersOld, itsJob({ disabled: true })],
   ['promises nothing without a last look', { result: { tone: 'warning', title: /NOT all safe/ } }],
   ['disables the job even if HA cannot be read', { intent: { jobs: ['103-0'], holds: [] } }, unanswered('haPlacements')],
   ['warns of a removal that it cannot stop', { notes: [/pvesr delete 103-0/] }, secondGuest(0), itsJob({ removing: true })],
@@ -234,7 +231,37 @@ planCases('replication keep', all(failedOver, typed({ node: 'ovh3' })), [
   ['has nothing to do twice', { refused: 'conflict' }, itsJob({ disabled: true })],
   ['cannot hold HA without SSH', { refused: 'unavailable' }, prefersOld, itsJob({ disabled: true }), around({ nodes: fakeNodes([]) })],
   ['offers the nodes if the name is unknown', { next: /node:ovh1/ }, typed({ node: 'ovh9' })],
-]);
+])('replication keep %s', (_name, expected, ...given) =>
+  expectPlan('replication keep', expected, failedOver, typed({ node: 'ovh3' }), ...given),
+);
+
+test('replication keep names the jobs that it disables', () =>
+  expectPlan(
+    'replication keep',
+    {
+      preview: { lines: [/keep it offline/], dangers: [{ code: 'caution', says: /103-0/ }] },
+      result: { lines: expect.arrayContaining([expect.stringMatching(/103-0 is disabled/)]) },
+    },
+    failedOver,
+    typed({ node: 'ovh3' }),
+  ));
+
+test('replication keep names none if it only holds HA', () =>
+  expectPlan(
+    'replication keep',
+    {
+      preview: {
+        dangers: expect.not.arrayContaining([
+          expect.objectContaining({ says: expect.stringMatching(/disables replication/) }),
+        ]),
+      },
+      result: { lines: expect.not.arrayContaining([expect.stringMatching(/is disabled/)]) },
+    },
+    failedOver,
+    typed({ node: 'ovh3' }),
+    prefersOld,
+    itsJob({ disabled: true }),
+  ));
 
 test('with the guest’s new node away too, the result asks for that node first, as the alert does', async () => {
   const bothAway = afterFailover(itsJob({ disabled: true }), off('ovh1'));

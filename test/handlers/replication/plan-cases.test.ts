@@ -1,7 +1,14 @@
-import { expect } from 'vitest';
+import { expect, test } from 'vitest';
 import { ONLY_BY_HAND, whyCannotReplicate } from '../../../handlers/replication/jobs/obstacle.ts';
 import { assertNoOldDisks, findNewerData } from '../../../handlers/replication/safeguards/newer-data.ts';
-import { type CommandScene, cases, contextOf, planCases, typed } from '../../support/views/command-cases.ts';
+import {
+  type CommandScene,
+  contextOf,
+  expectOutcome,
+  expectPlan,
+  type Row,
+  typed,
+} from '../../support/views/command-cases.ts';
 import {
   all,
   answering,
@@ -33,8 +40,7 @@ const gone =
   };
 
 // biome-ignore format: this is a table
-planCases('replication run', theJob, [
-  ['copies from the node of the guest', { ...FOUND, title: /^Run/, refusal: /not run$/, guards: ['replication:103-0'], locks: [/103/], dangers: [], facts: [LAST_COPY, 'Took: 4 s'], preview: { lines: [/ovh3/] }, result: { lines: [/ovh3/] } }],
+test.each<Row>([
   ['shows the policies the tags and pool of the guest', { target: { kind: 'replication', id: '103-0', vmid: 103, tags: ['a', 'b'], pool: 'web' } }, guest(103, { tags: ['b', 'a'], pool: 'web' })],
   ['leaves an empty pool out of the fingerprint', { target: expect.not.objectContaining({ pool: '' }) }, guest(103, { pool: '' })],
   ['finds a job by its vmid', FOUND, typed({ job: '103' }), otherJob('110-0')],
@@ -58,28 +64,71 @@ planCases('replication run', theJob, [
   ['waits half an hour at most', waits(1800), state({ duration: 1000 })],
   ['shows past failures', { facts: [/never/, /^Failed: 2 times: .*broken/] }, state({ lastSync: 0, duration: 0, failCount: 2, error: 'broken' })],
   ['says that the last copy is unknown', { facts: ['Last copy: unknown'] }, world({ broken: { replicationState: 'timeout' } })],
-]);
+])('replication run %s', (_name, expected, ...given) => expectPlan('replication run', expected, theJob, ...given));
 
-// biome-ignore format: this is a table
-planCases('replication enable', theJob, [
-  ['refuses an enabled job', conflict(/already/)],
-  ['warns that the copy is overwritten', { title: /^Enable/, refusal: /enabled$/, steps: [{ probe: { want: false } }], dangers: [], facts: [LAST_COPY, /^Schedule: /], preview: { lines: [], dangers: [{ code: 'caution', says: /ovh3/ }] }, result: { title: /103-0/ } }, disabled],
-]);
+test('replication run copies from the node of the guest', () =>
+  expectPlan(
+    'replication run',
+    {
+      ...FOUND,
+      title: /^Run/,
+      refusal: /not run$/,
+      guards: ['replication:103-0'],
+      locks: [/103/],
+      dangers: [],
+      facts: [LAST_COPY, 'Took: 4 s'],
+      preview: { lines: [/ovh3/] },
+      result: { lines: [/ovh3/] },
+    },
+    theJob,
+  ));
+
+test('replication enable refuses an enabled job', () => expectPlan('replication enable', conflict(/already/), theJob));
+
+test('replication enable warns that the copy is overwritten', () =>
+  expectPlan(
+    'replication enable',
+    {
+      title: /^Enable/,
+      refusal: /enabled$/,
+      steps: [{ probe: { want: false } }],
+      dangers: [],
+      facts: [LAST_COPY, /^Schedule: /],
+      preview: { lines: [], dangers: [{ code: 'caution', says: /ovh3/ }] },
+      result: { title: /103-0/ },
+    },
+    theJob,
+    disabled,
+  ));
 
 const looksAt = (node: string) => ({ steps: [{ probe: { want: true }, observes: { nodes: [node], vmids: [103] } }] });
 
-// biome-ignore format: this is a table
-planCases('replication disable', theJob, [
+test.each<Row>([
   ['refuses a disabled job', conflict(/already/), disabled],
-  ['says what it does not prevent', { title: /^Disable/, refusal: /disabled$/, dangers: [], facts: [/^Schedule: /], preview: { lines: [/not stopped/], dangers: [{ code: 'caution' }, { code: 'caution' }] } }],
   ['checks the copy on the target afterwards', looksAt('ovh3'), off('ovh2')],
   ['checks the node of the guest if that is away', looksAt('ovh1'), off('ovh1')],
-]);
+])('replication disable %s', (_name, expected, ...given) =>
+  expectPlan('replication disable', expected, theJob, ...given),
+);
 
-for (const [verb, title, refusal] of [['remove', /^Remove/, /removed$/], ['renew', /^Renew/, /renewed$/]] as const)
-  // biome-ignore format: this is a table
-  planCases(`replication ${verb}`, theJob, [
-    ['says that the only copy is deleted', { title, refusal, dangers: ['last-replica'], facts: [LAST_COPY], preview: { lines: [], dangers: [{ code: 'no-undo', says: /ovh3/ }] }, result: { lines: [/within a minute/] } }],
+test('replication disable says what it does not prevent', () =>
+  expectPlan(
+    'replication disable',
+    {
+      title: /^Disable/,
+      refusal: /disabled$/,
+      dangers: [],
+      facts: [/^Schedule: /],
+      preview: { lines: [/not stopped/], dangers: [{ code: 'caution' }, { code: 'caution' }] },
+    },
+    theJob,
+  ));
+
+for (const [verb, title, refusal] of [
+  ['remove', /^Remove/, /removed$/],
+  ['renew', /^Renew/, /renewed$/],
+] as const) {
+  test.each<Row>([
     ['counts a second replica', { dangers: [] }, otherJob('103-1')],
     ['does not count one that is being removed', { dangers: ['last-replica'] }, otherJob('103-1', { removing: true })],
     ['does not count that of another guest', { dangers: ['last-replica'] }, otherJob('110-0')],
@@ -87,15 +136,32 @@ for (const [verb, title, refusal] of [['remove', /^Remove/, /removed$/], ['renew
     ['keeps the copy while the original is unreachable', needs('ovh2'), guest(103, { node: 'ovh2' }), off('ovh2')],
     ['keeps it if the node of the original has left', needs('ovh1'), gone('ovh1')],
     ['does without the state of the job', { facts: [/unknown/] }, world({ states: [] })],
-  ]);
+  ])(`replication ${verb} %s`, (_name, expected, ...given) =>
+    expectPlan(`replication ${verb}`, expected, theJob, ...given),
+  );
+
+  test(`replication ${verb} says that the only copy is deleted`, () =>
+    expectPlan(
+      `replication ${verb}`,
+      {
+        title,
+        refusal,
+        dangers: ['last-replica'],
+        facts: [LAST_COPY],
+        preview: { lines: [], dangers: [{ code: 'no-undo', says: /ovh3/ }] },
+        result: { lines: [/within a minute/] },
+      },
+      theJob,
+    ));
+}
 
 // biome-ignore format: this is a table
-planCases('replication renew', theJob, [
+test.each<Row>([
   ['adds the same job again', { steps: [{ call: { method: 'DELETE' } }, { call: { params: { id: '103-0', target: 'ovh3', schedule: '*/5', rate: 10 } } }] }, itsJob({ rate: 10 })],
   ['needs its target online', needs('ovh3'), off('ovh3')],
   ['needs its target in the cluster', needs('ovh3'), gone('ovh3')],
   ['shows the last error', { facts: [LAST_COPY, /broken/] }, state({ error: 'broken' })],
-]);
+])('replication renew %s', (_name, expected, ...given) => expectPlan('replication renew', expected, theJob, ...given));
 
 const ROOT = 'local-zfs:subvol-103-disk-0';
 const beside = (more: Record<string, string>) => disks(103, { rootfs: ROOT, ...more });
@@ -103,8 +169,7 @@ const copies = (...storages: string[]) => ({ intent: { storages } });
 const ON_DIR = 'local:103/vm-103-disk-1.raw';
 
 // biome-ignore format: this is a table
-planCases('replication add', typed({ vmid: '103', target: 'ovh4' }), [
-  ['takes the next number and the schedule of the config', { sent: [{ id: '103-1', target: 'ovh4', schedule: '*/5' }], reserves: ['replication/off/103-1'], guards: [/ovh4/, 'replicates:ovh1+ovh4/local-zfs', 'replication-free:103-1'], target: { identity: 'BC:24:11:00:01:03' }, facts: [/local-zfs$/, /103-0 to ovh3$/] }],
+test.each<Row>([
   ['announces a full first copy', { preview: { summary: /ovh4/, lines: [], details: [/everything/] }, result: { lines: [/103-1/] } }],
   ['takes a typed schedule', { sent: [{ schedule: '*/15' }] }, typed({ schedule: '*/15' })],
   ['skips a reserved number', { intent: { job: '103-2' } }, around({ reserved: ['replication/off/103-1'] })],
@@ -133,7 +198,22 @@ planCases('replication add', typed({ vmid: '103', target: 'ovh4' }), [
   ['advises moving a disk to ZFS', { ...conflict(/only ZFS/), next: /^move/ }, beside({ mp0: ON_DIR })],
   ['advises deleting an unused one', { next: /unused0: delete/ }, beside({ unused0: ON_DIR })],
   ['names the snapshot that holds one', { next: /delete that snapshot/ }, world({ snapshotVolumes: { 103: [{ key: 'mp0', storage: 'local', volid: ON_DIR, replicate: true, snapshot: 'old' }] } })],
-]);
+])('replication add %s', (_name, expected, ...given) =>
+  expectPlan('replication add', expected, typed({ vmid: '103', target: 'ovh4' }), ...given),
+);
+
+test('replication add takes the next number and the schedule of the config', () =>
+  expectPlan(
+    'replication add',
+    {
+      sent: [{ id: '103-1', target: 'ovh4', schedule: '*/5' }],
+      reserves: ['replication/off/103-1'],
+      guards: [/ovh4/, 'replicates:ovh1+ovh4/local-zfs', 'replication-free:103-1'],
+      target: { identity: 'BC:24:11:00:01:03' },
+      facts: [/local-zfs$/, /103-0 to ovh3$/],
+    },
+    typed({ vmid: '103', target: 'ovh4' }),
+  ));
 
 const oldDisks = (id: string, ...vmids: number[]) =>
   world({
@@ -156,7 +236,7 @@ async function obstacle(scene: CommandScene) {
 const toOvh4 = typed({ target: 'ovh4' });
 
 // biome-ignore format: this is a table
-cases('the obstacle to a replica is', obstacle, all(), [
+test.each<Row>([
   ['none without a target', undefined],
   ['none with a sound target', undefined, toOvh4],
   ['a storage of the target', /not active on ovh4/, toOvh4, storage('local-zfs', { active: false }, 'ovh4')],
@@ -166,19 +246,19 @@ cases('the obstacle to a replica is', obstacle, all(), [
   ['a token with only the right of Proxmox 8', /lacks VM.Replicate/, world({ permissions: { '/': ['Datastore.Allocate'] } })],
   ['none if the token sees no rights', undefined, world({ permissions: {} })],
   ['none if its rights cannot be read', undefined, world({ broken: { permissions: 'timeout' } })],
-]);
+])('the obstacle to a replica is %s', (_name, ...row) => expectOutcome(obstacle, ...row));
 
 const checkTarget = (scene: CommandScene) =>
   assertNoOldDisks({ vmid: 103, node: 'ovh4' }, ['local-zfs', 'local'], contextOf(scene).reader, 'No job');
 
 // biome-ignore format: this is a table
-cases('a first copy', checkTarget, all(), [
+test.each<Row>([
   ['must not overwrite an old disk', { ...conflict(/disk-0\. .*delete it,/), next: /storage:local-zfs$/ }, oldDisks('local-zfs', 103)],
   ['must not overwrite two', conflict(/disk-0, .*disk-1\. .*delete them,/), oldDisks('local-zfs', 103, 103)],
   ['does not touch the disk of another guest', undefined, oldDisks('local-zfs', 110)],
   ['does not touch another pool', undefined, storage('fast'), oldDisks('fast', 103)],
   ['does not touch a storage without ZFS', undefined, oldDisks('local', 103)],
-]);
+])('a first copy %s', (_name, ...row) => expectOutcome(checkTarget, ...row));
 
 async function signs(scene: CommandScene) {
   const { reader, everything } = contextOf(scene);
@@ -196,7 +276,7 @@ const holding = (here: string[], there: string[]) =>
   );
 
 // biome-ignore format: this is a table
-cases('newer data on the target', signs, all(), [
+test.each<Row>([
   ['needs a job', [], world({ jobs: [] })],
   ['is ruled out by a run', [], otherJob('110-0', { target: 'ovh3' }, { lastSync: 0 })],
   ['is possible before the first run', ['not-run ovh3'], neverRun],
@@ -207,11 +287,24 @@ cases('newer data on the target', signs, all(), [
   ['is possible if the token sees no disks at all', ['not-run ovh3'], neverRun, holding([], [])],
   ['is possible if one storage is not active', ['not-run ovh3'], neverRun, holding([ROOT, SECOND], []), storage('fast', { active: false }, 'ovh3')],
   ['is possible if it lists nothing', ['not-run ovh3'], neverRun, unanswered('disksOf')],
-  ['is possible if it is cut off, whatever it answers', ['not-run ovh3'], neverRun, holding([ROOT], []), answering({ nodes: async () => [{ name: 'ovh1', online: true }, { name: 'ovh3', online: false }] })],
   ['is a disk that only the target of a disabled job has', ['lost-disk ovh3'], disabled, holding([ROOT], [ROOT, SECOND])],
   ['is not such a disk of an enabled job', [], holding([ROOT], [ROOT, SECOND])],
   ['is not a disk that both have', [], disabled, holding([ROOT], [ROOT])],
   ['is possible if the source lists nothing', ['unlisted ovh3'], disabled, unanswered('disksOf', 'ovh1')],
   ['is still ruled out by an empty target', [], disabled, holding([], []), unanswered('disksOf', 'ovh1')],
   ['is not looked for while the target of a job that has run is down', [], disabled, off('ovh3')],
-]);
+])('newer data on the target %s', (_name, ...row) => expectOutcome(signs, ...row));
+
+test('newer data on the target is possible if it is cut off, whatever it answers', () =>
+  expectOutcome(
+    signs,
+    ['not-run ovh3'],
+    neverRun,
+    holding([ROOT], []),
+    answering({
+      nodes: async () => [
+        { name: 'ovh1', online: true },
+        { name: 'ovh3', online: false },
+      ],
+    }),
+  ));

@@ -1,3 +1,4 @@
+import { test } from 'vitest';
 import { commandToReplicateNow, readReplicationJobStates } from '../../../handlers/replication/status/job-states.ts';
 import { findGuestsWithoutCopy } from '../../../handlers/replication/status/missing-copies.ts';
 import { findJobsOfNewGuests } from '../../../handlers/replication/status/new-jobs.ts';
@@ -6,10 +7,9 @@ import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { type CopiedDisk, type DiskCopy, findZfsCopyReport } from '../../../src/core/systems/zfs-copies.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { answerOf, defaults } from '../../support/views/call-command.ts';
-import { type CommandScene, cases, contextOf, typed } from '../../support/views/command-cases.ts';
+import { type CommandScene, contextOf, expectOutcome, type Row, typed } from '../../support/views/command-cases.ts';
 import { alertsWith, sentDisk } from '../../support/views/fake-copies.ts';
 import {
-  all,
   answering,
   around,
   disks,
@@ -46,7 +46,7 @@ const broken = (method: string) => world({ broken: { [method]: 'timeout' } });
 const row = (...cells: (string | RegExp)[]) => ({ table: { rows: [[...cells, /5 min/, '103-0']] } });
 
 // biome-ignore format: this is a table
-cases('replication list', answerTo('replication list'), all(), [
+test.each<Row>([
   ['shows a sound job', { title: /^1 replication job OK/, nodes: undefined, lines: undefined, ...row('103 robotoff', 'OK', '3 min old', 'ovh1 → ovh3') }],
   ['keeps schedule and id for wide screens', { table: { columns: ['Guest', 'State', 'Copy', 'Nodes', 'Schedule', 'Job'], detailColumns: ['Schedule', 'Job'] } }],
   ['counts and marks the problems', { title: /^1 of 2 .*NOT OK/, nodes: 'any', table: { problems: [1] } }, otherJob('110-0'), state({ failCount: 1 })],
@@ -65,24 +65,37 @@ cases('replication list', answerTo('replication list'), all(), [
   ['names the job that holds up a late one', { states: [/running for/, 'overdue, waits for job 110-0'] }, otherJob('110-0', {}, HANGING), state(REQUESTED)],
   ['does not accept a first run as a copy', bad('not copied yet, running now'), state({ running: true, lastSync: 0 })],
   ['quotes a failure', bad(/^failed 2 times: .*broken/), state({ failCount: 2, error: 'broken' })],
-  ['takes the cause from the log', bad(/out of space/), state({ failCount: 1, error: "command 'pvesm export' failed: exit code 1" }), world({ replicationLogs: { '103-0': ['2026-11-15 14:00:03 103-0: cannot receive incremental stream: out of space'] } })],
   ['says that the target is offline', bad(/once, target offline/), state({ failCount: 1, nextSync: 0 })],
   ['warns of a bind mount', { lines: [/103/] }, disks(103, { mp0: '/srv,mp=/srv,replicate=0' })],
   ['does not warn of one in a guest without a job', { lines: undefined }, disks(110, { mp0: '/srv,mp=/srv,replicate=0' })],
-]);
+])('replication list %s', (_name, ...row) => expectOutcome(answerTo('replication list'), ...row));
+
+test('replication list takes the cause from the log', () =>
+  expectOutcome(
+    answerTo('replication list'),
+    bad(/out of space/),
+    state({ failCount: 1, error: "command 'pvesm export' failed: exit code 1" }),
+    world({
+      replicationLogs: { '103-0': ['2026-11-15 14:00:03 103-0: cannot receive incremental stream: out of space'] },
+    }),
+  ));
 
 const readStates = (scene: CommandScene) =>
   readReplicationJobStates(scene.world.nodes, { reader: contextOf(scene).reader } as ReadContext);
 
-cases('the states of jobs', readStates, off('ovh3', 'ovh4'), [
+test.each<Row>([
   ['do not miss nodes that are down', { unreachable: [] }],
   ['miss nodes that are up and silent', { unreachable: ['ovh1', 'ovh2'] }, broken('replicationState')],
-]);
+])('the states of jobs %s', (_name, expected, ...given) =>
+  expectOutcome(readStates, expected, off('ovh3', 'ovh4'), ...given),
+);
 
-cases('to copy now, a job', ({ world }) => world.jobs.map(commandToReplicateNow).map(cardTextAsString), all(), [
+test.each<Row>([
   ['is run', [/run job:103-0/]],
   ['is enabled if it is disabled', [/enable job:103-0/], itsJob({ disabled: true })],
-]);
+])('to copy now, a job %s', (_name, ...row) =>
+  expectOutcome(({ world }) => world.jobs.map(commandToReplicateNow).map(cardTextAsString), ...row),
+);
 
 const excused = async (scene: CommandScene) =>
   (
@@ -96,14 +109,16 @@ const createdAt = (at: number) =>
 const thirtyJobs = Array.from({ length: 30 }, (_, index) => `110-${index}`);
 
 // biome-ignore format: this is a table
-cases('a first run may still come', excused, all(state({ lastSync: 0 }), createdAt(ago(15 * MINUTE))), [
+test.each<Row>([
   ['for a quarter of an hour', ['103-0']],
   ['but no longer', [], createdAt(ago(15 * MINUTE + 1))],
   ['unless it has failed', [], state({ failCount: 1 })],
   ['unless the state is unknown', [], noState],
   ['unless the guest is gone', [], guest(103, { vmid: 104 })],
   ['for the last thirty jobs', [...thirtyJobs.slice(0, 29).reverse(), '103-0'], ...thirtyJobs.map((id) => otherJob(id, {}, { lastSync: 0 }))],
-]);
+])('a first run may still come %s', (_name, expected, ...given) =>
+  expectOutcome(excused, expected, state({ lastSync: 0 }), createdAt(ago(15 * MINUTE)), ...given),
+);
 
 function sent(copy: Partial<DiskCopy> = {}, more: Partial<CopiedDisk> = {}): CopiedDisk {
   const disk = sentDisk(103, 'vault');
@@ -135,7 +150,7 @@ async function lackOf103(scene: CommandScene) {
 }
 
 // biome-ignore format: this is a table
-cases('the copy of a guest with a job', lackOf103, seen(), [
+test.each<Row>([
   ['is current after a run', []],
   ['is current during the next one', [], state({ running: true })],
   ['is not current if that does not end', lacks('old', /1 h 5 min old/), state(HANGING)],
@@ -153,10 +168,12 @@ cases('the copy of a guest with a job', lackOf103, seen(), [
   ['is old if that part is', lacks('old', /leaves out/), seen(sent(STALE, EXCLUDED))],
   ['lacks an excluded disk by choice', lacks('old', /but no copy of mp0$/, { isByChoice: true }), seen(unsent(EXCLUDED))],
   ['lacks only the one that nobody sends', lacks('old', /but no copy of mp0$/, { isByChoice: true }), seen(unsent(EXCLUDED), sent({}, EXCLUDED))],
-]);
+])('the copy of a guest with a job %s', (_name, expected, ...given) =>
+  expectOutcome(lackOf103, expected, seen(), ...given),
+);
 
 // biome-ignore format: this is a table
-cases('the copy of a guest without a job', lackOf103, all(seen(), noJob), [
+test.each<Row>([
   ['can be added', lacks('none', 'no copy', { canAdd: true, hasSentCopy: false })],
   ['can be added by hand', lacks('none', 'no copy', { canAdd: true }), world({ permissions: { '/': [] } })],
   ['can be added on the next target while the usual one is down', [{ canAdd: true, target: 'ovh4' }], off('ovh3')],
@@ -173,12 +190,14 @@ cases('the copy of a guest without a job', lackOf103, all(seen(), noJob), [
   ['is unknown if its disks are', lacks('unknown', /its disks/), broken('guestDetailFromConfig')],
   ['is unknown if the storages are', lacks('unknown', /storages of ovh1/), broken('storages')],
   ['is unknown if the token does not see its storage', lacks('unknown', /storage secret/), disks(103, { rootfs: 'secret:subvol-103-disk-0' })],
-]);
+])('the copy of a guest without a job %s', (_name, expected, ...given) =>
+  expectOutcome(lackOf103, expected, seen(), noJob, ...given),
+);
 
 const [MEANING, NEXT] = [/If its node fails/, /^Next/];
 
 // biome-ignore format: this is a table
-cases('replication missing', answerTo('replication missing'), all(seen(), hidden(110, 117, 200)), [
+test.each<Row>([
   ['promises a start where all have replicas', { tone: 'good', title: /can start/, footer: undefined }, seen(unsent())],
   ['promises only data where syncoid copies', { tone: 'good', title: /has current data/, footer: /syncoid/ }, seen(unsent(), sent())],
   ['offers a job to the usual target', { tone: 'warning', title: /^1 guest without a current/, lines: [MEANING, /vmid:103 target:ovh3/], table: { columns: ['Guest', 'Copy', 'Node'] } }, noJob],
@@ -190,4 +209,6 @@ cases('replication missing', answerTo('replication missing'), all(seen(), hidden
   ['says that some guests were skipped', { lines: [MEANING, /for some guests:/, NEXT] }, hidden(), unread()],
   ['names three unread machines', { lines: [MEANING, /on a, b, c:/, NEXT] }, noJob, unread('a', 'b', 'c')],
   ['does not name a fourth', { lines: [MEANING, /on a, b, c and more:/, NEXT] }, noJob, unread('a', 'b', 'c', 'd')],
-]);
+])('replication missing %s', (_name, expected, ...given) =>
+  expectOutcome(answerTo('replication missing'), expected, seen(), hidden(110, 117, 200), ...given),
+);

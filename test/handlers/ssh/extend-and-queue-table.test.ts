@@ -1,10 +1,20 @@
-import { describe } from 'vitest';
+import { describe, test } from 'vitest';
 import { parseStamp } from '../../../src/core/plans/placeholders.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
 import { granted, key, keyOf, queueEntry, seen, user } from '../../support/views/fake-access.ts';
 import { card } from '../../support/views/fake-cluster-reader.ts';
 import { among, has, refused, without } from '../../support/views/outcomes.ts';
-import { ALLOWED_VM, account, cases, GRANTED_KEY, HAS_ACCESS, jumpVia, type Scene, stampIn } from './table.ts';
+import {
+  ALLOWED_VM,
+  account,
+  expectSshPlan,
+  GRANTED_KEY,
+  HAS_ACCESS,
+  jumpVia,
+  type Row,
+  type Scene,
+  stampIn,
+} from './table.ts';
 
 const NO_LIMIT = { longest: Number.POSITIVE_INFINITY };
 const queued = (more: Partial<Grant> = {}): Scene => ({
@@ -26,7 +36,7 @@ describe('a queued grant', () => {
     result: { title: has('NOT granted'), lines: [has(why)] },
   });
   const earlier = { ...queued({ jump: undefined }), users: [account()], grants: [{ jump: jumpVia('ovh4') }] };
-  cases('ssh grant', { schedule: 'queued-grants', ...queued() }, [
+  test.each<Row>([
     [
       'is carried out for the time that is left',
       {},
@@ -115,7 +125,9 @@ describe('a queued grant', () => {
       { ...queued({ sudo: true }), login: { missing: ['sudo'] } },
       refused('conflict', 'nobody has approved', 'sudo:yes'),
     ],
-  ]);
+  ])('%s', (_name, scene, expected) =>
+    expectSshPlan('ssh grant', scene, expected, { schedule: 'queued-grants', ...queued() }),
+  );
 });
 
 describe('ssh extend', () => {
@@ -126,7 +138,7 @@ describe('ssh extend', () => {
   const two = { grants: [{}, { user: 'second', sudo: true }], users: [account(), user('second')] };
   const grantedAt = parseStamp(granted().from);
   const keyless = { users: [account({ keys: [key('bob')] })], gapUntil: grantedAt + 1 };
-  cases('ssh extend', { ...HAS_ACCESS, ...onGithub(7, 'alice'), typed: { for: '8h' } }, [
+  test.each<Row>([
     [
       'counts from the approval',
       {},
@@ -216,5 +228,7 @@ describe('ssh extend', () => {
       { ...keyless, users: [account({ keys: [], troubles: ['unreadable'] })] },
       done,
     ],
-  ]);
+  ])('%s', (_name, scene, expected) =>
+    expectSshPlan('ssh extend', scene, expected, { ...HAS_ACCESS, ...onGithub(7, 'alice'), typed: { for: '8h' } }),
+  );
 });

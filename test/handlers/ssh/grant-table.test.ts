@@ -1,10 +1,10 @@
-import { describe, expect } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { CtKey, CtUser } from '../../../src/core/node-program/nodes.ts';
 import { granted, key, keyOf, linkEntry, queueEntry, seen, user } from '../../support/views/fake-access.ts';
 import { card } from '../../support/views/fake-cluster-reader.ts';
 import { helloWithoutVms } from '../../support/views/fake-nodes.ts';
 import { among, has, lacks, refused, silent, without } from '../../support/views/outcomes.ts';
-import { ALLOWED_VM, account, cases, GRANTED_KEY, HAS_ACCESS, jumpVia, type Scene } from './table.ts';
+import { ALLOWED_VM, account, expectSshPlan, GRANTED_KEY, HAS_ACCESS, jumpVia, type Row, type Scene } from './table.ts';
 
 const STEPS = ['account', 'keys', 'jump', 'book'];
 const NO_JUMP_STEPS = ['account', 'keys', 'book'];
@@ -20,7 +20,7 @@ describe('the terms of a grant', () => {
   const closed = {
     hello: async (node: string) => ({ ...(await helloWithoutVms(node)), privileged: [], vms: ['103'] }),
   };
-  cases('ssh grant', {}, [
+  test.each<Row>([
     [
       'by default it lasts as the config says, without sudo',
       {},
@@ -111,7 +111,7 @@ describe('the terms of a grant', () => {
       { records: [queueEntry('grant', granted(), { newer: 1 })] },
       refused('internal', 'format'),
     ],
-  ]);
+  ])('%s', (_name, ...row) => expectSshPlan('ssh grant', ...row));
 });
 
 describe('the person and their keys', () => {
@@ -121,7 +121,7 @@ describe('the person and their keys', () => {
     next: expect.stringMatching(`person:bob vmid:103 github:…${terms}$`),
     parameters: { github: has('Bob') },
   });
-  cases('ssh grant', {}, [
+  test.each<Row>([
     ['an unknown person is refused', { typed: { person: '@zoe' } }, refused('not-found', 'zoe')],
     ['the linked login may be typed in any case', { typed: { github: 'ALICE-hub' } }, { steps: STEPS }],
     [
@@ -178,13 +178,13 @@ describe('the person and their keys', () => {
       }),
       { observations: [{ value: 'ssh-dss: old; SHA256:x: short' }] },
     ],
-  ]);
+  ])('%s', (_name, ...row) => expectSshPlan('ssh grant', ...row));
 });
 
 describe('the way to the guest', () => {
   const jump = { node: 'ovh4', account: 'hop', host: 'gate', port: 2200 };
   const earlier = { users: [account()], grants: [{ jump: jumpVia('ovh4') }], typed: { jump: 'no' } };
-  cases('ssh grant', {}, [
+  test.each<Row>([
     [
       'a site without a jump host is not told so',
       { config: { jump: undefined } },
@@ -252,7 +252,7 @@ describe('the way to the guest', () => {
       { ...earlier, grants: [{ jump: undefined }] },
       { steps: NO_JUMP_STEPS },
     ],
-  ]);
+  ])('%s', (_name, ...row) => expectSshPlan('ssh grant', ...row));
 });
 
 describe('an account that exists', () => {
@@ -262,7 +262,7 @@ describe('an account that exists', () => {
   const notOurs = refused('conflict', 'did not make it', 'ssh import vmid:103');
   const adopts = { account: { call: { args: { adopt: true } } } };
   const oldLine = { users: [account({ keys: [ownerKey] })], revoked: [{ id: 'r-0' }] };
-  cases('ssh grant', {}, [
+  test.each<Row>([
     ['one made by hand is refused', byHand(), { ...notOurs, why: lacks('key line') }],
     ['a marked key does not change that in a container', byHand(ownerKey), refused('conflict', '(1 key line)')],
     [
@@ -290,12 +290,11 @@ describe('an account that exists', () => {
     ],
     ['an expired one is refused', withAccount({ expired: true }), refused('conflict', 'expired')],
     ...['sudo', 'wheel', 'admin', 'root'].map(
-      (group) =>
-        [
-          `the group ${group} gives root`,
-          withAccount({ groups: ['users', group] }),
-          { risks: ['sudo'], warns: [has(`group ${group}`)] },
-        ] as const,
+      (group): Row => [
+        `the group ${group} gives root`,
+        withAccount({ groups: ['users', group] }),
+        { risks: ['sudo'], warns: [has(`group ${group}`)] },
+      ],
     ),
     [
       'sudo that was not asked for is named on both cards',
@@ -358,7 +357,7 @@ describe('an account that exists', () => {
       { steps: STEPS },
     ],
     ['lines of the present grant are only rewritten', HAS_ACCESS, { steps: STEPS }],
-  ]);
+  ])('%s', (_name, ...row) => expectSshPlan('ssh grant', ...row));
 });
 
 describe('whether the login would work', () => {
@@ -370,7 +369,7 @@ describe('whether the login would work', () => {
   });
   const ipv6 = { networks: [{ name: 'eth0', bridge: 'vmbr0', ip6: 'fd00::103/64' }] };
   const formerHome = { home: { path: '/home/a', former: true } };
-  cases('ssh grant', {}, [
+  test.each<Row>([
     [
       'a certain obstacle is refused',
       { login: { obstacles: obstacles(true) } },
@@ -432,8 +431,7 @@ describe('whether the login would work', () => {
       refused('conflict', 'does not run', 'node update'),
     ],
     ...['0.0.0.0', '10.1.0.103'].map(
-      (address) =>
-        [`sshd on ${address} is reached`, { login: listening(address) }, { intent: without('port') }] as const,
+      (address): Row => [`sshd on ${address} is reached`, { login: listening(address) }, { intent: without('port') }],
     ),
     [
       'sshd on another address is not',
@@ -447,12 +445,11 @@ describe('whether the login would work', () => {
     ],
     ['sshd on :: is', { guest: ipv6 }, { preview: { lines: [has('Alice'), has('[fd00::103]:22')] } }],
     ...['::1', '127.0.0.1'].map(
-      (address) =>
-        [
-          `sshd on ${address} is reached at no address`,
-          { guest: { networks: [] }, login: listening(address) },
-          refused('conflict', 'its network'),
-        ] as const,
+      (address): Row => [
+        `sshd on ${address} is reached at no address`,
+        { guest: { networks: [] }, login: listening(address) },
+        refused('conflict', 'its network'),
+      ],
     ),
     [
       'a former home is named in the plan only',
@@ -479,11 +476,11 @@ describe('whether the login would work', () => {
       { login: 'old program', nodes: { ports: silent } },
       { risks: [], result: { lines: [has('ends'), has('Not checked')] } },
     ],
-  ]);
+  ])('%s', (_name, ...row) => expectSshPlan('ssh grant', ...row));
 });
 
 describe('a guest that does not run', () => {
-  cases('ssh grant', { guest: { status: 'stopped' }, typed: { stopped: 'wait' } }, [
+  test.each<Row>([
     [
       'the grant is queued, and its time runs',
       {},
@@ -529,5 +526,7 @@ describe('a guest that does not run', () => {
       { records: [queueEntry('revoke', granted(), { kind: 'keys' })] },
       refused('conflict', 'some keys'),
     ],
-  ]);
+  ])('%s', (_name, scene, expected) =>
+    expectSshPlan('ssh grant', scene, expected, { guest: { status: 'stopped' }, typed: { stopped: 'wait' } }),
+  );
 });

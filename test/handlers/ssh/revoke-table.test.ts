@@ -1,8 +1,18 @@
-import { describe, expect } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
 import { granted, key, keyOf, queueEntry, user } from '../../support/views/fake-access.ts';
 import { has, refused, silent, without } from '../../support/views/outcomes.ts';
-import { ALLOWED_VM, account, cases, GRANTED_KEY, HAS_ACCESS, jumpVia, type Scene, stampIn } from './table.ts';
+import {
+  ALLOWED_VM,
+  account,
+  expectSshPlan,
+  GRANTED_KEY,
+  HAS_ACCESS,
+  jumpVia,
+  type Row,
+  type Scene,
+  stampIn,
+} from './table.ts';
 
 const steps = (...names: string[]) => names.map((name) => `${name} 103 alice-hub`);
 const WHOLE = steps('jump', 'keys', 'account', 'book');
@@ -21,7 +31,7 @@ describe('the account of a revoked grant', () => {
   const crowded = { users: [account({ keys: [key('bob', 'bascule:r-9'), { ...GRANTED_KEY, file: '/etc/keys' }] })] };
   const byHand = { users: [account({ ours: false })] };
   const [keep, remove] = [{ typed: { account: 'keep' } }, { typed: { account: 'remove' } }];
-  cases('ssh revoke', HAS_ACCESS, [
+  test.each<Row>([
     [
       'is removed if the bot made it',
       { users: [user('other', { ours: false }), account({ groups: ['sudo'] })] },
@@ -132,7 +142,7 @@ describe('the account of a revoked grant', () => {
         step: { 'queue 103 alice-hub': { alone: true, needs: KEEPS_ACCOUNT } },
       },
     ],
-  ]);
+  ])('%s', (_name, scene, expected) => expectSshPlan('ssh revoke', scene, expected, HAS_ACCESS));
 });
 
 describe('what cannot be reached', () => {
@@ -149,7 +159,7 @@ describe('what cannot be reached', () => {
     ...ends(`CT 103 robotoff: ${why}; jump host access ends`),
   });
   const queueStep = (step: unknown) => ({ step: { 'queue 103 alice-hub': step } });
-  cases('ssh revoke', HAS_ACCESS, [
+  test.each<Row>([
     [
       'a stopped guest loses its keys later',
       STOPPED,
@@ -244,7 +254,7 @@ describe('what cannot be reached', () => {
       { typed: EVERYWHERE },
       { observations: [], target: { kind: 'person' }, result: { tone: 'good' } },
     ],
-  ]);
+  ])('%s', (_name, scene, expected) => expectSshPlan('ssh revoke', scene, expected, HAS_ACCESS));
 });
 
 describe('which access is revoked', () => {
@@ -253,7 +263,7 @@ describe('which access is revoked', () => {
     grants: vmids.map((vmid) => ({ vmid, guest: 'old' })),
   });
   const waiting = (grant: Partial<Grant> = {}) => ({ records: [queueEntry('grant', granted(grant))] });
-  cases('ssh revoke', {}, [
+  test.each<Row>([
     [
       'not that of other people, clusters or guests',
       { grants: [{ person: 'bob' }, { cluster: 'other' }, { vmid: 117 }], ...waiting({ person: 'bob' }) },
@@ -329,13 +339,13 @@ describe('which access is revoked', () => {
       { ...HAS_ACCESS, there: { people: [] } },
       { steps: WHOLE, intent: { name: 'alice' } },
     ],
-  ]);
+  ])('%s', (_name, ...row) => expectSshPlan('ssh revoke', ...row));
 });
 
 describe('a schedule', () => {
   const nothingPending = refused('conflict', 'No approved removal');
   const ended = { until: stampIn(0) };
-  cases('ssh revoke', { ...HAS_ACCESS, schedule: 'queued-grants' }, [
+  test.each<Row>([
     ['reads a stored order to remove the account', queuedRemoval({}, { account: 'remove' }), { risks: ['queued'] }],
     ['reads one to remove only its own', queuedRemoval({}, { account: 'ours' }), { risks: ['queued'] }],
     ['carries out a queued removal', queuedRemoval({ jump: undefined }), { risks: ['queued'] }],
@@ -372,7 +382,9 @@ describe('a schedule', () => {
       { schedule: 'access-reconcile', grants: [ended, { user: 'second' }] },
       refused('conflict', 'not ended'),
     ],
-  ]);
+  ])('%s', (_name, scene, expected) =>
+    expectSshPlan('ssh revoke', scene, expected, { ...HAS_ACCESS, schedule: 'queued-grants' }),
+  );
 });
 
 describe('keys that came back with an old disk', () => {
@@ -382,7 +394,7 @@ describe('keys that came back with an old disk', () => {
   const settings = {
     103: { ciuser: { now: 'alice-hub' }, sshkeys: { now: encodeURIComponent(`${keyOf('alice').line} bascule:r-1`) } },
   };
-  cases('ssh revoke', { revoked: [{}], users: [account()] }, [
+  test.each<Row>([
     [
       'go with their account',
       {},
@@ -432,5 +444,7 @@ describe('keys that came back with an old disk', () => {
       { ...ALLOWED_VM, ...shared, typed: { account: 'remove' }, world: { settings } },
       { intent: { left: [has('Cloud-Init')] } },
     ],
-  ]);
+  ])('%s', (_name, scene, expected) =>
+    expectSshPlan('ssh revoke', scene, expected, { revoked: [{}], users: [account()] }),
+  );
 });

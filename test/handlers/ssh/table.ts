@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect } from 'vitest';
 import { makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
 import type { ChangeCommand, PlanContext } from '../../../src/core/commands/command.ts';
 import type { LoginFacts } from '../../../src/core/node-program/guest-logins.ts';
@@ -99,10 +99,10 @@ async function outcomeOf(name: string, scene: Scene) {
   }));
 }
 
-/** Each row says what the command makes of a scene. It names only the parts of the outcome that it is about. */
-export function cases(command: string, usual: Scene, rows: readonly (readonly [string, Scene, object])[]): void {
-  test.each(rows)('%s', async (_sentence, scene, expected) => {
-    const typed = { ...usual.typed, ...scene.typed };
-    expect(await outcomeOf(command, { ...usual, ...scene, typed })).toMatchObject(expected);
-  });
+export type Row = [name: string, scene: Scene, expected: object];
+
+/** `expected` names only the parts of the plan or refusal that matter. `scene` is laid over `usual`. */
+export async function expectSshPlan(command: string, scene: Scene, expected: object, usual: Scene = {}): Promise<void> {
+  const typed = { ...usual.typed, ...scene.typed };
+  expect(await outcomeOf(command, { ...usual, ...scene, typed })).toMatchObject(expected);
 }

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { type Failed, plainFailure } from '../../../src/core/failure.ts';
 import { isApiCall } from '../../../src/core/plans/plan.ts';
@@ -9,14 +9,14 @@ import { orRefusal } from './outcomes.ts';
 
 export { contextOf };
 
-/** Tables of cases for what a command decides itself, before the checks look at its plan. */
+/** Assertions on what a command decides itself, before the checks look at its plan. */
 
 export interface CommandScene extends Scene {
   readonly options: Record<string, string>;
 }
 
 /** An expected object names only the fields that matter. A list is complete, and a pattern stands for a text. */
-export type Case = readonly [name: string, expected: unknown, ...given: Given[]];
+export type Row = [name: string, expected: unknown, ...given: Given[]];
 
 export const typed =
   (options: Record<string, string>): Given =>
@@ -33,18 +33,15 @@ function withPatterns(expected: unknown): unknown {
 }
 
 /** The outcome of a refusal is its failure, with the kind as `refused`. */
-export function cases(subject: string, ask: (scene: CommandScene) => unknown, usual: Given, rows: readonly Case[]) {
-  for (const [name, expected, ...given] of rows)
-    test(`${subject} ${name}`, async () => {
-      const scene: CommandScene = { ...sceneWith(), options: {} };
-      all(usual, ...given)(scene);
-      const outcome = await orRefusal(() => ask(scene), describeRefusal);
-      expect({ outcome }).toMatchObject({ outcome: withPatterns(expected) });
-    });
+export async function expectOutcome(ask: (scene: CommandScene) => unknown, expected: unknown, ...given: Given[]) {
+  const scene: CommandScene = { ...sceneWith(), options: {} };
+  all(...given)(scene);
+  const outcome = await orRefusal(() => ask(scene), describeRefusal);
+  expect({ outcome }).toMatchObject({ outcome: withPatterns(expected) });
 }
 
 /** The outcome is the plan with its cards, and short forms of its calls, risks and observations. */
-export function planCases(name: string, usual: Given, rows: readonly Case[]) {
+export async function expectPlan(name: string, expected: unknown, ...given: Given[]) {
   const command = commandNamed(name) as ChangeCommand;
   const ask = async (scene: CommandScene) => {
     const plan = planWith(await command.plan(parse(command, scene.options), contextOf(scene)));
@@ -59,5 +56,5 @@ export function planCases(name: string, usual: Given, rows: readonly Case[]) {
       result: { offers: undefined, ...command.result(plan, { id: 'r-1', state: 'done', steps: [], left: [] }) },
     };
   };
-  cases(name, ask, usual, rows);
+  await expectOutcome(ask, expected, ...given);
 }

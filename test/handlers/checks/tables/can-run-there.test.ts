@@ -1,3 +1,4 @@
+import { test } from 'vitest';
 import { canRunThereCheck } from '../../../../handlers/checks/can-run-there.ts';
 import { stopStep } from '../../../../src/core/operations/guest/power.ts';
 import { card } from '../../../support/views/fake-cluster-reader.ts';
@@ -16,7 +17,7 @@ import {
   unanswered,
   world,
 } from './given.ts';
-import { NOTHING, refused, risk, table } from './table.ts';
+import { expectFindings, NOTHING, type Row, refused, risk } from './table.ts';
 
 /** Which obstacles count depends on how a guest arrives on a node. */
 
@@ -35,32 +36,59 @@ const prefersOvh4 = ruled(103, { ovh4: 2, ovh1: 1, ovh2: 1 });
 const ovh4Away = node('ovh4', { hastate: 'maintenance' });
 
 // biome-ignore format: this is a table
-table(canRunThereCheck, [
-  ['refuses a move by HA to a bridge that takes no VLAN tag',
-    move(), refused('conflict', 'not VLAN aware'), byHa(103), noTagsOnOvh2,
-    guest(103, { networks: [{ ...card('10.1.0.103/24'), tag: 5 }] })],
-  ['refuses one to a node without the hook script',
-    move(), refused('conflict', 'ovh2 lacks nas:snippets/a'), byHa(103), guest(103, { snippets: snippet('hookscript', 'nas') })],
-  ['refuses one to a node with too few cores',
-    moveVm, refused('conflict', '9 cores'), byHa(200), guest(200, { cores: 9 }), node('ovh2', { cores: 8 })],
-  ['refuses one to another processor',
-    moveVm, refused('conflict', 'another processor'), byHa(200), guest(200, { cpuType: 'host' }),
-    world({ processors: { ovh2: 'Xeon', ovh3: 'EPYC' } })],
-  ['does not take a recovery on that node for a move by HA',
-    move(), refused('conflict', 'mp0'), disks(103, { rootfs: `${ROOT_DISK},size=8G`, mp0: '/tank,mp=/a' }),
-    causing({ kind: 'recover', vmid: 103, from: 'ovh1', target: 'ovh2' })],
+test.each<Row>([
+  ['refuses one to a node without the hook script', move(), refused('conflict', 'ovh2 lacks nas:snippets/a'), byHa(103), guest(103, { snippets: snippet('hookscript', 'nas') })],
+  ['refuses one to a node with too few cores', moveVm, refused('conflict', '9 cores'), byHa(200), guest(200, { cores: 9 }), node('ovh2', { cores: 8 })],
+  ['refuses one to another processor', moveVm, refused('conflict', 'another processor'), byHa(200), guest(200, { cpuType: 'host' }), world({ processors: { ovh2: 'Xeon', ovh3: 'EPYC' } })],
   ['leaves a drained node to another check', move(), NOTHING, drained('ovh2')],
-  ['lets a guest go elsewhere before the node that it prefers returns',
-    [move(), giveBack({ node: 'ovh4' })], NOTHING, prefersOvh4, ovh4Away],
-  ['lets it go before the maintenance of that node ends',
-    [move(), maintenance({ node: 'ovh4', enable: false })], NOTHING, prefersOvh4, ovh4Away],
-  ['does not call a node program old that has not told its release',
-    recover(), NOTHING,
-    ssh({ lostGuest: async () => ({ quorate: true, member: false, config: {} }), reportsNodeTies: async () => failure() })],
-  ['keeps the other warnings of a restored guest that no node can run',
-    restore(), [risk('snippet', null), risk('may-not-start', null, 'no bridge')], unanswered('contents'),
+  ['lets a guest go elsewhere before the node that it prefers returns', [move(), giveBack({ node: 'ovh4' })], NOTHING, prefersOvh4, ovh4Away],
+  ['lets it go before the maintenance of that node ends', [move(), maintenance({ node: 'ovh4', enable: false })], NOTHING, prefersOvh4, ovh4Away],
+])('the check can-run-there %s', (_name, changes, finds, ...given) =>
+  expectFindings(canRunThereCheck, changes, finds, mayUseNetworks, ...given),
+);
+
+test('the check can-run-there refuses a move by HA to a bridge that takes no VLAN tag', () =>
+  expectFindings(
+    canRunThereCheck,
+    move(),
+    refused('conflict', 'not VLAN aware'),
+    mayUseNetworks,
+    byHa(103),
+    noTagsOnOvh2,
+    guest(103, { networks: [{ ...card('10.1.0.103/24'), tag: 5 }] }),
+  ));
+
+test('the check can-run-there does not take a recovery on that node for a move by HA', () =>
+  expectFindings(
+    canRunThereCheck,
+    move(),
+    refused('conflict', 'mp0'),
+    mayUseNetworks,
+    disks(103, { rootfs: `${ROOT_DISK},size=8G`, mp0: '/tank,mp=/a' }),
+    causing({ kind: 'recover', vmid: 103, from: 'ovh1', target: 'ovh2' }),
+  ));
+
+test('the check can-run-there does not call a node program old that has not told its release', () =>
+  expectFindings(
+    canRunThereCheck,
+    recover(),
+    NOTHING,
+    mayUseNetworks,
+    ssh({
+      lostGuest: async () => ({ quorate: true, member: false, config: {} }),
+      reportsNodeTies: async () => failure(),
+    }),
+  ));
+
+test('the check can-run-there keeps the other warnings of a restored guest that no node can run', () =>
+  expectFindings(
+    canRunThereCheck,
+    restore(),
+    [risk('snippet', null), risk('may-not-start', null, 'no bridge')],
+    mayUseNetworks,
+    unanswered('contents'),
     world({
       bridges: { ovh1: ['vmbr9'], ovh2: ['vmbr9'], ovh3: ['vmbr9'], ovh4: ['vmbr9'] },
       archived: { [BACKUP_OF_110]: { setup: { snippets: snippet('cicustom', 'local') } } },
-    })],
-], mayUseNetworks);
+    }),
+  ));

@@ -1,9 +1,10 @@
+import { test } from 'vitest';
 import { diskStorageCheck } from '../../../../handlers/checks/disk-storage.ts';
 import { storageAnswersCheck } from '../../../../handlers/checks/storage-answers.ts';
 import { GIB, job } from '../../../support/views/fake-cluster-reader.ts';
 import { addDisk, attachDisk, create, move, moveDisk, ROOT_DISK, replace, resizeDisk, restore } from './changes.ts';
 import { all, disks, guest, itsJob, off, ruled, storage, unanswered, underHa, world } from './given.ts';
-import { action, fact, NOTHING, note, type Row, refused, risk, table } from './table.ts';
+import { action, expectFindings, fact, NOTHING, note, type Row, refused, risk } from './table.ts';
 
 /** A new disk has 10 GiB, and the root disk of CT 103 has 8 GiB. That guest is replicated to ovh3. */
 const free = (bytes: number | undefined, ...nodes: string[]) => storage('tank', { free: bytes }, ...nodes);
@@ -18,99 +19,85 @@ const COPIED = [FREE, note('whole disk to ovh3.')];
 const LIKE_LEAVING_HA = action('ha.remove', 'disruptive', 103);
 
 // biome-ignore format: this is a table
-table(diskStorageCheck, [
+test.each<Row>([
   ['takes a disk that fills the storage exactly', add, [fact('Free on tank: 10 GiB')], alone, free(10 * GIB)],
-  ['refuses one that is a byte larger',
-    add, refused('conflict', /free on tank of ovh1\. Next/), free(10 * GIB - 1, 'ovh1')],
+  ['refuses one that is a byte larger', add, refused('conflict', /free on tank of ovh1\. Next/), free(10 * GIB - 1, 'ovh1')],
   ['takes one that fills the target of the replication exactly', add, COPIED, free(10 * GIB, 'ovh3')],
-  ['refuses one that is a byte too large for that target',
-    add, refused('conflict', 'of ovh3, where it is replicated to'), free(10 * GIB - 1, 'ovh3')],
-  ['looks at every target',
-    add, refused('conflict', 'of ovh4'), world({ jobs: [job('103-0', 'ovh1', 'ovh3'), job('103-1', 'ovh1', 'ovh4')] }),
-    free(GIB, 'ovh4')],
+  ['refuses one that is a byte too large for that target', add, refused('conflict', 'of ovh3, where it is replicated to'), free(10 * GIB - 1, 'ovh3')],
+  ['looks at every target', add, refused('conflict', 'of ovh4'), world({ jobs: [job('103-0', 'ovh1', 'ovh3'), job('103-1', 'ovh1', 'ovh4')] }), free(GIB, 'ovh4')],
   ['does not look at a node that gets no copy', add, COPIED, free(0, 'ovh2')],
   ['does not count a job that is being removed', add, [FREE], itsJob({ removing: true }), free(0, 'ovh3')],
   ['does not count the job of another guest', addDisk({ ...onTank, vmid: 110 }), [FREE], free(0, 'ovh3')],
   ['does not take unknown room for enough', add, [risk('room-unknown', 103), fact('unknown')], alone, free(undefined)],
-  ['does not take unknown room on the target for enough',
-    add, [risk('storage-unknown:ovh3', 103, 'tank of ovh3'), ...COPIED], free(undefined, 'ovh3')],
-  ['does not take an unknown size for a small one',
-    moveDisk(), [risk('room-unknown', 103), FREE], alone, disks(103, { rootfs: ROOT_DISK })],
+  ['does not take unknown room on the target for enough', add, [risk('storage-unknown:ovh3', 103, 'tank of ovh3'), ...COPIED], free(undefined, 'ovh3')],
+  ['does not take an unknown size for a small one', moveDisk(), [risk('room-unknown', 103), FREE], alone, disks(103, { rootfs: ROOT_DISK })],
   ['moves a disk that fits exactly', moveDisk(), COPIED, free(8 * GIB)],
   ['moves none that is a byte larger', moveDisk(), refused('conflict', '8 GiB do not fit'), free(8 * GIB - 1)],
   ['needs room only for what a root disk holds', moveDisk(), COPIED, free(GIB), guest(103, { disk: GIB })],
   ['needs no room for a disk that exists', attachDisk(onTank), NOTHING, free(0)],
   ['refuses a storage that is not active', add, refused('unavailable', 'tank is not active on ovh1'), inactive('ovh1')],
   ['leaves a guest on a node that is off to another check', add, NOTHING, off('ovh1')],
-
   ['copies nothing of a shared disk', add, [FREE], shared, inactive('ovh3')],
-  ['warns of a disk that is left out',
-    addDisk({ ...onTank, replicate: false }), [risk('disk-not-replicated', 103, 'ovh3'), FREE], free(0, 'ovh3')],
-  ['knows that a moved disk stays left out',
-    moveDisk(), [risk('disk-not-replicated', 103), FREE], disks(103, { rootfs: `${ROOT_DISK},size=8G,replicate=0` })],
-  ['counts a disk that is left out as the end of failover',
-    attachDisk({ ...mayEndFailover, replicate: false }), [risk('disk-not-replicated', 103), LIKE_LEAVING_HA]],
-  ['adds no disk that would break the job',
-    add, refused('conflict', 'tank (lvm) cannot be', 'shared storage, or add replicate:no'),
-    storage('tank', { type: 'lvm' })],
-  ['moves no disk so that it breaks the job',
-    moveDisk(), refused('conflict', /shared storage \{/), storage('tank', { type: 'lvm' })],
-  ['attaches no disk that would break the job',
-    attachDisk(onTank), refused('conflict', 'Next: add replicate:no'), storage('tank', { type: 'lvm' })],
-  ['exchanges no disk so that it breaks the job',
-    attachDisk({ ...onTank, disk: 'rootfs' }), refused('conflict', 'remove its replication first'),
-    storage('tank', { type: 'lvm' })],
+  ['warns of a disk that is left out', addDisk({ ...onTank, replicate: false }), [risk('disk-not-replicated', 103, 'ovh3'), FREE], free(0, 'ovh3')],
+  ['knows that a moved disk stays left out', moveDisk(), [risk('disk-not-replicated', 103), FREE], disks(103, { rootfs: `${ROOT_DISK},size=8G,replicate=0` })],
+  ['counts a disk that is left out as the end of failover', attachDisk({ ...mayEndFailover, replicate: false }), [risk('disk-not-replicated', 103), LIKE_LEAVING_HA]],
+  ['adds no disk that would break the job', add, refused('conflict', 'tank (lvm) cannot be', 'shared storage, or add replicate:no'), storage('tank', { type: 'lvm' })],
+  ['moves no disk so that it breaks the job', moveDisk(), refused('conflict', /shared storage \{/), storage('tank', { type: 'lvm' })],
+  ['attaches no disk that would break the job', attachDisk(onTank), refused('conflict', 'Next: add replicate:no'), storage('tank', { type: 'lvm' })],
+  ['exchanges no disk so that it breaks the job', attachDisk({ ...onTank, disk: 'rootfs' }), refused('conflict', 'remove its replication first'), storage('tank', { type: 'lvm' })],
   ['takes any storage where there is no job', add, [FREE], alone, storage('tank', { type: 'lvm' })],
-  ['warns that an old disk which stays breaks the job',
-    moveDisk(), [risk('old-disk-stops-replication', 103, 'local-zfs'), ...COPIED],
-    storage('local-zfs', { type: 'lvmthin' })],
-  ['warns of that also where the new one is shared',
-    moveDisk(), [risk('old-disk-stops-replication', 103), FREE], storage('local-zfs', { type: 'lvmthin' }), shared],
-  ['refuses a target on which the storage is not active',
-    add, refused('conflict', 'ovh3, which has no active storage tank', 'ovh1 and ovh3 both have'), inactive('ovh3')],
-  ['refuses a target that takes no such disks there',
-    attachDisk(onTank), refused('conflict', 'no active storage', 'add replicate:no'),
-    storage('tank', { content: ['images'] }, 'ovh3')],
+  ['warns that an old disk which stays breaks the job', moveDisk(), [risk('old-disk-stops-replication', 103, 'local-zfs'), ...COPIED], storage('local-zfs', { type: 'lvmthin' })],
+  ['warns of that also where the new one is shared', moveDisk(), [risk('old-disk-stops-replication', 103), FREE], storage('local-zfs', { type: 'lvmthin' }), shared],
+  ['refuses a target on which the storage is not active', add, refused('conflict', 'ovh3, which has no active storage tank', 'ovh1 and ovh3 both have'), inactive('ovh3')],
+  ['refuses a target that takes no such disks there', attachDisk(onTank), refused('conflict', 'no active storage', 'add replicate:no'), storage('tank', { content: ['images'] }, 'ovh3')],
   ['says that a target is off', add, [risk('storage-unknown:ovh3', 103), ...COPIED], off('ovh3')],
-  ['says that a target does not answer',
-    add, [risk('storage-unknown:ovh3', 103), ...COPIED], unanswered('storages', 'ovh3')],
-
+  ['says that a target does not answer', add, [risk('storage-unknown:ovh3', 103), ...COPIED], unanswered('storages', 'ovh3')],
   ['trusts a replica under HA', add, COPIED, underHa(103)],
-  ['names all other nodes for a local disk under HA',
-    add, [risk('ha-without-disk', 103, '[ovh2,ovh3,ovh4]'), FREE], alone, underHa(103)],
-  ['names only those of a strict rule',
-    add, [risk('ha-without-disk', 103, '[ovh2]'), FREE], alone, ruled(103, { ovh1: 2, ovh2: 1 }, true)],
-  ['names all for a rule that is not strict',
-    add, [risk('ha-without-disk', 103, '[ovh2,ovh3,ovh4]'), FREE], alone, ruled(103, { ovh1: 2, ovh2: 1 })],
+  ['names all other nodes for a local disk under HA', add, [risk('ha-without-disk', 103, '[ovh2,ovh3,ovh4]'), FREE], alone, underHa(103)],
+  ['names only those of a strict rule', add, [risk('ha-without-disk', 103, '[ovh2]'), FREE], alone, ruled(103, { ovh1: 2, ovh2: 1 }, true)],
+  ['names all for a rule that is not strict', add, [risk('ha-without-disk', 103, '[ovh2,ovh3,ovh4]'), FREE], alone, ruled(103, { ovh1: 2, ovh2: 1 })],
   ['says nothing where HA may use its own node only', add, [FREE], alone, ruled(103, { ovh1: 1 }, true)],
   ['trusts a storage that all nodes share', add, [FREE], alone, underHa(103), shared],
-  ['names the nodes that lack a shared storage, or are off',
-    add, [risk('ha-without-disk', 103, '[ovh2,ovh4]'), FREE], alone, underHa(103), shared, inactive('ovh2'),
-    off('ovh4')],
-  ['ends no failover of a guest that has a local disk already',
-    attachDisk(mayEndFailover), [risk('ha-without-disk', 103)], alone, underHa(103)],
-  ['ends that of one whose only local disks are unused, or a CD',
-    attachDisk(mayEndFailover), [risk('ha-without-disk', 103), LIKE_LEAVING_HA], alone, underHa(103),
-    storage('pool', { shared: true }),
-    disks(103, { rootfs: 'pool:vm-103-disk-0', unused0: ROOT_DISK, ide2: 'local:iso/a.iso,media=cdrom' })],
-  ['goes by the rule of this guest',
-    add, [risk('ha-without-disk', 103, '[ovh2]'), FREE], alone, ruled(110, { ovh4: 1 }, true),
-    ruled(103, { ovh2: 1 }, true)],
-  ['ends no failover where one of two disks is local already',
-    attachDisk(mayEndFailover), [risk('ha-without-disk', 103)], alone, underHa(103), storage('pool', { shared: true }),
-    disks(103, { rootfs: 'pool:vm-103-disk-0', mp1: ROOT_DISK })],
+  ['names the nodes that lack a shared storage, or are off', add, [risk('ha-without-disk', 103, '[ovh2,ovh4]'), FREE], alone, underHa(103), shared, inactive('ovh2'), off('ovh4')],
+  ['ends no failover of a guest that has a local disk already', attachDisk(mayEndFailover), [risk('ha-without-disk', 103)], alone, underHa(103)],
+  ['goes by the rule of this guest', add, [risk('ha-without-disk', 103, '[ovh2]'), FREE], alone, ruled(110, { ovh4: 1 }, true), ruled(103, { ovh2: 1 }, true)],
   ['needs no room to exchange a disk', attachDisk({ ...onTank, disk: 'rootfs' }), NOTHING, free(0)],
-], storage('tank'));
+])('the check disk-storage %s', (_name, changes, finds, ...given) =>
+  expectFindings(diskStorageCheck, changes, finds, storage('tank'), ...given),
+);
+
+test('the check disk-storage ends the failover of a guest whose only local disks are unused, or a CD', () =>
+  expectFindings(
+    diskStorageCheck,
+    attachDisk(mayEndFailover),
+    [risk('ha-without-disk', 103), LIKE_LEAVING_HA],
+    storage('tank'),
+    alone,
+    underHa(103),
+    storage('pool', { shared: true }),
+    disks(103, { rootfs: 'pool:vm-103-disk-0', unused0: ROOT_DISK, ide2: 'local:iso/a.iso,media=cdrom' }),
+  ));
+
+test('the check disk-storage ends no failover where one of two disks is local already', () =>
+  expectFindings(
+    diskStorageCheck,
+    attachDisk(mayEndFailover),
+    [risk('ha-without-disk', 103)],
+    storage('tank'),
+    alone,
+    underHa(103),
+    storage('pool', { shared: true }),
+    disks(103, { rootfs: 'pool:vm-103-disk-0', mp1: ROOT_DISK }),
+  ));
 
 const silent = (id: string, node = 'ovh1') => refused('unavailable', `Storage ${id} does not answer on ${node}`);
 const KEYS = ['storage', 'ostemplate', 'rootfs', 'mp12', 'scsi0', 'sata1', 'virtio0', 'ide2', 'efidisk0', 'tpmstate0'];
 
 // biome-ignore format: this is a table
-table(storageAnswersCheck, [
+test.each<Row>([
   ['lets a storage be used that answers', addDisk(), NOTHING, world({ haveStoragesJustFailed: false })],
   ...KEYS.map((key): Row => [`asks the storage of ${key} of a new guest`, create({ given: { [key]: 'tank:8' } }), silent('tank')]),
-  ['asks none that another setting seems to name',
-    create({ given: { hostname: 'tank', 'x-rootfs': 'tank', 'storage-x': 'tank' } }), NOTHING],
+  ['asks none that another setting seems to name', create({ given: { hostname: 'tank', 'x-rootfs': 'tank', 'storage-x': 'tank' } }), NOTHING],
   ['asks the storage of the backup, on the node of the restore', restore({ node: 'ovh2' }), silent('backups', 'ovh2')],
   ['asks it for a restore in place too', replace({ node: 'ovh2' }), silent('backups', 'ovh2')],
   ['asks on the target of a move', move(), silent('local-zfs', 'ovh2')],
@@ -118,10 +105,17 @@ table(storageAnswersCheck, [
   ['asks the storage of a new disk', add, silent('tank')],
   ['asks the storage that a disk moves to', moveDisk({ volid: 'gone:disk' }), silent('tank')],
   ['asks the storage that a disk leaves', moveDisk({ storage: 'gone' }), silent('local-zfs')],
-  ['asks the storage of the disk that grows',
-    resizeDisk(), silent('tank'), disks(103, { mp0: ROOT_DISK, rootfs: 'tank:subvol-103-disk-0' })],
+  ['asks the storage of the disk that grows', resizeDisk(), silent('tank'), disks(103, { mp0: ROOT_DISK, rootfs: 'tank:subvol-103-disk-0' })],
   ['leaves a storage that is known to be away to others', add, NOTHING, inactive('ovh1')],
   ['leaves a node that is off to others', add, NOTHING, off('ovh1')],
   ['does not ask a node that the plan does not use', create({ node: 'ovh2' }), NOTHING, unanswered('storages', 'ovh1')],
   ['refuses where the node does not answer', add, refused('unavailable', /^Not done: timeout/), unanswered('storages')],
-], all(storage('tank'), world({ haveStoragesJustFailed: true })));
+])('the check storage-answers %s', (_name, changes, finds, ...given) =>
+  expectFindings(
+    storageAnswersCheck,
+    changes,
+    finds,
+    all(storage('tank'), world({ haveStoragesJustFailed: true })),
+    ...given,
+  ),
+);

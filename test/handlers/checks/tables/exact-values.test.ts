@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
+import { test } from 'vitest';
 import { fileCopiesCheck } from '../../../../handlers/checks/file-copies.ts';
 import { mountPointCheck } from '../../../../handlers/checks/mount-point.ts';
 import { nodeBusyCheck } from '../../../../handlers/checks/node-busy.ts';
@@ -28,7 +29,7 @@ import {
   UNUSED_DISK,
 } from './changes.ts';
 import { disks, failure, guest, otherRun, ssh, storage, world } from './given.ts';
-import { NOTHING, type Row, refused, risk, table } from './table.ts';
+import { expectFindings, NOTHING, type Row, refused, risk } from './table.ts';
 
 /** These rows go through the members of lists and the edges of patterns, and through the values that a check passes on. */
 
@@ -39,12 +40,11 @@ const setAside = (live: Partial<FileVersion>) =>
   });
 
 // biome-ignore format: this is a table
-table(fileCopiesCheck, [
+test.each<Row>([
   ['names an owner alone', restoreFile(), [risk('copy-readable', 103, 'by uid 5 (mode 0600)')], setAside({ mode: '0600', uid: 5 })],
-  ['names a group that can only enter a folder',
-    restoreFile(), [risk('copy-readable', 103, 'by gid 33 (mode 0710)')], setAside({ type: 'directory', mode: '0710', gid: 33 })],
+  ['names a group that can only enter a folder', restoreFile(), [risk('copy-readable', 103, 'by gid 33 (mode 0710)')], setAside({ type: 'directory', mode: '0710', gid: 33 })],
   ['says nothing of a folder that others can only write to', restoreFile(), NOTHING, setAside({ type: 'directory', mode: '0722' })],
-]);
+])('the check file-copies %s', (_name, ...row) => expectFindings(fileCopiesCheck, ...row));
 
 const emptyOnlyAt = (...place: unknown[]) =>
   ssh({
@@ -53,11 +53,10 @@ const emptyOnlyAt = (...place: unknown[]) =>
   });
 
 // biome-ignore format: this is a table
-table(mountPointCheck, [
+test.each<Row>([
   ['looks at the path as it is now, on the node of the guest', addDisk(), NOTHING, emptyOnlyAt('ovh1', 103, { path: '/srv/data' }, 'live')],
-  ['says where the hidden disk is mounted',
-    addDisk(), refused('conflict', 'mounted at /srv/data/db,'), disks(103, { rootfs: ROOT_DISK, mp3: `${UNUSED_DISK},mp=/srv/data/db` })],
-]);
+  ['says where the hidden disk is mounted', addDisk(), refused('conflict', 'mounted at /srv/data/db,'), disks(103, { rootfs: ROOT_DISK, mp3: `${UNUSED_DISK},mp=/srv/data/db` })],
+])('the check mount-point %s', (_name, ...row) => expectFindings(mountPointCheck, ...row));
 
 const recoversOn = (node: string) =>
   otherRun(
@@ -68,11 +67,11 @@ const recoversOn = (node: string) =>
   );
 
 // biome-ignore format: this is a table
-table(nodeBusyCheck, [
+test.each<Row>([
   ['waits for a run that recovers a guest here', reboot(), refused('conflict', 'Another run'), recoversOn('ovh1')],
   ['does not for a recovery on another node', reboot(), NOTHING, recoversOn('ovh3')],
   ['says how to unlock a VM', reboot({ node: 'ovh3' }), refused('conflict', 'on ovh3: qm unlock 200'), guest(200, { lock: 'backup' })],
-]);
+])('the check node-busy %s', (_name, ...row) => expectFindings(nodeBusyCheck, ...row));
 
 const vmHas = (settings: Record<string, GuestSetting>) => world({ settings: { 200: settings } });
 const SHOWN: readonly (readonly [string, GuestSetting, string])[] = [
@@ -84,8 +83,7 @@ const SHOWN: readonly (readonly [string, GuestSetting, string])[] = [
   ['memory', { now: 'current=512', next: '1024' }, 'memory changed'],
 ];
 
-table(
-  pendingSettingsCheck,
+test.each<Row>(
   SHOWN.map(
     ([key, setting, shown]): Row => [
       `shows ${key} from ${setting.now} to ${setting.next} as "${shown}"`,
@@ -94,57 +92,90 @@ table(
       vmHas({ [key]: setting }),
     ],
   ),
-);
+)('the check pending-settings %s', (_name, ...row) => expectFindings(pendingSettingsCheck, ...row));
 
-// biome-ignore format: this is a table
-table(productionCheck, [
-  ['speaks of a rollback to a scheduled snapshot',
-    rollback({ vmid: 117, snapshot: 'bascule-daily-20261101T0200' }), [risk('prod-tag', 117)]],
-]);
+test('the check production speaks of a rollback to a scheduled snapshot', () =>
+  expectFindings(productionCheck, rollback({ vmid: 117, snapshot: 'bascule-daily-20261101T0200' }), [
+    risk('prod-tag', 117),
+  ]));
 
 const holds = (parts: NonNullable<FakeWorld['archived']>[string]) => world({ archived: { [BACKUP_OF_110]: parts } });
 const mounting = (...values: string[]) =>
   holds({ setup: { rawLines: values.map((value) => ({ key: 'lxc.mount.entry', value })) } });
 const DROPPED = [risk('raw-lines', 150)];
 
-// biome-ignore format: this is a table
-table(rawLinesCheck, [
-  ...['ext2', 'xfs', 'btrfs', 'zfs', 'nfs', 'cifs', 'smb3', 'ceph', 'vfat', 'ntfs', 'ntfs3'].map((type): Row =>
-    [`refuses to drop a mount of ${type}`, restore(), refused('no-privilege', '(srv)'), mounting(`a srv ${type} rw`)]),
-  ...['lxcfs', 'fuse.lxfs', 'sysfs', 'nfsd', 'rpc_nfs'].map((type): Row =>
-    [`only warns of a mount of ${type}`, restore(), DROPPED, mounting(`a srv ${type} rw`)]),
-  ...['/dev', '/sys/fs/cgroup', '/proc', '/lib/modules/6.17'].map((source): Row =>
-    [`only warns of a bind mount of ${source}`, restore(), DROPPED, mounting(`${source} a none bind`)]),
-  ['names each folder of data',
-    restore(), refused('no-privilege', '(a, c)'), mounting('/tank a none bind', '/dev b none bind', '/pool c none bind')],
-]);
+test('the check raw-lines names each folder of data', () =>
+  expectFindings(
+    rawLinesCheck,
+    restore(),
+    refused('no-privilege', '(a, c)'),
+    mounting('/tank a none bind', '/dev b none bind', '/pool c none bind'),
+  ));
 
-// biome-ignore format: this is a table
-table(restoredDisksCheck, [
-  ['refuses a disk without a size that is itself given to LVM',
-    restore({ given: { storage: 'local-zfs', mp0: 'tank:0' } }), refused('conflict', 'tank (lvm)'), storage('tank', { type: 'lvm' }),
-    holds({ disks: [{ key: 'mp0', storage: 'local-zfs', size: 0, held: true, rest: '' }] })],
-]);
+test.each<Row>(
+  ['ext2', 'xfs', 'btrfs', 'zfs', 'nfs', 'cifs', 'smb3', 'ceph', 'vfat', 'ntfs', 'ntfs3'].map(
+    (type): Row => [
+      `refuses to drop a mount of ${type}`,
+      restore(),
+      refused('no-privilege', '(srv)'),
+      mounting(`a srv ${type} rw`),
+    ],
+  ),
+)('the check raw-lines %s', (_name, ...row) => expectFindings(rawLinesCheck, ...row));
+
+test.each<Row>(
+  ['lxcfs', 'fuse.lxfs', 'sysfs', 'nfsd', 'rpc_nfs'].map(
+    (type): Row => [`only warns of a mount of ${type}`, restore(), DROPPED, mounting(`a srv ${type} rw`)],
+  ),
+)('the check raw-lines %s', (_name, ...row) => expectFindings(rawLinesCheck, ...row));
+
+test.each<Row>(
+  ['/dev', '/sys/fs/cgroup', '/proc', '/lib/modules/6.17'].map(
+    (source): Row => [`only warns of a bind mount of ${source}`, restore(), DROPPED, mounting(`${source} a none bind`)],
+  ),
+)('the check raw-lines %s', (_name, ...row) => expectFindings(rawLinesCheck, ...row));
+
+test('the check restored-disks refuses a disk without a size that is itself given to LVM', () =>
+  expectFindings(
+    restoredDisksCheck,
+    restore({ given: { storage: 'local-zfs', mp0: 'tank:0' } }),
+    refused('conflict', 'tank (lvm)'),
+    storage('tank', { type: 'lvm' }),
+    holds({ disks: [{ key: 'mp0', storage: 'local-zfs', size: 0, held: true, rest: '' }] }),
+  ));
 
 const replaceVm = replace({ type: 'qemu' });
 
 // biome-ignore format: this is a table
-table(rootOnlyCheck, [
+test.each<Row>([
   ['has a way back for a VM without devices', replaceVm, NOTHING],
-  ['has none for a VM that has got a device since its backup',
-    replaceVm, [risk('root-way-back', 110, 'hostpci0')], guest(110, { devices: [{ key: 'hostpci0' }] }), holds({ setup: { devices: [] } })],
-  ['restores the random generator of the node with the right to use it',
-    replaceVm, NOTHING, holds({ hardwareRandom: true }), world({ permissions: { '/mapping/hwrng': ['Mapping.Use'] } })],
-], guest(110, { type: 'qemu' }));
+  ['restores the random generator of the node with the right to use it', replaceVm, NOTHING, holds({ hardwareRandom: true }), world({ permissions: { '/mapping/hwrng': ['Mapping.Use'] } })],
+])('the check root-only %s', (_name, changes, finds, ...given) =>
+  expectFindings(rootOnlyCheck, changes, finds, guest(110, { type: 'qemu' }), ...given),
+);
 
-// biome-ignore format: this is a table
-table(sizesFitCheck, [
-  ['proposes at least one core', configure({ vmid: 200, values: { cores: '2' } }), refused('conflict', 'cores:1 '), world({ settings: { 200: { sockets: { now: '17' } } } })],
-]);
+test('the check root-only has none for a VM that has got a device since its backup', () =>
+  expectFindings(
+    rootOnlyCheck,
+    replaceVm,
+    [risk('root-way-back', 110, 'hostpci0')],
+    guest(110, { type: 'qemu' }),
+    guest(110, { devices: [{ key: 'hostpci0' }] }),
+    holds({ setup: { devices: [] } }),
+  ));
 
-// biome-ignore format: this is a table
-table(vmLayoutCheck, [
-  ['minds the hotplug that a running VM gets with its next start',
-    configure({ vmid: 200, values: { memory: '1600' } }), refused('conflict', 'modules'),
-    vmHas({ numa: { now: '1' }, hotplug: { now: 'disk', next: 'memory' } })],
-]);
+test('the check sizes-fit proposes at least one core', () =>
+  expectFindings(
+    sizesFitCheck,
+    configure({ vmid: 200, values: { cores: '2' } }),
+    refused('conflict', 'cores:1 '),
+    world({ settings: { 200: { sockets: { now: '17' } } } }),
+  ));
+
+test('the check vm-layout minds the hotplug that a running VM gets with its next start', () =>
+  expectFindings(
+    vmLayoutCheck,
+    configure({ vmid: 200, values: { memory: '1600' } }),
+    refused('conflict', 'modules'),
+    vmHas({ numa: { now: '1' }, hotplug: { now: 'disk', next: 'memory' } }),
+  ));

@@ -1,7 +1,8 @@
+import { test } from 'vitest';
 import { guestSettingsCheck } from '../../../../handlers/checks/guest-settings.ts';
 import { configure } from './changes.ts';
 import { node, off, world } from './given.ts';
-import { action, NOTHING, risk, table } from './table.ts';
+import { action, expectFindings, NOTHING, type Row, risk } from './table.ts';
 
 const CARD = 'virtio=BC:24:11:00:02:00,bridge=vmbr0';
 const vm = (values: Record<string, string>) => configure({ vmid: 200, values });
@@ -14,7 +15,7 @@ const approved = (code: Parameters<typeof risk>[0], ...words: string[]) => [
 ];
 
 // biome-ignore format: this is a table
-table(guestSettingsCheck, [
+test.each<Row>([
   ['leaves the start at boot routine', vm({ onboot: '0' }), NOTHING],
   ['counts ballooning as a resize', vm({ balloon: '0' }), [RESIZE]],
   ['takes the smallest harmless limits', vm({ balloon: '512', cpulimit: '0.5', cpuunits: '10' }), [RESIZE]],
@@ -39,4 +40,4 @@ table(guestSettingsCheck, [
   ['warns of a higher one', vm({ net0: `${CARD},rate=2` }), approved('other-rate', 'more bandwidth'), card(',rate=1')],
   ['warns of leaving a VLAN', vm({ net0: CARD }), approved('changes-network'), card(',tag=20')],
   ['does not take a node that is off for one with that network', vm({ net0: CARD }), [risk('changes-network', 200), ...approved('may-not-move', 'ovh2')], card(',tag=20'), off('ovh2')],
-]);
+])('the check guest-settings %s', (_name, ...row) => expectFindings(guestSettingsCheck, ...row));

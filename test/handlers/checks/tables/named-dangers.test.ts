@@ -21,7 +21,7 @@ import {
   stopBackup,
 } from './changes.ts';
 import { aboutCluster, answering, guest, hidden, off, plan, unanswered, world } from './given.ts';
-import { action, NOTHING, risk, table } from './table.ts';
+import { action, expectFindings, NOTHING, type Row, risk } from './table.ts';
 
 const access = (how: 'give' | 'end' = 'give'): PlanChange => ({
   kind: 'access',
@@ -37,8 +37,7 @@ const privilegedBackup = world({ archived: { [BACKUP_OF_110]: { setup: { unprivi
 const mapped = (value: string) => guest(103, { rawLines: [{ key: 'lxc.idmap', value }] });
 const root = (words: string | RegExp, vmid = 103) => [risk('privileged-root', vmid, words, 'root on its node')];
 
-// biome-ignore format: this is a table
-table(privilegedRootCheck, [
+test.each<Row>([
   ['names sudo in a privileged container', access(), root('103 robotoff is privileged'), sudo, privileged],
   ['passes access without sudo', access(), NOTHING, privileged],
   ['passes the end of access', access('end'), NOTHING, sudo, privileged],
@@ -56,7 +55,7 @@ table(privilegedRootCheck, [
   ['names a restored privileged one', restore(), root('will be', 150), privilegedBackup],
   ['passes a restored unprivileged one', restore(), NOTHING],
   ['passes the copy of a backup test', [restore(), destroy({ vmid: 150 })], NOTHING, privilegedBackup],
-]);
+])('the check privileged-root %s', (_name, ...row) => expectFindings(privilegedRootCheck, ...row));
 
 const logs = (...lines: string[]) =>
   answering({ taskWithLog: async (upid) => ({ ...readUpid(upid)!, upid, exit: undefined, lines }) });
@@ -73,7 +72,7 @@ const lose = (words: string, ...later: number[]) => [
 ];
 
 // biome-ignore format: this is a table
-table(stoppedBackupCheck, [
+test.each<Row>([
   ['names the only guest', stopBackup({ upid: RUN_OF_SEVERAL.replace('::', ':103:') }), lose('of 103 robotoff.')],
   ['names the rest of a list on this node', stopBackup(), lose('of 103 robotoff and 110 metabase.', 110), runs('101 102 103 110 117')],
   ['names nobody after the last guest', stopBackup(), lose('of 103 robotoff.'), runs('101 103')],
@@ -87,13 +86,15 @@ table(stoppedBackupCheck, [
   ['judges hidden guests without naming them', stopBackup(), lose('of 103 robotoff and others that you may not see.', 110, 120), runs('--all 1'), hidden(110, 120)],
   ['leaves out a vmid that is free', stopBackup(), lose('of 103 robotoff.'), runs('103 999')],
   ['counts one that the token cannot see', stopBackup(), lose('may not see', 999), runs('103 999'), answering({ vmidFree: async () => false })],
-], guest(101), guest(102), guest(120, { pool: 'web' }));
+])('the check stopped-backup %s', (_name, changes, finds, ...given) =>
+  expectFindings(stoppedBackupCheck, changes, finds, guest(101), guest(102), guest(120, { pool: 'web' }), ...given),
+);
 
 const tagged = guest(103, { tags: ['web', 'terraform'] });
 const managed = (...words: string[]) => [risk('terraform-managed', 103, ...words)];
 
 // biome-ignore format: this is a table
-table(terraformCheck, [
+test.each<Row>([
   ['warns once of several changes', [resizeDisk(), configure()], managed('Terraform manages 103 robotoff', 'replace'), tagged],
   ['reads the notes', configure(), managed('OpenTofu'), guest(103, { description: 'Managed by OpenTofu' })],
   ['reads the tags while the node is off', configure(), managed(), tagged, off('ovh1')],
@@ -104,7 +105,7 @@ table(terraformCheck, [
   ['passes the end of a failback', ha({ failback: false }), NOTHING, tagged],
   ['passes another guest', configure({ vmid: 110 }), NOTHING, tagged],
   ['passes a restored copy', destroy(), NOTHING, tagged, guest(103, { description: 'CT 110 db as of Monday, restored for alice by Bascule' })],
-]);
+])('the check terraform %s', (_name, ...row) => expectFindings(terraformCheck, ...row));
 
 test.each([
   'ct reboot',

@@ -1,3 +1,4 @@
+import { test } from 'vitest';
 import { oldAccessCheck } from '../../../../handlers/checks/old-access.ts';
 import { rawLinesCheck } from '../../../../handlers/checks/raw-lines.ts';
 import { restoredDisksCheck } from '../../../../handlers/checks/restored-disks.ts';
@@ -9,7 +10,7 @@ import { backup, type FakeWorld, GIB, NOW } from '../../../support/views/fake-cl
 import { zfsOf, zfsSnapshot } from '../../../support/views/fake-nodes.ts';
 import { BACKUP_OF_110, create, destroy, recover, replace, restore, rollback, start } from './changes.ts';
 import { around, disks, guest, off, ssh, storage, unanswered, world } from './given.ts';
-import { NOTHING, note, type Row, refused, risk, table } from './table.ts';
+import { expectFindings, NOTHING, note, type Row, refused, risk } from './table.ts';
 
 const holds = (parts: NonNullable<FakeWorld['archived']>[string]) => world({ archived: { [BACKUP_OF_110]: parts } });
 const description = 'CT 110 metabase as of today, restored for Alice by Bascule';
@@ -21,32 +22,28 @@ const device = (key: string, mapping?: string) => holds({ setup: { devices: [{ k
 const MAPPED = { hostpci0: '/mapping/pci/a', usb12: '/mapping/usb/a', virtiofs0: '/mapping/dir/a' };
 
 // biome-ignore format: this is a table
-table(rootOnlyCheck, [
+test.each<Row>([
   ['restores an unprivileged container', restore(), NOTHING],
-  ['refuses a privileged one, with the line for root',
-    restore(), refused('no-privilege', 'privileged', 'Next: restore it as root on ovh1: pct restore 150'), privileged],
+  ['refuses a privileged one, with the line for root', restore(), refused('no-privilege', 'privileged', 'Next: restore it as root on ovh1: pct restore 150'), privileged],
   ['tells root to disconnect a copy', copy, refused('no-privilege', 'disconnect it', '--unique 1'), privileged],
   ['tells root to back up what is replaced', replace(), refused('no-privilege', 'backup run', '--force 1'), privileged],
   ['restores one for a token with Sys.Modify', restore(), NOTHING, privileged, mayAlso('/', 'Sys.Modify')],
-  ['does not take unread rights for granted',
-    restore(), refused('no-privilege'), privileged, mayAlso('/', 'Sys.Modify'), unanswered('permissions')],
-  ['lets a privileged one stay so, and says that there is no way back',
-    replace(), [risk('root-way-back', 110, 'privileged')], guest(110, { unprivileged: false })],
+  ['does not take unread rights for granted', restore(), refused('no-privilege'), privileged, mayAlso('/', 'Sys.Modify'), unanswered('permissions')],
+  ['lets a privileged one stay so, and says that there is no way back', replace(), [risk('root-way-back', 110, 'privileged')], guest(110, { unprivileged: false })],
   ['does not mind a serial port of a VM', vmCopy, NOTHING, device('serial1')],
-  ['refuses a device without a mapping',
-    vmCopy, refused('no-privilege', '(hostpci0), and only root'), device('hostpci0')],
-  ...Object.entries(MAPPED).flatMap(([key, path]): Row[] => [
+  ['refuses a device without a mapping', vmCopy, refused('no-privilege', '(hostpci0), and only root'), device('hostpci0')],
+  ['counts the random generator of the node as a device', vmCopy, refused('no-privilege', 'on /mapping/hwrng'), holds({ hardwareRandom: true })],
+  ['looks at the devices of a VM that is replaced', replace({ type: 'qemu' }), refused('no-privilege', 'usb0'), device('usb0'), guest(110, { unprivileged: false })],
+  ['has a way back for an unprivileged container', replace(), NOTHING],
+  ['takes no restore in place for a copy, whatever its notes say', replace({ given: { description } }), refused('no-privilege', /--force 1 \{/), privileged],
+])('the check root-only %s', (_name, ...row) => expectFindings(rootOnlyCheck, ...row));
+
+test.each<Row>(
+  Object.entries(MAPPED).flatMap(([key, path]): Row[] => [
     [`refuses ${key} without the right on ${path}`, vmCopy, refused('no-privilege', `on ${path}.`), device(key, 'a')],
     [`restores ${key} with it`, vmCopy, NOTHING, device(key, 'a'), mayAlso(path, 'Mapping.Use')],
   ]),
-  ['counts the random generator of the node as a device',
-    vmCopy, refused('no-privilege', 'on /mapping/hwrng'), holds({ hardwareRandom: true })],
-  ['looks at the devices of a VM that is replaced',
-    replace({ type: 'qemu' }), refused('no-privilege', 'usb0'), device('usb0'), guest(110, { unprivileged: false })],
-  ['has a way back for an unprivileged container', replace(), NOTHING],
-  ['takes no restore in place for a copy, whatever its notes say',
-    replace({ given: { description } }), refused('no-privilege', /--force 1 \{/), privileged],
-]);
+)('the check root-only %s', (_name, ...row) => expectFindings(rootOnlyCheck, ...row));
 
 const line = (key: string, value = 'x') => ({ key, value });
 const lines = (...rawLines: ReturnType<typeof line>[]) => holds({ setup: { rawLines } });
@@ -69,24 +66,18 @@ const NO_DATA = [
 ];
 
 // biome-ignore format: this is a table
-table(rawLinesCheck, [
+test.each<Row>([
   ['says nothing without such lines', replace(), NOTHING],
   ['names a line that is dropped', [restore(), start()], [dropped(/lxc\.cap\.drop\.$/)], lines(line('lxc.cap.drop'))],
-  ['says that the guest is started without it',
-    [restore(), start({ vmid: 150 })], [dropped('started without')], lines(line('lxc.cap.drop'))],
-  ['refuses a backup with an id map',
-    restore(), refused('no-privilege', 'The backup has an id map'), lines(line('lxc.cap.drop'), idMap)],
-  ['refuses where the guest has one now',
-    replace(), refused('no-privilege', 'The guest now has an id map'), guest(110, { rawLines: [idMap] }), lines()],
-  ['gives a copy the standard map',
-    copy, [dropped(), risk('standard-id-map', 150)], lines(line('lxc.cap.drop'), idMap)],
+  ['says that the guest is started without it', [restore(), start({ vmid: 150 })], [dropped('started without')], lines(line('lxc.cap.drop'))],
+  ['refuses a backup with an id map', restore(), refused('no-privilege', 'The backup has an id map'), lines(line('lxc.cap.drop'), idMap)],
+  ['refuses where the guest has one now', replace(), refused('no-privilege', 'The guest now has an id map'), guest(110, { rawLines: [idMap] }), lines()],
+  ['gives a copy the standard map', copy, [dropped(), risk('standard-id-map', 150)], lines(line('lxc.cap.drop'), idMap)],
   ['says nothing of maps to a copy without one', copy, [dropped()], mounting(DATA[0]!)],
   ...DATA.map((value): Row => [`refuses to drop "${value}"`, restore(), refused('no-privilege', '(srv)'), mounting(value)]),
   ...NO_DATA.map((value): Row => [`only warns of "${value}"`, restore(), [dropped()], mounting(value)]),
-  ['names a line that was added since the backup',
-    replace(), [risk('newer-raw-lines', 110, 'lxc.cap.drop')], guest(110, { rawLines: [line('lxc.cap.drop')] }),
-    lines()],
-]);
+  ['names a line that was added since the backup', replace(), [risk('newer-raw-lines', 110, 'lxc.cap.drop')], guest(110, { rawLines: [line('lxc.cap.drop')] }), lines()],
+])('the check raw-lines %s', (_name, ...row) => expectFindings(rawLinesCheck, ...row));
 
 const disk = (parts: Partial<ArchivedDisk>) =>
   holds({ disks: [{ key: 'mp0', storage: 'local-zfs', size: GIB, held: true, rest: '', ...parts }] });
@@ -96,25 +87,28 @@ const unsized = disk({ size: 0 });
 const tank = (type: string) => storage('tank', { type });
 
 // biome-ignore format: this is a table
-table(restoredDisksCheck, [
+test.each<Row>([
   ['says nothing of a whole backup', replace(), NOTHING],
-  ['names a disk whose data is not in it',
-    restore(), [risk('not-in-backup', 150, 'empty', 'mp0')], disk({ held: false })],
+  ['names a disk whose data is not in it', restore(), [risk('not-in-backup', 150, 'empty', 'mp0')], disk({ held: false })],
   ['refuses a backup with a bind mount', restore(), refused('no-privilege', 'bind mounts (mp0)'), bindMount],
-  ['refuses a VM with a disk of its node',
-    restore({ type: 'qemu' }), refused('no-privilege', 'disks of its node (mp0)'), bindMount],
-  ['refuses to replace a guest that has one now',
-    replace(), refused('no-privilege', '(mp1 /a)'), disks(110, { mp1: '/tank,mp=/a' })],
-  ['makes a copy without it',
-    restore({ given: { description, storage: 'tank' } }), [risk('bind-mounts', 150, 'mp0')], bindMount],
+  ['refuses a VM with a disk of its node', restore({ type: 'qemu' }), refused('no-privilege', 'disks of its node (mp0)'), bindMount],
+  ['refuses to replace a guest that has one now', replace(), refused('no-privilege', '(mp1 /a)'), disks(110, { mp1: '/tank,mp=/a' })],
+  ['makes a copy without it', restore({ given: { description, storage: 'tank' } }), [risk('bind-mounts', 150, 'mp0')], bindMount],
   ['refuses a disk without a size on LVM', onTank, refused('conflict', 'no size for mp0', 'tank (lvmthin)'), unsized],
   ['takes one with a size there', onTank, NOTHING, disk({ size: 1 })],
-  ['goes by the storage that the disk itself is given',
-    restore({ given: { storage: 'tank', mp0: 'local-zfs:0' } }), NOTHING, unsized],
+  ['goes by the storage that the disk itself is given', restore({ given: { storage: 'tank', mp0: 'local-zfs:0' } }), NOTHING, unsized],
   ['leaves the sizes of a VM to its archive', restore({ type: 'qemu', given: { storage: 'tank' } }), NOTHING, unsized],
-  ...['zfspool', 'btrfs', 'dir', 'nfs', 'cifs', 'glusterfs'].map((type): Row =>
-    [`takes a disk without a size on ${type}`, onTank, NOTHING, unsized, tank(type)]),
-], tank('lvmthin'));
+])('the check restored-disks %s', (_name, changes, finds, ...given) =>
+  expectFindings(restoredDisksCheck, changes, finds, tank('lvmthin'), ...given),
+);
+
+test.each<Row>(
+  ['zfspool', 'btrfs', 'dir', 'nfs', 'cifs', 'glusterfs'].map(
+    (type): Row => [`takes a disk without a size on ${type}`, onTank, NOTHING, unsized, tank(type)],
+  ),
+)('the check restored-disks %s', (_name, changes, finds, ...given) =>
+  expectFindings(restoredDisksCheck, changes, finds, tank('lvmthin'), ...given),
+);
 
 /** The snapshot of the rollback is five hours old, and Proxmox knows its time to the second. */
 const TAKEN = NOW - 5 * 3_600_000;
@@ -155,76 +149,81 @@ const backedUp = world({
 const copyOf103 = restore({ backup: VOLID });
 
 // biome-ignore format: this is a table
-table(oldAccessCheck, [
+test.each<Row>([
   ['says nothing of access that has not changed', rollback(), NOTHING, history([[BEFORE, {}]])],
   ['warns of access that was removed since', rollback(), [BACK, CHECKED], held(BEFORE, AFTER)],
-  ['names sudo that returns to a privileged container',
-    rollback(), [BACK, risk('privileged-root', 103), CHECKED], held(BEFORE, AFTER, { sudo: true }), guest(103, { unprivileged: false })],
+  ['names sudo that returns to a privileged container', rollback(), [BACK, risk('privileged-root', 103), CHECKED], held(BEFORE, AFTER, { sudo: true }), guest(103, { unprivileged: false })],
   ['does not name other access there', rollback(), [BACK, CHECKED], held(BEFORE, AFTER), guest(103, { unprivileged: false })],
-  ['says who had sudo',
-    rollback(), [risk('access-returns', 103, 'alice (sudo)'), CHECKED], held(BEFORE, AFTER, { sudo: true })],
+  ['says who had sudo', rollback(), [risk('access-returns', 103, 'alice (sudo)'), CHECKED], held(BEFORE, AFTER, { sudo: true })],
   ['does not where it ended with the second of the snapshot', rollback(), NOTHING, held(BEFORE, TAKEN)],
   ['warns where it ended a millisecond later', rollback(), [BACK, CHECKED], held(BEFORE, TAKEN + 1)],
   ['warns where it began within that second', rollback(), [BACK, CHECKED], held(TAKEN + 999, AFTER)],
   ['does not where it began with the next', rollback(), NOTHING, held(TAKEN + 1000, AFTER)],
-  ['does not of a key that has expired by itself',
-    rollback(), NOTHING, held(BEFORE, AFTER, { until: '20261115T120000Z' })],
+  ['does not of a key that has expired by itself', rollback(), NOTHING, held(BEFORE, AFTER, { until: '20261115T120000Z' })],
   ['does not of an earlier guest with the number', rollback(), NOTHING, held(BEFORE, AFTER, { identity: 'other' })],
   ['does not of another guest', rollback(), NOTHING, held(BEFORE, AFTER, { vmid: 110 })],
-  ['takes a snapshot without a time for one of any moment',
-    rollback(), [BACK, CHECKED], held(AFTER, AFTER + 1), unanswered('snapshots')],
+  ['takes a snapshot without a time for one of any moment', rollback(), [BACK, CHECKED], held(AFTER, AFTER + 1), unanswered('snapshots')],
   ['knows that access from the second of the snapshot stays', rollback(), NOTHING, history([[TAKEN, {}]])],
   ['warns that later access can be lost', rollback(), [LOST, CHECKED], history([[TAKEN + 1, {}]])],
   ['does not of that to a namesake in another cluster', rollback(), NOTHING, history([[AFTER, { cluster: 'lab' }]])],
   ['does not of that to an earlier guest', rollback(), NOTHING, history([[AFTER, { identity: 'other' }]])],
   ['warns that sudo comes back', rollback(), [BACK, CHECKED], changed({ sudo: true }, {})],
   ['warns that sudo is lost', rollback(), [LOST, CHECKED], changed({}, { sudo: true })],
-  ['warns that a removed key comes back',
-    rollback(), [BACK, CHECKED], changed({ fingerprints: ['a', 'b'] }, { fingerprints: ['a'] })],
+  ['warns that a removed key comes back', rollback(), [BACK, CHECKED], changed({ fingerprints: ['a', 'b'] }, { fingerprints: ['a'] })],
   ['warns that a later end comes back', rollback(), [BACK, CHECKED], changed(LATE, EARLY)],
   ['warns that access without an end comes back', rollback(), [BACK, CHECKED], changed({}, LATE)],
   ['says nothing where the end is the same', rollback(), NOTHING, changed(LATE, LATE)],
-  ['warns both ways where the account has another owner',
-    rollback(), [BACK, risk('access-lost', 103, '[bob]'), CHECKED], changed({}, { person: 'bob' })],
+  ['warns both ways where the account has another owner', rollback(), [BACK, risk('access-lost', 103, '[bob]'), CHECKED], changed({}, { person: 'bob' })],
   ['goes by the time of the replica in a recovery', recover(), [BACK, CHECKED], held(BEFORE, AFTER), replicas(5)],
   ['says nothing where the replica is newer', recover(), NOTHING, held(BEFORE, AFTER), replicas(1)],
   ['says nothing where the disks are shared', recover(), NOTHING, held(BEFORE, AFTER), replicas()],
   ['does not take unread replicas for none', recover(), [BACK, CHECKED], held(BEFORE, AFTER)],
-  ['goes by the cluster where the card of the guest is unknown',
-    recover(), NOTHING, held(BEFORE, AFTER, { cluster: 'lab' })],
-  ['warns of a restore in place',
-    replace({ vmid: 103, backup: VOLID }), [BACK, CHECKED], backedUp, held(BEFORE, AFTER)],
+  ['goes by the cluster where the card of the guest is unknown', recover(), NOTHING, held(BEFORE, AFTER, { cluster: 'lab' })],
+  ['warns of a restore in place', replace({ vmid: 103, backup: VOLID }), [BACK, CHECKED], backedUp, held(BEFORE, AFTER)],
   ['goes by the time of that backup', replace({ vmid: 103, backup: VOLID }), NOTHING, backedUp, held(AFTER, AFTER + 1)],
-  ['warns that a copy gets the keys of its original',
-    copyOf103, [risk('access-returns', 150, 'nobody granted'), CHECKED], backedUp, history([[BEFORE, {}]])],
-  ['does not for a copy that is destroyed again',
-    [copyOf103, destroy({ vmid: 150 })], NOTHING, backedUp, history([[BEFORE, {}]])],
+  ['warns that a copy gets the keys of its original', copyOf103, [risk('access-returns', 150, 'nobody granted'), CHECKED], backedUp, history([[BEFORE, {}]])],
+  ['does not for a copy that is destroyed again', [copyOf103, destroy({ vmid: 150 })], NOTHING, backedUp, history([[BEFORE, {}]])],
   ['says nothing where sudo stays', rollback(), NOTHING, changed({ sudo: true }, { sudo: true })],
-  ['warns although another guest is destroyed',
-    [rollback(), destroy({ vmid: 110 })], [BACK, CHECKED], held(BEFORE, AFTER)],
-  ['says of each person whether that had sudo',
-    rollback(), [risk('access-lost', 103, ': alice, bob (sudo).'), CHECKED],
-    history([[AFTER, {}], [AFTER, { person: 'bob', user: 'bob', sudo: true }], [AFTER, { person: 'bob', user: 'bob2' }]])],
-  ['does not take one account of a person for another',
-    rollback(), [LOST, CHECKED], history([[BEFORE, {}], [AFTER, { user: 'second' }]])],
-  ['warns that access is lost where the backup is of another guest',
-    replace({ backup: VOLID }), [risk('access-lost', 110), CHECKED], backedUp,
-    history([[BEFORE, { vmid: 110, identity: 'BC:24:11:00:01:10' }]])],
+  ['warns although another guest is destroyed', [rollback(), destroy({ vmid: 110 })], [BACK, CHECKED], held(BEFORE, AFTER)],
+  ['does not take one account of a person for another', rollback(), [LOST, CHECKED], history([[BEFORE, {}], [AFTER, { user: 'second' }]])],
   ['warns that it is lost in a recovery', recover(), [LOST, CHECKED], history([[AFTER, {}]]), replicas(5), off('ovh1')],
-  ['calls a guest that gets its own number back no copy',
-    restore({ vmid: 103, backup: VOLID }), [BACK, CHECKED], backedUp, held(BEFORE, AFTER)],
+  ['calls a guest that gets its own number back no copy', restore({ vmid: 103, backup: VOLID }), [BACK, CHECKED], backedUp, held(BEFORE, AFTER)],
   ['says nothing of another guest where the card is unknown', recover(), NOTHING, held(BEFORE, AFTER, { vmid: 110 })],
-  ['does not take the old access to a replaced guest for that on the backup of another',
-    replace({ backup: VOLID }), NOTHING, backedUp, unanswered('backupGuest'), held(BEFORE, AFTER, { vmid: 110 })],
-  ['does not take the access to its original for that to a copy',
-    copyOf103, NOTHING, backedUp, history([[AFTER, {}]])],
+  ['does not take the access to its original for that to a copy', copyOf103, NOTHING, backedUp, history([[AFTER, {}]])],
   ['says nothing of a new guest', create({ vmid: 103 }), NOTHING, history([[AFTER, {}]])],
   ['warns that an end is brought forward', rollback(), [LOST, CHECKED], changed(EARLY, LATE)],
-  ['takes a backup without a time for one of any moment',
-    replace({ vmid: 103, backup: VOLID }), [BACK, CHECKED], backedUp, unanswered('backups'), held(AFTER, AFTER + 1)],
-  ['goes by the card in the backup, also for access that was granted in another cluster',
-    copyOf103, [risk('access-returns', 150), CHECKED], backedUp, history([[BEFORE, { cluster: 'lab' }]])],
-  ['names people in the order of their ids',
-    rollback(), [risk('access-lost', 103, '[alice,bob]'), CHECKED],
-    history([[AFTER, { person: 'bob', user: 'bob' }], [AFTER, {}]])],
-]);
+  ['takes a backup without a time for one of any moment', replace({ vmid: 103, backup: VOLID }), [BACK, CHECKED], backedUp, unanswered('backups'), held(AFTER, AFTER + 1)],
+  ['goes by the card in the backup, also for access that was granted in another cluster', copyOf103, [risk('access-returns', 150), CHECKED], backedUp, history([[BEFORE, { cluster: 'lab' }]])],
+  ['names people in the order of their ids', rollback(), [risk('access-lost', 103, '[alice,bob]'), CHECKED], history([[AFTER, { person: 'bob', user: 'bob' }], [AFTER, {}]])],
+])('the check old-access %s', (_name, ...row) => expectFindings(oldAccessCheck, ...row));
+
+test('the check old-access says of each person whether that had sudo', () =>
+  expectFindings(
+    oldAccessCheck,
+    rollback(),
+    [risk('access-lost', 103, ': alice, bob (sudo).'), CHECKED],
+    history([
+      [AFTER, {}],
+      [AFTER, { person: 'bob', user: 'bob', sudo: true }],
+      [AFTER, { person: 'bob', user: 'bob2' }],
+    ]),
+  ));
+
+test('the check old-access warns that access is lost where the backup is of another guest', () =>
+  expectFindings(
+    oldAccessCheck,
+    replace({ backup: VOLID }),
+    [risk('access-lost', 110), CHECKED],
+    backedUp,
+    history([[BEFORE, { vmid: 110, identity: 'BC:24:11:00:01:10' }]]),
+  ));
+
+test('the check old-access does not take the old access to a replaced guest for that on the backup of another', () =>
+  expectFindings(
+    oldAccessCheck,
+    replace({ backup: VOLID }),
+    NOTHING,
+    backedUp,
+    unanswered('backupGuest'),
+    held(BEFORE, AFTER, { vmid: 110 }),
+  ));

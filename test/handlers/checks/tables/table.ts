@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect } from 'vitest';
 import type { PlanChange } from '../../../../src/core/changes/change.ts';
 import { readGuestsWithDetail } from '../../../../src/core/changes/changed-guests.ts';
 import type { CheckFindings, PlanCheck } from '../../../../src/core/changes/check.ts';
@@ -12,8 +12,8 @@ import { contextOf, type Given, plan as planned, planWith, sceneWith } from './g
  * A row calls one check, without a command, on the four nodes of `fourNodes`. It lists all that the check must find
  * there. The values are worked out from the rule: none is copied from a run.
  */
-export type Row = readonly [
-  says: string,
+export type Row = [
+  name: string,
   changes: PlanChange | readonly PlanChange[],
   finds: readonly Finding[],
   ...given: readonly Given[],
@@ -85,10 +85,11 @@ async function inspect(check: PlanCheck, changes: readonly PlanChange[], given: 
   return orRefusal(async () => (await runChecks([check], checkContext)).flatMap(listFindings), describeRefusal);
 }
 
-/** `common` is arranged before what each row arranges itself. */
-export function table(check: PlanCheck, rows: readonly Row[], ...common: readonly Given[]): void {
-  describe(`the check ${check.name}`, () => {
-    for (const [says, changes, finds, ...given] of rows)
-      test(says, async () => expect(await inspect(check, [changes].flat(), [...common, ...given])).toEqual(finds));
-  });
+export async function expectFindings(
+  check: PlanCheck,
+  changes: PlanChange | readonly PlanChange[],
+  finds: readonly Finding[],
+  ...given: readonly Given[]
+): Promise<void> {
+  expect(await inspect(check, [changes].flat(), given)).toEqual(finds);
 }

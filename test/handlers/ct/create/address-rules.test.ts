@@ -1,7 +1,8 @@
+import { test } from 'vitest';
 import { bareIp, deriveAddress, describeAddressMismatch, isInSameNetwork } from '../../../../handlers/guest/address.ts';
 import type { NetworkCard } from '../../../../src/core/cluster/cluster.ts';
 import { addressRuleOf, gatewaysOfRule, meansNone, readAddressRule } from '../../../../src/core/site/address-rule.ts';
-import { type Context, config, table, text } from './table.ts';
+import { type Context, config, expectDecision, type Row, text } from './table.ts';
 
 const rule = (family: 4 | 6) => (typed: string) => readAddressRule(typed, family);
 const problem = (words: string | RegExp) => ({ problem: text(words), isNoAddress: undefined });
@@ -11,15 +12,14 @@ const PATTERN = { kind: 'pattern', text: '10.0.0.{vmid}/24' };
 const DHCP = { kind: 'dhcp', text: 'dhcp' };
 
 // biome-ignore format: this is a table
-table('a rule for IPv4', rule(4), [
+test.each<Row<string>>([
   ['off means none', 'Off', { kind: 'none', text: 'none' }],
   ['a word that begins with no is no rule', 'nobody', NO_ADDRESS],
   ['a word that ends in no is no rule', 'piano', NO_ADDRESS],
-  ...['DHCP', 'dhcp4', 'DHCPv4'].map((typed) => [`${typed} is DHCP`, typed, DHCP] as const),
+  ...['DHCP', 'dhcp4', 'DHCPv4'].map((typed): Row<string> => [`${typed} is DHCP`, typed, DHCP]),
   ['the DHCP of the other family is refused', 'dhcp6', NO_ADDRESS],
   ['auto is refused', 'auto', problem('write dhcp')],
-  ...['{VMID}', '{{ vmid }}', '<vmid>'].map((hole) => [`${hole} stands for the vmid`, `10.0.0.${hole}/24`, PATTERN] as const),
-  ...['-19', '-.19', '-0.19', '  to  19', '..19', '...19', '…19', ' – 10.0.0.19', '/24-10.0.0.19'].map((end) => [`a range may end in "${end}"`, `10.0.0.5${end}/24`, RANGE] as const),
+  ...['{VMID}', '{{ vmid }}', '<vmid>'].map((hole): Row<string> => [`${hole} stands for the vmid`, `10.0.0.${hole}/24`, PATTERN]),
   ['IPv6 is sent to its own setting', 'fd00::5/64', problem(/address6$/)],
   ['the prefix length is needed', '10.0.0.5', problem(/needs.*\/24/)],
   ['/8 is the shortest prefix', '10.0.0.5/8', { kind: 'pattern' }],
@@ -35,42 +35,48 @@ table('a rule for IPv4', rule(4), [
   ['a range may hold one address', '10.0.0.5-5/24', { kind: 'range' }],
   ['a range does not run backwards', '10.0.0.5-4/24', problem('smaller')],
   ['a range stays in its network', '10.0.0.5-1.9/24', problem('different networks')],
-]);
+])('a rule for IPv4: %s', (_name, ...row) => expectDecision(rule(4), ...row));
+
+test.each<Row<string>>(
+  ['-19', '-.19', '-0.19', '  to  19', '..19', '...19', '…19', ' – 10.0.0.19', '/24-10.0.0.19'].map(
+    (end): Row<string> => [`a range may end in "${end}"`, `10.0.0.5${end}/24`, RANGE],
+  ),
+)('a rule for IPv4: %s', (_name, ...row) => expectDecision(rule(4), ...row));
 
 // biome-ignore format: this is a table
-table('a rule for IPv6', rule(6), [
-  ...['auto', 'SLAAC'].map((typed) => [`${typed} is auto`, typed, { kind: 'auto', text: 'auto' }] as const),
+test.each<Row<string>>([
+  ...['auto', 'SLAAC'].map((typed): Row<string> => [`${typed} is auto`, typed, { kind: 'auto', text: 'auto' }]),
   ['IPv4 is sent to its own setting', '10.0.0.5/24', problem(/address$/)],
   ['the prefix length is needed', 'fd00::5', problem('/64')],
   ['/129 is too long', 'fd00::5/129', problem('/128, such as /64')],
-  ...['1ff', '::1ff', 'fd00::1ff'].map((end) => [`a range may end in ${end}`, `fd00::100-${end}/64`, { text: 'fd00::100-fd00::1ff/64' }] as const),
+  ...['1ff', '::1ff', 'fd00::1ff'].map((end): Row<string> => [`a range may end in ${end}`, `fd00::100-${end}/64`, { text: 'fd00::100-fd00::1ff/64' }]),
   ['an end in full keeps all its groups', 'fd00::1-fd00::2:5/64', { text: 'fd00::1-fd00::2:5/64' }],
   ['a range does not end in IPv4', 'fd00::1-10.0.0.5/64', NO_ADDRESS],
-]);
+])('a rule for IPv6: %s', (_name, ...row) => expectDecision(rule(6), ...row));
 
-table('a word for none', meansNone, [['it may have blanks around it', ' no ', true]]);
+test('a word for none: it may have blanks around it', () => expectDecision(meansNone, ' no ', true));
 
-// biome-ignore format: this is a table
-table('the rule of a setting', (setting: string | undefined) => addressRuleOf(setting, 4), [
+test.each<Row<string | undefined>>([
   ['no setting gives no address', undefined, { kind: 'none' }],
   ['nonsense is left to fail as a pattern', 'soon', { kind: 'pattern', text: 'soon' }],
-]);
+])('the rule of a setting: %s', (_name, ...row) =>
+  expectDecision((setting: string | undefined) => addressRuleOf(setting, 4), ...row),
+);
 
-// biome-ignore format: this is a table
-table('the gateways of a rule', gatewaysOfRule, [
+test.each<Row<Parameters<typeof gatewaysOfRule>[0]>>([
   ['none is no address', 'none', []],
   ['each node adds its own, in one spelling', { a: 'FD00:0::1', b: 'none', c: 'fd00::2' }, ['fd00::1', 'fd00::2']],
-]);
+])('the gateways of a rule: %s', (_name, ...row) => expectDecision(gatewaysOfRule, ...row));
 
 // biome-ignore format: this is a table
-table('the address of a vmid', ([pattern, vmid]: [string, number]) => deriveAddress(pattern, vmid), [
+test.each<Row<[string, number]>>([
   ['254 is the last in the last octet', ['10.0.0.{vmid}/16', 254], { cidr: '10.0.0.254/16', ip: '10.0.0.254', prefix: 16 }],
   ['255 is not, even in a wide network', ['10.0.0.{vmid}/16', 255], problem('1 to 254')],
   ['255 fits another octet', ['10.0.{vmid}.5/8', 255], { ip: '10.0.255.5' }],
   ['256 fits no octet', ['10.0.{vmid}.5/16', 256], problem('0 to 255')],
   ['9999 fits a group', ['fd00::{vmid}/128', 9999], { ip: 'fd00::9999' }],
   ['10000 does not', ['fd00::{vmid}/64', 10_000], problem('four digits')],
-  ...['', '/33', '/24x'].map((end) => [`"${end}" is no prefix length`, [`10.0.0.{vmid}${end}`, 100] as [string, number], problem('gives no address')] as const),
+  ...['', '/33', '/24x'].map((end): Row<[string, number]> => [`"${end}" is no prefix length`, [`10.0.0.{vmid}${end}`, 100], problem('gives no address')]),
   ['/7 is too short', ['10.0.0.{vmid}/7', 100], problem('shortest')],
   ['the first of a /30 is the network', ['10.0.0.{vmid}/30', 100], problem('own address')],
   ['the last of a /30 is for broadcasts', ['10.0.0.{vmid}/30', 103], problem('broadcast')],
@@ -79,26 +85,28 @@ table('the address of a vmid', ([pattern, vmid]: [string, number]) => deriveAddr
   ['the first of a /126 is the network', ['fd00::{vmid}/126', 100], problem('own address')],
   ['IPv6 has no broadcast address', ['fd00::{vmid}/126', 103], { ip: 'fd00::103' }],
   ['a /127 has only hosts', ['fd00::{vmid}/127', 100], { ip: 'fd00::100' }],
-]);
+])('the address of a vmid: %s', (_name, ...row) =>
+  expectDecision(([pattern, vmid]: [string, number]) => deriveAddress(pattern, vmid), ...row),
+);
 
-// biome-ignore format: this is a table
-table('being in one network', ([cidr, ip]: [string, string]) => isInSameNetwork({ cidr }, ip), [
+test.each<Row<[string, string]>>([
   ['dhcp is no network', ['dhcp', '10.0.0.1'], false],
   ['none is in no network', ['10.0.0.5/24', 'none'], false],
-]);
+])('being in one network: %s', (_name, ...row) =>
+  expectDecision(([cidr, ip]: [string, string]) => isInSameNetwork({ cidr }, ip), ...row),
+);
 
-// biome-ignore format: this is a table
-table('the IPv4 of a card', bareIp, [
+test.each<Row<string | undefined>>([
   ['it loses its prefix length', '10.0.0.5/24', '10.0.0.5'],
-  ...['dhcp', 'fd00::5/64', undefined].map((ip) => [`${String(ip)} is none`, ip, undefined] as const),
-]);
+  ...['dhcp', 'fd00::5/64', undefined].map((ip): Row<string | undefined> => [`${String(ip)} is none`, ip, undefined]),
+])('the IPv4 of a card: %s', (_name, ...row) => expectDecision(bareIp, ...row));
 
 const mismatch = (card: Partial<NetworkCard> | undefined, { defaults }: Context) =>
   describeAddressMismatch({ vmid: 120, networks: card ? [{ name: 'eth0', ...card }] : [] }, defaults.ct);
 const inRange = config({ address: '10.1.0.5-9/24' });
 
 // biome-ignore format: this is a table
-table('the address of CT 120 beside the config', mismatch, [
+test.each<Row<Partial<NetworkCard> | undefined>>([
   ['that of its vmid fits', { ip: '10.1.0.120/24' }, undefined],
   ['another differs', { ip: '10.1.0.7/24' }, text('10.1.0.7, not 10.1.0.120')],
   ['without a card nothing differs', undefined, undefined],
@@ -111,4 +119,4 @@ table('the address of CT 120 beside the config', mismatch, [
   ['the last of the range fits', { ip: '10.1.0.9/24' }, undefined, inRange],
   ['one above the range differs', { ip: '10.1.0.10/24' }, text('outside'), inRange],
   ['a fixed one differs from DHCP', { ip: '10.1.0.7/24' }, text('not dhcp'), config({ address: 'dhcp' })],
-]);
+])('the address of CT 120 beside the config: %s', (_name, ...row) => expectDecision(mismatch, ...row));

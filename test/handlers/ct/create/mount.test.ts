@@ -1,9 +1,10 @@
+import { test } from 'vitest';
 import { ctCreatePreview } from '../../../../handlers/ct/create/cards.ts';
 import type { AllowedMount } from '../../../../src/core/node-program/node-allowances.ts';
 import type { NodeProgramInfo } from '../../../../src/core/node-program/nodes.ts';
 import { fakeNodes, helloWithoutVms } from '../../../support/views/fake-nodes.ts';
 import { around, ssh } from '../../checks/tables/given.ts';
-import { answers, config, create, having, planContainer, refused, table, text } from './table.ts';
+import { answers, config, create, expectDecision, having, planContainer, type Row, refused, text } from './table.ts';
 
 const PHOTOS = { name: 'photos', source: '/tank/p', path: '/srv/p', readOnly: false, shared: false, sha256: 'ab' };
 const lists = (mounts: AllowedMount[], ...faults: string[]) => ({
@@ -27,29 +28,38 @@ const MOUNT = { mount: 'photos' };
 const ARGS = { vmid: 150, marker: 'bascule:{run}', name: 'photos', sha256: 'ab', protect: true };
 
 // biome-ignore format: this is a table
-table('a bind mount', create, [
+test.each<Row>([
   ['goes to a node that lists it, in any spelling', { mount: 'Photos' }, { node: 'ovh2', bindMount: PHOTOS }],
-  ['is sent without a path, and brings the protection', { ...MOUNT, vmid: '150', protection: 'yes' },
-    { 'sent protection': 0, 'step mount': having({ goesWith: 'create', call: having({ args: ARGS }) }) }],
   ['needs no start', { ...MOUNT, start: 'no' }, { steps: 'create, mount, backup-job' }],
-  ['ties the container to its node', MOUNT,
-    { risks: [text('node-folder', 'write access'), text('ends-snapshots'), text('tied-to-node', 'cannot be migrated')] }],
+  ['ties the container to its node', MOUNT, { risks: [text('node-folder', 'write access'), text('ends-snapshots'), text('tied-to-node', 'cannot be migrated')] }],
   ['does not if it is shared', MOUNT, { risks: [text('node-folder', 'read-only'), text('ends-snapshots')] }, SHARED],
   ['is refused on a node that lists none', { ...MOUNT, node: 'ovh1' }, refused('conflict', 'ovh1 lists no mount photos.')],
   ['that is unknown leads to the known ones', { mount: 'mail' }, refused('conflict', 'only mount:photos')],
-  ['with a faulty entry names the fault', MOUNT, refused('conflict', 'no valid source'),
-    program(lists([], 'mounts[0] (photos) has no valid source'))],
-  ['needs a new program', MOUNT, refused('conflict', 'is 1.11.1', 'bascule node update'),
-    program({ version: '1.11.1', known: [] })],
+  ['with a faulty entry names the fault', MOUNT, refused('conflict', 'no valid source'), program(lists([], 'mounts[0] (photos) has no valid source'))],
+  ['needs a new program', MOUNT, refused('conflict', 'is 1.11.1', 'bascule node update'), program({ version: '1.11.1', known: [] })],
   ['needs its verb', MOUNT, refused('conflict', 'does not allow ct.mount'), program({ verbs: [] })],
   ['needs SSH', MOUNT, refused('unavailable', 'mount: needs SSH'), around({ nodes: fakeNodes([]) })],
   ['is not for privileged containers', MOUNT, refused('conflict', 'privileged'), config({ unprivileged: false })],
   ['needs a token that the node knows', MOUNT, refused('conflict', 'ops@pve!bot'), answers({ tokenId: 'ops@pve!bot' })],
   ['hides no disk', { ...MOUNT, disk: '8,/srv/p/db=1' }, refused('conflict', 'would hide the disk at /srv/p/db')],
   ['may lie on a disk, or beside one', { ...MOUNT, disk: '8,/srv=1,/srv/pp=1' }, { bindMount: PHOTOS }],
-], program(), config({ replicateTo: [] }));
+])('a bind mount: %s', (_name, input, expected, ...given) =>
+  expectDecision(create, input, expected, program(), config({ replicateTo: [] }), ...given),
+);
 
-// biome-ignore format: this is a table
-table('its card', async (typed: typeof MOUNT, context) => JSON.stringify(ctCreatePreview(await planContainer(typed, context))), [
-  ['says that a shared folder is not moved', MOUNT, text('can be migrated, but /tank/p is not moved along'), SHARED],
-]);
+test('a bind mount: is sent without a path, and brings the protection', () =>
+  expectDecision(
+    create,
+    { ...MOUNT, vmid: '150', protection: 'yes' },
+    { 'sent protection': 0, 'step mount': having({ goesWith: 'create', call: having({ args: ARGS }) }) },
+    program(),
+    config({ replicateTo: [] }),
+  ));
+
+test('its card: says that a shared folder is not moved', () =>
+  expectDecision(
+    async (typed: typeof MOUNT, context) => JSON.stringify(ctCreatePreview(await planContainer(typed, context))),
+    MOUNT,
+    text('can be migrated, but /tank/p is not moved along'),
+    SHARED,
+  ));

@@ -1,3 +1,4 @@
+import { test } from 'vitest';
 import { requireLinkOn } from '../../../../handlers/ct/create/link.ts';
 import { resolveNetworkRequest } from '../../../../handlers/ct/create/network-request.ts';
 import type { NodeInterface } from '../../../../src/core/cluster/networks.ts';
@@ -16,14 +17,15 @@ import {
   cards,
   config,
   createOnOvh1,
+  expectDecision,
   having,
   house,
   leases,
+  type Row,
   records,
   refused,
   reserved,
   right,
-  table,
   text,
 } from './table.ts';
 
@@ -42,14 +44,12 @@ const SAFE = { risks: [] };
 const danger = (...words: readonly (string | RegExp)[]) => ({ risks: [text(...words)] });
 
 // biome-ignore format: this is a table
-table('the network card', createOnOvh1, [
+test.each<Row>([
   ['the config decides', {}, { ...net0('vmbr0,ip=10.1.0.100/24,gw=10.1.0.1'), ...SAFE, gateway: '10.1.0.1', gatewayInside: true, ...waitsFor({ kind: 'guest-running' }) }],
-  ['DHCP has no gateway, and is waited for', DHCP, { ...net0('vmbr0,ip=dhcp'), gateway: 'none', gatewayInside: true, ...waitsFor({ kind: 'ct-addressed', card: 'eth0', families: [4], seconds: 30 }) }],
   ['IPv6 may stand alone', { address: 'none', address6: 'auto' }, { ...net0('vmbr0,ip6=auto'), address: 'none', address6: 'auto', ...waitsFor({ families: [6] }) }],
   ['some address is needed', { address: 'none' }, refused('bad-input', 'no address at all')],
   ['both families follow the vmid', {}, { ...net0('vmbr0,ip=10.1.0.100/24,gw=10.1.0.1,ip6=fd00::100/64,gw6=fd00::1'), gateway6: 'fd00::1', ...SAFE }, withIpv6],
   ['the usual bridge keeps its tag in any spelling', { bridge: 'VMBR0' }, { bridge: 'vmbr0', vlan: 20 }, config({ vlan: 20 })],
-  ['another bridge does not get that tag', { ...DHCP, bridge: 'lan' }, { ...net0('LAN,ip=dhcp'), ...danger('other-network', 'on LAN.', 'vmbr0, VLAN 20') }, config({ vlan: 20 }), bridges('vmbr0', 'LAN')],
   ['the exact spelling of a bridge wins', { ...DHCP, bridge: 'lan' }, { bridge: 'lan' }, bridges('LAN', 'lan')],
   ['the tag can be taken off', { ...DHCP, vlan: 'none' }, { ...net0('vmbr0,ip=dhcp'), ...danger('other-network') }, config({ vlan: 20 })],
   ['VLAN 1 is the untagged network', { vlan: '1' }, SAFE],
@@ -76,7 +76,24 @@ table('the network card', createOnOvh1, [
   ['without bridges only another node helps', {}, refused('not-found', 'choose another node'), bridges(), right('SDN.Audit')],
   ['the token must be allowed to use the bridge', {}, refused('no-privilege', 'SDN.Use'), right('SDN.Audit')],
   ['the bridge must take the tag', { ...DHCP, vlan: '20' }, refused('conflict', 'vlan:none'), interfaces({ type: 'bridge', ports: [] })],
-]);
+])('the network card: %s', (_name, ...row) => expectDecision(createOnOvh1, ...row));
+
+test('the network card: DHCP has no gateway, and is waited for', () =>
+  expectDecision(createOnOvh1, DHCP, {
+    ...net0('vmbr0,ip=dhcp'),
+    gateway: 'none',
+    gatewayInside: true,
+    ...waitsFor({ kind: 'ct-addressed', card: 'eth0', families: [4], seconds: 30 }),
+  }));
+
+test('the network card: another bridge does not get that tag', () =>
+  expectDecision(
+    createOnOvh1,
+    { ...DHCP, bridge: 'lan' },
+    { ...net0('LAN,ip=dhcp'), ...danger('other-network', 'on LAN.', 'vmbr0, VLAN 20') },
+    config({ vlan: 20 }),
+    bridges('vmbr0', 'LAN'),
+  ));
 
 const linkDangers = async (vlan: number | undefined, context: Context) => {
   const request = resolveNetworkRequest({}, { ...context.defaults.ct, vlan }, 'Not done');
@@ -84,11 +101,11 @@ const linkDangers = async (vlan: number | undefined, context: Context) => {
 };
 
 // biome-ignore format: this is a table
-table('the dangers of a tag', linkDangers, [
+test.each<Row<number | undefined>>([
   ['a bridge that cannot be read may not take it', 20, ['vlan-unknown'], unanswered('nodeInterfaces')],
   ['without a tag there are none', undefined, [], unanswered('nodeInterfaces'), unanswered('bridges'), right('SDN.Use')],
   ['a node that is off tells none', 20, [], off('ovh1')],
-]);
+])('the dangers of a tag: %s', (_name, ...row) => expectDecision(linkDangers, ...row));
 
 const at = (octet: number) => ({ address: `10.1.0.${octet}/24` });
 const viaJump = (more: Partial<Grant> = {}) =>
@@ -104,7 +121,7 @@ const nodeHasIt = world({ addresses: { ovh2: ['10.1.0.50'] } });
 const silentOvh2 = all(unanswered('guestDetail', 117), unanswered('guestDetailFromConfig', 117));
 
 // biome-ignore format: this is a table
-table('an address from the range .50 to .52', createOnOvh1, [
+test.each<Row>([
   ['the first is taken and reserved', { replicate: 'no' }, { ...at(50), ...SAFE, reserves: ['vmid/off/100', 'address/off/10.1.0.50', 'hostname/off/newbie'] }],
   ['those of guests and requests are passed over', {}, at(52), cards(110, { ip: '10.1.0.50/24' }), reserved('address/off/10.1.0.51')],
   ['so is that of a node', {}, at(51), nodeHasIt],
@@ -130,13 +147,15 @@ table('an address from the range .50 to .52', createOnOvh1, [
   ['the approval of another address does not count', {}, refused('unavailable'), silentOvh2, approved(at(49))],
   ['a token that sees only some guests is a danger', {}, danger('addresses-hidden', '10.1.0.50'), world({ permissions: { '/': ['VM.Replicate'] } })],
   ['VM.Audit on /vms sees all', { replicate: 'no' }, SAFE, world({ permissions: { '/vms': ['VM.Audit'] } })],
-], inRange);
+])('an address from the range .50 to .52: %s', (_name, input, expected, ...given) =>
+  expectDecision(createOnOvh1, input, expected, inRange, ...given),
+);
 
 const knewOf = (...nodes: string[]) =>
   approved(at(100), { risks: nodes.map((name) => ({ code: `addresses-unread:${name}` as const, says: '' })) });
 
 // biome-ignore format: this is a table
-table('one given address', createOnOvh1, [
+test.each<Row>([
   ['its owner is named', at(103), refused('conflict', 'guest 103', 'name another one')],
   ['a hidden owner is not', at(103), refused('conflict', 'another guest'), hidden(103)],
   ['it cannot be its own gateway', { ...TYPED, gateway: '10.1.0.50' }, refused('conflict', 'is the gateway')],
@@ -157,7 +176,7 @@ table('one given address', createOnOvh1, [
   ['a danger that was approved stays', {}, danger('addresses-unread:ovh2'), silentOvh2, knewOf('ovh4', 'ovh2')],
   ['a node that has left since is a new one', {}, danger('addresses-unread:ovh2'), off('ovh2'), knewOf()],
   ['so is silence with a second, new address', {}, danger('addresses-unread:ovh2'), silentOvh2, knewOf(), withIpv6],
-]);
+])('one given address: %s', (_name, ...row) => expectDecision(createOnOvh1, ...row));
 
 const misfit = (...words: readonly (string | RegExp)[]) => danger('address-fits-no-network', ...words);
 const LAN = { ip: '192.168.1.20/24', gateway: '192.168.1.1' };
@@ -178,7 +197,7 @@ const only120HasLease = all(
 );
 
 // biome-ignore format: this is a table
-table('whether an address fits its bridge, in an empty cluster', createOnOvh1, [
+test.each<Row>([
   ['the default is doubted until it is seen', {}, { ...misfit('on vmbr0, so', '"address: dhcp"'), facts: [text('Free'), text('Memory')] }],
   ['a written rule is believed', {}, SAFE, config({ address: '10.1.0.{vmid}/16' })],
   ['so is the default when it is typed', { address: '10.1.0.{vmid}/24' }, SAFE],
@@ -198,8 +217,6 @@ table('whether an address fits its bridge, in an empty cluster', createOnOvh1, [
   ['but not on another interface', {}, misfit(), interfaces({ name: 'lan', subnets: HERE })],
   ['and not for a VLAN', {}, misfit(), tagged, interfaces({ subnets: HERE })],
   ['the bridge of that VLAN shows it', {}, SAFE, tagged, interfaces({ name: 'vmbr0v20', subnets: HERE })],
-  ...([['vmbr0', 20, SAFE], ['eno1', 20, SAFE], ['eno2', 20, misfit()], ['vmbr0', 30, misfit()]] as const).map(([parent, tag, expected]) =>
-    [`${parent}.${tag} ${expected === SAFE ? 'is' : 'is not'} VLAN 20 of vmbr0 with the port eno1`, {}, expected, tagged, interfaces({ name: 'vlan', vlanOf: { parent, tag }, subnets: HERE }, { ports: ['eno1'] })] as const),
   ['the subnet of a vnet shows it', {}, SAFE, vnet, interfaces({ type: 'vnet' })],
   ['but not for a VLAN in that vnet', {}, misfit(), vnet, tagged, interfaces({ type: 'vnet' })],
   ['a plain bridge has no such subnet', {}, misfit(), vnet],
@@ -218,4 +235,27 @@ table('whether an address fits its bridge, in an empty cluster', createOnOvh1, [
   ['so does a /16 of IPv6', {}, danger('fd07::{vmid}/16'), onlyIpv6, cards(120, { ip6: 'fd07::a/16', gateway6: 'fd07::1' })],
   ['a /120 suggests a range', {}, danger('fd07::1-fd07::fe/120'), onlyIpv6, cards(120, { ip6: 'fd07::a/120', gateway6: 'fd07::1' })],
   ['SLAAC is suggested where half use it', {}, danger('"address6: auto"'), onlyIpv6, cards(120, { ip6: 'fd07::a/64', gateway6: 'fd07::1' }, { ip6: 'auto' })],
-], world({ guests: [] }), interfaces({}));
+])('whether an address fits its bridge, in an empty cluster: %s', (_name, input, expected, ...given) =>
+  expectDecision(createOnOvh1, input, expected, world({ guests: [] }), interfaces({}), ...given),
+);
+
+test.each<Row>(
+  (
+    [
+      ['vmbr0', 20, SAFE],
+      ['eno1', 20, SAFE],
+      ['eno2', 20, misfit()],
+      ['vmbr0', 30, misfit()],
+    ] as const
+  ).map(
+    ([parent, tag, expected]): Row => [
+      `${parent}.${tag} ${expected === SAFE ? 'is' : 'is not'} VLAN 20 of vmbr0 with the port eno1`,
+      {},
+      expected,
+      tagged,
+      interfaces({ name: 'vlan', vlanOf: { parent, tag }, subnets: HERE }, { ports: ['eno1'] }),
+    ],
+  ),
+)('whether an address fits its bridge, in an empty cluster: %s', (_name, input, expected, ...given) =>
+  expectDecision(createOnOvh1, input, expected, world({ guests: [] }), interfaces({}), ...given),
+);

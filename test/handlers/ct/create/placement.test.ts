@@ -1,4 +1,4 @@
-import { expect } from 'vitest';
+import { expect, test } from 'vitest';
 import { checkCanBeCreatedOn, withoutHookScript } from '../../../../handlers/guest/placement/new-guest.ts';
 import type { Storage } from '../../../../src/core/cluster/cluster.ts';
 import { unlessFailed } from '../../../../src/core/failure.ts';
@@ -15,10 +15,11 @@ import {
   crash,
   create,
   createOnOvh1,
+  expectDecision,
+  type Row,
   refused,
   right,
   type Typed,
-  table,
   text,
 } from './table.ts';
 
@@ -39,7 +40,7 @@ const onOvh = (number: number) => ({ node: `ovh${number}` });
 const reversed: Given = ({ world }) => void world.nodes.reverse();
 
 // biome-ignore format: this is a table
-table('the node, where none is named', create, [
+test.each<Row>([
   ['the most free memory wins', {}, onOvh(4), node('ovh4', { memoryUsed: GIB })],
   ['the name breaks a tie', {}, onOvh(1), node('ovh2', { memoryUsed: 20 * GIB })],
   ['it does so in any order of the list', {}, onOvh(1), node('ovh2', { memoryUsed: 20 * GIB }), reversed],
@@ -54,20 +55,17 @@ table('the node, where none is named', create, [
   ['a template that could be downloaded is not blamed', { storage: 'tank' }, refused('conflict', 'change what does not fit'), config({ template: 'alpine' }), offered(ALPINE)],
   ['silence is no conflict', {}, refused('unavailable'), world({ broken: { templates: 'timeout' } })],
   ['a bug is no refusal', {}, CRASHES, answers({ templates: crash })],
-]);
+])('the node, where none is named: %s', (_name, ...row) => expectDecision(create, ...row));
 
 const FREE = text('Free on local-zfs: 412 GiB');
 const MEMORY = text('ovh1: 20/64 GiB');
 const noTargets = config({ replicateTo: [] });
 
 // biome-ignore format: this is a table
-table('disks and replicas', createOnOvh1, [
-  ['the config decides', {}, { 'sent rootfs': 'local-zfs:8', mounts: undefined, replicateTo: 'ovh3', replicationJob: '100-0', schedule: '*/5', needsNoReplica: undefined, facts: [FREE, MEMORY], reserves: expect.arrayContaining(['replication/off/100-0']), guards: expect.arrayContaining(['node-online:ovh3']) }],
+test.each<Row>([
   ['further disks are backed up and replicated', { disk: '10,/srv=20' }, { diskGiB: 10, mounts: [{ path: '/srv', gib: 20 }], 'sent mp0': 'local-zfs:20,mp=/srv,backup=1' }],
-  ['the plan rests on the room for all of them', { disk: '10,/srv=20', replicate: 'no' }, { guards: ['node-online:ovh1', `template:ovh1/${volid(DEBIAN)}`, 'storage:ovh1/local-zfs', 'free:ovh1/local-zfs>=30GiB', 'bridge:ovh1/vmbr0', 'vmid-free:100', 'hostname-free:newbie', 'address-free:10.1.0.100'] }],
   ['unknown room is not zero', {}, { facts: [text('unknown'), MEMORY] }, storage('local-zfs', { free: undefined })],
   ['the default storage is found in any case', {}, { storage: 'local-zfs' }, config({ storage: 'LOCAL-ZFS' })],
-  ['a missing one gets the usable storages, the largest first', {}, refused('not-found', 'of storage:big, storage:local-zfs, storage:small. ', '"storage: big"', '[unfit-default]'), config({ storage: 'tank' }), storage('small'), storage('big', { free: 900 * GIB }), storage('dead', { active: false })],
   ['without a usable one the config is not blamed', {}, refused('not-found', /[^\]]$/), config({ storage: 'tank' }), storage('local-zfs', { active: false })],
   ['a typed storage needs no default', { storage: 'local-zfs' }, { storage: 'local-zfs' }, config({ storage: 'tank' })],
   ['a missing replica is news where the config wants one', { replicate: 'no' }, { replicateTo: null, replicationJob: null, schedule: null, facts: [FREE, MEMORY, text('Not replicated', 'ovh1')] }],
@@ -81,25 +79,77 @@ table('disks and replicas', createOnOvh1, [
   ['a later one that is off is no news', {}, { replicateTo: 'ovh3', facts: [FREE, MEMORY] }, off('ovh4')],
   ['the approved target stays when the usual one is back', {}, { replicateTo: 'ovh4' }, approved({ replicateTo: 'ovh4' })],
   ['with all targets off, another node is offered', {}, refused('unavailable', 'ovh3 is offline', 'choose replicate:ovh2 or replicate:no'), off('ovh3', 'ovh4')],
-  ['only nodes with the storage are offered', { storage: 'tank', replicate: 'ovh3' }, refused('unavailable', 'choose replicate:ovh4 or replicate:no'), off('ovh3'), storage('tank', {}, 'ovh1'), storage('tank', {}, 'ovh4')],
   ['a misspelt target does not get the own node offered', { replicate: 'ovh9' }, refused('not-found', 'node: replicate:ovh2, replicate:ovh3, replicate:ovh4')],
   ['the target needs the storage', { storage: 'tank' }, refused('conflict', 'ovh3'), storage('tank', {}, 'ovh1')],
   ['a broken schedule blames the config', {}, refused('bad-input', 'replicateSchedule'), config({ replicateSchedule: 'often' })],
   ['the right to replicate may come from the pool', {}, { replicateTo: 'ovh3' }, world({ permissions: { '/pool/chatops': ['VM.Replicate'] } })],
   ['unread rights are said', {}, { facts: [FREE, MEMORY, text('not checked: timeout')] }, unanswered('permissions')],
-]);
+])('disks and replicas: %s', (_name, ...row) => expectDecision(createOnOvh1, ...row));
+
+test('disks and replicas: the config decides', () =>
+  expectDecision(
+    createOnOvh1,
+    {},
+    {
+      'sent rootfs': 'local-zfs:8',
+      mounts: undefined,
+      replicateTo: 'ovh3',
+      replicationJob: '100-0',
+      schedule: '*/5',
+      needsNoReplica: undefined,
+      facts: [FREE, MEMORY],
+      reserves: expect.arrayContaining(['replication/off/100-0']),
+      guards: expect.arrayContaining(['node-online:ovh3']),
+    },
+  ));
+
+test('disks and replicas: the plan rests on the room for all of them', () =>
+  expectDecision(
+    createOnOvh1,
+    { disk: '10,/srv=20', replicate: 'no' },
+    {
+      guards: [
+        'node-online:ovh1',
+        `template:ovh1/${volid(DEBIAN)}`,
+        'storage:ovh1/local-zfs',
+        'free:ovh1/local-zfs>=30GiB',
+        'bridge:ovh1/vmbr0',
+        'vmid-free:100',
+        'hostname-free:newbie',
+        'address-free:10.1.0.100',
+      ],
+    },
+  ));
+
+test('disks and replicas: a missing one gets the usable storages, the largest first', () =>
+  expectDecision(
+    createOnOvh1,
+    {},
+    refused('not-found', 'of storage:big, storage:local-zfs, storage:small. ', '"storage: big"', '[unfit-default]'),
+    config({ storage: 'tank' }),
+    storage('small'),
+    storage('big', { free: 900 * GIB }),
+    storage('dead', { active: false }),
+  ));
+
+test('disks and replicas: only nodes with the storage are offered', () =>
+  expectDecision(
+    createOnOvh1,
+    { storage: 'tank', replicate: 'ovh3' },
+    refused('unavailable', 'choose replicate:ovh4 or replicate:no'),
+    off('ovh3'),
+    storage('tank', {}, 'ovh1'),
+    storage('tank', {}, 'ovh4'),
+  ));
 
 const SIX = [1, 2, 3, 4, 5, 6].map((number) => `own${number}_1.0`);
 const nas = (parts: Partial<Storage> = {}) => storage('nas', { content: ['vztmpl'], ...parts });
 
 // biome-ignore format: this is a table
-table('the template', createOnOvh1, [
+test.each<Row>([
   ['a sure match needs no list of downloads', {}, { 'sent ostemplate': volid(DEBIAN), downloadFrom: undefined }, answers({ offeredTemplates: crash })],
-  ['a home-made one serves where nothing better is offered', {}, { templateName: 'debian-13-mail' }, templates('debian-13-mail'), answers({ offeredTemplates: async () => failure('no-privilege') })],
   ['it does not stand in for a stock template', {}, { templateName: DEBIAN }, templates('debian-13-mail'), offered(DEBIAN)],
-  ['the approved one stays', {}, { templateName: 'debian-13-mail', downloadFrom: undefined, steps: 'create, start, replicate' }, templates(DEBIAN, 'debian-13-mail'), approved({ template: volid('debian-13-mail') })],
   ['unless another is wanted by now', {}, { templateName: DEBIAN, downloadFrom: undefined }, templates(DEBIAN, ALPINE), approved({ template: volid(ALPINE), downloadFrom: 'mirror.example' })],
-  ['an approved download stays when somebody else has done it', {}, { template: volid(DEBIAN), downloadFrom: 'mirror.example' }, approved({ template: volid(DEBIAN), downloadFrom: 'mirror.example' })],
   ['it may be on an unread storage', { template: 'alpine' }, refused('unavailable', 'nas could not be read'), nas({ active: false })],
   ['the config is not blamed for that', {}, refused('unavailable', /[^\]]$/), nas({ active: false }), templates(ALPINE)],
   ['a typo gets the similar names', { template: 'alpime' }, refused('not-found', 'offers none', new RegExp(`of template:${ALPINE}$`)), offered(ALPINE)],
@@ -109,8 +159,43 @@ table('the template', createOnOvh1, [
   ['the same processor is not', { template: 'gentoo_1_amd64' }, refused('not-found', 'has no template')],
   ['nor is an unknown one', { template: 'gentoo_1_arm64' }, refused('not-found', 'has no template'), templates('own')],
   ['a missing default gets a line without the version', {}, refused('not-found', 'download it there. For', '"template: own1"', '[unfit-default]'), templates(...SIX)],
-  ['so does one that may not be downloaded', {}, refused('no-privilege', 'pveam download local', 'ovh1 has template:own1', 'own5_1.0. For'), templates(...SIX), offered(DEBIAN), world({ permissions: {} })],
-]);
+])('the template: %s', (_name, ...row) => expectDecision(createOnOvh1, ...row));
+
+test('the template: a home-made one serves where nothing better is offered', () =>
+  expectDecision(
+    createOnOvh1,
+    {},
+    { templateName: 'debian-13-mail' },
+    templates('debian-13-mail'),
+    answers({ offeredTemplates: async () => failure('no-privilege') }),
+  ));
+
+test('the template: the approved one stays', () =>
+  expectDecision(
+    createOnOvh1,
+    {},
+    { templateName: 'debian-13-mail', downloadFrom: undefined, steps: 'create, start, replicate' },
+    templates(DEBIAN, 'debian-13-mail'),
+    approved({ template: volid('debian-13-mail') }),
+  ));
+
+test('the template: an approved download stays when somebody else has done it', () =>
+  expectDecision(
+    createOnOvh1,
+    {},
+    { template: volid(DEBIAN), downloadFrom: 'mirror.example' },
+    approved({ template: volid(DEBIAN), downloadFrom: 'mirror.example' }),
+  ));
+
+test('the template: a default that may not be downloaded gets a line without the version', () =>
+  expectDecision(
+    createOnOvh1,
+    {},
+    refused('no-privilege', 'pveam download local', 'ovh1 has template:own1', 'own5_1.0. For'),
+    templates(...SIX),
+    offered(DEBIAN),
+    world({ permissions: {} }),
+  ));
 
 const goesTo = (id: string) => ({ template: volid(DEBIAN, id) });
 const isUnread = (id: string) =>
@@ -119,7 +204,7 @@ const isUnread = (id: string) =>
   });
 
 // biome-ignore format: this is a table
-table('the storage for a download', createOnOvh1, [
+test.each<Row>([
   ['the download comes first', {}, { ...goesTo('local'), steps: text(/^[^,]+, create/), guards: expect.arrayContaining([`template-offered:ovh1/${DEBIAN}.tar.zst`]) }],
   ['more room wins', {}, goesTo('nas'), nas()],
   ['less room loses', {}, goesTo('local'), nas({ free: 2 * GIB })],
@@ -132,7 +217,9 @@ table('the storage for a download', createOnOvh1, [
   ['the only one must answer', {}, refused('unavailable', 'local could not'), isUnread('local')],
   ['it must have room', {}, refused('conflict', '512 MiB', 'local'), storage('local', { free: GIB / 2 })],
   ['there must be one', {}, refused('not-found', 'no storage that takes'), storage('local', { content: ['iso'] })],
-], templates(), offered(DEBIAN));
+])('the storage for a download: %s', (_name, input, expected, ...given) =>
+  expectDecision(createOnOvh1, input, expected, templates(), offered(DEBIAN), ...given),
+);
 
 async function verdict({ given = {}, archive }: { given?: Typed; archive?: Typed }, { everything }: Context) {
   const creation = { type: 'qemu', given, archived: archive && parseGuestSetup(archive), starts: true } as const;
@@ -145,7 +232,7 @@ const nic = (bridge: string) => `virtio=BC:24:11:00:00:01,bridge=${bridge}`;
 const ON_TANK = { scsi0: 'tank:vm-120-disk-0,size=8G' };
 
 // biome-ignore format: this is a table
-table('whether a new VM can run on ovh1', verdict, [
+test.each<Row<{ given?: Typed; archive?: Typed }>>([
   ['only the named nodes that are up are judged', {}, { nodes: ['ovh1'] }, off('ovh2')],
   ['disks may fill their storage', { given: { scsi0: 'local-zfs:400', scsi1: 'local-zfs:12', scsi2: 'tank:100' } }, FITS, storage('tank')],
   ['together they may not need more', { given: { scsi0: 'tank:60', scsi1: 'tank:41' } }, { codes: ['room:tank'], why: text('101 GiB', 'tank of ovh1', '100 GiB') }, storage('tank')],
@@ -159,17 +246,30 @@ table('whether a new VM can run on ovh1', verdict, [
   ['it must still be there', { archive: { ide2: 'local:iso/a.iso,media=cdrom' } }, { why: text('a.iso') }],
   ['a given card replaces only its own', { archive: { net0: nic('old'), net1: nic('lan') }, given: { net0: nic('vmbr0') } }, { codes: ['bridge:lan'] }, right('SDN.Use')],
   ['only a bridge that exists needs a right', { given: { net0: nic('vmbr0'), net1: nic('lan') } }, { codes: ['right:vmbr0', 'bridge:lan'] }, right('SDN.Audit')],
-  ['the right to a vnet is that of its zone', { given: { net0: nic('vmbr0') } }, { why: text('/sdn/zones/dmz/') }, right('SDN.Audit'), answers({ vnetZones: async () => new Map([['vmbr0', 'dmz']]) })],
   ['the memory of the backup counts', { archive: { memory: '900000' } }, { codes: [text('memory')] }],
   ['so do its cores', { archive: { cores: '64' } }, { why: text('64') }],
   ['given sizes replace them', { archive: { memory: '900000', cores: '64' }, given: { memory: '512', cores: '1' } }, FITS],
-]);
+])('whether a new VM can run on ovh1: %s', (_name, ...row) => expectDecision(verdict, ...row));
+
+test('whether a new VM can run on ovh1: the right to a vnet is that of its zone', () =>
+  expectDecision(
+    verdict,
+    { given: { net0: nic('vmbr0') } },
+    { why: text('/sdn/zones/dmz/') },
+    right('SDN.Audit'),
+    answers({ vnetZones: async () => new Map([['vmbr0', 'dmz']]) }),
+  ));
 
 // biome-ignore format: this is a table
-table('the snippets of a copy', (settings: Typed) => withoutHookScript(parseGuestSetup(settings)).snippets?.map(({ key }) => key) ?? [], [
+test.each<Row>([
   ['only the hook script goes', { hookscript: 'local:snippets/a.sh', cicustom: 'user=local:snippets/b.yml' }, ['cicustom']],
   ['there may be none', {}, []],
-]);
+])('the snippets of a copy: %s', (_name, ...row) =>
+  expectDecision(
+    (settings: Typed) => withoutHookScript(parseGuestSetup(settings)).snippets?.map(({ key }) => key) ?? [],
+    ...row,
+  ),
+);
 
 /** A bystander that is known to hang must answer a ping first, while a node that the plan needs is simply asked. */
 async function nodesWaitedFor(typed: Typed, context: Context) {
@@ -185,8 +285,8 @@ async function nodesWaitedFor(typed: Typed, context: Context) {
 }
 
 // biome-ignore format: this is a table
-table('the nodes that a plan waits for', nodesWaitedFor, [
+test.each<Row>([
   ['it waits for the chosen one and that of the replica', {}, ['ovh1', 'ovh3']],
   ['it waits for the only candidate, fit or not', { storage: 'tank' }, ['ovh4'], off('ovh1', 'ovh2', 'ovh3')],
   ['it waits for the approved one, fit or not', { storage: 'tank' }, ['ovh2'], approved({}, { target: { kind: 'guest', id: '100', name: 'newbie', node: 'ovh2' } })],
-]);
+])('the nodes that a plan waits for: %s', (_name, ...row) => expectDecision(nodesWaitedFor, ...row));

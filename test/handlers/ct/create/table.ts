@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect } from 'vitest';
 import type { CtCreateIntent } from '../../../../handlers/ct/create/intent.ts';
 import { ctCreate } from '../../../../handlers/ct/create.ts';
 import type { NetworkCard, VisibleCluster } from '../../../../src/core/cluster/cluster.ts';
@@ -16,7 +16,7 @@ import { textWith } from '../../checks/tables/table.ts';
  * A row asks one question on the nodes of `fourNodes`, with the config `defaults`. Where it expects an object, it names
  * only the fields that it is about, and each of those must be equal in full.
  */
-type Row<Input> = readonly [says: string, input: NoInfer<Input>, expected: unknown, ...given: readonly Given[]];
+export type Row<Input = Typed> = [name: string, input: Input, expected: unknown, ...given: readonly Given[]];
 export type Context = PlanContext<CtCreateIntent>;
 export type Typed = Readonly<Record<string, string>>;
 
@@ -53,20 +53,14 @@ async function outcomeOf(ask: () => unknown, expected: unknown): Promise<unknown
   }
 }
 
-/** `common` is arranged before what each row arranges itself. */
-export function table<Input>(
-  title: string,
+export async function expectDecision<Input>(
   ask: (input: Input, context: Context) => unknown,
-  rows: readonly Row<Input>[],
-  ...common: readonly Given[]
-): void {
-  describe(title, () => {
-    for (const [says, input, expected, ...given] of rows)
-      test(says, async () => {
-        const context = contextOf(sceneWith(...common, ...given)) as Context;
-        expect(await outcomeOf(() => ask(input, context), expected)).toEqual(expected);
-      });
-  });
+  input: NoInfer<Input>,
+  expected: unknown,
+  ...given: readonly Given[]
+): Promise<void> {
+  const context = contextOf(sceneWith(...given)) as Context;
+  expect(await outcomeOf(() => ask(input, context), expected)).toEqual(expected);
 }
 
 /** Plans the container `newbie` without the checks, which have tables of their own. */

@@ -17,7 +17,7 @@ import { among, asStrings, failing, has, refused, silent } from '../../../suppor
 import {
   asking,
   BOUND,
-  cases,
+  expectFileOutcome,
   FILE,
   hoursAgo,
   LIVE,
@@ -27,6 +27,7 @@ import {
   onServer,
   PATH,
   pbsName,
+  type Row,
   type Scene,
   search,
   storage,
@@ -47,7 +48,7 @@ describe('the search for versions', () => {
     node,
   });
   const jobs = ['ovh4', 'ovh1', 'ovh3'].map((target, index) => job(`103-${index}`, 'ovh1', target));
-  cases(search, {}, [
+  test.each<Row>([
     [
       'merges all sources, newest first',
       {
@@ -249,7 +250,7 @@ describe('the search for versions', () => {
     ],
     ['names an offline node if it found no backup', { offline: ['ovh4'] }, { missing: [has('ovh4: it is offline')] }],
     ['does not otherwise', { offline: ['ovh4'], backups: [VZDUMP] }, { missing: [] }],
-  ]);
+  ])('%s', (_name, ...row) => expectFileOutcome(search, ...row));
 
   test('does not pass a bug off as a silent source', async () => {
     const bug = () => Promise.reject(new Error('bug'));
@@ -261,13 +262,16 @@ describe('the search for versions', () => {
 });
 
 describe('backups are read through', () => {
-  cases(
-    asking((guest, _path, context) => nodeForBackupQueries(guest, context)),
-    { guest: { node: 'ovh2' } },
-    [
-      ['the node of the guest', {}, 'ovh2'],
-      ['another one while that is offline', { offline: ['ovh1', 'ovh2'] }, 'ovh3'],
-    ],
+  test.each<Row>([
+    ['the node of the guest', {}, 'ovh2'],
+    ['another one while that is offline', { offline: ['ovh1', 'ovh2'] }, 'ovh3'],
+  ])('%s', (_name, scene, expected) =>
+    expectFileOutcome(
+      asking((guest, _path, context) => nodeForBackupQueries(guest, context)),
+      scene,
+      expected,
+      { guest: { node: 'ovh2' } },
+    ),
   );
 });
 
@@ -276,14 +280,17 @@ describe('without the settings of the guest, a replica', () => {
   const holding = (...volumes: ZfsVolume[]): Scene => ({
     nodes: { zfsSnapshots: async () => ({ ...zfsOf([]), volumes }) },
   });
-  cases(
-    asking((guest, path, context) => locateOnReplica('ovh3', guest, path, 'Not read', context)),
-    { offline: ['ovh1'] },
-    [
-      ['with one volume leaves no doubt', holding({ ...volume, storage: 'tank' }), { name: 'tank:a', path: FILE }],
-      ['with two is not guessed at', holding(volume, volume), { kind: 'unavailable', nodes: ['ovh1'] }],
-      ['with none has no path', holding(), { kind: 'unavailable' }],
-    ],
+  test.each<Row>([
+    ['with one volume leaves no doubt', holding({ ...volume, storage: 'tank' }), { name: 'tank:a', path: FILE }],
+    ['with two is not guessed at', holding(volume, volume), { kind: 'unavailable', nodes: ['ovh1'] }],
+    ['with none has no path', holding(), { kind: 'unavailable' }],
+  ])('%s', (_name, scene, expected) =>
+    expectFileOutcome(
+      asking((guest, path, context) => locateOnReplica('ovh3', guest, path, 'Not read', context)),
+      scene,
+      expected,
+      { offline: ['ovh1'] },
+    ),
   );
 });
 
@@ -291,7 +298,7 @@ describe('a path without versions', () => {
   const refuse = asking(async (guest, path, context) =>
     refuseWithoutVersions(await searchVersions(guest, path, 'Not listed', context), path, 'Not listed', context),
   );
-  cases(refuse, { versions: [], path: { path: '/none' } }, [
+  test.each<Row>([
     ['may be misspelt', { world: { jobs: [] } }, refused('not-found', 'now or in what could be checked', 'spelling')],
     [
       'may be in an older backup',
@@ -321,7 +328,9 @@ describe('a path without versions', () => {
       { nodes: { versions: silent }, backups: [onServer(2)] },
       refused('unavailable', 'container itself'),
     ],
-  ]);
+  ])('%s', (_name, scene, expected) =>
+    expectFileOutcome(refuse, scene, expected, { versions: [], path: { path: '/none' } }),
+  );
 });
 
 describe('a time in from:', () => {
@@ -337,7 +346,7 @@ describe('a time in from:', () => {
   const none = refused('not-found', 'No saved version');
   const replicated = fileVersion('__replicate_1', 1, 'x');
   const damaged = (hours: number) => onServer(hours, { verified: 'failed' });
-  cases(choose, {}, [
+  test.each<Row>([
     ['means the newest saved version', {}, { name: 'old', unchecked: [] }],
     ['includes the first second of a day', { typed, versions: [old({ taken: first })] }, { name: 'old' }],
     ['includes its last second', { typed, backups: [onServer(2, { at: last })] }, { name: pbsName(2) }],
@@ -398,58 +407,67 @@ describe('a time in from:', () => {
       refused('bad-input', 'a link'),
     ],
     ['names no such cause if only the time is wrong', { typed, listing: { stopped: true } }, none],
-  ]);
+  ])('%s', (_name, ...row) => expectFileOutcome(choose, ...row));
 });
 
 describe('writing a file', () => {
-  cases(
-    asking(async (...given) => asStrings(obstacleLines(await findWriteObstacle(...given)))),
-    {},
-    [
-      ['works on ZFS whatever its id map', mounted({ hasIdMap: true }), []],
-      ['works on LVM without one', mounted(ON_LVM), []],
-      ['does not work there with one', mounted({ ...ON_LVM, hasIdMap: true }), [has('idmap'), has('by hand')]],
-      ['does not work on a read-only mount', mounted({ readOnly: true }), [has('read-only'), has('mp0')]],
-      ['waits for a lock', { guest: { lock: 'backup' } }, [has('locked'), has('Next')]],
-      ['is left to the node where the settings are unread', { reader: { guestDetail: silent } }, []],
-    ],
+  test.each<Row>([
+    ['works on ZFS whatever its id map', mounted({ hasIdMap: true }), []],
+    ['works on LVM without one', mounted(ON_LVM), []],
+    ['does not work there with one', mounted({ ...ON_LVM, hasIdMap: true }), [has('idmap'), has('by hand')]],
+    ['does not work on a read-only mount', mounted({ readOnly: true }), [has('read-only'), has('mp0')]],
+    ['waits for a lock', { guest: { lock: 'backup' } }, [has('locked'), has('Next')]],
+    ['is left to the node where the settings are unread', { reader: { guestDetail: silent } }, []],
+  ])('%s', (_name, ...row) =>
+    expectFileOutcome(
+      asking(async (...given) => asStrings(obstacleLines(await findWriteObstacle(...given)))),
+      ...row,
+    ),
   );
 });
 
 describe('an old program is not blamed', () => {
-  cases(asking(findStorageObstacle), { nodes: OLD_PROGRAM }, [
+  test.each<Row>([
     ['on ZFS', {}, undefined],
     ['for a bind mount', mounted(BOUND), undefined],
     ['for a VM', { guest: { ...mounted(ON_LVM).guest, type: 'qemu' } }, undefined],
     ['for an unknown volume', { reader: { guestDetail: silent } }, undefined],
     ['while its version is unknown', { ...mounted(ON_LVM), nodes: { opensAnyStorage: silent } }, undefined],
-  ]);
+  ])('%s', (_name, scene, expected) =>
+    expectFileOutcome(asking(findStorageObstacle), scene, expected, { nodes: OLD_PROGRAM }),
+  );
 });
 
 describe('the buttons of a version', () => {
   const show = { label: 'Show', command: 'file show', options: {} };
   const replace = { label: 'Replace', options: { vmid: '103', from: 'old', overwrite: 'yes' } };
   const copy = { options: { overwrite: 'no' } };
-  cases(
-    asking((guest, path, context) =>
-      withoutRefusedRestores([show, ...restoreOffers(versionOptions(guest, path, 'old'), false)], guest, path, context),
-    ),
-    {},
+  test.each<Row>([
     [
-      [
-        'replace it or save a copy',
-        mounted({ mountpoint: undefined }, { mountpoint: `${PATH}2` }),
-        [show, replace, copy],
-      ],
-      [
-        'carry a name that is not UTF-8',
-        { path: { pathBase64: 'L/8=' } },
-        [show, replace, { options: { path: 'base64:L/8=' } }],
-      ],
-      ['restore no whole volume', mounted({ mountpoint: PATH }), [show]],
-      ['never restore the root folder', { path: { path: '/' }, reader: { guestDetail: silent } }, [show]],
-      ['replace no folder with a mount below it', mounted({ mountpoint: `${PATH}/data` }), [show, copy]],
+      'replace it or save a copy',
+      mounted({ mountpoint: undefined }, { mountpoint: `${PATH}2` }),
+      [show, replace, copy],
     ],
+    [
+      'carry a name that is not UTF-8',
+      { path: { pathBase64: 'L/8=' } },
+      [show, replace, { options: { path: 'base64:L/8=' } }],
+    ],
+    ['restore no whole volume', mounted({ mountpoint: PATH }), [show]],
+    ['never restore the root folder', { path: { path: '/' }, reader: { guestDetail: silent } }, [show]],
+    ['replace no folder with a mount below it', mounted({ mountpoint: `${PATH}/data` }), [show, copy]],
+  ])('%s', (_name, ...row) =>
+    expectFileOutcome(
+      asking((guest, path, context) =>
+        withoutRefusedRestores(
+          [show, ...restoreOffers(versionOptions(guest, path, 'old'), false)],
+          guest,
+          path,
+          context,
+        ),
+      ),
+      ...row,
+    ),
   );
 
   test('only put a deleted file back', () => {

@@ -12,14 +12,15 @@ import { helloWithoutVms } from '../../../support/views/fake-nodes.ts';
 import { failing, has, lacks, refused, silent, without } from '../../../support/views/outcomes.ts';
 import {
   asking,
-  cases,
   contextOf,
+  expectFileOutcome,
   FILE,
   LIVE,
   listingOf,
   onServer,
   PATH,
   pbsName,
+  type Row,
   restore,
   type Scene,
   search,
@@ -76,7 +77,7 @@ describe('the file system of a path', () => {
   const one = { scsi0: PATH };
   const unsure = refused('conflict', 'whether that file system');
   const inner = { disks: { scsi0: '/conf' } };
-  cases(restoreIntoVm, VM, [
+  test.each<Row<VmScene>>([
     ['is the only one that has it', {}, takes('scsi0')],
     [
       'is asked for if two have it',
@@ -131,13 +132,13 @@ describe('the file system of a path', () => {
       { disks: { scsi0: '/other', scsi1: ENCRYPTED }, mount: { disk: 'scsi1', kind: 'other' } },
       refused('conflict', 'cannot read scsi1', `vmid:103 from:${BACKUP.volid}`),
     ],
-  ]);
+  ])('%s', (_name, scene, expected) => expectFileOutcome(restoreIntoVm, scene, expected, VM));
 });
 
 describe('a restore into a VM', () => {
   const chosen = `${FROM}:scsi0.part.1`;
   const shadow = { disks: { scsi0: '/shadow' }, mount: { path: '/shadow' } };
-  cases(restoreIntoVm, VM, [
+  test.each<Row<VmScene>>([
     [
       'keeps owner, mode and time',
       {},
@@ -202,14 +203,14 @@ describe('a restore into a VM', () => {
       { backups: [prunable(103, 1), prunable(103, 50, 'qemu'), DUMP], typed: { from: 'old' } },
       { next: has('clone'), ...offersCopy(DUMP) },
     ],
-  ]);
+  ])('%s', (_name, scene, expected) => expectFileOutcome(restoreIntoVm, scene, expected, VM));
 });
 
 describe('reading at most 5 bytes from the backup of a VM', () => {
   const open = asking((guest, path, context) =>
     openFileInVmBackup({ guest, path, backup: BACKUP, from: FROM, what: 'Not read' }, context),
   );
-  cases(async (scene: VmScene) => readVmBackupFile(await open(withBackup(scene)), 5), VM, [
+  test.each<Row<VmScene>>([
     [
       'gives a text of that size, with the paths that it may have had',
       {},
@@ -231,7 +232,14 @@ describe('reading at most 5 bytes from the backup of a VM', () => {
       { ...SILENT_AGENT, disks: { scsi0: '/other' } },
       refused('conflict', 'only the VM can tell'),
     ],
-  ]);
+  ])('%s', (_name, scene, expected) =>
+    expectFileOutcome(
+      async (scene: VmScene) => readVmBackupFile(await open(withBackup(scene)), 5),
+      scene,
+      expected,
+      VM,
+    ),
+  );
 
   test('without a limit, no text is read', async () => {
     expect(await readVmBackupFile(await open(withBackup(VM)), undefined)).not.toHaveProperty('text');
@@ -241,7 +249,7 @@ describe('reading at most 5 bytes from the backup of a VM', () => {
 describe('the versions of a file in a VM', () => {
   const snapshots = { world: { snapshots: { 103: [snapshot('gui', 1)] } } };
   const noRights = { world: { permissions: { '/': ['VM.Audit'] } } };
-  cases(search, VM, [
+  test.each<Row>([
     [
       'are the current one and the unopened backups',
       noRights,
@@ -279,7 +287,7 @@ describe('the versions of a file in a VM', () => {
     ],
     ['otherwise come from a copy', { backups: [DUMP] }, offersCopy(DUMP)],
     ['or from a clone', { ...snapshots, backups: [] }, refused('conflict', 'Backup Server', 'clone')],
-  ]);
+  ])('%s', (_name, scene, expected) => expectFileOutcome(search, scene, expected, VM));
 });
 
 test('one command asks the agent once about each path', async () => {

@@ -13,7 +13,7 @@ import {
   instead,
   link,
   node,
-  refuses,
+  type Row,
   resultOf,
   STOPPED,
   withMode,
@@ -70,44 +70,46 @@ test('a file in a bind mount is shown, and would be restored, where root lists i
 });
 
 // biome-ignore format: this is a table
-refuses(
-  ['no data set is read that root has not listed',
-    allowing({}), SHOW, 'forbidden: does not allow its data set tank/photos'],
-  ['the parent of a data set in the list does not open it',
-    allowing({ binds: ['tank'] }), restore(), 'forbidden: does not allow its data set tank/photos'],
-  ['a source that is a link is not followed',
-    { ...binding('planted'), 'data/planted': link('share') }, SHOW, 'refused: goes through a symbolic link'],
+test.each<Row>([
+  ['no data set is read that root has not listed', allowing({}), SHOW, 'forbidden: does not allow its data set tank/photos'],
+  ['the parent of a data set in the list does not open it', allowing({ binds: ['tank'] }), restore(), 'forbidden: does not allow its data set tank/photos'],
+  ['a source that is a link is not followed', { ...binding('planted'), 'data/planted': link('share') }, SHOW, 'refused: goes through a symbolic link'],
   ['a source in .zfs is not read', binding('.zfs/snapshot/s1/share'), SHOW, 'refused: lies in .zfs'],
   ['a source that is gone is not taken for a missing file', binding('gone'), SHOW, 'unavailable: cannot be opened'],
-  ['another file system in the place of the data set is not read',
-    mounted({ device: '4095:1' }), SHOW, 'changed: tank/photos is not at'],
-  ['a data set of which the node has only a part is not read',
-    mounted({ root: '/part' }), SHOW, 'unavailable: is not mounted as a whole'],
-  ['the folder beneath a data set that is not mounted is not read',
-    { datasets: `${PHOTOS}tank/photos/album\tfilesystem\t1\t1\tno\t$NODE/data/share/album\t1\n`,
-    ...instead('zfs', 'canmount', 'echo on') }, SHOW, 'unavailable: tank/photos/album is not mounted on this node'],
-  ['a data set below the source, which the container does not get, is not read',
-    mounted({ more: '91 90 0:99 / $NODE/data/share/album rw - zfs tank/album rw\n' }), SHOW,
-    'unavailable: does not bring into CT 103'],
-  ['no bind mount is packed for another node',
-    {}, ['file.pack', { vmid, path, from: 's1' }], 'refused: is in a bind mount'],
-
+  ['another file system in the place of the data set is not read', mounted({ device: '4095:1' }), SHOW, 'changed: tank/photos is not at'],
+  ['a data set of which the node has only a part is not read', mounted({ root: '/part' }), SHOW, 'unavailable: is not mounted as a whole'],
+  ['no bind mount is packed for another node', {}, ['file.pack', { vmid, path, from: 's1' }], 'refused: is in a bind mount'],
   ['a whole bind mount is not restored', {}, restore({ path: '/srv' }), 'refused: a whole bind mount'],
-  ['nothing is restored into a bind mount that the container may only read',
-    binding('share', ',ro=1'), restore(), 'refused: /srv of CT 103 is mounted read-only'],
-  ['nothing is restored into a data set that the node may only read',
-    mounted({ access: 'ro' }), restore(), 'refused: is mounted read-only on the node'],
-  ['nothing is restored into a mount with an id map of its own',
-    binding('share', ',idmap=passthrough'), restore(), 'refused: has an id map of its own'],
-  ['nothing is restored into a folder in which the container may not write',
-    binding('share', '', ''), restore(), 'refused: so root of CT 103 may not write in it'],
-  ['no file of the node becomes the container’s by a restore',
-    { ...binding('share', '', ''), 'data/share/album': withMode(0o777, () => {}) }, restore(),
-    'refused: has an owner or group of the node'],
-  ['no folder is restored whose owners cannot all be checked',
-    { [`${SNAPSHOT}/album/dog.jpg`]: '', [`${SNAPSHOT}/album/eel.jpg`]: '' }, restore({ path: '/srv/album' }),
-    'refused: too large to check who owns all in it'],
-);
+  ['nothing is restored into a bind mount that the container may only read', binding('share', ',ro=1'), restore(), 'refused: /srv of CT 103 is mounted read-only'],
+  ['nothing is restored into a data set that the node may only read', mounted({ access: 'ro' }), restore(), 'refused: is mounted read-only on the node'],
+  ['nothing is restored into a mount with an id map of its own', binding('share', ',idmap=passthrough'), restore(), 'refused: has an id map of its own'],
+  ['nothing is restored into a folder in which the container may not write', binding('share', '', ''), restore(), 'refused: so root of CT 103 may not write in it'],
+])('%s', (_name, given, call, refusal) => expectRefusal(call, refusal, given));
+
+test('the folder beneath a data set that is not mounted is not read', () =>
+  expectRefusal(SHOW, 'unavailable: tank/photos/album is not mounted on this node', {
+    datasets: `${PHOTOS}tank/photos/album\tfilesystem\t1\t1\tno\t$NODE/data/share/album\t1\n`,
+    ...instead('zfs', 'canmount', 'echo on'),
+  }));
+
+test('a data set below the source, which the container does not get, is not read', () =>
+  expectRefusal(
+    SHOW,
+    'unavailable: does not bring into CT 103',
+    mounted({ more: '91 90 0:99 / $NODE/data/share/album rw - zfs tank/album rw\n' }),
+  ));
+
+test('no file of the node becomes the container’s by a restore', () =>
+  expectRefusal(restore(), 'refused: has an owner or group of the node', {
+    ...binding('share', '', ''),
+    'data/share/album': withMode(0o777, () => {}),
+  }));
+
+test('no folder is restored whose owners cannot all be checked', () =>
+  expectRefusal(restore({ path: '/srv/album' }), 'refused: too large to check who owns all in it', {
+    [`${SNAPSHOT}/album/dog.jpg`]: '',
+    [`${SNAPSHOT}/album/eel.jpg`]: '',
+  }));
 
 const SUBVOLUME = 'btrfs/images/103/subvol-103-disk-0.subvol';
 const ROOTFS = 'rootfs: fast:103/subvol-103-disk-0.subvol\n';
@@ -131,11 +133,8 @@ const ON_CEPH: Given = {
 const FROM_S1: Call = ['file.show', { vmid, path, from: 's1' }];
 
 // biome-ignore format: this is a table
-refuses(
+test.each<Row>([
   ['nothing is restored onto the device of a stopped container', ON_CEPH, restore(), 'conflict: CT 103 is stopped'],
-  ['a Ceph that cannot be asked is not taken for a deleted snapshot',
-    { ...ON_CEPH, 'tools/rbd': failing('timed out', 110) }, FROM_S1, 'unavailable: rbd said: timed out'],
-  ['a snapshot that Ceph no longer has is told as deleted',
-    { ...ON_CEPH, 'tools/rbd': failing('no such image', 2) }, FROM_S1,
-    'changed: the snapshot s1 was deleted meanwhile'],
-);
+  ['a Ceph that cannot be asked is not taken for a deleted snapshot', { ...ON_CEPH, 'tools/rbd': failing('timed out', 110) }, FROM_S1, 'unavailable: rbd said: timed out'],
+  ['a snapshot that Ceph no longer has is told as deleted', { ...ON_CEPH, 'tools/rbd': failing('no such image', 2) }, FROM_S1, 'changed: the snapshot s1 was deleted meanwhile'],
+])('%s', (_name, given, call, refusal) => expectRefusal(call, refusal, given));

@@ -15,7 +15,7 @@ import {
   give,
   HANGING,
   link,
-  refuses,
+  type Row,
   resultOf,
   STOPPED,
 } from './table.ts';
@@ -75,12 +75,11 @@ test('an older container gets no mount, whatever its description says', async ()
 });
 
 // biome-ignore format: this is a table
-refuses(
+test.each<Row>([
   ['a node without the list mounts nothing', allowing({}), MOUNT, 'forbidden: lists no mount data'],
   ['a request names no path', {}, ['ct.mount', { ...ARGS, name: '/etc' }], 'bad-input: name'],
   ['an entry that has changed since the plan is not used', listing({ source: '/usr' }), MOUNT, 'changed: since the plan'],
-  ['a privileged container gets none, even if root has opened it',
-    { ...marked('unprivileged: 0'), ...allowing({ mounts: [DATA], privileged: [103] }) }, MOUNT, 'forbidden: privileged'],
+  ['a privileged container gets none, even if root has opened it', { ...marked('unprivileged: 0'), ...allowing({ mounts: [DATA], privileged: [103] }) }, MOUNT, 'forbidden: privileged'],
   ['a container that maps the node’s root gets none', marked('lxc.idmap: u 0 0 1'), MOUNT, 'forbidden: privileged'],
   ['the container of another run gets none', { [CT]: CT_CONFIG }, MOUNT, 'forbidden: does not carry'],
   ['a locked container gets none', marked('lock: create'), MOUNT, 'conflict: locked (create)'],
@@ -92,7 +91,7 @@ refuses(
   ['a create that failed proves nothing', { [`tasks/0/${CREATE}`]: 'TASK OK\nTASK ERROR: full\n' }, MOUNT, NOT_NEW],
   ['a mount that pct refuses is not reported as set', { 'tools/pct': failing('no quorum') }, MOUNT, 'refused: no quorum'],
   ['a mount is in doubt when pct hangs', { 'tools/pct': HANGING }, MOUNT, 'in-doubt: it took too long'],
-);
+])('%s', (_name, given, call, refusal) => expectRefusal(call, refusal, given));
 
 test('a container that is swapped after the checks gets none', async () => {
   await give({ 'tools/pct': `echo 'hostname: other' > $NODE/${CT}; exec $NODE/pct "$@"` });

@@ -37,7 +37,7 @@ const HALF_LINK: Given = {
 const SERVERS = Array.from({ length: 1001 }, (_, at) => `server { server_name s${at}.example.org; }`);
 
 // biome-ignore format: this is a table
-const CASES: readonly [question: string, state: string, why: string, given: Given, args?: object][] = [
+test.each<[question: string, state: string, why: string, given: Given, args?: object]>([
   ['arc', 'absent', 'ZFS is not loaded', {}],
   ['arc', 'failed', 'arcstats has no size', { [ARC]: 'hits 4 1\n' }],
   ['arc', 'failed', 'is too large', { [ARC]: `size 4 1\n${' '.repeat(4 * 2 ** 20)}` }],
@@ -62,8 +62,7 @@ const CASES: readonly [question: string, state: string, why: string, given: Give
   ['sites', 'failed', 'the proxy does not run', STOPPED, { vmid }],
   ['sites', 'failed', 'did not end', inContainer('nginx', 'exit 124'), { vmid }],
   ['sites', 'failed', 'printed no configuration', inContainer('nginx', 'exit 0'), { vmid }],
-  ['sites',
-    'failed', 'more than 1000 sites', { 'root/etc/nginx/nginx.conf': `http { ${SERVERS.join('')} }` }, { vmid }],
+  ['sites', 'failed', 'more than 1000 sites', { 'root/etc/nginx/nginx.conf': `http { ${SERVERS.join('')} }` }, { vmid }],
   ['txgs', 'absent', 'there is no ZFS pool', {}],
   ['units', 'failed', 'no list of units', { 'tools/systemctl': 'echo {}' }],
   ['vmaddresses', 'absent', 'not on this node', {}, { vmid }],
@@ -71,14 +70,11 @@ const CASES: readonly [question: string, state: string, why: string, given: Give
   ['vmaddresses', 'failed', 'does not answer', agentSaying(''), { vmid }],
   ['volumes', 'failed', 'guests: ', { guests: GONE }],
   ['wireguard', 'absent', 'no WireGuard device', { 'tools/wg': '' }],
-];
-
-for (const [question, state, why, given, args = {}] of CASES)
-  test(`the question ${question} is ${state}: ${why}`, async () => {
-    await give(given);
-    const { answers } = await resultOf('system.facts', { ask: { [question]: args } });
-    expect(answers[question]).toEqual({ state, why: expect.stringContaining(why) });
-  });
+])('the question %s is %s: %s', async (question, state, why, given, args = {}) => {
+  await give(given);
+  const { answers } = await resultOf('system.facts', { ask: { [question]: args } });
+  expect(answers[question]).toEqual({ state, why: expect.stringContaining(why) });
+});
 
 test.each([
   ['monhost', '--admin-daemon'],

@@ -13,7 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from 'vitest';
 import { openManyCalls } from '../../../../system/node/many-calls.ts';
 import { type Answered, type NodeWorld, OPEN_CONFIG, openNode } from '../world.ts';
 
@@ -164,35 +164,20 @@ export function everything(folder = ''): Record<string, string> {
 /** `KIND: words`, where the words are a part of the reason. */
 type Refusal = `${string}: ${string}`;
 
-export async function expectFailure(call: Call, refusal: Refusal): Promise<void> {
+/** Expects a failure, which may come after a part of the work. */
+export async function expectFailure(call: Call, refusal: Refusal, given: Given = {}): Promise<void> {
+  await give(given);
   const [kind, ...words] = refusal.split(': ');
   const why = expect.stringContaining(words.join(': ').replaceAll('$NODE', node.folder));
   expect(await ask(...call)).toMatchObject({ ok: false, error: { kind, why } });
 }
 
 /** Expects the refusal, and that no file of the node or of a guest has changed. */
-export async function expectRefusal(call: Call, refusal: Refusal): Promise<void> {
+export async function expectRefusal(call: Call, refusal: Refusal, given: Given = {}): Promise<void> {
+  await give(given);
   const before = everything();
   await expectFailure(call, refusal);
   expect(everything()).toEqual(before);
 }
 
-export type Case = readonly [sentence: string, given: Given, call: Call, refusal: Refusal];
-
-/** One test for each case, which also proves that nothing was done. */
-export function refuses(...cases: readonly Case[]): void {
-  for (const [sentence, given, call, refusal] of cases)
-    test(sentence, async () => {
-      await give(given);
-      await expectRefusal(call, refusal);
-    });
-}
-
-/** One test for each failure that comes after a part of the work. */
-export function failsMidway(...cases: readonly Case[]): void {
-  for (const [sentence, given, call, refusal] of cases)
-    test(sentence, async () => {
-      await give(given);
-      await expectFailure(call, refusal);
-    });
-}
+export type Row = [name: string, given: Given, call: Call, refusal: Refusal];

@@ -12,7 +12,7 @@ import {
   give,
   link,
   node,
-  refuses,
+  type Row,
   resultOf,
 } from './table.ts';
 
@@ -114,63 +114,52 @@ const offering = (...lines: string[]): Given => ({ simulated: `${lines.join('\n'
 const DOWN = { ...REFRESHED, repositories: [{ name: 'http://mirror stable', state: 'down', why: 'timed out' }] };
 
 // biome-ignore format: this is a table
-refuses(
-  ['another version than the approved one is not installed',
-    { simulated: SIMULATED.replace('app [1] (2', 'app [1] (3') }, INSTALL, `changed: ${CHANGED}`],
+test.each<Row>([
+  ['another version than the approved one is not installed', { simulated: SIMULATED.replace('app [1] (2', 'app [1] (3') }, INSTALL, `changed: ${CHANGED}`],
   ['no upgrade removes Proxmox', offering('Remv proxmox-ve [8.4.0]'), INSTALL, 'conflict: would remove proxmox-ve'],
-  ['no upgrade leads to the next Proxmox',
-    offering('Inst pve-manager [8.4.1] (9.0.3 Proxmox [all])'), INSTALL, 'conflict: another major version'],
-  ['no upgrade leads to the next Debian',
-    offering('Inst base-files [12.4] (13.8 Debian [amd64])'), INSTALL, 'conflict: another major version'],
-  ['no upgrade leads to the next Ceph',
-    offering('Inst ceph-osd [18.2.7] (19.2.1 Proxmox [amd64])'), INSTALL, 'conflict: take Ceph from 18.2.7 to 19.2.1'],
-  ['no upgrade mixes two versions of Proxmox',
-    { ...offering('The following packages have been kept back:', '  pve-manager'),
-    'tools/apt-cache': 'echo "  Installed: 8.4.1"; echo "  Candidate: 9.0.3"' }, INSTALL,
-    'conflict: mix the packages of both'],
-  ['a line of apt that cannot be read is not skipped',
-    offering('Inst app'), INSTALL, 'conflict: a line that Bascule does not know'],
-  ['lists that were fetched for other sources do not count',
-    { 'machine/etc/apt/sources.list': 'deb http://mirror stable main\n' }, INSTALL,
-    'conflict: have not been refreshed'],
-  ['nothing is installed while a repository is down',
-    { [`${UPDATES}/refresh.json`]: JSON.stringify(DOWN) }, INSTALL, 'conflict: http://mirror stable is down'],
-  ['nothing is installed while another update runs',
-    { 'tools/systemctl': 'echo "bascule-update-run-0.service loaded active"' }, INSTALL,
-    'conflict: an earlier update still runs'],
-  ['nothing is installed over a half-configured package',
-    { 'tools/dpkg-query': 'echo "iF  app"' }, INSTALL, 'conflict: dpkg has not finished with app'],
-  ['nothing is installed after dpkg was interrupted',
-    { 'machine/var/lib/dpkg/updates/0001': '' }, INSTALL, 'conflict: dpkg was interrupted'],
-  ['an upgrade needs 256 MiB on the root disk',
-    { 'tools/stat': 'echo 255 1048576' }, INSTALL, 'conflict: / has 255 MiB free, and the upgrade needs 256 MiB'],
-  ['a damaged record of the run is not taken for none',
-    { [`${UPDATES}/runs/${run}.json`]: '{' }, INSTALL, 'unavailable: run-1.json is damaged'],
-  ['apt’s offer of Proxmox is not guessed',
-    { ...offering('The following packages have been kept back:', '  pve-manager'), 'tools/apt-cache': '' }, INSTALL,
-    'unavailable: names no candidate'],
-  ['an apt-cache that fails is not taken for an empty one',
-    { ...offering('The following packages have been kept back:', '  pve-manager'),
-    'tools/apt-cache': failing('E: no lists') }, INSTALL, 'unavailable: apt-cache said: no lists'],
-  ['the checker of the next version does not run without Proxmox',
-    { 'tools/dpkg-query': 'exit 1' }, ['update.check', {}], 'unavailable: Proxmox VE is not installed'],
-  ['no checker runs while the version of Proxmox is unknown',
-    { 'tools/dpkg-query': failing('no database', 2) }, ['update.check', {}], 'unavailable: no database'],
-  ['the lock of a refresh is not taken through a link',
-    { [`${UPDATES}/refresh.lock`]: link('planted'), [`${UPDATES}/runs`]: FOLDER, [`${UPDATES}/lists/partial`]: FOLDER },
-    ['update.refresh', {}], 'unavailable: no lock in'],
-  ['the next boot is not told from an upgrade that apt cannot work out',
-    { 'tools/apt-get': failing('E: broken packages') }, ['update.list', { boot: true, upgraded: true }],
-    'unavailable: broken packages'],
-  ['no module counts as built while the next kernel is unknown',
-    { 'tools/dkms': 'echo "zfs/2.2.7: added"' }, ['update.list', { boot: true }], 'unavailable: no kernel was found'],
-  ['an uptime that is unknown is not zero',
-    { 'machine/proc/uptime': '' }, INSTALL, 'unavailable: the uptime is unknown'],
-  ['a dpkg that cannot be asked is not taken for a sound one',
-    { 'tools/dpkg-query': failing('no database', 2) }, INSTALL, 'unavailable: no database'],
-  ['a systemd that cannot be asked is not taken for an idle one',
-    { 'tools/systemctl': failing('no bus') }, INSTALL, 'unavailable: no bus'],
-);
+  ['no upgrade leads to the next Proxmox', offering('Inst pve-manager [8.4.1] (9.0.3 Proxmox [all])'), INSTALL, 'conflict: another major version'],
+  ['no upgrade leads to the next Debian', offering('Inst base-files [12.4] (13.8 Debian [amd64])'), INSTALL, 'conflict: another major version'],
+  ['no upgrade leads to the next Ceph', offering('Inst ceph-osd [18.2.7] (19.2.1 Proxmox [amd64])'), INSTALL, 'conflict: take Ceph from 18.2.7 to 19.2.1'],
+  ['a line of apt that cannot be read is not skipped', offering('Inst app'), INSTALL, 'conflict: a line that Bascule does not know'],
+  ['lists that were fetched for other sources do not count', { 'machine/etc/apt/sources.list': 'deb http://mirror stable main\n' }, INSTALL, 'conflict: have not been refreshed'],
+  ['nothing is installed while a repository is down', { [`${UPDATES}/refresh.json`]: JSON.stringify(DOWN) }, INSTALL, 'conflict: http://mirror stable is down'],
+  ['nothing is installed while another update runs', { 'tools/systemctl': 'echo "bascule-update-run-0.service loaded active"' }, INSTALL, 'conflict: an earlier update still runs'],
+  ['nothing is installed over a half-configured package', { 'tools/dpkg-query': 'echo "iF  app"' }, INSTALL, 'conflict: dpkg has not finished with app'],
+  ['nothing is installed after dpkg was interrupted', { 'machine/var/lib/dpkg/updates/0001': '' }, INSTALL, 'conflict: dpkg was interrupted'],
+  ['an upgrade needs 256 MiB on the root disk', { 'tools/stat': 'echo 255 1048576' }, INSTALL, 'conflict: / has 255 MiB free, and the upgrade needs 256 MiB'],
+  ['a damaged record of the run is not taken for none', { [`${UPDATES}/runs/${run}.json`]: '{' }, INSTALL, 'unavailable: run-1.json is damaged'],
+  ['apt’s offer of Proxmox is not guessed', { ...offering('The following packages have been kept back:', '  pve-manager'), 'tools/apt-cache': '' }, INSTALL, 'unavailable: names no candidate'],
+  ['the checker of the next version does not run without Proxmox', { 'tools/dpkg-query': 'exit 1' }, ['update.check', {}], 'unavailable: Proxmox VE is not installed'],
+  ['no checker runs while the version of Proxmox is unknown', { 'tools/dpkg-query': failing('no database', 2) }, ['update.check', {}], 'unavailable: no database'],
+  ['no module counts as built while the next kernel is unknown', { 'tools/dkms': 'echo "zfs/2.2.7: added"' }, ['update.list', { boot: true }], 'unavailable: no kernel was found'],
+  ['an uptime that is unknown is not zero', { 'machine/proc/uptime': '' }, INSTALL, 'unavailable: the uptime is unknown'],
+  ['a dpkg that cannot be asked is not taken for a sound one', { 'tools/dpkg-query': failing('no database', 2) }, INSTALL, 'unavailable: no database'],
+  ['a systemd that cannot be asked is not taken for an idle one', { 'tools/systemctl': failing('no bus') }, INSTALL, 'unavailable: no bus'],
+])('%s', (_name, given, call, refusal) => expectRefusal(call, refusal, given));
+
+test('no upgrade mixes two versions of Proxmox', () =>
+  expectRefusal(INSTALL, 'conflict: mix the packages of both', {
+    ...offering('The following packages have been kept back:', '  pve-manager'),
+    'tools/apt-cache': 'echo "  Installed: 8.4.1"; echo "  Candidate: 9.0.3"',
+  }));
+
+test('an apt-cache that fails is not taken for an empty one', () =>
+  expectRefusal(INSTALL, 'unavailable: apt-cache said: no lists', {
+    ...offering('The following packages have been kept back:', '  pve-manager'),
+    'tools/apt-cache': failing('E: no lists'),
+  }));
+
+test('the lock of a refresh is not taken through a link', () =>
+  expectRefusal(['update.refresh', {}], 'unavailable: no lock in', {
+    [`${UPDATES}/refresh.lock`]: link('planted'),
+    [`${UPDATES}/runs`]: FOLDER,
+    [`${UPDATES}/lists/partial`]: FOLDER,
+  }));
+
+test('the next boot is not told from an upgrade that apt cannot work out', () =>
+  expectRefusal(['update.list', { boot: true, upgraded: true }], 'unavailable: broken packages', {
+    'tools/apt-get': failing('E: broken packages'),
+  }));
 
 test('an update whose unit is refused is recorded as failed', async () => {
   await give({ 'tools/systemd-run': failing('no bus') });

@@ -73,8 +73,7 @@ describe('right before its call, the guard of', () => {
   const rollback = { kind: 'snapshot-rolled-back', ...VM, snapshot: 'v1' } as const;
   const resume = { kind: 'vm-resumed', ...VM } as const;
 
-  // biome-ignore format: this is a table
-  const rows: [says: string, probe: Probe, objects: boolean, now: CurrentGuest, before?: CurrentGuest][] = [
+  test.each<[name: string, probe: Probe, objects: boolean, now: CurrentGuest, before?: CurrentGuest]>([
     ['a new disk takes a free key', add, false, found('running')],
     ['a new disk refuses a key that is pending', add, true, found('running', { scsi1: { next: OLD } })],
     ['an attachment takes a free key', attach, false, found('running', { unused0 })],
@@ -96,8 +95,7 @@ describe('right before its call, the guard of', () => {
     ['a rollback takes one that no step has seen', rollback, false, found('running')],
     ['a resume takes a paused VM', resume, false, found('paused')],
     ['a resume refuses a stopped one', resume, true, found('stopped')],
-  ];
-
-  for (const [says, probe, objects, now, before] of rows)
-    test(says, () => expect(operationOf(probe).guard!(probe, now, before) !== undefined).toBe(objects));
+  ])('%s', (_name, probe, objects, now, before) =>
+    expect(operationOf(probe).guard!(probe, now, before) !== undefined).toBe(objects),
+  );
 });

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect } from 'vitest';
 import type { ClusterReader, ProbeAnswer, TaskResult } from '../../../../../src/core/cluster/cluster.ts';
 import type { GuestLocation } from '../../../../../src/core/cluster/guest-lookup.ts';
 import { Failed, type FailureKind } from '../../../../../src/core/failure.ts';
@@ -15,7 +15,7 @@ import { NOW } from '../../../../support/views/fake-cluster-reader.ts';
  * A row calls one probe on the four nodes of `fourNodes`, a minute after its step began. The answers are worked out from
  * the rule: none is copied from a run. ../../adapters/proxmox/probes.test.ts asks some of them over HTTP.
  */
-export type Row = readonly [says: string, probe: Probe, answer: object, ...given: readonly Given[]];
+export type Row = [name: string, probe: Probe, answer: object, ...given: readonly Given[]];
 
 export type Given = (scene: ProbeScene) => void;
 
@@ -208,10 +208,6 @@ async function ask(probe: Probe, given: readonly Given[]): Promise<object> {
   }
 }
 
-/** `common` is arranged before what each row arranges itself. */
-export function table(rows: readonly Row[], ...common: readonly Given[]): void {
-  describe(`the probe ${rows[0]?.[1].kind}`, () => {
-    for (const [says, probe, answer, ...given] of rows)
-      test(says, async () => expect(await ask(probe, [...common, ...given])).toEqual(answer));
-  });
+export async function expectProbeAnswer(probe: Probe, answer: object, ...given: readonly Given[]): Promise<void> {
+  expect(await ask(probe, given)).toEqual(answer);
 }
