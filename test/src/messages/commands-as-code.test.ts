@@ -62,10 +62,10 @@ test('a refusal keeps the commands of its reason, unless it was given another re
   const refusal = failure('conflict', {
     what: 'No',
     next: '',
-    why: joinLines([cardText`it needs ${asCode('at now')} there`, 'and more', asCode('at 5')]),
+    why: joinLines([cardText`it needs ${asCode('at now')} there`, 'and more', asCode('qm list')]),
   });
   const drawn = (one: Failure) => failureCard(one).lines?.map((line) => asMarkdown(line, '/'));
-  expect(drawn(refusal)).toEqual(['It needs `at now` there', 'and more', '`at 5`']);
+  expect(drawn(refusal)).toEqual(['It needs `at now` there', 'and more', '`qm list`']);
   expect(drawn({ ...refusal, why: 'it is hidden' })).toEqual(['It is hidden']);
 });
 

@@ -117,5 +117,6 @@ test.each<[Partial<PolicyVerdict>, string[], RegExp, RegExp, RegExp[]]>([
   const refusal = notAllowedFailure('No', verdict, { roles }, 'ask');
   expect(plainFailure(refusal)).toEqual({ kind: 'forbidden', what: 'No', why: expect.stringMatching(why), next: expect.stringMatching(next) });
   expect(verdictDetails(verdict)).toEqual(details.map((pattern) => expect.stringMatching(pattern)));
-  expect(notAllowedFailure('No', verdict, { roles }, 'ask', 'doubt').why).toBe(`${refusal.why}\ndoubt`);
+  const doubted = notAllowedFailure('No', verdict, { roles }, 'ask', 'doubt');
+  expect(plainFailure(doubted).why).toBe(`${plainFailure(refusal).why}\ndoubt`);
 });
