@@ -22,7 +22,7 @@ import {
   unopened,
   VZDUMP,
   VZDUMP_NAME,
-} from './table.ts';
+} from './scenario.ts';
 
 const REPLACE = { overwrite: 'yes' };
 const FOLDER = { type: 'directory' };

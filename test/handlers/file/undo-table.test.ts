@@ -19,7 +19,7 @@ import {
   planRestore,
   type Row,
   type Scene,
-} from './table.ts';
+} from './scenario.ts';
 
 /** The restore r-7 replaced the file an hour ago. */
 interface UndoScene extends Scene {

@@ -14,7 +14,7 @@ import {
   type Row,
   type Scene,
   stampIn,
-} from './table.ts';
+} from './scenario.ts';
 
 const NO_LIMIT = { longest: Number.POSITIVE_INFINITY };
 const queued = (more: Partial<Grant> = {}): Scene => ({

@@ -4,7 +4,16 @@ import { granted, key, keyOf, linkEntry, queueEntry, seen, user } from '../../su
 import { card } from '../../support/views/fake-cluster-reader.ts';
 import { helloWithoutVms } from '../../support/views/fake-nodes.ts';
 import { among, has, lacks, refused, silent, without } from '../../support/views/outcomes.ts';
-import { ALLOWED_VM, account, expectSshPlan, GRANTED_KEY, HAS_ACCESS, jumpVia, type Row, type Scene } from './table.ts';
+import {
+  ALLOWED_VM,
+  account,
+  expectSshPlan,
+  GRANTED_KEY,
+  HAS_ACCESS,
+  jumpVia,
+  type Row,
+  type Scene,
+} from './scenario.ts';
 
 const STEPS = ['account', 'keys', 'jump', 'book'];
 const NO_JUMP_STEPS = ['account', 'keys', 'book'];

@@ -12,7 +12,7 @@ import {
   type Row,
   type Scene,
   stampIn,
-} from './table.ts';
+} from './scenario.ts';
 
 const steps = (...names: string[]) => names.map((name) => `${name} 103 alice-hub`);
 const WHOLE = steps('jump', 'keys', 'account', 'book');

@@ -27,7 +27,7 @@ import { VM_SECONDS } from '../../../src/core/verbs/verb.ts';
 import { grantEntry, granted, key, keyOf, queueEntry } from '../../support/views/fake-access.ts';
 import { NOW } from '../../support/views/fake-cluster-reader.ts';
 import { has, silent } from '../../support/views/outcomes.ts';
-import { ALLOWED_VM, account, contextOf, GRANTED_KEY, type Scene, stampIn } from './table.ts';
+import { ALLOWED_VM, account, contextOf, GRANTED_KEY, type Scene, stampIn } from './scenario.ts';
 
 const FINGERPRINT = keyOf('alice').fingerprint;
 const GUEST = await contextOf({}).reader.findGuest('103');

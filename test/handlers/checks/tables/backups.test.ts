@@ -29,6 +29,7 @@ import {
   setSchedule,
   snapshot,
 } from './changes.ts';
+import { action, expectFindings, fact, NOTHING, note, type Row, refused, risk } from './findings.ts';
 import {
   aboutCluster,
   answering,
@@ -46,7 +47,6 @@ import {
   underHa,
   world,
 } from './given.ts';
-import { action, expectFindings, fact, NOTHING, note, type Row, refused, risk } from './table.ts';
 
 const jobs = (...backupJobs: BackupJob[]) => world({ backupJobs });
 const forAll = (id: string, parts: Partial<BackupJob> = {}) => backupJob(id, [], { all: true, ...parts });

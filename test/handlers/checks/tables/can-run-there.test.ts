@@ -3,6 +3,7 @@ import { canRunThereCheck } from '../../../../handlers/checks/can-run-there.ts';
 import { stopStep } from '../../../../src/core/operations/guest/power.ts';
 import { card } from '../../../support/views/fake-cluster-reader.ts';
 import { BACKUP_OF_110, giveBack, maintenance, move, ROOT_DISK, recover, restore } from './changes.ts';
+import { expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
 import {
   answering,
   disks,
@@ -17,7 +18,6 @@ import {
   unanswered,
   world,
 } from './given.ts';
-import { expectFindings, NOTHING, type Row, refused, risk } from './table.ts';
 
 /** Which obstacles count depends on how a guest arrives on a node. */
 

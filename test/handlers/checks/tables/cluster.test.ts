@@ -34,6 +34,7 @@ import {
   start,
   stop,
 } from './changes.ts';
+import { expectFindings, guard, NOTHING, type Row, refused, risk } from './findings.ts';
 import {
   all,
   around,
@@ -51,7 +52,6 @@ import {
   underHa,
   world,
 } from './given.ts';
-import { expectFindings, guard, NOTHING, type Row, refused, risk } from './table.ts';
 
 // biome-ignore format: this is a table
 test.each<Row>([

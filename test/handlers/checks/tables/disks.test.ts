@@ -23,6 +23,7 @@ import {
   start,
   UNUSED_DISK,
 } from './changes.ts';
+import { action, expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
 import {
   aboutCluster,
   all,
@@ -37,7 +38,6 @@ import {
   unanswered,
   world,
 } from './given.ts';
-import { action, expectFindings, NOTHING, type Row, refused, risk } from './table.ts';
 
 const borrower = (parts = {}, volid = ROOT_DISK) => all(guest(190, parts), disks(190, { mp0: `${volid},mp=/mnt` }));
 const inSnapshots = (vmid: number, volid: string, ...names: string[]) =>

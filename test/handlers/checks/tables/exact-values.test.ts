@@ -28,8 +28,8 @@ import {
   stop,
   UNUSED_DISK,
 } from './changes.ts';
+import { expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
 import { disks, failure, guest, otherRun, ssh, storage, world } from './given.ts';
-import { expectFindings, NOTHING, type Row, refused, risk } from './table.ts';
 
 /** These rows go through the members of lists and the edges of patterns, and through the values that a check passes on. */
 

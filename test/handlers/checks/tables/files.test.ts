@@ -12,8 +12,8 @@ import { nodeProgramStep } from '../../../../src/core/operations/node-verb.ts';
 import { noRecords } from '../../../support/views/call-command.ts';
 import { fileVersion } from '../../../support/views/fake-files.ts';
 import { restoreFile, stop, undoFile } from './changes.ts';
+import { action, expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
 import { all, answering, around, failure, type Given, guest, hidden, planWith, ssh } from './given.ts';
-import { action, expectFindings, NOTHING, type Row, refused, risk } from './table.ts';
 
 interface Files extends Pick<FileVersions, 'bind' | 'sharers'> {
   /** The version that is restored, and the one that is there now. */

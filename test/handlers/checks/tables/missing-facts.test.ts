@@ -42,6 +42,7 @@ import {
   start,
   stop,
 } from './changes.ts';
+import { expectFindings, NOTHING, note, type Row, refused, risk } from './findings.ts';
 import {
   answering,
   around,
@@ -55,7 +56,6 @@ import {
   underHa,
   world,
 } from './given.ts';
-import { expectFindings, NOTHING, note, type Row, refused, risk } from './table.ts';
 
 /** In these rows a guest, a disk or a storage is not listed or cannot be read, or the list of the cluster is old. */
 

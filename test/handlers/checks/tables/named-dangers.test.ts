@@ -20,8 +20,8 @@ import {
   restore,
   stopBackup,
 } from './changes.ts';
+import { action, expectFindings, NOTHING, type Row, risk } from './findings.ts';
 import { aboutCluster, answering, guest, hidden, off, plan, unanswered, world } from './given.ts';
-import { action, expectFindings, NOTHING, type Row, risk } from './table.ts';
 
 const access = (how: 'give' | 'end' = 'give'): PlanChange => ({
   kind: 'access',

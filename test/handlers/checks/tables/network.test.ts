@@ -26,6 +26,7 @@ import {
   start,
   stop,
 } from './changes.ts';
+import { action, expectFindings, fact, NOTHING, type Row, risk } from './findings.ts';
 import {
   all,
   answering,
@@ -42,7 +43,6 @@ import {
   underHa,
   world,
 } from './given.ts';
-import { action, expectFindings, fact, NOTHING, type Row, risk } from './table.ts';
 
 /** Each container has the address 10.1.0.<vmid> on vmbr0, and the gateway 10.1.0.1. */
 const wired = (vmid: number, parts: Partial<NetworkCard>) =>

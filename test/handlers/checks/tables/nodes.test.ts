@@ -15,6 +15,7 @@ import { replaceStep } from '../../../../src/core/operations/guest/restore.ts';
 import { nodePowerStep } from '../../../../src/core/operations/node/power.ts';
 import type { CephSummary } from '../../../../src/core/systems/ceph.ts';
 import { backUp, empty, maintenance, move, powerOff, reboot, stop, update } from './changes.ts';
+import { expectFindings, guard, NOTHING, note, type Row, refused, risk } from './findings.ts';
 import {
   all,
   drained,
@@ -31,7 +32,6 @@ import {
   underHa,
   world,
 } from './given.ts';
-import { expectFindings, guard, NOTHING, note, type Row, refused, risk } from './table.ts';
 
 const ceph = (parts: Partial<CephSummary>) =>
   world({ ceph: { whole: true, agreeing: ['ovh1', 'ovh2', 'ovh3'], monitors: 3, disksOn: [], pools: [], ...parts } });

@@ -19,6 +19,7 @@ import {
   restore,
   start,
 } from './changes.ts';
+import { action, expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
 import {
   aboutCluster,
   disks,
@@ -37,7 +38,6 @@ import {
   underHa,
   world,
 } from './given.ts';
-import { action, expectFindings, NOTHING, type Row, refused, risk } from './table.ts';
 
 const mayUseNetworks: Given = ({ world }) => world.permissions['/']!.push('SDN.Audit', 'SDN.Use');
 const noBridge =

@@ -5,6 +5,7 @@ import { oldDisksCheck } from '../../../../handlers/checks/old-disks.ts';
 import { secondCopyCheck } from '../../../../handlers/checks/second-copy.ts';
 import { fourNodes, job } from '../../../support/views/fake-cluster-reader.ts';
 import { create, move, ROOT_DISK, recover, replace, replication, rollback } from './changes.ts';
+import { action, expectFindings, guard, NOTHING, type Row, refused, risk } from './findings.ts';
 import {
   aboutCluster,
   all,
@@ -19,7 +20,6 @@ import {
   underHa,
   world,
 } from './given.ts';
-import { action, expectFindings, guard, NOTHING, type Row, refused, risk } from './table.ts';
 
 const run = replication();
 const remove = replication({ how: 'remove', does: ['deletes', 'ends-failover'] });

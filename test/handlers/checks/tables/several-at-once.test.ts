@@ -35,6 +35,7 @@ import {
   start,
   stop,
 } from './changes.ts';
+import { action, expectFindings, fact, NOTHING, note, type Row, refused, risk } from './findings.ts';
 import {
   all,
   answering,
@@ -51,7 +52,6 @@ import {
   underHa,
   world,
 } from './given.ts';
-import { action, expectFindings, fact, NOTHING, note, type Row, refused, risk } from './table.ts';
 
 /** In these rows a check meets more than one guest, node, job or reason, and must keep them apart. */
 

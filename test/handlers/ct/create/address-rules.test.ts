@@ -2,7 +2,7 @@ import { test } from 'vitest';
 import { bareIp, deriveAddress, describeAddressMismatch, isInSameNetwork } from '../../../../handlers/guest/address.ts';
 import type { NetworkCard } from '../../../../src/core/cluster/cluster.ts';
 import { addressRuleOf, gatewaysOfRule, meansNone, readAddressRule } from '../../../../src/core/site/address-rule.ts';
-import { type Context, config, expectDecision, type Row, text } from './table.ts';
+import { type Context, config, expectDecision, type Row, text } from './scenario.ts';
 
 const rule = (family: 4 | 6) => (typed: string) => readAddressRule(typed, family);
 const problem = (words: string | RegExp) => ({ problem: text(words), isNoAddress: undefined });

@@ -6,7 +6,7 @@ import type { Plan, PlanDanger } from '../../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { NOW } from '../../../support/views/fake-cluster-reader.ts';
-import { type Context, config, expectDecision, having, planContainer, type Row, text } from './table.ts';
+import { type Context, config, expectDecision, having, planContainer, type Row, text } from './scenario.ts';
 
 /** How the plan and its run differ from those of a plain container in the backup job `nightly`. */
 interface Case extends Partial<CtCreateIntent> {

@@ -4,7 +4,7 @@ import type { AllowedMount } from '../../../../src/core/node-program/node-allowa
 import type { NodeProgramInfo } from '../../../../src/core/node-program/nodes.ts';
 import { fakeNodes, helloWithoutVms } from '../../../support/views/fake-nodes.ts';
 import { around, ssh } from '../../checks/tables/given.ts';
-import { answers, config, create, expectDecision, having, planContainer, type Row, refused, text } from './table.ts';
+import { answers, config, create, expectDecision, having, planContainer, type Row, refused, text } from './scenario.ts';
 
 const PHOTOS = { name: 'photos', source: '/tank/p', path: '/srv/p', readOnly: false, shared: false, sha256: 'ab' };
 const lists = (mounts: AllowedMount[], ...faults: string[]) => ({

@@ -27,7 +27,7 @@ import {
   reserved,
   right,
   text,
-} from './table.ts';
+} from './scenario.ts';
 
 const net0 = (rest: string) => ({ 'sent net0': `name=eth0,bridge=${rest}` });
 const bridges = (...ovh1: string[]) => world({ bridges: { ovh1 } });

@@ -21,7 +21,7 @@ import {
   right,
   type Typed,
   text,
-} from './table.ts';
+} from './scenario.ts';
 
 const DEBIAN = 'debian-13-standard_13.1-2_amd64';
 const ALPINE = 'alpine-3.22-default_1_amd64';

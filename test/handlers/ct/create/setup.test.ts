@@ -24,7 +24,7 @@ import {
   refused,
   right,
   text,
-} from './table.ts';
+} from './scenario.ts';
 
 const program = (more: Partial<NodeReader> = {}) =>
   ssh({ hello: helloWithoutVms, dryRun: async () => ({ would: [] }), ...more });

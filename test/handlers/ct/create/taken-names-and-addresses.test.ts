@@ -44,7 +44,7 @@ import {
   refused,
   reserved,
   text,
-} from './table.ts';
+} from './scenario.ts';
 
 async function taken(how: 'quickly' | 'thoroughly', context: Context) {
   const read = await (how === 'quickly' ? readTakenAddresses(context) : readTakenAddresses(context, true));

@@ -24,7 +24,7 @@ import type { FileVersion } from '../../../../src/core/node-program/node-files.t
 import { failureOf } from '../../../support/fakes/failures.ts';
 import { NOW } from '../../../support/views/fake-cluster-reader.ts';
 import { among, has, orRefusal, refused } from '../../../support/views/outcomes.ts';
-import { contextOf, FILE, LIVE, listingOf, old, onServer, pbsName, VZDUMP, VZDUMP_NAME } from '../table.ts';
+import { contextOf, FILE, LIVE, listingOf, old, onServer, pbsName, VZDUMP, VZDUMP_NAME } from '../scenario.ts';
 
 const saved = (name: string, more: Partial<SourcedVersion> = {}): SourcedVersion => ({
   ...toSourcedVersion(old({ from: name }), 'ovh1', false),

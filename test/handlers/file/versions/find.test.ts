@@ -34,7 +34,7 @@ import {
   unopened,
   VZDUMP,
   VZDUMP_NAME,
-} from '../table.ts';
+} from '../scenario.ts';
 
 const NINE_BACKUPS = [18, 10, 11, 12, 13, 14, 15, 16, 17].map((hours) => onServer(hours));
 const NO_RIGHTS = { permissions: { '/': ['VM.Audit'] } };

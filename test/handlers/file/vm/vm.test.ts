@@ -25,7 +25,7 @@ import {
   type Scene,
   search,
   storage,
-} from '../table.ts';
+} from '../scenario.ts';
 
 /** Guest 103 is a VM here. By default its backup has the file on the first of two disks, and the VM names no mount. */
 interface VmScene extends Scene {

@@ -20,7 +20,7 @@ import type { Grant } from '../../../../src/core/store/kept-records.ts';
 import { failureNow, failureOf } from '../../../support/fakes/failures.ts';
 import { granted, keyOf } from '../../../support/views/fake-access.ts';
 import { among, has, refused, without } from '../../../support/views/outcomes.ts';
-import { contextOf, jumpVia } from '../table.ts';
+import { contextOf, jumpVia } from '../scenario.ts';
 
 const GRANT = granted();
 const PLANNED = toPlannedGrant(GRANT, 'ovh1');

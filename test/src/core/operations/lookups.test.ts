@@ -12,7 +12,7 @@ import {
 } from '../../../../src/core/operations/lookups.ts';
 import type { ProbedCluster } from '../../../../src/core/operations/operation.ts';
 import { failure } from '../../../handlers/checks/tables/given.ts';
-import { CT, OUR_MARK, TRACE } from './probes/table.ts';
+import { CT, OUR_MARK, TRACE } from './probes/scenario.ts';
 
 /** The lookups that all probes share. None may take a failure for "there is no such thing". */
 

@@ -11,7 +11,7 @@ import {
   inContainer,
   type Row,
   resultOf,
-} from './table.ts';
+} from './scenario.ts';
 
 /** Web sites behind the nginx of a container. */
 

@@ -30,7 +30,7 @@ import {
   task,
   UNANSWERED,
   waited,
-} from './table.ts';
+} from './scenario.ts';
 
 const gaveUp = { gaveUp: true } as const;
 const ceph = (parts: Partial<CephSummary> = {}) =>

@@ -21,7 +21,7 @@ import {
   UNANSWERED,
   VM,
   waited,
-} from './table.ts';
+} from './scenario.ts';
 
 const VOLID = 'backups:backup/a.tar.zst';
 const CONTENT = '/nodes/ovh1/storage/backups/content';

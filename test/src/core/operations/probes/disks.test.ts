@@ -18,7 +18,7 @@ import {
   task,
   UNANSWERED,
   VM,
-} from './table.ts';
+} from './scenario.ts';
 
 const DISK = 'local-zfs:vm-200-disk-1';
 const OTHER = 'tank:vm-200-disk-9';

@@ -24,7 +24,7 @@ import {
   UNANSWERED,
   VM,
   waited,
-} from './table.ts';
+} from './scenario.ts';
 
 const underWay = { underWay: true };
 const gaveUp = { gaveUp: true } as const;

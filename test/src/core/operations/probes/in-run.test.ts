@@ -8,7 +8,7 @@ import { WRITE_RECORD } from '../../../../../src/core/operations/record.ts';
 import type { Json, RecordWrite } from '../../../../../src/core/plans/plan.ts';
 import type { Probe } from '../../../../../src/core/plans/probe.ts';
 import { failure } from '../../../../handlers/checks/tables/given.ts';
-import { is, outlineOf, TRACE, VM } from './table.ts';
+import { is, outlineOf, TRACE, VM } from './scenario.ts';
 
 /** These probes ask the store or a node, and the guards look at a guest right before a call. */
 

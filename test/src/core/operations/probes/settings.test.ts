@@ -12,7 +12,7 @@ import {
   reads,
   status,
   UNANSWERED,
-} from './table.ts';
+} from './scenario.ts';
 
 const inPool = (pool?: string) => api('/cluster/resources', [{ ...CT, id: 'lxc/103', pool }]);
 const pool = (name: string) => ({ kind: 'guest-pool', ...CT, pool: name }) as const;

@@ -9,8 +9,8 @@ import type { CtRules, Defaults } from '../../../../src/core/site/house-rules.ts
 import type { KeptRecord } from '../../../../src/core/store/kept-records.ts';
 import { defaults, parse } from '../../../support/views/call-command.ts';
 import { orRefusal } from '../../../support/views/outcomes.ts';
+import { textWith } from '../../checks/tables/findings.ts';
 import { around, contextOf, type Given, guest, planWith, sceneWith } from '../../checks/tables/given.ts';
-import { textWith } from '../../checks/tables/table.ts';
 
 /**
  * A row asks one question on the nodes of `fourNodes`, with the config `defaults`. Where it expects an object, it names

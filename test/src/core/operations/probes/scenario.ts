@@ -6,8 +6,8 @@ import { definitionOf } from '../../../../../src/core/operations/index.ts';
 import type { ProbedCluster } from '../../../../../src/core/operations/operation.ts';
 import type { Probe, TimedTrace } from '../../../../../src/core/plans/probe.ts';
 import type { ApiRead } from '../../../../../src/core/pve/api-reads.ts';
+import { textWith } from '../../../../handlers/checks/tables/findings.ts';
 import { failure, type Scene, sceneWith } from '../../../../handlers/checks/tables/given.ts';
-import { textWith } from '../../../../handlers/checks/tables/table.ts';
 import { planContext } from '../../../../support/views/call-command.ts';
 import { NOW } from '../../../../support/views/fake-cluster-reader.ts';
 
