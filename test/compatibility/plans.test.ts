@@ -5,7 +5,7 @@ import { readStoredPlan } from '../../adapters/store/rows.ts';
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { ChangeCommand } from '../../src/core/commands/command.ts';
 import { type Plan, planFingerprint } from '../../src/core/plans/plan.ts';
-import { commandNamed } from '../support/views/call-command.ts';
+import { commandNamed } from '../support/commands/call-command.ts';
 
 /** A plan of each command as the release with store format 8 made it, and the fingerprint that it gave it. */
 const stored = readFileSync(join(import.meta.dirname, 'plans-8.jsonl'), 'utf8')

@@ -2,11 +2,11 @@ import { describe, expect, test } from 'vitest';
 import { translateShellHabit } from '../../handlers/shell-habits.ts';
 import { withChoicesListed } from '../../src/commands/list-choices.ts';
 import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
-import { answerOf, commandNamed, planOf } from '../support/views/call-command.ts';
-import { fourNodes } from '../support/views/fake-cluster-reader.ts';
-import { type Normal, normal } from '../support/views/normal-cases.ts';
-import { among, has, orRefusal } from '../support/views/outcomes.ts';
-import { registry } from '../support/views/resolve-line.ts';
+import { answerOf, commandNamed, planOf } from '../support/commands/call-command.ts';
+import { fourNodes } from '../support/commands/fake-cluster-reader.ts';
+import { type Normal, normal } from '../support/commands/normal-cases.ts';
+import { among, has, orRefusal } from '../support/commands/outcomes.ts';
+import { registry } from '../support/commands/resolve-line.ts';
 
 /** People's habits and the policies of sites rely on how the five jobs and `set` are typed and named. */
 

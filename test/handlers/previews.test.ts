@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../src/core/commands/command.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { commandNamed, defaults, planOf } from '../support/views/call-command.ts';
-import { fourNodes } from '../support/views/fake-cluster-reader.ts';
-import { normal } from '../support/views/normal-cases.ts';
+import { commandNamed, defaults, planOf } from '../support/commands/call-command.ts';
+import { fourNodes } from '../support/commands/fake-cluster-reader.ts';
+import { normal } from '../support/commands/normal-cases.ts';
 
 type Around = NonNullable<Parameters<typeof planOf>[3]>;
 

@@ -7,9 +7,9 @@ import { describeVoteCount, isSingleNode, type Membership } from '../../src/core
 import type { ReadCommand, ReadContext } from '../../src/core/commands/command.ts';
 import type { QuorumFacts } from '../../src/core/node-program/nodes.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { noAlerts, parse } from '../support/views/call-command.ts';
-import { type CommandScene, contextOf, expectOutcome, type Row, typed } from '../support/views/command-cases.ts';
-import { fakeNodes, quorumFacts } from '../support/views/fake-nodes.ts';
+import { noAlerts, parse } from '../support/commands/call-command.ts';
+import { type CommandScene, contextOf, expectOutcome, type Row, typed } from '../support/commands/command-cases.ts';
+import { fakeNodes, quorumFacts } from '../support/commands/fake-nodes.ts';
 import { all, around, failure, type Given, ssh, world } from './checks/tables/given.ts';
 
 /** Each number is the votes of one node, from ovh1 on. A node that is down has a minus. */

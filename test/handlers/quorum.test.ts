@@ -5,9 +5,9 @@ import type { Card } from '../../src/core/chat/card.ts';
 import type { ClusterSite } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { QuorumFacts } from '../../src/core/node-program/nodes.ts';
-import { answerOf, noAlerts } from '../support/views/call-command.ts';
-import { type FakeWorld, fourNodes } from '../support/views/fake-cluster-reader.ts';
-import { fakeNodes, quorumFacts } from '../support/views/fake-nodes.ts';
+import { answerOf, noAlerts } from '../support/commands/call-command.ts';
+import { type FakeWorld, fourNodes } from '../support/commands/fake-cluster-reader.ts';
+import { fakeNodes, quorumFacts } from '../support/commands/fake-nodes.ts';
 
 const sites: readonly ClusterSite[] = [
   { name: 'Roubaix', nodes: ['ovh1', 'ovh2'] },

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { type Around, commandNamed, defaults, parse, planOf, refusalOf } from '../support/views/call-command.ts';
-import { backup, card, type FakeWorld, fourNodes, GIB, job, snapshot } from '../support/views/fake-cluster-reader.ts';
+import { type Around, commandNamed, defaults, parse, planOf, refusalOf } from '../support/commands/call-command.ts';
+import { backup, card, type FakeWorld, fourNodes, GIB, job, snapshot } from '../support/commands/fake-cluster-reader.ts';
 
 type Row = readonly [
   title: string,

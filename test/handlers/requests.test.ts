@@ -3,8 +3,8 @@ import type { RequestHistory } from '../../src/core/commands/command.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from '../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { actOf, answerOf, noRecords, planOf } from '../support/views/call-command.ts';
-import { fourNodes, NOW } from '../support/views/fake-cluster-reader.ts';
+import { actOf, answerOf, noRecords, planOf } from '../support/commands/call-command.ts';
+import { fourNodes, NOW } from '../support/commands/fake-cluster-reader.ts';
 
 describe('requests', () => {
   const request = (plan: Plan, more: Partial<RequestRecord> = {}): RequestRecord => ({

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../src/core/commands/command.ts';
 import { isApiCall, type Plan, planFingerprint } from '../../src/core/plans/plan.ts';
-import { commandNamed, defaults, planOf } from '../support/views/call-command.ts';
-import { fourNodes, GIB, job, NOW, snapshot } from '../support/views/fake-cluster-reader.ts';
+import { commandNamed, defaults, planOf } from '../support/commands/call-command.ts';
+import { fourNodes, GIB, job, NOW, snapshot } from '../support/commands/fake-cluster-reader.ts';
 
 /** What Proxmox is told by the first step. */
 const paramsOf = ({ steps: [first] }: Plan) => (first && isApiCall(first.call) ? first.call.params : {});

@@ -2,10 +2,10 @@ import { expect, test } from 'vitest';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import type { Defaults } from '../../src/core/site/house-rules.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
-import { defaults } from '../support/views/call-command.ts';
-import { expectPlan, type Row, typed } from '../support/views/command-cases.ts';
-import { card } from '../support/views/fake-cluster-reader.ts';
-import { fakeGrant, withGrants } from '../support/views/fake-grants.ts';
+import { defaults } from '../support/commands/call-command.ts';
+import { expectPlan, type Row, typed } from '../support/commands/command-cases.ts';
+import { card } from '../support/commands/fake-cluster-reader.ts';
+import { fakeGrant, withGrants } from '../support/commands/fake-grants.ts';
 import { all, answering, around, type Given, guest, hidden, off, ssh, underHa, world } from './checks/tables/given.ts';
 
 const RIGHTS = 'VM.Audit VM.Allocate VM.Config.Options VM.Config.Network SDN.Use Pool.Audit Pool.Allocate'.split(' ');

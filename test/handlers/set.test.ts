@@ -4,9 +4,9 @@ import { riskOfPlan } from '../../src/core/changes/risk.ts';
 import type { ChangeCommand } from '../../src/core/commands/command.ts';
 import { isApiCall, type Plan } from '../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
-import { type Around, commandNamed, defaults, goldenPlan, planOf, refusalOf } from '../support/views/call-command.ts';
-import { backupJob, type FakeGuest, type FakeWorld, fourNodes } from '../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../support/views/fake-nodes.ts';
+import { type Around, commandNamed, defaults, goldenPlan, planOf, refusalOf } from '../support/commands/call-command.ts';
+import { backupJob, type FakeGuest, type FakeWorld, fourNodes } from '../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../support/commands/fake-nodes.ts';
 import { changeGuest, SET_PRIVILEGES } from './checks/danger.ts';
 
 const CARD = 'name=eth0,bridge=vmbr0,firewall=1,gw=10.1.0.1,hwaddr=BC:24:11:00:01:03,ip=10.1.0.103/24,type=veth';

@@ -4,7 +4,7 @@ import { sharedOptions } from '../../handlers/options/index.ts';
 import { translateShellHabit } from '../../handlers/shell-habits.ts';
 import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
-import { resolved } from '../support/views/resolve-line.ts';
+import { resolved } from '../support/commands/resolve-line.ts';
 
 const words = (text: string) => text.split(' ');
 const registry = makeRegistry(commands, ['off'], sharedOptions);

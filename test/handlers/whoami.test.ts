@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { answerOf } from '../support/views/call-command.ts';
-import { fourNodes } from '../support/views/fake-cluster-reader.ts';
+import { answerOf } from '../support/commands/call-command.ts';
+import { fourNodes } from '../support/commands/fake-cluster-reader.ts';
 
 describe('whoami', () => {
   test('tells the person, the roles, the accounts and what may be done', async () => {

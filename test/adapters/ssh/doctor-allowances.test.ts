@@ -7,7 +7,7 @@ import type { NodeProgramTransport } from '../../../src/core/node-program/nodes.
 import type { Json } from '../../../src/core/plans/plan.ts';
 import { maskPrintedEnd } from '../../../src/core/text/printed-lines.ts';
 import { NODE_VERBS } from '../../../src/core/verbs/index.ts';
-import { looseCall } from '../../support/views/node-run.ts';
+import { looseCall } from '../../support/commands/node-run.ts';
 import { EVERY_KIND_OF_ARGUMENT, listedScript } from './agent/listed-scripts.ts';
 
 const { entry } = listedScript('purge', 'true', { args: EVERY_KIND_OF_ARGUMENT });

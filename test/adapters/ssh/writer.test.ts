@@ -7,7 +7,7 @@ import type { Json, NodeCall } from '../../../src/core/plans/plan.ts';
 import { fastClock } from '../../support/fakes/bot-world.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { turnedClock } from '../../support/fakes/ssh-client.ts';
-import { nodeCall as call, type LooseArgs } from '../../support/views/node-run.ts';
+import { nodeCall as call, type LooseArgs } from '../../support/commands/node-run.ts';
 
 /** What the helper says of a change, as a step is told. */
 

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import type { NodeWriter } from '../../../src/core/node-program/nodes.ts';
 import { volumeFindings } from '../../../src/core/old-programs/volume-findings.ts';
 import { withOldProgramGuard } from '../../../src/core/old-programs/volume-guard.ts';
-import { fakeView, fourNodes } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
-import { looseCall } from '../../support/views/node-run.ts';
+import { fakeView, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { looseCall } from '../../support/commands/node-run.ts';
 
 const DISK = 'rpool/data/subvol-103-disk-0';
 const COPY = 'rpool/backup/subvol-103-disk-0';

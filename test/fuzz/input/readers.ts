@@ -36,7 +36,7 @@ import { PlainDetectorDriver } from '../../src/monitoring/detector-driver.ts';
 import { cardFullOf, foreign } from '../../support/fakes/sample-cards.ts';
 import { liveMarkup as liveOnDiscord } from '../../support/platforms/discord-text.ts';
 import { liveMarkup as liveOnSlack } from '../../support/platforms/slack-text.ts';
-import { resolved } from '../../support/views/resolve-line.ts';
+import { resolved } from '../../support/commands/resolve-line.ts';
 import { json, log, text } from './inputs.ts';
 
 /** Everything that reads what somebody else has written, and what it is given. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Incident } from '../../../src/core/alerts/incident.ts';
 import type { CardWithOffers } from '../../../src/core/commands/command.ts';
-import { answerOf, noAlerts } from '../../support/views/call-command.ts';
-import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { answerOf, noAlerts } from '../../support/commands/call-command.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 const run = (endedAt: number, storage: string, result: string, vmid = 103) => ({
   kind: 'backup-partial',

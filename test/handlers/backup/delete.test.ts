@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { planOf, refusalOf } from '../../support/views/call-command.ts';
-import { backup, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { backup, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 const volume = 'backups:backup/vzdump-lxc-110-2026_11_15-02_30_00.tar.zst';
 const wanted = { vmid: '110', volume };

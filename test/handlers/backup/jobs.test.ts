@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { answerOf } from '../../support/views/call-command.ts';
-import { backupJob, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { answerOf } from '../../support/commands/call-command.ts';
+import { backupJob, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 
 describe('backup jobs', () => {
   test('says who has none, who is in which, when it runs next and what it keeps', async () => {

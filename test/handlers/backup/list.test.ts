@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { answerOf } from '../../support/views/call-command.ts';
-import { backup, backupJob, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { answerOf } from '../../support/commands/call-command.ts';
+import { backup, backupJob, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 
 /** It is 14:02 in Paris, and the job runs at 02:30. */
 function madeHoursAgo(hours: number | undefined) {

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { backupLimitFrom } from '../../../adapters/proxmox/backup-jobs.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { isApiCall, type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
-import { commandNamed, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { backup, backupJob, fourNodes, GIB } from '../../support/views/fake-cluster-reader.ts';
+import { commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { backup, backupJob, fourNodes, GIB } from '../../support/commands/fake-cluster-reader.ts';
 
 /** What Proxmox is told by the first step. */
 const paramsOf = ({ steps: [first] }: Plan) => (first && isApiCall(first.call) ? first.call.params : {});

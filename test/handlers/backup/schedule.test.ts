@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { BackupJob, ServerPruneJob } from '../../../src/core/backups/backups.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
-import { answerOf, goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { backupJob, fourNodes, prunable } from '../../support/views/fake-cluster-reader.ts';
+import { answerOf, goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { backupJob, fourNodes, prunable } from '../../support/commands/fake-cluster-reader.ts';
 
 function cluster(daysOf110: readonly number[] = []) {
   const world = fourNodes();

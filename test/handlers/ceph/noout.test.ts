@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CephSummary } from '../../../src/core/systems/ceph.ts';
-import { goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 function withCeph(more: Partial<CephSummary>) {
   const four = fourNodes();

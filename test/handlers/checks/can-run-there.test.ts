@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { GuestSetup } from '../../../src/core/cluster/cluster.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
-import { answerOf, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { answerOf, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import {
   backup,
   type FakeWorld,
@@ -11,8 +11,8 @@ import {
   job,
   NOW,
   ROUTINE_RIGHTS,
-} from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/views/fake-nodes.ts';
+} from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import { changeGuest, switchOff } from '../checks/danger.ts';
 
 type Config = Readonly<Record<string, string>>;

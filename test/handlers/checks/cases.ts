@@ -4,7 +4,7 @@ import { translateShellHabit } from '../../../handlers/shell-habits.ts';
 import { parseCommandText } from '../../../src/commands/parse.ts';
 import { makeRegistry } from '../../../src/commands/registry.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
-import { type Around, defaults } from '../../support/views/call-command.ts';
+import { type Around, defaults } from '../../support/commands/call-command.ts';
 import {
   anywhere,
   backup,
@@ -14,8 +14,8 @@ import {
   GIB,
   job,
   NOW,
-} from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/views/fake-nodes.ts';
+} from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import {
   changed,
   type Normal,
@@ -23,7 +23,7 @@ import {
   readyToClone,
   withTank,
   withUnusedDisk,
-} from '../../support/views/normal-cases.ts';
+} from '../../support/commands/normal-cases.ts';
 import { SET_PRIVILEGES } from './danger.ts';
 
 /** A command in a world where nothing speaks against it. */

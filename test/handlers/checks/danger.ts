@@ -1,7 +1,7 @@
 import type { PlanChange } from '../../../src/core/changes/change.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
-import type { Around } from '../../support/views/call-command.ts';
-import type { FakeGuest, FakeWorld } from '../../support/views/fake-cluster-reader.ts';
+import type { Around } from '../../support/commands/call-command.ts';
+import type { FakeGuest, FakeWorld } from '../../support/commands/fake-cluster-reader.ts';
 
 /** How to bring the danger of one check into a world: see dangers/README.md. */
 export interface Danger {

@@ -9,8 +9,8 @@ import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import type { Plan, PlanBody } from '../../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
-import { planContext, planOf } from '../../support/views/call-command.ts';
-import { type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { planContext, planOf } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { cases } from './cases.ts';
 import { changeGuest, switchOff } from './danger.ts';
 

@@ -8,7 +8,7 @@ import { stagesOfPlan } from '../../../src/core/changes/stages.ts';
 import { changesOfPlan, changesOfStep } from '../../../src/core/changes/step-changes.ts';
 import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import { canonicalJson, type Plan, type PlanBody } from '../../../src/core/plans/plan.ts';
-import { planContext, planOf } from '../../support/views/call-command.ts';
+import { planContext, planOf } from '../../support/commands/call-command.ts';
 import { type Case, cases } from './cases.ts';
 import type { Danger } from './danger.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { planOf, refusalOf } from '../../support/views/call-command.ts';
-import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { cases } from './cases.ts';
 import { switchOff } from './danger.ts';
 

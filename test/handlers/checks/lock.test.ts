@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { planOf, refusalOf } from '../../support/views/call-command.ts';
-import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 const locked = (vmid: number, status: 'running' | 'stopped', lock: string) => {
   const world = fourNodes();

@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { BackupJob } from '../../../src/core/cluster/cluster.ts';
 import { dangerKeys, type Plan } from '../../../src/core/plans/plan.ts';
-import { planOf } from '../../support/views/call-command.ts';
-import { backupJob, fourNodes, job, NOW, prunable } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/views/fake-nodes.ts';
+import { planOf } from '../../support/commands/call-command.ts';
+import { backupJob, fourNodes, job, NOW, prunable } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import { cases } from './cases.ts';
 
 /** 110 metabase on ovh1 has no job, and backups of so many days ago. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { copyDescription } from '../../../handlers/guest/restore/copy-notes.ts';
 import type { NetworkCard } from '../../../src/core/cluster/cluster.ts';
-import { planOf } from '../../support/views/call-command.ts';
-import { card, type FakeGuest, type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { planOf } from '../../support/commands/call-command.ts';
+import { card, type FakeGuest, type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { changeGuest, switchOff } from './danger.ts';
 
 /** What the start of a guest is said to risk. Policies must be asked as for a disruption exactly then. */

@@ -4,8 +4,8 @@ import { makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { plainFailure } from '../../../src/core/failure.ts';
 import { cloneVmStep, createVmStep } from '../../../src/core/operations/guest/create-vm.ts';
-import { commandNamed, planContext, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { commandNamed, planContext, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 function without(privilege: string) {
   const world = fourNodes();

@@ -4,9 +4,9 @@ import { makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
 import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import type { ChangeCommand, ReadCommand, ReadContext } from '../../../src/core/commands/command.ts';
 import { QUORUM_OK } from '../../../src/core/text/common-words.ts';
-import { answerOf, commandNamed, noAlerts, parse, planContext } from '../../support/views/call-command.ts';
-import { card, fourNodes } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
+import { answerOf, commandNamed, noAlerts, parse, planContext } from '../../support/commands/call-command.ts';
+import { card, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { changeGuest } from '../checks/danger.ts';
 import { failure } from '../checks/tables/given.ts';
 

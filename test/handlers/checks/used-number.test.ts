@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { readVmidTraces } from '../../../handlers/guest/used-vmids.ts';
 import type { Storage } from '../../../src/core/cluster/cluster.ts';
-import { planContext, planOf } from '../../support/views/call-command.ts';
-import { backupJob, type FakeWorld, fourNodes, ROUTINE_RIGHTS } from '../../support/views/fake-cluster-reader.ts';
+import { planContext, planOf } from '../../support/commands/call-command.ts';
+import { backupJob, type FakeWorld, fourNodes, ROUTINE_RIGHTS } from '../../support/commands/fake-cluster-reader.ts';
 import { switchOff } from './danger.ts';
 
 const CREATE = { hostname: 'shop', node: 'ovh1' };

@@ -4,9 +4,9 @@ import { fail } from '../../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../../src/core/people/github.ts';
 import { fillPlaceholders, isApiCall, type Json, type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { type Around, commandNamed, defaults, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { fourNodes, GIB, NOW } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
+import { type Around, commandNamed, defaults, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { fourNodes, GIB, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 
 /** What Proxmox is told by the first step. */
 const paramsOf = ({ steps: [first] }: Plan) => (first && isApiCall(first.call) ? first.call.params : {});

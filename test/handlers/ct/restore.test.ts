@@ -3,8 +3,8 @@ import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-import { commandNamed, goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { backup, backupJob, fourNodes, GIB } from '../../support/views/fake-cluster-reader.ts';
+import { commandNamed, goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { backup, backupJob, fourNodes, GIB } from '../../support/commands/fake-cluster-reader.ts';
 
 /** A container with a backup of last night, and one of the night before. */
 function backedUp() {

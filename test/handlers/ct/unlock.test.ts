@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { fail } from '../../../src/core/failure.ts';
-import { type Around, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes, nodesAllowing } from '../../support/views/fake-nodes.ts';
-import { createTask, killed } from '../../support/views/killed-create.ts';
+import { type Around, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes, nodesAllowing } from '../../support/commands/fake-nodes.ts';
+import { createTask, killed } from '../../support/commands/killed-create.ts';
 
 describe('ct unlock', () => {
   const locked = (lock?: string) => {

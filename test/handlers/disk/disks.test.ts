@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { chooseFreeKey } from '../../../handlers/disk/changes/new-place.ts';
 import type { GuestDetail, GuestType } from '../../../src/core/cluster/guests.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
-import { answerOf, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
-import { changed } from '../../support/views/normal-cases.ts';
+import { answerOf, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { changed } from '../../support/commands/normal-cases.ts';
 
 const DISKS = {
   rootfs: 'local-zfs:subvol-103-disk-0,size=8G',

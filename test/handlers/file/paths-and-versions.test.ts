@@ -23,7 +23,7 @@ import {
 } from '../../../handlers/guest/file-paths.ts';
 import type { FileVersion } from '../../../src/core/node-program/nodes.ts';
 import { SecretMasker } from '../../../src/core/text/mask-secrets.ts';
-import { splitCommandWords } from '../../support/views/command-words.ts';
+import { splitCommandWords } from '../../support/commands/command-words.ts';
 
 /** The parts that versions of files are shown with: paths, folding, names of contents, differences. */
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { ArchiveGap } from '../../../src/core/backups/archive-source.ts';
-import { GIB, job, prunable } from '../../support/views/fake-cluster-reader.ts';
-import { fileVersion } from '../../support/views/fake-files.ts';
-import { among, failing, has, lacks, refused, silent, without } from '../../support/views/outcomes.ts';
+import { GIB, job, prunable } from '../../support/commands/fake-cluster-reader.ts';
+import { fileVersion } from '../../support/commands/fake-files.ts';
+import { among, failing, has, lacks, refused, silent, without } from '../../support/commands/outcomes.ts';
 import {
   BOUND,
   expectFileOutcome,

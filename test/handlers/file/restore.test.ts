@@ -2,12 +2,12 @@ import { describe, expect, test } from 'vitest';
 import type { CardWithOffers, ChangeCommand } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { isNodeCall, type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
-import { type Around, answerOf, commandNamed, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { NOW } from '../../support/views/fake-cluster-reader.ts';
-import { filesOn, fileVersion } from '../../support/views/fake-files.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
-import { CONF, daily, files, now, replicate, VOLID, withBackups } from '../../support/views/nginx-conf.ts';
-import { argsOfCall } from '../../support/views/node-run.ts';
+import { type Around, answerOf, commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { filesOn, fileVersion } from '../../support/commands/fake-files.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { CONF, daily, files, now, replicate, VOLID, withBackups } from '../../support/commands/nginx-conf.ts';
+import { argsOfCall } from '../../support/commands/node-run.ts';
 
 describe('file restore', () => {
   const { preview, result } = commandNamed('file restore') as ChangeCommand;

@@ -11,7 +11,7 @@ import type { FileVersion, FileVersions } from '../../../src/core/node-program/n
 import type { NodeReader } from '../../../src/core/node-program/nodes.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
-import { commandNamed, parse, planContext } from '../../support/views/call-command.ts';
+import { commandNamed, parse, planContext } from '../../support/commands/call-command.ts';
 import {
   backup,
   type FakeGuest,
@@ -19,10 +19,10 @@ import {
   fourNodes,
   NOW,
   prunable,
-} from '../../support/views/fake-cluster-reader.ts';
-import { filesOn, fileVersion } from '../../support/views/fake-files.ts';
-import { helloWithoutVms } from '../../support/views/fake-nodes.ts';
-import { asStrings, describePlan, orRefusal, silent } from '../../support/views/outcomes.ts';
+} from '../../support/commands/fake-cluster-reader.ts';
+import { filesOn, fileVersion } from '../../support/commands/fake-files.ts';
+import { helloWithoutVms } from '../../support/commands/fake-nodes.ts';
+import { asStrings, describePlan, orRefusal, silent } from '../../support/commands/outcomes.ts';
 
 export const PATH = '/srv/app/conf';
 export const FILE = { path: PATH };

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { Card } from '../../../src/core/chat/card.ts';
-import { type Around, answerOf } from '../../support/views/call-command.ts';
-import { filesOn } from '../../support/views/fake-files.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
-import { CONF, daily, files, now, VOLID, withBackups } from '../../support/views/nginx-conf.ts';
+import { type Around, answerOf } from '../../support/commands/call-command.ts';
+import { filesOn } from '../../support/commands/fake-files.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { CONF, daily, files, now, VOLID, withBackups } from '../../support/commands/nginx-conf.ts';
 
 const text = (card: Card): string => [card.title, ...(card.lines ?? []), ...(card.code ?? []), card.footer].join('\n');
 const show = (given: Record<string, string>, around: Around = {}, world = withBackups()) =>

@@ -4,10 +4,10 @@ import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { nodeProgramStep } from '../../../src/core/operations/node-verb.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { StepRecord } from '../../../src/core/plans/request.ts';
-import { commandNamed, parse } from '../../support/views/call-command.ts';
-import { NOW } from '../../support/views/fake-cluster-reader.ts';
-import { restoredBefore } from '../../support/views/fake-files.ts';
-import { among, describePlan, has, refused, without } from '../../support/views/outcomes.ts';
+import { commandNamed, parse } from '../../support/commands/call-command.ts';
+import { NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { restoredBefore } from '../../support/commands/fake-files.ts';
+import { among, describePlan, has, refused, without } from '../../support/commands/outcomes.ts';
 import {
   contextOf,
   expectFileOutcome,

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { fail } from '../../../src/core/failure.ts';
-import { type Around, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
-import { filesOn, restoredBefore } from '../../support/views/fake-files.ts';
-import { CONF, daily, files } from '../../support/views/nginx-conf.ts';
+import { type Around, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { filesOn, restoredBefore } from '../../support/commands/fake-files.ts';
+import { CONF, daily, files } from '../../support/commands/nginx-conf.ts';
 
 describe('file undo', () => {
   const plan = () =>

@@ -3,11 +3,11 @@ import type { Card } from '../../../src/core/chat/card.ts';
 import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import { fail, type PlainFailure, plainFailure } from '../../../src/core/failure.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { type Around, answerOf } from '../../support/views/call-command.ts';
-import { fourNodes, GIB } from '../../support/views/fake-cluster-reader.ts';
-import { filesOn, fileVersion } from '../../support/views/fake-files.ts';
-import { fakeNodes, zfsOf } from '../../support/views/fake-nodes.ts';
-import { CONF, daily, files, now, withBackups } from '../../support/views/nginx-conf.ts';
+import { type Around, answerOf } from '../../support/commands/call-command.ts';
+import { fourNodes, GIB } from '../../support/commands/fake-cluster-reader.ts';
+import { filesOn, fileVersion } from '../../support/commands/fake-files.ts';
+import { fakeNodes, zfsOf } from '../../support/commands/fake-nodes.ts';
+import { CONF, daily, files, now, withBackups } from '../../support/commands/nginx-conf.ts';
 
 /** One of October. */
 const pbs = (day: number): string => `pbs:2026-10-${String(day).padStart(2, '0')}T01:00:01Z`;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { planOf, refusalOf } from '../../support/views/call-command.ts';
-import { fourNodes, job, snapshot } from '../../support/views/fake-cluster-reader.ts';
+import { planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { fourNodes, job, snapshot } from '../../support/commands/fake-cluster-reader.ts';
 
 /** 110 is stopped on ovh1; `disksOn` are the nodes that have its disks. */
 function moved(disksOn: readonly string[], ...off: readonly string[]) {

@@ -1,6 +1,6 @@
 import { test } from 'vitest';
-import { expectPlan, type Row, typed } from '../../support/views/command-cases.ts';
-import { createTask } from '../../support/views/killed-create.ts';
+import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
+import { createTask } from '../../support/commands/killed-create.ts';
 import { guest, underHa, world } from '../checks/tables/given.ts';
 
 const runs = (type: string, vmid = 103) => world({ tasks: [{ ...createTask(vmid, type), exit: undefined }] });

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { commandNamed, planOf } from '../../support/views/call-command.ts';
-import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { commandNamed, planOf } from '../../support/commands/call-command.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 /** What the plan says that happens to a guest which does not shut down in time. */
 async function atTheEnd(command: string, ha: 'started' | 'ignored' | undefined): Promise<string> {

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { HaPlacement } from '../../../src/core/cluster/cluster.ts';
 import { isApiCall, type Plan } from '../../../src/core/plans/plan.ts';
-import { goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { anywhere, type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
+import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { anywhere, type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 
 const api = (change: (world: FakeWorld) => void = () => {}): FakeWorld => {
   const world = fourNodes();

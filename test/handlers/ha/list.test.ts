@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { HaPlacement } from '../../../src/core/cluster/cluster.ts';
-import { answerOf } from '../../support/views/call-command.ts';
-import { anywhere, type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { answerOf } from '../../support/commands/call-command.ts';
+import { anywhere, type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 const started = (sid: string, node: string) => ({ sid, node, crmState: 'started', state: 'started' });
 const home = (sid: string, nodes: readonly string[], strict = true): HaPlacement => ({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { expectPlan, type Row, typed } from '../../support/views/command-cases.ts';
+import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { guest, off, ruled, unanswered, underHa } from '../checks/tables/given.ts';
 
 /** No card asks people to wait for HA, or warns of it, for a guest that HA would leave alone. */

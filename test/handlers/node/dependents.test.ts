@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { NetworkCard } from '../../../src/core/cluster/cluster.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
-import { BOT, defaults, goldenPlan, planOf } from '../../support/views/call-command.ts';
-import { anywhere, card, fourNodes } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
+import { BOT, defaults, goldenPlan, planOf } from '../../support/commands/call-command.ts';
+import { anywhere, card, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { changeGuest } from '../checks/danger.ts';
 
 const said = ({ risks }: Plan, code: string) => risks.filter((risk) => risk.code === code).map(({ says }) => says);

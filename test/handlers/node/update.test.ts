@@ -4,9 +4,9 @@ import { nodeUpdate } from '../../../handlers/node/update.ts';
 import { planAspects } from '../../../src/access/plan-aspects.ts';
 import { type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
 import { withEarlierFactsPlaced } from '../../../src/requests/cards/earlier-facts.ts';
-import { planOf, refusalOf } from '../../support/views/call-command.ts';
-import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
-import { allowReboots, NOTHING_WAITS, nodesWithUpdates } from '../../support/views/fake-updates.ts';
+import { planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { allowReboots, NOTHING_WAITS, nodesWithUpdates } from '../../support/commands/fake-updates.ts';
 
 type UpdatePlan = Plan<NodeUpdateIntent>;
 

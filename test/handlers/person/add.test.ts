@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
 import { GITHUB_LINK_RECORDS } from '../../../src/core/store/kept-records.ts';
-import { commandNamed, planOf } from '../../support/views/call-command.ts';
-import { access, around, keyOf, linkEntry } from '../../support/views/fake-access.ts';
-import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { commandNamed, planOf } from '../../support/commands/call-command.ts';
+import { access, around, keyOf, linkEntry } from '../../support/commands/fake-access.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 const codes = (plan: Plan) => plan.risks.map(({ code }) => code);
 const previewOf = (plan: Plan) => (commandNamed(plan.command) as ChangeCommand).preview(plan);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { isNodeCall, type NodeCall, type Plan } from '../../../src/core/plans/plan.ts';
 import { GITHUB_LINK_RECORDS } from '../../../src/core/store/kept-records.ts';
-import { planOf } from '../../support/views/call-command.ts';
+import { planOf } from '../../support/commands/call-command.ts';
 import {
   accessGranted,
   around,
@@ -11,8 +11,8 @@ import {
   linkEntry,
   queueEntry,
   user,
-} from '../../support/views/fake-access.ts';
-import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
+} from '../../support/commands/fake-access.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 /** What each command of people's access plans, against people, books and containers as plain data. */
 const nodeCalls = (plan: Plan) =>

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { DomainReach, WebSite, WebSites } from '../../../src/core/node-program/nodes.ts';
 import { isNodeCall, type Plan } from '../../../src/core/plans/plan.ts';
-import { type Around, answerOf, defaults, goldenPlan, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
+import { type Around, answerOf, defaults, goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 
 /** Publishing a web site: what is planned, and what is refused before anybody approves. */
 const TEMPLATE = 'server { server_name {domain}; proxy_pass http://{address}:{port}; }\n';

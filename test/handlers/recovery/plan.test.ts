@@ -4,7 +4,7 @@ import { recoveryPlanCard } from '../../../handlers/recovery/page/card.ts';
 import { recoveryEntries } from '../../../handlers/recovery/page/changes.ts';
 import { buildRecoveryPlan } from '../../../handlers/recovery/page/page.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
-import { answerOf, BOT, planContext, refusalOf } from '../../support/views/call-command.ts';
+import { answerOf, BOT, planContext, refusalOf } from '../../support/commands/call-command.ts';
 import {
   anywhere,
   backup,
@@ -13,8 +13,8 @@ import {
   fourNodes,
   job,
   NOW,
-} from '../../support/views/fake-cluster-reader.ts';
-import { alertsWith, sentDisk } from '../../support/views/fake-copies.ts';
+} from '../../support/commands/fake-cluster-reader.ts';
+import { alertsWith, sentDisk } from '../../support/commands/fake-copies.ts';
 
 const disk = (vmid: number, key = 'rootfs') => [
   { key, storage: 'local-zfs', volid: `local-zfs:${vmid}-disk-0`, replicate: true },

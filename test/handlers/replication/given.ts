@@ -1,5 +1,5 @@
 import type { ReplicationJob, ReplicationState } from '../../../src/core/cluster/cluster.ts';
-import { fourNodes, job, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { fourNodes, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import type { Given } from '../checks/tables/given.ts';
 
 export const ago = (seconds: number): number => NOW / 1000 - seconds;

@@ -8,10 +8,10 @@ import type { ProbeOfKind } from '../../../src/core/plans/probe.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { isUrgent, passesWorkInPlace } from '../../../src/runs/queue.ts';
-import { commandNamed, planContext, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { expectPlan, type Row, typed } from '../../support/views/command-cases.ts';
-import { job } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
+import { commandNamed, planContext, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
+import { job } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import {
   all,
   around,

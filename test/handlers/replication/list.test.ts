@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { answerOf } from '../../support/views/call-command.ts';
-import { type FakeWorld, fourNodes, job, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { answerOf } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fourNodes, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
 
 const off = (world: FakeWorld, ...names: string[]) => {
   world.nodes = world.nodes.map((node) => (names.includes(node.name) ? { ...node, online: false } : node));

@@ -2,9 +2,9 @@ import { describe, expect, test, vi } from 'vitest';
 import { replicationMissingWeekly } from '../../../handlers/schedules/replication-missing.ts';
 import type { Notice, ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import type { Json } from '../../../src/core/plans/plan.ts';
-import { answerOf, defaults } from '../../support/views/call-command.ts';
-import { type FakeWorld, fakeView, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
-import { alertsWith, sentDisk } from '../../support/views/fake-copies.ts';
+import { answerOf, defaults } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fakeView, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { alertsWith, sentDisk } from '../../support/commands/fake-copies.ts';
 
 const onZfs = (): FakeWorld => {
   const four = fourNodes();

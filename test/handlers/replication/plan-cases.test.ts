@@ -8,7 +8,7 @@ import {
   expectPlan,
   type Row,
   typed,
-} from '../../support/views/command-cases.ts';
+} from '../../support/commands/command-cases.ts';
 import {
   all,
   answering,

@@ -6,9 +6,9 @@ import { DAY, HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { type CopiedDisk, type DiskCopy, findZfsCopyReport } from '../../../src/core/systems/zfs-copies.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { answerOf, defaults } from '../../support/views/call-command.ts';
-import { type CommandScene, contextOf, expectOutcome, type Row, typed } from '../../support/views/command-cases.ts';
-import { alertsWith, sentDisk } from '../../support/views/fake-copies.ts';
+import { answerOf, defaults } from '../../support/commands/call-command.ts';
+import { type CommandScene, contextOf, expectOutcome, type Row, typed } from '../../support/commands/command-cases.ts';
+import { alertsWith, sentDisk } from '../../support/commands/fake-copies.ts';
 import {
   answering,
   around,

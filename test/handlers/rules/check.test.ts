@@ -3,9 +3,9 @@ import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeLogins } from '../../../src/core/node-program/nodes.ts';
 import { isApiCall } from '../../../src/core/plans/plan.ts';
-import { answerOf, defaults, planOf } from '../../support/views/call-command.ts';
-import { backup, backupJob, card, type FakeWorld, fourNodes, job } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
+import { answerOf, defaults, planOf } from '../../support/commands/call-command.ts';
+import { backup, backupJob, card, type FakeWorld, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 
 /** Three containers and a VM, all as the house rules say. */
 function asRuled(change: (world: FakeWorld) => void = () => {}): FakeWorld {

@@ -2,10 +2,10 @@ import { beforeEach, expect, test } from 'vitest';
 import { recoveryPlans } from '../../../handlers/schedules/recovery-plan.ts';
 import type { Notice, ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import type { Json } from '../../../src/core/plans/plan.ts';
-import { BOT, defaults } from '../../support/views/call-command.ts';
-import { type FakeWorld, fakeView, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
-import { report, trouble } from '../../support/views/fake-systems.ts';
+import { BOT, defaults } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fakeView, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { report, trouble } from '../../support/commands/fake-systems.ts';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;

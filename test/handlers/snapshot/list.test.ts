@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { fail } from '../../../src/core/failure.ts';
-import { type Around, answerOf, defaults } from '../../support/views/call-command.ts';
-import { type FakeWorld, fourNodes, GIB, snapshot } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/views/fake-nodes.ts';
+import { type Around, answerOf, defaults } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fourNodes, GIB, snapshot } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 
 describe('snapshot list', () => {
   const list = (world: FakeWorld, vmid = '103', around: Around = {}) =>

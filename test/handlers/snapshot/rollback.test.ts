@@ -3,9 +3,9 @@ import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeReader, ZfsSnapshot } from '../../../src/core/node-program/nodes.ts';
 import { planFingerprint } from '../../../src/core/plans/plan.ts';
-import { commandNamed, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { fourNodes, snapshot } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/views/fake-nodes.ts';
+import { commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { fourNodes, snapshot } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 
 describe('snapshot rollback with access to the node', () => {
   const seen = (...newer: readonly ZfsSnapshot[]) =>

@@ -5,10 +5,10 @@ import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
-import { commandNamed, parse, planContext, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { access, accessGranted, around } from '../../support/views/fake-access.ts';
-import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
-import { normal } from '../../support/views/normal-cases.ts';
+import { commandNamed, parse, planContext, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { access, accessGranted, around } from '../../support/commands/fake-access.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { normal } from '../../support/commands/normal-cases.ts';
 
 const ask = { person: '@alice', vmid: '103' };
 const ways = (plan: Plan) => [

@@ -1,9 +1,9 @@
 import { describe, test } from 'vitest';
 import { parseStamp } from '../../../src/core/plans/placeholders.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
-import { granted, key, keyOf, queueEntry, seen, user } from '../../support/views/fake-access.ts';
-import { card } from '../../support/views/fake-cluster-reader.ts';
-import { among, has, refused, without } from '../../support/views/outcomes.ts';
+import { granted, key, keyOf, queueEntry, seen, user } from '../../support/commands/fake-access.ts';
+import { card } from '../../support/commands/fake-cluster-reader.ts';
+import { among, has, refused, without } from '../../support/commands/outcomes.ts';
 import {
   ALLOWED_VM,
   account,

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { CtKey, CtUser } from '../../../src/core/node-program/nodes.ts';
-import { granted, key, keyOf, linkEntry, queueEntry, seen, user } from '../../support/views/fake-access.ts';
-import { card } from '../../support/views/fake-cluster-reader.ts';
-import { helloWithoutVms } from '../../support/views/fake-nodes.ts';
-import { among, has, lacks, refused, silent, without } from '../../support/views/outcomes.ts';
+import { granted, key, keyOf, linkEntry, queueEntry, seen, user } from '../../support/commands/fake-access.ts';
+import { card } from '../../support/commands/fake-cluster-reader.ts';
+import { helloWithoutVms } from '../../support/commands/fake-nodes.ts';
+import { among, has, lacks, refused, silent, without } from '../../support/commands/outcomes.ts';
 import {
   ALLOWED_VM,
   account,

@@ -12,7 +12,7 @@ import {
 import { grantSchema } from '../../../src/core/store/kept-records.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { rsa } from '../../support/platforms/github-keys.ts';
-import { commandNamed, planOf, refusalOf } from '../../support/views/call-command.ts';
+import { commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import {
   access,
   accessGranted,
@@ -25,9 +25,9 @@ import {
   queueEntry,
   seen,
   user,
-} from '../../support/views/fake-access.ts';
-import { type FakeWorld, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
-import { argsOfCall } from '../../support/views/node-run.ts';
+} from '../../support/commands/fake-access.ts';
+import { type FakeWorld, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { argsOfCall } from '../../support/commands/node-run.ts';
 
 /** What each command of people's access plans, against people, books and containers as plain data. */
 const ask = { person: '@alice', vmid: '103' };

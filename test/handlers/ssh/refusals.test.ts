@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { linuxAccountName } from '../../../handlers/ssh/grants/steps.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
-import { type Around, answerOf, defaults, refusalOf } from '../../support/views/call-command.ts';
+import { type Around, answerOf, defaults, refusalOf } from '../../support/commands/call-command.ts';
 import {
   access,
   accessGranted,
@@ -15,8 +15,8 @@ import {
   queueEntry,
   seen,
   user,
-} from '../../support/views/fake-access.ts';
-import { type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+} from '../../support/commands/fake-access.ts';
+import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 /** What is refused of people's access, and in which words: what failed, why, what to try. */
 type Row = readonly [

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
-import { granted, key, keyOf, queueEntry, user } from '../../support/views/fake-access.ts';
-import { has, refused, silent, without } from '../../support/views/outcomes.ts';
+import { granted, key, keyOf, queueEntry, user } from '../../support/commands/fake-access.ts';
+import { has, refused, silent, without } from '../../support/commands/outcomes.ts';
 import {
   ALLOWED_VM,
   account,

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { isNodeCall, type NodeCall, type Plan, type RecordWrite } from '../../../src/core/plans/plan.ts';
-import { planOf, refusalOf } from '../../support/views/call-command.ts';
+import { planOf, refusalOf } from '../../support/commands/call-command.ts';
 import {
   access,
   accessGranted,
@@ -11,8 +11,8 @@ import {
   key,
   queueEntry,
   user,
-} from '../../support/views/fake-access.ts';
-import { type FakeWorld, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+} from '../../support/commands/fake-access.ts';
+import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 /** What each command of people's access plans, against people, books and containers as plain data. */
 const ask = { person: '@alice', vmid: '103' };

@@ -6,11 +6,11 @@ import type { CtUser, NodeReader } from '../../../src/core/node-program/nodes.ts
 import { formatStamp } from '../../../src/core/plans/plan.ts';
 import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import type { Grant, KeptRecord } from '../../../src/core/store/kept-records.ts';
-import { alice, commandNamed, defaults, parse, planContext } from '../../support/views/call-command.ts';
-import { access, around, type FakeAccess, grantEntry, granted, key, user } from '../../support/views/fake-access.ts';
-import { type FakeGuest, type FakeWorld, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
-import { helloWithoutVms, READY_FOR_LOGIN } from '../../support/views/fake-nodes.ts';
-import { describePlan, orRefusal } from '../../support/views/outcomes.ts';
+import { alice, commandNamed, defaults, parse, planContext } from '../../support/commands/call-command.ts';
+import { access, around, type FakeAccess, grantEntry, granted, key, user } from '../../support/commands/fake-access.ts';
+import { type FakeGuest, type FakeWorld, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { helloWithoutVms, READY_FOR_LOGIN } from '../../support/commands/fake-nodes.ts';
+import { describePlan, orRefusal } from '../../support/commands/outcomes.ts';
 
 /** How a case differs from this: Alice asks about herself and CT 103, which runs on the jump host ovh1 and has no account. */
 export interface Scene {

@@ -24,9 +24,9 @@ import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import type { CtKey, CtUser } from '../../../src/core/node-program/nodes.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
 import { VM_SECONDS } from '../../../src/core/verbs/verb.ts';
-import { grantEntry, granted, key, keyOf, queueEntry } from '../../support/views/fake-access.ts';
-import { NOW } from '../../support/views/fake-cluster-reader.ts';
-import { has, silent } from '../../support/views/outcomes.ts';
+import { grantEntry, granted, key, keyOf, queueEntry } from '../../support/commands/fake-access.ts';
+import { NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { has, silent } from '../../support/commands/outcomes.ts';
 import { ALLOWED_VM, account, contextOf, GRANTED_KEY, type Scene, stampIn } from './scenario.ts';
 
 const FINGERPRINT = keyOf('alice').fingerprint;

@@ -4,10 +4,10 @@ import { translateShellHabit } from '../../../handlers/shell-habits.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { Notice, ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { type Around, answerOf, commandNamed, defaults, parse } from '../../support/views/call-command.ts';
-import { fakeView, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
-import { report, seeing, trouble } from '../../support/views/fake-systems.ts';
+import { type Around, answerOf, commandNamed, defaults, parse } from '../../support/commands/call-command.ts';
+import { fakeView, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { report, seeing, trouble } from '../../support/commands/fake-systems.ts';
 
 const list = (around: Around) => answerOf('system list', {}, fourNodes(), around);
 const show = (system: string, around: Around) => answerOf('system show', { system }, fourNodes(), around);

@@ -3,10 +3,10 @@ import { nodeUpdateReader } from '../../../adapters/ssh/update-answers.ts';
 import type { NodeUpdates } from '../../../src/core/node-program/node-updates.ts';
 import { programAbilities } from '../../../src/core/old-programs/abilities.ts';
 import { parseVerbAnswer } from '../../../src/core/verbs/index.ts';
-import { answerOf, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { fourNodes } from '../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/views/fake-nodes.ts';
-import { allowReboots, NOTHING_WAITS, nodesWithUpdates, waitingUpdates } from '../../support/views/fake-updates.ts';
+import { answerOf, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { allowReboots, NOTHING_WAITS, nodesWithUpdates, waitingUpdates } from '../../support/commands/fake-updates.ts';
 
 const cluster = () => allowReboots(fourNodes());
 const listOf = (more: Partial<NodeUpdates>) =>

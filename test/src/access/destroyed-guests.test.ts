@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { findDestroyedGuests, mayRestoreDestroyedGuest } from '../../../src/access/destroyed-guests.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import { judge, site, someActions } from '../../support/fakes/policy-questions.ts';
-import { backup, fakeView, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { backup, fakeView, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 
 const gone: Guest = {
   ...{ vmid: 130, type: 'lxc', name: 'shop', node: 'ovh1', status: 'unknown', tags: [], template: false },

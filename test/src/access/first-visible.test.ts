@@ -11,8 +11,8 @@ import type { ApiRead } from '../../../src/core/pve/api-reads.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { linesAtMost } from '../../../src/core/text/format.ts';
 import { record, said } from '../../adapters/store/sample-records.ts';
-import { answerOf } from '../../support/views/call-command.ts';
-import { fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { answerOf } from '../../support/commands/call-command.ts';
+import { fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 
 let store: SqlStore;
 let made = 0;

@@ -9,7 +9,7 @@ import { checkOptions, missingOptions, parseCommandText } from '../../../src/com
 import { makeRegistry } from '../../../src/commands/registry.ts';
 import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import { Failed, plainFailure } from '../../../src/core/failure.ts';
-import { resolved } from '../../support/views/resolve-line.ts';
+import { resolved } from '../../support/commands/resolve-line.ts';
 
 /** What people type, and what the bot makes of it: the command with its values, or the answer. */
 

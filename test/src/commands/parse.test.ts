@@ -16,7 +16,7 @@ import { makeRegistry } from '../../../src/commands/registry.ts';
 import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import { quoteWord } from '../../../src/core/text/quote-word.ts';
 import { failureNow } from '../../support/fakes/failures.ts';
-import { splitCommandWords } from '../../support/views/command-words.ts';
+import { splitCommandWords } from '../../support/commands/command-words.ts';
 
 const ROOT = '/pve ';
 const registry = makeRegistry(commands, ['off', 'lab'], sharedOptions);

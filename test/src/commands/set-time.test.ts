@@ -4,7 +4,7 @@ import { fixSetTime } from '../../../src/commands/set-time.ts';
 import { takesSetTime } from '../../../src/core/commands/command.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { formatSetTime } from '../../../src/core/plans/set-time.ts';
-import { registry, resolved } from '../../support/views/resolve-line.ts';
+import { registry, resolved } from '../../support/commands/resolve-line.ts';
 
 const parse = (line: string) => parseCommandText(line, registry, () => undefined, '');
 

@@ -5,7 +5,7 @@ import { type GuestVisibility, SEES_ALL } from '../../../src/core/people/guest-v
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { guestPart, quoted } from '../../../src/core/text/parts.ts';
 import { visibleSystemReport } from '../../../src/incidents/visible-system-report.ts';
-import { asRead, report, trouble } from '../../support/views/fake-systems.ts';
+import { asRead, report, trouble } from '../../support/commands/fake-systems.ts';
 
 const withoutPayroll: GuestVisibility = {
   isLimited: true,

@@ -4,7 +4,7 @@ import { fail } from '../../../src/core/failure.ts';
 import type { Log } from '../../../src/core/log.ts';
 import { cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { OfferChecks, withoutRefusedOffers } from '../../../src/messages/offer-checks.ts';
-import { commandNamed } from '../../support/views/call-command.ts';
+import { commandNamed } from '../../support/commands/call-command.ts';
 
 const offer = { label: 'Start 103', command: 'ct start', options: { vmid: '103' } };
 const step = nextStep({ id: 'start', says: commandText(offer.command, offer.options), needs: [] });

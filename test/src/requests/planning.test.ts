@@ -7,7 +7,7 @@ import type { Vote } from '../../../src/core/plans/request.ts';
 import { currentDeadline } from '../../../src/core/waiting/bystanders.ts';
 import { Deadline } from '../../../src/core/waiting/deadline.ts';
 import { Planning } from '../../../src/requests/planning.ts';
-import { fakeView, fourNodes } from '../../support/views/fake-cluster-reader.ts';
+import { fakeView, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { START } from '../runs/scripted.ts';
 import { approvals, guest, PLACE, PLAN, sample, vote } from './samples.ts';
 

@@ -11,8 +11,8 @@ import { defineSchedule, type ScheduleContext } from '../../../src/core/commands
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { RUN_IT } from '../../../src/core/text/common-words.ts';
 import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
-import { type Around, defaults, planOf, refusalOf } from '../../support/views/call-command.ts';
-import { type FakeWorld, fakeView, fourNodes, NOW } from '../../support/views/fake-cluster-reader.ts';
+import { type Around, defaults, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fakeView, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 
 /** Schedules when clocks jump, guests are held and plans do not stand still. */
 

@@ -3,7 +3,7 @@ import { cephFrom } from '../../../adapters/proxmox/ceph.ts';
 import { CephStatusAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 import { systemReports } from '../../../src/monitoring/systems/index.ts';
 import { DetectorDriver } from '../../src/monitoring/detector-driver.ts';
-import { asRead } from '../../support/views/fake-systems.ts';
+import { asRead } from '../../support/commands/fake-systems.ts';
 import { CephDaemons, hasCeph } from './ceph-daemons.ts';
 
 if (!hasCeph) console.log('skipped: Ceph is not installed (ceph-mon, ceph-mgr, ceph-osd)');

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { describeEffect, splitIntoCardParts } from '../../../../handlers/approval/plan-text/effects.ts';
 import { createCtStep } from '../../../../src/core/operations/guest/create-ct.ts';
-import { looseCall } from '../../../support/views/node-run.ts';
+import { looseCall } from '../../../support/commands/node-run.ts';
 
 /** What `approval show` says a step will do: everything, one argument a line. */
 

@@ -19,9 +19,9 @@ import {
 } from '../../../../handlers/backup/inventory/owners.ts';
 import type { Backup, BackupListSource } from '../../../../src/core/backups/backups.ts';
 import type { ClusterReader } from '../../../../src/core/cluster/cluster.ts';
-import { answerOf } from '../../../support/views/call-command.ts';
-import { backup, type FakeWorld, fakeView, fourNodes, NOW } from '../../../support/views/fake-cluster-reader.ts';
-import { has, lacks, orRefusal, refused } from '../../../support/views/outcomes.ts';
+import { answerOf } from '../../../support/commands/call-command.ts';
+import { backup, type FakeWorld, fakeView, fourNodes, NOW } from '../../../support/commands/fake-cluster-reader.ts';
+import { has, lacks, orRefusal, refused } from '../../../support/commands/outcomes.ts';
 
 const GUEST = { vmid: 117, node: 'ovh2' };
 const OURS = backup(117, 5, { size: 0 });

@@ -1,4 +1,4 @@
-import { backupJob } from '../../../support/views/fake-cluster-reader.ts';
+import { backupJob } from '../../../support/commands/fake-cluster-reader.ts';
 import { changeGuest, type Danger } from '../danger.ts';
 
 /** The only job is bound to the node that the guest has now. */

@@ -1,4 +1,4 @@
-import { backupJob, prunable } from '../../../support/views/fake-cluster-reader.ts';
+import { backupJob, prunable } from '../../../support/commands/fake-cluster-reader.ts';
 import type { Danger } from '../danger.ts';
 
 /** Old backups, and on every other node a job that keeps one. */

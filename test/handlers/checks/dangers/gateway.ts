@@ -1,4 +1,4 @@
-import { card } from '../../../support/views/fake-cluster-reader.ts';
+import { card } from '../../../support/commands/fake-cluster-reader.ts';
 import { changeGuest, type Danger, isInterrupted } from '../danger.ts';
 
 export const danger: Danger = {

@@ -1,5 +1,5 @@
-import { defaults } from '../../../support/views/call-command.ts';
-import { card } from '../../../support/views/fake-cluster-reader.ts';
+import { defaults } from '../../../support/commands/call-command.ts';
+import { card } from '../../../support/commands/fake-cluster-reader.ts';
 import { changeGuest, type Danger } from '../danger.ts';
 
 export const danger: Danger = {

@@ -1,4 +1,4 @@
-import { anywhere, job } from '../../../support/views/fake-cluster-reader.ts';
+import { anywhere, job } from '../../../support/commands/fake-cluster-reader.ts';
 import type { Danger } from '../danger.ts';
 
 /** The guest came from another node by a failover, and its job has not run since. */

@@ -1,4 +1,4 @@
-import { fakeNodes } from '../../../support/views/fake-nodes.ts';
+import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 import type { Danger } from '../danger.ts';
 
 const boot = { kernel: '6.17.9-1-pve', missingModules: [{ name: 'r8125', lacksHeaders: true }], warnings: [] };

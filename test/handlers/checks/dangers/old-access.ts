@@ -1,5 +1,5 @@
 import { vmidOfBackup } from '../../../../handlers/guest/used-vmids.ts';
-import { grantEntry, granted } from '../../../support/views/fake-access.ts';
+import { grantEntry, granted } from '../../../support/commands/fake-access.ts';
 import { changeBackup, changeGuest, type Danger } from '../danger.ts';
 
 /** Alice had access ever since, and it was revoked after all snapshots, backups and replications. */

@@ -1,4 +1,4 @@
-import { GIB } from '../../../support/views/fake-cluster-reader.ts';
+import { GIB } from '../../../support/commands/fake-cluster-reader.ts';
 import type { Danger } from '../danger.ts';
 
 export const danger: Danger = {

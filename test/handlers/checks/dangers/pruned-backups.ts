@@ -1,4 +1,4 @@
-import { backupJob, prunable } from '../../../support/views/fake-cluster-reader.ts';
+import { backupJob, prunable } from '../../../support/commands/fake-cluster-reader.ts';
 import type { Danger } from '../danger.ts';
 
 /** Five old backups, and a job that keeps one and takes the guest only after the change. */

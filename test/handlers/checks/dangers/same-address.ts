@@ -1,5 +1,5 @@
 import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
-import { card } from '../../../support/views/fake-cluster-reader.ts';
+import { card } from '../../../support/commands/fake-cluster-reader.ts';
 import { changeGuest, type Danger, isRecovery } from '../danger.ts';
 
 export const danger: Danger = {

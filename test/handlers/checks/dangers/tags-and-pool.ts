@@ -1,4 +1,4 @@
-import { defaults } from '../../../support/views/call-command.ts';
+import { defaults } from '../../../support/commands/call-command.ts';
 import { changeGuest, type Danger } from '../danger.ts';
 
 /** A pager takes the alerts of the guest by a tag or a pool that the change takes away. */

@@ -1,4 +1,4 @@
-import { BOT } from '../../../support/views/call-command.ts';
+import { BOT } from '../../../support/commands/call-command.ts';
 import { type Danger, isInterrupted } from '../danger.ts';
 
 export const danger: Danger = {

@@ -9,7 +9,7 @@ import { usedNumberCheck } from '../../../../handlers/checks/used-number.ts';
 import type { Backup, BackupJob } from '../../../../src/core/cluster/cluster.ts';
 import { createCtStep } from '../../../../src/core/operations/guest/create-ct.ts';
 import type { PlanDangerCode } from '../../../../src/core/plans/danger-codes.ts';
-import { backupJob, job, NOW, prunable } from '../../../support/views/fake-cluster-reader.ts';
+import { backupJob, job, NOW, prunable } from '../../../support/commands/fake-cluster-reader.ts';
 import {
   backUp,
   create,

@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 import { canRunThereCheck } from '../../../../handlers/checks/can-run-there.ts';
 import { stopStep } from '../../../../src/core/operations/guest/power.ts';
-import { card } from '../../../support/views/fake-cluster-reader.ts';
+import { card } from '../../../support/commands/fake-cluster-reader.ts';
 import { BACKUP_OF_110, giveBack, maintenance, move, ROOT_DISK, recover, restore } from './changes.ts';
 import { expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
 import {

@@ -11,8 +11,8 @@ import { quorumMarginCheck } from '../../../../handlers/checks/quorum-margin.ts'
 import type { PlanChange } from '../../../../src/core/changes/change.ts';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import { nodePowerStep } from '../../../../src/core/operations/node/power.ts';
-import { commandNamed, planContext } from '../../../support/views/call-command.ts';
-import { fourNodes } from '../../../support/views/fake-cluster-reader.ts';
+import { commandNamed, planContext } from '../../../support/commands/call-command.ts';
+import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 import {
   backUp,
   create,

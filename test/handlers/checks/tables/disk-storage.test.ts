@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 import { diskStorageCheck } from '../../../../handlers/checks/disk-storage.ts';
 import { storageAnswersCheck } from '../../../../handlers/checks/storage-answers.ts';
-import { GIB, job } from '../../../support/views/fake-cluster-reader.ts';
+import { GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
 import { addDisk, attachDisk, create, move, moveDisk, ROOT_DISK, replace, resizeDisk, restore } from './changes.ts';
 import { action, expectFindings, fact, NOTHING, note, type Row, refused, risk } from './findings.ts';
 import { all, disks, guest, itsJob, off, ruled, storage, unanswered, underHa, world } from './given.ts';

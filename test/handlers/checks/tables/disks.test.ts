@@ -9,7 +9,7 @@ import { snapshotsEndCheck } from '../../../../handlers/checks/snapshots-end.ts'
 import { fail } from '../../../../src/core/failure.ts';
 import type { FileFacts } from '../../../../src/core/node-program/nodes.ts';
 import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
-import { GIB } from '../../../support/views/fake-cluster-reader.ts';
+import { GIB } from '../../../support/commands/fake-cluster-reader.ts';
 import {
   addDisk,
   attachDisk,

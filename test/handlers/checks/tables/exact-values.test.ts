@@ -13,8 +13,8 @@ import { vmLayoutCheck } from '../../../../handlers/checks/vm-layout.ts';
 import type { GuestSetting } from '../../../../src/core/cluster/guest-settings.ts';
 import type { FileFacts, FileVersion } from '../../../../src/core/node-program/nodes.ts';
 import { nodeProgramStep } from '../../../../src/core/operations/node-verb.ts';
-import type { FakeWorld } from '../../../support/views/fake-cluster-reader.ts';
-import { fileVersion } from '../../../support/views/fake-files.ts';
+import type { FakeWorld } from '../../../support/commands/fake-cluster-reader.ts';
+import { fileVersion } from '../../../support/commands/fake-files.ts';
 import {
   addDisk,
   BACKUP_OF_110,

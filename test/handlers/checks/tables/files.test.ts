@@ -9,8 +9,8 @@ import type { ArchiveSource, BackupSource } from '../../../../src/core/backups/a
 import { fail } from '../../../../src/core/failure.ts';
 import type { FileVersion, FileVersions, NodeReader } from '../../../../src/core/node-program/nodes.ts';
 import { nodeProgramStep } from '../../../../src/core/operations/node-verb.ts';
-import { noRecords } from '../../../support/views/call-command.ts';
-import { fileVersion } from '../../../support/views/fake-files.ts';
+import { noRecords } from '../../../support/commands/call-command.ts';
+import { fileVersion } from '../../../support/commands/fake-files.ts';
 import { restoreFile, stop, undoFile } from './changes.ts';
 import { action, expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
 import { all, answering, around, failure, type Given, guest, hidden, planWith, ssh } from './given.ts';

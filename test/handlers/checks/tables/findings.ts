@@ -5,7 +5,7 @@ import type { CheckFindings, PlanCheck } from '../../../../src/core/changes/chec
 import { createCheckContext, existingVmids, runChecks } from '../../../../src/core/changes/checked-plan.ts';
 import { type Failed, type FailureKind, plainFailure } from '../../../../src/core/failure.ts';
 import type { Plan, PlanTarget } from '../../../../src/core/plans/plan.ts';
-import { orRefusal } from '../../../support/views/outcomes.ts';
+import { orRefusal } from '../../../support/commands/outcomes.ts';
 import { contextOf, type Given, plan as planned, planWith, sceneWith } from './given.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import { firstCopyCheck } from '../../../../handlers/checks/first-copy.ts';
-import { GIB } from '../../../support/views/fake-cluster-reader.ts';
+import { GIB } from '../../../support/commands/fake-cluster-reader.ts';
 import { create, replication } from './changes.ts';
 import { expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
 import { all, disks, guest, storage, unanswered, world } from './given.ts';

@@ -12,15 +12,15 @@ import type { NodeReader } from '../../../../src/core/node-program/nodes.ts';
 import type { Plan, PlannedStep } from '../../../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
 import { DRAIN_RECORDS } from '../../../../src/core/store/kept-records.ts';
-import { type Around, planContext } from '../../../support/views/call-command.ts';
+import { type Around, planContext } from '../../../support/commands/call-command.ts';
 import {
   anywhere,
   type FakeGuest,
   type FakeWorld,
   fourNodes,
   GIB,
-} from '../../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../../support/views/fake-nodes.ts';
+} from '../../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 
 /** These functions say how the world of a row differs from `fourNodes`. */
 

@@ -21,9 +21,9 @@ import { storageAnswersCheck } from '../../../../handlers/checks/storage-answers
 import { usedNumberCheck } from '../../../../handlers/checks/used-number.ts';
 import { wayInCheck } from '../../../../handlers/checks/way-in.ts';
 import type { Defaults } from '../../../../src/core/site/house-rules.ts';
-import { BOT, defaults } from '../../../support/views/call-command.ts';
-import { grantEntry, granted } from '../../../support/views/fake-access.ts';
-import { fakeView, fourNodes, job, NOW, prunable } from '../../../support/views/fake-cluster-reader.ts';
+import { BOT, defaults } from '../../../support/commands/call-command.ts';
+import { grantEntry, granted } from '../../../support/commands/fake-access.ts';
+import { fakeView, fourNodes, job, NOW, prunable } from '../../../support/commands/fake-cluster-reader.ts';
 import {
   addDisk,
   BACKUP_OF_110,

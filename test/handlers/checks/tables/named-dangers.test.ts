@@ -6,7 +6,7 @@ import { findTerraformInNotes, findTerraformInTags } from '../../../../handlers/
 import type { PlanChange } from '../../../../src/core/changes/change.ts';
 import { UNREAD_LINES } from '../../../../src/core/cluster/tasks.ts';
 import { readUpid } from '../../../../src/core/pve/upid.ts';
-import { planOf } from '../../../support/views/call-command.ts';
+import { planOf } from '../../../support/commands/call-command.ts';
 import { cases } from '../cases.ts';
 import {
   BACKUP_OF_110,

@@ -8,8 +8,8 @@ import { startStep, stopStep } from '../../../../src/core/operations/guest/power
 import { addToHaCall, haStep } from '../../../../src/core/operations/ha.ts';
 import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
 import type { Defaults } from '../../../../src/core/site/house-rules.ts';
-import { BOT, defaults } from '../../../support/views/call-command.ts';
-import { card } from '../../../support/views/fake-cluster-reader.ts';
+import { BOT, defaults } from '../../../support/commands/call-command.ts';
+import { card } from '../../../support/commands/fake-cluster-reader.ts';
 import {
   configure,
   create,

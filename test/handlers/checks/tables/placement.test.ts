@@ -2,7 +2,7 @@ import { test } from 'vitest';
 import { canRunThereCheck } from '../../../../handlers/checks/can-run-there.ts';
 import { haCanStartCheck } from '../../../../handlers/checks/ha-can-start.ts';
 import { stopStep } from '../../../../src/core/operations/guest/power.ts';
-import { GIB, job } from '../../../support/views/fake-cluster-reader.ts';
+import { GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
 import {
   BACKUP_OF_110,
   create,

@@ -3,7 +3,7 @@ import { failoverEndsCheck } from '../../../../handlers/checks/failover-ends.ts'
 import { newerDataCheck } from '../../../../handlers/checks/newer-data.ts';
 import { oldDisksCheck } from '../../../../handlers/checks/old-disks.ts';
 import { secondCopyCheck } from '../../../../handlers/checks/second-copy.ts';
-import { fourNodes, job } from '../../../support/views/fake-cluster-reader.ts';
+import { fourNodes, job } from '../../../support/commands/fake-cluster-reader.ts';
 import { create, move, ROOT_DISK, recover, replace, replication, rollback } from './changes.ts';
 import { action, expectFindings, guard, NOTHING, type Row, refused, risk } from './findings.ts';
 import {

@@ -5,9 +5,9 @@ import { restoredDisksCheck } from '../../../../handlers/checks/restored-disks.t
 import { rootOnlyCheck } from '../../../../handlers/checks/root-only.ts';
 import type { ArchivedDisk } from '../../../../src/core/backups/backups.ts';
 import type { Grant } from '../../../../src/core/store/kept-records.ts';
-import { grantEntry, granted } from '../../../support/views/fake-access.ts';
-import { backup, type FakeWorld, GIB, NOW } from '../../../support/views/fake-cluster-reader.ts';
-import { zfsOf, zfsSnapshot } from '../../../support/views/fake-nodes.ts';
+import { grantEntry, granted } from '../../../support/commands/fake-access.ts';
+import { backup, type FakeWorld, GIB, NOW } from '../../../support/commands/fake-cluster-reader.ts';
+import { zfsOf, zfsSnapshot } from '../../../support/commands/fake-nodes.ts';
 import { BACKUP_OF_110, create, destroy, recover, replace, restore, rollback, start } from './changes.ts';
 import { expectFindings, NOTHING, note, type Row, refused, risk } from './findings.ts';
 import { around, disks, guest, off, ssh, storage, unanswered, world } from './given.ts';

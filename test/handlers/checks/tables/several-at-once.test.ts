@@ -13,8 +13,8 @@ import { sameAddressCheck } from '../../../../handlers/checks/same-address.ts';
 import type { BackupJob } from '../../../../src/core/cluster/cluster.ts';
 import { startStep } from '../../../../src/core/operations/guest/power.ts';
 import type { PlanDangerCode } from '../../../../src/core/plans/danger-codes.ts';
-import { defaults, planOf } from '../../../support/views/call-command.ts';
-import { backupJob, card, fourNodes, GIB, job, NOW, prunable } from '../../../support/views/fake-cluster-reader.ts';
+import { defaults, planOf } from '../../../support/commands/call-command.ts';
+import { backupJob, card, fourNodes, GIB, job, NOW, prunable } from '../../../support/commands/fake-cluster-reader.ts';
 import {
   addDisk,
   attachDisk,

@@ -4,7 +4,7 @@ import { sizesFitCheck } from '../../../../handlers/checks/sizes-fit.ts';
 import { sizesForHaCheck } from '../../../../handlers/checks/sizes-for-ha.ts';
 import { vmLayoutCheck } from '../../../../handlers/checks/vm-layout.ts';
 import type { GuestSetting } from '../../../../src/core/cluster/guest-settings.ts';
-import { GIB, job } from '../../../support/views/fake-cluster-reader.ts';
+import { GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
 import { configure, destroy, ha, move, replace, rollback, start, stop } from './changes.ts';
 import { expectFindings, NOTHING, note, type Row, refused, risk } from './findings.ts';
 import { guest, hidden, node, off, ruled, underHa, world } from './given.ts';

@@ -5,7 +5,7 @@ import { LOGIN_IN_DOUBT } from '../../../../handlers/ssh/grants/readiness.ts';
 import type { Plan, PlanDanger } from '../../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
-import { NOW } from '../../../support/views/fake-cluster-reader.ts';
+import { NOW } from '../../../support/commands/fake-cluster-reader.ts';
 import { type Context, config, expectDecision, having, planContainer, type Row, text } from './scenario.ts';
 
 /** How the plan and its run differ from those of a plain container in the backup job `nightly`. */

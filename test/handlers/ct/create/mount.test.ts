@@ -2,7 +2,7 @@ import { test } from 'vitest';
 import { ctCreatePreview } from '../../../../handlers/ct/create/cards.ts';
 import type { AllowedMount } from '../../../../src/core/node-program/node-allowances.ts';
 import type { NodeProgramInfo } from '../../../../src/core/node-program/nodes.ts';
-import { fakeNodes, helloWithoutVms } from '../../../support/views/fake-nodes.ts';
+import { fakeNodes, helloWithoutVms } from '../../../support/commands/fake-nodes.ts';
 import { around, ssh } from '../../checks/tables/given.ts';
 import { answers, config, create, expectDecision, having, planContainer, type Row, refused, text } from './scenario.ts';
 

@@ -6,9 +6,9 @@ import type { WebSites } from '../../../../src/core/node-program/nodes.ts';
 import { formatStamp } from '../../../../src/core/plans/plan.ts';
 import type { Defaults } from '../../../../src/core/site/house-rules.ts';
 import type { Grant } from '../../../../src/core/store/kept-records.ts';
-import { grantEntry, queueEntry } from '../../../support/views/fake-access.ts';
-import { NOW } from '../../../support/views/fake-cluster-reader.ts';
-import { fakeGrant } from '../../../support/views/fake-grants.ts';
+import { grantEntry, queueEntry } from '../../../support/commands/fake-access.ts';
+import { NOW } from '../../../support/commands/fake-cluster-reader.ts';
+import { fakeGrant } from '../../../support/commands/fake-grants.ts';
 import { all, type Given, guest, hidden, off, ssh, unanswered, world } from '../../checks/tables/given.ts';
 import {
   answers,

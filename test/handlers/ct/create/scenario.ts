@@ -7,8 +7,8 @@ import { type Failed, type FailureKind, plainFailure } from '../../../../src/cor
 import { isApiCall, type Plan } from '../../../../src/core/plans/plan.ts';
 import type { CtRules, Defaults } from '../../../../src/core/site/house-rules.ts';
 import type { KeptRecord } from '../../../../src/core/store/kept-records.ts';
-import { defaults, parse } from '../../../support/views/call-command.ts';
-import { orRefusal } from '../../../support/views/outcomes.ts';
+import { defaults, parse } from '../../../support/commands/call-command.ts';
+import { orRefusal } from '../../../support/commands/outcomes.ts';
 import { textWith } from '../../checks/tables/findings.ts';
 import { around, contextOf, type Given, guest, planWith, sceneWith } from '../../checks/tables/given.ts';
 

@@ -4,11 +4,11 @@ import type { FailureKind } from '../../../../src/core/failure.ts';
 import type { NodeReader } from '../../../../src/core/node-program/nodes.ts';
 import type { Defaults } from '../../../../src/core/site/house-rules.ts';
 import type { Grant } from '../../../../src/core/store/kept-records.ts';
-import { defaults } from '../../../support/views/call-command.ts';
-import { grantEntry, keyOf, seen } from '../../../support/views/fake-access.ts';
-import { backupJob, fourNodes } from '../../../support/views/fake-cluster-reader.ts';
-import { fakeGrant } from '../../../support/views/fake-grants.ts';
-import { fakeNodes, helloWithoutVms } from '../../../support/views/fake-nodes.ts';
+import { defaults } from '../../../support/commands/call-command.ts';
+import { grantEntry, keyOf, seen } from '../../../support/commands/fake-access.ts';
+import { backupJob, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { fakeGrant } from '../../../support/commands/fake-grants.ts';
+import { fakeNodes, helloWithoutVms } from '../../../support/commands/fake-nodes.ts';
 import { all, around, failure, node, ssh, world } from '../../checks/tables/given.ts';
 import {
   answers,

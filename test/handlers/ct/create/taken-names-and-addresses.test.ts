@@ -10,8 +10,8 @@ import type { NodeReader } from '../../../../src/core/node-program/nodes.ts';
 import { createCtStep } from '../../../../src/core/operations/guest/create-ct.ts';
 import { startStep } from '../../../../src/core/operations/guest/power.ts';
 import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
-import { backup, backupJob, fakeView, fourNodes, job, NOW } from '../../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../../support/views/fake-nodes.ts';
+import { backup, backupJob, fakeView, fourNodes, job, NOW } from '../../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 import {
   all,
   around,

@@ -10,10 +10,10 @@ import { findVersionsInBackups, nodeForBackupQueries } from '../../../../handler
 import { nameVersionByTime, searchVersions } from '../../../../handlers/file/versions/by-time.ts';
 import { locateOnReplica, refuseWithoutVersions } from '../../../../handlers/file/versions/find.ts';
 import type { ZfsVolume } from '../../../../src/core/node-program/nodes.ts';
-import { backup, job, prunable, snapshot } from '../../../support/views/fake-cluster-reader.ts';
-import { fileVersion } from '../../../support/views/fake-files.ts';
-import { zfsOf } from '../../../support/views/fake-nodes.ts';
-import { among, asStrings, failing, has, refused, silent } from '../../../support/views/outcomes.ts';
+import { backup, job, prunable, snapshot } from '../../../support/commands/fake-cluster-reader.ts';
+import { fileVersion } from '../../../support/commands/fake-files.ts';
+import { zfsOf } from '../../../support/commands/fake-nodes.ts';
+import { among, asStrings, failing, has, refused, silent } from '../../../support/commands/outcomes.ts';
 import {
   asking,
   BOUND,

@@ -7,9 +7,9 @@ import type { FilePath } from '../../../../src/core/backups/archive-source.ts';
 import type { Backup, BackupFile } from '../../../../src/core/backups/backups.ts';
 import type { OpenVmBackup, VmMount } from '../../../../src/core/backups/vm-backups.ts';
 import { MIB } from '../../../../src/core/basics/byte-units.ts';
-import { backup, GIB, prunable, snapshot } from '../../../support/views/fake-cluster-reader.ts';
-import { helloWithoutVms } from '../../../support/views/fake-nodes.ts';
-import { failing, has, lacks, refused, silent, without } from '../../../support/views/outcomes.ts';
+import { backup, GIB, prunable, snapshot } from '../../../support/commands/fake-cluster-reader.ts';
+import { helloWithoutVms } from '../../../support/commands/fake-nodes.ts';
+import { failing, has, lacks, refused, silent, without } from '../../../support/commands/outcomes.ts';
 import {
   asking,
   contextOf,

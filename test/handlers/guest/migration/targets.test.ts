@@ -11,7 +11,7 @@ import {
   fourNodes,
   GIB,
   job,
-} from '../../../support/views/fake-cluster-reader.ts';
+} from '../../../support/commands/fake-cluster-reader.ts';
 
 /** No node was emptied. */
 const kept = { entries: async () => [], entry: async () => undefined };

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { WebSite } from '../../../../src/core/node-program/nodes.ts';
-import { type Around, defaults, planOf, refusalOf } from '../../../support/views/call-command.ts';
-import { fourNodes } from '../../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../../support/views/fake-nodes.ts';
+import { type Around, defaults, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 
 /** `proxy add` for a name that is published. The site leads to CT 110, and is to lead to CT 103. */
 

@@ -3,8 +3,8 @@ import { findOldSnapshots } from '../../../../handlers/rules/breaches/old-snapsh
 import type { Snapshot } from '../../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../../src/core/failure.ts';
 import type { Defaults } from '../../../../src/core/site/house-rules.ts';
-import { answerOf, defaults, planOf } from '../../../support/views/call-command.ts';
-import { type FakeWorld, fourNodes, snapshot } from '../../../support/views/fake-cluster-reader.ts';
+import { answerOf, defaults, planOf } from '../../../support/commands/call-command.ts';
+import { type FakeWorld, fourNodes, snapshot } from '../../../support/commands/fake-cluster-reader.ts';
 
 const DAYS = 24;
 const only = Object.fromEntries(Object.keys(defaults.rules).map((rule) => [rule, false]));

@@ -15,9 +15,9 @@ import type { Notice, ScheduleContext } from '../../../../src/core/commands/sche
 import { type Plan, planFingerprint } from '../../../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../../../src/core/plans/request.ts';
 import type { SnapshotClass } from '../../../../src/core/site/house-rules.ts';
-import { type Around, BOT, defaults, planOf, refusalOf } from '../../../support/views/call-command.ts';
-import { type FakeWorld, fakeView, fourNodes, job, NOW, snapshot } from '../../../support/views/fake-cluster-reader.ts';
-import { fakeNodes } from '../../../support/views/fake-nodes.ts';
+import { type Around, BOT, defaults, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { type FakeWorld, fakeView, fourNodes, job, NOW, snapshot } from '../../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 
 /** Which scheduled snapshots are due and which are past their time, by the cluster's clock. */
 

@@ -5,8 +5,8 @@ import type { Notice, ScheduleContext } from '../../../../src/core/commands/sche
 import { fail } from '../../../../src/core/failure.ts';
 import type { Json } from '../../../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../../../src/core/plans/request.ts';
-import { defaults, planOf } from '../../../support/views/call-command.ts';
-import { fakeView, fourNodes, NOW } from '../../../support/views/fake-cluster-reader.ts';
+import { defaults, planOf } from '../../../support/commands/call-command.ts';
+import { fakeView, fourNodes, NOW } from '../../../support/commands/fake-cluster-reader.ts';
 
 /** Somebody shortens a retention in the config: nothing may be deleted before they have seen what goes. */
 

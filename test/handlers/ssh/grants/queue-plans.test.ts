@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import { isNodeCall, isRecordWrite, type NodeCall, type Plan } from '../../../../src/core/plans/plan.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
-import { type Around, commandNamed, defaults, planOf, refusalOf } from '../../../support/views/call-command.ts';
+import { type Around, commandNamed, defaults, planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import {
   access,
   accessGranted,
@@ -16,9 +16,9 @@ import {
   queueEntry,
   seen,
   user,
-} from '../../../support/views/fake-access.ts';
-import { type FakeWorld, fourNodes } from '../../../support/views/fake-cluster-reader.ts';
-import { argsOfCall } from '../../../support/views/node-run.ts';
+} from '../../../support/commands/fake-access.ts';
+import { type FakeWorld, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { argsOfCall } from '../../../support/commands/node-run.ts';
 
 /** Plans of people's access that must not hold more than was approved, nor claim more than they do. */
 const ask = { person: '@alice', vmid: '103' };

@@ -19,7 +19,7 @@ import {
   resolutionOf,
   resolved,
   resolvedAmong,
-} from '../../../support/views/resolve-line.ts';
+} from '../../../support/commands/resolve-line.ts';
 
 /** A model wrote these lines and judged their readings. The vocabulary was fitted to them, so they measure nothing. */
 const rows = readFileSync(new URL('../../../fixtures/cases/input/natural-lines.txt', import.meta.url), 'utf8')

@@ -10,7 +10,7 @@ import { shownCommandName } from '../../../../src/core/commands/command.ts';
 import type { ListedKind, ValueKind } from '../../../../src/core/commands/vocabulary.ts';
 import { quoteWord } from '../../../../src/core/text/quote-word.ts';
 import { IS_FULL_RUN } from '../../../support/setup/extent.ts';
-import { lexicon, names, resolutionOf } from '../../../support/views/resolve-line.ts';
+import { lexicon, names, resolutionOf } from '../../../support/commands/resolve-line.ts';
 
 const SAMPLES: Partial<Record<ValueKind, readonly string[]>> = {
   guest: ['wiki', '104'],

@@ -8,8 +8,8 @@ import {
 } from '../../../../src/core/backups/backup-test-script.ts';
 import { isUsableBackup, withLostChunks } from '../../../../src/core/backups/usable-backups.ts';
 import { plainFailure } from '../../../../src/core/failure.ts';
-import { backup } from '../../../support/views/fake-cluster-reader.ts';
-import { refused } from '../../../support/views/outcomes.ts';
+import { backup } from '../../../support/commands/fake-cluster-reader.ts';
+import { refused } from '../../../support/commands/outcomes.ts';
 
 test.each([
   ['Checking the mail queue', ['nginx.service']],

@@ -5,8 +5,8 @@ import { HOUR } from '../../../../src/core/basics/time-units.ts';
 import type { BackupJob } from '../../../../src/core/cluster/cluster.ts';
 import { backupJobIncludes, backupJobMemberParams, nameBackupJob } from '../../../../src/core/pve/backup-jobs.ts';
 import { scheduledRunsWithin } from '../../../../src/core/pve/calendar-event.ts';
-import { backupJob, fakeView, fourNodes } from '../../../support/views/fake-cluster-reader.ts';
-import { failing, silent } from '../../../support/views/outcomes.ts';
+import { backupJob, fakeView, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { failing, silent } from '../../../support/commands/outcomes.ts';
 
 const jobWith = (settings: Partial<BackupJob>) => backupJob('nightly', [], settings);
 

@@ -10,8 +10,8 @@ import {
 import { type HaConfig, haArmingFrom, haPlacementsFrom, haSetupFrom } from '../../../../src/core/ha/ha-config.ts';
 import { ReplicationJobRow, ReplicationStateRow } from '../../../../src/core/pve/answers/replication.ts';
 import { replicationJobFrom, replicationStateFrom } from '../../../../src/core/pve/replication-jobs.ts';
-import { anywhere } from '../../../support/views/fake-cluster-reader.ts';
-import { has } from '../../../support/views/outcomes.ts';
+import { anywhere } from '../../../support/commands/fake-cluster-reader.ts';
+import { has } from '../../../support/commands/outcomes.ts';
 
 const EMPTY: HaConfig = { resources: [], rules: [], groups: [], nodes: ['a', 'b'] };
 const RULE = { rule: 'home', type: 'node-affinity', nodes: 'a' } as const;

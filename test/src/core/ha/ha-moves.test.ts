@@ -18,8 +18,8 @@ import {
   HaResourcesAnswer,
   HaRulesAnswer,
 } from '../../../../src/core/pve/answers/for-commands.ts';
-import { anywhere, fakeView, fourNodes } from '../../../support/views/fake-cluster-reader.ts';
-import { has } from '../../../support/views/outcomes.ts';
+import { anywhere, fakeView, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { has } from '../../../support/commands/outcomes.ts';
 
 interface Site {
   readonly rules?: readonly object[];

@@ -8,7 +8,7 @@ import {
   replicationHealth,
   replicationQueueOf,
 } from '../../../../src/core/pve/replication-health.ts';
-import { has } from '../../../support/views/outcomes.ts';
+import { has } from '../../../support/commands/outcomes.ts';
 
 const PLACE = { vmid: 100, node: 'old', nodeIs: 'joined' } as const;
 const FACTS: CopyFacts = { seen: 'untouched', jobs: [], hosts: ['new'], dueAt: 500 };

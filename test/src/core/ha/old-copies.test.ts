@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ReplicationState } from '../../../../src/core/cluster/cluster.ts';
 import { readHaView } from '../../../../src/core/ha/ha-moves.ts';
 import { readOldCopies } from '../../../../src/core/ha/old-copies.ts';
-import { anywhere, type FakeWorld, fakeView, fourNodes, job } from '../../../support/views/fake-cluster-reader.ts';
+import { anywhere, type FakeWorld, fakeView, fourNodes, job } from '../../../support/commands/fake-cluster-reader.ts';
 
 interface Given extends Partial<FakeWorld> {
   readonly away?: string;

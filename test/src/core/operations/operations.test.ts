@@ -6,7 +6,7 @@ import type { RequiredPrivileges } from '../../../../src/core/commands/command.t
 import { operationOf } from '../../../../src/core/operations/index.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
 import { findSetupObstacle } from '../../../../src/messages/setup-obstacles.ts';
-import { commandNamed } from '../../../support/views/call-command.ts';
+import { commandNamed } from '../../../support/commands/call-command.ts';
 
 const folder = join(import.meta.dirname, '../../../fixtures/golden/plans');
 const steps = readdirSync(folder).flatMap((file) => {

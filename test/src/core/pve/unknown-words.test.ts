@@ -6,10 +6,10 @@ import { remainingGuests } from '../../../../src/core/pve/remaining-guests.ts';
 import { failedBackupsIn } from '../../../../src/monitoring/detectors/backup-server/damage.ts';
 import { hasDiskFailed, readPoolDisks } from '../../../../src/monitoring/systems/zfs-pools/disks.ts';
 import { gravestPoolFinding } from '../../../../src/monitoring/systems/zfs-pools/findings.ts';
-import { planOf } from '../../../support/views/call-command.ts';
-import { fourNodes } from '../../../support/views/fake-cluster-reader.ts';
-import { nodesAllowing } from '../../../support/views/fake-nodes.ts';
-import { createTask } from '../../../support/views/killed-create.ts';
+import { planOf } from '../../../support/commands/call-command.ts';
+import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { nodesAllowing } from '../../../support/commands/fake-nodes.ts';
+import { createTask } from '../../../support/commands/killed-create.ts';
 import { DetectorDriver, gistOf } from '../../monitoring/detector-driver.ts';
 
 /** test/fuzz/input/unknown-words.test.ts asks the whole bot. These are the places that no typed line reaches at once. */

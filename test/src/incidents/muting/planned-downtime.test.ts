@@ -6,9 +6,9 @@ import type { RequestRecord } from '../../../../src/core/plans/request.ts';
 import type { Store, StoredStep } from '../../../../src/core/store/store.ts';
 import { readPlannedDowntimes } from '../../../../src/incidents/muting/planned-downtime.ts';
 import { CatchUp } from '../../../../src/incidents/notifying/catch-up.ts';
-import { planOf } from '../../../support/views/call-command.ts';
-import { fourNodes } from '../../../support/views/fake-cluster-reader.ts';
-import { allowReboots, nodesWithUpdates } from '../../../support/views/fake-updates.ts';
+import { planOf } from '../../../support/commands/call-command.ts';
+import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { allowReboots, nodesWithUpdates } from '../../../support/commands/fake-updates.ts';
 
 test('a guest that is home again may alarm while the update still waits for the cluster', async () => {
   const plan = await planOf('node update', { node: 'ovh1' }, allowReboots(fourNodes()), { nodes: nodesWithUpdates() });

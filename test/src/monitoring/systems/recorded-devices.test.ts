@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { NodeAnswer } from '../../../../src/core/systems/systems.ts';
 import { systemReports } from '../../../../src/monitoring/systems/index.ts';
 import { NODE_ANSWER_STATUS } from '../../../../src/monitoring/systems/readings.ts';
-import { asRead } from '../../../support/views/fake-systems.ts';
+import { asRead } from '../../../support/commands/fake-systems.ts';
 import { DetectorDriver } from '../detector-driver.ts';
 import { T0, Timeline } from '../timeline.ts';
 

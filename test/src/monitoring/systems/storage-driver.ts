@@ -1,7 +1,7 @@
 import { finalNews, readRecording, replay } from '../../../../src/cli/replay.ts';
 import { DEFAULT_MONITORING_LIMITS, systemQuestionsToAsk } from '../../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../../src/monitoring/systems/index.ts';
-import { asRead } from '../../../support/views/fake-systems.ts';
+import { asRead } from '../../../support/commands/fake-systems.ts';
 import { DetectorDriver } from '../detector-driver.ts';
 import { T0, Timeline } from '../timeline.ts';
 

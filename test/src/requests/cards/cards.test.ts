@@ -5,8 +5,8 @@ import type { RequestRecord, StepRecord, Vote } from '../../../../src/core/plans
 import { cardTextAsString, withRoot } from '../../../../src/core/text/card-text.ts';
 import { requestCard } from '../../../../src/requests/cards/cards.ts';
 import type { RequestCardContext } from '../../../../src/requests/cards/plan-card.ts';
-import { commandNamed, planOf } from '../../../support/views/call-command.ts';
-import { fourNodes } from '../../../support/views/fake-cluster-reader.ts';
+import { commandNamed, planOf } from '../../../support/commands/call-command.ts';
+import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 
 /** One request from the question to each of its ends, as people read it. */
 

@@ -13,7 +13,7 @@ import { bold } from '../../../../src/core/text/parts.ts';
 import { cardWithPrefix } from '../../../../src/messages/command-prefix.ts';
 import { requestCard } from '../../../../src/requests/cards/cards.ts';
 import { visibleText } from '../../../support/platforms/slack-text.ts';
-import { commandNamed } from '../../../support/views/call-command.ts';
+import { commandNamed } from '../../../support/commands/call-command.ts';
 import { START } from '../../runs/scripted.ts';
 import { approvals, sample } from '../samples.ts';
 

@@ -8,7 +8,7 @@ import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { requestCard } from '../../../../src/requests/cards/cards.ts';
 import { readConfirmation } from '../../../../src/requests/forms.ts';
 import { cases } from '../../../handlers/checks/cases.ts';
-import { commandNamed, planOf } from '../../../support/views/call-command.ts';
+import { commandNamed, planOf } from '../../../support/commands/call-command.ts';
 import { START } from '../../runs/scripted.ts';
 import { approvals, sample, vote } from '../samples.ts';
 

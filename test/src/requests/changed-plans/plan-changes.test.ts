@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
 import { describePlanChanges } from '../../../../src/requests/changed-plans/plan-changes.ts';
-import { commandNamed, planOf } from '../../../support/views/call-command.ts';
-import { fourNodes } from '../../../support/views/fake-cluster-reader.ts';
+import { commandNamed, planOf } from '../../../support/commands/call-command.ts';
+import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 import { PLAN } from '../samples.ts';
 
 const create = commandNamed('ct create') as ChangeCommand;

@@ -10,8 +10,8 @@ import { waitingRequestCard } from '../../../../src/requests/cards/waiting-card.
 import { describePlanChanges } from '../../../../src/requests/changed-plans/plan-changes.ts';
 import { readConfirmation } from '../../../../src/requests/forms.ts';
 import { everyNth } from '../../../support/setup/extent.ts';
-import { commandNamed, noRecords } from '../../../support/views/call-command.ts';
-import { type GuestTraits, JOINT_CASES, severalGuests } from '../../../support/views/joint-requests.ts';
+import { commandNamed, noRecords } from '../../../support/commands/call-command.ts';
+import { type GuestTraits, JOINT_CASES, severalGuests } from '../../../support/commands/joint-requests.ts';
 
 const changeCommand = (name: string) => commandNamed(name) as ChangeCommand;
 

@@ -23,8 +23,8 @@ import type { NewAuditEntry } from '../../../../src/core/store/store.ts';
 import { restrictToApprovedPlan } from '../../../../src/runs/writers/approved-writer.ts';
 import { routingWriter } from '../../../../src/runs/writers/routing-writer.ts';
 import { failureOf } from '../../../support/fakes/failures.ts';
-import { fakeView, fourNodes } from '../../../support/views/fake-cluster-reader.ts';
-import { argsOfCall, looseCall } from '../../../support/views/node-run.ts';
+import { fakeView, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { argsOfCall, looseCall } from '../../../support/commands/node-run.ts';
 
 /** A run's hands: which effect goes where, holes filled at any depth, and nothing that the plan does not hold. */
 

@@ -11,7 +11,7 @@ import {
   underHa,
   world,
 } from '../../../../handlers/checks/tables/given.ts';
-import { fourNodes, GIB, job } from '../../../../support/views/fake-cluster-reader.ts';
+import { fourNodes, GIB, job } from '../../../../support/commands/fake-cluster-reader.ts';
 import {
   api,
   apiFails,

@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 import type { BackupJob } from '../../../../../src/core/cluster/cluster.ts';
 import { guest, off, unanswered, world } from '../../../../handlers/checks/tables/given.ts';
-import { backupJob, NOW } from '../../../../support/views/fake-cluster-reader.ts';
+import { backupJob, NOW } from '../../../../support/commands/fake-cluster-reader.ts';
 import {
   api,
   apiFails,

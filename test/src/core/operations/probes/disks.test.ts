@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 import type { GuestSetting } from '../../../../../src/core/cluster/guest-settings.ts';
 import { guest, off, world } from '../../../../handlers/checks/tables/given.ts';
-import { GIB } from '../../../../support/views/fake-cluster-reader.ts';
+import { GIB } from '../../../../support/commands/fake-cluster-reader.ts';
 import {
   api,
   byTask,

@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 import type { GuestSetting } from '../../../../../src/core/cluster/guest-settings.ts';
 import { failure, guest, off, world } from '../../../../handlers/checks/tables/given.ts';
-import { NOW } from '../../../../support/views/fake-cluster-reader.ts';
+import { NOW } from '../../../../support/commands/fake-cluster-reader.ts';
 import {
   apiFails,
   byTask,

@@ -8,8 +8,8 @@ import type { Probe, TimedTrace } from '../../../../../src/core/plans/probe.ts';
 import type { ApiRead } from '../../../../../src/core/pve/api-reads.ts';
 import { textWith } from '../../../../handlers/checks/tables/findings.ts';
 import { failure, type Scene, sceneWith } from '../../../../handlers/checks/tables/given.ts';
-import { planContext } from '../../../../support/views/call-command.ts';
-import { NOW } from '../../../../support/views/fake-cluster-reader.ts';
+import { planContext } from '../../../../support/commands/call-command.ts';
+import { NOW } from '../../../../support/commands/fake-cluster-reader.ts';
 
 /**
  * A row calls one probe on the four nodes of `fourNodes`, a minute after its step began. The answers are worked out from

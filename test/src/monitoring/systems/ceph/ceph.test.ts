@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { finalNews, newsAsJsonLine, readRecording, replay } from '../../../../../src/cli/replay.ts';
 import { systemQuestionsToAsk } from '../../../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
-import { asRead } from '../../../../support/views/fake-systems.ts';
+import { asRead } from '../../../../support/commands/fake-systems.ts';
 import { DetectorDriver, gistOf } from '../../detector-driver.ts';
 
 /** Inputs that are not recorded follow Ceph's manual ("Health checks", "Placement group states") and the API viewer of Proxmox. */

@@ -11,7 +11,7 @@ import {
   systemQuestionsToAsk,
 } from '../../../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
-import { asRead } from '../../../../support/views/fake-systems.ts';
+import { asRead } from '../../../../support/commands/fake-systems.ts';
 import { T0, Timeline } from '../../timeline.ts';
 
 /** Made from the names and schedules of sanoid and syncoid, in the form that test/adapters/ssh/agent/questions/copies.slow.test.ts shows. */

@@ -12,7 +12,7 @@ import {
 import { detectorForSystem } from '../../../../../src/monitoring/systems/detector.ts';
 import { hostsSystem } from '../../../../../src/monitoring/systems/hosts/index.ts';
 import type { MonitoredSystem } from '../../../../../src/monitoring/systems/system.ts';
-import { asRead } from '../../../../support/views/fake-systems.ts';
+import { asRead } from '../../../../support/commands/fake-systems.ts';
 
 /** Answers are made after pve-manager's API2/Cluster.pm, Services.pm and APT.pm, and after the program on the nodes. */
 

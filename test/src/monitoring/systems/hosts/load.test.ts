@@ -7,7 +7,7 @@ import {
   systemQuestionsToAsk,
 } from '../../../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
-import { asRead } from '../../../../support/views/fake-systems.ts';
+import { asRead } from '../../../../support/commands/fake-systems.ts';
 import { T0 } from '../../timeline.ts';
 
 /** Answers are made after pve-manager's API2Tools.pm and pvestatd.pm. The node has 100 GiB, so a GiB is a percent. */

@@ -33,7 +33,7 @@ import {
   startKubernetes,
 } from '../../../../support/fakes/kubernetes.ts';
 import { startPostgres } from '../../../../support/fakes/postgres.ts';
-import { asRead } from '../../../../support/views/fake-systems.ts';
+import { asRead } from '../../../../support/commands/fake-systems.ts';
 
 const DAY = 86_400;
 let api: FakeKubernetes;

@@ -13,7 +13,7 @@ import {
 import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
 import { parseNodeQuestion } from '../../../../../src/monitoring/systems/readings.ts';
 import { openNode } from '../../../../adapters/ssh/agent/world.ts';
-import { asRead } from '../../../../support/views/fake-systems.ts';
+import { asRead } from '../../../../support/commands/fake-systems.ts';
 
 /** Facts, a status, or undefined where the node has no such thing. */
 // biome-ignore lint/suspicious/noExplicitAny: each question has fields of its own

@@ -12,7 +12,7 @@ import {
   systemQuestionsToAsk,
 } from '../../../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
-import { asRead } from '../../../../support/views/fake-systems.ts';
+import { asRead } from '../../../../support/commands/fake-systems.ts';
 
 /** Answers are made after the manuals of systemctl and of cgroup v2. */
 

@@ -7,7 +7,7 @@ import {
   systemQuestionsToAsk,
 } from '../../../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
-import { asRead } from '../../../../support/views/fake-systems.ts';
+import { asRead } from '../../../../support/commands/fake-systems.ts';
 
 export const GIB = 1024 ** 3;
 

@@ -10,7 +10,7 @@ import {
   systemQuestionsToAsk,
 } from '../../../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
-import { asRead } from '../../../../support/views/fake-systems.ts';
+import { asRead } from '../../../../support/commands/fake-systems.ts';
 
 const START = Date.parse('2026-11-02T08:00:00Z') / 1000;
 const day = (days: number) => new Date((START + days * 86_400) * 1000).toISOString();
