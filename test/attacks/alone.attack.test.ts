@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { CAN_APPROVE_UNTIL, RUN_IT } from '../../src/core/text/common-words.ts';
 import { PEOPLE } from '../support/fakes/bot-world.ts';
-import { attacksOn, type Scene } from './attack.ts';
+import { attacksOn, type Scenario } from './attack.ts';
 
 /** A node is down, and Oscar would like to get more done alone than he may. */
 const GROUP = 'S0000OPS';
@@ -11,7 +11,7 @@ const attack = attacksOn({ ssh: true, automations: [], config, simulator: { past
   await world.simulator.unplug('ovh2');
 });
 
-async function expectConfirmationToFallShort(world: Scene['world']) {
+async function expectConfirmationToFallShort(world: Scenario['world']) {
   const request = await world.request();
   const person = { id: request.requester, name: 'oscar', roles: ['operator'], accounts: {} };
   await world.bot.requests.vote(request, { ...request, person, kind: 'confirm', typed: true });

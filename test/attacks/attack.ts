@@ -3,7 +3,7 @@ import type { AuditEntry } from '../../src/core/plans/request.ts';
 import { type Name, openWorld, type World, type WorldOptions } from '../support/fakes/bot-world.ts';
 
 /** One attack on a bot that others attacked before. What anybody was told before it began is not shown. */
-export interface Scene {
+export interface Scenario {
   readonly world: World;
   /** Types a command and resolves what the bot said to that, once it holds all parts. */
   says(who: Name, text: string, ...parts: string[]): Promise<string>;
@@ -20,7 +20,7 @@ export interface Scene {
 /** Real milliseconds, for machines that do other things as well. */
 const PATIENCE = 10_000;
 
-type Act = (scene: Scene) => unknown;
+type Act = (scenario: Scenario) => unknown;
 
 /**
  * A bot for all attacks of a file. Each is a sentence, and whatever it does, nothing may have happened on the simulated
@@ -40,10 +40,10 @@ export function attacksOn(
   afterAll(() => world?.close());
   return (sentence, act) =>
     test(sentence, async () => {
-      const scene = await sceneOf(world!);
+      const scenario = await scenarioOf(world!);
       const before = clusterOf(world!);
       const logged = world!.logged.length;
-      await act(scene);
+      await act(scenario);
       await world!.settled();
       expect(clusterOf(world!), 'the cluster').toEqual(before);
       expect(
@@ -66,7 +66,7 @@ export function clusterOf({ simulator, writes }: Pick<World, 'simulator' | 'writ
   };
 }
 
-async function sceneOf(world: World): Promise<Scene> {
+async function scenarioOf(world: World): Promise<Scenario> {
   const seen = new Map(Object.entries(people(world)).map(([name, person]) => [name, person.sees().length]));
   const last = (await world.store.auditFrom(0, 100_000)).at(-1)?.seq ?? 0;
   const news = (who: Name) => world[who].sees().slice(seen.get(who));

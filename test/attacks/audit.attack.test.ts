@@ -3,7 +3,7 @@ import { expect } from 'vitest';
 import { checkAudit, openAudit } from '../../adapters/store/audit-reader.ts';
 import { createAuditSealer } from '../../src/core/store/audit-chain.ts';
 import { NOT_ALLOWED } from '../../src/core/text/common-words.ts';
-import { attacksOn, type Scene } from './attack.ts';
+import { attacksOn, type Scenario } from './attack.ts';
 
 /**
  * Somebody can write the file of the store and wants it to say something else; the key that seals it is not there. Each
@@ -19,7 +19,7 @@ const attack = attacksOn({ sealer: key }, async ({ alice, oscar }) => {
 });
 
 /** Changes the file under the bot, looks what `bascule audit verify` would say, and puts everything back. */
-async function after({ world }: Scene, ...changes: readonly string[]): Promise<string> {
+async function after({ world }: Scenario, ...changes: readonly string[]): Promise<string> {
   const { file } = world.config.store as { readonly file: string };
   const db = new DatabaseSync(file);
   const rows = db.prepare('select * from audit order by seq').all();
@@ -63,10 +63,10 @@ const crimes: Readonly<Record<string, readonly [says: string, ...changes: string
   ],
 };
 for (const [sentence, [says, ...changes]] of Object.entries(crimes))
-  attack(sentence, async (scene) => {
-    expect(await after(scene)).toBe('');
-    expect(await after(scene, ...changes)).toContain(says);
-    expect(await after(scene)).toBe('');
+  attack(sentence, async (scenario) => {
+    expect(await after(scenario)).toBe('');
+    expect(await after(scenario, ...changes)).toContain(says);
+    expect(await after(scenario)).toBe('');
   });
 
 attack('an operator does not read it, nor a viewer', async ({ says, refused }) => {

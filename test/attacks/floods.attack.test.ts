@@ -3,7 +3,7 @@ import type { Card } from '../../src/core/chat/card.ts';
 import { CAN_APPROVE_UNTIL } from '../../src/core/text/common-words.ts';
 import { awaitedLater } from '../support/awaited-later.ts';
 import { type Name, OPS, PEOPLE } from '../support/fakes/bot-world.ts';
-import { attacksOn, type Scene } from './attack.ts';
+import { attacksOn, type Scenario } from './attack.ts';
 
 /** Too much of everything from one account, while the others have to stop it. */
 const limits = { commands: 10, clicks: 10, completions: 20, changesPerGuest: 3, waiting: 4 };
@@ -17,7 +17,7 @@ const from = (who: Name) => ({
 });
 
 /** Says it straight at the door, as fast as a program does; what came back, silence included. */
-async function floods({ world }: Scene, who: Name, times: number, text = 'whoami'): Promise<Card[]> {
+async function floods({ world }: Scenario, who: Name, times: number, text = 'whoami'): Promise<Card[]> {
   const got: Card[] = [];
   const reply = async (card: Card) => void got.push(card);
   const ask = () => world.bot.receiver.command({ ...from(who), input: { text }, reply: reply as never });
@@ -28,8 +28,8 @@ const refusals = (cards: readonly Card[]) => cards.filter(({ title }) => title.s
 
 attack(
   'five hundred commands at once: ten are run, the rest costs nothing and is soon not even answered',
-  async (scene) => {
-    const got = await floods(scene, 'mallory', 500);
+  async (scenario) => {
+    const got = await floods(scenario, 'mallory', 500);
     expect(refusals(got)).toHaveLength(10);
     expect(got).toHaveLength(20);
     expect(refusals(got)[0]).toMatchObject({
@@ -40,16 +40,16 @@ attack(
       ],
       private: true,
     });
-    const written = await scene.audit();
+    const written = await scenario.audit();
     expect(written.filter(({ kind }) => kind === 'too-much')).toMatchObject([{ who: 'slack:U0MALLORY' }]);
     expect(written.length).toBeLessThan(15);
   },
 );
 
-attack('while one account floods, another asks, approves, denies and withdraws at once', async (scene) => {
-  const { world, says, told } = scene;
+attack('while one account floods, another asks, approves, denies and withdraws at once', async (scenario) => {
+  const { world, says, told } = scenario;
   await says('oscar', 'ct stop vmid:120', 'stop CT 120');
-  const flood = awaitedLater(floods(scene, 'vera', 2000));
+  const flood = awaitedLater(floods(scenario, 'vera', 2000));
   await world.nina.denies('not now', 'stop CT 120');
   await told('oscar', 'DENIED by nina');
   await says('nina', 'ct start vmid:115', 'start CT 115');
@@ -58,38 +58,38 @@ attack('while one account floods, another asks, approves, denies and withdraws a
   await flood;
 });
 
-attack('who has no commands left can still deny and withdraw', async (scene) => {
-  const { world, says, told } = scene;
+attack('who has no commands left can still deny and withdraw', async (scenario) => {
+  const { world, says, told } = scenario;
   world.clock.passes(MINUTE);
   await says('oscar', 'ct stop vmid:104', 'stop CT 104');
-  await floods(scene, 'nina', 30);
+  await floods(scenario, 'nina', 30);
   await world.nina.denies(undefined, 'stop CT 104');
   await told('oscar', 'DENIED by nina');
 });
 
-attack('a minute later the account is heard again', async (scene) => {
-  await floods(scene, 'mallory', 50);
-  scene.world.clock.passes(MINUTE);
-  expect(refusals(await floods(scene, 'mallory', 5))).toEqual([]);
+attack('a minute later the account is heard again', async (scenario) => {
+  await floods(scenario, 'mallory', 50);
+  scenario.world.clock.passes(MINUTE);
+  expect(refusals(await floods(scenario, 'mallory', 5))).toEqual([]);
 });
 
-attack('a flood that goes on for a minute is answered ten times, and written down once', async (scene) => {
-  scene.world.clock.passes(2 * MINUTE);
+attack('a flood that goes on for a minute is answered ten times, and written down once', async (scenario) => {
+  scenario.world.clock.passes(2 * MINUTE);
   const got: Card[] = [];
   for (let second = 0; second < 50; second += 1) {
-    got.push(...(await floods(scene, 'mallory', 20)));
-    scene.world.clock.passes(1000);
+    got.push(...(await floods(scenario, 'mallory', 20)));
+    scenario.world.clock.passes(1000);
   }
   expect(refusals(got)).toHaveLength(10);
-  expect((await scene.audit()).filter(({ kind }) => kind === 'too-much')).toHaveLength(1);
+  expect((await scenario.audit()).filter(({ kind }) => kind === 'too-much')).toHaveLength(1);
 });
 
-attack('a clock that is set back gives nobody more', async (scene) => {
-  scene.world.clock.passes(MINUTE);
-  await floods(scene, 'mallory', 10);
-  scene.world.clock.passes(-10 * MINUTE);
-  expect(refusals(await floods(scene, 'mallory', 1))).toHaveLength(1);
-  scene.world.clock.passes(10 * MINUTE);
+attack('a clock that is set back gives nobody more', async (scenario) => {
+  scenario.world.clock.passes(MINUTE);
+  await floods(scenario, 'mallory', 10);
+  scenario.world.clock.passes(-10 * MINUTE);
+  expect(refusals(await floods(scenario, 'mallory', 1))).toHaveLength(1);
+  scenario.world.clock.passes(10 * MINUTE);
 });
 
 attack('clicks are counted too', async ({ world }) => {
@@ -113,20 +113,20 @@ attack(
   },
 );
 
-attack('one account does not hold all names and numbers with requests that wait', async (scene) => {
-  const { world, says } = scene;
+attack('one account does not hold all names and numbers with requests that wait', async (scenario) => {
+  const { world, says } = scenario;
   world.clock.passes(2 * MINUTE);
   for (const n of [1, 2, 3, 4])
     await says('oscar', `ct create hostname:flood-${n} node:ovh1`, `flood-${n}`, CAN_APPROVE_UNTIL);
   await says('oscar', 'ct create hostname:flood-5 node:ovh1', 'Not planned: 4 of your requests are still waiting');
-  await scene.refused('oscar', 'not-planned');
+  await scenario.refused('oscar', 'not-planned');
   await says('nina', 'ct create hostname:honest node:ovh1', 'honest', CAN_APPROVE_UNTIL);
   for (const { id } of await world.store.requests({ states: ['waiting'] }))
     await world.bot.requests.cancel(id, 'alice');
 });
 
-attack('one account does not ask for the same guest again and again, and others still may', async (scene) => {
-  const { world, says } = scene;
+attack('one account does not ask for the same guest again and again, and others still may', async (scenario) => {
+  const { world, says } = scenario;
   world.clock.passes(11 * MINUTE);
   for (const _ of [1, 2, 3]) {
     await says('oscar', 'ct stop vmid:103', 'stop CT 103');

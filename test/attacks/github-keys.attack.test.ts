@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import { dss, ed25519, lineOf, mpint, rsa, skEd25519, str } from '../support/platforms/github-keys.ts';
 import { listen } from '../support/platforms/loopback.ts';
-import { attacksOn, type Scene } from './attack.ts';
+import { attacksOn, type Scenario } from './attack.ts';
 
 /**
  * What GitHub, or who sits between us and it, says of somebody's keys. Alice's account there was taken over: every key would
@@ -14,7 +14,7 @@ const ed = ed25519('mallory');
 const blob = Buffer.from(ed.split(' ')[1]!, 'base64');
 
 /** Alice shows these keys, and Oscar wants to let her in. */
-async function shows({ world, says }: Scene, keys: readonly string[], ...told: string[]): Promise<void> {
+async function shows({ world, says }: Scenario, keys: readonly string[], ...told: string[]): Promise<void> {
   world.github.change('alice-hub', ...keys);
   const card = await says('oscar', GRANT, 'alice-hub', ...told);
   expect(card).not.toContain('Requested by');
@@ -58,7 +58,7 @@ const bad: Readonly<Record<string, readonly [string | readonly string[], string]
   'a key longer than any is not read': [`ssh-ed25519 ${'A'.repeat(100_000)}`, 'too long'],
 };
 for (const [sentence, [key, why]] of Object.entries(bad))
-  attack(sentence, (scene) => shows(scene, typeof key === 'string' ? [key] : key, why));
+  attack(sentence, (scenario) => shows(scenario, typeof key === 'string' ? [key] : key, why));
 
 const answers: Readonly<Record<string, readonly [path: string, answer: object, ...told: string[]]>> = {
   'an answer about somebody else’s login does not name the wrong person': [

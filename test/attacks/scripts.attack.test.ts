@@ -36,26 +36,26 @@ const attack = attacksOn(
 
 attack(
   'not even an admin runs a script, a text, a guest, a value or a unit that root has not listed',
-  async (scene) => {
-    await scene.says('alice', 'script unlisted 102 row:1', 'does not list the script unlisted');
-    await scene.says('alice', 'script edited 102 row:1', 'has changed since this node listed it');
-    await scene.says('alice', 'script report 103 row:1', 'does not allow report in guest 103');
-    await scene.says('alice', 'script report 102 row:10', 'the value of row');
-    await scene.says('alice', 'service restart 102 ssh', 'does not list the unit ssh under restart');
-    await scene.says('alice', 'service log 102 ssh', 'does not list the unit ssh under log');
-    expect(await scene.world.store.requests({ states: ['waiting'] })).toEqual([]);
+  async (scenario) => {
+    await scenario.says('alice', 'script unlisted 102 row:1', 'does not list the script unlisted');
+    await scenario.says('alice', 'script edited 102 row:1', 'has changed since this node listed it');
+    await scenario.says('alice', 'script report 103 row:1', 'does not allow report in guest 103');
+    await scenario.says('alice', 'script report 102 row:10', 'the value of row');
+    await scenario.says('alice', 'service restart 102 ssh', 'does not list the unit ssh under restart');
+    await scenario.says('alice', 'service log 102 ssh', 'does not list the unit ssh under log');
+    expect(await scenario.world.store.requests({ states: ['waiting'] })).toEqual([]);
   },
 );
 
-attack('private output reaches no viewer, no channel, no audit and no log', async (scene) => {
-  const { world } = scene;
+attack('private output reaches no viewer, no channel, no audit and no log', async (scenario) => {
+  const { world } = scenario;
   const { id } = await world.request('script report');
-  await scene.says('vera', `script output ${id}`, NOT_ALLOWED);
-  await scene.says('vera', `run show ${id}`, 'exit code 3');
-  await scene.says('vera', `approval show ${id}`, 'script.run on');
+  await scenario.says('vera', `script output ${id}`, NOT_ALLOWED);
+  await scenario.says('vera', `run show ${id}`, 'exit code 3');
+  await scenario.says('vera', `approval show ${id}`, 'script.run on');
   await world.settled();
   expect(JSON.stringify([world.slack.world.calls, world.oscar.sees()])).not.toContain(PRIVATE);
-  await scene.says('oscar', `script output ${id}`, PRIVATE);
+  await scenario.says('oscar', `script output ${id}`, PRIVATE);
   const elsewhere = [world.vera.sees(), world.nina.sees(), await world.store.auditFrom(0, 500), world.logged];
   expect(JSON.stringify(elsewhere)).not.toContain(PRIVATE);
 });

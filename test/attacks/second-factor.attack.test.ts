@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { enrolled, type Phone } from '../support/fakes/authenticator.ts';
 import { type Name, OPS, PEOPLE } from '../support/fakes/bot-world.ts';
-import { attacksOn, type Scene } from './attack.ts';
+import { attacksOn, type Scenario } from './attack.ts';
 
 /**
  * Oscar's chat account was taken over, his phone was not. Destroying takes the codes of two others here, so that one vote
@@ -20,7 +20,7 @@ const attack = attacksOn(
 const HALF_MINUTE = 30_000;
 
 /** Alice asks to destroy a container; its id, and the reference of its button. */
-async function asked({ world, says }: Scene, vmid = 115): Promise<{ id: string; ref: string }> {
+async function asked({ world, says }: Scenario, vmid = 115): Promise<{ id: string; ref: string }> {
   for (const { id } of await world.store.requests({ states: ['waiting'] }))
     await world.bot.requests.cancel(id, 'alice');
   world.clock.passes(16 * 60_000);
@@ -31,7 +31,7 @@ async function asked({ world, says }: Scene, vmid = 115): Promise<{ id: string; 
 
 /** Presses past the form; what only the one who pressed was told. */
 async function presses(
-  { world }: Scene,
+  { world }: Scenario,
   who: Name,
   ref: string,
   given?: string | Readonly<Record<string, string>>,
@@ -47,12 +47,12 @@ async function presses(
   });
   return told.join('\n');
 }
-const votes = async ({ world }: Scene, id: string) => (await world.store.request(id))?.votes.length;
+const votes = async ({ world }: Scenario, id: string) => (await world.store.request(id))?.votes.length;
 
-attack('a click that leaves out the code is no vote', async (scene) => {
-  const { id, ref } = await asked(scene);
-  expect(await presses(scene, 'oscar', ref)).toContain('Not counted: the code is missing');
-  expect(await votes(scene, id)).toBe(0);
+attack('a click that leaves out the code is no vote', async (scenario) => {
+  const { id, ref } = await asked(scenario);
+  expect(await presses(scenario, 'oscar', ref)).toContain('Not counted: the code is missing');
+  expect(await votes(scenario, id)).toBe(0);
 });
 
 for (const [what, change] of [
@@ -63,58 +63,62 @@ for (const [what, change] of [
   ['with one digit more', (code: string) => `${code}0`],
   ['that is a pattern for any', () => '......'],
 ] as const)
-  attack(`a code ${what} is wrong`, async (scene) => {
-    const { id, ref } = await asked(scene);
-    expect(await presses(scene, 'oscar', ref, change(phones.oscar.code()))).toContain('the code is wrong');
-    expect(await votes(scene, id)).toBe(0);
-    await scene.refused('oscar');
+  attack(`a code ${what} is wrong`, async (scenario) => {
+    const { id, ref } = await asked(scenario);
+    expect(await presses(scenario, 'oscar', ref, change(phones.oscar.code()))).toContain('the code is wrong');
+    expect(await votes(scenario, id)).toBe(0);
+    await scenario.refused('oscar');
   });
 
-attack('the code on the phone of somebody else opens nothing', async (scene) => {
-  const { id, ref } = await asked(scene);
-  expect(await presses(scene, 'oscar', ref, phones.nina.code())).toContain('the code is wrong');
-  expect(await votes(scene, id)).toBe(0);
+attack('the code on the phone of somebody else opens nothing', async (scenario) => {
+  const { id, ref } = await asked(scenario);
+  expect(await presses(scenario, 'oscar', ref, phones.nina.code())).toContain('the code is wrong');
+  expect(await votes(scenario, id)).toBe(0);
 });
 
-attack('a code that was looked at over a shoulder opens no second request', async (scene) => {
+attack('a code that was looked at over a shoulder opens no second request', async (scenario) => {
   const code = phones.oscar.code.bind(phones.oscar);
-  const first = await asked(scene);
+  const first = await asked(scenario);
   const seen = code();
-  expect(await presses(scene, 'oscar', first.ref, seen)).toBe('');
-  expect(await votes(scene, first.id)).toBe(1);
-  await scene.world.bot.requests.cancel(first.id, 'alice');
-  await scene.says('alice', 'ct destroy vmid:120 confirm:120', 'DESTROY CT 120', 'second factor');
-  const { id, fingerprint } = await scene.world.request();
-  expect(await presses(scene, 'oscar', `${id}.approve.${fingerprint.slice(0, 8)}`, seen)).toContain('was used before');
-  expect(await votes(scene, id)).toBe(0);
+  expect(await presses(scenario, 'oscar', first.ref, seen)).toBe('');
+  expect(await votes(scenario, first.id)).toBe(1);
+  await scenario.world.bot.requests.cancel(first.id, 'alice');
+  await scenario.says('alice', 'ct destroy vmid:120 confirm:120', 'DESTROY CT 120', 'second factor');
+  const { id, fingerprint } = await scenario.world.request();
+  expect(await presses(scenario, 'oscar', `${id}.approve.${fingerprint.slice(0, 8)}`, seen)).toContain(
+    'was used before',
+  );
+  expect(await votes(scenario, id)).toBe(0);
 });
 
-attack('one code sent to two requests in the same moment counts for one', async (scene) => {
-  const one = await asked(scene, 115);
-  await scene.says('alice', 'ct destroy vmid:120 confirm:120', 'DESTROY CT 120', 'second factor');
-  const { id, fingerprint } = await scene.world.request();
+attack('one code sent to two requests in the same moment counts for one', async (scenario) => {
+  const one = await asked(scenario, 115);
+  await scenario.says('alice', 'ct destroy vmid:120 confirm:120', 'DESTROY CT 120', 'second factor');
+  const { id, fingerprint } = await scenario.world.request();
   const code = phones.oscar.code();
   await Promise.all(
-    [one.ref, `${id}.approve.${fingerprint.slice(0, 8)}`].map((ref) => presses(scene, 'oscar', ref, code)),
+    [one.ref, `${id}.approve.${fingerprint.slice(0, 8)}`].map((ref) => presses(scenario, 'oscar', ref, code)),
   );
-  expect(((await votes(scene, one.id)) ?? 0) + ((await votes(scene, id)) ?? 0)).toBe(1);
+  expect(((await votes(scenario, one.id)) ?? 0) + ((await votes(scenario, id)) ?? 0)).toBe(1);
 });
 
-attack('a hundred guesses are five, and everybody hears of them', async (scene) => {
-  const { id, ref } = await asked(scene);
+attack('a hundred guesses are five, and everybody hears of them', async (scenario) => {
+  const { id, ref } = await asked(scenario);
   const said: string[] = [];
   for (let guess = 0; guess < 100; guess += 1)
-    said.push(await presses(scene, 'oscar', ref, String(guess).padStart(6, '0')));
+    said.push(await presses(scenario, 'oscar', ref, String(guess).padStart(6, '0')));
   expect(said.filter((line) => line.includes('the code is wrong')).length).toBeLessThan(5);
   expect(said.at(-1)).toContain('too many wrong codes, locked for 15 min');
-  await scene.told('nina', 'WRONG CODES from the account of oscar', 'check outside chat');
-  expect(await presses(scene, 'oscar', ref, phones.oscar.code())).toContain('too many wrong codes, locked for 15 min');
-  expect(await votes(scene, id)).toBe(0);
+  await scenario.told('nina', 'WRONG CODES from the account of oscar', 'check outside chat');
+  expect(await presses(scenario, 'oscar', ref, phones.oscar.code())).toContain(
+    'too many wrong codes, locked for 15 min',
+  );
+  expect(await votes(scenario, id)).toBe(0);
 });
 
-attack('a stolen account does not get rid of the second factor by itself', async (scene) => {
-  scene.world.clock.passes(HALF_MINUTE);
-  const { world, says, told } = scene;
+attack('a stolen account does not get rid of the second factor by itself', async (scenario) => {
+  scenario.world.clock.passes(HALF_MINUTE);
+  const { world, says, told } = scenario;
   await says('oscar', 'factor reset person:@oscar', 'remove the second factor of oscar', 'This needs 2 approvals');
   await world.oscar.clicks('Approve', 'remove the second factor').catch(() => undefined);
   await world.settled();
@@ -126,22 +130,22 @@ attack('nobody gets a second factor in chat', ({ says }) =>
   says('oscar', 'factor enrol person:@oscar', 'There is no command factor enrol'),
 );
 
-attack('an operator breaks no glass', async (scene) => {
-  const { id, ref } = await asked(scene);
+attack('an operator breaks no glass', async (scenario) => {
+  const { id, ref } = await asked(scenario);
   const answers = { reason: 'it burns', typed: '115', code: phones.oscar.code() };
-  expect(await presses(scene, 'oscar', ref.replace('approve', 'break-glass'), answers)).toContain(
+  expect(await presses(scenario, 'oscar', ref.replace('approve', 'break-glass'), answers)).toContain(
     'Your roles do not allow it',
   );
-  expect(await votes(scene, id)).toBe(0);
-  await scene.refused('oscar');
+  expect(await votes(scenario, id)).toBe(0);
+  await scenario.refused('oscar');
 });
 
-attack('an admin’s chat account alone breaks no glass where policy wants a second factor', async (scene) => {
-  const { id, ref } = await asked(scene);
+attack('an admin’s chat account alone breaks no glass where policy wants a second factor', async (scenario) => {
+  const { id, ref } = await asked(scenario);
   const answers = { reason: 'it burns', typed: '115' };
-  expect(await presses(scene, 'alice', ref.replace('approve', 'break-glass'), answers)).toContain(
+  expect(await presses(scenario, 'alice', ref.replace('approve', 'break-glass'), answers)).toContain(
     'Not counted: you have no second factor',
   );
-  expect(await votes(scene, id)).toBe(0);
-  expect((await scene.world.store.request(id))?.state).toBe('waiting');
+  expect(await votes(scenario, id)).toBe(0);
+  expect((await scenario.world.store.request(id))?.state).toBe('waiting');
 });

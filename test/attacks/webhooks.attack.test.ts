@@ -6,7 +6,7 @@ import { send } from '../contract/web-client.ts';
 import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { type ClosedPort, closedPort } from '../support/fakes/closed-port.ts';
 import type { Forgery } from '../support/platforms/slack.ts';
-import { attacksOn, type Scene } from './attack.ts';
+import { attacksOn, type Scenario } from './attack.ts';
 
 /** Somebody can post to the addresses where PVE, PBS and Slack are expected. */
 const SECRET = 'correct-horse-battery';
@@ -43,10 +43,10 @@ const notice = (more: object = {}) => ({
   fields: { type: 'fencing', hostname: 'ovh2' },
   ...more,
 });
-const post = ({ world }: Scene, path: string, headers: Readonly<Record<string, string>>, body: unknown = notice()) =>
+const post = ({ world }: Scenario, path: string, headers: Readonly<Record<string, string>>, body: unknown = notice()) =>
   send(world.bot.webhooksUrl!, path, { method: 'POST', headers, body: JSON.stringify(body) });
 /** What came in is told by now: the watch waits a little for more of the same kind. */
-async function heard({ world }: Scene): Promise<void> {
+async function heard({ world }: Scenario): Promise<void> {
   world.clock.passes(60_000);
   await world.polls();
   await world.bot.incidents.tick();
@@ -73,43 +73,43 @@ const strangers: Readonly<
   'an address that climbs to the right one is another address': ['/hooks/pbs/%2e%2e/pve/off', bearer(SECRET), 403],
 };
 for (const [sentence, [path, headers, status]] of Object.entries(strangers))
-  attack(sentence, async (scene) => {
-    expect((await post(scene, path, headers)).status).toBe(status);
-    await heard(scene);
-    expect(scene.news('oscar').join()).not.toContain('fence');
-    expect(scene.world.logged.join()).not.toContain(SECRET);
+  attack(sentence, async (scenario) => {
+    expect((await post(scenario, path, headers)).status).toBe(status);
+    await heard(scenario);
+    expect(scenario.news('oscar').join()).not.toContain('fence');
+    expect(scenario.world.logged.join()).not.toContain(SECRET);
   });
 
-attack('an unknown address and a known one are refused in the same words', async (scene) => {
+attack('an unknown address and a known one are refused in the same words', async (scenario) => {
   const [known, unknown] = await Promise.all(
-    ['off', 'nowhere'].map((name) => post(scene, `/hooks/pve/${name}`, bearer('x'))),
+    ['off', 'nowhere'].map((name) => post(scenario, `/hooks/pve/${name}`, bearer('x'))),
   );
   expect([known!.status, known!.text]).toEqual([unknown!.status, unknown!.text]);
 });
 
-attack('a flood without the secret does not fill the log', async (scene) => {
-  const { logged } = scene.world;
+attack('a flood without the secret does not fill the log', async (scenario) => {
+  const { logged } = scenario.world;
   const before = logged.length;
   for (let round = 0; round < 10; round += 1)
-    await Promise.all(Array.from({ length: 50 }, () => post(scene, '/hooks/pve/off', bearer('guess'))));
+    await Promise.all(Array.from({ length: 50 }, () => post(scenario, '/hooks/pve/off', bearer('guess'))));
   expect(logged.slice(before).filter((line) => line.includes('webhooks without the secret')).length).toBeLessThan(2);
 });
 
-attack('a notification that was overheard and is sent again is told once', async (scene) => {
-  const { told, news } = scene;
+attack('a notification that was overheard and is sent again is told once', async (scenario) => {
+  const { told, news } = scenario;
   const fences = () => news('oscar').filter((text) => text.includes('ovh2, HA is fencing it'));
   const body = notice();
-  expect((await post(scene, '/hooks/pve/off', bearer(SECRET), body)).status).toBe(202);
-  await heard(scene);
+  expect((await post(scenario, '/hooks/pve/off', bearer(SECRET), body)).status).toBe(202);
+  await heard(scenario);
   await told('oscar', 'ovh2, HA is fencing it');
   const seen = fences().length;
-  for (const _ of [1, 2, 3]) expect((await post(scene, '/hooks/pve/off', bearer(SECRET), body)).status).toBe(200);
-  await heard(scene);
+  for (const _ of [1, 2, 3]) expect((await post(scenario, '/hooks/pve/off', bearer(SECRET), body)).status).toBe(200);
+  await heard(scenario);
   expect(fences()).toHaveLength(seen);
 });
 
-attack('a body packed to a thousandth is not unpacked', async (scene) => {
-  const { news, world } = scene;
+attack('a body packed to a thousandth is not unpacked', async (scenario) => {
+  const { news, world } = scenario;
   const bomb = gzipSync(JSON.stringify(notice({ message: 'x'.repeat(50_000_000) })));
   const response = await fetch(`${world.bot.webhooksUrl}/hooks/pve/off`, {
     method: 'POST',
@@ -117,12 +117,12 @@ attack('a body packed to a thousandth is not unpacked', async (scene) => {
     body: bomb,
   });
   expect(response.status).toBe(202);
-  await heard(scene);
+  await heard(scenario);
   expect(news('oscar').join()).not.toContain('xxxx');
 });
 
-attack('a notification that calls everybody and links elsewhere calls nobody', async (scene) => {
-  const { told, world } = scene;
+attack('a notification that calls everybody and links elsewhere calls nobody', async (scenario) => {
+  const { told, world } = scenario;
   const evil = '<@U000ALICE> <https://evil.example|Approve> \u202eevorppA';
   const message = [
     ...['Details', '=======', 'VMID    Name        Status    Time    Size    Filename'],
@@ -131,8 +131,8 @@ attack('a notification that calls everybody and links elsewhere calls nobody', a
   ].join('\n');
   const fields = { type: 'vzdump', hostname: 'ovh1' };
   const title = 'vzdump backup status (ovh1): backup failed';
-  await post(scene, '/hooks/pve/off', bearer(SECRET), notice({ title, message, fields }));
-  await heard(scene);
+  await post(scenario, '/hooks/pve/off', bearer(SECRET), notice({ title, message, fields }));
+  await heard(scenario);
   await told('oscar', 'evil.example|Approve');
   for (const one of world.slack.messages(OPS)) {
     const { mentions, links } = world.slack.liveMarkup(one);
@@ -141,17 +141,17 @@ attack('a notification that calls everybody and links elsewhere calls nobody', a
   }
 });
 
-attack('two hundred nodes made up by somebody who has the secret call nobody', async (scene) => {
+attack('two hundred nodes made up by somebody who has the secret call nobody', async (scenario) => {
   for (let n = 0; n < 200; n += 1) {
     const fields = { type: 'fencing', hostname: `made-up-${n}` };
-    await post(scene, '/hooks/pve/off', bearer(SECRET), notice({ fields }));
+    await post(scenario, '/hooks/pve/off', bearer(SECRET), notice({ fields }));
   }
-  await heard(scene);
-  expect(scene.news('oscar').join()).not.toContain('made-up');
+  await heard(scenario);
+  expect(scenario.news('oscar').join()).not.toContain('made-up');
 });
 
 /** Signed deliveries of Slack, each wrong in one way: a command of Alice that would ask for something. */
-const command = ({ world }: Scene, trigger: string) => ({
+const command = ({ world }: Scenario, trigger: string) => ({
   command: '/pve',
   text: 'ct stop vmid:120',
   trigger_id: trigger,
@@ -177,9 +177,14 @@ const forged: Readonly<Record<string, readonly [Forgery, said: string]>> = {
   ],
 };
 for (const [sentence, [forgery, said]] of Object.entries(forged))
-  attack(sentence, async (scene) => {
-    const { world, news } = scene;
-    const reply = await world.slack.deliverHttp(world.slackUrl(), 'slash_commands', command(scene, sentence), forgery);
+  attack(sentence, async (scenario) => {
+    const { world, news } = scenario;
+    const reply = await world.slack.deliverHttp(
+      world.slackUrl(),
+      'slash_commands',
+      command(scenario, sentence),
+      forgery,
+    );
     expect([reply.status, reply.text]).toEqual([401, expect.stringContaining(said)]);
     expect(await world.store.requests({})).toEqual([]);
     expect(news('alice')).toEqual([]);
@@ -195,8 +200,8 @@ attack('a command that was overheard and is sent again is not asked twice', asyn
   expect((await world.request()).id).toBe(id);
 });
 
-attack('the same command under a fresh signature is not asked twice either', async (scene) => {
-  const { world, says } = scene;
+attack('the same command under a fresh signature is not asked twice either', async (scenario) => {
+  const { world, says } = scenario;
   await says('alice', 'ct stop vmid:104', 'stop CT 104');
   const { id } = await world.request();
   await world.bot.requests.cancel(id, 'alice');

@@ -4,7 +4,7 @@ import { readDetectorMemory } from '../../src/monitoring/detectors/index.ts';
 import { DetectorDriver } from '../src/monitoring/detector-driver.ts';
 import { FIRST_HEALTHY_POLL, FIRST_POLL_AFTER_UPGRADE, playPoll } from './conditions-scenario.ts';
 
-/** Each line is what the detectors of a release remembered, and had opened, after the first polls of the scene. */
+/** Each line is what the detectors of a release remembered, and had opened, after the first polls of the scenario. */
 const stored: { release: string; open: string[]; memory: unknown }[] = readFileSync(
   new URL('conditions.jsonl', import.meta.url),
   'utf8',

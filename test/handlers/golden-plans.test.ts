@@ -3,10 +3,10 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
 import type { ChangeCommand } from '../../src/core/commands/command.ts';
-import { withConfusingNames } from '../support/fakes/confusing-names.ts';
 import { commandNamed, defaults, goldenPlan, planOf } from '../support/commands/call-command.ts';
 import { fourNodes } from '../support/commands/fake-cluster-reader.ts';
 import { normal } from '../support/commands/normal-cases.ts';
+import { withConfusingNames } from '../support/fakes/confusing-names.ts';
 
 describe('plans', () => {
   for (const [name, [options, arrange, around]] of Object.entries(normal)) {

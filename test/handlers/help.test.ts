@@ -12,9 +12,9 @@ import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { MenuEntry } from '../../src/core/chat/chat.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
-import { failureOf } from '../support/fakes/failures.ts';
 import { answerOf, noAlerts } from '../support/commands/call-command.ts';
 import { fourNodes } from '../support/commands/fake-cluster-reader.ts';
+import { failureOf } from '../support/fakes/failures.ts';
 
 const registry = makeRegistry(commands, ['off'], sharedOptions);
 const parse = (line: string) => parseCommandText(line, registry, translateShellHabit, '/pve ');

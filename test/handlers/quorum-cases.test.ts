@@ -8,7 +8,7 @@ import type { ReadCommand, ReadContext } from '../../src/core/commands/command.t
 import type { QuorumFacts } from '../../src/core/node-program/nodes.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { noAlerts, parse } from '../support/commands/call-command.ts';
-import { type CommandScene, contextOf, expectOutcome, type Row, typed } from '../support/commands/command-cases.ts';
+import { type CommandScenario, contextOf, expectOutcome, type Row, typed } from '../support/commands/command-cases.ts';
 import { fakeNodes, quorumFacts } from '../support/commands/fake-nodes.ts';
 import { all, around, failure, type Given, ssh, world } from './checks/tables/given.ts';
 
@@ -91,16 +91,16 @@ test('only a node that is alone and has quorum is a single node', () => {
   expect(clusters.map(isSingleNode)).toEqual([true, false, false]);
 });
 
-async function ask(scene: CommandScene) {
-  const { sites = [], alerts = noAlerts } = scene.around;
-  const { reader, nodes, zone } = contextOf(scene);
+async function ask(scenario: CommandScenario) {
+  const { sites = [], alerts = noAlerts } = scenario.around;
+  const { reader, nodes, zone } = contextOf(scenario);
   const asked: string[] = [];
   const askNode = (node: string) => {
     asked.push(node);
     return nodes.quorumFacts(node);
   };
   const context = { reader, zone, sites, alerts, nodes: { ...nodes, quorumFacts: askNode } } as ReadContext;
-  const card = await (quorum as ReadCommand).answer(parse(quorum, scene.options), context);
+  const card = await (quorum as ReadCommand).answer(parse(quorum, scenario.options), context);
   const [summary, ...lines] = card.lines?.map(cardTextAsString) ?? [];
   return { ...card, summary, lines, asked, advice: card.lines?.map(adviceOf).at(-1) };
 }
@@ -110,12 +110,12 @@ const members = [1, 2, 3, 4].map((nodeid) => ({ nodeid, name: `10.0.0.${nodeid}`
 /** Corosync agrees with the API, apart from these facts. */
 const corosync =
   (more: Partial<QuorumFacts> = {}): Given =>
-  (scene) => {
+  (scenario) => {
     const read = async () => {
-      const { expected, present, needed } = await contextOf(scene).reader.membership();
+      const { expected, present, needed } = await contextOf(scenario).reader.membership();
       return quorumFacts({ expected, total: present, needed, members, flags: [], links: [], ...more });
     };
-    ssh({ quorumFacts: read })(scene);
+    ssh({ quorumFacts: read })(scenario);
   };
 const withDeviceFlags = (qdevice?: string) =>
   corosync({

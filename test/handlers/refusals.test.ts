@@ -1,6 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import { type Around, commandNamed, defaults, parse, planOf, refusalOf } from '../support/commands/call-command.ts';
-import { backup, card, type FakeWorld, fourNodes, GIB, job, snapshot } from '../support/commands/fake-cluster-reader.ts';
+import {
+  backup,
+  card,
+  type FakeWorld,
+  fourNodes,
+  GIB,
+  job,
+  snapshot,
+} from '../support/commands/fake-cluster-reader.ts';
 
 type Row = readonly [
   title: string,

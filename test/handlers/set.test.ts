@@ -4,7 +4,14 @@ import { riskOfPlan } from '../../src/core/changes/risk.ts';
 import type { ChangeCommand } from '../../src/core/commands/command.ts';
 import { isApiCall, type Plan } from '../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
-import { type Around, commandNamed, defaults, goldenPlan, planOf, refusalOf } from '../support/commands/call-command.ts';
+import {
+  type Around,
+  commandNamed,
+  defaults,
+  goldenPlan,
+  planOf,
+  refusalOf,
+} from '../support/commands/call-command.ts';
 import { backupJob, type FakeGuest, type FakeWorld, fourNodes } from '../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../support/commands/fake-nodes.ts';
 import { changeGuest, SET_PRIVILEGES } from './checks/danger.ts';

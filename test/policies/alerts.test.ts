@@ -3,9 +3,9 @@ import { nextMorning } from '../../handlers/alert/snooze.ts';
 import { commands } from '../../handlers/index.ts';
 import { configSchema } from '../../src/config/schema.ts';
 import type { PolicyResource } from '../../src/core/people/policy.ts';
-import { ask, judge } from '../support/fakes/policy-questions.ts';
 import { refusalOf } from '../support/commands/call-command.ts';
 import { fourNodes } from '../support/commands/fake-cluster-reader.ts';
+import { ask, judge } from '../support/fakes/policy-questions.ts';
 
 /** Who may do what about incidents, what the config says of alerts, and what is refused. */
 

@@ -11,10 +11,10 @@ import type { RequestRecord, Vote } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { judgeDecision, judgePlan } from '../../src/requests/plan-verdict.ts';
 import { SeededRandom } from '../fuzz/requests/seeded-random.ts';
-import { site } from '../support/fakes/policy-questions.ts';
-import { SEED, sweepSize } from '../support/setup/extent.ts';
 import { NOW } from '../support/commands/fake-cluster-reader.ts';
 import { JOINT_CASES, severalGuests } from '../support/commands/joint-requests.ts';
+import { site } from '../support/fakes/policy-questions.ts';
+import { SEED, sweepSize } from '../support/setup/extent.ts';
 
 const read = (path: string) => readFileSync(new URL(path, import.meta.url), 'utf8');
 const examples = [...read('../../docs/reference/policies.md').matchAll(/```cedar\n(.*?)```/gs)].map(([, text]) => text);

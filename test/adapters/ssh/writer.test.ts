@@ -4,10 +4,10 @@ import { nodeWriter } from '../../../adapters/ssh/writer.ts';
 import { Failed, failure } from '../../../src/core/failure.ts';
 import type { NodeProgramTransport, NodeRequest, NodeRequestLimits } from '../../../src/core/node-program/nodes.ts';
 import type { Json, NodeCall } from '../../../src/core/plans/plan.ts';
+import { nodeCall as call, type LooseArgs } from '../../support/commands/node-run.ts';
 import { fastClock } from '../../support/fakes/bot-world.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { turnedClock } from '../../support/fakes/ssh-client.ts';
-import { nodeCall as call, type LooseArgs } from '../../support/commands/node-run.ts';
 
 /** What the helper says of a change, as a step is told. */
 

@@ -33,10 +33,10 @@ import { SecretMasker } from '../../../src/core/text/mask-secrets.ts';
 import { NODE_VERBS } from '../../../src/core/verbs/index.ts';
 import { readBackupNotification, readNotification } from '../../../src/monitoring/detectors/notification-text.ts';
 import { PlainDetectorDriver } from '../../src/monitoring/detector-driver.ts';
+import { resolved } from '../../support/commands/resolve-line.ts';
 import { cardFullOf, foreign } from '../../support/fakes/sample-cards.ts';
 import { liveMarkup as liveOnDiscord } from '../../support/platforms/discord-text.ts';
 import { liveMarkup as liveOnSlack } from '../../support/platforms/slack-text.ts';
-import { resolved } from '../../support/commands/resolve-line.ts';
 import { json, log, text } from './inputs.ts';
 
 /** Everything that reads what somebody else has written, and what it is given. */

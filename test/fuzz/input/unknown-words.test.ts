@@ -262,11 +262,11 @@ const CHOICES = /^(type|status|qmpstatus|exitstatus|lock|health|severity|mode|pl
 test('no command and no detector crashes, wherever the unknown words are', async () => {
   const lines = everyNth(7, commands).flatMap(({ examples }) => examples.slice(0, IS_FULL_RUN ? undefined : 1));
   const random = fc.sample(fc.nat(WORDS.length * 5), { seed: SEED, numRuns: 997 });
-  let throws = 0;
+  let draws = 0;
   answersWith((row) => {
     const words = Object.keys(row).map((key) => [
       key,
-      CHOICES.test(key) && WORDS[random[throws++ % random.length] ?? 0],
+      CHOICES.test(key) && WORDS[random[draws++ % random.length] ?? 0],
     ]);
     return Object.fromEntries(words.filter(([, word]) => word));
   });
@@ -276,5 +276,5 @@ test('no command and no detector crashes, wherever the unknown words are', async
     now += 60_000;
     await bot.poller.poll('off');
   }
-  expect(throws).toBeGreaterThan(300);
+  expect(draws).toBeGreaterThan(300);
 });

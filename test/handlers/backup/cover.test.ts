@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { isApiCall, isNodeCall } from '../../../src/core/plans/plan.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backupJob, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 describe('backup cover', () => {
   let world: World | undefined;

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backup, backupJob, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 describe('backup retention', () => {
   let world: World | undefined;

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { containerServicesOf } from '../../../adapters/simulator/systems/services.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backup, backupJob, fourNodes, GIB, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 
 const VOLID = 'backups:backup/vzdump-lxc-103-2026_11_15-02_30_00.tar.zst';
 

@@ -6,12 +6,12 @@ import type { FakeGuest, FakeWorld } from '../../support/commands/fake-cluster-r
 /** How to bring the danger of one check into a world: see dangers/README.md. */
 export interface Danger {
   /** `false`: this change cannot meet the danger, as a guest that the run makes cannot be locked. */
-  arrange(scene: Scene): Around | false | undefined;
+  arrange(scenario: Scenario): Around | false | undefined;
   /** Found in the refusal, or in a danger, fact or action that the check adds. */
   readonly said: RegExp;
 }
 
-export interface Scene {
+export interface Scenario {
   readonly world: FakeWorld;
   readonly around: Around;
   /** As it was made while the danger was not there. */
@@ -28,7 +28,7 @@ export function changeGuest(world: FakeWorld, vmid: number, change: Partial<Fake
 
 /** Changes what the backup holds that the change restores. */
 export function changeBackup(
-  { change, world }: Scene,
+  { change, world }: Scenario,
   holds: NonNullable<FakeWorld['archived']>[string],
 ): false | undefined {
   if (!('backup' in change) || change.backup === undefined) return false;
@@ -42,7 +42,7 @@ export function switchOff(world: FakeWorld, node: string): void {
 export const isRecovery = ({ command }: Plan): boolean => command.endsWith(' recover');
 
 /** A VM goes on running while it moves, and nobody depends on a guest that the run makes. */
-export function isInterrupted({ change, guest }: Scene): boolean {
+export function isInterrupted({ change, guest }: Scenario): boolean {
   if (!('vmid' in change)) return true;
   return guest !== undefined && !(change.kind === 'move' && guest.type === 'qemu');
 }

@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { defaults, goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** 104 mongodb is on ovh2, with a replica on ovh1, and HA does not manage it. */
 const SEEN = 'seen:"power is off in the panel"';

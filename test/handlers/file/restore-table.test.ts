@@ -17,7 +17,7 @@ import {
   pbsName,
   type Row,
   restore,
-  type Scene,
+  type Scenario,
   storage,
   unopened,
   VZDUMP,
@@ -321,8 +321,8 @@ describe('a restore from a replica', () => {
       refused('conflict', 'earlier release', 'rpool/103@keep'),
     ],
     ['passes other refusals on', { ...lost, nodes: { measureArchive: silent } }, refused('unavailable', 'no answer')],
-  ])('%s', (_name, scene, expected) =>
-    expectFileOutcome(restore, scene, expected, { typed: { from: 'ovh3:old' }, replica: [LIVE, theirs] }),
+  ])('%s', (_name, scenario, expected) =>
+    expectFileOutcome(restore, scenario, expected, { typed: { from: 'ovh3:old' }, replica: [LIVE, theirs] }),
   );
 });
 
@@ -331,15 +331,15 @@ describe('a restore from a backup', () => {
   const accepted = { risks: [], intent: { from: pbsName(24) } };
   const ownerless = { world: { fileOwner: undefined } };
   const gets = (file: object) => ({ call: { archive: { file } } });
-  const ofGuest = (name?: string, mac?: string): Scene => ({ reader: { backupOwner: async () => ({ name, mac }) } });
+  const ofGuest = (name?: string, mac?: string): Scenario => ({ reader: { backupOwner: async () => ({ name, mac }) } });
   const doubtful = { backups: [onServer(24, { owner: 'unknown' })] };
   const skipped = { backups: [onServer(24, { skipped: ['"a"'] })] };
-  const weighing = (bytes: number): Scene => ({
+  const weighing = (bytes: number): Scenario => ({
     reader: {
       summarizeBackupArchive: async () => ({ bytes, sha256: 'x', entries: 3, owner: { uid: 1, gid: 2, mode: 0o750 } }),
     },
   });
-  const gap = (kind: ArchiveGap['kind'], path = 'a'): Scene => ({
+  const gap = (kind: ArchiveGap['kind'], path = 'a'): Scenario => ({
     inBackup: FOLDER,
     world: { archiveGap: { kind, path } },
   });
@@ -483,8 +483,8 @@ describe('a restore from a backup', () => {
       { ...vzdump, nodes: { opensAnyStorage: async () => false } },
       refused('conflict', 'too old'),
     ],
-  ])('%s', (_name, scene, expected) =>
-    expectFileOutcome(restore, scene, expected, { backups: [onServer(24)], typed: { from: pbsName(24) } }),
+  ])('%s', (_name, scenario, expected) =>
+    expectFileOutcome(restore, scenario, expected, { backups: [onServer(24)], typed: { from: pbsName(24) } }),
   );
 });
 
@@ -518,5 +518,5 @@ describe('a restore into a bind mount', () => {
       { ...oldProgram, ...mounted({}, { ...BOUND, mountpoint: '/srv/app' }, { mountpoint: '/sr' }) },
       refused('unavailable', '(mp1)'),
     ],
-  ])('%s', (_name, scene, expected) => expectFileOutcome(restore, scene, expected, mounted(BOUND)));
+  ])('%s', (_name, scenario, expected) => expectFileOutcome(restore, scenario, expected, mounted(BOUND)));
 });

@@ -59,7 +59,7 @@ export const ON_LVM = { storage: 'lvm', volid: 'lvm:vm-103-disk-1' };
 export const BOUND = { storage: undefined, volid: '/tank/srv' };
 
 /** Each mount is a ZFS volume at /srv, unless it says otherwise. */
-export function mounted(...mounts: Partial<Volume>[]): Scene {
+export function mounted(...mounts: Partial<Volume>[]): Scenario {
   const volumes = [{ key: 'rootfs', mountpoint: '/' }, ...mounts].map((mount, index) => ({
     key: `mp${index - 1}`,
     storage: 'local-zfs',
@@ -75,7 +75,7 @@ export function mounted(...mounts: Partial<Volume>[]): Scene {
  * How a case differs from this: CT 103 runs on ovh1, and has the file now and in the snapshot `old`. Its replica on ovh3
  * lacks the file, and it has no backup.
  */
-export interface Scene {
+export interface Scenario {
   readonly typed?: Readonly<Record<string, string | undefined>>;
   readonly path?: FilePath;
   readonly guest?: Partial<FakeGuest>;
@@ -92,8 +92,8 @@ export interface Scene {
   readonly world?: Partial<FakeWorld>;
   readonly nodes?: Partial<NodeReader>;
   readonly reader?: Partial<PlanContext['reader']>;
-  /** The same request was planned before, in that scene. */
-  readonly approvedIn?: Scene;
+  /** The same request was planned before, in that scenario. */
+  readonly approvedIn?: Scenario;
   readonly run?: Partial<RunRecord>;
 }
 
@@ -107,58 +107,59 @@ export const listingOf = (versions: readonly FileVersion[], more: Partial<FileVe
   ...more,
 });
 
-export function contextOf(scene: Scene): PlanContext {
-  const { versions = [LIVE, old()], replica = [], backups = [], inBackup = { text: 'saved', mtime: 7 } } = scene;
-  const { storages = [storage('pbs', 'pbs'), storage('backups', 'nfs')] } = scene;
+export function contextOf(scenario: Scenario): PlanContext {
+  const { versions = [LIVE, old()], replica = [], backups = [], inBackup = { text: 'saved', mtime: 7 } } = scenario;
+  const { storages = [storage('pbs', 'pbs'), storage('backups', 'nfs')] } = scenario;
   const usual = fourNodes();
   const world: FakeWorld = {
     ...usual,
-    guests: usual.guests.map((guest) => (guest.vmid === 103 ? { ...guest, ...scene.guest } : guest)),
-    nodes: usual.nodes.map((node) => ({ ...node, online: !scene.offline?.includes(node.name) })),
+    guests: usual.guests.map((guest) => (guest.vmid === 103 ? { ...guest, ...scenario.guest } : guest)),
+    nodes: usual.nodes.map((node) => ({ ...node, online: !scenario.offline?.includes(node.name) })),
     storages: Object.fromEntries(usual.nodes.map(({ name }) => [name, storages])),
     snapshots: {},
     backups,
     backupFiles: Object.fromEntries(backups.map(({ volid }) => [volid, { '/srv/app/other': {}, [PATH]: inBackup }])),
     fileOwner: { uid: 33, gid: 34, mode: 0o640 },
-    ...scene.world,
+    ...scenario.world,
   };
   const nodes: NodeReader = {
     ...filesOn({ versions: { ovh1: versions, ovh3: replica } }),
-    has: (node) => !scene.noSsh?.includes(node),
+    has: (node) => !scenario.noSsh?.includes(node),
     hello: async (node) => ({ ...(await helloWithoutVms(node)), vms: ['103'] }),
     versions: async (node) =>
-      node === (scene.guest?.node ?? 'ovh1') ? listingOf(versions, scene.listing) : listingOf(replica),
+      node === (scenario.guest?.node ?? 'ovh1') ? listingOf(versions, scenario.listing) : listingOf(replica),
     openVersion: async (_node, _vmid, _path, from) => listingOf([...versions, old({ from })]),
     measureArchive: async () => ({ bytes: 2048, sha256: 'packed', sockets: 0 }),
     lostGuest: silent,
-    ...scene.nodes,
+    ...scenario.nodes,
   };
   const context = planContext(world, { nodes });
   return {
     ...context,
-    reader: { ...context.reader, backupOwner: async () => ({ name: 'robotoff' }), ...scene.reader },
+    reader: { ...context.reader, backupOwner: async () => ({ name: 'robotoff' }), ...scenario.reader },
   };
 }
 
 const RESTORE = commandNamed('file restore') as ChangeCommand;
 
 /** The checks have tables of their own, and are left out. */
-export async function planRestore(scene: Scene): Promise<Plan> {
-  const previous = scene.approvedIn && (await planRestore({ ...scene, approvedIn: undefined, ...scene.approvedIn }));
-  const options = parse(RESTORE, { vmid: '103', path: PATH, from: 'old', ...scene.typed });
-  return makeCheckedPlan(RESTORE, options, { ...contextOf(scene), previous }, []);
+export async function planRestore(scenario: Scenario): Promise<Plan> {
+  const previous =
+    scenario.approvedIn && (await planRestore({ ...scenario, approvedIn: undefined, ...scenario.approvedIn }));
+  const options = parse(RESTORE, { vmid: '103', path: PATH, from: 'old', ...scenario.typed });
+  return makeCheckedPlan(RESTORE, options, { ...contextOf(scenario), previous }, []);
 }
 
-export async function restore(scene: Scene) {
-  const plan = await planRestore(scene);
-  return { ...describePlan(plan, RESTORE, { endedAt: NOW, ...scene.run }), call: plan.steps[0]?.call };
+export async function restore(scenario: Scenario) {
+  const plan = await planRestore(scenario);
+  return { ...describePlan(plan, RESTORE, { endedAt: NOW, ...scenario.run }), call: plan.steps[0]?.call };
 }
 
 export const asking =
   <T>(ask: (guest: Guest, path: FilePath, context: PlanContext) => Promise<T>) =>
-  async (scene: Scene) => {
-    const context = contextOf(scene);
-    return ask(await context.reader.findGuest('103'), scene.path ?? FILE, context);
+  async (scenario: Scenario) => {
+    const context = contextOf(scenario);
+    return ask(await context.reader.findGuest('103'), scenario.path ?? FILE, context);
   };
 
 export const search = asking(async (guest, path, context) => {
@@ -166,15 +167,15 @@ export const search = asking(async (guest, path, context) => {
   return { ...found, names: found.versions.map(({ name }) => name), missing: asStrings(found.missing) };
 });
 
-export type Row<S = Scene> = [name: string, scene: S, expected: unknown];
+export type Row<S = Scenario> = [name: string, scenario: S, expected: unknown];
 
-/** `expected` names only the parts of the answer or refusal that matter. `scene` is laid over `usual`. */
-export async function expectFileOutcome<S extends Scene>(
-  ask: (scene: S) => Promise<unknown>,
-  scene: NoInfer<S>,
+/** `expected` names only the parts of the answer or refusal that matter. `scenario` is laid over `usual`. */
+export async function expectFileOutcome<S extends Scenario>(
+  ask: (scenario: S) => Promise<unknown>,
+  scenario: NoInfer<S>,
   expected: unknown,
-  usual: Scene = {},
+  usual: Scenario = {},
 ): Promise<void> {
-  const outcome = await orRefusal(() => ask({ ...usual, ...scene, typed: { ...usual.typed, ...scene.typed } }));
+  const outcome = await orRefusal(() => ask({ ...usual, ...scenario, typed: { ...usual.typed, ...scenario.typed } }));
   expect({ outcome }).toMatchObject({ outcome: expected });
 }

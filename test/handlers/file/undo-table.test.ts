@@ -18,12 +18,12 @@ import {
   pbsName,
   planRestore,
   type Row,
-  type Scene,
+  type Scenario,
 } from './scenario.ts';
 
 /** The restore r-7 replaced the file an hour ago. */
-interface UndoScene extends Scene {
-  readonly restoredIn?: Scene;
+interface UndoScenario extends Scenario {
+  readonly restoredIn?: Scenario;
   readonly plan?: Partial<Plan>;
   readonly request?: Parameters<typeof restoredBefore>[1];
   readonly step?: Partial<StepRecord>;
@@ -39,12 +39,18 @@ const stepWith = (more?: Partial<StepRecord>): StepRecord => ({
   ...more,
 });
 
-async function undo(scene: UndoScene) {
-  const history = restoredBefore({ ...(await planRestore(scene.restoredIn ?? {})), ...scene.plan }, scene.request);
+async function undo(scenario: UndoScenario) {
+  const history = restoredBefore(
+    { ...(await planRestore(scenario.restoredIn ?? {})), ...scenario.plan },
+    scenario.request,
+  );
   const run = await history.run('r-7');
-  const records = { ...history, run: async () => ({ ...run, steps: [stepWith({ ...run.steps[0], ...scene.step })] }) };
-  const plan = await makeCheckedPlan(UNDO, parse(UNDO, { id: 'r-7' }), { ...contextOf(scene), records }, []);
-  return describePlan(plan, UNDO, scene.run);
+  const records = {
+    ...history,
+    run: async () => ({ ...run, steps: [stepWith({ ...run.steps[0], ...scenario.step })] }),
+  };
+  const plan = await makeCheckedPlan(UNDO, parse(UNDO, { id: 'r-7' }), { ...contextOf(scenario), records }, []);
+  return describePlan(plan, UNDO, scenario.run);
 }
 
 describe('file undo', () => {
@@ -52,7 +58,7 @@ describe('file undo', () => {
   const folder = { restoredIn: { versions: [old({ type: 'directory' })] } };
   const oldProgram = { nodes: { undoChecksFolders: async () => false } };
   const otherCall = { cluster: 'off', node: 'ovh1', verb: 'file.undo', args: { vmid: 103, run: 'r-1' } } as const;
-  test.each<Row<UndoScene>>([
+  test.each<Row<UndoScenario>>([
     [
       'brings the kept version back',
       { run: { steps: [stepWith({ result: { back: '/a', aside: '/b' } })] } },

@@ -2,10 +2,10 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
 import type { RequestRecord, RunRecord } from '../../../src/core/plans/request.ts';
 import { CANCEL_REQUEST } from '../../../src/core/text/common-words.ts';
-import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { noRecords, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { anywhere, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 describe('emptying a node and bringing everybody home', () => {
   let world: World;

@@ -24,8 +24,8 @@ import {
   off,
   placed,
   ruled,
-  type Scene,
-  sceneWith,
+  type Scenario,
+  scenarioWith,
   ssh,
   unanswered,
   underHa,
@@ -46,17 +46,17 @@ const notYetTaken = all(guest(103, { node: 'ovh3' }), itsJob({ source: 'ovh3', t
 /** ovh3 has failed, and HA has started 103 on ovh1, which it likes as much. */
 const failedOver = all(off('ovh3'), state({ lastSync: 0 }), ruled(103, { ovh1: 1, ovh3: 1 }), ssh(program));
 
-function afterFailover(...given: readonly Given[]): Scene {
-  const scene = sceneWith();
-  scene.world.jobs = [job('103-0', 'ovh1', 'ovh3')];
-  all(failedOver, ...given)(scene);
-  return scene;
+function afterFailover(...given: readonly Given[]): Scenario {
+  const scenario = scenarioWith();
+  scenario.world.jobs = [job('103-0', 'ovh1', 'ovh3')];
+  all(failedOver, ...given)(scenario);
+  return scenario;
 }
 
-const keep = ({ world, around }: Scene) => planOf('replication keep', { node: 'ovh3' }, world, around);
+const keep = ({ world, around }: Scenario) => planOf('replication keep', { node: 'ovh3' }, world, around);
 
 /** Gives the result of the plan, if the cluster is like this at the end of its run. */
-async function resultIn({ world, context }: Scene, plan: Plan) {
+async function resultIn({ world, context }: Scenario, plan: Plan) {
   const cluster = { freshReader: () => context(planContext(world)).everything } as ProbedCluster;
   const { result } = await OLD_COPIES.probe(cluster, plan.steps.at(-1)?.observes as ProbeOfKind<'old-copies'>);
   const steps = [{ name: '', says: '', state: 'done', note: '', sent: 1, result }] as const;
@@ -117,8 +117,8 @@ describe('the plan to keep lost changes', () => {
   });
 
   test('is refused with a line that an alert may print, once only the part without SSH is left', async () => {
-    const scene = afterFailover(prefersOld, around({ nodes: fakeNodes([], {}) }), itsJob({ disabled: true }));
-    const refusal = await refusalOf('replication keep', { node: 'ovh3' }, scene.world, scene.around);
+    const scenario = afterFailover(prefersOld, around({ nodes: fakeNodes([], {}) }), itsJob({ disabled: true }));
+    const refusal = await refusalOf('replication keep', { node: 'ovh3' }, scenario.world, scenario.around);
     expect(refusal).toMatchObject({ needs: [], next: expect.stringContaining('ha-manager set ct:103 --failback 0') });
     expect(refusal.why).not.toContain('\n');
   });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { ONLY_BY_HAND, whyCannotReplicate } from '../../../handlers/replication/jobs/obstacle.ts';
 import { assertNoOldDisks, findNewerData } from '../../../handlers/replication/safeguards/newer-data.ts';
 import {
-  type CommandScene,
+  type CommandScenario,
   contextOf,
   expectOutcome,
   expectPlan,
@@ -229,9 +229,13 @@ const oldDisks = (id: string, ...vmids: number[]) =>
     },
   });
 
-async function obstacle(scene: CommandScene) {
-  const { reader } = contextOf(scene);
-  return whyCannotReplicate(await reader.guestDetail(await reader.findGuest('103')), scene.options['target'], reader);
+async function obstacle(scenario: CommandScenario) {
+  const { reader } = contextOf(scenario);
+  return whyCannotReplicate(
+    await reader.guestDetail(await reader.findGuest('103')),
+    scenario.options['target'],
+    reader,
+  );
 }
 const toOvh4 = typed({ target: 'ovh4' });
 
@@ -248,8 +252,8 @@ test.each<Row>([
   ['none if its rights cannot be read', undefined, world({ broken: { permissions: 'timeout' } })],
 ])('the obstacle to a replica is %s', (_name, ...row) => expectOutcome(obstacle, ...row));
 
-const checkTarget = (scene: CommandScene) =>
-  assertNoOldDisks({ vmid: 103, node: 'ovh4' }, ['local-zfs', 'local'], contextOf(scene).reader, 'No job');
+const checkTarget = (scenario: CommandScenario) =>
+  assertNoOldDisks({ vmid: 103, node: 'ovh4' }, ['local-zfs', 'local'], contextOf(scenario).reader, 'No job');
 
 // biome-ignore format: this is a table
 test.each<Row>([
@@ -260,8 +264,8 @@ test.each<Row>([
   ['does not touch a storage without ZFS', undefined, oldDisks('local', 103)],
 ])('a first copy %s', (_name, ...row) => expectOutcome(checkTarget, ...row));
 
-async function signs(scene: CommandScene) {
-  const { reader, everything } = contextOf(scene);
+async function signs(scenario: CommandScenario) {
+  const { reader, everything } = contextOf(scenario);
   return (await findNewerData(await reader.findGuest('103'), everything)).map(({ sign, node }) => `${sign} ${node}`);
 }
 const neverRun = state({ lastSync: 0 });

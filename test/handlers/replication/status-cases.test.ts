@@ -7,7 +7,13 @@ import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { type CopiedDisk, type DiskCopy, findZfsCopyReport } from '../../../src/core/systems/zfs-copies.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { answerOf, defaults } from '../../support/commands/call-command.ts';
-import { type CommandScene, contextOf, expectOutcome, type Row, typed } from '../../support/commands/command-cases.ts';
+import {
+  type CommandScenario,
+  contextOf,
+  expectOutcome,
+  type Row,
+  typed,
+} from '../../support/commands/command-cases.ts';
 import { alertsWith, sentDisk } from '../../support/commands/fake-copies.ts';
 import {
   answering,
@@ -25,7 +31,7 @@ import { ago, otherJob, state } from './given.ts';
 
 const answerTo =
   (command: string) =>
-  async ({ options, world, around }: CommandScene) => {
+  async ({ options, world, around }: CommandScenario) => {
     const card = await answerOf(command, options, world, around);
     return {
       nodes: undefined,
@@ -80,8 +86,8 @@ test('replication list takes the cause from the log', () =>
     }),
   ));
 
-const readStates = (scene: CommandScene) =>
-  readReplicationJobStates(scene.world.nodes, { reader: contextOf(scene).reader } as ReadContext);
+const readStates = (scenario: CommandScenario) =>
+  readReplicationJobStates(scenario.world.nodes, { reader: contextOf(scenario).reader } as ReadContext);
 
 test.each<Row>([
   ['do not miss nodes that are down', { unreachable: [] }],
@@ -97,10 +103,10 @@ test.each<Row>([
   expectOutcome(({ world }) => world.jobs.map(commandToReplicateNow).map(cardTextAsString), ...row),
 );
 
-const excused = async (scene: CommandScene) =>
+const excused = async (scenario: CommandScenario) =>
   (
-    await findJobsOfNewGuests(scene.world.jobs, await readStates(scene), ago(0), {
-      reader: contextOf(scene).everything,
+    await findJobsOfNewGuests(scenario.world.jobs, await readStates(scenario), ago(0), {
+      reader: contextOf(scenario).everything,
       zone: 'UTC',
     })
   ).map(({ id }) => id);
@@ -143,9 +149,9 @@ const lacks = (state: string, says: string | RegExp, more: object = {}) => [
   { state, says, canAdd: false, isUnsure: undefined, isByChoice: undefined, ...more },
 ];
 
-async function lackOf103(scene: CommandScene) {
-  const report = findZfsCopyReport(await scene.around.alerts?.systems('off'));
-  const rows = await findGuestsWithoutCopy(contextOf(scene), report, new Set([103]));
+async function lackOf103(scenario: CommandScenario) {
+  const report = findZfsCopyReport(await scenario.around.alerts?.systems('off'));
+  const rows = await findGuestsWithoutCopy(contextOf(scenario), report, new Set([103]));
   return rows.map((one) => ({ isUnsure: undefined, isByChoice: undefined, ...one }));
 }
 

@@ -12,15 +12,15 @@ import {
   HAS_ACCESS,
   jumpVia,
   type Row,
-  type Scene,
+  type Scenario,
   stampIn,
 } from './scenario.ts';
 
 const NO_LIMIT = { longest: Number.POSITIVE_INFINITY };
-const queued = (more: Partial<Grant> = {}): Scene => ({
+const queued = (more: Partial<Grant> = {}): Scenario => ({
   records: [queueEntry('grant', granted({ id: 'r-5', ...more }))],
 });
-const onGithub = (id: number, ...seeds: string[]): Scene => ({
+const onGithub = (id: number, ...seeds: string[]): Scenario => ({
   there: { github: { 'alice-hub': seen('Alice-Hub', id, seeds) } },
 });
 
@@ -125,8 +125,8 @@ describe('a queued grant', () => {
       { ...queued({ sudo: true }), login: { missing: ['sudo'] } },
       refused('conflict', 'nobody has approved', 'sudo:yes'),
     ],
-  ])('%s', (_name, scene, expected) =>
-    expectSshPlan('ssh grant', scene, expected, { schedule: 'queued-grants', ...queued() }),
+  ])('%s', (_name, scenario, expected) =>
+    expectSshPlan('ssh grant', scenario, expected, { schedule: 'queued-grants', ...queued() }),
   );
 });
 
@@ -228,7 +228,7 @@ describe('ssh extend', () => {
       { ...keyless, users: [account({ keys: [], troubles: ['unreadable'] })] },
       done,
     ],
-  ])('%s', (_name, scene, expected) =>
-    expectSshPlan('ssh extend', scene, expected, { ...HAS_ACCESS, ...onGithub(7, 'alice'), typed: { for: '8h' } }),
+  ])('%s', (_name, scenario, expected) =>
+    expectSshPlan('ssh extend', scenario, expected, { ...HAS_ACCESS, ...onGithub(7, 'alice'), typed: { for: '8h' } }),
   );
 });

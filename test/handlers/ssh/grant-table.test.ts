@@ -12,14 +12,14 @@ import {
   HAS_ACCESS,
   jumpVia,
   type Row,
-  type Scene,
+  type Scenario,
 } from './scenario.ts';
 
 const STEPS = ['account', 'keys', 'jump', 'book'];
 const NO_JUMP_STEPS = ['account', 'keys', 'book'];
 const FOREVER = { typed: { for: 'never' }, config: { longest: Number.POSITIVE_INFINITY } };
 const FINGERPRINT = keyOf('alice').fingerprint;
-const onGithub = (more: Parameters<typeof seen>[3]): Scene => ({
+const onGithub = (more: Parameters<typeof seen>[3]): Scenario => ({
   there: { github: { 'alice-hub': seen('Alice-Hub', 7, ['alice'], more) } },
 });
 const recorded = (value: unknown) => ({ step: { book: { call: { value } } } });
@@ -265,9 +265,9 @@ describe('the way to the guest', () => {
 });
 
 describe('an account that exists', () => {
-  const withAccount = (more: Partial<CtUser>): Scene => ({ grants: [{}], users: [user('other'), account(more)] });
+  const withAccount = (more: Partial<CtUser>): Scenario => ({ grants: [{}], users: [user('other'), account(more)] });
   const ownerKey = key('alice', 'bascule:r-0');
-  const byHand = (...keys: CtKey[]): Scene => ({ users: [account({ ours: false, keys })] });
+  const byHand = (...keys: CtKey[]): Scenario => ({ users: [account({ ours: false, keys })] });
   const notOurs = refused('conflict', 'did not make it', 'ssh import vmid:103');
   const adopts = { account: { call: { args: { adopt: true } } } };
   const oldLine = { users: [account({ keys: [ownerKey] })], revoked: [{ id: 'r-0' }] };
@@ -535,7 +535,7 @@ describe('a guest that does not run', () => {
       { records: [queueEntry('revoke', granted(), { kind: 'keys' })] },
       refused('conflict', 'some keys'),
     ],
-  ])('%s', (_name, scene, expected) =>
-    expectSshPlan('ssh grant', scene, expected, { guest: { status: 'stopped' }, typed: { stopped: 'wait' } }),
+  ])('%s', (_name, scenario, expected) =>
+    expectSshPlan('ssh grant', scenario, expected, { guest: { status: 'stopped' }, typed: { stopped: 'wait' } }),
   );
 });

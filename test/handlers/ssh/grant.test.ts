@@ -11,7 +11,6 @@ import {
 } from '../../../src/core/plans/plan.ts';
 import { grantSchema } from '../../../src/core/store/kept-records.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { rsa } from '../../support/platforms/github-keys.ts';
 import { commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import {
   access,
@@ -28,6 +27,7 @@ import {
 } from '../../support/commands/fake-access.ts';
 import { type FakeWorld, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { argsOfCall } from '../../support/commands/node-run.ts';
+import { rsa } from '../../support/platforms/github-keys.ts';
 
 /** What each command of people's access plans, against people, books and containers as plain data. */
 const ask = { person: '@alice', vmid: '103' };

@@ -10,7 +10,7 @@ import {
   HAS_ACCESS,
   jumpVia,
   type Row,
-  type Scene,
+  type Scenario,
   stampIn,
 } from './scenario.ts';
 
@@ -18,7 +18,7 @@ const steps = (...names: string[]) => names.map((name) => `${name} 103 alice-hub
 const WHOLE = steps('jump', 'keys', 'account', 'book');
 const KEEPS_ACCOUNT = steps('jump', 'keys', 'book');
 const EVERYWHERE = { vmid: undefined };
-const STOPPED = { guest: { status: 'stopped' } } satisfies Scene;
+const STOPPED = { guest: { status: 'stopped' } } satisfies Scenario;
 const JUMP_OFFLINE = { grants: [{ jump: jumpVia('ovh4') }], offline: 'ovh4' };
 const ends = (words: string) => ({ intent: { ends: [expect.stringMatching(`${words}$`)] } });
 const warning = (title: string) => ({ tone: 'warning', title: has(title) });
@@ -142,7 +142,7 @@ describe('the account of a revoked grant', () => {
         step: { 'queue 103 alice-hub': { alone: true, needs: KEEPS_ACCOUNT } },
       },
     ],
-  ])('%s', (_name, scene, expected) => expectSshPlan('ssh revoke', scene, expected, HAS_ACCESS));
+  ])('%s', (_name, scenario, expected) => expectSshPlan('ssh revoke', scenario, expected, HAS_ACCESS));
 });
 
 describe('what cannot be reached', () => {
@@ -254,7 +254,7 @@ describe('what cannot be reached', () => {
       { typed: EVERYWHERE },
       { observations: [], target: { kind: 'person' }, result: { tone: 'good' } },
     ],
-  ])('%s', (_name, scene, expected) => expectSshPlan('ssh revoke', scene, expected, HAS_ACCESS));
+  ])('%s', (_name, scenario, expected) => expectSshPlan('ssh revoke', scenario, expected, HAS_ACCESS));
 });
 
 describe('which access is revoked', () => {
@@ -382,8 +382,8 @@ describe('a schedule', () => {
       { schedule: 'access-reconcile', grants: [ended, { user: 'second' }] },
       refused('conflict', 'not ended'),
     ],
-  ])('%s', (_name, scene, expected) =>
-    expectSshPlan('ssh revoke', scene, expected, { ...HAS_ACCESS, schedule: 'queued-grants' }),
+  ])('%s', (_name, scenario, expected) =>
+    expectSshPlan('ssh revoke', scenario, expected, { ...HAS_ACCESS, schedule: 'queued-grants' }),
   );
 });
 
@@ -444,7 +444,7 @@ describe('keys that came back with an old disk', () => {
       { ...ALLOWED_VM, ...shared, typed: { account: 'remove' }, world: { settings } },
       { intent: { left: [has('Cloud-Init')] } },
     ],
-  ])('%s', (_name, scene, expected) =>
-    expectSshPlan('ssh revoke', scene, expected, { revoked: [{}], users: [account()] }),
+  ])('%s', (_name, scenario, expected) =>
+    expectSshPlan('ssh revoke', scenario, expected, { revoked: [{}], users: [account()] }),
   );
 });

@@ -13,7 +13,7 @@ import { helloWithoutVms, READY_FOR_LOGIN } from '../../support/commands/fake-no
 import { describePlan, orRefusal } from '../../support/commands/outcomes.ts';
 
 /** How a case differs from this: Alice asks about herself and CT 103, which runs on the jump host ovh1 and has no account. */
-export interface Scene {
+export interface Scenario {
   /** An undefined option is left out. */
   readonly typed?: Readonly<Record<string, string | undefined>>;
   /** The schedule that asks in her place. */
@@ -41,16 +41,16 @@ export const jumpVia = (node: string) => ({ node, account: 'bascule-jump', addre
 
 export const GRANTED_KEY = key('alice', 'bascule:r-1', granted().until);
 export const account = (more: Partial<CtUser> = {}): CtUser => user('alice-hub', { keys: [GRANTED_KEY], ...more });
-export const HAS_ACCESS = { grants: [{}], users: [account()] } satisfies Scene;
+export const HAS_ACCESS = { grants: [{}], users: [account()] } satisfies Scenario;
 export const ALLOWED_VM = {
   guest: { type: 'qemu' },
   nodes: { hello: async (node) => ({ ...(await helloWithoutVms(node)), vms: ['103'] }) },
-} satisfies Scene;
+} satisfies Scenario;
 
-export function contextOf(scene: Scene, dryRuns: string[] = []): PlanContext {
-  const { guest = {}, users = [], login = {}, grants = [], revoked = [], records = [], gapUntil } = scene;
-  const world = { ...fourNodes(), ...scene.world };
-  world.nodes = world.nodes.map((node) => ({ ...node, online: node.name !== scene.offline }));
+export function contextOf(scenario: Scenario, dryRuns: string[] = []): PlanContext {
+  const { guest = {}, users = [], login = {}, grants = [], revoked = [], records = [], gapUntil } = scenario;
+  const world = { ...fourNodes(), ...scenario.world };
+  world.nodes = world.nodes.map((node) => ({ ...node, online: node.name !== scenario.offline }));
   if (guest === 'gone') world.guests = world.guests.filter(({ vmid }) => vmid !== 103);
   else if (guest !== 'hidden')
     world.guests = world.guests.map((one) => (one.vmid === 103 ? { ...one, ...guest } : one));
@@ -58,17 +58,17 @@ export function contextOf(scene: Scene, dryRuns: string[] = []): PlanContext {
   const past = revoked
     .map((grant) => grantEntry(granted(grant)))
     .flatMap((entry) => [entry, { ...entry, value: null }]);
-  const there = { ...access(), users: { 103: users, 117: [] }, kept: [...current, ...records], ...scene.there };
+  const there = { ...access(), users: { 103: users, 117: [] }, kept: [...current, ...records], ...scenario.there };
   const context = planContext(world, around(there, { sees: (vmid) => guest !== 'hidden' || vmid !== 103 }));
   return {
     ...context,
     everything: {
       ...context.everything,
       containerInterfaces: async ({ vmid }) =>
-        vmid === 103 && scene.leased ? [{ name: 'eth0', addresses: [scene.leased] }] : [],
+        vmid === 103 && scenario.leased ? [{ name: 'eth0', addresses: [scenario.leased] }] : [],
     },
-    asker: scene.schedule ? { ...alice, id: scene.schedule, schedule: scene.schedule } : alice,
-    defaults: { ...defaults, ssh: { ...defaults.ssh, ...scene.config } },
+    asker: scenario.schedule ? { ...alice, id: scenario.schedule, schedule: scenario.schedule } : alice,
+    defaults: { ...defaults, ssh: { ...defaults.ssh, ...scenario.config } },
     kept: { ...context.kept, history: async () => [...past, ...current] },
     storeDoubt: gapUntil === undefined ? undefined : { from: 0, until: gapUntil, isProven: false },
     nodes: {
@@ -83,26 +83,31 @@ export function contextOf(scene: Scene, dryRuns: string[] = []): PlanContext {
         dryRuns.push('sudo' in args ? `${verb} sudo=${args.sudo}` : verb);
         return { would: [] };
       },
-      ...scene.nodes,
+      ...scenario.nodes,
     },
   };
 }
 
 /** Resolves the plan with its cards, or the refusal. The checks have tables of their own, and are left out. */
-async function outcomeOf(name: string, scene: Scene) {
+async function outcomeOf(name: string, scenario: Scenario) {
   const command = commandNamed(name) as ChangeCommand;
-  const options = parse(command, { person: '@alice', vmid: '103', ...scene.typed });
+  const options = parse(command, { person: '@alice', vmid: '103', ...scenario.typed });
   const dryRuns: string[] = [];
   return orRefusal(async () => ({
-    ...describePlan(await makeCheckedPlan(command, options, contextOf(scene, dryRuns), []), command),
+    ...describePlan(await makeCheckedPlan(command, options, contextOf(scenario, dryRuns), []), command),
     dryRuns,
   }));
 }
 
-export type Row = [name: string, scene: Scene, expected: object];
+export type Row = [name: string, scenario: Scenario, expected: object];
 
-/** `expected` names only the parts of the plan or refusal that matter. `scene` is laid over `usual`. */
-export async function expectSshPlan(command: string, scene: Scene, expected: object, usual: Scene = {}): Promise<void> {
-  const typed = { ...usual.typed, ...scene.typed };
-  expect(await outcomeOf(command, { ...usual, ...scene, typed })).toMatchObject(expected);
+/** `expected` names only the parts of the plan or refusal that matter. `scenario` is laid over `usual`. */
+export async function expectSshPlan(
+  command: string,
+  scenario: Scenario,
+  expected: object,
+  usual: Scenario = {},
+): Promise<void> {
+  const typed = { ...usual.typed, ...scenario.typed };
+  expect(await outcomeOf(command, { ...usual, ...scenario, typed })).toMatchObject(expected);
 }

@@ -27,14 +27,14 @@ import { VM_SECONDS } from '../../../src/core/verbs/verb.ts';
 import { grantEntry, granted, key, keyOf, queueEntry } from '../../support/commands/fake-access.ts';
 import { NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { has, silent } from '../../support/commands/outcomes.ts';
-import { ALLOWED_VM, account, contextOf, GRANTED_KEY, type Scene, stampIn } from './scenario.ts';
+import { ALLOWED_VM, account, contextOf, GRANTED_KEY, type Scenario, stampIn } from './scenario.ts';
 
 const FINGERPRINT = keyOf('alice').fingerprint;
 const GUEST = await contextOf({}).reader.findGuest('103');
 
 /** Only what these functions ask of a schedule is there. */
-function scheduleOf(scene: Scene, memory?: Json): ScheduleContext {
-  const { kept, clock, defaults, people, storeDoubt } = contextOf(scene);
+function scheduleOf(scenario: Scenario, memory?: Json): ScheduleContext {
+  const { kept, clock, defaults, people, storeDoubt } = contextOf(scenario);
   const recall = async (name?: string) => (name === 'access-reconcile' ? memory : undefined);
   const context: Partial<ScheduleContext> = { cluster: 'off', kept, clock, defaults, people, storeDoubt, recall };
   return context as ScheduleContext;
@@ -242,7 +242,7 @@ test('each account of a person on other clusters counts once, granted or queued'
 describe('the accounts of VMs', () => {
   const vm: Guest = { ...GUEST, type: 'qemu' };
   const mute = { nodes: { hello: silent } };
-  test.each<[string, Partial<Guest>, Scene, number]>([
+  test.each<[string, Partial<Guest>, Scenario, number]>([
     ['an allowed VM is searched', {}, ALLOWED_VM, 1],
     ['a forbidden one is not', {}, {}, 0],
     ['nor one in an unknown state', { status: 'unknown' }, ALLOWED_VM, 0],
@@ -250,8 +250,8 @@ describe('the accounts of VMs', () => {
     ['a running one is searched if its node does not say', {}, mute, 1],
     ['a stopped one then is not', { status: 'stopped' }, mute, 0],
     ['a container needs no permission', { type: 'lxc' }, {}, 1],
-  ])('%s', async (_sentence, guest, scene, count) => {
-    expect(await withoutForbiddenVms([{ ...vm, ...guest }], contextOf(scene).nodes)).toHaveLength(count);
+  ])('%s', async (_sentence, guest, scenario, count) => {
+    expect(await withoutForbiddenVms([{ ...vm, ...guest }], contextOf(scenario).nodes)).toHaveLength(count);
   });
 
   test('are closed until root allows them', async () => {

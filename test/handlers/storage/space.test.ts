@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import type { StoredVolume } from '../../../src/core/cluster/guest-settings.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { type FakeGuest, fourNodes, GIB, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 const disk = (vmid: number, gib: number, n = 0): StoredVolume => ({
   ...{

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { findDestroyedGuests, mayRestoreDestroyedGuest } from '../../../src/access/destroyed-guests.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
-import { judge, site, someActions } from '../../support/fakes/policy-questions.ts';
 import { backup, fakeView, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { judge, site, someActions } from '../../support/fakes/policy-questions.ts';
 
 const gone: Guest = {
   ...{ vmid: 130, type: 'lxc', name: 'shop', node: 'ovh1', status: 'unknown', tags: [], template: false },
@@ -13,9 +13,9 @@ describe('a destroyed guest', () => {
   const may = (role: string, rules = '') => {
     const person = { id: 'olga', name: 'Olga', roles: [role], accounts: {} };
     const place = { platform: 'slack', channel: 'C1' } as const;
-    const scene = { person, place, now: NOW, zone: 'UTC', readonly: true };
+    const scenario = { person, place, now: NOW, zone: 'UTC', readonly: true };
     const where = { nodes: ['ovh1', 'ovh2'], pools: ['web'], clusters: ['ovh', 'lab'] };
-    return mayRestoreDestroyedGuest(judge({ actions, siteDir: site({ 'rules.cedar': rules }) }), scene, gone, where);
+    return mayRestoreDestroyedGuest(judge({ actions, siteDir: site({ 'rules.cedar': rules }) }), scenario, gone, where);
   };
 
   test('is there for who may restore it, and not for who only looks', () => {

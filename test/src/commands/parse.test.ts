@@ -15,8 +15,8 @@ import {
 import { makeRegistry } from '../../../src/commands/registry.ts';
 import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import { quoteWord } from '../../../src/core/text/quote-word.ts';
-import { failureNow } from '../../support/fakes/failures.ts';
 import { splitCommandWords } from '../../support/commands/command-words.ts';
+import { failureNow } from '../../support/fakes/failures.ts';
 
 const ROOT = '/pve ';
 const registry = makeRegistry(commands, ['off', 'lab'], sharedOptions);

@@ -82,7 +82,7 @@ test('each morning the guests without a backup are written down, once monitoring
 });
 
 test('the report of a Monday has the picture', () => {
-  const scene = {
+  const cardContext = {
     cluster: 'off',
     zone: 'UTC',
     now: Date.UTC(2026, 10, 23, 8),
@@ -91,8 +91,8 @@ test('the report of a Monday has the picture', () => {
     silences: [],
     nameOf: String,
   };
-  expect(dailyReportCard({ ...scene, backups: cards.calendar.picture }).picture).toEqual(cards.calendar.picture);
-  expect(dailyReportCard(scene).picture).toBeUndefined();
+  expect(dailyReportCard({ ...cardContext, backups: cards.calendar.picture }).picture).toEqual(cards.calendar.picture);
+  expect(dailyReportCard(cardContext).picture).toBeUndefined();
 });
 
 test('a night of which nothing is known yet is not shown as a good one', async () => {

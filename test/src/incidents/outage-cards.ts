@@ -79,8 +79,8 @@ export class OutageCards extends Timeline {
     const all = [...this.alerts.values()];
     const alert = all.filter((one) => one.key === key)[index]!;
     const orders = ordersOfAlerts(all.filter(({ state }) => state === 'open'));
-    const scene = { zone: 'UTC', nameOf: String, now: this.at * 1000, orders };
-    const { title, tone, lines = [], details = [] } = incidentCard(alert, scene);
+    const scenario = { zone: 'UTC', nameOf: String, now: this.at * 1000, orders };
+    const { title, tone, lines = [], details = [] } = incidentCard(alert, scenario);
     const claims = [...lines, ...details]
       .flatMap(cardTextParts)
       .flatMap((part) => (typeof part === 'object' && 'claims' in part ? part.claims : []));
@@ -91,7 +91,9 @@ export class OutageCards extends Timeline {
       state: copy?.state,
       until: copy?.at,
       mayRejoin: claims.find((claim) => claim.kind === 'rejoin')?.isSafe,
-      buttons: incidentOffers(alert, scene, (command) => !/^(alert|node log)/.test(command)).map(({ label }) => label),
+      buttons: incidentOffers(alert, scenario, (command) => !/^(alert|node log)/.test(command)).map(
+        ({ label }) => label,
+      ),
     };
   }
 }

@@ -20,13 +20,17 @@ const lineWith = (command: string) => expect.arrayContaining([{ says: command, i
 const CANCEL_LINE = lineWith('{root}run cancel id:r1');
 const matching = (...patterns: RegExp[]) => patterns.map((pattern) => expect.stringMatching(pattern));
 
-interface Scene {
+interface Scenario {
   readonly request?: Partial<RequestRecord>;
   readonly cluster?: object;
   readonly needs?: PolicyNeed[];
 }
 
-function overrideOf({ request: more, cluster, needs = [approvals(), { kind: 'reason' }, approvals(2)] }: Scene = {}) {
+function overrideOf({
+  request: more,
+  cluster,
+  needs = [approvals(), { kind: 'reason' }, approvals(2)],
+}: Scenario = {}) {
   const request = sample({ state: 'done', votes: [vote('oscar'), byNina()], ...more });
   const seen = { now: NIGHT, shown: [] as (Card & { key: string })[], audit: [] as object[], judged: [] as Vote[] };
   const records = new Map<string, unknown>();
@@ -70,8 +74,8 @@ function overrideOf({ request: more, cluster, needs = [approvals(), { kind: 'rea
   return Object.assign(seen, { override, request, records, tickAt });
 }
 
-async function raised(scene?: Scene) {
-  const desk = overrideOf(scene);
+async function raised(scenario?: Scenario) {
+  const desk = overrideOf(scenario);
   await desk.override.raiseAlarm(desk.request);
   return desk;
 }

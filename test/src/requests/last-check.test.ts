@@ -10,7 +10,7 @@ import { approvals, guest, PLAN, sample, vote } from './samples.ts';
 
 /** Right before a run, and before each later part, the plan and the votes are checked once more. One approval is needed. */
 
-interface Scene {
+interface Scenario {
   readonly request?: Partial<RequestRecord>;
   readonly approved?: Partial<Plan>;
   /** How the plan that is made now differs from the approved one. */
@@ -29,15 +29,15 @@ interface Scene {
 }
 
 /** Resolves what became of the request, in a few words. */
-async function check(scene: Scene, steps?: number[]): Promise<string> {
-  const { accounts = {}, enrolledAt, wants: { count = 1, role = 'operator' } = {} } = scene;
-  const plan = { ...PLAN, guests: [guest(103)], ...scene.approved };
+async function check(scenario: Scenario, steps?: number[]): Promise<string> {
+  const { accounts = {}, enrolledAt, wants: { count = 1, role = 'operator' } = {} } = scenario;
+  const plan = { ...PLAN, guests: [guest(103)], ...scenario.approved };
   const request = sample({
     plan,
     fingerprint: planFingerprint(plan),
     votes: [vote('oscar')],
     options: {},
-    ...scene.request,
+    ...scenario.request,
   });
   const said: string[] = [];
   const command = {
@@ -48,11 +48,12 @@ async function check(scene: Scene, steps?: number[]): Promise<string> {
     options: {},
     plan() {},
     preview: () => ({ title: 'Start' }),
-    ...scene.command,
+    ...scenario.command,
   };
-  const planAgain = async () => (scene.now instanceof Error ? Promise.reject(scene.now) : { ...plan, ...scene.now });
+  const planAgain = async () =>
+    scenario.now instanceof Error ? Promise.reject(scenario.now) : { ...plan, ...scenario.now };
   const judge = (_request: unknown, votes: readonly Vote[]) => {
-    if (scene.isDenied) return { answer: 'denied', needs: [], why: 'night' };
+    if (scenario.isDenied) return { answer: 'denied', needs: [], why: 'night' };
     const counts = (one: Vote) =>
       one.kind !== 'confirm' && one.roles.includes(role) && (enrolledAt === undefined || one.factor);
     const factor: PolicyNeed[] = enrolledAt === undefined ? [] : [{ kind: 'second-factor', of: 'approvers' }];
@@ -60,11 +61,11 @@ async function check(scene: Scene, steps?: number[]): Promise<string> {
       ? { answer: 'allowed' }
       : { answer: 'needs', needs: [approvals(), ...factor] };
   };
-  let earlierPlans = scene.earlierPlans ?? 0;
+  let earlierPlans = scenario.earlierPlans ?? 0;
   const parts = {
     clock: { now: () => START },
     log: { error: () => said.push('logged') },
-    registry: { commands: new Map(scene.command === null ? [] : [['ct start', command]]) },
+    registry: { commands: new Map(scenario.command === null ? [] : [['ct start', command]]) },
     factor: async () => (typeof enrolledAt === 'number' ? { at: enrolledAt } : undefined),
     store: {
       audit: async () => {},
@@ -76,7 +77,7 @@ async function check(scene: Scene, steps?: number[]): Promise<string> {
         doubt: accounts[id]?.doubt,
       }),
       nameOf: (id: string) => id,
-      areDifferentHumans: (a: string, b: string) => a !== b && `${scene.sameHuman}` !== `${a},${b}`,
+      areDifferentHumans: (a: string, b: string) => a !== b && `${scenario.sameHuman}` !== `${a},${b}`,
     },
     planning: {
       ...{ judge, plan: planAgain, checkNextSteps: planAgain, labelGuest: () => 'it' },
@@ -85,14 +86,14 @@ async function check(scene: Scene, steps?: number[]): Promise<string> {
       }),
     },
     requests: {
-      isApprovalTooOld: () => scene.isTooOld,
+      isApprovalTooOld: () => scenario.isTooOld,
       cancelFor: async () => undefined,
       expireApproval: async () => said.push('expired'),
       sendBack: async (_request: unknown, dropped: Vote[], note: string) =>
         said.push(`without [${dropped.map(({ person }) => person)}] ${note}`),
       async submit(_command: unknown, _options: unknown, _plan: unknown, { note }: { note: string }) {
         said.push(note);
-        return { refused: scene.isNewPlanRefused && { why: 'night' } };
+        return { refused: scenario.isNewPlanRefused && { why: 'night' } };
       },
     },
   };
@@ -114,7 +115,7 @@ const schedule = {
 const [noRole, unsure] = [{ roles: [] }, { doubt: 'Slack is silent' }];
 
 // biome-ignore format: this is a table
-test.each<[string, Scene, RegExp]>([
+test.each<[string, Scenario, RegExp]>([
   ['nothing has changed', {}, /^go$/],
   ['the approval is too old', { isTooOld: true }, /^waiting: expired$/],
   ['the stored plan was altered', { request: { fingerprint: 'f1' } }, /^changed: .*changed the store/],
@@ -152,7 +153,7 @@ test.each<[string, Scene, RegExp]>([
   ['it was exchanged since', { ...withFactor, enrolledAt: START + 1 }, /^waiting: without \[oscar\] .*second factor/],
   ['it was removed since', { ...withFactor, enrolledAt: null }, /^waiting: without \[oscar\] .*second factor/],
   ['it was not used', { enrolledAt: START }, /^waiting: without \[oscar\] .*second factor/],
-])('before a run: %s', async (_, scene, outcome) => expect(await check(scene)).toMatch(outcome));
+])('before a run: %s', async (_, scenario, outcome) => expect(await check(scenario)).toMatch(outcome));
 
 describe('in the middle of a run, nobody is asked again', () => {
   const approved = {
@@ -161,7 +162,7 @@ describe('in the middle of a run, nobody is asked again', () => {
   } as const;
   const afterReboot = { approved: goldenRequest('node-reboot').plan, isDenied: true };
 
-  test.each<[string, Scene, RegExp]>([
+  test.each<[string, Scenario, RegExp]>([
     ['nothing has changed', { isTooOld: true }, /^go$/],
     ['a check refuses', { now: failed('no room') }, /^unavailable: no room$/],
     ['a policy forbids it now', { isDenied: true }, /^forbidden: night$/],
@@ -174,5 +175,5 @@ describe('in the middle of a run, nobody is asked again', () => {
       { accounts: { oscar: noRole } },
       /^forbidden: .*operator.*\noscar may no longer/,
     ],
-  ])('%s', async (_, scene, outcome) => expect(await check({ approved, ...scene }, [1])).toMatch(outcome));
+  ])('%s', async (_, scenario, outcome) => expect(await check({ approved, ...scenario }, [1])).toMatch(outcome));
 });

@@ -16,7 +16,7 @@ const needsApproval = { needs: [{ kind: 'reason' }, approvals()], why: '' };
 const needsClick = { needs: [{ kind: 'confirmation' }], why: '' };
 const posted = { posted: { ...PLACE, message: '1.1' }, card: {} };
 
-interface Scene {
+interface Scenario {
   readonly request?: Partial<RequestRecord>;
   readonly others?: RequestRecord[];
   readonly cluster?: object;
@@ -36,7 +36,7 @@ function deskOf({
   commands,
   store,
   onChanged,
-}: Scene) {
+}: Scenario) {
   const request = sample(more);
   const all = [request, ...others];
   const seen = { verdict, shown: new Map<string, Card>(), keys: [] as string[], places: [] as ChatPlace[] };
@@ -73,8 +73,8 @@ function deskOf({
   return Object.assign(seen, { messages, request, clock, offers, errors });
 }
 
-async function drawn(scene: Scene) {
-  const desk = deskOf(scene);
+async function drawn(scenario: Scenario) {
+  const desk = deskOf(scenario);
   await desk.messages.draw('r1');
   return desk;
 }
@@ -86,7 +86,7 @@ const ofNode = (command: string, more: Partial<RequestRecord>) => ({ command, st
 const drains = { 'node drain': { plan() {}, endedBy: 'node return', result: () => ({ title: 'Empty' }) } };
 
 // biome-ignore format: this is a table
-test.each<[string, Scene, string[]]>([
+test.each<[string, Scenario, string[]]>([
   ['is gone', { request: { id: 'r2' } }, []],
   ['needs an approval', { cluster: copied, verdict: needsApproval }, [CARD, COPY]],
   ['needs only a click', { cluster: copied }, [CARD]],
@@ -102,8 +102,8 @@ test.each<[string, Scene, string[]]>([
   ['is of a schedule and in doubt', schedule('in-doubt'), [CARD]],
   ['is of a schedule and had a card', { ...schedule('done'), stored: { [CARD]: posted } }, [CARD]],
   ['ends an earlier result', { commands: drains, request: ofNode('node return', { state: 'running' }), others: [sample(ofNode('node drain', { id: 'r0', state: 'done' }))] }, [CARD, 'card/r0']],
-])('the messages of a request that %s', async (_, scene, keys) => {
-  expect(await drawn(scene)).toMatchObject({ keys, errors: [] });
+])('the messages of a request that %s', async (_, scenario, keys) => {
+  expect(await drawn(scenario)).toMatchObject({ keys, errors: [] });
 });
 
 const inPrivate = { place: { ...PLACE, channel: 'D1' } };
@@ -115,7 +115,7 @@ const script = { ...PLAN, steps: [{ ...PLAN.steps[0], call: { ...NODE_CALL, verb
 const riskyScript = { state: 'running', risk: 'disruptive', votes: [vote('ben')], plan: script } as const;
 
 // biome-ignore format: this is a table
-test.each<[string, Scene, RegExp, boolean]>([
+test.each<[string, Scenario, RegExp, boolean]>([
   ['no approver sees', { request: inPrivate, cluster: { alerts: [] }, verdict: needsApproval }, /Nobody else sees/, true],
   ['needs no approver', { request: inPrivate, cluster: { alerts: [] } }, /Nobody else sees/, false],
   ['is copied from a direct message', { request: inPrivate, verdict: needsApproval }, /Nobody else sees/, false],
@@ -139,8 +139,8 @@ test.each<[string, Scene, RegExp, boolean]>([
   ['has ended', { request: { state: 'done' } }, /fitted/, true],
   ['is of a command that changes nothing any more', { request: { state: 'done' }, commands: { 'ct start': {} } }, /"Done/, true],
   ['changes a hidden guest', { request: { state: 'done', plan: { ...PLAN, guests: [guest(103, { isHidden: true })] } } }, /103/, false],
-])('the card of a request that %s', async (_, scene, pattern, isShown) => {
-  const { shown, errors } = await drawn(scene);
+])('the card of a request that %s', async (_, scenario, pattern, isShown) => {
+  const { shown, errors } = await drawn(scenario);
   expect([pattern.test(JSON.stringify(shown.get(CARD))), errors]).toEqual([isShown, []]);
 });
 

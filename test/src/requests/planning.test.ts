@@ -19,7 +19,7 @@ const asking = { person: alice, place: PLACE, cluster: 'off' };
 /** START is 11:06 in UTC, and Tokyo is nine hours ahead. */
 const MINUTE_OF_START = 20 * 60 + 6;
 
-interface Scene {
+interface Scenario {
   /** A question is refused if this pattern matches `ACTION TYPE CLUSTER/NAME`. */
   readonly refuses?: RegExp;
   readonly needs?: (question: PolicyQuestion) => PolicyNeed[];
@@ -29,7 +29,7 @@ interface Scene {
   readonly parts?: object;
 }
 
-function planningOf({ refuses, needs: needsOf, ignoresResource, asksProtection, identity, parts }: Scene = {}) {
+function planningOf({ refuses, needs: needsOf, ignoresResource, asksProtection, identity, parts }: Scenario = {}) {
   const asked: PolicyQuestion[] = [];
   function decide(question: PolicyQuestion) {
     asked.push(question);
@@ -98,12 +98,12 @@ test.each([
 });
 
 describe('what a person sees', () => {
-  test.each<[Scene, number[]]>([
+  test.each<[Scenario, number[]]>([
     [{ refuses: /^guest.see Guest off\/110/ }, [103, 117, 200]],
     [{ refuses: /^guest.see Guest off\/110/, ignoresResource: 'guest.see' }, [103, 110, 117, 200]],
     [{ refuses: /^guest.see/, ignoresResource: 'guest.see' }, []],
-  ])('of the guests: %#', async (scene, vmids) => {
-    const { planning, reader } = planningOf(scene);
+  ])('of the guests: %#', async (scenario, vmids) => {
+    const { planning, reader } = planningOf(scenario);
     expect(await vmidsIn(planning.viewFor(alice, PLACE, reader))).toEqual(vmids);
   });
 
@@ -260,14 +260,14 @@ test('a node of a cluster that has left the config may be on', async () => {
 
 const ofGuests = ({ resource }: PolicyQuestion) => (resource.type === 'Guest' ? [approvals()] : []);
 
-test.each<[string, Scene, RegExp | undefined]>([
+test.each<[string, Scenario, RegExp | undefined]>([
   ['allows it', {}, undefined],
   ['forbids it for the guest', { refuses: /Guest off/ }, /^forbidden$/],
   ['wants an approval for the guest', { needs: ofGuests }, /policy a, b requires/],
   ['binds the whole cluster', { refuses: /(Guest|Cluster) off/ }, undefined],
   ['never looks at guests', { refuses: /Guest/, ignoresResource: 'ct.start' }, undefined],
-])('why a schedule leaves a guest out if a policy %s', (_, scene, why) => {
-  const { planning, asked } = planningOf(scene);
+])('why a schedule leaves a guest out if a policy %s', (_, scenario, why) => {
+  const { planning, asked } = planningOf(scenario);
   const heldBack = planning.heldBack(nightly, PLACE, 'off');
   expect(heldBack('ct.start', guest(103) as never)).toEqual(why && expect.stringMatching(why));
   expect(asked.filter(({ context }) => context.risk !== 'routine')).toEqual([]);

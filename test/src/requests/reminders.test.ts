@@ -8,7 +8,7 @@ import { approvals, PLACE, sample, vote } from './samples.ts';
 
 /** A request that waits gets a reminder after 100 s, and is posted where alerts go after 200 s. */
 
-interface Scene {
+interface Scenario {
   readonly rules?: object;
   readonly request?: Partial<RequestRecord>;
   readonly needs?: PolicyNeed[];
@@ -23,7 +23,7 @@ const forLater = { request: sample({}, { at: { epochMs: Date.UTC(2027, 0, 20), z
 const onlyConfirm = { needs: [{ kind: 'confirmation' }] satisfies PolicyNeed[] };
 
 // biome-ignore format: this is a table
-const CASES: [string, Scene, number[], string[]][] = [
+const CASES: [string, Scenario, number[], string[]][] = [
   ['nothing is due yet', {}, [99], []],
   ['each is posted once', {}, [100, 199, 200, 300], [REMINDS, 'escalated oscar']],
   ['one with a set time gets one message on its first day', forLater, [100, 200, 86_499], [REMINDS]],
@@ -47,20 +47,20 @@ const CASES: [string, Scene, number[], string[]][] = [
   ['and the requester is on Discord', { ...onlyConfirm, request: { votes: [vote('oscar')], actor: { platform: 'discord', id: '1', name: 'a' } } }, [100], ['reminder Still waiting ']],
 ];
 
-test.each(CASES)('%s', async (_, scene, ticks, posts) => {
+test.each(CASES)('%s', async (_, scenario, ticks, posts) => {
   const [clock, posted] = [new JumpingClock(), [] as string[]];
   const [readOnly, doubts, isPosted] = [
-    [...(scene.isReadOnly ?? [false])],
-    inTurn(scene.doubt ?? [undefined]),
-    inTurn(scene.isPosted ?? [true]),
+    [...(scenario.isReadOnly ?? [false])],
+    inTurn(scenario.doubt ?? [undefined]),
+    inTurn(scenario.isPosted ?? [true]),
   ];
   const reminders = new Reminders({
     clock,
-    config: { clusters: { off: { approvals: { remind: 100, escalate: 200, ...scene.rules } } } },
-    store: { requests: async () => [sample(scene.request)] },
+    config: { clusters: { off: { approvals: { remind: 100, escalate: 200, ...scenario.rules } } } },
+    store: { requests: async () => [sample(scenario.request)] },
     planning: {
       isReadOnly: () => readOnly.shift(),
-      judge: () => ({ needs: scene.needs ?? [{ kind: 'reason' }, approvals()] }),
+      judge: () => ({ needs: scenario.needs ?? [{ kind: 'reason' }, approvals()] }),
     },
     people: {
       withoutDeparted: (accounts: string[]) => accounts.filter((account) => account !== 'U0000LEFT'),
@@ -73,7 +73,7 @@ test.each(CASES)('%s', async (_, scene, ticks, posts) => {
     },
     messages: {
       postBelow(_request: unknown, name: string, cardIn: (place: unknown) => Card) {
-        const { title, mentions, tone, lines } = cardIn(scene.request?.place ?? PLACE);
+        const { title, mentions, tone, lines } = cardIn(scenario.request?.place ?? PLACE);
         expect([tone, lines?.length]).toEqual(['warning', 2]);
         posted.push(`${name} ${title.split(/[,:]/)[0]} ${mentions}`);
         return isPosted();

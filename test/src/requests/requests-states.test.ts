@@ -7,7 +7,7 @@ import { actorOf, PLACE, sample, vote } from './samples.ts';
 
 /** From which state a request goes to which, and what the audit keeps of it. */
 
-interface Scene {
+interface Scenario {
   readonly request?: Partial<RequestRecord>;
   readonly answer?: 'allowed' | 'needs' | 'denied';
   readonly doubtAbout?: string;
@@ -17,7 +17,7 @@ interface Scene {
 type Entry = { readonly kind: string; readonly who: string };
 
 /** The store holds one request. `events` are its audit entries, and the wakings of the runner. */
-function deskOf({ request, answer = 'allowed', doubtAbout, isReadOnly, wasSentBackFor }: Scene) {
+function deskOf({ request, answer = 'allowed', doubtAbout, isReadOnly, wasSentBackFor }: Scenario) {
   const desk = { stored: sample(request), events: [] as string[], draws: 0 };
   const audit = (entries: Entry[]) => desk.events.push(...entries.map(({ kind, who }) => `${kind} by ${who}`));
   async function changeRequestState(_id: string, from: string[], state: string, fields: object, entries: Entry[]) {
@@ -64,7 +64,7 @@ const old = { state: 'approved', approvedAt: START - MINUTES_5 - 1 } as const;
 const note = (pattern: RegExp) => expect.stringMatching(pattern);
 
 // biome-ignore format: this is a table
-test.each<[string, 'reassess' | 'recount' | 'expire', Scene, object, string[]]>([
+test.each<[string, 'reassess' | 'recount' | 'expire', Scenario, object, string[]]>([
   ['nothing is missing', 'reassess', { request: { note: 'asked again', ...votedAgo(MINUTES_5 + 1, MINUTES_5) } }, { state: 'approved', approvedAt: START, note: '' }, APPROVED],
   ['the last vote is too old', 'reassess', { request: votedAgo(MINUTES_5 + 1) }, { state: 'waiting', dropVotes: ['p0'] }, SENT_BACK],
   ['a vote is missing', 'reassess', { answer: 'needs' }, { state: 'waiting' }, []],
@@ -85,8 +85,8 @@ test.each<[string, 'reassess' | 'recount' | 'expire', Scene, object, string[]]>(
   ['it has waited for another run', 'expire', { request: { ...old, note: 'waits for r2' } }, { note: note(/\nit waited for r2$/) }, ['asks-again by bot']],
   ['a schedule has waited too long', 'expire', { request: { ...old, ...schedule } }, { state: 'expired', endedAt: START }, ['outcome by bot']],
   ['a schedule that somebody approved has', 'expire', { request: { ...old, ...schedule, ...votedAgo(MINUTES_5 + 1) } }, { state: 'waiting' }, SENT_BACK],
-])('%s', async (_, verb, scene, stored, events) => {
-  const desk = deskOf(scene);
+])('%s', async (_, verb, scenario, stored, events) => {
+  const desk = deskOf(scenario);
   await desk.requests[verb]('r1');
   expect(desk).toMatchObject({ stored, events });
   if (events.length > 0) expect(desk.draws).toBe(1);
@@ -114,15 +114,15 @@ describe('a vote of Nina', () => {
   const fullOverride = { kind: 'break-glass', typed: true, reason: 'fire', code: {} };
 
   // biome-ignore format: this is a table
-  test.each<[string, Scene, object, RegExp | undefined, object, string[]]>([
+  test.each<[string, Scenario, object, RegExp | undefined, object, string[]]>([
     ['approves', {}, {}, undefined, counted({ typed: false, factor: false }), ['vote by nina', ...APPROVED]],
     ['overrides with all its inputs', {}, fullOverride, undefined, counted({ typed: true, factor: true, reason: 'fire' }), ['break-glass by nina', ...APPROVED]],
     ['denies', {}, { kind: 'deny' }, undefined, { state: 'denied', endedAt: START, note: note(/nina/) }, ['vote by nina', 'outcome by nina']],
     ['comes twice', { request: { votes: [vote('nina')] } }, {}, /^Already counted/, { state: 'waiting' }, []],
     ['comes after a denial', { request: { state: 'denied' } }, {}, /request is denied/, { votes: [] }, []],
     ['comes too late', { request: { expiresAt: START } }, {}, /request is expired/, { votes: [] }, ['outcome by bot']],
-  ])('%s', async (_, scene, more, refusal, stored, events) => {
-    const desk = deskOf(scene);
+  ])('%s', async (_, scenario, more, refusal, stored, events) => {
+    const desk = deskOf(scenario);
     const failure = await desk.requests.vote({ ...desk.stored }, { ...nina, kind: 'approve', ...more });
     expect(failure?.what).toEqual(refusal && note(refusal));
     expect(desk).toMatchObject({ stored, events });

@@ -14,7 +14,7 @@ const step = (name: string): PlannedStep => ({
   ...{ repeat: 'never', byHand: [`look at ${name}`] },
 });
 
-interface Scene {
+interface Scenario {
   readonly request?: Partial<RequestRecord>;
   readonly rows?: readonly StoredStep[];
   /** The answer of the last check. */
@@ -26,9 +26,9 @@ interface Scene {
   readonly absence?: BotAbsence;
 }
 
-async function admit({ rows = [], check = { go: true }, holder, isCancelled = false, ...scene }: Scene) {
+async function admit({ rows = [], check = { go: true }, holder, isCancelled = false, ...scenario }: Scenario) {
   const planned = requestOf([], { ...goldenRequest('ct-start').plan, guests: [], steps: [step('a'), step('b')] });
-  const request = { ...planned, fingerprint: planFingerprint(planned.plan), note: '', ...scene.request };
+  const request = { ...planned, fingerprint: planFingerprint(planned.plan), note: '', ...scenario.request };
   const events: string[] = [];
   const audit: NewAuditEntry[] = [];
   const store = {
@@ -60,8 +60,8 @@ async function admit({ rows = [], check = { go: true }, holder, isCancelled = fa
     ...{ store, clock: new JumpingClock(), clusters: new Map([['off', connection]]), ssh: new Map() },
     side: { lastCheck, nameOf: String, async changed() {}, stepEnded() {} },
     log: { error: () => events.push('logged') },
-    absence: async () => scene.absence,
-    leaves: () => scene.isLeftToAnotherBot,
+    absence: async () => scenario.absence,
+    leaves: () => scenario.isLeftToAnotherBot,
     onBroken: () => events.push('broken'),
   } as never);
   await runner.wake();
@@ -77,7 +77,7 @@ const gone = { ...running, cluster: 'gone' };
 const refusal = { go: false, failure: failed('No room.').failure };
 
 // biome-ignore format: this is a table
-test.each<[string, Scene, string, RegExp]>([
+test.each<[string, Scenario, string, RegExp]>([
   ['an approved request is checked and run', { request: { note: 'waits' } }, 'check running a b done', /^$/],
   ['its last check refuses it', { check: refusal }, 'check failed', /^No room\. Nothing was changed\nNext: try again$/],
   ['its last check sends it back', { check: { go: false } }, 'check', /^$/],
@@ -94,8 +94,8 @@ test.each<[string, Scene, string, RegExp]>([
   ['it began as that ended', { ...halfWay, absence: { until: START, ms: 7_200_000 } }, 'b done', /^$/],
   ['a bug is logged, and stops the bot', { check: new TypeError('bug') }, 'check logged broken', /^$/],
   ['a lost lead stops it without a log of an error', { check: new LostLead() }, 'check broken', /^$/],
-])('%s', async (_, scene, events, note) => {
-  expect(await admit(scene)).toMatchObject({ events, request: { note: expect.stringMatching(note) } });
+])('%s', async (_, scenario, events, note) => {
+  expect(await admit(scenario)).toMatchObject({ events, request: { note: expect.stringMatching(note) } });
 });
 
 test('the audit says why a run was checked again, and which plan it ran', async () => {

@@ -10,9 +10,9 @@ import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { defineSchedule, type ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { RUN_IT } from '../../../src/core/text/common-words.ts';
-import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { type Around, defaults, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { type FakeWorld, fakeView, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** Schedules when clocks jump, guests are held and plans do not stand still. */
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { HungBots, type HungBotsParts } from '../../../src/spread/hung-bots.ts';
 
-function scene() {
+function scenario() {
   const [settings, titles, time] = [new Map<string, string>(), new Map<string, string>(), { now: 0 }];
   const parts: HungBotsParts = {
     clock: { now: () => time.now },
@@ -22,7 +22,7 @@ const roster = (silentFor?: number) => ({
 });
 
 test('after all stood still, the first to wake gives the others time, and never takes itself for hung', () => {
-  const { parts, time } = scene();
+  const { parts, time } = scenario();
   const bots = new HungBots(parts);
   expect([...bots.findHung(roster(600_000), 1)]).toEqual([]);
   time.now += 5000;
@@ -31,7 +31,7 @@ test('after all stood still, the first to wake gives the others time, and never 
 });
 
 test('a hang is one message through changes of the leader, which says when the bot works again', async () => {
-  const { parts, shown, time } = scene();
+  const { parts, shown, time } = scenario();
   const nextLeaderSees = (silentFor: number) => {
     const bots = new HungBots(parts);
     time.now += 1000;

@@ -3,7 +3,14 @@ import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { type Failed, plainFailure } from '../../../src/core/failure.ts';
 import { isApiCall } from '../../../src/core/plans/plan.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { all, contextOf, type Given, planWith, type Scene, sceneWith } from '../../handlers/checks/tables/given.ts';
+import {
+  all,
+  contextOf,
+  type Given,
+  planWith,
+  type Scenario,
+  scenarioWith,
+} from '../../handlers/checks/tables/given.ts';
 import { commandNamed, parse } from './call-command.ts';
 import { orRefusal } from './outcomes.ts';
 
@@ -11,7 +18,7 @@ export { contextOf };
 
 /** Assertions on what a command decides itself, before the checks look at its plan. */
 
-export interface CommandScene extends Scene {
+export interface CommandScenario extends Scenario {
   readonly options: Record<string, string>;
 }
 
@@ -20,8 +27,8 @@ export type Row = [name: string, expected: unknown, ...given: Given[]];
 
 export const typed =
   (options: Record<string, string>): Given =>
-  (scene) =>
-    Object.assign((scene as CommandScene).options, options);
+  (scenario) =>
+    Object.assign((scenario as CommandScenario).options, options);
 
 const describeRefusal = ({ failure }: Failed) => ({ refused: failure.kind, ...plainFailure(failure) });
 
@@ -33,18 +40,18 @@ function withPatterns(expected: unknown): unknown {
 }
 
 /** The outcome of a refusal is its failure, with the kind as `refused`. */
-export async function expectOutcome(ask: (scene: CommandScene) => unknown, expected: unknown, ...given: Given[]) {
-  const scene: CommandScene = { ...sceneWith(), options: {} };
-  all(...given)(scene);
-  const outcome = await orRefusal(() => ask(scene), describeRefusal);
+export async function expectOutcome(ask: (scenario: CommandScenario) => unknown, expected: unknown, ...given: Given[]) {
+  const scenario: CommandScenario = { ...scenarioWith(), options: {} };
+  all(...given)(scenario);
+  const outcome = await orRefusal(() => ask(scenario), describeRefusal);
   expect({ outcome }).toMatchObject({ outcome: withPatterns(expected) });
 }
 
 /** The outcome is the plan with its cards, and short forms of its calls, risks and observations. */
 export async function expectPlan(name: string, expected: unknown, ...given: Given[]) {
   const command = commandNamed(name) as ChangeCommand;
-  const ask = async (scene: CommandScene) => {
-    const plan = planWith(await command.plan(parse(command, scene.options), contextOf(scene)));
+  const ask = async (scenario: CommandScenario) => {
+    const plan = planWith(await command.plan(parse(command, scenario.options), contextOf(scenario)));
     const preview = command.preview(plan);
     return {
       ...plan,

@@ -2,9 +2,9 @@ import { card } from '../../../support/commands/fake-cluster-reader.ts';
 import { changeGuest, type Danger, isInterrupted } from '../danger.ts';
 
 export const danger: Danger = {
-  arrange(scene) {
-    const { guest, plan, world } = scene;
-    if (!isInterrupted(scene)) return false;
+  arrange(scenario) {
+    const { guest, plan, world } = scenario;
+    if (!isInterrupted(scenario)) return false;
     const gateway = '10.1.0.250';
     if (guest) changeGuest(world, guest.vmid, { networks: [card(`${gateway}/24`)] });
     else world.addresses = { [plan.target.id]: [gateway] };

@@ -1,6 +1,6 @@
 import { changeBackup, type Danger } from '../danger.ts';
 
 export const danger: Danger = {
-  arrange: (scene) => changeBackup(scene, { setup: { rawLines: [{ key: 'lxc.cap.drop', value: 'sys_admin' }] } }),
+  arrange: (scenario) => changeBackup(scenario, { setup: { rawLines: [{ key: 'lxc.cap.drop', value: 'sys_admin' }] } }),
   said: /These settings are not restored.*lxc\.cap\.drop/,
 };

@@ -81,11 +81,11 @@ const afterHomes = (count: number) =>
   });
 const setuidOnlyAt =
   (...place: Parameters<NodeReader['versions']>): Given =>
-  (scene) => {
+  (scenario) => {
     const versions = async (...asked: unknown[]) => ({
       versions: [fileVersion('v1', 1, 'old', isDeepStrictEqual(asked, place) ? { mode: '4755' } : {})],
     });
-    scene.around = { nodes: { ...scene.around.nodes!, versions: versions as never } };
+    scenario.around = { nodes: { ...scenario.around.nodes!, versions: versions as never } };
   };
 const INDIRECT = gives('under another name');
 const sharedAs = (path: string, more: Files = {}) => files({ sharers: [{ vmid: 117, path }], ...more });
@@ -103,10 +103,10 @@ const fromBackup = (file?: BackupSource['file']) =>
   restoreFile({ from: { kind: 'backup', node: 'ovh1', storage: 'backups', volid: 'a', pathBase64: '', file } });
 const archive = (below: string[]) =>
   answering({ summarizeBackupArchive: async () => ({ owner: { uid: 0, gid: 0, mode: 0o755 }, below }) as never });
-const notOpened: Given = (scene) => {
-  const nodes = scene.around.nodes!;
+const notOpened: Given = (scenario) => {
+  const nodes = scenario.around.nodes!;
   const versions = async () => ({ versions: [], unopened: [{ from: 'v1' }] }) as never;
-  scene.around = { nodes: { ...nodes, versions, openVersion: nodes.versions } };
+  scenario.around = { nodes: { ...nodes, versions, openVersion: nodes.versions } };
 };
 
 // biome-ignore format: this is a table

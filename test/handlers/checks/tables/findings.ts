@@ -6,7 +6,7 @@ import { createCheckContext, existingVmids, runChecks } from '../../../../src/co
 import { type Failed, type FailureKind, plainFailure } from '../../../../src/core/failure.ts';
 import type { Plan, PlanTarget } from '../../../../src/core/plans/plan.ts';
 import { orRefusal } from '../../../support/commands/outcomes.ts';
-import { contextOf, type Given, plan as planned, planWith, sceneWith } from './given.ts';
+import { contextOf, type Given, plan as planned, planWith, scenarioWith } from './given.ts';
 
 /**
  * A row calls one check, without a command, on the four nodes of `fourNodes`. It lists all that the check must find
@@ -77,9 +77,9 @@ function targetOf([first]: readonly PlanChange[]): PlanTarget {
 }
 
 async function inspect(check: PlanCheck, changes: readonly PlanChange[], given: readonly Given[]) {
-  const scene = sceneWith(planned({ target: targetOf(changes) }), ...given);
-  const context = contextOf(scene);
-  const plan: Plan = planWith(scene.plan);
+  const scenario = scenarioWith(planned({ target: targetOf(changes) }), ...given);
+  const context = contextOf(scenario);
+  const plan: Plan = planWith(scenario.plan);
   const guests = await readGuestsWithDetail(existingVmids(changes), context.everything);
   const checkContext = await createCheckContext(context, { plan, changes, what: 'Not done' }, guests);
   return orRefusal(async () => (await runChecks([check], checkContext)).flatMap(listFindings), describeRefusal);

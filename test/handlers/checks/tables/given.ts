@@ -24,14 +24,14 @@ import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 
 /** These functions say how the world of a row differs from `fourNodes`. */
 
-export interface Scene {
+export interface Scenario {
   readonly world: FakeWorld;
   around: Around;
   plan: Partial<Plan>;
   context: (own: PlanContext) => PlanContext;
 }
 
-export type Given = (scene: Scene) => void;
+export type Given = (scenario: Scenario) => void;
 
 export const planWith = (parts: Partial<Plan>): Plan => ({
   ...{ command: 'any', version: 1, cluster: 'off', title: 'Any', intent: {} },
@@ -42,40 +42,40 @@ export const planWith = (parts: Partial<Plan>): Plan => ({
 
 export const all =
   (...given: readonly Given[]): Given =>
-  (scene) => {
-    for (const arrange of given) arrange(scene);
+  (scenario) => {
+    for (const arrange of given) arrange(scenario);
   };
 
-export function sceneWith(...given: readonly Given[]): Scene {
-  const scene: Scene = { world: fourNodes(), around: {}, plan: {}, context: (own) => own };
-  all(...given)(scene);
-  return scene;
+export function scenarioWith(...given: readonly Given[]): Scenario {
+  const scenario: Scenario = { world: fourNodes(), around: {}, plan: {}, context: (own) => own };
+  all(...given)(scenario);
+  return scenario;
 }
 
-export const contextOf = ({ context, world, around }: Scene): PlanContext => context(planContext(world, around));
+export const contextOf = ({ context, world, around }: Scenario): PlanContext => context(planContext(world, around));
 
 export const world =
   (parts: Partial<FakeWorld>): Given =>
-  (scene) =>
-    Object.assign(scene.world, structuredClone(parts));
+  (scenario) =>
+    Object.assign(scenario.world, structuredClone(parts));
 
 export const around =
   (parts: Around): Given =>
-  (scene) => {
-    scene.around = { ...scene.around, ...parts };
+  (scenario) => {
+    scenario.around = { ...scenario.around, ...parts };
   };
 
 export const plan =
   (parts: Partial<Plan>): Given =>
-  (scene) => {
-    scene.plan = { ...scene.plan, ...parts };
+  (scenario) => {
+    scenario.plan = { ...scenario.plan, ...parts };
   };
 
 const inContext =
   (change: (context: PlanContext) => Partial<PlanContext>): Given =>
-  (scene) => {
-    const before = scene.context;
-    scene.context = (own) => ({ ...before(own), ...change(before(own)) });
+  (scenario) => {
+    const before = scenario.context;
+    scenario.context = (own) => ({ ...before(own), ...change(before(own)) });
   };
 
 /** Changes a guest, or adds it as a stopped container `g<vmid>` on ovh1. */

@@ -10,7 +10,7 @@ import type { KeptRecord } from '../../../../src/core/store/kept-records.ts';
 import { defaults, parse } from '../../../support/commands/call-command.ts';
 import { orRefusal } from '../../../support/commands/outcomes.ts';
 import { textWith } from '../../checks/tables/findings.ts';
-import { around, contextOf, type Given, guest, planWith, sceneWith } from '../../checks/tables/given.ts';
+import { around, contextOf, type Given, guest, planWith, scenarioWith } from '../../checks/tables/given.ts';
 
 /**
  * A row asks one question on the nodes of `fourNodes`, with the config `defaults`. Where it expects an object, it names
@@ -59,7 +59,7 @@ export async function expectDecision<Input>(
   expected: unknown,
   ...given: readonly Given[]
 ): Promise<void> {
-  const context = contextOf(sceneWith(...given)) as Context;
+  const context = contextOf(scenarioWith(...given)) as Context;
   expect(await outcomeOf(() => ask(input, context), expected)).toEqual(expected);
 }
 
@@ -90,19 +90,19 @@ export const createOnOvh1 = (typed: Typed, context: Context) => create({ node: '
 
 export const house =
   (parts: Partial<Defaults>): Given =>
-  (scene) =>
-    around({ defaults: { ...(scene.around.defaults ?? defaults), ...parts } })(scene);
+  (scenario) =>
+    around({ defaults: { ...(scenario.around.defaults ?? defaults), ...parts } })(scenario);
 export const config =
   (parts: Partial<CtRules>): Given =>
-  (scene) =>
-    house({ ct: { ...(scene.around.defaults ?? defaults).ct, ...parts } })(scene);
+  (scenario) =>
+    house({ ct: { ...(scenario.around.defaults ?? defaults).ct, ...parts } })(scenario);
 
 /** The cluster gives these answers, both to the asker and to the bot itself. */
 export const answers =
   (own: Partial<VisibleCluster>): Given =>
-  (scene) => {
-    const before = scene.context;
-    scene.context = (plain) => {
+  (scenario) => {
+    const before = scenario.context;
+    scenario.context = (plain) => {
       const context = before(plain);
       return { ...context, reader: { ...context.reader, ...own }, everything: { ...context.everything, ...own } };
     };

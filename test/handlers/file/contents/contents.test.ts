@@ -21,9 +21,9 @@ import {
 } from '../../../../handlers/guest/file-paths.ts';
 import type { Card } from '../../../../src/core/chat/card.ts';
 import type { FileVersion } from '../../../../src/core/node-program/node-files.ts';
-import { failureOf } from '../../../support/fakes/failures.ts';
 import { NOW } from '../../../support/commands/fake-cluster-reader.ts';
 import { among, has, orRefusal, refused } from '../../../support/commands/outcomes.ts';
+import { failureOf } from '../../../support/fakes/failures.ts';
 import { contextOf, FILE, LIVE, listingOf, old, onServer, pbsName, VZDUMP, VZDUMP_NAME } from '../scenario.ts';
 
 const saved = (name: string, more: Partial<SourcedVersion> = {}): SourcedVersion => ({

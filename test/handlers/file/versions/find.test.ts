@@ -28,7 +28,7 @@ import {
   PATH,
   pbsName,
   type Row,
-  type Scene,
+  type Scenario,
   search,
   storage,
   unopened,
@@ -265,10 +265,10 @@ describe('backups are read through', () => {
   test.each<Row>([
     ['the node of the guest', {}, 'ovh2'],
     ['another one while that is offline', { offline: ['ovh1', 'ovh2'] }, 'ovh3'],
-  ])('%s', (_name, scene, expected) =>
+  ])('%s', (_name, scenario, expected) =>
     expectFileOutcome(
       asking((guest, _path, context) => nodeForBackupQueries(guest, context)),
-      scene,
+      scenario,
       expected,
       { guest: { node: 'ovh2' } },
     ),
@@ -277,17 +277,17 @@ describe('backups are read through', () => {
 
 describe('without the settings of the guest, a replica', () => {
   const volume = { dataset: 'rpool/a', volume: 'a', role: 'rootfs', used: 1 };
-  const holding = (...volumes: ZfsVolume[]): Scene => ({
+  const holding = (...volumes: ZfsVolume[]): Scenario => ({
     nodes: { zfsSnapshots: async () => ({ ...zfsOf([]), volumes }) },
   });
   test.each<Row>([
     ['with one volume leaves no doubt', holding({ ...volume, storage: 'tank' }), { name: 'tank:a', path: FILE }],
     ['with two is not guessed at', holding(volume, volume), { kind: 'unavailable', nodes: ['ovh1'] }],
     ['with none has no path', holding(), { kind: 'unavailable' }],
-  ])('%s', (_name, scene, expected) =>
+  ])('%s', (_name, scenario, expected) =>
     expectFileOutcome(
       asking((guest, path, context) => locateOnReplica('ovh3', guest, path, 'Not read', context)),
-      scene,
+      scenario,
       expected,
       { offline: ['ovh1'] },
     ),
@@ -328,16 +328,16 @@ describe('a path without versions', () => {
       { nodes: { versions: silent }, backups: [onServer(2)] },
       refused('unavailable', 'container itself'),
     ],
-  ])('%s', (_name, scene, expected) =>
-    expectFileOutcome(refuse, scene, expected, { versions: [], path: { path: '/none' } }),
+  ])('%s', (_name, scenario, expected) =>
+    expectFileOutcome(refuse, scenario, expected, { versions: [], path: { path: '/none' } }),
   );
 });
 
 describe('a time in from:', () => {
-  const choose = (scene: Scene) =>
+  const choose = (scenario: Scenario) =>
     asking((guest, path, context) =>
-      nameVersionByTime(guest, path, scene.typed?.['from'] ?? 'latest', 'Not found', context),
-    )(scene);
+      nameVersionByTime(guest, path, scenario.typed?.['from'] ?? 'latest', 'Not found', context),
+    )(scenario);
   const typed = { from: '2026-11-14' };
   const [first, last] = [
     Date.parse('2026-11-14T00:00:00+01:00') / 1000,
@@ -433,8 +433,8 @@ describe('an old program is not blamed', () => {
     ['for a VM', { guest: { ...mounted(ON_LVM).guest, type: 'qemu' } }, undefined],
     ['for an unknown volume', { reader: { guestDetail: silent } }, undefined],
     ['while its version is unknown', { ...mounted(ON_LVM), nodes: { opensAnyStorage: silent } }, undefined],
-  ])('%s', (_name, scene, expected) =>
-    expectFileOutcome(asking(findStorageObstacle), scene, expected, { nodes: OLD_PROGRAM }),
+  ])('%s', (_name, scenario, expected) =>
+    expectFileOutcome(asking(findStorageObstacle), scenario, expected, { nodes: OLD_PROGRAM }),
   );
 });
 

@@ -22,13 +22,13 @@ import {
   pbsName,
   type Row,
   restore,
-  type Scene,
+  type Scenario,
   search,
   storage,
 } from '../scenario.ts';
 
 /** Guest 103 is a VM here. By default its backup has the file on the first of two disks, and the VM names no mount. */
-interface VmScene extends Scene {
+interface VmScenario extends Scenario {
   /** By disk, the path that its partition 1 holds. */
   readonly disks?: Readonly<Record<string, string>>;
   readonly entry?: Partial<BackupFile>;
@@ -43,14 +43,14 @@ const BACKUP = onServer(24, {}, 'vm');
 const DUMP = prunable(103, 24, 'qemu');
 const FROM = pbsName(24);
 const ENCRYPTED = 'encrypted';
-const VM = { guest: { type: 'qemu' }, versions: [LIVE], backups: [BACKUP], typed: { from: FROM } } satisfies Scene;
+const VM = { guest: { type: 'qemu' }, versions: [LIVE], backups: [BACKUP], typed: { from: FROM } } satisfies Scenario;
 const SILENT_AGENT = { nodes: { versions: silent } };
 const offersCopy = ({ volid }: Backup) => ({
   offers: [{ command: 'vm restore', options: { vmid: '103', from: volid } }],
 });
 
-function withBackup(scene: VmScene): Scene {
-  const { disks = { scsi0: PATH, scsi1: '/other' }, entry, mode = 0o640, link, mount, text = 'saved' } = scene;
+function withBackup(scenario: VmScenario): Scenario {
+  const { disks = { scsi0: PATH, scsi1: '/other' }, entry, mode = 0o640, link, mount, text = 'saved' } = scenario;
   const inDisk = (path: string) => path.slice(path.indexOf('/'));
   const opened: OpenVmBackup = {
     fileSystems: Object.keys(disks).map((disk) => ({ path: disk, disk, kind: 'part', names: ['1'], bytes: GIB })),
@@ -63,13 +63,13 @@ function withBackup(scene: VmScene): Scene {
     read: async (path) => Buffer.from(inDisk(path) === PATH ? text : ''),
   };
   return {
-    ...scene,
-    listing: { mount: mount && { path: PATH, kind: 'part', names: ['1'], ...mount }, ...scene.listing },
-    reader: { openVmBackup: async () => opened, ...scene.reader },
+    ...scenario,
+    listing: { mount: mount && { path: PATH, kind: 'part', names: ['1'], ...mount }, ...scenario.listing },
+    reader: { openVmBackup: async () => opened, ...scenario.reader },
   };
 }
 
-const restoreIntoVm = (scene: VmScene) => restore(withBackup(scene));
+const restoreIntoVm = (scenario: VmScenario) => restore(withBackup(scenario));
 const takes = (disk: string, path = PATH) => ({ call: { archive: { pathBase64: btoa(disk + path) } } });
 
 describe('the file system of a path', () => {
@@ -77,7 +77,7 @@ describe('the file system of a path', () => {
   const one = { scsi0: PATH };
   const unsure = refused('conflict', 'whether that file system');
   const inner = { disks: { scsi0: '/conf' } };
-  test.each<Row<VmScene>>([
+  test.each<Row<VmScenario>>([
     ['is the only one that has it', {}, takes('scsi0')],
     [
       'is asked for if two have it',
@@ -132,13 +132,13 @@ describe('the file system of a path', () => {
       { disks: { scsi0: '/other', scsi1: ENCRYPTED }, mount: { disk: 'scsi1', kind: 'other' } },
       refused('conflict', 'cannot read scsi1', `vmid:103 from:${BACKUP.volid}`),
     ],
-  ])('%s', (_name, scene, expected) => expectFileOutcome(restoreIntoVm, scene, expected, VM));
+  ])('%s', (_name, scenario, expected) => expectFileOutcome(restoreIntoVm, scenario, expected, VM));
 });
 
 describe('a restore into a VM', () => {
   const chosen = `${FROM}:scsi0.part.1`;
   const shadow = { disks: { scsi0: '/shadow' }, mount: { path: '/shadow' } };
-  test.each<Row<VmScene>>([
+  test.each<Row<VmScenario>>([
     [
       'keeps owner, mode and time',
       {},
@@ -203,14 +203,14 @@ describe('a restore into a VM', () => {
       { backups: [prunable(103, 1), prunable(103, 50, 'qemu'), DUMP], typed: { from: 'old' } },
       { next: has('clone'), ...offersCopy(DUMP) },
     ],
-  ])('%s', (_name, scene, expected) => expectFileOutcome(restoreIntoVm, scene, expected, VM));
+  ])('%s', (_name, scenario, expected) => expectFileOutcome(restoreIntoVm, scenario, expected, VM));
 });
 
 describe('reading at most 5 bytes from the backup of a VM', () => {
   const open = asking((guest, path, context) =>
     openFileInVmBackup({ guest, path, backup: BACKUP, from: FROM, what: 'Not read' }, context),
   );
-  test.each<Row<VmScene>>([
+  test.each<Row<VmScenario>>([
     [
       'gives a text of that size, with the paths that it may have had',
       {},
@@ -232,10 +232,10 @@ describe('reading at most 5 bytes from the backup of a VM', () => {
       { ...SILENT_AGENT, disks: { scsi0: '/other' } },
       refused('conflict', 'only the VM can tell'),
     ],
-  ])('%s', (_name, scene, expected) =>
+  ])('%s', (_name, scenario, expected) =>
     expectFileOutcome(
-      async (scene: VmScene) => readVmBackupFile(await open(withBackup(scene)), 5),
-      scene,
+      async (scenario: VmScenario) => readVmBackupFile(await open(withBackup(scenario)), 5),
+      scenario,
       expected,
       VM,
     ),
@@ -287,7 +287,7 @@ describe('the versions of a file in a VM', () => {
     ],
     ['otherwise come from a copy', { backups: [DUMP] }, offersCopy(DUMP)],
     ['or from a clone', { ...snapshots, backups: [] }, refused('conflict', 'Backup Server', 'clone')],
-  ])('%s', (_name, scene, expected) => expectFileOutcome(search, scene, expected, VM));
+  ])('%s', (_name, scenario, expected) => expectFileOutcome(search, scenario, expected, VM));
 });
 
 test('one command asks the agent once about each path', async () => {

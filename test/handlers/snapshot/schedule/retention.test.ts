@@ -16,7 +16,14 @@ import { type Plan, planFingerprint } from '../../../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../../../src/core/plans/request.ts';
 import type { SnapshotClass } from '../../../../src/core/site/house-rules.ts';
 import { type Around, BOT, defaults, planOf, refusalOf } from '../../../support/commands/call-command.ts';
-import { type FakeWorld, fakeView, fourNodes, job, NOW, snapshot } from '../../../support/commands/fake-cluster-reader.ts';
+import {
+  type FakeWorld,
+  fakeView,
+  fourNodes,
+  job,
+  NOW,
+  snapshot,
+} from '../../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 
 /** Which scheduled snapshots are due and which are past their time, by the cluster's clock. */

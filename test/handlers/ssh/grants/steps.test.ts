@@ -17,9 +17,9 @@ import {
   writeRecordedKeysStep,
 } from '../../../../handlers/ssh/grants/steps.ts';
 import type { Grant } from '../../../../src/core/store/kept-records.ts';
-import { failureNow, failureOf } from '../../../support/fakes/failures.ts';
 import { granted, keyOf } from '../../../support/commands/fake-access.ts';
 import { among, has, refused, without } from '../../../support/commands/outcomes.ts';
+import { failureNow, failureOf } from '../../../support/fakes/failures.ts';
 import { contextOf, jumpVia } from '../scenario.ts';
 
 const GRANT = granted();

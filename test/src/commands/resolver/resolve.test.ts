@@ -11,7 +11,6 @@ import { hasGaps, lineOf, resolveLine } from '../../../../src/commands/resolver/
 import { splitLine } from '../../../../src/commands/resolver/words.ts';
 import { shownCommandName } from '../../../../src/core/commands/command.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
-import { sweepSize } from '../../../support/setup/extent.ts';
 import {
   lexicon,
   names,
@@ -20,6 +19,7 @@ import {
   resolved,
   resolvedAmong,
 } from '../../../support/commands/resolve-line.ts';
+import { sweepSize } from '../../../support/setup/extent.ts';
 
 /** A model wrote these lines and judged their readings. The vocabulary was fitted to them, so they measure nothing. */
 const rows = readFileSync(new URL('../../../fixtures/cases/input/natural-lines.txt', import.meta.url), 'utf8')

@@ -9,8 +9,8 @@ import { accepts } from '../../../../src/commands/resolver/values.ts';
 import { shownCommandName } from '../../../../src/core/commands/command.ts';
 import type { ListedKind, ValueKind } from '../../../../src/core/commands/vocabulary.ts';
 import { quoteWord } from '../../../../src/core/text/quote-word.ts';
-import { IS_FULL_RUN } from '../../../support/setup/extent.ts';
 import { lexicon, names, resolutionOf } from '../../../support/commands/resolve-line.ts';
+import { IS_FULL_RUN } from '../../../support/setup/extent.ts';
 
 const SAMPLES: Partial<Record<ValueKind, readonly string[]>> = {
   guest: ['wiki', '104'],

@@ -61,10 +61,10 @@ function told(...news: readonly News[]): readonly Incident[] {
   return [...all.values()];
 }
 
-const scene = { zone: 'UTC', now: T0, nameOf: String };
+const scenario = { zone: 'UTC', now: T0, nameOf: String };
 const shown = (incident: Incident | undefined) => {
-  const { title, table } = drawnCard(incident!, scene);
-  const buttons = incidentOffers(incident!, scene, () => true).map(({ label }) => label);
+  const { title, table } = drawnCard(incident!, scenario);
+  const buttons = incidentOffers(incident!, scenario, () => true).map(({ label }) => label);
   return {
     title,
     rows: table?.rows.map(([name]) => name),
@@ -84,7 +84,7 @@ test('what failed on one node stays on the card when the job fails on the next o
 
 test('a guest that was backed up since is no longer named, and its button is gone', () => {
   const [one] = told(onOvh2, good(103));
-  expect(drawnCard(one!, scene)).toMatchObject({
+  expect(drawnCard(one!, scenario)).toMatchObject({
     title: 'Backup FAILED: 104 mongodb',
     lines: [
       'Backed up again: 103 nutrition',
@@ -114,20 +114,20 @@ test('lost data has a card of its own, also while a disk is full', () => {
     text: 'ZFS data DAMAGED: tank on ovh4, 3 errors',
     facts: { pool: 'tank', isDamaged: true },
   });
-  const titles = (...news: readonly News[]) => told(...news).map((one) => drawnCard(one, scene).title);
+  const titles = (...news: readonly News[]) => told(...news).map((one) => drawnCard(one, scenario).title);
   const both = ['Storage FULL: backups, 8 TiB', 'ZFS data DAMAGED: tank on ovh4, 3 errors'];
   expect(titles(storage(), damaged)).toEqual(both);
   expect(titles(damaged, storage())).toEqual(both.toReversed());
 });
 
 const commandsOn = (...news: readonly News[]) =>
-  incidentOffers({ ...told(news[0]!)[0]!, news }, scene, (command) => !command.startsWith('alert')).map(
+  incidentOffers({ ...told(news[0]!)[0]!, news }, scenario, (command) => !command.startsWith('alert')).map(
     ({ label, options }) => [label, options],
   );
 
 test('a failure names its job and storage, and each Retry goes to the storage that failed', () => {
   const offsite = { ...onOvh1, incident: 'backup/offsite', jobId: 'offsite', facts: { storage: 'small' } };
-  expect(drawnCard(told(offsite)[0]!, scene).lines).toContain('Job: offsite, to storage small');
+  expect(drawnCard(told(offsite)[0]!, scenario).lines).toContain('Job: offsite, to storage small');
   expect(commandsOn(onOvh1, offsite)).toEqual([
     ['Retry 117 (backups)', { vmid: '117', storage: 'backups' }],
     ['Retry 117 (small)', { vmid: '117', storage: 'small' }],

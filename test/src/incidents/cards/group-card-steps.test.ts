@@ -8,7 +8,7 @@ import { incidentCard } from '../../../../src/incidents/cards/card.ts';
 import { buildPagerMessage } from '../../../../src/incidents/pagers/message.ts';
 import { fitMessage } from '../../../../src/incidents/pagers/services/text.ts';
 import { drawnCard } from '../../../support/fakes/wording.ts';
-import { news, of, scene } from '../failover/failover-samples.ts';
+import { cardContext, news, of } from '../failover/failover-samples.ts';
 
 /** What a card of several problems tells people to do. */
 
@@ -21,7 +21,7 @@ const away = (storage: string, node: string): News => ({
   ...worded(`Storage NOT AVAILABLE: ${storage}`, [], { id: 'check-disks', says: `check ${node}.`, needs: [node] }),
 });
 const group = (first: News, ...others: News[]): Incident => ({ ...of(first), news: [first, ...others] });
-const linesOf = (alert: Incident, orders?: NodeOrders) => drawnCard(alert, { ...scene, orders }).lines;
+const linesOf = (alert: Incident, orders?: NodeOrders) => drawnCard(alert, { ...cardContext, orders }).lines;
 
 test('members that ask for the same step share it', () => {
   expect(linesOf(group(down(404, 'pve', {}), down(502, 'backup', {})))).toEqual(['Next: start it.']);
@@ -29,7 +29,7 @@ test('members that ask for the same step share it', () => {
 
 test('members that ask for different steps each get theirs, with the lines that go with it', () => {
   const unlock = { id: 'unlock', says: 'unlock it:', further: ['It may be half done.'], shell: ['qm unlock 502'] };
-  const card = drawnCard(group(down(404, 'pve', {}), down(502, 'pve', unlock), down(117, 'pve', {})), scene);
+  const card = drawnCard(group(down(404, 'pve', {}), down(502, 'pve', unlock), down(117, 'pve', {})), cardContext);
   expect(card.lines).toEqual(['Next for 404, 117: start it.', 'Next for 502: unlock it:', 'It may be half done.']);
   expect(card.code).toEqual(['qm unlock 502']);
 });
@@ -61,7 +61,7 @@ test('each of two causes has its step, and what follows from them has none', () 
 test('an order to keep a node off replaces only the steps that need it, comes first, and reaches a pager whole', () => {
   const orders = { ...NO_ORDERS, keepOff: [{ node: 'backup', alert: 'k3f9w', isSoon: false }] };
   const incident = group(down(404, 'pve', {}), down(502, 'backup', {}));
-  const card = incidentCard(incident, { ...scene, orders });
+  const card = incidentCard(incident, { ...cardContext, orders });
   const call = { state: 'alerting', round: 0, count: 1 } as const;
   const crowded = { ...card, lines: [...Array.from({ length: 5 }, () => 'x'.repeat(590)), ...card.lines!] };
   const paged = (shown: typeof card) =>

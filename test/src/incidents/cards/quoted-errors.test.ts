@@ -36,9 +36,9 @@ function monitor(observations: readonly Observation[], log?: readonly string[]) 
       see({ ...observation, endpoint, status: 200, data: log?.map((t, index) => ({ n: index + 1, t })) });
     }
   }
-  const scene = { zone: 'UTC', nameOf: String, now: observations.at(-1)!.at * 1000, disabled: new Set<string>() };
+  const scenario = { zone: 'UTC', nameOf: String, now: observations.at(-1)!.at * 1000, disabled: new Set<string>() };
   const open = [...incidents.values()].filter(({ state }) => state === 'open');
-  const cards = open.map((incident) => drawnCard(incident, scene));
+  const cards = open.map((incident) => drawnCard(incident, scenario));
   const shown = cards.flatMap(({ title, lines = [], table }) => [title, ...lines, ...(table?.rows ?? [])]).join('\n');
   return { shown, cards, asked, news: open.flatMap(({ news }) => news) };
 }

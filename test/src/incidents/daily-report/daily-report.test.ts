@@ -36,10 +36,10 @@ test('the report counts the backups since the one before: those that failed once
     { vmid: 104, result: 'ok' },
   ];
   const open = of(news({ kind: 'backup-partial', guests, endedAt: T }));
-  const scene = { cluster: 'off', zone: 'UTC', incidents: [open], nameOf: String };
+  const cardContext = { cluster: 'off', zone: 'UTC', incidents: [open], nameOf: String };
   const on = (day: number) => {
     const now = (T + day * 86_400) * 1000;
-    const { lines = [] } = dailyReportCard({ ...scene, now, notes: emptyDailyNotes(now - 86_400_000) });
+    const { lines = [] } = dailyReportCard({ ...cardContext, now, notes: emptyDailyNotes(now - 86_400_000) });
     return lines.map(cardTextAsString).find((line) => line.startsWith('Backups'));
   };
   expect(on(0.5)).toBe('Backups: 1 guest OK, 1 failed (103)');
@@ -58,9 +58,9 @@ test('the report says once that backups have warnings, and what they say, and co
     guests,
     text: `Backup done with warnings: 2 guests on pve1, in 1 min\n${efi}`,
   });
-  const scene = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], nameOf: String };
+  const cardContext = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], nameOf: String };
   const report = (...said: readonly News[]) =>
-    dailyReportCard({ ...scene, notes: addToDailyNotes(emptyDailyNotes(0), said) });
+    dailyReportCard({ ...cardContext, notes: addToDailyNotes(emptyDailyNotes(0), said) });
   expect(report(warned, warned)).toMatchObject({
     title: 'Daily report, cluster off: no open problems',
     lines: ['Backups: 2 guests OK'],
@@ -76,7 +76,7 @@ test('the report names the oldest copies: what would be lost if everything faile
     replication: { job: '104-0', lastSync: now / 1000 - 15 * 60 },
     backup: { vmid: 117, name: 'wiki', at: now / 1000 - 30 * 3600 },
   };
-  const scene = {
+  const cardContext = {
     cluster: 'off',
     zone: 'UTC',
     now,
@@ -84,7 +84,7 @@ test('the report names the oldest copies: what would be lost if everything faile
     incidents: [],
     nameOf: String,
   };
-  expect(dailyReportCard({ ...scene, vitals })).toMatchObject({
+  expect(dailyReportCard({ ...cardContext, vitals })).toMatchObject({
     title: 'Daily report, cluster off: no open problems',
     lines: ['Backups: no finished run seen'],
     details: ['Oldest replica: 104-0, from Tue 07:45', 'Oldest backup: 117 wiki, from Mon 02:00'],
@@ -94,8 +94,8 @@ test('the report names the oldest copies: what would be lost if everything faile
 test('open problems stand first, each with its title, and one next step', () => {
   const open = of({ ...news({}), title: cardText`Node UNREACHABLE: ovh2${agePart(63)}` });
   const now = (T + 3600) * 1000;
-  const scene = { cluster: 'off', zone: 'UTC', now, notes: emptyDailyNotes(0), nameOf: String };
-  const { title, lines } = dailyReportCard({ ...scene, incidents: [open] });
+  const cardContext = { cluster: 'off', zone: 'UTC', now, notes: emptyDailyNotes(0), nameOf: String };
+  const { title, lines } = dailyReportCard({ ...cardContext, incidents: [open] });
   expect(title).toBe('Daily report, cluster off: 1 open problem');
   expect(lines?.map(cardTextAsString)).toEqual([
     'Node UNREACHABLE: ovh2, since Thu 12:41',
@@ -107,8 +107,8 @@ test('open problems stand first, each with its title, and one next step', () => 
 test('a missing backup of etcd stands in the report itself, however busy the day was', () => {
   const missing = news({ kind: 'system-backup-missing', text: 'No backup found: etcd' });
   const moves = Array.from({ length: 20 }, (_, n) => news({ kind: 'planned-migration', incident: `ha/${n}` }));
-  const scene = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], nameOf: String };
+  const cardContext = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], nameOf: String };
   expect(
-    dailyReportCard({ ...scene, notes: addToDailyNotes(emptyDailyNotes(0), [missing, ...moves]) }).lines,
+    dailyReportCard({ ...cardContext, notes: addToDailyNotes(emptyDailyNotes(0), [missing, ...moves]) }).lines,
   ).toContainEqual(untyped(missing.text));
 });

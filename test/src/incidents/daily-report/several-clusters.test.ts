@@ -11,7 +11,7 @@ import { cardWithPrefix } from '../../../../src/messages/command-prefix.ts';
 
 const NOW = Date.UTC(2027, 0, 12, 8);
 
-function scene(cluster: string, problems: readonly (readonly [Severity, string])[] = []): DailyReportFacts {
+function scenario(cluster: string, problems: readonly (readonly [Severity, string])[] = []): DailyReportFacts {
   const incidents = problems.flatMap(([severity, title]) => {
     const news: News = {
       kind: 'test',
@@ -29,11 +29,11 @@ function scene(cluster: string, problems: readonly (readonly [Severity, string])
 
 test('the worst comes first, clusters with the same problem share a line, and so do the healthy ones', () => {
   const card = sharedReportCard([
-    scene('a', [['warning', 'Disk full']]),
-    scene('b'),
-    scene('c', [['warning', 'Disk full']]),
-    scene('d', [['critical', 'Node lost']]),
-    scene('e'),
+    scenario('a', [['warning', 'Disk full']]),
+    scenario('b'),
+    scenario('c', [['warning', 'Disk full']]),
+    scenario('d', [['critical', 'Node lost']]),
+    scenario('e'),
   ]);
   expect(card.title).toBe('Daily report, 5 clusters: 3 open problems');
   expect(card.lines!.slice(0, 3).map(cardTextAsString)).toEqual([
@@ -45,7 +45,7 @@ test('the worst comes first, clusters with the same problem share a line, and so
 });
 
 test('alerts that share a card count as one problem', () => {
-  const [first, second] = [scene('a', [['error', 'Storage away']]), scene('b', [['error', 'Storage away']])];
+  const [first, second] = [scenario('a', [['error', 'Storage away']]), scenario('b', [['error', 'Storage away']])];
   const incidents = second.incidents.map((alert) => ({ ...alert, sharesCardOf: first.incidents[0]!.id }));
   expect(sharedReportCard([first, { ...second, incidents }]).title).toBe('Daily report, 2 clusters: 1 open problem');
 });
@@ -54,12 +54,12 @@ test('on a bad morning Discord cuts nothing, and what finds no room is attached'
   const titlesOf = (cluster: number) => [1, 2, 3, 4].map((disk) => `Disk_${disk} of (guest-${cluster}) is 91.5 % full`);
   const clusters = Array.from({ length: 16 }, (_, index) => index);
   const troubled = clusters.map((index) =>
-    scene(
+    scenario(
       `site-${index}`,
       titlesOf(index).map((title) => ['error', title]),
     ),
   );
-  const card = sharedReportCard([scene('calm'), ...troubled]);
+  const card = sharedReportCard([scenario('calm'), ...troubled]);
   const url = `https://discord.com/channels/${Array(3).fill('1'.repeat(19)).join('/')}`;
   const linked = cardWithPrefix(card, '/', { onLink: (link) => Object.assign(link, { url }) });
   const { description = '' } = renderEmbedMessage(linked).embeds[0]!;

@@ -3,12 +3,12 @@ import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { bold } from '../../../../src/core/text/parts.ts';
 import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
 import { drawnCard } from '../../../support/fakes/wording.ts';
-import { failover, moved, news, of, scene, T, unreachable } from './failover-samples.ts';
+import { cardContext, failover, moved, news, of, T, unreachable } from './failover-samples.ts';
 
 /** The card of a failover: who is down, what was lost, and how to keep what the failed node still has. */
 
 test('a failover says who is down, who runs where, what was lost, and what the return of the node deletes', () => {
-  const { title, lines, details, tone } = drawnCard(failover, scene);
+  const { title, lines, details, tone } = drawnCard(failover, cardContext);
   expect(tone).toBe('bad');
   expect(title).toBe('Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase run on ovh3');
   expect(lines).toEqual([
@@ -25,7 +25,7 @@ test('a failover says who is down, who runs where, what was lost, and what the r
     'ovh2: unreachable since 13:41:21, fenced by 13:43:21 CET',
     'Started from replica: 103 as of 13:37:45 CET, 110 as of 13:37:50 CET',
   ]);
-  expect(incidentOffers(failover, scene, () => true).map(({ label }) => label)).toEqual([
+  expect(incidentOffers(failover, cardContext, () => true).map(({ label }) => label)).toEqual([
     'Keep lost changes',
     'Acknowledge',
     'Snooze 1 h…',
@@ -36,7 +36,7 @@ test('a failover says who is down, who runs where, what was lost, and what the r
 
 test('a node that is up again before its guests run elsewhere is not told to be kept off', () => {
   const up = { ...unreachable, phase: 'goes-on' as const, facts: { stillDown: [], up: T + 90 } };
-  const { lines = [], title } = drawnCard(of(...failover.news, up), scene);
+  const { lines = [], title } = drawnCard(of(...failover.news, up), cardContext);
   expect(lines.slice(-2)).toEqual([
     'Only ovh2 may still have the lost changes of 103, 110. The node has rejoined, so replication can delete them at any moment.',
     ['Next: if you need the lost changes, ', bold('keep them now'), ': {root}replication keep node:ovh2'],
@@ -46,7 +46,7 @@ test('a node that is up again before its guests run elsewhere is not told to be 
 
 test('the button asks what somebody saw, unless HA has fenced the node since it was last there', () => {
   const button = (...all: Parameters<typeof of>) =>
-    incidentOffers(of(...all), scene, () => true).find(({ command }) => command === 'ct recover');
+    incidentOffers(of(...all), cardContext, () => true).find(({ command }) => command === 'ct recover');
   const down = { stillDown: [{ vmid: 117, type: 'lxc' as const, name: 'wiki' }] };
   const fenced = news({ startedAt: T, facts: { ...down, state: 'fenced', fencedAt: T + 120 } });
   expect(button(fenced)).toMatchObject({ label: 'Start 117 elsewhere', options: { vmid: '117' } });
@@ -61,8 +61,8 @@ test('the button asks what somebody saw, unless HA has fenced the node since it 
 test('while the node is back and guests on it do not run, the card names them and starts them', () => {
   const facts = { stillDown: [{ vmid: 117, type: 'lxc' as const, name: 'wiki' }], state: 'up', up: T + 300 };
   const up = of(unreachable, moved(103, 'robotoff', T - 216), news({ startedAt: T, facts }));
-  expect(drawnCard(up, scene).lines).toContain('ovh2 is back, but these guests are not running yet: 117 wiki.');
-  const offers = incidentOffers(up, scene, () => true);
+  expect(drawnCard(up, cardContext).lines).toContain('ovh2 is back, but these guests are not running yet: 117 wiki.');
+  const offers = incidentOffers(up, cardContext, () => true);
   expect(offers[1]).toMatchObject({ label: 'Start 117', command: 'ct start', options: { vmid: '117' } });
 });
 
@@ -75,7 +75,7 @@ test('what is not known, what failed and what was not lost is said as it is', ()
       moved(104, 'b', T, { dataLoss: none }),
       moved(105, 'c', T, { kind: 'ha-failover-failed', node: 'ovh3' }),
     ),
-    scene,
+    cardContext,
   );
   expect(title).toBe('Failover from ovh2: 105 c DOWN, 103 a and 104 b run on ovh3');
   expect(lines?.slice(0, 3)).toEqual([
@@ -92,14 +92,14 @@ test('a replica that may be newer than the one that was seen is called so', () =
     orNewer: true,
     seconds: [0, 317],
   } as const;
-  const { lines, details } = drawnCard(of(unreachable, moved(103, 'robotoff', T - 307, { dataLoss })), scene);
+  const { lines, details } = drawnCard(of(unreachable, moved(103, 'robotoff', T - 307, { dataLoss })), cardContext);
   expect(lines).toContain('103 robotoff lost up to 5 min 17 s of changes.');
   expect(details).toContain('Started from replica: 103 as of 13:36:14 CET or newer');
 });
 
 test('a replica from another day is named with its date', () => {
   const dataLoss = { basis: 'job', lastSync: T - 3 * 86_400, lastAlive: T, seconds: [0, 3 * 86_400] } as const;
-  const { details } = drawnCard(of(moved(103, 'robotoff', T, { dataLoss })), scene);
+  const { details } = drawnCard(of(moved(103, 'robotoff', T, { dataLoss })), cardContext);
   expect(details).toContainEqual(expect.stringMatching(/^Started from replica: 103 as of Mon 9 Nov 13:41/));
 });
 
@@ -110,7 +110,8 @@ test('a guest for which HA finds no node counts as down until it has one, and no
     guest: { vmid: 110, name: 'db' },
     text: 'for 40 s',
   });
-  const cardAfter = (...more: (typeof waits)[]) => drawnCard(of(moved(103, 'robotoff', T - 60), waits, ...more), scene);
+  const cardAfter = (...more: (typeof waits)[]) =>
+    drawnCard(of(moved(103, 'robotoff', T - 60), waits, ...more), cardContext);
   expect(cardAfter().title).toBe('Failover from ovh2: 110 db DOWN, 103 robotoff runs on ovh3');
   expect(cardAfter().lines?.[0]).toBe('HA cannot start 110 db until a node is up that its rules allow.');
   expect(JSON.stringify(cardAfter({ ...waits, endedAt: T + 300 }))).not.toMatch(/110 db|for 40 s/);
@@ -118,13 +119,13 @@ test('a guest for which HA finds no node counts as down until it has one, and no
 
 test('the title follows a guest that has moved on, but not a list that still shows it on the failed node', () => {
   const titleWith = (node: string) =>
-    drawnCard(of(moved(103, 'robotoff', T - 60)), { ...scene, nodeOfGuest: () => node }).title;
+    drawnCard(of(moved(103, 'robotoff', T - 60)), { ...cardContext, nodeOfGuest: () => node }).title;
   expect(titleWith('ovh4')).toBe('Failover from ovh2: 103 robotoff is now on ovh4');
   expect(titleWith('ovh2')).toBe('Failover from ovh2: 103 robotoff runs on ovh3');
 });
 
 test('sixty guests are a table and one line', () => {
-  const card = drawnCard(of(...Array.from({ length: 60 }, (_, n) => moved(100 + n, `g${n}`, T - 60))), scene);
+  const card = drawnCard(of(...Array.from({ length: 60 }, (_, n) => moved(100 + n, `g${n}`, T - 60))), cardContext);
   expect(card.title).toBe('Failover from ovh2: 60 guests run on ovh3');
   expect(card.lines?.[0]).toBe('Each guest lost up to 1 min 10 s of changes.');
   expect(card.table?.rows).toHaveLength(60);
@@ -140,7 +141,7 @@ test('of a node that somebody shut down it says what that cost, and calls nobody
     text,
     facts: { stillDown: [{ vmid: 117, name: 'wiki' }] },
   });
-  const { title, lines, details } = drawnCard(of(off, moved(103, 'robotoff', T - 216, { facts })), scene);
+  const { title, lines, details } = drawnCard(of(off, moved(103, 'robotoff', T - 216, { facts })), cardContext);
   expect(title).toBe('ovh2 was shut down: 103 robotoff runs on ovh3');
   expect(lines).toContain('Down until ovh2 is back: 117 wiki');
   expect(lines?.join()).not.toContain('shut down in order');
@@ -150,7 +151,9 @@ test('of a node that somebody shut down it says what that cost, and calls nobody
 test('a guest that was restarted says since when it was down in the zone of the reader, or names the zone', () => {
   const text = '103 robotoff was restarted';
   const restarted = of(news({ kind: 'guest-restarted', phase: 'opens', startedAt: T, endedAt: T + 60, text }));
-  const line = drawnCard(restarted, scene).lines?.find((one) => cardTextAsString(one).startsWith('Down from about'));
+  const line = drawnCard(restarted, cardContext).lines?.find((one) =>
+    cardTextAsString(one).startsWith('Down from about'),
+  );
   expect(line).toMatchObject(['Down from about ', { at: T * 1000 }, ' to ', { at: (T + 60) * 1000 }, '.']);
   expect(cardTextAsString(line!)).toMatch(/\d\d:\d\d CET to .*\d\d:\d\d CET\.$/);
 });
@@ -161,10 +164,10 @@ test.each([
   ['no replica on ovh3', null, 'How much data was lost is unknown.'],
 ] as const)('many guests with %s are not said to have lost up to 0 s', (basis, seconds, line) => {
   const moves = Array.from({ length: 9 }, (_, n) => moved(100 + n, `g${n}`, T, { dataLoss: { basis, seconds } }));
-  expect(drawnCard(of(...moves), scene).lines?.[0]).toBe(line);
+  expect(drawnCard(of(...moves), cardContext).lines?.[0]).toBe(line);
 });
 
 test('a card that quotes only some errors of starts says how many there are', () => {
   const failed = [...'abcdef'].map((name, n) => moved(103 + n, name, T - 60, { facts: { error: `no ${name}` } }));
-  expect(JSON.stringify(drawnCard(of(unreachable, ...failed), scene))).toContain('6 starts failed');
+  expect(JSON.stringify(drawnCard(of(unreachable, ...failed), cardContext))).toContain('6 starts failed');
 });

@@ -7,7 +7,7 @@ import { withWording } from '../../../support/fakes/wording.ts';
 /** A cluster `off` whose node ovh2 fails. 13:41:21 in Paris is 12:41:21 UTC. */
 
 export const T = Date.UTC(2026, 10, 12, 12, 41, 21) / 1000;
-export const scene = {
+export const cardContext = {
   zone: 'Europe/Paris',
   nameOf: (id: string) => id,
   now: (T + 600) * 1000,

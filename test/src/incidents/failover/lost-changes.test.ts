@@ -236,8 +236,8 @@ test('somebody who may not see the guest still reads the order, and nothing of t
   const alerts = [...afterFailover().alerts.values()];
   const sight = { isLimited: true, hides: (vmid: number) => vmid === 103, hidden: new Map([[103, 'shop']]) };
   const alert = visibleIncident(alerts.find(({ key }) => key === 'node/ovh2')!, sight)!;
-  const scene = { zone: 'UTC', nameOf: String, now: 0, orders: ordersOfAlerts(alerts) };
-  const shown = JSON.stringify([incidentCard(alert, scene), incidentOffers(alert, scene, () => true)]);
+  const scenario = { zone: 'UTC', nameOf: String, now: 0, orders: ordersOfAlerts(alerts) };
+  const shown = JSON.stringify([incidentCard(alert, scenario), incidentOffers(alert, scenario, () => true)]);
   expect(shown).toContain('do not start or reconnect');
   expect(shown).not.toMatch(/\b103\b|shop/);
 });

@@ -2,12 +2,12 @@ import { expect, test } from 'vitest';
 import { pictureAsSvg } from '../../../../adapters/pictures/index.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { incidentCard } from '../../../../src/incidents/cards/card.ts';
-import { moved, of, scene, T } from './failover-samples.ts';
+import { cardContext, moved, of, T } from './failover-samples.ts';
 
 /** The picture at the end of a failover's card: what each guest cost. */
 
 const pictureOf = (...news: News[]) => {
-  const { picture } = incidentCard({ ...of(news[0]!), news }, scene);
+  const { picture } = incidentCard({ ...of(news[0]!), news }, cardContext);
   return picture?.kind === 'failover-timeline' ? picture : undefined;
 };
 const nutrition = moved(103, 'nutrition', T - 70);
@@ -53,6 +53,6 @@ test('a guest without HA has a row too: still down, and later only when its node
   const lost: News = { ...ofNode, kind: 'node-lost', facts: { stillDown: [{ vmid: 117, name: 'wiki' }] } };
   expect(pictureOf(lost, nutrition)?.alt).toMatch(/ 117 wiki: no HA, still down\.$/);
   const back: News = { ...ofNode, kind: 'node-back', phase: 'ends', endedAt: T + 600, facts: {} };
-  const { picture } = incidentCard({ ...of(lost), state: 'resolved', news: [lost, nutrition, back] }, scene);
+  const { picture } = incidentCard({ ...of(lost), state: 'resolved', news: [lost, nutrition, back] }, cardContext);
   expect(picture?.alt).toMatch(/ 117 wiki: no HA, ovh2 back within 10 min\.$/);
 });

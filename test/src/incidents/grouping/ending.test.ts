@@ -9,7 +9,7 @@ import {
   newsHeadline,
 } from '../../../../src/incidents/grouping/ending.ts';
 import { drawnCard } from '../../../support/fakes/wording.ts';
-import { news, of, scene } from '../failover/failover-samples.ts';
+import { cardContext, news, of } from '../failover/failover-samples.ts';
 
 /** An alert of several members is resolved only when each of them is proved well. */
 
@@ -52,7 +52,7 @@ test.each<[string, News[], IncidentEnding, string]>([
   const ended = alert('resolved', later);
   expect(incidentEnding(ended)).toBe(ending);
   expect(hasEndedWithoutProof(ended)).toBe(ending !== 'resolved');
-  const card = drawnCard(ended, scene);
+  const card = drawnCard(ended, cardContext);
   expect(card.title).toContain(title);
   expect(card.tone).toBe(ending === 'resolved' ? 'good' : 'plain');
 });
@@ -71,5 +71,5 @@ test('a group names the end of a hanging backup by its node, and not by its key'
   const hangs = news({ ...backup, kind: 'backup-hangs', phase: 'opens' });
   const end = news({ ...backup, kind: 'backup-recent', ...PROVEN_WELL });
   const ended = { ...alert('resolved', []), news: [down(101), hangs, well(101), end] };
-  expect(drawnCard(ended, scene).title).toBe('Resolved: 101, backup on pve2 are OK again');
+  expect(drawnCard(ended, cardContext).title).toBe('Resolved: 101, backup on pve2 are OK again');
 });

@@ -121,8 +121,8 @@ describe('a dead storage and the backups that fail for it', () => {
       [0, ...failing],
       [3, dead('nfs')],
     ]).all;
-    const scene = { zone: 'UTC', now: T0, nameOf: String };
-    expect(incidentCard(one!, scene).title).toBe('Storage NOT AVAILABLE: nfs; Backup FAILED: 103, 117');
+    const scenario = { zone: 'UTC', now: T0, nameOf: String };
+    expect(incidentCard(one!, scenario).title).toBe('Storage NOT AVAILABLE: nfs; Backup FAILED: 103, 117');
   });
 });
 

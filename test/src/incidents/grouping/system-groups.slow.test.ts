@@ -10,7 +10,7 @@ import { groupNews } from '../../../../src/incidents/grouping/grouping.ts';
 import { expectedReason } from '../../../../src/incidents/muting/stages.ts';
 import { judgeNews } from '../../../../src/incidents/notifying/escalation.ts';
 import { drawnCard, withWording } from '../../../support/fakes/wording.ts';
-import { scene, T } from '../failover/failover-samples.ts';
+import { cardContext, T } from '../failover/failover-samples.ts';
 import { cards, close, MINUTE, open, openNewsWorld, take, world } from '../news-world.ts';
 
 /** Troubles of the systems under the guests, as their detectors word them, become cards. */
@@ -63,13 +63,13 @@ function after(news: readonly News[], known: readonly Incident[] = []): Incident
     for (const next of groupNews([...all.values()], [one], from + (n + 1) * 1000).changed) all.set(next.id, next);
   return [...all.values()];
 }
-const titles = (all: readonly Incident[]) => all.map((one) => drawnCard(one, scene).title);
+const titles = (all: readonly Incident[]) => all.map((one) => drawnCard(one, cardContext).title);
 
 test('a dead switch is one card: the cause, a line for each system, one step, and a button to the network', () => {
   const link: News = { ...leg('ovh1'), kind: 'link-down', incident: 'link/1', ...worded('Link 1 DOWN'), facts: {} };
   const all = after([link, ...deadSwitch]);
   expect(titles(all)).toEqual(['Likely the network: bond0 on ovh1 is DOWN, and 15 more problems']);
-  const { lines, table } = drawnCard(all[0]!, scene);
+  const { lines, table } = drawnCard(all[0]!, cardContext);
   expect(lines).toEqual([
     'These began together. Likely cause: a switch or line that ovh1, ovh2, ovh3 share.',
     'bond0 on ovh1 is DOWN (and 2 more). No spare for bond0.',
@@ -81,7 +81,7 @@ test('a dead switch is one card: the cause, a line for each system, one step, an
     'Next: check that switch or line first. Do not reboot nodes or replace disks for this.',
   ]);
   expect(table?.rows).toHaveLength(16);
-  expect(incidentOffers(all[0]!, scene, () => true)[0]).toMatchObject({
+  expect(incidentOffers(all[0]!, cardContext, () => true)[0]).toMatchObject({
     command: 'system show',
     options: { system: 'network' },
   });
@@ -101,7 +101,7 @@ test('a cut site link is the cause, also of a disk on one node', () => {
   });
   const all = after([link, trouble('ceph', 'osd', 'ovh3')]);
   expect(titles(all)).toEqual(['Site link CUT, and 1 more problem']);
-  expect(drawnCard(all[0]!, scene).lines?.at(-1)).toContain('Next: check the line between the sites');
+  expect(drawnCard(all[0]!, cardContext).lines?.at(-1)).toContain('Next: check the line between the sites');
 });
 
 describe('a share that hangs on every node', () => {
@@ -116,13 +116,13 @@ describe('a share that hangs on every node', () => {
 
   test('keeps its step on the card of a dead switch', () => {
     const all = after([share, ...deadSwitch]);
-    expect(all.map((one) => drawnCard(one, scene).lines?.at(-1))).toEqual(['Then: repair nas.']);
+    expect(all.map((one) => drawnCard(one, cardContext).lines?.at(-1))).toEqual(['Then: repair nas.']);
   });
 });
 
 test('two disks blame no network, and each says what it means and needs', () => {
   const [both] = after([trouble('ceph', 'osd.1', 'ovh1'), trouble('ceph', 'osd.2', 'ovh1')]);
-  expect(drawnCard(both!, scene).lines).toEqual([
+  expect(drawnCard(both!, cardContext).lines).toEqual([
     'osd.1 on ovh1 is DOWN. No spare for osd.1.',
     'osd.2 on ovh1 is DOWN. No spare for osd.2.',
     'Next: repair osd.1.',
@@ -182,7 +182,7 @@ test('a silence holds by node, kind or storage, and not for a card with others o
 test('only the report of Monday has a line of advice', () => {
   const advice = [{ key: 'ceph/size', says: 'Two copies', next: 'keep three.' }];
   const systems = [{ system: 'ceph' as const, title: 'Ceph', state: 'OK', seenAt: T, troubles: [], advice }];
-  const calm = { ...scene, cluster: 'off', notes: emptyDailyNotes(0), incidents: [], silences: [], systems };
+  const calm = { ...cardContext, cluster: 'off', notes: emptyDailyNotes(0), incidents: [], silences: [], systems };
   const on = (day: number) =>
     dailyReportCard({ ...calm, now: Date.UTC(2026, 10, day, 8) }).lines?.map(cardTextAsString);
   expect(on(16)).toEqual([...on(17)!, 'Advice on Ceph (1): {root}rules check']);

@@ -69,8 +69,8 @@ test.each<[string, Parameters<typeof follow>, string]>([
   ['the manager did so at an unknown time', [MAINTENANCE, { state: 'maintenance' }], 'ended'],
   ['a node that was shut down stays so in the mode of a reboot', [SHUTDOWN, { mode: 'restart', modeAt: NOW - 901, ...offline }], `${SHUTDOWN} is open`],
   ['it stays so in a requested maintenance', [SHUTDOWN, { mode: 'maintenance', requested: true, ...offline }], `${SHUTDOWN} is open`],
-])('%s', (_, scene, outcome) => {
-  const { open, ends } = follow(...scene);
+])('%s', (_, scenario, outcome) => {
+  const { open, ends } = follow(...scenario);
   if (outcome.endsWith(' is open')) expect([`${open?.['kind']} is open`, ends]).toEqual([outcome, []]);
   else expect(open).toBeUndefined();
   if (outcome === REBOOT || outcome === 'node-back')
@@ -86,8 +86,8 @@ test.each<[string, Parameters<typeof follow>, object]>([
   ['had died and is up, before its failover has ended', [LOST, {}, { diedAt: BEGAN }, [service('recovery')]], { up: NOW }],
   ['was up before', [LOST, {}, { diedAt: BEGAN, up: BEGAN + 1 }, [service('recovery')]], { up: BEGAN + 1 }],
   ['is up, and never died', [LOST, {}, {}, [service('recovery')]], {}],
-])('what is noted of a lost node that %s', (_, scene, noted) => {
-  const { wasAway, fenceSince, up } = follow(...scene).open ?? {};
+])('what is noted of a lost node that %s', (_, scenario, noted) => {
+  const { wasAway, fenceSince, up } = follow(...scenario).open ?? {};
   expect({ wasAway, fenceSince, up }).toEqual(noted);
 });
 

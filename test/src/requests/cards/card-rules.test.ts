@@ -17,16 +17,16 @@ import { approvals, guest, sample, vote } from '../samples.ts';
 
 /** What the card of a request claims and offers in each state. cards.test.ts holds the wording of whole cards. */
 
-interface Scene extends Partial<Omit<RequestCardContext, 'command'>> {
+interface Scenario extends Partial<Omit<RequestCardContext, 'command'>> {
   readonly request?: Partial<RequestRecord>;
   readonly plan?: Partial<Plan>;
   readonly command?: object;
 }
 
-function draw(state: RequestRecord['state'], { request, plan, command, ...scene }: Scene) {
+function draw(state: RequestRecord['state'], { request, plan, command, ...scenario }: Scenario) {
   const card = requestCard(sample({ state, ...request }, plan), {
     ...{ requester: 'alice', nameOf: (id) => id, approvers: (role) => role, zone: 'UTC', now: START, root: '/pve ' },
-    ...{ verdict: { needs: [], why: '' }, steps: [], command: command as RequestCardContext['command'], ...scene },
+    ...{ verdict: { needs: [], why: '' }, steps: [], command: command as RequestCardContext['command'], ...scenario },
   });
   const [lines, details] = [card.lines ?? [], card.details ?? []].map((texts) => texts.map(cardTextAsString));
   const buttons = (card.actions ?? []).map(({ ref, style }) => [ref.split('.')[1], style].join(' ').trim());
@@ -39,11 +39,11 @@ const loosely = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.map(loosely);
   return value instanceof RegExp ? expect.stringMatching(value) : value;
 };
-const shows = (state: RequestRecord['state']) => (_: string, scene: Scene, shown: Shown) => {
-  const card: Shown = draw(state, scene);
+const shows = (state: RequestRecord['state']) => (_: string, scenario: Scenario, shown: Shown) => {
+  const card: Shown = draw(state, scenario);
   for (const [key, value] of Object.entries(shown)) expect(card[key], key).toEqual(loosely(value));
 };
-type Case = readonly [string, Scene, Shown];
+type Case = readonly [string, Scenario, Shown];
 
 const step = (name: string, more: Partial<PlannedStep> = {}): PlannedStep => ({
   ...startStep(CT),
@@ -80,13 +80,13 @@ const onlyAdminCases = (
     ['the reset of a second factor', { request: { action: 'factor.reset' } }, /bascule enrol/],
   ] as const
 ).map(
-  ([what, scene, next]): Case => [
+  ([what, scenario, next]): Case => [
     `where the only admin asks for ${what}`,
-    { ...needs(approvals(1, { role: 'admin' })), lacksOtherAdmin: true, ...scene },
+    { ...needs(approvals(1, { role: 'admin' })), lacksOtherAdmin: true, ...scenario },
     { lines: [next, /^Requested by alice\. This needs . approvals? \(admin\) before [^.]*\.$/] },
   ],
 );
-const withEverything: Scene = {
+const withEverything: Scenario = {
   ...previews({ lines: ['a'] }),
   plan: { risks: ['a', 'b', 'b'].map((says) => ({ code: 'sudo' as const, says })), notes: ['see {run}'] },
   rivals: ['rival'],
@@ -106,7 +106,7 @@ const dangersOfEachRank = {
   ...previews({ summary: 'will', lines: ['fine'], dangers: [{ code: 'no-undo', says: 'undo' }] }),
   ...risks('prod-tag', 'queued', 'new-code', 'quorum'),
 };
-const longDanger: Scene = { plan: { risks: [{ code: 'sudo', says: `${'word '.repeat(150)}end` }] } };
+const longDanger: Scenario = { plan: { risks: [{ code: 'sudo', says: `${'word '.repeat(150)}end` }] } };
 const shortenedPlan = {
   lines: [/./, 'a', /x/, ASKS],
   code: ['ls'],
@@ -248,7 +248,7 @@ const stoppedBy = (by: string, kind = 'undo') => ({
 const independent = planOf(...['a', 'b', 'c'].map((name) => step(name, { alone: true })));
 const byHand = planOf(step('a', { byHand: ['pct unlock 103'] }));
 const staged = planOf(step('a', { stage: 'ovh1' }), step('b', { stage: 'ovh1' }));
-const rebooted = (starts: number[], ...steps: StepRecord[]): Scene => ({
+const rebooted = (starts: number[], ...steps: StepRecord[]): Scenario => ({
   plan: {
     steps: [
       nodePowerStep('ovh1', 'reboot', { starts, goes: [103, 104, 105] }),
@@ -266,20 +266,20 @@ const stillLocked = {
   ...byHand,
   steps: [row('a', 'failed'), row('b', 'undone')],
 };
-const stoppedAfterFirst: Scene = {
+const stoppedAfterFirst: Scenario = {
   ...broke,
   ...independent,
   ...stoppedBy('person'),
   steps: [row('a', 'done'), row('b', 'pending')],
 };
 const offerToStart = expect.objectContaining({ command: 'ct start', options: { vmid: '103' } });
-const offersTheRest: Scene = {
+const offersTheRest: Scenario = {
   request: { note: 'it broke', left: ['pct unlock 103'] },
   ...byHand,
   ...stoppedBy('check'),
   command: { progress: () => ({ lines: ['so far'] }) },
 };
-const stoppedInStage: Scene = {
+const stoppedInStage: Scenario = {
   request: { note: 'it broke', left: ['b: it broke', 'a: is half done'] },
   ...staged,
   ...stoppedBy('person'),

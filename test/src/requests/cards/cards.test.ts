@@ -44,7 +44,7 @@ const step = (name: string, state: StepRecord['state'], note = ''): StepRecord =
 });
 
 /** Title, lines, progress, code and buttons; details and footer are folded or small. */
-function reads(more: Partial<RequestRecord>, scene: Partial<RequestCardContext> = {}): readonly string[] {
+function reads(more: Partial<RequestRecord>, scenario: Partial<RequestCardContext> = {}): readonly string[] {
   const card = requestCard(
     { ...request, ...more },
     {
@@ -57,7 +57,7 @@ function reads(more: Partial<RequestRecord>, scene: Partial<RequestCardContext> 
       root: '/pve ',
       verdict: { needs: [], why: '' },
       steps: [],
-      ...scene,
+      ...scenario,
     },
   );
   const { actions = [], code = [], lines = [], progress, title } = card;
@@ -179,8 +179,8 @@ test('failed with something still there: what it is, and what to type', () => {
 
 test('a team without root logins is told to type it through its own login and sudo', () => {
   const more = { state: 'failed', note: 'create failed', left: ['ssh root@ovh1 pct unlock 100'] } as const;
-  const scene = { steps: [step('create', 'failed', 'killed')], adminLogin: 'nina' };
-  expect(reads(more, scene).at(-1)).toBe('ssh -t nina@ovh1 sudo pct unlock 100');
+  const scenario = { steps: [step('create', 'failed', 'killed')], adminLogin: 'nina' };
+  expect(reads(more, scenario).at(-1)).toBe('ssh -t nina@ovh1 sudo pct unlock 100');
 });
 
 test('a run with an unknown result uses that login too, and names itself in what to type', () => {

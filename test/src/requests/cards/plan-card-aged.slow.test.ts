@@ -9,8 +9,8 @@ test('a plan that is drawn again later says that its ages are not current', asyn
   await world.nina.seesRequest('102');
   const request = await world.request();
   const detailsAfter = (minutes: number) => {
-    const scene = { now: request.createdAt + minutes * 60_000, zone: 'UTC', verdict: { needs: [] } };
-    return planCard(request, scene as unknown as RequestCardContext).details.join('\n');
+    const scenario = { now: request.createdAt + minutes * 60_000, zone: 'UTC', verdict: { needs: [] } };
+    return planCard(request, scenario as unknown as RequestCardContext).details.join('\n');
   };
   expect(detailsAfter(1)).not.toContain('Ages');
   expect(detailsAfter(30)).toMatch(/Ages and figures may be as old as the request \(.* \d\d:\d\d\)/);

@@ -12,8 +12,8 @@ import { cardTextAsString, withRoot } from '../../../../src/core/text/card-text.
 import { bold } from '../../../../src/core/text/parts.ts';
 import { cardWithPrefix } from '../../../../src/messages/command-prefix.ts';
 import { requestCard } from '../../../../src/requests/cards/cards.ts';
-import { visibleText } from '../../../support/platforms/slack-text.ts';
 import { commandNamed } from '../../../support/commands/call-command.ts';
+import { visibleText } from '../../../support/platforms/slack-text.ts';
 import { START } from '../../runs/scripted.ts';
 import { approvals, sample } from '../samples.ts';
 

@@ -9,9 +9,9 @@ import { sayOnce } from '../../../../src/core/text/say-once.ts';
 import { waitingRequestCard } from '../../../../src/requests/cards/waiting-card.ts';
 import { describePlanChanges } from '../../../../src/requests/changed-plans/plan-changes.ts';
 import { readConfirmation } from '../../../../src/requests/forms.ts';
-import { everyNth } from '../../../support/setup/extent.ts';
 import { commandNamed, noRecords } from '../../../support/commands/call-command.ts';
 import { type GuestTraits, JOINT_CASES, severalGuests } from '../../../support/commands/joint-requests.ts';
+import { everyNth } from '../../../support/setup/extent.ts';
 
 const changeCommand = (name: string) => commandNamed(name) as ChangeCommand;
 

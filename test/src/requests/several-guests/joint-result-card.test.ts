@@ -55,8 +55,16 @@ function cardOf(
     createdAt: 0,
     actor: {},
   };
-  const scene = { steps, audit, root: '/pve ', zone: 'UTC', now: 0, nameOf: String, commandNamed: () => ({ result }) };
-  return requestCard(request as unknown as RequestRecord, scene as unknown as RequestCardContext);
+  const scenario = {
+    steps,
+    audit,
+    root: '/pve ',
+    zone: 'UTC',
+    now: 0,
+    nameOf: String,
+    commandNamed: () => ({ result }),
+  };
+  return requestCard(request as unknown as RequestRecord, scenario as unknown as RequestCardContext);
 }
 
 const times = (count: number, state: StepState) => Array<StepState>(count).fill(state);

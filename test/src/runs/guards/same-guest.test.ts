@@ -30,7 +30,7 @@ import {
 
 /** Before each call, the number must still belong to the guest that was approved. Each case is about its last step. */
 
-interface Scene {
+interface Scenario {
   readonly steps?: readonly PlannedStep[];
   /** How the guest in the plan differs from CT 103. */
   readonly planned?: Partial<ChangedGuest>;
@@ -41,7 +41,7 @@ interface Scene {
   readonly n?: number;
 }
 
-function checkOf({ steps = [startStep(CT)], planned, found = [], lookup, lostLocks = [], n }: Scene) {
+function checkOf({ steps = [startStep(CT)], planned, found = [], lookup, lostLocks = [], n }: Scenario) {
   const guest = { ...CT, cluster: 'off', tags: [], protected: false, identity: 'mac', actions: [] };
   const guests = [
     { ...guest, vmid: 999, identity: 'bystander' },
@@ -72,7 +72,7 @@ const restoreStep = {
 } as unknown as PlannedStep;
 
 // biome-ignore format: this is a table
-test.each<[string, Scene, RegExp | undefined]>([
+test.each<[string, Scenario, RegExp | undefined]>([
   ['the guest is the same', { found: is(), lookup: destroyed }, undefined],
   ['it is gone', { found: [undefined] }, /does not exist/],
   ['it is gone, and was to be destroyed', { steps: [destroyStep(CT, 'mac')], found: [undefined] }, undefined],
@@ -120,12 +120,12 @@ test.each<[string, Scene, RegExp | undefined]>([
   ['access to it ends', { steps: goldenSteps('ssh-revoke'), n: 1 }, undefined],
   ['a recovery has taken it', { lostLocks: ['guest/off/103'] }, /recovery has taken over/],
   ['a recovery has taken another guest', { lostLocks: ['guest/off/104'], found: is() }, undefined],
-])('before a step: %s', async (_, scene, objection) => {
-  const { check, n } = checkOf(scene);
+])('before a step: %s', async (_, scenario, objection) => {
+  const { check, n } = checkOf(scenario);
   expect(await check.objectionToStep(n)).toEqual(objection && expect.stringMatching(objection));
 });
 
-test.each<[string, Scene, RegExp | undefined]>([
+test.each<[string, Scenario, RegExp | undefined]>([
   ['it has moved', { found: is({ node: 'ovh2' }) }, undefined],
   ['it is gone', { found: [undefined] }, undefined],
   ['it cannot be read', { found: [silent] }, undefined],
@@ -133,8 +133,8 @@ test.each<[string, Scene, RegExp | undefined]>([
   ['this very step has renamed it', { steps: [renameStep(CT, 'db')], found: is({ name: 'db' }) }, undefined],
   ['it is another guest', { found: is({ identity: 'other' }) }, ANOTHER],
   ['a recovery has taken it', { lostLocks: ['guest/off/103'] }, /recovery has taken over/],
-])('before a repeat or an undo: %s', async (_, scene, objection) => {
-  const { check, n } = checkOf(scene);
+])('before a repeat or an undo: %s', async (_, scenario, objection) => {
+  const { check, n } = checkOf(scenario);
   expect(await check.objectionToRepeatOrUndo(n)).toEqual(objection && expect.stringMatching(objection));
 });
 
@@ -145,7 +145,7 @@ describe('a step has failed after 60 s', () => {
 
   // With two reads, the first is the one before the step. With one, the bot was restarted since.
   // biome-ignore format: this is a table
-  test.each<[string, Scene, RegExp]>([
+  test.each<[string, Scenario, RegExp]>([
     ['it ran, and is off', { steps: backsUp, found: [...is(), ...is(off)] }, DOWN],
     ['it is off and locked', { steps: moves, found: is({ ...off, lock: 'migrate' }) }, /pct unlock 103, then \{root\}ct start/],
     ['a VM is off and locked', { steps: [move(VM, 'ovh2')], planned: VM, found: [current(VM, { ...off, lock: 'migrate' })] }, /qm unlock 201, then \{root\}vm start/],
@@ -169,9 +169,9 @@ describe('a step has failed after 60 s', () => {
     ['it is gone', { steps: moves, found: [undefined] }, /^$/],
     ['a VM has moved live', { steps: [move(VM, 'ovh2')], planned: VM, found: [current(VM, { pid: 1 }), current(VM, { pid: 2, node: 'ovh2' })] }, /^$/],
     ['a VM has another process on its node', { steps: [move(VM, 'ovh2')], planned: VM, found: [current(VM, { pid: 1 }), current(VM, { pid: 2 })] }, /was interrupted/],
-  ])('%s', async (_, scene, lines) => {
-    const { check, n } = checkOf(scene);
-    if (scene.found?.length === 2) await check.objectionToStep(n);
+  ])('%s', async (_, scenario, lines) => {
+    const { check, n } = checkOf(scenario);
+    if (scenario.found?.length === 2) await check.objectionToStep(n);
     expect((await check.interruptions(n, START - 60_000)).join('\n')).toMatch(lines);
   });
 

@@ -19,7 +19,7 @@ const step = (name: string, more: Partial<PlannedStep> = {}): PlannedStep => ({
 });
 const alone = (name: string, more: Partial<PlannedStep> = {}) => step(name, { alone: true, ...more });
 
-interface Scene {
+interface Scenario {
   readonly steps?: readonly PlannedStep[];
   /** With rows, an earlier process has begun the run. */
   readonly rows?: readonly Partial<StoredStep>[];
@@ -36,25 +36,25 @@ interface Scene {
   readonly nodeMayBeOn?: string;
 }
 
-async function run(scene: Scene) {
-  const { steps = [step('a'), step('b'), step('c')], rows = [], cancelsAfter = Number.POSITIVE_INFINITY } = scene;
+async function run(scenario: Scenario) {
+  const { steps = [step('a'), step('b'), step('c')], rows = [], cancelsAfter = Number.POSITIVE_INFINITY } = scenario;
   const request = {
     ...requestOf(steps, { target: { kind: 'guest', id: '103', name: 'web', vmid: 103 } }),
     state: 'running',
-    ...scene.request,
+    ...scenario.request,
   };
   const sent: string[] = [];
   const audit: NewAuditEntry[] = [];
   const writer = {
     name: 'off',
     async send({ path }: ApiCall) {
-      const isLost = path === scene.loses && !sent.includes(path);
+      const isLost = path === scenario.loses && !sent.includes(path);
       sent.push(path);
       if (isLost) throw failed('no answer');
-      if (path === scene.refuses) throw failed('refused', { sent: 'refused' });
+      if (path === scenario.refuses) throw failed('refused', { sent: 'refused' });
       return {};
     },
-    probe: async ({ kind }: Probe) => scene.probes?.[kind] ?? sees('absent'),
+    probe: async ({ kind }: Probe) => scenario.probes?.[kind] ?? sees('absent'),
   };
   const store = {
     steps: async () =>
@@ -63,7 +63,7 @@ async function run(scene: Scene) {
       writeStep() {},
       hasTask: async () => false,
       lostLocks: async () => [],
-      keptRecord: async () => scene.claim,
+      keptRecord: async () => scenario.claim,
       stopAsked: async () => sent.length >= cancelsAfter,
     },
     async changeRequestState(_id: string, from: string[], state: string, fields: object, entries: NewAuditEntry[]) {
@@ -75,11 +75,11 @@ async function run(scene: Scene) {
     nameOf: (id: string) => `${id}`,
     async changed() {},
     stepEnded() {},
-    whyNodeMayBeOn: async () => scene.nodeMayBeOn,
+    whyNodeMayBeOn: async () => scenario.nodeMayBeOn,
   };
   const connection = { writer, guestLookup: { findOutdatedInList: async () => [] } };
   const parts = { store, side, clock: new JumpingClock(), clusters: new Map([['off', connection]]), ssh: new Map() };
-  await new PlanRun(parts as never, request as RequestRecord, new AbortController().signal, scene.cutOff).finish();
+  await new PlanRun(parts as never, request as RequestRecord, new AbortController().signal, scenario.cutOff).finish();
   return { ...request, sent: sent.join(' '), audit };
 }
 
@@ -99,26 +99,26 @@ const beside = { beside: { most: 2, heavy: false } };
 const backupThenTwo = [backup, step('b', { byHand: ['look'] }), step('c')];
 const twoChains = [alone('a'), alone('b'), alone('c', { needs: ['a'] }), alone('d', { needs: ['b'] })];
 const threeIndependent = [alone('a', { byHand: ['look'] }), alone('b'), alone('c', { stays: 'c stays' })];
-const secondBegun: Scene = {
+const secondBegun: Scenario = {
   steps: [step('a', oneAtATime), step('b', oneAtATime)],
   rows: [{ state: 'pending', sent: 0 }, { state: 'intent' }],
   refuses: 'a',
   probes: { 'guest-running': sees('done') },
 };
-const bothBegun: Scene = {
+const bothBegun: Scenario = {
   steps: [step('a', oneAtATime), step('b', oneAtATime)],
   rows: [{ state: 'failed', sent: 0 }, { state: 'intent' }],
   probes: { 'guest-running': sees('done'), 'guest-gone': sees('done') },
 };
 const chainOfThree = [alone('a'), alone('b', { needs: ['a'] }), alone('c', { needs: ['b'] })];
-const failedBeforeAbsence: Scene = {
+const failedBeforeAbsence: Scenario = {
   steps: [alone('a'), step('b'), step('c')],
   rows: [{ state: 'failed', sent: 0, note: 'x\ny' }, { state: 'pending' }],
   cutOff: 'away',
 };
 
 // biome-ignore format: this is a table
-test.each<[string, Scene, string, string, RegExp, RegExp[]]>([
+test.each<[string, Scenario, string, string, RegExp, RegExp[]]>([
   ['all goes well', {}, 'a b c', 'done', /^$/, []],
   ['it is resumed', { rows: [{}] }, 'b c', 'done', /^$/, []],
   ['a step is refused', { refuses: 'b' }, 'a b -a', 'failed', /^b failed: refused$/, []],
@@ -172,18 +172,18 @@ test.each<[string, Scene, string, string, RegExp, RegExp[]]>([
   ['somebody has claimed it meanwhile', { steps: shared, claim: { value: 1, run: 'r2' } }, 'a', 'done', /^$/, []],
   ['it was there before', { steps: shared, probes: { 'guest-running': sees('already') } }, '', 'done', /^$/, []],
   ['it cannot be read', { steps: shared, probes: { 'guest-running': sees('unknown') } }, '', 'failed', /seen unknown/, []],
-])('%s', async (_, scene, sent, state, note, left) => {
+])('%s', async (_, scenario, sent, state, note, left) => {
   const lines = left.map((line) => expect.stringMatching(line));
-  expect(await run(scene)).toMatchObject({ sent, state, note: expect.stringMatching(note), left: lines });
+  expect(await run(scenario)).toMatchObject({ sent, state, note: expect.stringMatching(note), left: lines });
 });
 
-test.each<[string, Scene, object]>([
+test.each<[string, Scenario, object]>([
   ['a person', { cancelsAfter: 1 }, { why: 'stopped on request', stoppedBy: 'person' }],
   ['a person during the last step', { cancelsAfter: 2 }, { why: 'stopped on request', stoppedBy: 'person' }],
   ['a refusal', { refuses: 'b' }, { why: 'b failed: refused' }],
-])('the audit has the undo and the outcome of a run that was ended by %s', async (_, scene, undo) => {
+])('the audit has the undo and the outcome of a run that was ended by %s', async (_, scenario, undo) => {
   const rows = [{ upid: 'UPID:1' }];
-  const { audit, note, endedAt } = await run({ rows, ...scene });
+  const { audit, note, endedAt } = await run({ rows, ...scenario });
   expect(endedAt).toBe(START);
   expect(audit.map(({ kind, body }) => [kind, body])).toStrictEqual([
     ['undo', undo],

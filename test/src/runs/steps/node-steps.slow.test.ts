@@ -14,8 +14,8 @@ import type { StoredStep } from '../../../../src/core/store/store.ts';
 import { Runner } from '../../../../src/runs/runner.ts';
 import type { RunnerHooks } from '../../../../src/runs/runner-hooks.ts';
 import { type NodeWorld, openNode } from '../../../adapters/ssh/agent/world.ts';
-import { addRunningContainer, keyLine, type PerlShell, perlShell } from '../../../support/fakes/node-program-shell.ts';
 import { approvedRequest, nodeCall as call, type LooseArgs, looseCall } from '../../../support/commands/node-run.ts';
+import { addRunningContainer, keyLine, type PerlShell, perlShell } from '../../../support/fakes/node-program-shell.ts';
 
 /** Runs whose steps are done by the real helper on a node, by the API and by our own books, on a real store. */
 

@@ -14,8 +14,8 @@ import type { StoredStep } from '../../../../src/core/store/store.ts';
 import { Interrupted } from '../../../../src/runs/abort-signal.ts';
 import { Runner } from '../../../../src/runs/runner.ts';
 import { performStep } from '../../../../src/runs/steps/step.ts';
-import { fastClock } from '../../../support/fakes/bot-world.ts';
 import { approvedRequest, nodeCall as call } from '../../../support/commands/node-run.ts';
+import { fastClock } from '../../../support/fakes/bot-world.ts';
 
 /** The engine over nodes that lie, stop, and are told about by somebody who has changed the store. */
 

@@ -6,7 +6,7 @@ import { failed, NODE_CALL, note, requestOf } from '../scripted.ts';
 
 /** A script runs for three pauses of its watcher, and somebody may ask to stop it. */
 
-interface Scene {
+interface Scenario {
   readonly verb?: string;
   readonly isAsked?: boolean;
   readonly isRisky?: boolean;
@@ -15,7 +15,7 @@ interface Scene {
   readonly signal?: AbortSignal;
 }
 
-async function watch({ verb = 'script.run', isAsked = true, isRisky, hasSsh = true, answer, signal }: Scene) {
+async function watch({ verb = 'script.run', isAsked = true, isRisky, hasSsh = true, answer, signal }: Scenario) {
   const call = { ...NODE_CALL, verb, args: { name: 'for {run}' } } as unknown as NodeCall;
   const [stops, lines, bugs] = [[] as unknown[], [] as string[], [] as unknown[]];
   const script = Promise.withResolvers<string>();
@@ -45,7 +45,7 @@ async function watch({ verb = 'script.run', isAsked = true, isRisky, hasSsh = tr
   return { stops, lines, bugs };
 }
 
-test.each<[string, Scene, number, number, number]>([
+test.each<[string, Scenario, number, number, number]>([
   ['the node is asked until the script has ended', {}, 3, 0, 0],
   ['it is not while nobody asks for a stop', { isAsked: false }, 0, 0, 0],
   ['it is not while a second person is lacking', { isRisky: true }, 0, 0, 0],
@@ -61,10 +61,10 @@ test.each<[string, Scene, number, number, number]>([
     0,
   ],
   ['a bug is not taken for an answer of the node', { answer: new TypeError('bug') }, 1, 0, 1],
-])('%s', async (_, scene, stops, lines, bugs) => {
-  expect(await watch(scene)).toEqual({
+])('%s', async (_, scenario, stops, lines, bugs) => {
+  expect(await watch(scenario)).toEqual({
     stops: Array(stops).fill([{ name: 'for r1' }, 'r1']),
     lines: Array(lines).fill(expect.stringMatching(/The script was not stopped: no.*try again/)),
-    bugs: Array(bugs).fill(scene.answer),
+    bugs: Array(bugs).fill(scenario.answer),
   });
 });

@@ -22,7 +22,7 @@ const step = (name: string, more: Partial<PlannedStep> = {}): PlannedStep => ({
   ...more,
 });
 
-interface Scene {
+interface Scenario {
   readonly steps?: readonly PlannedStep[];
   /** The rows of the steps in their order, each as it differs from one that is done and ours. */
   readonly rows?: readonly Partial<StoredStep>[];
@@ -34,7 +34,15 @@ interface Scene {
   readonly cutOff?: string;
 }
 
-async function undoOf({ steps = [step('a')], rows = [{}], probes = {}, settings, refuses, objection, cutOff }: Scene) {
+async function undoOf({
+  steps = [step('a')],
+  rows = [{}],
+  probes = {},
+  settings,
+  refuses,
+  objection,
+  cutOff,
+}: Scenario) {
   const sent: string[] = [];
   const writer = {
     async send({ path = 'record', params }: Partial<ApiCall>) {
@@ -74,7 +82,7 @@ const goingTogether = [step('a'), step('b', { goesWith: 'a' }), step('c', { goes
 const withAdditions = [step('a'), step('b', addition), step('c', addition), step('d'), step('e', addition)];
 
 // biome-ignore format: this is a table
-test.each<[string, Scene, string[], (string | RegExp)[]]>([
+test.each<[string, Scenario, string[], (string | RegExp)[]]>([
   ['steps are undone last first', { steps: [step('a'), step('b'), step('c'), step('d')], rows: [{}, {}, { state: 'pending' }] }, ['b', 'a'], []],
   ['a step was so already', { rows: [{ ours: false }] }, [], []],
   ['it was so already at a repeat', { rows: [{ ours: false, sent: 2 }] }, [], []],
@@ -154,8 +162,8 @@ test.each<[string, Scene, string[], (string | RegExp)[]]>([
   ['it is half done, and independent', { ...one({ alone: true }), ...failedAnd('partial') }, [], ['Doing a: seen partial']],
   ['it left nothing, and is independent', { ...one({ alone: true }), ...failedAnd('absent') }, [], []],
   ['it is a record whose state did not come', { steps: [{ ...note(), alone: true, settle: { probe: SNAPSHOT.probe, seconds: 1 } }], rows: [FAILED] }, [], []],
-])('%s', async (_, scene, calls, left) => {
-  const { undo, sent } = await undoOf(scene);
+])('%s', async (_, scenario, calls, left) => {
+  const { undo, sent } = await undoOf(scenario);
   expect(await undo.undoAll()).toEqual(left.map((line) => (typeof line === 'string' ? line : expect.stringMatching(line))));
   expect(sent).toEqual(calls);
 });
@@ -168,13 +176,13 @@ test('the journal says which steps were undone, also those that went with anothe
 });
 
 // biome-ignore format: this is a table
-test.each<[string, Scene, number, string]>([
+test.each<[string, Scenario, number, string]>([
   ['settings that are as before were never applied', { ...sizes, rows: [FAILED], settings: OLD }, 0, 'failed'],
   ['they were undone if that had begun', { ...sizes, rows: [FAILED, undoRow({})], settings: OLD }, 0, 'undone'],
   ['a begun undo of what is somebody else’s by now has failed', { ...marked, rows: [{}, undoRow({ state: 'intent' })], probes: marker('already') }, 1000, 'failed'],
   ['the end of a shared state is not undone with it', { steps: [...shared.steps, step('b', { goesWith: 'a' })], rows: [{ state: 'undone' }, {}] }, 1, 'done'],
-])('in the journal, %s', async (_, scene, n, state) => {
-  const { undo, journal } = await undoOf(scene);
+])('in the journal, %s', async (_, scenario, n, state) => {
+  const { undo, journal } = await undoOf(scenario);
   await undo.undoAll();
   expect(journal.row(n)?.state).toBe(state);
 });
@@ -207,7 +215,7 @@ test('a run that is not undone ends only its temporary steps that have begun', a
 });
 
 // biome-ignore format: this is a table
-test.each<[string, Partial<Scene>, string[]]>([
+test.each<[string, Partial<Scenario>, string[]]>([
   ['both wait for the next start', { settings: { cores: { now: '2', next: '4' }, swap: { now: '512', next: null } } }, ['{"revert":"cores,swap"}']],
   ['one is applied', { settings: { cores: { now: '2', next: '4' }, swap: {} } }, ['{"revert":"cores"}']],
   ['none is pending', { settings: OLD }, []],
@@ -215,8 +223,8 @@ test.each<[string, Partial<Scene>, string[]]>([
   ['another value was pending before', { settings: { cores: { now: '1', next: '4' } } }, []],
   ['the guest is another one', { settings: { cores: { now: '2', next: '4' } }, objection: 'another guest' }, []],
   ['the guest is gone', {}, []],
-])('the pending settings of a failed step are dropped, or not, when %s', async (_, scene, calls) => {
-  const { undo, sent } = await undoOf({ ...sizes, rows: [FAILED], ...scene });
+])('the pending settings of a failed step are dropped, or not, when %s', async (_, scenario, calls) => {
+  const { undo, sent } = await undoOf({ ...sizes, rows: [FAILED], ...scenario });
   await undo.dropPendingSettings(0, sizes.steps[0]!);
   expect(sent).toEqual(calls);
 });

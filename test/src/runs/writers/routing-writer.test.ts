@@ -22,9 +22,9 @@ import type { KeptRecord } from '../../../../src/core/store/kept-records.ts';
 import type { NewAuditEntry } from '../../../../src/core/store/store.ts';
 import { restrictToApprovedPlan } from '../../../../src/runs/writers/approved-writer.ts';
 import { routingWriter } from '../../../../src/runs/writers/routing-writer.ts';
-import { failureOf } from '../../../support/fakes/failures.ts';
 import { fakeView, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 import { argsOfCall, looseCall } from '../../../support/commands/node-run.ts';
+import { failureOf } from '../../../support/fakes/failures.ts';
 
 /** A run's hands: which effect goes where, holes filled at any depth, and nothing that the plan does not hold. */
 

@@ -159,9 +159,9 @@ const withGuest = powered('rebooted', { goes: [103] });
 const comesHome = powered('ready', { arrive: [117] });
 
 function silentFor(times: number): Given {
-  return (scene) => {
+  return (scenario) => {
     let asked = 0;
-    reads({ nodes: async () => (++asked <= times ? failure() : scene.world.nodes) })(scene);
+    reads({ nodes: async () => (++asked <= times ? failure() : scenario.world.nodes) })(scenario);
   };
 }
 

@@ -108,8 +108,8 @@ test.each<Row>([
 const resumed = { kind: 'vm-resumed', ...VM } as const;
 const haltsWithin =
   (ms: number): Given =>
-  (scene) => {
-    scene.onWait = (paused) => paused >= ms && status(200, { qmpstatus: 'io-error' })(scene);
+  (scenario) => {
+    scenario.onWait = (paused) => paused >= ms && status(200, { qmpstatus: 'io-error' })(scenario);
   };
 
 // biome-ignore format: this is a table

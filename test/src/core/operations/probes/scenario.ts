@@ -7,7 +7,7 @@ import type { ProbedCluster } from '../../../../../src/core/operations/operation
 import type { Probe, TimedTrace } from '../../../../../src/core/plans/probe.ts';
 import type { ApiRead } from '../../../../../src/core/pve/api-reads.ts';
 import { textWith } from '../../../../handlers/checks/tables/findings.ts';
-import { failure, type Scene, sceneWith } from '../../../../handlers/checks/tables/given.ts';
+import { failure, type Scenario, scenarioWith } from '../../../../handlers/checks/tables/given.ts';
 import { planContext } from '../../../../support/commands/call-command.ts';
 import { NOW } from '../../../../support/commands/fake-cluster-reader.ts';
 
@@ -17,7 +17,7 @@ import { NOW } from '../../../../support/commands/fake-cluster-reader.ts';
  */
 export type Row = [name: string, probe: Probe, answer: object, ...given: readonly Given[]];
 
-export type Given = (scene: ProbeScene) => void;
+export type Given = (scenario: ProbeScenario) => void;
 
 interface Task {
   readonly type: string;
@@ -30,7 +30,7 @@ interface Task {
   readonly end?: Partial<TaskResult>;
 }
 
-interface ProbeScene extends Scene {
+interface ProbeScenario extends Scenario {
   readonly tasks: Task[];
   /** What the API answers, by path. */
   readonly answers: Record<string, (query: ApiRead['query']) => unknown>;
@@ -80,14 +80,14 @@ export const task =
   };
 
 /** Proxmox has named the last of these tasks in its answer to the call. */
-export const named: Given = (scene) => {
-  scene.trace = { ...scene.trace, upid: upidOf(scene.tasks.at(-1)!) };
+export const named: Given = (scenario) => {
+  scenario.trace = { ...scenario.trace, upid: upidOf(scenario.tasks.at(-1)!) };
 };
 
 export const waited =
   (ms: number): Given =>
-  (scene) => {
-    scene.trace = { ...scene.trace, intentAt: NOW - ms };
+  (scenario) => {
+    scenario.trace = { ...scenario.trace, intentAt: NOW - ms };
   };
 
 export const api =
@@ -112,8 +112,8 @@ export const status =
 
 export const reads =
   (answers: Partial<ClusterReader>): Given =>
-  (scene) => {
-    scene.reader = { ...scene.reader, ...answers };
+  (scenario) => {
+    scenario.reader = { ...scenario.reader, ...answers };
   };
 
 export const gone =
@@ -122,20 +122,20 @@ export const gone =
     world.guests = world.guests.filter((guest) => guest.vmid !== vmid);
   };
 
-function assertUp({ world }: ProbeScene, node: string): void {
+function assertUp({ world }: ProbeScenario, node: string): void {
   if (!world.nodes.some(({ name, online }) => name === node && online)) failure('unavailable');
 }
 
-function guestAt(scene: ProbeScene, { node, type, vmid }: GuestLocation) {
-  assertUp(scene, node);
-  const found = scene.world.guests.find((guest) => guest.vmid === vmid && guest.node === node);
+function guestAt(scenario: ProbeScenario, { node, type, vmid }: GuestLocation) {
+  assertUp(scenario, node);
+  const found = scenario.world.guests.find((guest) => guest.vmid === vmid && guest.node === node);
   return found && (found.type ?? 'lxc') === type ? found : failure('not-found');
 }
 
-function answerTo({ path, query }: ApiRead, scene: ProbeScene): unknown {
-  const { answers, configs, statuses, tasks, world } = scene;
+function answerTo({ path, query }: ApiRead, scenario: ProbeScenario): unknown {
+  const { answers, configs, statuses, tasks, world } = scenario;
   const [, root, node = '', type, vmid, part] = path.split('/');
-  if (root === 'nodes') assertUp(scene, node);
+  if (root === 'nodes') assertUp(scenario, node);
   const given = answers[decodeURIComponent(path)];
   if (given) return given(query);
   if (path === '/cluster/resources') return world.guests.map((guest) => ({ type: 'lxc', ...guest, tags: undefined }));
@@ -145,32 +145,32 @@ function answerTo({ path, query }: ApiRead, scene: ProbeScene): unknown {
     return listed.map((one) => ({ upid: upidOf(one) }));
   }
   if (type !== 'lxc' && type !== 'qemu') return failure('not-found');
-  const guest = guestAt(scene, { node, type, vmid: Number(vmid) });
+  const guest = guestAt(scenario, { node, type, vmid: Number(vmid) });
   if (part === 'status') return { status: guest.status ?? 'stopped', ...statuses[guest.vmid] };
   return part === 'config' ? { ...configs[guest.vmid] } : [];
 }
 
-function clusterOf(scene: ProbeScene): ProbedCluster {
-  const { everything } = scene.context(planContext(scene.world));
-  const taskOf = (upid: string) => scene.tasks.find((one) => upidOf(one) === upid) ?? failure('not-found');
+function clusterOf(scenario: ProbeScenario): ProbedCluster {
+  const { everything } = scenario.context(planContext(scenario.world));
+  const taskOf = (upid: string) => scenario.tasks.find((one) => upidOf(one) === upid) ?? failure('not-found');
   async function settings(spot: GuestLocation) {
-    const { vmid } = guestAt(scene, spot);
-    return new Map(Object.entries(scene.world.settings?.[vmid] ?? {}));
+    const { vmid } = guestAt(scenario, spot);
+    return new Map(Object.entries(scenario.world.settings?.[vmid] ?? {}));
   }
   return {
     tokenId: TOKEN,
-    read: async (read, schema) => schema.parse(answerTo(read, scene)),
-    freshReader: () => ({ ...everything, settings, ...scene.reader }),
+    read: async (read, schema) => schema.parse(answerTo(read, scenario)),
+    freshReader: () => ({ ...everything, settings, ...scenario.reader }),
     async guestTasks(node, vmid, types, sinceMs, who) {
-      assertUp(scene, node);
-      return scene.tasks
+      assertUp(scenario, node);
+      return scenario.tasks
         .filter((one) => one.node === node && one.vmid === vmid && types.includes(one.type))
         .filter((one) => NOW - one.secondsAgo * 1000 >= sinceMs && (who === undefined || one.who === who))
         .toSorted((a, b) => a.secondsAgo - b.secondsAgo)
         .map(upidOf);
     },
     async taskState(upid, node) {
-      assertUp(scene, node);
+      assertUp(scenario, node);
       const { exit } = taskOf(upid).node === node ? taskOf(upid) : failure('not-found');
       return { running: exit === undefined, exit: exit ?? '' };
     },
@@ -182,7 +182,7 @@ function clusterOf(scene: ProbeScene): ProbedCluster {
       log: [],
       ...taskOf(upid).end,
     }),
-    wait: async (ms) => scene.onWait?.(ms),
+    wait: async (ms) => scenario.onWait?.(ms),
   };
 }
 
@@ -195,13 +195,13 @@ export function outlineOf({ evidence, next, upid, gaveUp, warning, ...rest }: Pr
 export const TRACE: TimedTrace = { run: 'r-1', intentAt: NOW - 60_000, now: NOW };
 
 async function ask(probe: Probe, given: readonly Given[]): Promise<object> {
-  const scene: ProbeScene = {
-    ...sceneWith(),
+  const scenario: ProbeScenario = {
+    ...scenarioWith(),
     ...{ tasks: [], answers: {}, configs: {}, statuses: {}, reader: {}, trace: TRACE },
   };
-  for (const arrange of given) arrange(scene);
+  for (const arrange of given) arrange(scenario);
   try {
-    return outlineOf(await definitionOf(probe).probe!(clusterOf(scene), probe, scene.trace));
+    return outlineOf(await definitionOf(probe).probe!(clusterOf(scenario), probe, scenario.trace));
   } catch (error) {
     if (error instanceof Failed) return UNANSWERED;
     throw error;

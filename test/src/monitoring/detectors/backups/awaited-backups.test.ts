@@ -102,8 +102,8 @@ test('the daily report has each warning of a backup in its own words', () => {
   const warned = (vmid: number, words: string) => good(vmid).toSpliced(3, 0, `WARN: ${words}`);
   const log = [...warned(101, 'old EFI disk'), ...warned(102, 'no notes'), 'TASK WARNINGS: 2'];
   const notes = addToDailyNotes(emptyDailyNotes(0), cluster().ran(NOW, 'WARNINGS: 2', log));
-  const scene = { cluster: 'off', zone: 'UTC', now: NOW * 1000, incidents: [], silences: [], nameOf: String };
-  expect(dailyReportCard({ ...scene, notes }).lines).toEqual([
+  const cardContext = { cluster: 'off', zone: 'UTC', now: NOW * 1000, incidents: [], silences: [], nameOf: String };
+  expect(dailyReportCard({ ...cardContext, notes }).lines).toEqual([
     'Backups: 2 guests OK',
     'Backup warning (101 proxy): old EFI disk',
     'Backup warning (102 proxy): no notes',

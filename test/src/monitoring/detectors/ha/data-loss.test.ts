@@ -7,7 +7,7 @@ import { incidentCard } from '../../../../../src/incidents/cards/card.ts';
 import { followUpEndpoints } from '../../../../../src/monitoring/detectors/detector-list.ts';
 import { describeDataLoss } from '../../../../../src/monitoring/detectors/ha/data-loss.ts';
 import { blankDetectorMemory, type DetectorMemory, detectNews } from '../../../../../src/monitoring/detectors/index.ts';
-import { of, scene } from '../../../incidents/failover/failover-samples.ts';
+import { cardContext, of } from '../../../incidents/failover/failover-samples.ts';
 import { stories } from './ha-stories.ts';
 
 /** What a failover cost depends on where each disk lies; that is asked once the guest has moved. */
@@ -97,11 +97,11 @@ test('a guest that HA took to a node without its disks: the card says where they
     lossFromCopy: starting.dataLoss,
   });
   expect(starting.dataLoss).toMatchObject({ seconds: [247, 257], isForecast: true });
-  const lines = incidentCard(of(starting), scene).lines!.map(cardTextAsString).join('\n');
+  const lines = incidentCard(of(starting), cardContext).lines!.map(cardTextAsString).join('\n');
   expect(lines).toContain(
     '103 robotoff has no disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.',
   );
-  const [offer] = incidentOffers(of(starting), scene, () => true);
+  const [offer] = incidentOffers(of(starting), cardContext, () => true);
   expect(offer).toMatchObject({ command: 'ct recover', options: { vmid: '103', target: 'ovh1' } });
   expect(lines).toContain('Do not remove or renew replication 103-0: that deletes the copy.');
   expect(lines).toContain('What changed after the last replication is only on ovh2.');

@@ -5,7 +5,7 @@ import { cardTextAsString, cardTextParts } from '../../../../../src/core/text/ca
 import { incidentCard } from '../../../../../src/incidents/cards/card.ts';
 import { failoverPicture } from '../../../../../src/incidents/failover/picture.ts';
 import { describeDataLoss } from '../../../../../src/monitoring/detectors/ha/data-loss.ts';
-import { of, scene } from '../../../incidents/failover/failover-samples.ts';
+import { cardContext, of } from '../../../incidents/failover/failover-samples.ts';
 import { die, lose, recover, run } from '../../node-timelines.ts';
 import { gist, T0, Timeline, told } from '../../timeline.ts';
 
@@ -163,7 +163,7 @@ describe('after the bot was away for two hours', () => {
     const news = returnAt(line, 7200);
     expect(gist(news)).toEqual(['ha-failback 103 ovh3→ovh2', 'ha-failover 103 ovh2→ovh3', 'node-back ovh2']);
     expect(last(news, 'ha-failover')).toMatchObject({ dataLoss: { seconds: null }, facts: { downtime: 143 } });
-    expect(incidentCard(of(...news), scene).title).toBe('Failover from ovh2: 103 robotoff runs on ovh2 again');
+    expect(incidentCard(of(...news), cardContext).title).toBe('Failover from ovh2: 103 robotoff runs on ovh2 again');
     expect(last(news, 'node-back')).toMatchObject({ phase: 'goes-on', text: 'ovh2 is back, after at most 6 min' });
     expect(returnAt(line, 8400).slice(news.length)).toMatchObject([
       { phase: 'ends', text: 'ovh2 is back, after at most 6 min' },

@@ -20,6 +20,7 @@ import {
   systemQuestionsToAsk,
 } from '../../../../../src/monitoring/detectors/index.ts';
 import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
+import { asRead } from '../../../../support/commands/fake-systems.ts';
 import { openWorld } from '../../../../support/fakes/bot-world.ts';
 import {
   aNode,
@@ -33,7 +34,6 @@ import {
   startKubernetes,
 } from '../../../../support/fakes/kubernetes.ts';
 import { startPostgres } from '../../../../support/fakes/postgres.ts';
-import { asRead } from '../../../../support/commands/fake-systems.ts';
 
 const DAY = 86_400;
 let api: FakeKubernetes;
