@@ -15,9 +15,10 @@ export async function loadMonitoring(db: Kysely<Tables>, cluster: string): Promi
     .selectAll()
     .where('cluster', '=', storableText(cluster))
     .executeTakeFirst();
-  return (
-    row && { at: Number(row.at), memory: await unpackJson(row.memory_json), untaken: JSON.parse(row.untaken_json) }
-  );
+  if (!row) return undefined;
+  // Monitoring reports a memory without a version as unreadable, and starts without it.
+  const memory = await unpackJson(row.memory_json).catch(() => ({}));
+  return { at: Number(row.at), memory, untaken: JSON.parse(row.untaken_json) };
 }
 
 /**

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { readDetectorMemory } from '../../src/monitoring/detectors/index.ts';
+import { readDetectorMemory } from '../../src/monitoring/stored-memory/index.ts';
 import { DetectorDriver } from '../src/monitoring/detector-driver.ts';
 import { FIRST_HEALTHY_POLL, FIRST_POLL_AFTER_UPGRADE, playPoll } from './conditions-scenario.ts';
 

@@ -9,13 +9,11 @@ import type {
 } from '../../core/alerts/news.ts';
 import { hasTrait } from '../../core/alerts/news-kinds.ts';
 import { DAY, HOUR, MINUTE } from '../../core/basics/time-units.ts';
-import { maskFields } from '../../core/text/outside-text.ts';
 import { runInOneGo, type Stepwise } from '../../core/waiting/give-way.ts';
 import { guestAgentQueries } from '../conditions/guest-agents/queries.ts';
 import { leftLocksDetector } from '../conditions/left-locks.ts';
 import { stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
 import { unresponsiveVmsDetector } from '../conditions/unresponsive-vms.ts';
-import { carryOverConditions } from '../stored-memory/earlier-conditions.ts';
 import { systemQueries, systemReports } from '../systems/index.ts';
 import { isPostedAsFull } from '../systems/space/earlier-releases.ts';
 import { storageAvailabilityDetector } from '../systems/storage-availability.ts';
@@ -40,7 +38,7 @@ import { blankWorldMemory, updateWorldMemory, type WorldMemory, withKnownTemplat
  * The memory is plain JSON and changes in place. It is stored, so that a restart neither repeats nor loses news.
  */
 
-/** Raised when the stored memory changes its shape. Memory of another version is discarded. */
+/** Memory of another version is discarded, so a new shape gets a step in `stored-memory/upgrades.ts` instead. */
 const MEMORY_VERSION = 1;
 
 export interface DetectorMemory {
@@ -78,18 +76,6 @@ export const DEFAULT_MONITORING_LIMITS: MonitoringLimits = {
 
 export function blankDetectorMemory(cluster: string): DetectorMemory {
   return { version: MEMORY_VERSION, cluster, quorate: {}, world: blankWorldMemory(), parts: {} };
-}
-
-/** Reads memory back from the store. What is of another version, or no memory at all, gives a blank one. */
-export function readDetectorMemory(stored: unknown, cluster: string): DetectorMemory {
-  const memory = stored as Partial<DetectorMemory> | null | undefined;
-  if (typeof memory !== 'object' || memory === null || memory.version !== MEMORY_VERSION)
-    return blankDetectorMemory(cluster);
-  const world = { ...blankWorldMemory(), ...memory.world };
-  const parts = { ...memory.parts };
-  // Earlier versions kept the log of a running backup unmasked, by the numbers of its lines.
-  if (parts['backups']) parts['backups'] = runInOneGo(maskFields(parts['backups'], (_, field) => /^\d+$/.test(field)));
-  return { ...memory, world, parts: carryOverConditions(parts, world.guests) } as DetectorMemory;
 }
 
 export interface DetectionResult {

@@ -9,11 +9,11 @@ import {
   type DetectorMemory,
   detectNewsInSteps,
   detectTimedNewsInSteps,
-  readDetectorMemory,
   systemQuestionsToAsk,
 } from '../detectors/index.ts';
 import { unansweredDetector } from '../detectors/unanswered/index.ts';
 import { monitoringLimitsOf } from '../from-config.ts';
+import { readDetectorMemory } from '../stored-memory/index.ts';
 import { NODE_ANSWER_STATUS, nodeQuestionEndpoint } from '../systems/readings.ts';
 import type { PollCounts, PollerParts } from './poller-types.ts';
 import { noteStrayAlerts, settleStrayAlerts } from './stray-alerts.ts';
@@ -172,12 +172,14 @@ export class ClusterMemory {
   /** Loads what the previous process knew. News that it stored and could not hand on goes out first. */
   async load(): Promise<void> {
     if (this.#memory) return;
-    const [{ store }, cluster] = [this.#parts, this.#cluster];
+    const [{ store, log }, cluster] = [this.#parts, this.#cluster];
     const saved = await store.loadMonitoring(cluster);
     const open = await store.incidents({ cluster, states: ['open'] });
     const ended = saved ? await store.incidents({ cluster, states: ['resolved'], since: saved.at }) : [];
     if (this.#memory) return;
-    this.#memory = readDetectorMemory(saved?.memory, this.#cluster);
+    this.#memory = readDetectorMemory(saved?.memory, cluster, (error) =>
+      log.warn({ cluster, error }, 'stored monitoring state could not be read, and is collected anew'),
+    );
     noteStrayAlerts(this.#memory, [...open, ...ended]);
     forgetSilenceBeforeStart(this.#memory.parts);
     this.#storedNews = saved?.untaken ?? [];

@@ -6,7 +6,7 @@ import type { OpenTroubles } from '../systems/tracking.ts';
 
 /** Up to 0.3.0 each condition kept its open alerts in a form of its own. This is the one reader of those forms. */
 
-type ByKey<T> = Record<string, T>;
+export type ByKey<T> = Record<string, T>;
 
 interface EarlierMemories {
   certificates?: { told: ByKey<{ notAfter: number; severity: string }>; failed?: ByKey<number> };

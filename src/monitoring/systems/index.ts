@@ -1,5 +1,4 @@
 import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
-import { readStoredReport } from '../../core/alerts/stored-news.ts';
 import type { SystemReport } from '../../core/systems/systems.ts';
 import { backupsSystem } from './backups/index.ts';
 import { externalCephSystem } from './ceph/external/index.ts';
@@ -48,7 +47,7 @@ const memoryOf = (memories: DetectorMemories, system: MonitoredSystem) =>
 export const systemDetectors = systems.map(detectorForSystem);
 
 export const systemReports = (memories: DetectorMemories): SystemReport[] =>
-  systems.flatMap((system) => memoryOf(memories, system)?.report ?? []).map(readStoredReport);
+  systems.flatMap((system) => memoryOf(memories, system)?.report ?? []);
 
 export const systemQueries = (memories: DetectorMemories, context: SystemContext): SystemQuery[] =>
   systems

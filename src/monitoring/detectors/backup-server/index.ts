@@ -20,7 +20,6 @@ import { trackLatePbsJobs } from './late-alerts.ts';
 import { readPbsRunFromMail } from './mails.ts';
 import {
   alertsOfDatastore,
-  type FullPbsMemory,
   isPbsListDue,
   isUnmounted,
   LIST_PBS_EVERY,
@@ -31,7 +30,6 @@ import {
   type PbsRun,
   pbsDatastoreKey,
   REMEMBER_PBS_RUNS_FOR,
-  upgradePbsMemory,
 } from './memory.ts';
 import {
   changeDatastoreDamage,
@@ -64,31 +62,46 @@ type IsVisible = (path: string) => boolean;
 
 export const pbsDetector: Detector<PbsMemory> = {
   name: 'pbs',
-  initialMemory: { told: {}, newest: {}, open: [], heard: [] },
+  initialMemory: {
+    told: {},
+    newest: {},
+    open: [],
+    heard: [],
+    troubles: [],
+    worked: {},
+    lastRuns: {},
+    unread: {},
+    answered: {},
+    namespaces: {},
+    surveyed: {},
+    jobs: {},
+    jobsListed: {},
+    late: {},
+    held: {},
+    unmounted: {},
+    contents: {},
+  },
   readsEndpoint: (endpoint) =>
     isWebhookEndpoint(endpoint) || ALL_PATHS.some((pattern) => pattern.test(pathWithoutQuery(endpoint))),
   readAnswer(memory, observation, world) {
     const { endpoint, via } = observation;
-    if (isWebhookEndpoint(endpoint)) return seeMail(upgradePbsMemory(memory), observation, world);
+    if (isWebhookEndpoint(endpoint)) return seeMail(memory, observation, world);
     if (!via.startsWith('pbs:')) return [];
-    const full = upgradePbsMemory(memory);
-    const news = seeAnswer(full, via.slice('pbs:'.length), observation, world);
-    relistDoubtedTargets(full);
+    const news = seeAnswer(memory, via.slice('pbs:'.length), observation, world);
+    relistDoubtedTargets(memory);
     return [
       ...news,
-      ...releaseHeldPbsRuns(full, observation.at, observation.status === 200 ? via : undefined),
-      ...trackLatePbsJobs(full, world, observation.at),
+      ...releaseHeldPbsRuns(memory, observation.at, observation.status === 200 ? via : undefined),
+      ...trackLatePbsJobs(memory, world, observation.at),
     ];
   },
   passTime(memory, at, world) {
-    if (!memory.troubles) return [];
-    const full = upgradePbsMemory(memory);
-    for (const [key, { job }] of Object.entries(full.jobs))
-      if (world.limits.systems.pbsServers?.includes(job.server) === false) delete full.jobs[key];
+    for (const [key, { job }] of Object.entries(memory.jobs))
+      if (world.limits.systems.pbsServers?.includes(job.server) === false) delete memory.jobs[key];
     return [
-      ...releaseHeldPbsRuns(full, at),
-      ...endPbsAlertsWithoutProof(full, at, (alert) => whyOutOfSight(alert, at, world)),
-      ...trackLatePbsJobs(full, world, at),
+      ...releaseHeldPbsRuns(memory, at),
+      ...endPbsAlertsWithoutProof(memory, at, (alert) => whyOutOfSight(alert, at, world)),
+      ...trackLatePbsJobs(memory, world, at),
     ];
   },
 };
@@ -104,11 +117,7 @@ function whyOutOfSight(alert: PbsAlert, at: number, { limits }: DetectorWorld): 
   return undefined;
 }
 
-function seeMail(
-  memory: FullPbsMemory,
-  { endpoint, status, data, at }: Observation,
-  world: DetectorWorld,
-): DetectedNews[] {
+function seeMail(memory: PbsMemory, { endpoint, status, data, at }: Observation, world: DetectorWorld): DetectedNews[] {
   if (status !== 200) return [];
   const notification = readNotification(data);
   if (!notification) return [];
@@ -116,7 +125,7 @@ function seeMail(
   return run ? takeInRuns(memory, [run], at) : [];
 }
 
-function serverOfWebhook(memory: FullPbsMemory, endpoint: string, { limits }: DetectorWorld): string {
+function serverOfWebhook(memory: PbsMemory, endpoint: string, { limits }: DetectorWorld): string {
   // A recording has no config, and may give its only server another name than the address of its webhook does.
   const [polled, secondPolled] = Object.keys(memory.newest);
   if (!limits.systems.pbsServers && polled && !secondPolled) return polled.slice('pbs:'.length);
@@ -124,18 +133,13 @@ function serverOfWebhook(memory: FullPbsMemory, endpoint: string, { limits }: De
   return path.slice(path.lastIndexOf('/') + 1);
 }
 
-function takeInRuns(memory: FullPbsMemory, runs: readonly PbsRun[], at: number): DetectedNews[] {
+function takeInRuns(memory: PbsMemory, runs: readonly PbsRun[], at: number): DetectedNews[] {
   for (const { server, datastore } of runs) upgradeOldPbsAlerts(memory, server, datastore);
   for (const run of runs) if (run.good) notePbsRecovery(memory, run, at);
   return seePbsRuns(memory, runs, at);
 }
 
-function seeAnswer(
-  memory: FullPbsMemory,
-  server: string,
-  observation: Observation,
-  world: DetectorWorld,
-): DetectedNews[] {
+function seeAnswer(memory: PbsMemory, server: string, observation: Observation, world: DetectorWorld): DetectedNews[] {
   const { endpoint, status, at, via } = observation;
   const isVisible: IsVisible = (aclPath) => wouldBeListed(world, via, aclPath);
   const path = pathWithoutQuery(endpoint);
@@ -184,12 +188,12 @@ function seeAnswer(
   return seeDatastores(memory, server, list, at, isVisible);
 }
 
-function noteAnswered(memory: FullPbsMemory, server: string, endpoint: string, at: number): void {
+function noteAnswered(memory: PbsMemory, server: string, endpoint: string, at: number): void {
   const recent = Object.entries(memory.answered).filter(([, answeredAt]) => at - answeredAt < LIST_PBS_EVERY);
   memory.answered = { ...Object.fromEntries(recent), [`${server} ${endpoint}`]: at };
 }
 
-function seeTaskLog(memory: FullPbsMemory, server: string, upid: string, answer: Observation): DetectedNews[] {
+function seeTaskLog(memory: PbsMemory, server: string, upid: string, answer: Observation): DetectedNews[] {
   const { status, data, at } = answer;
   const run = memory.unread[upid];
   delete memory.unread[upid];
@@ -215,7 +219,7 @@ function seeTaskLog(memory: FullPbsMemory, server: string, upid: string, answer:
 
 /** A datastore in maintenance is still listed, so its alerts stay open. */
 function seeDatastores(
-  memory: FullPbsMemory,
+  memory: PbsMemory,
   server: string,
   data: readonly unknown[],
   at: number,
@@ -236,7 +240,7 @@ function seeDatastores(
 }
 
 function seeNamespaces(
-  memory: FullPbsMemory,
+  memory: PbsMemory,
   place: PbsDatastore,
   data: readonly unknown[] | undefined,
   at: number,
@@ -257,7 +261,7 @@ function seeNamespaces(
 
 /** Returns the endpoint of each log that is waited for. Each is asked only once. */
 export function pbsLogsToAsk(memory: PbsMemory, server: string): string[] {
-  const ofEndedRuns = Object.entries(memory.unread ?? {})
+  const ofEndedRuns = Object.entries(memory.unread)
     .filter(([, run]) => run.server === server)
     .map(([upid]) => pbsLogEndpoint(upid));
   return [...pbsJobLogsToAsk(memory, server), ...ofEndedRuns];
@@ -282,10 +286,10 @@ function locateBackup({ server, datastore }: PbsDatastore, backup: string, found
 }
 
 /** Lists the backups of which garbage collection has missed a chunk. */
-export const backupsWithMissingChunks = ({ troubles = [] }: PbsMemory) =>
+export const backupsWithMissingChunks = ({ troubles }: PbsMemory) =>
   troubles.flatMap(({ run, withMissingChunks = [], lostChunks }) =>
     withMissingChunks.map((backup) => locateBackup(run, backup, lostChunks?.foundAt ?? run.at)),
   );
 
-export const backupsFailingVerification = ({ troubles = [] }: PbsMemory) =>
+export const backupsFailingVerification = ({ troubles }: PbsMemory) =>
   troubles.flatMap(({ run, damage }) => damage?.backups.map((backup) => locateBackup(run, backup, run.at)) ?? []);

@@ -7,7 +7,6 @@ import { readUpid } from '../../../core/pve/upid.ts';
 import { readableRows, strictName } from '../read-answers.ts';
 import { aclPathsOfJob, type JobList, namespaceAclPath, type PbsJobRow, readPbsJobRows } from './jobs.ts';
 import {
-  type FullPbsMemory,
   isUnmounted,
   LIST_PBS_EVERY,
   latePbsJobKey,
@@ -32,7 +31,7 @@ const FOLLOW_LOG_AFTER = HOUR;
 /** The task of a prune job does not name its job, so only the list of jobs tells of those. */
 const TASK_OF_NAMED_JOB = /:(syncjob|verificationjob|garbage_collection):/;
 
-const statesOfServer = ({ jobs = {} }: PbsMemory, server: string) =>
+const statesOfServer = ({ jobs }: PbsMemory, server: string) =>
   Object.entries(jobs).filter(([, { job }]) => job.server === server);
 
 export const isPbsJobRunning = ({ last }: PbsJobState): boolean => last !== undefined && last.endedAt === undefined;
@@ -64,7 +63,7 @@ function noteRun(state: PbsJobState, run: PbsJobRun, at: number): void {
 
 /** `isComplete` says that the list holds every task that runs. */
 export function notePbsTasks(
-  memory: FullPbsMemory,
+  memory: PbsMemory,
   server: string,
   data: readonly unknown[],
   at: number,
@@ -89,7 +88,7 @@ export function notePbsTasks(
 }
 
 export function notePbsJobList(
-  memory: FullPbsMemory,
+  memory: PbsMemory,
   list: JobList,
   at: number,
   isVisible: (path: string) => boolean,
@@ -110,7 +109,7 @@ export function notePbsJobList(
   }
 }
 
-function noteJobRow(memory: FullPbsMemory, { server, work }: JobList, row: PbsJobRow, at: number): PbsJobState {
+function noteJobRow(memory: PbsMemory, { server, work }: JobList, row: PbsJobRow, at: number): PbsJobState {
   const { store: datastore = 'unknown', ns = '', remote, 'remote-store': otherStore = '', schedule } = row;
   const name = work === 'gc' ? '' : row.id;
   const job: NamedPbsJob =
@@ -159,7 +158,7 @@ function runsInRow(server: string, row: PbsJobRow): PbsJobRun[] {
 }
 
 /** While a server is away, its jobs may not run. */
-export function notePbsSilence(memory: FullPbsMemory, server: string, at: number): void {
+export function notePbsSilence(memory: PbsMemory, server: string, at: number): void {
   for (const [, state] of statesOfServer(memory, server)) {
     state.waitsUntil = at + CATCHES_UP_WITHIN;
     delete state.log?.awaited;
@@ -167,7 +166,7 @@ export function notePbsSilence(memory: FullPbsMemory, server: string, at: number
 }
 
 /** A mail, or the task of a prune job, may end an alert while the last list still calls the job failed. */
-export function notePbsRecovery(memory: FullPbsMemory, run: PbsRun, at: number): void {
+export function notePbsRecovery(memory: PbsMemory, run: PbsRun, at: number): void {
   for (const [, state] of statesOfServer(memory, run.server)) {
     if (state.job.work !== run.work || state.job.datastore !== run.datastore || !state.last?.error) continue;
     state.waitsUntil = at + 1;
@@ -182,7 +181,7 @@ export const unmountedDatastoresIn = (data: unknown): string[] =>
   readableRows(UnmountedRow, data).map(({ store }) => store);
 
 /** The jobs of a datastore that is mounted again get time for the run that was skipped. */
-export function notePbsMounts(memory: FullPbsMemory, server: string, data: readonly unknown[], at: number): void {
+export function notePbsMounts(memory: PbsMemory, server: string, data: readonly unknown[], at: number): void {
   const unmounted = unmountedDatastoresIn(data);
   for (const [, state] of statesOfServer(memory, server)) {
     if (!isUnmounted(memory, state.job) || unmounted.includes(state.job.datastore)) continue;
@@ -196,7 +195,7 @@ const DatastoreRow = z.object({ store: strictName, maintenance: maybe(strictName
 
 /** Takes in the list of datastores. The jobs of one that was removed are forgotten. */
 export function notePbsDatastores(
-  memory: FullPbsMemory,
+  memory: PbsMemory,
   server: string,
   data: readonly unknown[],
   at: number,
@@ -224,7 +223,7 @@ export function pbsJobLogsToAsk(memory: PbsMemory, server: string): string[] {
   });
 }
 
-export function notePbsJobLog(memory: FullPbsMemory, upid: string, page: PbsLog, { status, at }: Observation): void {
+export function notePbsJobLog(memory: PbsMemory, upid: string, page: PbsLog, { status, at }: Observation): void {
   for (const state of Object.values(memory.jobs)) {
     const { log } = state;
     if (state.success?.upid === upid && status !== 0) {

@@ -4,7 +4,6 @@ import { taskSucceeded } from '../../../core/pve/upid.ts';
 import { readableRows, strictName } from '../read-answers.ts';
 import {
   alertsOfDatastore,
-  type FullPbsMemory,
   isPbsListDue,
   latePbsJobKey,
   type NamedPbsJob,
@@ -70,7 +69,7 @@ export function readPbsJobRows({ work, data }: JobList): PbsJobRow[] {
 }
 
 /** Returns the last runs that the list of tasks has not shown, because of their age or of the token's rights. */
-export function takeLastPbsRuns(memory: FullPbsMemory, list: JobList): PbsRun[] {
+export function takeLastPbsRuns(memory: PbsMemory, list: JobList): PbsRun[] {
   const { server, work } = list;
   const runs = readPbsJobRows(list).flatMap((job) => {
     const { 'last-run-upid': upid, 'last-run-state': status, 'last-run-endtime': endtime } = job;
@@ -91,7 +90,7 @@ export function takeLastPbsRuns(memory: FullPbsMemory, list: JobList): PbsRun[] 
 
 /** A job that was removed or disabled will never work again, so its alert ends. The damage that it found stays. */
 export function endAlertsOfRemovedJobs(
-  memory: FullPbsMemory,
+  memory: PbsMemory,
   { server, work, query, data }: JobList,
   at: number,
   isVisible: (path: string) => boolean,
@@ -132,7 +131,7 @@ export function aclPathsOfJob({ work, datastore, facts, upid = '' }: NamedPbsJob
 }
 
 /** Lists the paths whose rights decide whether the open alerts of a server may end. */
-export function aclPathsOfPbsAlerts({ troubles = [], jobs = {}, late = {} }: PbsMemory, server: string): string[] {
+export function aclPathsOfPbsAlerts({ troubles, jobs, late }: PbsMemory, server: string): string[] {
   const ofLateJobs = Object.entries(jobs)
     .filter(([key, { job }]) => job.server === server && latePbsJobKey(key) in late)
     .flatMap(([, { aclPaths }]) => aclPaths);

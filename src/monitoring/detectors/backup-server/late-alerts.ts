@@ -8,10 +8,10 @@ import { capitalize } from '../../../core/text/format.ts';
 import { quoted, timePart } from '../../../core/text/parts.ts';
 import { type Trouble, type TroubleEnd, trackTroubles } from '../../systems/tracking.ts';
 import {
-  type FullPbsMemory,
   isUnmounted,
   latePbsJobKey,
   type PbsJobState,
+  type PbsMemory,
   type PbsProblem,
   pbsJobKey,
   type ToldPbsProblem,
@@ -35,7 +35,7 @@ const TITLE_WORDS: Partial<Record<PbsProblem, string>> = {
   'empty-target': 'target is EMPTY',
 };
 
-export function trackLatePbsJobs(memory: FullPbsMemory, world: DetectorWorld, at: number): DetectedNews[] {
+export function trackLatePbsJobs(memory: PbsMemory, world: DetectorWorld, at: number): DetectedNews[] {
   const judged = new Map(
     Object.entries(memory.jobs).map(([key, state]) => [
       latePbsJobKey(key),

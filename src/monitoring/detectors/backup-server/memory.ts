@@ -159,50 +159,30 @@ export interface PbsMemory {
   /** The latest runs, since each may come both as a task and as a mail. */
   heard: { key: string; at: number; good: boolean; server?: string; isMail?: boolean }[];
   /** The open alerts. */
-  troubles?: PbsAlert[];
+  troubles: PbsAlert[];
   /** For each job, when it last worked. */
-  worked?: Record<string, number>;
+  worked: Record<string, number>;
   /** The UPID that the list of jobs last showed for each `server/type/job`. */
-  lastRuns?: Record<string, string>;
+  lastRuns: Record<string, string>;
   /** The runs whose log says more, by UPID, until it was read or refused. */
-  unread?: Record<string, PbsRun>;
+  unread: Record<string, PbsRun>;
   /** For each server and endpoint, when it was last answered, for as long as it is not asked again. */
-  answered?: Record<string, number>;
+  answered: Record<string, number>;
   /** The namespaces of each `server/datastore`. An empty list means that they could not be read. */
-  namespaces?: Record<string, string[]>;
+  namespaces: Record<string, string[]>;
   /** For each `server/datastore`, when each list of its content was last answered. */
-  surveyed?: Record<string, Record<string, number>>;
-  jobs?: Record<string, PbsJobState>;
+  surveyed: Record<string, Record<string, number>>;
+  jobs: Record<string, PbsJobState>;
   /** When the jobs of each `server/type` were last listed. */
-  jobsListed?: Record<string, number>;
+  jobsListed: Record<string, number>;
   /** The open alerts of jobs that hang, were not started, or copy nothing. */
-  late?: OpenTroubles<ToldPbsProblem>;
+  late: OpenTroubles<ToldPbsProblem>;
   /** Failed runs that are not posted yet, by job. Each waits for its log, or for the next run if a backup was in use. */
-  held?: Record<string, { readonly run: PbsRun; readonly until: number; readonly isInUse?: true }>;
+  held: Record<string, { readonly run: PbsRun; readonly until: number; readonly isInUse?: true }>;
   /** For each server, its removable datastores that are not mounted. */
-  unmounted?: Record<string, string[]>;
+  unmounted: Record<string, string[]>;
   /** By `server/datastore` and namespace. */
-  contents?: Record<string, Record<string, NamespaceContent>>;
-}
-
-/** This memory also has the fields that earlier releases did not store. */
-export type FullPbsMemory = Required<PbsMemory>;
-
-export function upgradePbsMemory(memory: PbsMemory): FullPbsMemory {
-  memory.troubles ??= [];
-  memory.worked ??= {};
-  memory.lastRuns ??= {};
-  memory.unread ??= {};
-  memory.answered ??= {};
-  memory.namespaces ??= {};
-  memory.surveyed ??= {};
-  memory.jobs ??= {};
-  memory.jobsListed ??= {};
-  memory.late ??= {};
-  memory.held ??= {};
-  memory.unmounted ??= {};
-  memory.contents ??= {};
-  return memory as FullPbsMemory;
+  contents: Record<string, Record<string, NamespaceContent>>;
 }
 
 export const REMEMBER_PBS_RUNS_FOR = 8 * DAY;
@@ -213,7 +193,7 @@ export const PBS_JOB_GRACE = 2 * HOUR;
 export const pbsDatastoreKey = ({ server, datastore }: PbsDatastore): string => `${server}/${datastore}`;
 
 export const isUnmounted = ({ unmounted }: PbsMemory, { server, datastore }: PbsDatastore): boolean =>
-  unmounted?.[server]?.includes(datastore) ?? false;
+  unmounted[server]?.includes(datastore) ?? false;
 
 export function pbsJobKey(job: PbsJob): string {
   const key = `pbs/${pbsDatastoreKey(job)}/${job.work}`;
@@ -222,11 +202,11 @@ export function pbsJobKey(job: PbsJob): string {
 
 export const latePbsJobKey = (jobKey: string): string => `${jobKey}/late`;
 
-export const alertsOfDatastore = ({ troubles }: FullPbsMemory, place: PbsDatastore): PbsAlert[] =>
+export const alertsOfDatastore = ({ troubles }: PbsMemory, place: PbsDatastore): PbsAlert[] =>
   troubles.filter(({ run }) => pbsDatastoreKey(run) === pbsDatastoreKey(place));
 
 /** The jobs, and the backups that an open alert is about, are listed this often. */
 export const LIST_PBS_EVERY = 10 * MINUTE;
 
-export const isPbsListDue = ({ answered = {} }: PbsMemory, server: string, endpoint: string, at: number): boolean =>
+export const isPbsListDue = ({ answered }: PbsMemory, server: string, endpoint: string, at: number): boolean =>
   Math.abs(at - (answered[`${server} ${endpoint}`] ?? 0)) >= LIST_PBS_EVERY;

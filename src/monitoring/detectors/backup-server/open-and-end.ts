@@ -4,11 +4,11 @@ import { addDamagedBackups, blankDamage, clearDamagedBackups, isDamageCleared, n
 import {
   alertsOfDatastore,
   type BackupDamage,
-  type FullPbsMemory,
   PBS_JOB_GRACE,
   type PbsAlert,
   type PbsDatastore,
   type PbsJob,
+  type PbsMemory,
   type PbsRun,
   pbsJobKey,
 } from './memory.ts';
@@ -26,7 +26,7 @@ const MAX_WARNING_LENGTH = 400;
 const SOME_GROUPS_FAILED = /sync failed with some errors/i;
 
 /** `runs` must be in the order in which they ended. */
-export function seePbsRuns(memory: FullPbsMemory, runs: readonly PbsRun[], at: number): DetectedNews[] {
+export function seePbsRuns(memory: PbsMemory, runs: readonly PbsRun[], at: number): DetectedNews[] {
   for (const run of runs) {
     if (run.good && !run.isUnscheduled) memory.worked[pbsJobKey(run)] = startOf(run);
   }
@@ -50,13 +50,13 @@ function recentRunKey({ datastore, work, id }: PbsRun): string {
   return `pbs/${datastore}/${work}/${id}`;
 }
 
-function rememberRun(memory: FullPbsMemory, run: PbsRun): void {
+function rememberRun(memory: PbsMemory, run: PbsRun): void {
   const { at, good, server } = run;
   const entry = { key: recentRunKey(run), at, good, server, isMail: isFromMail(run) };
   memory.heard = [...memory.heard.slice(1 - RECENT_RUNS_KEPT), entry];
 }
 
-function wasReported(memory: FullPbsMemory, run: PbsRun): boolean {
+function wasReported(memory: PbsMemory, run: PbsRun): boolean {
   const key = recentRunKey(run);
   const isMail = isFromMail(run);
   const isKnown = memory.heard.some((recent) => {
@@ -68,7 +68,7 @@ function wasReported(memory: FullPbsMemory, run: PbsRun): boolean {
   return isKnown && (run.good || findAlert(memory, run) !== undefined);
 }
 
-function findAlert(memory: FullPbsMemory, run: PbsRun): PbsAlert | undefined {
+function findAlert(memory: PbsMemory, run: PbsRun): PbsAlert | undefined {
   const ofSameType = alertsOfDatastore(memory, run).filter((alert) => alert.run.work === run.work);
   const withSameId = ofSameType.find((alert) => alert.run.id === run.id);
   if (withSameId || run.work !== 'prune' || run.isUnscheduled) return withSameId;
@@ -79,7 +79,7 @@ function findAlert(memory: FullPbsMemory, run: PbsRun): PbsAlert | undefined {
   });
 }
 
-function seeFailedRun(memory: FullPbsMemory, run: PbsRun, at: number): DetectedNews[] {
+function seeFailedRun(memory: PbsMemory, run: PbsRun, at: number): DetectedNews[] {
   // The mail of a run with warnings calls it successful, and may have come first.
   const hasWorkedSince = (memory.worked[pbsJobKey(run)] ?? 0) >= run.at + (run.doubtful ? MAIL_FOLLOWS_WITHIN : 0);
   if (hasWorkedSince && !run.damaged) return [];
@@ -91,7 +91,7 @@ const mayHaveMetBackupInUse = ({ work, doubtful, reason = '', isUnscheduled }: P
   !isUnscheduled && (work === 'prune' ? doubtful === true : work === 'sync' && SOME_GROUPS_FAILED.test(reason));
 
 /** Returns whether the failure waits for its log. That of the next run never does. */
-function holdBack(memory: FullPbsMemory, run: PbsRun, at: number): boolean {
+function holdBack(memory: PbsMemory, run: PbsRun, at: number): boolean {
   const key = pbsJobKey(run);
   const earlier = memory.held[key]?.run;
   const isSameRun =
@@ -106,7 +106,7 @@ function holdBack(memory: FullPbsMemory, run: PbsRun, at: number): boolean {
 }
 
 /** Posts the failures whose log, or whose next run, has not come in time. `via` is the server that has just answered. */
-export function releaseHeldPbsRuns(memory: FullPbsMemory, at: number, via?: string): DetectedNews[] {
+export function releaseHeldPbsRuns(memory: PbsMemory, at: number, via?: string): DetectedNews[] {
   return Object.entries(memory.held).flatMap(([key, { run, until, isInUse }]) => {
     // A server may be polled rarely, and the task of a mail comes only with the next poll.
     const awaitsAnswer = isInUse || (isFromMail(run) && at < until + HOUR);
@@ -116,7 +116,7 @@ export function releaseHeldPbsRuns(memory: FullPbsMemory, at: number, via?: stri
   });
 }
 
-function seeLogOfHeldRun(memory: FullPbsMemory, run: PbsRun, log: PbsLog): DetectedNews[] {
+function seeLogOfHeldRun(memory: PbsMemory, run: PbsRun, log: PbsLog): DetectedNews[] {
   const key = pbsJobKey(run);
   if (log.metOnlyBackupsInUse) {
     const pause = memory.jobs[pbsJobKey({ ...run, id: log.name ?? run.id })]?.listing?.pause ?? DAY;
@@ -129,7 +129,7 @@ function seeLogOfHeldRun(memory: FullPbsMemory, run: PbsRun, log: PbsLog): Detec
   return news.slice(-1).map((newest) => ({ ...newest, phase: 'opens' }));
 }
 
-function reportFailedRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
+function reportFailedRun(memory: PbsMemory, run: PbsRun): DetectedNews[] {
   const openAlert = findAlert(memory, run);
   const alert = openAlert ?? { incident: pbsJobKey(run), run, isFailing: false, names: [] };
   if (!openAlert) memory.troubles.push(alert);
@@ -147,12 +147,7 @@ function reportFailedRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
 }
 
 /** Takes in damage that only a list of backups shows. That says nothing of whether the job works. */
-export function seeListedDamage(
-  memory: FullPbsMemory,
-  job: PbsJob,
-  damaged: readonly string[],
-  at: number,
-): DetectedNews {
+export function seeListedDamage(memory: PbsMemory, job: PbsJob, damaged: readonly string[], at: number): DetectedNews {
   const run: PbsRun = { ...job, good: false, at, facts: {} };
   const openAlert = findAlert(memory, run);
   const alert = openAlert ?? { incident: pbsJobKey(run), run, isFailing: false, names: [] };
@@ -185,7 +180,7 @@ function hasNewReason(previous: PbsRun, run: PbsRun): boolean {
   return gistOfFailureReason(previous) !== gistOfFailureReason(run);
 }
 
-function seeSuccessfulRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
+function seeSuccessfulRun(memory: PbsMemory, run: PbsRun): DetectedNews[] {
   const held = memory.held[pbsJobKey(run)];
   if (held && startOf(run) >= held.run.at && !(held.run.doubtful && isFromMail(run)))
     delete memory.held[pbsJobKey(run)];
@@ -204,7 +199,7 @@ function seeSuccessfulRun(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
 }
 
 /** Any verification may have changed the state of a damaged backup, so the lists are due at once. */
-function seeSuccessfulVerification(memory: FullPbsMemory, run: PbsRun): DetectedNews[] {
+function seeSuccessfulVerification(memory: PbsMemory, run: PbsRun): DetectedNews[] {
   if (!alertsOfDatastore(memory, run).some(({ damage }) => damage)) return [];
   memory.answered = {};
   if (run.isUnscheduled && !run.passed) requestLog(memory, run);
@@ -215,7 +210,7 @@ function seeSuccessfulVerification(memory: FullPbsMemory, run: PbsRun): Detected
 }
 
 /** Returns the end of the alert, or undefined while another job or damage keeps it open. */
-function markJobWorking(memory: FullPbsMemory, alert: PbsAlert, run: PbsRun): DetectedNews | undefined {
+function markJobWorking(memory: PbsMemory, alert: PbsAlert, run: PbsRun): DetectedNews | undefined {
   alert.names = alert.names.filter((name) => name !== run.name);
   if (alert.names.length > 0) return undefined;
   alert.isFailing = false;
@@ -224,13 +219,13 @@ function markJobWorking(memory: FullPbsMemory, alert: PbsAlert, run: PbsRun): De
   return pbsSuccessNews(run, alert.incident);
 }
 
-function requestLog(memory: FullPbsMemory, run: PbsRun): void {
+function requestLog(memory: PbsMemory, run: PbsRun): void {
   if (!run.upid) return;
   memory.unread = Object.fromEntries([...Object.entries(memory.unread), [run.upid, run]].slice(-MAX_UNREAD_LOGS));
 }
 
 /** Takes in the log of a run that was waited for. */
-export function seePbsRunLog(memory: FullPbsMemory, run: PbsRun, log: PbsLog): DetectedNews[] {
+export function seePbsRunLog(memory: PbsMemory, run: PbsRun, log: PbsLog): DetectedNews[] {
   const { upid } = run;
   if (upid === undefined) throw new Error('a run without a UPID has no log');
   if (memory.held[pbsJobKey(run)]?.run.upid === upid) return seeLogOfHeldRun(memory, run, log);
@@ -263,7 +258,7 @@ export function seePbsRunLog(memory: FullPbsMemory, run: PbsRun, log: PbsLog): D
 }
 
 export function changeDatastoreDamage(
-  memory: FullPbsMemory,
+  memory: PbsMemory,
   place: PbsDatastore,
   at: number,
   change: (damage: BackupDamage) => void,
@@ -276,7 +271,7 @@ export function changeDatastoreDamage(
 }
 
 /** Applies a change, and returns news only if the alert now reads differently or has ended. */
-function changeAlert(memory: FullPbsMemory, alert: PbsAlert, at: number, change: () => void): DetectedNews[] {
+function changeAlert(memory: PbsMemory, alert: PbsAlert, at: number, change: () => void): DetectedNews[] {
   const before = JSON.stringify(pbsFailureNews(alert, 'goes-on'));
   change();
   if (alert.damage && isDamageCleared(alert.damage)) {
@@ -292,7 +287,7 @@ function changeAlert(memory: FullPbsMemory, alert: PbsAlert, at: number, change:
 
 /** Ends, without proof, each alert for which `reasonToEnd` returns a text. */
 export function endPbsAlertsWithoutProof(
-  memory: FullPbsMemory,
+  memory: PbsMemory,
   at: number,
   reasonToEnd: (alert: PbsAlert) => string | undefined,
 ): DetectedNews[] {
@@ -304,7 +299,7 @@ export function endPbsAlertsWithoutProof(
   });
 }
 
-function closeAlert(memory: FullPbsMemory, alert: PbsAlert): void {
+function closeAlert(memory: PbsMemory, alert: PbsAlert): void {
   memory.troubles = memory.troubles.filter((other) => other !== alert);
 }
 
@@ -312,7 +307,7 @@ function closeAlert(memory: FullPbsMemory, alert: PbsAlert): void {
  * Earlier releases stored one alert for each datastore and type of job, and no server. It becomes the alert of the job
  * that failed last.
  */
-export function upgradeOldPbsAlerts(memory: FullPbsMemory, server: string, datastore: string): void {
+export function upgradeOldPbsAlerts(memory: PbsMemory, server: string, datastore: string): void {
   for (const incident of memory.open.filter((key) => key.startsWith(`pbs/${datastore}/`))) {
     const work = incident.split('/')[2] as PbsRun['work'];
     const lastFailure = memory.heard.findLast(({ key, good }) => !good && key.startsWith(`${incident}/`));

@@ -76,10 +76,10 @@ export function judgePbsJob(
   world: DetectorWorld,
   at: number,
 ): PbsJudgement | undefined {
-  const state = memory.jobs?.[key];
+  const state = memory.jobs[key];
   if (!state) return undefined;
   const judgement = judgeState(memory, state, world, at);
-  const told = memory.late?.[latePbsJobKey(key)]?.told;
+  const told = memory.late[latePbsJobKey(key)]?.told;
   if (!told || judgement?.problem || judgement?.state === 'unknown') return judgement;
   if (told.problem === 'not-run' && isUnmounted(memory, state.job)) return judgement;
   // Neither a new attempt nor a line in the log ends an alert.
@@ -93,10 +93,10 @@ function judgeState(memory: PbsMemory, state: PbsJobState, world: DetectorWorld,
   const run = isPbsJobRunning(state) ? judgeRun(state, lateAt, at) : undefined;
   if (run?.problem) return run;
 
-  const alert = memory.troubles?.find((candidate) => isAlertOf(candidate, job));
+  const alert = memory.troubles.find((candidate) => isAlertOf(candidate, job));
   const why = alert?.isFailing ? PBS_PROBLEMS.failed : 'it found damaged backups';
   if (alert) return { state: 'bad', why, alertKey: alert.incident };
-  const held = memory.held?.[pbsJobKey(job)];
+  const held = memory.held[pbsJobKey(job)];
   if (held)
     return { state: 'excused', until: held.until, by: held.isInUse ? 'its next run (a backup was in use)' : 'its log' };
   // The server skips the jobs of a datastore that is not mounted. Only a sync starts, and its failure is an alert.
@@ -169,7 +169,7 @@ function describePbsJob({ server, datastore, work, id, name = id }: NamedPbsJob)
 
 /** A server that sleeps has nothing to verify or clean up. Only its copies of other servers grow old meanwhile. */
 function judgeIfAway(memory: PbsMemory, key: string, world: DetectorWorld, at: number): Outcome['ifAway'] {
-  const state = memory.jobs?.[key];
+  const state = memory.jobs[key];
   if (!state?.listing || state.last?.error) return undefined;
   const { job, listing } = state;
   const isUnread = at - listing.at > 2 * LIST_PBS_EVERY || world.storageAlert(`pbs:${job.server}`).isOffline;
@@ -187,7 +187,7 @@ function judgeIfAway(memory: PbsMemory, key: string, world: DetectorWorld, at: n
 
 export function backupServerOutcomes(memory: PbsMemory, world: DetectorWorld, at: number): Outcome[] {
   const question = 'backup-server-job';
-  const outcomes = Object.entries(memory.jobs ?? {}).flatMap(([key, { job, success }]): Outcome | [] => {
+  const outcomes = Object.entries(memory.jobs).flatMap(([key, { job, success }]): Outcome | [] => {
     const judgement = judgePbsJob(memory, key, world, at);
     if (!judgement) return [];
     const { problem: _, since: __, newestCopyAt: ___, ...verdict } = judgement;
@@ -198,7 +198,7 @@ export function backupServerOutcomes(memory: PbsMemory, world: DetectorWorld, at
     return { question, alertKey: latePbsJobKey(key), ...about, ...verdict, ...(ifAway && { ifAway }) };
   });
   const unread = (world.limits.systems.pbsServers ?? []).filter((server) =>
-    ['sync', 'verify', 'prune', 'gc'].some((work) => memory.jobsListed?.[`${server}/${work}`] === undefined),
+    ['sync', 'verify', 'prune', 'gc'].some((work) => memory.jobsListed[`${server}/${work}`] === undefined),
   );
   if (unread.length === 0) return outcomes;
   const backupServer = unread.length === 1 ? { server: unread[0]! } : undefined;

@@ -3,14 +3,7 @@ import { DAY, HOUR } from '../../../core/basics/time-units.ts';
 import { wouldBeListed } from '../rights/sight.ts';
 import { failedBackupsIn, snapshotList } from './damage.ts';
 import { namespaceAclPath } from './jobs.ts';
-import {
-  alertsOfDatastore,
-  type FullPbsMemory,
-  type PbsDatastore,
-  type PbsMemory,
-  pbsDatastoreKey,
-  pbsJobKey,
-} from './memory.ts';
+import { alertsOfDatastore, type PbsDatastore, type PbsMemory, pbsDatastoreKey, pbsJobKey } from './memory.ts';
 import { seeListedDamage } from './open-and-end.ts';
 import { verifyJobOf } from './tasks.ts';
 
@@ -23,7 +16,7 @@ const isRecent = (answeredAt: number | undefined, at: number): boolean =>
   answeredAt !== undefined && Math.abs(at - answeredAt) < DAY;
 
 export function pbsSurveyToAsk(
-  { namespaces = {}, surveyed = {} }: PbsMemory,
+  { namespaces, surveyed }: PbsMemory,
   world: Pick<DetectorWorld, 'rights' | 'datastores'>,
   server: string,
   at: number,
@@ -41,7 +34,7 @@ export function pbsSurveyToAsk(
 
 /** A list that failed is dated back, so that it is due in an hour. More often may be too much for the server. */
 export function noteSurveyed(
-  { surveyed }: FullPbsMemory,
+  { surveyed }: PbsMemory,
   place: PbsDatastore,
   { endpoint, status, at }: Observation,
 ): void {
@@ -51,7 +44,7 @@ export function noteSurveyed(
 }
 
 /** A datastore that is out of sight is read again as soon as it is back. */
-export function forgetSurveysExcept({ surveyed }: FullPbsMemory, server: string, inSight: readonly string[]): void {
+export function forgetSurveysExcept({ surveyed }: PbsMemory, server: string, inSight: readonly string[]): void {
   const kept = inSight.map((datastore) => pbsDatastoreKey({ server, datastore }));
   for (const key of Object.keys(surveyed)) {
     if (key.startsWith(`${server}/`) && !kept.includes(key)) delete surveyed[key];
@@ -60,7 +53,7 @@ export function forgetSurveysExcept({ surveyed }: FullPbsMemory, server: string,
 
 /** Each failed backup that no alert names goes to the alert of the job that found it, which may still be running. */
 export function reportUnknownDamage(
-  memory: FullPbsMemory,
+  memory: PbsMemory,
   place: PbsDatastore,
   namespace: string,
   data: readonly unknown[],

@@ -3,14 +3,7 @@ import { DAY, HOUR, WEEK } from '../../../core/basics/time-units.ts';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { isAclPathWithin } from '../../../core/site/monitoring-rights.ts';
 import { readableRows, strictName } from '../read-answers.ts';
-import {
-  type BackupsOfOwner,
-  type FullPbsMemory,
-  type PbsDatastore,
-  type PbsJobState,
-  type PbsMemory,
-  pbsDatastoreKey,
-} from './memory.ts';
+import { type BackupsOfOwner, type PbsDatastore, type PbsJobState, type PbsMemory, pbsDatastoreKey } from './memory.ts';
 
 /**
  * A sync also succeeds when its source shows nothing new, so its target is checked too. The schedule of the backups at
@@ -25,7 +18,7 @@ const STEPS_KEPT = 8;
 const SnapshotRow = z.object({ 'backup-time': num, owner: maybe(strictName), size: maybe(num) });
 
 export function notePbsContent(
-  { contents }: FullPbsMemory,
+  { contents }: PbsMemory,
   place: PbsDatastore,
   namespace: string,
   data: readonly unknown[],
@@ -76,7 +69,7 @@ export type SyncTarget =
   | { readonly state: 'old'; readonly newestAt: number };
 
 /** The target is old if a run that began after the next backup was due has not brought it. */
-export function checkSyncTarget({ contents = {}, namespaces = {} }: PbsMemory, state: PbsJobState): SyncTarget {
+export function checkSyncTarget({ contents, namespaces }: PbsMemory, state: PbsJobState): SyncTarget {
   const { job, target, success, listing } = state;
   const key = pbsDatastoreKey(job);
   // The namespaces are not asked for where the token may not list the datastore.
@@ -102,7 +95,7 @@ export function checkSyncTarget({ contents = {}, namespaces = {} }: PbsMemory, s
 }
 
 /** All backups are listed once a day. If the last list leaves a sync in doubt, that is done again after its run. */
-export function relistDoubtedTargets(memory: FullPbsMemory): void {
+export function relistDoubtedTargets(memory: PbsMemory): void {
   for (const state of Object.values(memory.jobs)) {
     const { job, success, listing } = state;
     if (!listing || !success || success.isRelisted || checkSyncTarget(memory, state).state !== 'unread') continue;

@@ -5,10 +5,10 @@ import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { readUpid, type Upid } from '../../../core/pve/upid.ts';
 import { readableRows, strictName, strictText } from '../read-answers.ts';
 import {
-  type FullPbsMemory,
   type PbsDatastore,
   type PbsJob,
   type PbsJobType,
+  type PbsMemory,
   type PbsRun,
   REMEMBER_PBS_RUNS_FOR,
 } from './memory.ts';
@@ -55,7 +55,7 @@ export const unescapePbsTaskId = (id: string): string =>
 const plainTaskId = (id: string): string => (id.includes('\\x') ? unescapePbsTaskId(id) : id);
 
 /** Returns the runs that were not seen before, in the order in which they ended. The server lists the newest first. */
-export function takeNewPbsRuns(memory: FullPbsMemory, server: string, data: unknown, at: number): PbsRun[] {
+export function takeNewPbsRuns(memory: PbsMemory, server: string, data: unknown, at: number): PbsRun[] {
   const via = `pbs:${server}`;
   const tasks = readEndedTasks(data);
   const newestInList = Math.max(0, ...tasks.map(({ row }) => row.endtime));

@@ -25,36 +25,14 @@ export interface AwaitedBackup {
   readonly existed?: boolean;
 }
 
-export interface AwaitedBackupsMemory {
+export interface AwaitedBackups {
   jobs: MonitoredBackupJob[];
   /** The waits of each open incident. */
-  waiting?: Record<string, AwaitedBackup[]>;
+  waiting: Record<string, AwaitedBackup[]>;
   /** For each open incident, the guests that are no longer waited for, though they were not backed up. */
-  lost?: Record<string, number[]>;
+  lost: Record<string, number[]>;
   /** The end of the last successful run by storage and vmid. It is needed since tasks are not always seen in order. */
-  good?: Record<string, Record<number, number>>;
-  /** Earlier releases stored these two instead of `waiting`: the guests by incident and node, and the storage by incident. */
-  open?: Record<string, Record<string, number[]>>;
-  storages?: Record<string, string>;
-}
-
-export type AwaitedBackups = Required<Pick<AwaitedBackupsMemory, 'jobs' | 'waiting' | 'lost' | 'good'>>;
-
-/** Brings the memory of an earlier release into today's shape, in place. */
-export function upgradeAwaitedBackups(memory: AwaitedBackupsMemory): AwaitedBackups {
-  memory.waiting ??= {};
-  memory.lost ??= {};
-  memory.good ??= {};
-  for (const [incident, vmidsByNode] of Object.entries(memory.open ?? {})) {
-    memory.waiting[incident] = Object.entries(vmidsByNode).flatMap(([node, vmids]) => {
-      const wait = { node, storage: memory.storages?.[incident], since: 0 };
-      if (vmids.length === 0) return [wait];
-      return vmids.map((vmid) => ({ ...wait, vmid, existed: true }));
-    });
-  }
-  delete memory.open;
-  delete memory.storages;
-  return memory as AwaitedBackups;
+  good: Record<string, Record<number, number>>;
 }
 
 export interface EndedBackupRun {

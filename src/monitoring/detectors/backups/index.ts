@@ -7,13 +7,11 @@ import { isWebhookEndpoint, readBackupNotification, readNotification } from '../
 import { pathWithoutQuery } from '../read-answers.ts';
 import {
   type AwaitedBackups,
-  type AwaitedBackupsMemory,
   forgetBackupsOfRemovedGuests,
   giveUpOnDestroyedGuests,
   giveUpOnRemovedGuests,
   giveUpOnRemovedJobs,
   takeEndedBackupAlerts,
-  upgradeAwaitedBackups,
 } from './awaited-backups.ts';
 import { checkFrozenGuests, endAlertsOfStoppedFrozenGuests, type FrozenGuests } from './frozen-guests.ts';
 import { type IncompleteBackups, noteIncompleteBackups } from './incomplete.ts';
@@ -34,7 +32,7 @@ import {
  * webhook if that is quicker.
  */
 
-export interface BackupRunsMemory extends BackupTasksMemory, AwaitedBackupsMemory {
+export interface BackupRunsMemory extends BackupTasksMemory, AwaitedBackups {
   /** These runs were reported lately, so that their task and their webhook are not both reported. */
   heard: ReportedRun[];
   /** The first release stored neither this nor `sweptAt`. */
@@ -75,7 +73,7 @@ const MAX_LOG_DEVIATION = 50 * MINUTE;
 
 export const backupRunsDetector: Detector<BackupRunsMemory> = {
   name: 'backups',
-  initialMemory: { jobs: [], tasks: {}, told: {}, newest: {}, heard: [] },
+  initialMemory: { jobs: [], tasks: {}, told: {}, newest: {}, heard: [], waiting: {}, lost: {}, good: {} },
   readsEndpoint: (endpoint) =>
     isWebhookEndpoint(endpoint) ||
     pathWithoutQuery(endpoint) === '/cluster/backup' ||
@@ -99,8 +97,8 @@ function seeJobList(memory: BackupRunsMemory, { status, data, at }: Observation,
   const previousJobs = memory.jobs;
   memory.jobs = readMonitoredBackupJobs(data);
   const isWholeList = memory.jobs.length === data.length;
-  if (isWholeList) giveUpOnRemovedJobs(upgradeAwaitedBackups(memory), previousJobs);
-  return endGivenUpAlerts(upgradeAwaitedBackups(memory), at, world, previousJobs);
+  if (isWholeList) giveUpOnRemovedJobs(memory, previousJobs);
+  return endGivenUpAlerts(memory, at, world, previousJobs);
 }
 
 function seeBackupList(memory: BackupRunsMemory, { endpoint, status, lostChunks }: Observation): DetectedNews[] {
@@ -114,26 +112,24 @@ function seeBackupList(memory: BackupRunsMemory, { endpoint, status, lostChunks 
 function endAlertsOfRemovedGuests(memory: BackupRunsMemory, at: number, world: DetectorWorld): DetectedNews[] {
   if (Math.abs(at - (memory.sweptAt ?? 0)) < SWEEP_EVERY) return [];
   memory.sweptAt = at;
-  const waiting = upgradeAwaitedBackups(memory);
   // Before the first list of the cluster's resources, no guest counts as removed.
   if (Object.keys(world.memory).length + Object.keys(world.guests).length === 0) return [];
-  giveUpOnRemovedGuests(waiting, at, world);
-  forgetBackupsOfRemovedGuests(waiting, world);
+  giveUpOnRemovedGuests(memory, at, world);
+  forgetBackupsOfRemovedGuests(memory, world);
   return [
-    ...endGivenUpAlerts(waiting, at, world),
+    ...endGivenUpAlerts(memory, at, world),
     ...endAlertsOfDestroyedGuests(memory, at, world),
     ...endAlertsOfStoppedFrozenGuests(memory.frozen ?? {}, at, world),
   ];
 }
 
 function endAlertsOfDestroyedGuests(memory: BackupRunsMemory, at: number, world: DetectorWorld): DetectedNews[] {
-  const waiting = upgradeAwaitedBackups(memory);
-  const vmids = giveUpOnDestroyedGuests(waiting, memory.destroyed ?? {}, at);
+  const vmids = giveUpOnDestroyedGuests(memory, memory.destroyed ?? {}, at);
   if (vmids.length === 0) return [];
   // The news must not name the guests that have these numbers now.
   const guests = { ...world.guests };
   for (const vmid of vmids) delete guests[vmid];
-  return endGivenUpAlerts(waiting, at, { ...world, guests });
+  return endGivenUpAlerts(memory, at, { ...world, guests });
 }
 
 const endGivenUpAlerts = (
@@ -224,7 +220,7 @@ function reportRun(memory: BackupRunsMemory, news: RunNews, source: BackupNewsSo
   const named = { ...news, facts: { ...news.facts, jobName: job?.name, storage, isUnproven } };
   return [
     ...endAlertsOfDestroyedGuests(memory, source.end, world),
-    ...assignBackupNewsToAlerts(upgradeAwaitedBackups(memory), named, source, world),
+    ...assignBackupNewsToAlerts(memory, named, source, world),
     ...checkFrozenGuests(memory.frozen, source.log.guests, { node: news.node, at: news.endedAt }, world),
   ];
 }

@@ -8,8 +8,8 @@ import { configSchema } from '../../../../src/config/schema.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
 import { makeLog } from '../../../../src/core/log.ts';
 import { runInOneGo } from '../../../../src/core/waiting/give-way.ts';
-import { readDetectorMemory } from '../../../../src/monitoring/detectors/index.ts';
 import { maskObservation } from '../../../../src/monitoring/detectors/mask-observation.ts';
+import { readDetectorMemory } from '../../../../src/monitoring/stored-memory/index.ts';
 import { serveWebhooks } from '../../../../src/monitoring/webhooks.ts';
 import { DetectorDriver } from '../detector-driver.ts';
 

@@ -9,7 +9,7 @@ import { isKernelPoolsEndpoint } from '../kernel.ts';
 import { nodeOfDiskList, recordDiskLabels } from '../labels.ts';
 import { hasNoZfs, ZFS_POOL_LIST_PATH, ZFS_POOL_PATH } from '../status.ts';
 import { recordZedMail } from './mails.ts';
-import { completeZfsMemory, type FullZfsMemory, splitPoolKey, type ZfsMemory } from './memory.ts';
+import { splitPoolKey, type ZfsMemory } from './memory.ts';
 import { endPoolAlertsUnseen } from './news.ts';
 import { assumePoolOnline, recordKernelPools, recordPoolDetail, recordPoolList } from './polls.ts';
 
@@ -17,7 +17,7 @@ import { assumePoolOnline, recordKernelPools, recordPoolDetail, recordPoolList }
 
 export const zfsDetector: Detector<ZfsMemory> = {
   name: 'zfs',
-  initialMemory: {},
+  initialMemory: { unwell: {}, roles: {}, damaged: {}, pools: {}, ask: [], labels: {} },
   readsEndpoint: (endpoint) =>
     isWebhookEndpoint(endpoint) ||
     ZFS_POOL_LIST_PATH.test(pathWithoutQuery(endpoint)) ||
@@ -25,16 +25,15 @@ export const zfsDetector: Detector<ZfsMemory> = {
     isKernelPoolsEndpoint(endpoint) ||
     nodeOfDiskList(endpoint) !== undefined,
   readAnswer: (memory, observation) =>
-    readObservation(completeZfsMemory(memory), observation).map((news) => ({ ...news, at: observation.at })),
-  passTime: (memory, at, world) =>
-    checkDeadlines(completeZfsMemory(memory), at, world).map((news) => ({ ...news, at })),
+    readObservation(memory, observation).map((news) => ({ ...news, at: observation.at })),
+  passTime: (memory, at, world) => checkDeadlines(memory, at, world).map((news) => ({ ...news, at })),
 };
 
 /** The full status of each pool is read once after each list or mail. */
-export const zfsPoolEndpointsDue = ({ ask = [] }: ZfsMemory): string[] =>
+export const zfsPoolEndpointsDue = ({ ask }: ZfsMemory): string[] =>
   ask.map(splitPoolKey).map(({ node, name }) => `/nodes/${node}/disks/zfs/${encodeURIComponent(name)}`);
 
-function readObservation(memory: FullZfsMemory, observation: Observation): DetectedNews[] {
+function readObservation(memory: ZfsMemory, observation: Observation): DetectedNews[] {
   const { endpoint, status, data, error, at } = observation;
   if (nodeOfDiskList(endpoint)) {
     recordDiskLabels(memory.labels, observation);
@@ -64,7 +63,7 @@ const TREE_WAIT = 2 * MINUTE;
 /** Errors that were mailed by a host which cannot be asked are forgotten after this long. */
 const MAIL_QUIET = 2 * DAY;
 
-function checkDeadlines(memory: FullZfsMemory, at: number, world: DetectorWorld): DetectedNews[] {
+function checkDeadlines(memory: ZfsMemory, at: number, world: DetectorWorld): DetectedNews[] {
   return Object.keys({ ...memory.unwell, ...memory.damaged }).flatMap((key) => {
     const { node } = splitPoolKey(key);
     const isPolled = node in memory.pools;

@@ -4,19 +4,19 @@ import { asCode, cardText } from '../../../../core/text/card-text.ts';
 import type { MailedPoolStatus, ZedMail } from '../../zed-mail.ts';
 import { hasDiskFailed, poolDiskName, readPoolDisks } from '../disks.ts';
 import {
-  type FullZfsMemory,
   isPoolGuid,
   type MailedDisk,
   requestPoolStatus,
   splitPoolKey,
   trackUnhealthyPool,
+  type ZfsMemory,
 } from './memory.ts';
 import { updateDamageAlert, updatePoolAlert } from './news.ts';
 import { recordPoolDetail, recordPoolHealth } from './polls.ts';
 
 /** ZED's mails change the same state as the polls do, so that both report one thing on one card. */
 
-export function recordZedMail(memory: FullZfsMemory, mail: ZedMail, at: number): DetectedNews[] {
+export function recordZedMail(memory: ZfsMemory, mail: ZedMail, at: number): DetectedNews[] {
   const listed = memory.pools[mail.node];
   const onlyPool = listed?.length === 1 ? listed[0] : undefined;
   const pool = onlyPool !== undefined && isPoolGuid(mail.pool) ? onlyPool : mail.pool;
@@ -33,7 +33,7 @@ export function recordZedMail(memory: FullZfsMemory, mail: ZedMail, at: number):
 
 /** ZED writes again and again while a disk fails; each disk is posted once. */
 function recordDiskState(
-  memory: FullZfsMemory,
+  memory: ZfsMemory,
   key: string,
   mail: ZedMail,
   condition: Omit<MailedDisk, 'path'>,
@@ -60,7 +60,7 @@ const TROUBLE_CLASSES =
   /fail|error|fault|deadman|^(delay|data)$|corrupt|unavail|no_replicas|bad_|too_small|authentication|log_replay/;
 
 /** After a scrub, a new disk or an import, the status in the mail decides whether that is good news. */
-function recordEvent(memory: FullZfsMemory, key: string, mail: ZedMail, at: number): DetectedNews[] {
+function recordEvent(memory: ZfsMemory, key: string, mail: ZedMail, at: number): DetectedNews[] {
   const { node, name: pool } = splitPoolKey(key);
   const { about, disk, pools } = mail;
   const news = pools ? recordMailedStatus(memory, key, pools, at) : [];
@@ -92,7 +92,7 @@ function describeEvent(eventClass: string): string {
 }
 
 function recordMailedStatus(
-  memory: FullZfsMemory,
+  memory: ZfsMemory,
   key: string,
   { health, ...status }: MailedPoolStatus,
   at: number,

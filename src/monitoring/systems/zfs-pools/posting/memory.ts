@@ -5,16 +5,16 @@ import type { DiskLabelsByNode } from '../labels.ts';
 
 export interface ZfsMemory {
   /** The pools that are not healthy. */
-  unwell?: Record<string, UnhealthyPool>;
+  unwell: Record<string, UnhealthyPool>;
   /** By key and disk name, the role of each disk that holds no data. A mail does not say it. */
-  roles?: Record<string, Record<string, PoolDiskRole>>;
+  roles: Record<string, Record<string, PoolDiskRole>>;
   /** The number of data errors that was posted. It is 0 where only a mail reported them. */
-  damaged?: Record<string, number>;
+  damaged: Record<string, number>;
   /** By node, the pools it listed. */
-  pools?: Record<string, string[]>;
+  pools: Record<string, string[]>;
   /** The pools whose full status is to be read. */
-  ask?: string[];
-  labels?: DiskLabelsByNode;
+  ask: string[];
+  labels: DiskLabelsByNode;
 }
 
 export interface UnhealthyPool {
@@ -47,29 +47,6 @@ export interface PostedPoolAlert {
   readonly wasDegraded?: boolean;
 }
 
-export type FullZfsMemory = Required<ZfsMemory>;
-
-/** How earlier versions kept the pools whose alert is open. */
-interface EarlierMemory {
-  bad?: Record<string, string>;
-  disks?: Record<string, string[]>;
-  mailed?: Record<string, number>;
-}
-
-/** Fills in missing fields, and takes over what earlier versions kept. It changes the memory in place. */
-export function completeZfsMemory(memory: ZfsMemory & EarlierMemory): FullZfsMemory {
-  const { unwell = {}, roles = {}, damaged = {}, pools = {}, ask = [], labels = {} } = memory;
-  for (const [key, health] of Object.entries(memory.bad ?? {})) {
-    const mailedAt = memory.mailed?.[key];
-    const disks = (memory.disks?.[key] ?? []).map((path) => ({ path, state: 'FAULTED', mailedAt }));
-    const told = { gist: '', details: [], isNameless: true, wasDegraded: true };
-    // A mail alone was noted as DEGRADED, also that of a cache disk.
-    unwell[key] = { health: mailedAt !== undefined && disks.length > 0 ? 'ONLINE' : health, scan: '', disks, told };
-  }
-  for (const field of ['bad', 'disks', 'mailed'] as const) delete memory[field];
-  return Object.assign(memory, { unwell, roles, damaged, pools, ask, labels });
-}
-
 export function splitPoolKey(key: string): { readonly node: string; readonly name: string } {
   const slash = key.indexOf('/');
   return { node: key.slice(0, slash), name: key.slice(slash + 1) };
@@ -78,12 +55,12 @@ export function splitPoolKey(key: string): { readonly node: string; readonly nam
 /**
  * Returns the entry of a pool, and adds one if there is none. `updatePoolAlert` forgets it again if nothing is wrong.
  */
-export function trackUnhealthyPool({ unwell }: FullZfsMemory, key: string): UnhealthyPool {
+export function trackUnhealthyPool({ unwell }: ZfsMemory, key: string): UnhealthyPool {
   unwell[key] ??= { health: 'ONLINE', scan: '', disks: [] };
   return unwell[key];
 }
 
-export function requestPoolStatus(memory: FullZfsMemory, key: string): void {
+export function requestPoolStatus(memory: ZfsMemory, key: string): void {
   if (!memory.ask.includes(key)) memory.ask.push(key);
 }
 

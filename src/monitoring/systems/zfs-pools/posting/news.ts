@@ -15,7 +15,7 @@ import {
 } from '../findings.ts';
 import { describeDiskLabel } from '../labels.ts';
 import { describeScanProgress, isResilvering, scanSecondsLeft } from '../status.ts';
-import { type FullZfsMemory, splitPoolKey } from './memory.ts';
+import { splitPoolKey, type ZfsMemory } from './memory.ts';
 
 /** A pool has at most two alerts: one about itself and its disks, and one about damaged data. */
 
@@ -27,7 +27,7 @@ function findingFields(finding: PoolFinding, node: string, lines: readonly CardT
 /**
  * Returns the news about the pool as it is remembered now. `hasShrunk` means that it has fewer data disks than before.
  */
-export function updatePoolAlert(memory: FullZfsMemory, key: string, at: number, hasShrunk = false): DetectedNews[] {
+export function updatePoolAlert(memory: ZfsMemory, key: string, at: number, hasShrunk = false): DetectedNews[] {
   const pool = memory.unwell[key];
   if (!pool) return [];
   const { health, scan, disks, told: lastPost } = pool;
@@ -92,7 +92,7 @@ function endNews(incident: string, key: string, text: string): DetectedNews {
   return { kind: 'zfs-ok', severity: 'info', ...PROVEN_WELL, incident, node, ...worded(text), facts: { pool: name } };
 }
 
-export function endPoolAlertsUnseen(memory: FullZfsMemory, key: string, why: string): DetectedNews[] {
+export function endPoolAlertsUnseen(memory: ZfsMemory, key: string, why: string): DetectedNews[] {
   const { node, name } = splitPoolKey(key);
   const open: string[] = [];
   if (memory.unwell[key]?.told) open.push(`zfs/${key}`);
@@ -108,7 +108,7 @@ const damageIncidentKey = (key: string): string => `zfs/${key}/data`;
 
 /** `errors` is what the pool counts, or `mailed` where ZED reported one. A pool can be ONLINE with them. */
 export function updateDamageAlert(
-  memory: FullZfsMemory,
+  memory: ZfsMemory,
   key: string,
   errors: number | 'mailed' | undefined,
   at: number,

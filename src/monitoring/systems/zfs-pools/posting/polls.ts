@@ -16,12 +16,12 @@ import { isDegradedWithoutCause, isPoolUsable } from '../findings.ts';
 import { kernelPoolsAnswer, poolRow } from '../kernel.ts';
 import { parseDataErrors } from '../status.ts';
 import {
-  type FullZfsMemory,
   isPoolGuid,
   type MailedDisk,
   requestPoolStatus,
   splitPoolKey,
   trackUnhealthyPool,
+  type ZfsMemory,
 } from './memory.ts';
 import { endPoolAlertsUnseen, updateDamageAlert, updatePoolAlert } from './news.ts';
 
@@ -33,7 +33,7 @@ const MAIL_HOLDS = HOUR;
 const isRecentlyMailed = ({ mailedAt }: MailedDisk, at: number): boolean =>
   mailedAt !== undefined && at - mailedAt < MAIL_HOLDS;
 
-export function recordPoolList(memory: FullZfsMemory, node: string, data: unknown, at: number): DetectedNews[] {
+export function recordPoolList(memory: ZfsMemory, node: string, data: unknown, at: number): DetectedNews[] {
   const pools = readableRows(poolRow, data);
   const isWhole = Array.isArray(data) && data.length === pools.length;
   const before = memory.pools[node] ?? [];
@@ -49,7 +49,7 @@ export function recordPoolList(memory: FullZfsMemory, node: string, data: unknow
 
 /** Nothing else would end the alerts of a pool that is gone. */
 function endUnlistedPools(
-  memory: FullZfsMemory,
+  memory: ZfsMemory,
   node: string,
   pools: readonly z.output<typeof poolRow>[],
   at: number,
@@ -66,7 +66,7 @@ function endUnlistedPools(
 }
 
 /** The kernel is asked more often than Proxmox, and answers while `zpool` hangs. */
-export function recordKernelPools(memory: FullZfsMemory, node: string, data: unknown, at: number): DetectedNews[] {
+export function recordKernelPools(memory: ZfsMemory, node: string, data: unknown, at: number): DetectedNews[] {
   return (kernelPoolsAnswer.safeParse(data).data?.pools ?? []).flatMap(({ name: pool, health }) => {
     const key = `${node}/${pool}`;
     if (health === (memory.unwell[key]?.health ?? 'ONLINE')) return [];
@@ -78,7 +78,7 @@ export function recordKernelPools(memory: FullZfsMemory, node: string, data: unk
 }
 
 /** The health is one word for the whole pool, which says nothing about its cache, its spares or its counters. */
-export function recordPoolHealth(memory: FullZfsMemory, key: string, health: string, at: number): DetectedNews[] {
+export function recordPoolHealth(memory: ZfsMemory, key: string, health: string, at: number): DetectedNews[] {
   const tracked = memory.unwell[key];
   if (tracked && health !== 'ONLINE') delete tracked.onlineAt;
   if (health === (tracked?.health ?? 'ONLINE')) return [];
@@ -97,7 +97,7 @@ export function recordPoolHealth(memory: FullZfsMemory, key: string, health: str
 }
 
 /** Where the tree cannot be read, the list's ONLINE counts for the disks that the pool's health depends on. */
-export function assumePoolOnline(memory: FullZfsMemory, key: string, at: number): DetectedNews[] {
+export function assumePoolOnline(memory: ZfsMemory, key: string, at: number): DetectedNews[] {
   const pool = trackUnhealthyPool(memory, key);
   const wasUsable = isPoolUsable(pool.health);
   pool.disks = pool.disks.filter((disk) => isCacheOrSpare(disk) || (wasUsable && !isDiskOut(disk)));
@@ -115,7 +115,7 @@ const poolDetail = z.object({
 
 /** `isMailed` means that ZED sent this status, so it is newer than what ZED said before. */
 export function recordPoolDetail(
-  memory: FullZfsMemory,
+  memory: ZfsMemory,
   key: string,
   data: unknown,
   at: number,
@@ -147,7 +147,7 @@ export function recordPoolDetail(
 }
 
 /** A disk with several partitions counts for the gravest of their roles. */
-function rolesOf(disks: readonly PoolDisk[]): FullZfsMemory['roles'][string] {
+function rolesOf(disks: readonly PoolDisk[]): ZfsMemory['roles'][string] {
   const holdData = new Set(disks.filter(({ role }) => role === 'data').map(poolDiskName));
   const others = disks.filter((disk) => !holdData.has(poolDiskName(disk))).toReversed();
   return Object.fromEntries(others.flatMap((disk) => (disk.role ? [[poolDiskName(disk), disk.role]] : [])));

@@ -11,6 +11,7 @@ import {
 } from '../../../../../src/monitoring/detectors/backup-server/index.ts';
 import { memoryOf } from '../../../../../src/monitoring/detectors/detector-list.ts';
 import { readHostBackups } from '../../../../../src/monitoring/polling/host-backups.ts';
+import { readDetectorMemory } from '../../../../../src/monitoring/stored-memory/index.ts';
 import { DetectorDriver, gistOf } from '../../detector-driver.ts';
 
 /** What a backup server does by itself, as its task list and the logs of its tasks tell it. */
@@ -349,6 +350,7 @@ test('an alert of an earlier release ends by its own job', () => {
   const pbs = server();
   const heard = [{ key: 'pbs/c/sync/s', at: NOW - DAY, good: false }];
   pbs.watch.memory.parts['pbs'] = { told: {}, newest: {}, open: ['pbs/c/sync'], heard };
+  pbs.watch.memory = readDetectorMemory(pbs.watch.memory, 'off');
   expect(pbs.ran(task('syncjob', 'a:b:c::other', 'OK'))).toEqual([]);
   pbs.ran(task('syncjob', 'a:b:c::s', 'OK'));
   expect(pbs.watch.news.at(-1)).toMatchObject({ incident: 'pbs/c/sync', phase: 'ends' });

@@ -1,12 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { finalNews } from '../../../../../src/cli/replay.ts';
 import type { Observation } from '../../../../../src/core/alerts/news.ts';
-import {
-  blankDetectorMemory,
-  detectNews,
-  detectTimedNews,
-  readDetectorMemory,
-} from '../../../../../src/monitoring/detectors/index.ts';
+import { blankDetectorMemory, detectNews, detectTimedNews } from '../../../../../src/monitoring/detectors/index.ts';
+import { readDetectorMemory } from '../../../../../src/monitoring/stored-memory/index.ts';
 import { powerLoss, three } from '../../node-timelines.ts';
 import { gist, T0, Timeline, told } from '../../timeline.ts';
 import { stories } from './ha-stories.ts';

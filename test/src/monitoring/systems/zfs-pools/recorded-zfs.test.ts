@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { News } from '../../../../../src/core/alerts/news.ts';
+import { readDetectorMemory } from '../../../../../src/monitoring/stored-memory/index.ts';
 import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
 import { asRead } from '../../../../support/commands/fake-systems.ts';
 import { DetectorDriver } from '../../detector-driver.ts';
@@ -202,6 +203,7 @@ test('alerts that an earlier version opened end when the pool is well, and not f
   const upgraded = (name: string, mailed = {}) => {
     const node = new Node();
     node.watch.memory.parts['zfs'] = { bad: { 'ovh2/pl': 'DEGRADED' }, disks: { 'ovh2/pl': ['disk7'] }, mailed };
+    node.watch.memory = readDetectorMemory(node.watch.memory, 'off');
     return node.shows(name).map(headOf);
   };
   expect(upgraded('replaced')).toEqual(['ends info: ZFS pool pl on ovh2 is ONLINE again']);
