@@ -42,7 +42,7 @@ test('the silences that a release has stored keep their subjects and ends, and d
     }
 
     expect(await heardUntil(19.95)).toBe('');
-    const list = textOf((await team.keyboard.types('alert list')).card);
+    const list = textOf((await team.user.types('alert list')).card);
     for (const { reason } of Object.values(STORED)) expect(list).toContain(reason);
 
     const afterTheEnd = await heardUntil(20.02, 20.05);

@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { APPROVAL_NEEDED } from '../../src/core/text/common-words.ts';
-import { listMount, mountWish, type Wish } from '../fuzz/requests/expected-changes.ts';
-import { Witness } from '../fuzz/requests/sequence-checker.ts';
+import { type ExpectedChange, listMount, mountChange } from '../fuzz/requests/expected-changes.ts';
+import { SequenceChecker } from '../fuzz/requests/sequence-checker.ts';
 import { OPS, PEOPLE } from '../support/fakes/bot-world.ts';
 import { IS_FULL_RUN, killPoints } from '../support/setup/extent.ts';
 import { beginAt } from '../support/setup/time.ts';
@@ -31,40 +31,42 @@ async function resultOf(id: string): Promise<string> {
 }
 
 /** A move may be sent again after a crash, so only the bot's care keeps it from coming twice or late. */
-function moves(): Wish {
+function moves(): ExpectedChange {
   const target = crashWorld.simulator.world.guest(120)?.node === 'ovh2' ? 'ovh3' : 'ovh2';
   return { text: `migrate ${GUESTS} target:${target}`, vmids: GUESTS, isMet: ({ node }) => node === target };
 }
 
-function limitedReplicas(): Wish {
+function limitedReplicas(): ExpectedChange {
   const { jobs } = crashWorld.simulator.world.state;
   for (const vmid of GUESTS) jobs.delete(`${vmid}-0`);
-  const isMet: Wish['isMet'] = ({ vmid }) => Number(jobs.get(`${vmid}-0`)?.rate) === 20;
+  const isMet: ExpectedChange['isMet'] = ({ vmid }) => Number(jobs.get(`${vmid}-0`)?.rate) === 20;
   return { text: `replication add ${GUESTS} ovh3 rate:20`, vmids: GUESTS, isMet };
 }
 
 /** Returns the check for the end of the request. */
-function watch(wish: Wish): (id: string) => Promise<void> {
-  const witness = new Witness(crashWorld.simulator, wish);
+function watch(expected: ExpectedChange): (id: string) => Promise<void> {
+  const checker = new SequenceChecker(crashWorld.simulator, expected);
   return async (id) => {
     const result = await resultOf(id);
-    expect(witness.end(result), result).toEqual([]);
-    expect(wish.vmids.filter((vmid) => wish.isMet(crashWorld.simulator.world.guest(vmid)!))).toEqual(wish.vmids);
+    expect(checker.end(result), result).toEqual([]);
+    expect(expected.vmids.filter((vmid) => expected.isMet(crashWorld.simulator.world.guest(vmid)!))).toEqual(
+      expected.vmids,
+    );
   };
 }
 
 test.each([
   ['two guests move in turn', moves, {}],
   ['two guests get a replica with a limit', limitedReplicas, { confirmed: true, beforeOnly: true }],
-  ['a new container gets its mount', (round: number) => mountWish(130 + round, 'ovh1'), { beforeOnly: true }],
-] as const)('whichever write the bot is killed at, %s, once', async (_, wishOf, extent) => {
+  ['a new container gets its mount', (round: number) => mountChange(130 + round, 'ovh1'), { beforeOnly: true }],
+] as const)('whichever write the bot is killed at, %s, once', async (_, changeOf, extent) => {
   listMount(crashWorld.simulator);
   let holds: ReturnType<typeof watch>;
   await new CrashSweep(crashWorld, 'store', { ...EXTENT, ...extent }, () => ({
     ask(round) {
-      const wish = wishOf(round);
-      holds = watch(wish);
-      return wish.text;
+      const expected = changeOf(round);
+      holds = watch(expected);
+      return expected.text;
     },
     holds: (_round, { id }) => holds(id),
   })).everywhere();
@@ -87,9 +89,9 @@ async function open(store: StoreConfig) {
 /** The time is so near that a crash until then is not taken for a restored backup. */
 async function approveForLater({ newestIn }: Awaited<ReturnType<typeof open>>, thread?: string) {
   const time = (Math.ceil(Date.now() / MINUTE) + 2) * MINUTE;
-  const wish = moves();
-  const holds = watch(wish);
-  await crashWorld.says('oscar', `${wish.text} at:${new Date(time).toISOString().slice(0, 16)}+00:00`, thread);
+  const expected = moves();
+  const holds = watch(expected);
+  await crashWorld.says('oscar', `${expected.text} at:${new Date(time).toISOString().slice(0, 16)}+00:00`, thread);
   const { id } = await until('the request', () => newestIn('waiting'));
   await crashWorld.clicks('alice', 'Approve', id);
   await until('the approval', () => newestIn('approved'));
