@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import type { Observation } from '../../core/alerts/news.ts';
 import type { CardText } from '../../core/chat/card.ts';
-import type { Failed } from '../../core/failure.ts';
+import { type Failed, plainFailure } from '../../core/failure.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { listFirstNames } from '../../core/text/format.ts';
 import { nodePart, quoted } from '../../core/text/parts.ts';
@@ -21,9 +21,8 @@ export const NODE_ANSWER_STATUS = {
   unreachable: 0,
 } as const;
 
-export function nodeFailureAsAnswer({
-  failure: { kind, why, next, sent },
-}: Failed): Pick<Observation, 'status' | 'error'> {
+export function nodeFailureAsAnswer({ failure }: Failed): Pick<Observation, 'status' | 'error'> {
+  const { kind, why, next, sent } = plainFailure(failure);
   // What was never sent, as with a key that cannot be read, was not refused by the node.
   if (kind === 'forbidden' || (kind === 'bad-input' && sent !== 'no'))
     return { status: NODE_ANSWER_STATUS.refused, error: `${why}: ${next}` };

@@ -58,7 +58,7 @@ describe.runIf(hasHistory).for(RELEASED_VERSIONS)('the program %s', (version) =>
   test('gives no reason codes, and its sentences are read as those of today', async () => {
     const { ssh, nodes } = connect();
     const reasonOf = async (verb: string, args: object, mode: 'run' | 'stop' = 'run') =>
-      (await failureOf(ssh.ask(NODE, { verb, mode, id: 'r', args } as never))).reason;
+      (await failureOf(ssh.ask(NODE, { verb, mode, id: 'r', args } as never)))?.reason;
     expect(await reasonOf('guest.unlock', {})).toBe('unknown-verb');
     expect(await reasonOf('ct.script', {}, 'stop')).toBe('unknown-mode');
     expect(await reasonOf('file.stat', { vmid: 103, path: '/nowhere', from: 'live' })).toBe('no-such-path');
