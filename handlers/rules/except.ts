@@ -35,6 +35,7 @@ export const rulesExcept = defineCommand({
     const norAlerts = plan.intent.rule === 'backup' ? ', and neither do alerts' : '';
     return previewCard(plan, [
       cardText`${describeEnd(plan.intent.until)} ${asCode('{root}rules check')} no longer reports it${norAlerts}. The guest itself is not changed.`,
+      ...(plan.intent.until ? ['Exceptions last for whole days, so a duration is rounded up to midnight.'] : []),
       cardText`The reason is saved in the guest’s notes: ${quoted(plan.intent.reason ?? 'no reason given')}`,
     ]);
   },
