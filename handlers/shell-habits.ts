@@ -8,7 +8,7 @@ import { commands } from './index.ts';
  * This file turns what an admin types out of habit into a command of the bot, or into a hint. Commands declare their own
  * aliases; here are only tools and verbs that no command stands for. Only what means exactly the same is translated.
  */
-export type AliasTranslation = { readonly text: string } | { readonly hint: CardText };
+export type AliasTranslation = { readonly text: string; readonly ignored?: string } | { readonly hint: CardText };
 
 export function translateShellHabit(words: readonly string[]): AliasTranslation | undefined {
   const typed = normalizeWords(words);
@@ -77,8 +77,9 @@ function translateExactly(typed: readonly string[]): AliasTranslation | undefine
     const pattern = takesMore ? whole.slice(0, -1) : whole;
     if (!takesMore && typed.length > pattern.length) continue;
     const options = pattern.map((word, index) => optionsIn(word, typed[index]));
-    if (options.every((filled) => filled !== undefined))
-      return { text: [shownCommandName(command), ...options.flat(), ...sets].join(' ') };
+    if (options.includes(undefined)) continue;
+    const ignored = typed.filter((word, index) => index >= pattern.length && !word.startsWith('-')).join(' ');
+    return { text: [shownCommandName(command), ...options.flat(), ...sets].join(' '), ...(ignored && { ignored }) };
   }
   return undefined;
 }

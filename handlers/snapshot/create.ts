@@ -46,7 +46,11 @@ export const snapshotCreate = defineCommand({
   positional: ['vmid', 'snapshot'],
   action: 'snapshot.create',
   byHand: CREATE_SNAPSHOT.byHand,
-  aliases: ['pct snapshot {vmid} {snapshot}', 'qm snapshot {vmid} {snapshot}'],
+  aliases: [
+    'pct snapshot {vmid} {snapshot}',
+    'qm snapshot {vmid} {snapshot}',
+    'qm snapshot {vmid} {snapshot} --vmstate 0',
+  ],
   privileges: CREATE_SNAPSHOT.privileges,
   risk: 'routine',
   severalGuests: true,

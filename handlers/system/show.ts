@@ -20,7 +20,7 @@ export const systemShow = defineCommand({
     ...aliasesFor('ceph', 'ceph -s', 'ceph status', 'ceph health …', 'pveceph status'),
     ...aliasesFor('san', 'multipath -ll'),
     ...aliasesFor('vpn', 'wg show'),
-    ...aliasesFor('storage', 'zpool status …'),
+    ...aliasesFor('storage', 'zpool status …', 'zfs status …'),
     ...aliasesFor('kubernetes', 'kubectl get nodes'),
   ],
   // It names addresses, peers and pods.

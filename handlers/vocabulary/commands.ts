@@ -48,6 +48,11 @@ const CLUSTER_CUES =
   'everything|things|all ok|okay|fine|good|how|up, what|whats|how going|up ?, SHOW everything|all ?';
 const DRAIN_CUES =
   'drain|evacuate|empty|cordon|vacate, maintenance|nodemaintenance !END {node}, MOVE|clear all|everything|GUEST {node}, MOVE|clear {node} ?';
+/** `apt update` only refreshes the list of packages. */
+const NODE_UPDATE_CUES =
+  'UPDATE !apt|aptget {node}, upgrade|distupgrade|fullupgrade {node}, upgrade all|everything|cluster|NODE|proxmox !CT|VM|guest node:all, ' +
+  'update|patch all|everything|cluster|NODE|proxmox !CT|VM|guest|apt|aptget node:all, install|apply|run UPDATE !CT|VM|guest|apt|aptget node:all, ' +
+  'run upgrade|distupgrade|fullupgrade !CT|VM|guest node:all';
 const ROLLBACK_CUES =
   'rollback|revert|rewind, roll back, undo UPDATE|change {vmid}, restore|reset|back|return SNAPSHOT, ' +
   'restore|reset|back {vmid} {snapshot} ?, put|set|take|go back yesterday|earlier|before {vmid}';
@@ -131,8 +136,8 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'node return': by('undrain|uncordon, return|back|resume {node}, END maintenance|nodemaintenance|drain, start {node} ?', 'GUEST MOVE bring put take mode service online hamanager crmcommand'),
   'node reboot': by('REBOOT {node}, REBOOT node|host'),
   'node shutdown': by('SHUTDOWN !all|everything {node}, stop !replicate|replication {node} ?, SHUTDOWN node|host, turn|power|switch|take off|down {node}'),
-  'node update': by('UPDATE {node}, update|upgrade|patch all|everything|cluster|NODE|proxmox !CT|VM|guest node:all, install|apply|run UPDATE !CT|VM|guest node:all', 'security rolling'),
-  'update list': by('updates|upgrades|patches|packages|upgradable|outdated, UPDATE ?, SHOW UPDATE, up date, need|require|due|pending reboot !i|we, whether need reboot', 'security kernel waiting'),
+  'node update': by(NODE_UPDATE_CUES, 'security rolling'),
+  'update list': by('updates|upgrades|patches|packages|upgradable|outdated, UPDATE ?, apt|aptget update !upgrade|distupgrade|fullupgrade, SHOW UPDATE, up date, need|require|due|pending reboot !i|we, whether need reboot', 'security kernel waiting run'),
   'update check': by('pve8to9, ready|readiness|major upgrade', 'version'),
   'recovery plan': by('recovery|disaster|runbook|dr, if FAILED|die|down|crash, failover plan', 'NODE goes dies', '{node}'),
   'ha list': by('HA, failover|master', 'GUEST resource managed under group'),

@@ -35,7 +35,7 @@ import type { ChatParts } from './dependencies.ts';
 import { CommandDispatcher } from './dispatch/dispatch.ts';
 import { HandlerContexts } from './dispatch/handler-contexts.ts';
 import { type ButtonCommand, type ButtonMeaning, ChatForms } from './forms/forms.ts';
-import { Guesses } from './guesses/guesses.ts';
+import { asIfTyped, Guesses } from './guesses/guesses.ts';
 import { EventLoopQueue, type RateLimitKind, RateLimits } from './refusals/rate-limits.ts';
 import { deliveryId, refusalRecord } from './refusals/refusals.ts';
 import { chooseCluster } from './targets/choose-cluster.ts';
@@ -97,6 +97,7 @@ export class ChatReceiver implements ChatListener {
       };
       try {
         parsed = await this.#auditIfUnclear(ask, person, async () => this.#parse(ask, root));
+        if (parsed.ignored) answered = { ...ask, reply: asIfTyped(parsed, ask).reply };
         await run(parsed);
       } catch (error) {
         const guess = error instanceof Failed && (await this.#guesses.about({ ask, person, root, error, parsed }));

@@ -25,12 +25,14 @@ export interface ParsedCommand {
   readonly guests?: readonly Guest[];
   /** It has just found the guests of a selection, so their plan need not ask the same questions again. */
   readonly reader?: ClusterReader;
+  /** The words that an alias has no option for, such as the node in `zpool status pve2`. */
+  readonly ignored?: string;
 }
 
 /** Translates what an admin types out of habit into our command, or into a hint. handlers/shell-habits.ts has the list. */
 export type AliasResolver = (
   words: readonly string[],
-) => { readonly text: string } | { readonly hint: CardText } | undefined;
+) => { readonly text: string; readonly ignored?: string } | { readonly hint: CardText } | undefined;
 
 /** Reads `noun verb name:value …`. It never guesses: what it cannot read throws Failed, and is left to `resolver/`. */
 export function parseCommandText(
@@ -74,7 +76,10 @@ export function parseCommandText(
   const { before, words, after } = splitAtFirstBareWords(tokens, text);
   const alias = aliases(words);
   if (!alias) return failUnknownCommand(bareWords, registry, root);
-  if ('text' in alias) return parseCommandText([before, alias.text, after].join(' '), registry, () => undefined, root);
+  if ('text' in alias) {
+    const parsed = parseCommandText([before, alias.text, after].join(' '), registry, () => undefined, root);
+    return alias.ignored ? { ...parsed, ignored: alias.ignored } : parsed;
+  }
   return fail('bad-input', {
     what: `Not run: ${words.join(' ')}`,
     why: 'Bascule has commands of its own',

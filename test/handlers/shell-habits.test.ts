@@ -86,6 +86,8 @@ const same: Readonly<Record<string, string>> = {
   'pct rollback 103 before-upgrade': 'snapshot rollback vmid:103 snapshot:before-upgrade start:no',
   'pct rollback 103 before-upgrade --start 1': 'snapshot rollback vmid:103 snapshot:before-upgrade start:yes',
   'qm snapshot 200 v2': 'snapshot create vmid:200 snapshot:v2',
+  'qm snapshot 200 v2 --vmstate 0': 'snapshot create vmid:200 snapshot:v2',
+  'zfs status': 'system show system:storage',
   'qm rollback 200 v2': 'snapshot rollback vmid:200 snapshot:v2 start:no',
   'ct snapshot 103 v2': 'snapshot create vmid:103 snapshot:v2',
   'vzdump 103': 'backup run vmid:103',

@@ -147,7 +147,7 @@ function notUnderstoodCard(refusal: Failure, typed: readonly TypedWord[], lexico
 }
 
 /** Every reply to a guess shows the exact line. */
-function asIfTyped(reading: Reading, ask: IncomingCommand): IncomingCommand {
+export function asIfTyped(reading: ParsedCommand, ask: IncomingCommand): IncomingCommand {
   const note = cardText`Understood as ${describe(reading)}`;
   return {
     ...ask,
@@ -177,11 +177,11 @@ function withVisibleGaps({ command, options }: ParsedCommand): ParsedCommand {
   return { command, options: Object.fromEntries(Object.entries(options).map(([name, value]) => [name, value || '…'])) };
 }
 
-function describe(reading: Reading): CardText {
-  const { about, command, lackingFilters = [], unused } = reading;
+function describe(reading: ParsedCommand & Partial<Reading>): CardText {
+  const { about, command, ignored = '', lackingFilters = [], unused = [] } = reading;
   const line = commandText(shownCommandName(command), { ...withVisibleGaps(reading).options });
   const leftOut = truncate(unused.map(({ typed }) => typed).join(' '), MAX_UNUSED_LENGTH);
-  const filter = truncate(lackingFilters.map(({ text }) => text).join(' '), MAX_UNUSED_LENGTH);
+  const filter = truncate(maskSecrets(ignored) || lackingFilters.map(({ text }) => text).join(' '), MAX_UNUSED_LENGTH);
   const notes = [about, leftOut && `this leaves out “${leftOut}”`, filter && `not filtered by “${filter}”`].filter(
     Boolean,
   );

@@ -260,10 +260,10 @@ function meetsLimit(words: readonly Word[], { excluded, needs, terms }: Cue): bo
   return terms.every(hasTerm) && needs.every((kind) => words.some(({ names }) => kind in names));
 }
 
-/** Whether the limit is about the command that opens the line, given a target that is no guest: `service restart ovh1`. */
+/** Whether the limit is about the command that opens the line, given a target that it cannot take: `service restart ovh1`. */
 function limitsTarget(words: readonly Word[], cue: Cue): boolean {
   const namesCommand = cue.terms.length === 2 && meetsLimit(words.slice(0, 2), { ...cue, needs: [] });
-  return namesCommand && cue.needs.length > 0 && !words.some(({ guest }) => guest);
+  return namesCommand && cue.needs.length > 0 && (cue.needs.includes('guest') || !words.some(({ guest }) => guest));
 }
 
 function helpOnTopic([first, ...rest]: readonly Word[], { entries, topics }: Lexicon): Resolution {

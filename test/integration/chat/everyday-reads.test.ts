@@ -13,6 +13,7 @@ test('the daily looks are answered at once, and list keeps out of the way of oth
   await answer('list nodes', 'Understood as', 'node list');
   await answer('list snapshots of 103', 'Understood as', 'snapshot list');
   await answer('list replication', 'Understood as', 'replication list');
+  await answer('pveversion -v ovh2', 'cluster status', 'not filtered by “ovh2”');
   expect(await answer('top', 'nodes, all up', 'CPU')).toMatch(/CPU \d+ %/);
   expect(await answer('show 103', 'running on', 'CPU')).toMatch(/CPU\W+\d+ % of \d+ core/);
 });
