@@ -39,7 +39,7 @@ import {
   renderSectionsWithin,
   sectionsFitWithin,
   tableSection,
-} from './section.ts';
+} from './shorten-card.ts';
 
 /**
  * Cards are rendered as classic embeds with action rows, not Components V2: an embed may hold 6,000 characters instead of 4,000,

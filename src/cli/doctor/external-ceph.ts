@@ -10,7 +10,7 @@ import {
   type NodeViewOfCeph,
   STORAGE_CONFIG_ENDPOINT,
 } from '../../monitoring/systems/ceph/external/memory.ts';
-import { withCluster, withNodes } from './connections.ts';
+import { withCluster, withNodes } from './with-cluster.ts';
 import { type DoctorCheck, okFinding, warningFinding } from './run-and-print.ts';
 
 /**

@@ -10,7 +10,7 @@ import {
 } from '../../core/systems/web-probes.ts';
 import { countOf, listFirstNames } from '../../core/text/format.ts';
 import { hasVisitFailed, wasSiteVisited } from '../../monitoring/systems/web/memory.ts';
-import { withCluster, withNodes } from './connections.ts';
+import { withCluster, withNodes } from './with-cluster.ts';
 import { type DoctorCheck, okFinding, warningFinding } from './run-and-print.ts';
 
 /**

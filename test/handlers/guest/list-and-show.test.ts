@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { settingRowsFor } from '../../handlers/guest/settings/table.ts';
-import type { Card } from '../../src/core/chat/card.ts';
-import { answerOf } from '../support/commands/call-command.ts';
-import { type FakeWorld, fourNodes } from '../support/commands/fake-cluster-reader.ts';
+import { settingRowsFor } from '../../../handlers/guest/settings/table.ts';
+import type { Card } from '../../../src/core/chat/card.ts';
+import { answerOf } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 const off = (world: FakeWorld, ...names: string[]) => {
   world.nodes = world.nodes.map((node) => (names.includes(node.name) ? { ...node, online: false } : node));
