@@ -13,7 +13,7 @@ import { asCode, cardText, untyped } from '../core/text/card-text.ts';
 import { NOT_ALLOWED } from '../core/text/common-words.ts';
 import { formatDateAndTime } from '../core/text/format.ts';
 import { quoted } from '../core/text/parts.ts';
-import { nextTimeOfDay } from '../incidents/quiet-hours.ts';
+import { nextTimeOfDay } from '../incidents/daylight-saving.ts';
 import { clusterAlertRoutes } from '../incidents/routes.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { announcementPlaces, mentionsOnPlatform, placeKey, sharedPlaces } from '../messages/places.ts';

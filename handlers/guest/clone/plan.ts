@@ -3,7 +3,7 @@ import type { ParsedOptions, PlanBody, PlanContext } from '../../../src/core/com
 import { unlessFailed } from '../../../src/core/failure.ts';
 import { cloneStep } from '../../../src/core/operations/guest/clone.ts';
 import { copyCardsStep, NAME_KEY } from '../../../src/core/operations/guest/config.ts';
-import { withTemporarySnapshot } from '../../../src/core/operations/snapshots.ts';
+import { withTemporarySnapshot } from '../../../src/core/operations/temporary-snapshot.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import type { GuestType, PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { parseCopiedConfig } from '../../../src/core/pve/archived-guest.ts';

@@ -10,8 +10,8 @@ import {
   type NodeViewOfCeph,
   STORAGE_CONFIG_ENDPOINT,
 } from '../../monitoring/systems/ceph/external/memory.ts';
-import { withCluster, withNodes } from './with-cluster.ts';
 import { type DoctorCheck, okFinding, warningFinding } from './run-and-print.ts';
+import { withCluster, withNodes } from './with-cluster.ts';
 
 /**
  * Checks that monitoring can read each Ceph that a storage uses and Proxmox does not run. Without one there is no

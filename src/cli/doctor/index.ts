@@ -1,40 +1,23 @@
-import { findLackingPrivileges, hasPrivilegesOnRequest } from '../../../adapters/proxmox/command-privileges.ts';
-import { grantPrivilegeLine } from '../../../adapters/proxmox/missing-privileges.ts';
-import { isBackupPrivilege } from '../../../adapters/proxmox/reading-token.ts';
-import { connectNodes } from '../../../adapters/ssh/cluster.ts';
-import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
-import { commands, schedules } from '../../../handlers/index.ts';
+import { schedules } from '../../../handlers/index.ts';
 import { lintPolicies } from '../../../policies/index.ts';
 import { connectBackupServers, namesKnownToPolicies, policyOptions } from '../../app.ts';
 import { type ConfigWithRemarks, readConfigWithRemarks } from '../../config/read.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
-import { wantedAllowances, wantedScripts } from '../../config/wanted-allowances.ts';
-import { DAY, toMs } from '../../core/basics/time-units.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { ClusterReader, PveVersion } from '../../core/cluster/cluster.ts';
 import { describeVoteCount, isSingleNode } from '../../core/cluster/membership.ts';
 import { Failed, plainFailure } from '../../core/failure.ts';
-import { makeLog } from '../../core/log.ts';
-import { siteConnector } from '../../core/network/connectors.ts';
-import { HttpClient } from '../../core/network/http.ts';
-import { allowancesOfNode } from '../../core/node-program/node-allowances.ts';
-import { volumeFindings } from '../../core/old-programs/volume-findings.ts';
-import { withoutReplicationPrivileges, withPrivilegesOfSite } from '../../core/operations/privileges.ts';
 import { hasPrivilegeOnPath } from '../../core/pve/token-privileges.ts';
 import { describeUntriedPve, UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { findMonitoringGaps, rightsTableFrom } from '../../core/site/monitoring-rights.ts';
 import { examineClusterToken, examinePbsToken, USER_LISTS } from '../../health/api-expiry.ts';
 import { examineClocks } from '../../health/clocks.ts';
-import { webhookRoutesOf, webhooksUrl } from '../../monitoring/webhooks.ts';
 import { assertSchedulesExist } from '../../schedules/schedules.ts';
-import { openClusterSsh } from '../connect-ssh.ts';
-import { fetchServerCertificate } from '../init/proxmox-server.ts';
 import { print } from '../print.ts';
 import { obstaclesToStart } from '../start.ts';
+import { renewalFindings } from './certificates.ts';
 import { chatChecks } from './chats.ts';
-import { offCommandFindings } from './unavailable-commands.ts';
-import { withCluster, withNodes } from './with-cluster.ts';
 import { containerNetworkFindings } from './container-network.ts';
 import { departureFindings } from './departed-people.ts';
 import { hostNameFindings } from './docker.ts';
@@ -44,6 +27,7 @@ import { installationChecks } from './installation.ts';
 import { kubernetesChecks } from './kubernetes.ts';
 import { leftoverRightsFindings } from './leftover-rights.ts';
 import { monitoringGapFindings, pbsRightsFindings } from './monitoring-rights.ts';
+import { copyHostChecks, nodeChecks } from './nodes.ts';
 import { otherTokenFindings, replacedSecretsCheck } from './old-secrets.ts';
 import { networkChecks } from './proxy-and-cas.ts';
 import { readingTokenFindings } from './reading-token.ts';
@@ -58,7 +42,11 @@ import {
 import { siteChecks } from './sites.ts';
 import { storeAndKeyChecks } from './store.ts';
 import { systemdChecks } from './systemd.ts';
+import { privilegeFindings } from './token-rights.ts';
+import { offCommandFindings } from './unavailable-commands.ts';
 import { vnetFindings } from './vnets.ts';
+import { webhookChecks } from './webhooks.ts';
+import { withCluster, withNodes, withReader } from './with-cluster.ts';
 
 /** Runs `bascule doctor`, and resolves with its exit code. */
 export async function printDoctor(file: string, listsAll = false): Promise<number> {
@@ -170,29 +158,6 @@ function versionFinding(about: string, version: PveVersion): DoctorFinding {
   return okFinding(about, `Proxmox VE ${version.text}, certificate as expected`);
 }
 
-/** Proxmox renews a certificate two weeks before its end, and one of ACME 30 days before it (PVE 9.2, source). */
-const RENEWAL_WARNING_MS = toMs(60 * DAY);
-
-/** A fingerprint in the config is wrong from the next renewal on, and the bot no longer asks that node. */
-async function renewalFindings(
-  name: string,
-  url: string,
-  { ca, fingerprints, viaProxy }: ClusterConfig,
-): Promise<DoctorFinding[]> {
-  if (!fingerprints || ca) return [];
-  const { until } = await fetchServerCertificate(url, undefined, viaProxy);
-  if (until - systemClock.now() > RENEWAL_WARNING_MS) return [];
-  return [
-    {
-      about: `${name}: ${url}`,
-      state: 'warning',
-      says: `its certificate ends on ${new Date(until).toISOString().slice(0, 10)} and is renewed before. Then its fingerprint is another one, and the bot no longer asks this node`,
-      remedy:
-        'copy /etc/pve/pve-root-ca.pem of any node beside the config, and write ca: pve-root-ca.pem instead of fingerprints:',
-    },
-  ];
-}
-
 const clusterCheck = (name: string, entry: ClusterConfig, config: Config): DoctorCheck => ({
   about: `${name}: API`,
   look: () =>
@@ -209,11 +174,6 @@ const clusterCheck = (name: string, entry: ClusterConfig, config: Config): Docto
 
 /** Most tokens never expire, and one with few rights cannot read its date. */
 const ifExpiring = (finding: DoctorFinding): DoctorFinding[] => (finding.alert ? [finding] : []);
-
-const withReader = (
-  config: Config,
-  look: (reader: ClusterReader) => Promise<DoctorFinding[]>,
-): Promise<DoctorFinding[]> => withCluster(config, (connection) => look(connection.reader()));
 
 async function clusterFindings(name: string, entry: ClusterConfig, config: Config, reader: ClusterReader) {
   const [version, members, permissions] = await Promise.all([
@@ -251,73 +211,6 @@ function quorumFinding(cluster: string, members: Awaited<ReturnType<ClusterReade
   );
 }
 
-/** A privilege may be missing on purpose, so that is a warning, unless the token has none at all. */
-function privilegeFindings(
-  name: string,
-  { house, token }: ClusterConfig,
-  permissions: ReadonlyMap<string, ReadonlySet<string>>,
-  major: number,
-  readonly: boolean,
-  isAlone: boolean,
-): DoctorFinding[] {
-  const about = `${name}: token`;
-  if (permissions.size === 0) return [failedFinding(about, 'it has no rights', 'run what bascule setup pve prints')];
-  const ofSite = commands.map((command) => withPrivilegesOfSite(command, house.vm));
-  const possible = isAlone ? ofSite.map(withoutReplicationPrivileges) : ofSite;
-  const wanted = possible.filter(
-    (command) => !hasPrivilegesOnRequest(command) && (command.risk === 'read' || !readonly),
-  );
-  // A reading token is meant to lack the rights that could delete backups.
-  const missing = findLackingPrivileges(permissions, wanted, major, house.ct.replicateTo.length > 0).filter(
-    ({ privilege }) => !readonly || !isBackupPrivilege(privilege),
-  );
-  if (missing.length === 0) return [okFinding(about, 'it has the rights that bascule init gives')];
-  return missing.map(({ path, privilege, commands, without = 'will fail or show less' }) => {
-    const says = `no ${privilege} on ${path}: ${commands.join(', ')} ${without}`;
-    return { about, state: 'warning', says, remedy: grantPrivilegeLine(path, [privilege], token, permissions) };
-  });
-}
-
-function nodeChecks(cluster: string, entry: ClusterConfig, config: Config): DoctorCheck[] {
-  const { shell, house } = entry;
-  if (!shell) return [];
-  return Object.keys(shell.nodes).map((node) => ({
-    about: `node ${node}: login`,
-    async look() {
-      const ssh = openClusterSsh(shell, systemClock, makeLog('silent'));
-      try {
-        const jump = house.ssh.jump?.node === node ? house.ssh.jump.account : undefined;
-        const allowances = allowancesOfNode(wantedAllowances(config, cluster), node);
-        const isOnlyCluster = Object.keys(config.clusters).length === 1;
-        const limits = { scripts: wantedScripts(config, cluster), cluster: isOnlyCluster ? undefined : cluster };
-        const expected = { account: shell.user, sudo: house.ssh.sudo, jump, allowances, limits };
-        const found = await checkNodeSetup(node, ssh, expected);
-        const nodes = connectNodes(cluster, ssh, systemClock).reader;
-        const singleClusterConfig = { ...config, clusters: { [cluster]: entry } };
-        return [...found, ...(await withReader(singleClusterConfig, (reader) => volumeFindings(node, reader, nodes)))];
-      } finally {
-        await ssh.close();
-      }
-    },
-  }));
-}
-
-/** A host for copies is asked only one question, so the rest of its set-up does not matter. */
-function copyHostChecks(cluster: string, { shell }: ClusterConfig): DoctorCheck[] {
-  if (!shell) return [];
-  return Object.keys(shell.copyHosts ?? {}).map((host) => ({
-    about: `copies on ${host}`,
-    look: () =>
-      withNodes(cluster, shell, async (reader) => {
-        const about = `copies on ${host}`;
-        const { copies } = await reader.systemFacts(host, { copies: {} });
-        if (copies?.state === 'ok') return [okFinding(about, 'its snapshots can be read')];
-        const remedy = 'check ZFS there, and update its program: bascule node update';
-        return [{ about, state: 'warning', says: copies?.why ?? 'it gave no answer', remedy }];
-      }),
-  }));
-}
-
 const pbsCheck = (name: string, server: Config['pbs'][string], config: Config): DoctorCheck => ({
   about: `PBS ${name}`,
   async look() {
@@ -349,46 +242,3 @@ const pbsCheck = (name: string, server: Config['pbs'][string], config: Config): 
     }
   },
 });
-
-/**
- * Tries the address that a node's webhook goes to. A GET is answered only with the right secret, and changes
- * nothing.
- */
-function webhookChecks(config: Config): DoctorCheck[] {
-  const { hooks } = config;
-  if (!hooks) return [];
-  const base = webhooksUrl({ ...hooks, host: { '0.0.0.0': '127.0.0.1', '::': '::1' }[hooks.host] ?? hooks.host });
-  return [...webhookRoutesOf(config)].map(([path, { secret }]) => ({
-    about: `webhook ${path}`,
-    async look() {
-      const about = `webhook ${path}`;
-      if (secret === undefined)
-        return [
-          {
-            about,
-            state: 'warning',
-            says: 'its webhooks are refused: it has no hookSecret',
-            remedy: 'to use them, follow Webhooks in docs/alerts.md',
-          },
-        ];
-      // The nodes call from inside the site, so no proxy is used.
-      const http = new HttpClient({ connect: siteConnector({}) });
-      try {
-        const { status } = await http.get(`${base}${path}`, {
-          headers: { authorization: `Bearer ${secret}` },
-          signal: AbortSignal.timeout(5000),
-        });
-        if (status === 405) return [okFinding(about, `${base} reaches the bot, and the secret is right`)];
-        const says = `${base} answered ${status}`;
-        return [
-          failedFinding(about, says, 'check that the bot runs with this config, and that your proxy forwards /hooks/'),
-        ];
-      } catch {
-        const says = `${base} does not answer`;
-        return [{ about, state: 'unknown', says, remedy: 'start the bot, then run bascule doctor again' }];
-      } finally {
-        await http.close();
-      }
-    },
-  }));
-}

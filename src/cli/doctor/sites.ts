@@ -10,8 +10,8 @@ import {
 } from '../../core/systems/web-probes.ts';
 import { countOf, listFirstNames } from '../../core/text/format.ts';
 import { hasVisitFailed, wasSiteVisited } from '../../monitoring/systems/web/memory.ts';
-import { withCluster, withNodes } from './with-cluster.ts';
 import { type DoctorCheck, okFinding, warningFinding } from './run-and-print.ts';
+import { withCluster, withNodes } from './with-cluster.ts';
 
 /**
  * Checks that monitoring can ask the sites. A site that is down is only a warning, since the bot works all the

@@ -2,7 +2,7 @@ import { connectNodes } from '../../../adapters/ssh/cluster.ts';
 import { connectClusters } from '../../app.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
-import type { ClusterConnection } from '../../core/cluster/cluster.ts';
+import type { ClusterConnection, ClusterReader } from '../../core/cluster/cluster.ts';
 import { makeLog } from '../../core/log.ts';
 import type { NodeReader } from '../../core/node-program/nodes.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
@@ -34,3 +34,8 @@ export async function withNodes(
     await close();
   }
 }
+
+export const withReader = (
+  config: Config,
+  look: (reader: ClusterReader) => Promise<DoctorFinding[]>,
+): Promise<DoctorFinding[]> => withCluster(config, (connection) => look(connection.reader()));

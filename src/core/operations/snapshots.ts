@@ -64,7 +64,7 @@ const deleteSnapshotCall = (guest: GuestRef, snapshot: string): ApiCall => ({
   params: {},
 });
 
-function snapshotGoneProbe({ node, type, vmid }: GuestRef, snapshot: string, identity: string): Probe {
+export function snapshotGoneProbe({ node, type, vmid }: GuestRef, snapshot: string, identity: string): Probe {
   return { kind: 'snapshot-gone', node, type, vmid, snapshot, identity };
 }
 
@@ -180,16 +180,6 @@ export function deleteSnapshotStep(guest: GuestRef, snapshot: string, at: number
     repeat: 'never',
     byHand: cleanUpCommands(guest, snapshot),
   };
-}
-
-/** Makes a snapshot for these steps. It is deleted again however the run ends. */
-export function withTemporarySnapshot(guest: GuestRef, name: string, steps: readonly PlannedStep[]): PlannedStep[] {
-  const probe = snapshotGoneProbe(guest, name, RUN_MARKER);
-  return [
-    { ...createSnapshotStep(guest, name, 'Temporary'), temporary: true },
-    ...steps,
-    { ...deleteSnapshotStep(guest, name, 0), probe, repeat: 'refused', goesWith: 'snapshot' },
-  ];
 }
 
 export const DELETE_SNAPSHOT = {

@@ -1,188 +1,125 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { settingRowsFor } from '../../../handlers/guest/settings/table.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
-import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 
-const off = (world: FakeWorld, ...names: string[]) => {
-  world.nodes = world.nodes.map((node) => (names.includes(node.name) ? { ...node, online: false } : node));
-  return world;
-};
-const text = (card: Card) => [card.title, ...(card.lines ?? [])].join('\n');
+test('guests of a dead node are unknown, not running', async () => {
+  const card = await answerOf('ct list', {}, withNodesOff(fourNodes(), 'ovh2'));
+  expect(card.title).toBe('3 containers, 1 running, 1 UNKNOWN: cluster off');
+  expect(card.table?.rows[2]).toEqual(['117 wiki', 'unknown (node unreachable)', 'ovh2', '', '', 'prod']);
+});
 
-describe('lists', () => {
-  test('guests of a dead node are unknown, not running', async () => {
-    const card = await answerOf('ct list', {}, off(fourNodes(), 'ovh2'));
-    expect(card.title).toBe('3 containers, 1 running, 1 UNKNOWN: cluster off');
-    expect(card.table?.rows[2]).toEqual(['117 wiki', 'unknown (node unreachable)', 'ovh2', '', '', 'prod']);
-  });
-
-  test('the list has the CPU load of each running guest, and an unknown load is not zero', async () => {
-    const world = fourNodes();
-    const loadOf = async (cpu: number | undefined) => {
-      world.guests[0] = { ...world.guests[0]!, cpu };
-      const { table } = await answerOf('list', {}, world);
-      return table?.rows[0]?.[table.columns.indexOf('CPU')];
-    };
-    expect([await loadOf(0.25), await loadOf(undefined)]).toEqual(['25 %', 'unknown']);
-  });
-
-  test.each([
-    ['top', 'node list'],
-    ['df', 'storage space'],
-    ['ls', 'list'],
-  ])('help for the habit %s names %s first', async (command, label) => {
-    expect((await answerOf('help', { command }, fourNodes())).facts?.[0]).toMatchObject({ label });
-  });
-
-  test('only what the asker may see is listed and counted', async () => {
-    const card = await answerOf('ct list', {}, fourNodes(), { sees: (vmid) => vmid === 110 });
-    expect(card.table?.rows.map((row) => row[0])).toEqual(['110 metabase']);
-    expect(JSON.stringify(card)).not.toContain('robotoff');
-    expect((await answerOf('vm list', {}, fourNodes(), { sees: () => false })).title).toContain('No VM was found');
-  });
-
-  test('list has containers and VMs together, and no VM for somebody who may not list those', async () => {
-    const names = (card: Card) => card.table?.rows.map(([name]) => name);
-    const card = await answerOf('list', {}, fourNodes());
-    expect(card.title).toMatch(/^4 guests, /);
-    expect(names(card)).toEqual(['CT 103 robotoff', 'CT 110 metabase', 'CT 117 wiki', 'VM 200 win']);
-    const limited = await answerOf('list', {}, fourNodes(), { may: (action) => action !== 'vm.list' });
-    expect(names(limited)).toEqual(['103 robotoff', '110 metabase', '117 wiki']);
-  });
-
-  test.each([
-    [0.25, /^25 % of \d+ cores?$/],
-    [0, /^0 %/],
-    [undefined, /^unknown$/],
-  ])('the card of a guest shows a CPU load of %s as %s', async (cpu, shown) => {
-    const world = fourNodes();
+test('the list has the CPU load of each running guest, and an unknown load is not zero', async () => {
+  const world = fourNodes();
+  const loadOf = async (cpu: number | undefined) => {
     world.guests[0] = { ...world.guests[0]!, cpu };
-    const { facts } = await answerOf('ct show', { vmid: '103' }, world);
-    expect(facts).toContainEqual({ label: 'CPU', value: expect.stringMatching(shown) });
-  });
+    const { table } = await answerOf('list', {}, world);
+    return table?.rows[0]?.[table.columns.indexOf('CPU')];
+  };
+  expect([await loadOf(0.25), await loadOf(undefined)]).toEqual(['25 %', 'unknown']);
+});
 
-  test('lists narrow by node and tag', async () => {
-    const ids = async (options: Record<string, string>) =>
-      (await answerOf('ct list', options, fourNodes())).table?.rows.map((row) => row[0]);
-    expect(await ids({ node: 'OVH1' })).toEqual(['103 robotoff', '110 metabase']);
-    expect(await ids({ tag: 'PROD' })).toEqual(['117 wiki']);
-  });
+test.each([
+  ['top', 'node list'],
+  ['df', 'storage space'],
+  ['ls', 'list'],
+])('help for the habit %s names %s first', async (command, label) => {
+  expect((await answerOf('help', { command }, fourNodes())).facts?.[0]).toMatchObject({ label });
+});
 
-  test.each([
-    [{ status: 'stopped' }, ['110 metabase', '117 wiki']],
-    [{ status: 'Running' }, ['103 robotoff', '117 wiki']],
-    [{ pool: 'WEB' }, ['103 robotoff', '110 metabase']],
-    [{ pool: 'web', status: 'running' }, ['103 robotoff']],
-    [{ pool: 'none' }, ['117 wiki']],
-  ])('%j lists %j, since an unknown status may be any', async (filter, names) => {
-    const world = fourNodes();
-    world.permissions['/pool'] = ['Pool.Audit'];
-    Object.assign(world.guests[0]!, { status: 'running', pool: 'web' });
-    Object.assign(world.guests[1]!, { status: 'stopped', pool: 'web' });
-    Object.assign(world.guests[2]!, { status: 'unknown', pool: undefined });
-    expect((await answerOf('ct list', filter, world)).table?.rows.map(([name]) => name)).toEqual(names);
-  });
+test('only what the asker may see is listed and counted', async () => {
+  const card = await answerOf('ct list', {}, fourNodes(), { sees: (vmid) => vmid === 110 });
+  expect(card.table?.rows.map((row) => row[0])).toEqual(['110 metabase']);
+  expect(JSON.stringify(card)).not.toContain('robotoff');
+  expect((await answerOf('vm list', {}, fourNodes(), { sees: () => false })).title).toContain('No VM was found');
+});
 
-  test('a pool that the token cannot see is not called empty', async () => {
-    const asked = answerOf('list', { pool: 'secret' }, { ...fourNodes(), permissions: {} });
-    await expect(asked).rejects.toMatchObject({ failure: { what: 'The guests of pool secret are unknown' } });
-  });
+test('list has containers and VMs together, and no VM for somebody who may not list those', async () => {
+  const names = (card: Card) => card.table?.rows.map(([name]) => name);
+  const card = await answerOf('list', {}, fourNodes());
+  expect(card.title).toMatch(/^4 guests, /);
+  expect(names(card)).toEqual(['CT 103 robotoff', 'CT 110 metabase', 'CT 117 wiki', 'VM 200 win']);
+  const limited = await answerOf('list', {}, fourNodes(), { may: (action) => action !== 'vm.list' });
+  expect(names(limited)).toEqual(['103 robotoff', '110 metabase', '117 wiki']);
+});
 
-  test('a guest’s card has its unusual and pending settings, and its details have every row of set', async () => {
-    const world = fourNodes();
-    const net1 = { now: 'bridge=vmbr0,rate=5', next: 'bridge=vmbr0,rate=5,mtu=1400' };
-    world.settings = { 200: { net1, cpu: { now: 'host', next: null }, numa: { now: '0' }, args: { next: 'secret' } } };
-    const { facts, details } = await answerOf('vm show', { vmid: '200' }, world);
-    expect(facts).toContainEqual({ label: 'Settings', value: 'CPU type: host; Rate limit of net1: 5 MB/s' });
-    expect(facts).toContainEqual({
-      label: 'Pending until its next start',
-      value: 'args added; CPU type: host → kvm64; net1 mtu none → 1400',
-    });
-    expect(details).toEqual(settingRowsFor('qemu').map(([, { label }]) => expect.stringContaining(label)));
-  });
+test.each([
+  [0.25, /^25 % of \d+ cores?$/],
+  [0, /^0 %/],
+  [undefined, /^unknown$/],
+])('the card of a guest shows a CPU load of %s as %s', async (cpu, shown) => {
+  const world = fourNodes();
+  world.guests[0] = { ...world.guests[0]!, cpu };
+  const { facts } = await answerOf('ct show', { vmid: '103' }, world);
+  expect(facts).toContainEqual({ label: 'CPU', value: expect.stringMatching(shown) });
+});
 
-  test('the whole notes are only for those who may change them', async () => {
-    const world = fourNodes();
-    Object.assign(world.guests[0]!, { description: 'Wiki\nAsk before a reboot' });
-    expect(JSON.stringify(await answerOf('ct show', { vmid: '103' }, world))).toContain('Ask before');
-    expect(JSON.stringify(await answerOf('ct show', { vmid: '103' }, world, { menu: [] }))).not.toContain('Ask before');
-  });
+test('lists narrow by node and tag', async () => {
+  const ids = async (options: Record<string, string>) =>
+    (await answerOf('ct list', options, fourNodes())).table?.rows.map((row) => row[0]);
+  expect(await ids({ node: 'OVH1' })).toEqual(['103 robotoff', '110 metabase']);
+  expect(await ids({ tag: 'PROD' })).toEqual(['117 wiki']);
+});
 
-  test('nodes show who is down and that their guests are unknown', async () => {
-    const card = await answerOf('node list', {}, off(fourNodes(), 'ovh2'));
-    expect(card.title).toBe('1 of 4 nodes UNREACHABLE: ovh2');
-    expect(card.table?.rows[1]).toEqual(['ovh2', 'UNREACHABLE', '', '', '', '1 unknown']);
-    const node = await answerOf('node show', { node: 'ovh2' }, off(fourNodes(), 'ovh2'));
-    expect(node.title).toBe('Node UNREACHABLE: ovh2');
-    expect(text(node)).toContain(
-      'The guests of this node may still be running, so do not start them elsewhere. 117 wiki',
-    );
-  });
+test.each([
+  [{ status: 'stopped' }, ['110 metabase', '117 wiki']],
+  [{ status: 'Running' }, ['103 robotoff', '117 wiki']],
+  [{ pool: 'WEB' }, ['103 robotoff', '110 metabase']],
+  [{ pool: 'web', status: 'running' }, ['103 robotoff']],
+  [{ pool: 'none' }, ['117 wiki']],
+])('%j lists %j, since an unknown status may be any', async (filter, names) => {
+  const world = fourNodes();
+  world.permissions['/pool'] = ['Pool.Audit'];
+  Object.assign(world.guests[0]!, { status: 'running', pool: 'web' });
+  Object.assign(world.guests[1]!, { status: 'stopped', pool: 'web' });
+  Object.assign(world.guests[2]!, { status: 'unknown', pool: undefined });
+  expect((await answerOf('ct list', filter, world)).table?.rows.map(([name]) => name)).toEqual(names);
+});
 
-  test('one part that cannot be read does not hide the rest, and says so', async () => {
-    const world = fourNodes();
-    world.broken = { haServices: 'no right', backups: 'timeout' };
-    const card = await answerOf('ct show', { vmid: '103' }, world);
-    expect(card.facts).toContainEqual({ label: 'HA', value: 'cannot be read: no right' });
-    expect(card.facts).toContainEqual({ label: 'Backup', value: 'cannot be read: timeout' });
-    expect(card.facts).toContainEqual({ label: 'eth0', value: '10.1.0.103/24 vmbr0 gw 10.1.0.1' });
-    expect(card.private).toBe(true);
-  });
+test('a pool that the token cannot see is not called empty', async () => {
+  const asked = answerOf('list', { pool: 'secret' }, { ...fourNodes(), permissions: {} });
+  await expect(asked).rejects.toMatchObject({ failure: { what: 'The guests of pool secret are unknown' } });
+});
 
-  test('the cluster at a glance names HA errors and failing replication', async () => {
-    const world = fourNodes();
-    world.services = [{ sid: 'ct:103', node: 'ovh1', crmState: 'error', state: 'error' }];
-    world.states = ['103-0', '110-0'].map((id) => ({
-      ...world.states[0]!,
-      id,
-      failCount: 3,
-      error: 'No route to host',
-    }));
-    const card = await answerOf('cluster status', {}, world);
-    expect(card.tone).toBe('warning');
-    expect(card.lines).toEqual([
-      'HA ct:103 on ovh1: error',
-      'Replication FAILED: 103-0, 110-0 to ovh3. No route to host',
-    ]);
+test('a guest’s card has its unusual and pending settings, and its details have every row of set', async () => {
+  const world = fourNodes();
+  const net1 = { now: 'bridge=vmbr0,rate=5', next: 'bridge=vmbr0,rate=5,mtu=1400' };
+  world.settings = { 200: { net1, cpu: { now: 'host', next: null }, numa: { now: '0' }, args: { next: 'secret' } } };
+  const { facts, details } = await answerOf('vm show', { vmid: '200' }, world);
+  expect(facts).toContainEqual({ label: 'Settings', value: 'CPU type: host; Rate limit of net1: 5 MB/s' });
+  expect(facts).toContainEqual({
+    label: 'Pending until its next start',
+    value: 'args added; CPU type: host → kvm64; net1 mtu none → 1400',
   });
+  expect(details).toEqual(settingRowsFor('qemu').map(([, { label }]) => expect.stringContaining(label)));
+});
 
-  test('a failed replication is not shown with the whole command line of its ssh', async () => {
-    const world = fourNodes();
-    const error =
-      "command '/usr/bin/ssh -e none -o BatchMode=yes root@10.0.0.3 -- pvesr prepare-local-job 103-0' failed: exit code 255";
-    world.states = [{ ...world.states[0]!, failCount: 3, error }];
-    for (const command of ['cluster status', 'replication list']) {
-      const card = JSON.stringify(await answerOf(command, {}, world));
-      expect(card).toMatch(/command 'ssh …' failed: exit code 255/i);
-      expect(card).not.toContain('BatchMode');
-    }
-  });
+test('the whole notes are only for those who may change them', async () => {
+  const world = fourNodes();
+  Object.assign(world.guests[0]!, { description: 'Wiki\nAsk before a reboot' });
+  expect(JSON.stringify(await answerOf('ct show', { vmid: '103' }, world))).toContain('Ask before');
+  expect(JSON.stringify(await answerOf('ct show', { vmid: '103' }, world, { menu: [] }))).not.toContain('Ask before');
+});
 
-  test('the cluster at a glance and the list give a disabled replication job neither a tick nor a warning', async () => {
-    const world = fourNodes();
-    world.jobs = [{ ...world.jobs[0]!, disabled: true }];
-    const card = await answerOf('cluster status', {}, world);
-    expect(card.tone).toBe('plain');
-    expect(card.facts).toContainEqual({ label: 'Replication', value: '0 of 1 job OK; 103-0 disabled' });
-    expect(await answerOf('replication list', {}, world)).toMatchObject({
-      title: '0 of 1 replication job OK, 1 disabled: cluster off',
-      tone: 'plain',
-    });
-  });
+test('one part that cannot be read does not hide the rest, and says so', async () => {
+  const world = fourNodes();
+  world.broken = { haServices: 'no right', backups: 'timeout' };
+  const card = await answerOf('ct show', { vmid: '103' }, world);
+  expect(card.facts).toContainEqual({ label: 'HA', value: 'cannot be read: no right' });
+  expect(card.facts).toContainEqual({ label: 'Backup', value: 'cannot be read: timeout' });
+  expect(card.facts).toContainEqual({ label: 'eth0', value: '10.1.0.103/24 vmbr0 gw 10.1.0.1' });
+  expect(card.private).toBe(true);
+});
 
-  test('what HA and replication do on a node that is down is not called well', async () => {
-    const world = off(fourNodes(), 'ovh1');
-    world.services = [
-      { sid: 'ct:103', node: 'ovh1', state: 'started' },
-      { sid: 'ct:110', node: 'ovh2', state: 'started' },
-    ];
-    world.states = [];
-    const card = await answerOf('cluster status', {}, world);
-    expect(card.facts).toContainEqual({ label: 'HA', value: '1 of 2 started, 1 unknown (node unreachable)' });
-    expect(card.facts).toContainEqual({
-      label: 'Replication',
-      value: '0 of 1 job OK; 103-0 unknown',
-    });
-  });
+test('a failed replication is not shown with the whole command line of its ssh', async () => {
+  const world = fourNodes();
+  const error =
+    "command '/usr/bin/ssh -e none -o BatchMode=yes root@10.0.0.3 -- pvesr prepare-local-job 103-0' failed: exit code 255";
+  world.states = [{ ...world.states[0]!, failCount: 3, error }];
+  for (const command of ['cluster status', 'replication list']) {
+    const card = JSON.stringify(await answerOf(command, {}, world));
+    expect(card).toMatch(/command 'ssh …' failed: exit code 255/i);
+    expect(card).not.toContain('BatchMode');
+  }
 });

@@ -1,35 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import type { HaPlacement } from '../../../src/core/cluster/cluster.ts';
-import { isApiCall, type Plan } from '../../../src/core/plans/plan.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { anywhere, type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { anywhere, type FakeWorld } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
-
-const api = (change: (world: FakeWorld) => void = () => {}): FakeWorld => {
-  const world = fourNodes();
-  world.permissions = { '/': ['Sys.Audit', 'Sys.Console', 'VM.Audit', 'Datastore.Audit'] };
-  change(world);
-  return world;
-};
-const started = (sid: string, node: string) => ({ sid, node, crmState: 'started', state: 'started' });
-const home = (sid: string, rule: string): HaPlacement => ({
-  ...anywhere(sid),
-  rule,
-  nodes: [
-    { name: 'ovh1', priority: 2 },
-    { name: 'ovh3', priority: 1 },
-  ],
-  strict: true,
-});
-/** 103 is under HA, alone in its rule or with 117. */
-const managed = (...others: string[]) =>
-  api((world) => {
-    world.services = ['ct:103', ...others].map((sid) => started(sid, 'ovh1'));
-    world.homes = world.services.map(({ sid }) => home(sid, 'web'));
-  });
-const calls = ({ steps }: Plan) =>
-  steps.map(({ call }) => (isApiCall(call) ? [`${call.method} ${call.path}`, call.params] : call));
-const says = ({ risks }: Plan) => risks.map((risk) => risk.says).join('\n');
+import { api, calls, says, started } from './given.ts';
 
 describe('the plan to put a guest under HA', () => {
   test('binds it to the nodes that have its disks, and names what changes for its node', async () => {
@@ -108,50 +82,6 @@ describe('the plan to put a guest under HA', () => {
   });
 });
 
-describe('the plan to change where HA runs a guest', () => {
-  test('changes its own rule', async () => {
-    const plan = await planOf('ha set', { vmid: '103', nodes: 'ovh1', strict: 'yes' }, managed());
-    expect(calls(plan)).toEqual([
-      ['PUT /cluster/ha/rules/web', { type: 'node-affinity', resources: 'ct:103', nodes: 'ovh1:1', strict: '1' }],
-    ]);
-    const { text, file } = goldenPlan('ha set', plan);
-    await expect(text).toMatchFileSnapshot(file);
-  });
-
-  test('leaves a rule that others share to them', async () => {
-    const plan = await planOf('ha set', { vmid: '103', nodes: 'ovh1', strict: 'yes' }, managed('ct:117'));
-    expect(calls(plan)).toMatchObject([
-      ['PUT /cluster/ha/rules/web', { resources: 'ct:117', nodes: 'ovh1:2,ovh3:1' }],
-      ['POST /cluster/ha/rules', { rule: 'home-103', resources: 'ct:103', nodes: 'ovh1:1' }],
-    ]);
-    expect(plan.steps[0]?.undo).toMatchObject([{ call: { params: { resources: 'ct:103,ct:117' } } }]);
-  });
-
-  test('says what a state does to the guest', async () => {
-    const plan = await planOf('ha set', { vmid: '103', state: 'stopped' }, managed());
-    expect(calls(plan)).toEqual([['PUT /cluster/ha/resources/ct%3A103', { state: 'stopped' }]]);
-    expect(says(plan)).toContain('HA shuts the guest down now.');
-  });
-
-  test('refuses what is so already, what is not under HA, and orders to a guest in error', async () => {
-    const refusal = async (options: Record<string, string>, world = managed()) =>
-      (await refusalOf('ha set', { vmid: '103', ...options }, world)).why;
-    expect(await refusal({ nodes: 'ovh1,ovh3' })).toBe('HA has these settings already');
-    expect(await refusal({})).toBe('The command names no setting');
-    expect(await refusal({ nodes: 'any' }, api())).toBe('The guest is not under HA');
-    const broken = managed();
-    broken.services = [{ ...started('ct:103', 'ovh1'), state: 'error', crmState: 'error' }];
-    expect(await refusal({ state: 'started' }, broken)).toContain('HA gave up on the guest');
-  });
-});
-
-test('the plan to take a guest out of HA says that it goes on running, and what is lost', async () => {
-  const plan = await planOf('ha remove', { vmid: '103' }, managed());
-  expect(calls(plan)).toEqual([['DELETE /cluster/ha/resources/ct%3A103', {}]]);
-  const { text, file } = goldenPlan('ha remove', plan);
-  await expect(text).toMatchFileSnapshot(file);
-});
-
 describe('the plan for a guest that a rule keeps apart from others, or together with them', () => {
   const beside = (rule: Partial<HaPlacement>, other: Partial<HaPlacement> = {}) =>
     api((world) => {
@@ -174,13 +104,4 @@ describe('the plan for a guest that a rule keeps apart from others, or together 
     expect((await refusalOf('ha set', wish, beside({ together: ['ct:117'] }, onOvh1))).why).toContain('only one rule');
     expect((await refusalOf('ha set', wish, beside({ apart: ['ct:117'] }, onOvh1))).why).toContain('has only ovh1');
   });
-});
-
-test.each([
-  [{ state: 'disabled' }, { state: 'disabled' }],
-  [{ failback: 'no' }, { failback: '0' }],
-])('ha set %j gives a guest without a rule none', async (options, params) => {
-  const world = { ...managed(), homes: [anywhere('ct:103')] };
-  const plan = await planOf('ha set', { vmid: '103', ...options }, world);
-  expect(calls(plan)).toEqual([[expect.stringContaining('PUT /cluster/ha/resources/'), params]]);
 });

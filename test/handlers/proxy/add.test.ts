@@ -1,42 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { DomainReach, WebSite, WebSites } from '../../../src/core/node-program/nodes.ts';
 import { isNodeCall, type Plan } from '../../../src/core/plans/plan.ts';
-import { type Around, answerOf, defaults, goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { around, proxy, type Seen, site } from './given.ts';
 
-/** Publishing a web site: what is planned, and what is refused before anybody approves. */
-const TEMPLATE = 'server { server_name {domain}; proxy_pass http://{address}:{port}; }\n';
-const proxy = {
-  vmid: 117,
-  template: { text: TEMPLATE, sha256: 'a'.repeat(64), https: true },
-  addresses: ['203.0.113.10'],
-};
-const site: WebSite = {
-  domain: 'wiki.example.org',
-  guest: 103,
-  owner: 'BC:24:11:00:01:03',
-  address: '10.1.0.103',
-  port: 8080,
-  marker: 'bascule:r-1',
-  https: true,
-  edited: false,
-};
-interface Seen {
-  readonly sites?: readonly WebSite[];
-  readonly names?: WebSites['names'];
-  readonly reached?: Partial<DomainReach>;
-  readonly rules?: object;
-}
-
-const around = ({ sites = [], names = [], reached = {}, rules }: Seen = {}): Around => ({
-  defaults: { ...defaults, proxy: { ...proxy, ...rules } },
-  nodes: fakeNodes(['ovh2'], {
-    webSites: async () => ({ sites, names }),
-    checkReach: async () => ({ addresses: ['203.0.113.10'], open: true, ...reached }),
-    dryRun: async () => ({ would: [] }),
-  }),
-});
 const wanted = { domain: 'wiki.example.org', vmid: '103', port: '8080' };
 const add = (seen: Seen = {}, world = fourNodes()) => planOf('proxy add', wanted, world, around(seen));
 const refused = (seen: Seen, options = {}, world: FakeWorld = fourNodes()) =>
@@ -142,73 +109,10 @@ describe('a domain', () => {
   });
 });
 
-describe('proxy remove', () => {
-  const remove = (seen: Seen, world = fourNodes()) =>
-    planOf('proxy remove', { domain: 'wiki.example.org' }, world, around(seen));
-
-  test('plans to remove just the site that was published', async () => {
-    const plan = await remove({ sites: [site] });
-    const { text, file } = goldenPlan('proxy remove', plan);
-    await expect(text).toMatchFileSnapshot(file);
-  });
-
-  test('says that a change by hand is lost, and is about the proxy once the guest is gone', async () => {
-    const plan = await remove({ sites: [{ ...site, guest: 199, edited: true }] });
-    expect(plan.risks.map(({ code }) => code)).toEqual(['edited-by-hand']);
-    expect(plan.target.id).toBe('117');
-  });
-
-  test('refuses what others made, what is not there, and what belongs to a guest that the asker may not see', async () => {
-    const remains = (seen: Seen, more: Around = {}) =>
-      refusalOf('proxy remove', { domain: 'wiki.example.org' }, fourNodes(), { ...around(seen), ...more });
-    const names = [{ name: 'wiki.example.org', file: '/etc/nginx/conf.d/wiki.conf' }];
-    expect(await remains({ names })).toMatchObject({
-      why: 'The site is in /etc/nginx/conf.d/wiki.conf, which Bascule did not make',
-    });
-    const none = { why: 'There is no such web site that you may remove' };
-    expect(await remains({})).toMatchObject(none);
-    expect(await remains({ sites: [site] }, { sees: (vmid) => vmid !== 103 })).toMatchObject(none);
-  });
-});
-
 test('whoever destroys a container reads which domains still lead to it', async () => {
   const facts = async (guest: number) =>
     (await planOf('ct destroy', { vmid: '110' }, fourNodes(), around({ sites: [{ ...site, guest }] }))).observations;
   const about = (all: Plan['observations']) => all.find(({ label }) => label === 'Web sites')?.value;
   expect(about(await facts(110))).toMatch(/^wiki.example.org: still published after that/);
   expect(about(await facts(103))).toBeUndefined();
-});
-
-describe('proxy list', () => {
-  const list = (seen: Seen, world = fourNodes()) => answerOf('proxy list', {}, world, around(seen));
-
-  test('names each site with its guest, and what others made', async () => {
-    const names = [{ name: 'shop.example.org', file: '/etc/nginx/conf.d/shop.conf' }];
-    const card = await list({ sites: [site], names });
-    expect(card.title).toBe('1 web site: proxy 117 wiki');
-    expect(card.table?.rows).toEqual([['wiki.example.org', 'https', '103 robotoff', '8080']]);
-    expect(card.details).toContain('shop.example.org: /etc/nginx/conf.d/shop.conf');
-  });
-
-  test('puts first what leads nowhere, with what helps', async () => {
-    const sites = [
-      site,
-      { ...site, domain: 'old.example.org', address: '10.1.0.9' },
-      { ...site, domain: 'b.example.org', guest: 199 },
-    ];
-    const card = await list({ sites });
-    expect(card).toMatchObject({ title: '2 of 3 web sites may NOT work: proxy 117 wiki', tone: 'warning' });
-    expect(card.lines).toEqual(['Next: /pve proxy remove domain:old.example.org, then publish it again']);
-    expect(card.table?.rows.map(([, state]) => state)).toEqual([
-      'leads to 10.1.0.9, but the guest has 10.1.0.103',
-      'its guest is not found',
-      'https',
-    ]);
-  });
-
-  test('a new guest with the number of one that is gone does not pass for it', async () => {
-    const card = await list({ sites: [{ ...site, owner: 'BC:24:11:FF:FF:FF' }] });
-    expect(card.table?.rows[0]?.[1]).toBe('another guest has this number now');
-    expect(card.lines).toEqual(['Next: /pve proxy remove domain:wiki.example.org']);
-  });
 });

@@ -1,6 +1,10 @@
+import { HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { ReplicationJob, ReplicationState } from '../../../src/core/cluster/cluster.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { answerOf } from '../../support/commands/call-command.ts';
+import { type CommandScenario, typed } from '../../support/commands/command-cases.ts';
 import { fourNodes, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
-import type { Given } from '../checks/tables/given.ts';
+import { type Given, itsJob, world } from '../checks/tables/given.ts';
 
 export const ago = (seconds: number): number => NOW / 1000 - seconds;
 
@@ -19,3 +23,48 @@ export const otherJob =
     world.jobs.unshift(added);
     world.states.unshift({ ...fourNodes().states[0]!, id, guest: added.guest, target: added.target, ...itsState });
   };
+
+export const theJob = typed({ job: '103-0' });
+export const disabled = itsJob({ disabled: true });
+export const LAST_COPY = 'Last copy: 3 min ago';
+export const conflict = (why: RegExp) => ({ refused: 'conflict', why });
+export const needs = (node: string) => ({ refused: 'unavailable', nodes: [node] });
+export const gone =
+  (name: string): Given =>
+  ({ world }) => {
+    world.nodes = world.nodes.filter((node) => node.name !== name);
+  };
+
+export const ROOT = 'local-zfs:subvol-103-disk-0';
+export const oldDisks = (id: string, ...vmids: number[]) =>
+  world({
+    contents: {
+      [`ovh4/${id}`]: vmids.map((vmid, index) => ({
+        vmid,
+        volid: `${id}:subvol-${vmid}-disk-${index}`,
+        content: 'rootdir',
+        at: 0,
+        size: 1,
+        protected: false,
+      })),
+    },
+  });
+
+export const answerTo =
+  (command: string) =>
+  async ({ options, world, around }: CommandScenario) => {
+    const card = await answerOf(command, options, world, around);
+    return {
+      nodes: undefined,
+      lines: undefined,
+      footer: undefined,
+      ...card,
+      hints: card.hints?.map(cardTextAsString),
+      states: card.table?.rows.map((row) => row[1]),
+    };
+  };
+export const HANGING = { running: true, lastTry: ago(HOUR), lastSync: ago(HOUR + 5 * MINUTE) };
+export const REQUESTED = { lastTry: 0, nextSync: 300, lastSync: ago(HOUR) };
+export const noJob = world({ jobs: [] });
+export const noState = world({ states: [] });
+export const broken = (method: string) => world({ broken: { [method]: 'timeout' } });

@@ -7,7 +7,16 @@ import { formatStamp } from '../../../src/core/plans/plan.ts';
 import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import type { Grant, KeptRecord } from '../../../src/core/store/kept-records.ts';
 import { alice, commandNamed, defaults, parse, planContext } from '../../support/commands/call-command.ts';
-import { access, around, type FakeAccess, grantEntry, granted, key, user } from '../../support/commands/fake-access.ts';
+import {
+  access,
+  around,
+  type FakeAccess,
+  grantEntry,
+  granted,
+  key,
+  seen,
+  user,
+} from '../../support/commands/fake-access.ts';
 import { type FakeGuest, type FakeWorld, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { helloWithoutVms, READY_FOR_LOGIN } from '../../support/commands/fake-nodes.ts';
 import { describePlan, orRefusal } from '../../support/commands/outcomes.ts';
@@ -111,3 +120,8 @@ export async function expectSshPlan(
   const typed = { ...usual.typed, ...scenario.typed };
   expect(await outcomeOf(command, { ...usual, ...scenario, typed })).toMatchObject(expected);
 }
+
+export const NO_LIMIT = { longest: Number.POSITIVE_INFINITY };
+export const onGithub = (id: number, ...seeds: string[]): Scenario => ({
+  there: { github: { 'alice-hub': seen('Alice-Hub', id, seeds) } },
+});

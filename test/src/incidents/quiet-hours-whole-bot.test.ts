@@ -1,207 +1,124 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, expect, test } from 'vitest';
 import { NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
 import { at, back, cards, close, failover, HOUR, lost, MINUTE, news, open, take, tick, world } from './news-world.ts';
 
-/** When alerts are posted and where: quiet hours, reminders, several channels, the daily report. */
-
 afterEach(close);
 
-describe('when and where', () => {
-  /** Quiet since an hour, or from `from` on, for two hours more. */
-  const openQuiet = (more: Record<string, unknown> = {}, from = -HOUR) => {
-    const now = Date.now() + 3 * MINUTE;
-    const time = (ms: number) =>
-      new Intl.DateTimeFormat('en-GB', { timeZone: 'Europe/Paris', hour: '2-digit', minute: '2-digit' }).format(ms);
-    const quiet = { from: time(now + from), to: time(now + 2 * HOUR) };
-    // No daily report: its hour may come while time passes.
-    return open({ alerts: [{ slack: OPS, quiet, digest: false, ...more }] });
-  };
+/** Quiet since an hour, or from `from` on, for two hours more. */
+const openQuiet = (more: Record<string, unknown> = {}, from = -HOUR) => {
+  const now = Date.now() + 3 * MINUTE;
+  const time = (ms: number) =>
+    new Intl.DateTimeFormat('en-GB', { timeZone: 'Europe/Paris', hour: '2-digit', minute: '2-digit' }).format(ms);
+  const quiet = { from: time(now + from), to: time(now + 2 * HOUR) };
+  // No daily report: its hour may come while time passes.
+  return open({ alerts: [{ slack: OPS, quiet, digest: false, ...more }] });
+};
 
-  test('quiet hours hold back all but what may break through, and tell at their end what is still open', async () => {
-    await openQuiet();
-    await take(lost(), news({}));
-    world.clock.passes(20 * MINUTE);
-    await tick();
-    expect(cards()).toEqual([]);
-    await take(news({ phase: 'ends', kind: 'backup-recent', severity: 'info', text: 'Backup OK again: 117 wiki' }));
-    world.clock.passes(2 * HOUR);
-    await tick();
-    await world.oscar.seesAlert('node-lost', 'ovh2');
-    expect(cards().join()).not.toContain('Backup');
-  });
+test('quiet hours hold back all but what may break through, and tell at their end what is still open', async () => {
+  await openQuiet();
+  await take(lost(), news({}));
+  world.clock.passes(20 * MINUTE);
+  await tick();
+  expect(cards()).toEqual([]);
+  await take(news({ phase: 'ends', kind: 'backup-recent', severity: 'info', text: 'Backup OK again: 117 wiki' }));
+  world.clock.passes(2 * HOUR);
+  await tick();
+  await world.oscar.seesAlert('node-lost', 'ovh2');
+  expect(cards().join()).not.toContain('Backup');
+});
 
-  test('a critical is not reminded of in the moment it is told, be it after quiet hours or after Slack was away', async () => {
-    await openQuiet();
-    await take(lost());
-    world.clock.passes(2 * HOUR);
-    for (let n = 0; n < 3; n += 1) await tick();
-    expect(cards()).toEqual([expect.stringContaining(`${NODE_UNREACHABLE}: ovh2`)]);
-    world.clock.passes(16 * MINUTE);
-    await tick();
-    await world.oscar.reads('STILL OPEN', `${NODE_UNREACHABLE}: ovh2`);
-    await world.close();
+test('a critical is not reminded of in the moment it is told, be it after quiet hours or after Slack was away', async () => {
+  await openQuiet();
+  await take(lost());
+  world.clock.passes(2 * HOUR);
+  for (let n = 0; n < 3; n += 1) await tick();
+  expect(cards()).toEqual([expect.stringContaining(`${NODE_UNREACHABLE}: ovh2`)]);
+  world.clock.passes(16 * MINUTE);
+  await tick();
+  await world.oscar.reads('STILL OPEN', `${NODE_UNREACHABLE}: ovh2`);
+  await world.close();
 
-    await open({ alerts: [{ slack: OPS, digest: false }] });
-    world.slack.failNext(
-      '*',
-      ...Array.from({ length: 5000 }, () => ({ kind: 'http', status: 503, stored: false }) as const),
-    );
-    await world.bot.incidents.take('off', [lost()]);
-    world.clock.passes(16 * MINUTE);
-    await world.bot.incidents.tick();
-    world.slack.heals();
-    await world.oscar.seesAlert('node-lost', 'ovh2');
-    await tick();
-    expect(cards()).toHaveLength(1);
-    world.clock.passes(16 * MINUTE);
-    await tick();
-    await world.oscar.reads('STILL OPEN after 32 min', `${NODE_UNREACHABLE}: ovh2`);
-  });
+  await open({ alerts: [{ slack: OPS, digest: false }] });
+  world.slack.failNext(
+    '*',
+    ...Array.from({ length: 5000 }, () => ({ kind: 'http', status: 503, stored: false }) as const),
+  );
+  await world.bot.incidents.take('off', [lost()]);
+  world.clock.passes(16 * MINUTE);
+  await world.bot.incidents.tick();
+  world.slack.heals();
+  await world.oscar.seesAlert('node-lost', 'ovh2');
+  await tick();
+  expect(cards()).toHaveLength(1);
+  world.clock.passes(16 * MINUTE);
+  await tick();
+  await world.oscar.reads('STILL OPEN after 32 min', `${NODE_UNREACHABLE}: ovh2`);
+});
 
-  test('where only criticals go, a node that is lost a minute after it fell silent is called again with the others', async () => {
-    await open({ alerts: [{ slack: OPS }, { slack: 'C000CRIT', severity: 'critical' }] });
-    world.slack.channel('C000CRIT');
-    await take(lost({ severity: 'warning' }));
-    world.clock.passes(MINUTE);
-    await take(lost({ phase: 'goes-on', text: `${NODE_UNREACHABLE}: ovh2, for 1 min` }));
-    world.clock.passes(15 * MINUTE);
-    await tick();
-    const calls = world.slack.messages('C000CRIT').map((one) => world.slack.visibleText(one));
-    expect(calls.filter((text) => text.includes('STILL OPEN'))).toHaveLength(1);
-  });
+test('where only criticals go, a node that is lost a minute after it fell silent is called again with the others', async () => {
+  await open({ alerts: [{ slack: OPS }, { slack: 'C000CRIT', severity: 'critical' }] });
+  world.slack.channel('C000CRIT');
+  await take(lost({ severity: 'warning' }));
+  world.clock.passes(MINUTE);
+  await take(lost({ phase: 'goes-on', text: `${NODE_UNREACHABLE}: ovh2, for 1 min` }));
+  world.clock.passes(15 * MINUTE);
+  await tick();
+  const calls = world.slack.messages('C000CRIT').map((one) => world.slack.visibleText(one));
+  expect(calls.filter((text) => text.includes('STILL OPEN'))).toHaveLength(1);
+});
 
-  test('a critical that is over when quiet hours end is told once, with what it cost, and calls nobody', async () => {
-    await openQuiet({ mentions: ['U0ONCALL1'] });
-    const stillDown = [{ vmid: 117, name: 'wiki' }];
-    await take(lost({ facts: { stillDown } }), failover(103, 'robotoff', { endedAt: at() + 123 }));
-    world.clock.passes(HOUR);
-    await take(back());
-    await tick();
-    expect(cards()).toEqual([]);
-    world.clock.passes(HOUR + MINUTE);
-    await tick();
-    await world.oscar.reads(
-      'Resolved: ovh2 is back after its failover',
-      '103 robotoff lost up to 3 min 46 s of changes',
-      'Was down, not managed by HA: 117 wiki',
-      '103 robotoff was down at most 2 min 3 s',
-      'Open from',
-    );
-    await world.restart();
-    await tick();
-    expect(cards()).toHaveLength(1);
-    expect(JSON.stringify(world.slack.messages(OPS))).not.toContain('U0ONCALL1');
-  });
+test('a critical that is over when quiet hours end is told once, with what it cost, and calls nobody', async () => {
+  await openQuiet({ mentions: ['U0ONCALL1'] });
+  const stillDown = [{ vmid: 117, name: 'wiki' }];
+  await take(lost({ facts: { stillDown } }), failover(103, 'robotoff', { endedAt: at() + 123 }));
+  world.clock.passes(HOUR);
+  await take(back());
+  await tick();
+  expect(cards()).toEqual([]);
+  world.clock.passes(HOUR + MINUTE);
+  await tick();
+  await world.oscar.reads(
+    'Resolved: ovh2 is back after its failover',
+    '103 robotoff lost up to 3 min 46 s of changes',
+    'Was down, not managed by HA: 117 wiki',
+    '103 robotoff was down at most 2 min 3 s',
+    'Open from',
+  );
+  await world.restart();
+  await tick();
+  expect(cards()).toHaveLength(1);
+  expect(JSON.stringify(world.slack.messages(OPS))).not.toContain('U0ONCALL1');
+});
 
-  test('one that was told before quiet hours began ends in its own message alone', async () => {
-    await openQuiet({}, HOUR);
-    await take(lost());
-    world.clock.passes(HOUR + 2 * MINUTE);
-    await take(back());
-    world.clock.passes(HOUR);
-    await tick();
-    await world.oscar.reads('Resolved: ovh2 is back', 'Open from');
-    expect(cards().filter((text) => text.includes('Open from'))).toHaveLength(1);
-  });
+test('one that was told before quiet hours began ends in its own message alone', async () => {
+  await openQuiet({}, HOUR);
+  await take(lost());
+  world.clock.passes(HOUR + 2 * MINUTE);
+  await take(back());
+  world.clock.passes(HOUR);
+  await tick();
+  await world.oscar.reads('Resolved: ovh2 is back', 'Open from');
+  expect(cards().filter((text) => text.includes('Open from'))).toHaveLength(1);
+});
 
-  test('a night of many such criticals is one card', async () => {
-    await openQuiet();
-    const quorum = { incident: 'quorum', node: undefined };
-    await take(lost(), failover(103, 'robotoff', { endedAt: at() + 123 }), news({}));
-    await take(lost({ ...quorum, kind: 'quorum-lost', text: 'Quorum LOST on cluster off: nothing can be changed' }));
-    await take(
-      back({ ...quorum, kind: 'quorum-restored', text: 'Cluster off has quorum again, after 5 min 3 s' }),
-      back(),
-    );
-    await take(news({ phase: 'ends', kind: 'backup-recent', severity: 'info', text: 'Backup OK again: 117 wiki' }));
-    world.clock.passes(2 * HOUR + MINUTE);
-    await tick();
-    await world.oscar.reads(
-      'Resolved: 2 critical alerts during quiet hours',
-      ': ovh2 is back after its failover',
-      '103 robotoff was down at most 2 min 3 s, lost up to 3 min 46 s of changes',
-      ': Cluster off has quorum again, after 5 min 3 s',
-    );
-    expect(cards()).toHaveLength(1);
-  });
-
-  test('the first daily report counts from the first day on', async () => {
-    await open();
-    await tick();
-    await take(lost());
-    await take(back());
-    world.clock.passes(25 * HOUR);
-    await tick();
-    await world.oscar.reads('Daily report, cluster off: state UNKNOWN', 'Resolved: ovh2 is back');
-  });
-
-  test('the daily report says ok, failed and missing, once a day, also after a restart', async () => {
-    await open();
-    await take(
-      news({
-        kind: 'backup-succeeded',
-        severity: 'info',
-        phase: 'note',
-        guests: [
-          { vmid: 103, result: 'ok' },
-          { vmid: 110, result: 'ok' },
-        ],
-        text: 'Backup OK: 103, 110',
-      }),
-      news({
-        kind: 'backup-not-covered',
-        severity: 'warning',
-        incident: 'coverage',
-        guests: [{ vmid: 120 }],
-        text: 'No backup job: 120',
-      }),
-      news({ guests: [{ vmid: 117, name: 'wiki', result: 'failed', error: 'no space' }] }),
-    );
-    await tick();
-    world.clock.passes(25 * HOUR);
-    await tick();
-    await world.oscar.reads(
-      'Daily report, cluster off: 2 open problems',
-      'Backups: 2 guests OK, 1 failed (117 wiki), 1 without a backup job (120)',
-    );
-    await world.restart();
-    await tick();
-    expect(cards().filter((text) => text.includes('Daily report'))).toHaveLength(1);
-  });
-
-  test('a daily report that was missed while the bot was away waits until it has looked', async () => {
-    await open();
-    await tick();
-    await world.restart(() => world.clock.passes(25 * HOUR));
-    await tick();
-    expect(cards()).toEqual([expect.stringContaining('NOT monitored for 1 d 1 h')]);
-    const guests = [{ vmid: 103, result: 'ok' }];
-    await take(news({ kind: 'backup-succeeded', severity: 'info', phase: 'note', guests, text: 'Backup OK: 103' }));
-    await take();
-    await tick();
-    await world.oscar.reads('Daily report, cluster off', 'Backups: 1 guest OK');
-  });
-
-  test('a test alert goes where a real one would', async () => {
-    await open({ alerts: [{ slack: OPS, severity: 'error' }] });
-    await world.oscar.says('alert test');
-    await world.oscar.reads('Test alert NOT posted', 'No channel gets alerts of severity warning');
-    await world.oscar.says('alert test severity:critical');
-    await world.oscar.reads('TEST ALERT, critical', 'Asked for by oscar');
-    await world.oscar.reads('Test alert posted to 1 place');
-    await world.vera.says('alert test');
-    await world.vera.seesRefusalOf('alert test');
-  });
-
-  test('a test alert says where it did not arrive, and what is missing where it did', async () => {
-    await open({ alerts: [{ slack: OPS, severity: 'error', mentions: ['here'] }] });
-    world.slack.world.rules.set(OPS, { noHere: true });
-    await world.oscar.says('alert test severity:critical');
-    await world.oscar.reads('Test alert posted to 1 place', 'posted, but @here is missing');
-    world.slack.world.rules.set(OPS, { refuses: 'is_archived' });
-    await world.oscar.says('alert test severity:critical');
-    await world.oscar.reads('Test alert NOT posted', 'the channel is archived');
-    world.slack.world.rules.clear();
-  });
+test('a night of many such criticals is one card', async () => {
+  await openQuiet();
+  const quorum = { incident: 'quorum', node: undefined };
+  await take(lost(), failover(103, 'robotoff', { endedAt: at() + 123 }), news({}));
+  await take(lost({ ...quorum, kind: 'quorum-lost', text: 'Quorum LOST on cluster off: nothing can be changed' }));
+  await take(
+    back({ ...quorum, kind: 'quorum-restored', text: 'Cluster off has quorum again, after 5 min 3 s' }),
+    back(),
+  );
+  await take(news({ phase: 'ends', kind: 'backup-recent', severity: 'info', text: 'Backup OK again: 117 wiki' }));
+  world.clock.passes(2 * HOUR + MINUTE);
+  await tick();
+  await world.oscar.reads(
+    'Resolved: 2 critical alerts during quiet hours',
+    ': ovh2 is back after its failover',
+    '103 robotoff was down at most 2 min 3 s, lost up to 3 min 46 s of changes',
+    ': Cluster off has quorum again, after 5 min 3 s',
+  );
+  expect(cards()).toHaveLength(1);
 });

@@ -1,9 +1,8 @@
 import fc from 'fast-check';
-import { DateTime } from 'luxon';
 import { describe, expect, test } from 'vitest';
-import { nextTimeOfDay, quietHoursEnd } from '../../../src/incidents/quiet-hours.ts';
+import { quietHoursEnd } from '../../../src/incidents/quiet-hours.ts';
 
-/** Quiet hours and the digest's time, in the cluster's zone, through both changes of the clocks. */
+/** Quiet hours in the cluster's zone, through both changes of the clocks. */
 
 const PARIS = 'Europe/Paris';
 const at = (iso: string) => Date.parse(iso);
@@ -74,17 +73,4 @@ describe('quiet hours', () => {
       { numRuns: 300 },
     );
   });
-});
-
-test('the digest comes once a day by the clock, also when the clocks change', () => {
-  let now = at('2026-03-27T12:00:00Z');
-  const days: string[] = [];
-  for (let n = 0; n < 4; n += 1) {
-    now = nextTimeOfDay('08:00', PARIS, now);
-    days.push(DateTime.fromMillis(now, { zone: PARIS }).toFormat('dd HH:mm'));
-  }
-  expect(days).toEqual(['28 08:00', '29 08:00', '30 08:00', '31 08:00']);
-  expect(new Date(nextTimeOfDay('02:30', PARIS, at('2026-10-24T12:00:00Z'))).toISOString()).toBe(
-    '2026-10-25T00:30:00.000Z',
-  );
 });

@@ -732,3 +732,8 @@ const inactiveStorages = (world: FakeWorld, node: string, kind: string) =>
   (world.storages[node] ?? [])
     .filter(({ active, disabled, content }) => !active && !disabled && content.includes(kind))
     .map((storage) => ({ ...storage, why: `Storage ${storage.id} is not active on ${node}` }));
+
+export const withNodesOff = (world: FakeWorld, ...names: string[]) => {
+  world.nodes = world.nodes.map((node) => (names.includes(node.name) ? { ...node, online: false } : node));
+  return world;
+};

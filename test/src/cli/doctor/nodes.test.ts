@@ -1,12 +1,8 @@
-import { generateKeyPairSync } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { nodeProgramSha256, nodeVerbs } from '../../../../adapters/ssh/agent/program.ts';
 import { checkNodeSetup } from '../../../../adapters/ssh/doctor.ts';
 import { FORCED_COMMAND } from '../../../../adapters/ssh/forced-command.ts';
-import { nodeSetup } from '../../../../adapters/ssh/setup.ts';
-import { describeNodeSetup, publicKeyOf } from '../../../../adapters/ssh/setup-text.ts';
-import { findingLine, runDoctorChecks } from '../../../../src/cli/doctor/run-and-print.ts';
-import { Failed, fail } from '../../../../src/core/failure.ts';
+import { findingLine } from '../../../../src/cli/doctor/run-and-print.ts';
 import type { NodeProgramInfo, NodeProgramTransport } from '../../../../src/core/node-program/nodes.ts';
 
 /** What `bascule doctor` says of a node; that a real node answers so is proved in the system tests. */
@@ -108,48 +104,4 @@ test.each<[string, Partial<NodeProgramInfo>, object, string]>([
 test('a node that does not let itself be looked at is unknown, not sound', async () => {
   const verbs = nodeVerbs().filter((verb) => verb !== 'setup.facts');
   expect((await said({ verbs })).some((line) => line.startsWith('?     node ovh1: set-up'))).toBe(true);
-});
-
-test('what cannot be looked at is one line with a remedy, and the rest is still looked at', async () => {
-  const lines: string[] = [];
-  const down = async () => fail('unavailable', { what: 'x', why: 'connection refused', next: 'look at that node' });
-  const checks = [
-    { about: 'node ovh2', look: down },
-    { about: 'clock', look: async () => [{ about: 'clock', state: 'ok' as const, says: 'right' }] },
-  ];
-  expect(await runDoctorChecks(checks, (line) => lines.push(line))).toBe(false);
-  expect(lines).toEqual(['FAIL  node ovh2: connection refused → look at that node', 'ok    clock: right']);
-});
-
-test('what nobody thought of is one line as well, and no stack', async () => {
-  const lines: string[] = [];
-  const looks = [
-    new Error('connect ECONNREFUSED\n    at somewhere'),
-    Object.assign(new AggregateError([]), { code: 'EHOSTDOWN' }),
-  ];
-  const checks = looks.map((error) => ({ about: 'store', look: () => Promise.reject(error) }));
-  expect(await runDoctorChecks(checks, (line) => lines.push(line))).toBe(false);
-  expect(lines).toEqual([
-    expect.stringMatching(/^FAIL {2}store: connect ECONNREFUSED → .+$/),
-    expect.stringMatching(/^FAIL {2}store: EHOSTDOWN → .+$/),
-  ]);
-});
-
-test('the public half of the configured key is found by itself, and a key that is none is said', () => {
-  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  const pem = privateKey.export({ type: 'pkcs1', format: 'pem' }).toString();
-  expect(publicKeyOf(pem)).toMatch(/^ssh-rsa AAAA\S+ bascule$/);
-  expect(() => publicKeyOf('nonsense')).toThrow(Failed);
-});
-
-test('the set-up is told whole before anybody runs it', () => {
-  const setup = nodeSetup({
-    publicKey: `ssh-ed25519 ${'A'.repeat(68)} bascule`,
-    jump: 'bascule-jump',
-    vmids: ['100-199'],
-    verbs: nodeVerbs(),
-  });
-  const text = describeNodeSetup(setup);
-  for (const part of [setup.helperSha256, setup.sudoers.trim(), 'PermitRootLogin', '"vmids"', 'bascule doctor'])
-    expect(text).toContain(part);
 });

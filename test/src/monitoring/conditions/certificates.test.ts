@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { DetectorDriver } from '../detector-driver.ts';
+import { DetectorDriver, gistOf } from '../detector-driver.ts';
 
 const NOW = 1_795_000_000;
 const DAY = 86_400;
@@ -39,4 +39,34 @@ test('a renewal that failed is resolved by a new certificate, and not by two day
       .waits(NOW + 2 * DAY)
       .filter(({ kind }) => kind === 'certificate-ok'),
   ).toMatchObject([{ unseen: true }]);
+});
+
+test('a certificate is told two weeks before its end, again when it is near, and when it was renewed', () => {
+  const watch = new DetectorDriver();
+  const ends = NOW + 30 * 86_400;
+  const on = (day: number, notafter = ends) =>
+    gistOf(
+      watch.sees('/nodes/ovh1/certificates/info', [{ filename: 'pveproxy-ssl.pem', notafter }], NOW + day * 86_400),
+    ).join();
+  expect([1, 17, 18, 27, 28, 31].map((day) => on(day))).toEqual([
+    '',
+    'certificate-expiring warning opens',
+    '',
+    'certificate-expiring error goes-on',
+    '',
+    'certificate-expiring critical goes-on',
+  ]);
+  expect(on(31, NOW + 700 * 86_400)).toBe('certificate-ok info ends');
+});
+
+test('the certificate that Proxmox renews by itself two weeks before its end is told when it has not done so', () => {
+  const told = (...ends: readonly (readonly [day: number, end: number])[]) => {
+    const watch = new DetectorDriver();
+    return ends.flatMap(([day, end]) => {
+      const certificate = { filename: 'pve-ssl.pem', notafter: NOW + end * 86_400 };
+      return gistOf(watch.sees('/nodes/ovh1/certificates/info', [certificate], NOW + day * 86_400));
+    });
+  };
+  expect(told([17, 30], [17.5, 747])).toEqual([]);
+  expect(told([17, 30], [18, 30], [19, 30])).toEqual(['certificate-expiring warning opens']);
 });

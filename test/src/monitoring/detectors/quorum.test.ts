@@ -1,9 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { QUORUM_FACTS_ENDPOINT } from '../../../../src/monitoring/conditions/corosync-links.ts';
 import { worldOf } from '../../../../src/monitoring/detectors/index.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
-
-/** What the votes rest on: the QDevice, and how many each node has. */
 
 const NOW = 1_795_000_000;
 const MINUTE = 60;
@@ -89,84 +86,5 @@ describe('quorum', () => {
     const [lost] = ha('ovh2', 0, NOW + 10);
     expect(lost).toMatchObject({ kind: 'quorum-lost', startedAt: NOW + 10 });
     expect(lost!.text).toMatch(/^Quorum LOST on cluster off: nothing can be changed\n/);
-  });
-});
-
-describe('the QDevice', () => {
-  const device = (state: string) => ({ State: state, 'QNetd host': '10.0.0.9:5403', Algorithm: 'Fifty-Fifty split' });
-  const looks = (...answers: readonly object[]) => {
-    const watch = new DetectorDriver();
-    const told = answers.map((data, n) => gistOf(watch.sees('/cluster/config/qdevice', data, NOW + n * MINUTE)).join());
-    return { told, watch };
-  };
-
-  test('is lost when two looks in a row say so, and back at once', () => {
-    const [up, down] = [device('Connected'), device('Disconnected')];
-    const { told, watch } = looks(up, down, up, down, down, down, up);
-    expect(told).toEqual(['', '', '', '', 'qdevice-lost warning opens', '', 'qdevice-back info ends']);
-    expect(watch.news[0]!.text).toContain(
-      'QDevice NOT CONNECTED: 10.0.0.9:5403\nThe QDevice’s state is Disconnected, so its vote does not count.',
-    );
-  });
-
-  test('that was never there is not missed, and one that is gone may only have stopped', () => {
-    expect(looks({}, {}, {}).told).toEqual(['', '', '']);
-    const { told, watch } = looks(device('Connected'), {}, {}, {}, device('Connected'));
-    expect(told).toEqual(['', '', 'qdevice-lost warning opens', '', 'qdevice-back info ends']);
-    expect(watch.news[0]!.text).toContain('The QDevice was removed, or its service on the node stopped');
-  });
-
-  test.each([
-    [[1, 2], [{ unseen: true, text: 'QDevice, which was removed' }]],
-    [[1, 2, 0], []],
-  ])('that is gone was removed only if corosync no longer lists it either: %j', (ids, news) => {
-    const { watch } = looks(device('Connected'), {}, {});
-    const members = ids.map((nodeid) => ({ nodeid }));
-    watch.sees(QUORUM_FACTS_ENDPOINT, { ovh1: { members } }, NOW + 3 * MINUTE, { via: 'ssh' });
-    expect(watch.sees('/cluster/config/qdevice', {}, NOW + 4 * MINUTE)).toMatchObject(news);
-  });
-});
-
-describe('votes', () => {
-  const nodes = (votes: Readonly<Record<string, number>>) =>
-    Object.entries(votes).map(([name, count]) => ({ name, quorum_votes: `${count}` }));
-  const see = (watch: DetectorDriver, votes: Readonly<Record<string, number>>, at: number) =>
-    gistOf(watch.sees('/cluster/config/nodes', nodes(votes), at));
-  const counted = (watch: DetectorDriver, at: number, ...expected: readonly number[]) =>
-    gistOf(
-      watch.sees(
-        QUORUM_FACTS_ENDPOINT,
-        Object.fromEntries(expected.map((one, n) => [`ovh${n}`, { expected: one }])),
-        at,
-        {
-          via: 'ssh',
-        },
-      ),
-    );
-
-  test('that somebody changes are told once, until they are as before or a day has passed', () => {
-    const watch = new DetectorDriver();
-    expect(see(watch, { ovh1: 1, ovh2: 1 }, NOW)).toEqual([]);
-    expect(see(watch, { ovh1: 1, ovh2: 1, ovh3: 1 }, NOW + 60)).toEqual([]);
-    expect(see(watch, { ovh1: 2, ovh2: 1, ovh3: 1 }, NOW + 120)).toEqual(['votes-unexpected warning opens']);
-    expect(watch.news.at(-1)!.text).toBe('Votes CHANGED: ovh1 has 2, had 1\nQuorum now needs 3 of 4 votes.');
-    expect(see(watch, { ovh1: 2, ovh2: 1, ovh3: 1 }, NOW + 180)).toEqual([]);
-    expect(see(watch, { ovh1: 1, ovh2: 1, ovh3: 1 }, NOW + 240)).toEqual(['votes-expected info ends']);
-    expect(see(watch, { ovh1: 2, ovh2: 1, ovh3: 1 }, NOW + 300)).toEqual(['votes-unexpected warning opens']);
-    expect(see(watch, { ovh1: 2, ovh2: 1, ovh3: 1 }, NOW + 300 + 86_400)).toEqual(['votes-expected info ends']);
-    expect(watch.news.filter(({ phase }) => phase === 'ends').map(({ unseen }) => unseen)).toEqual([undefined, true]);
-    expect(see(watch, { ovh1: 2, ovh2: 1, ovh3: 1 }, NOW + 400 + 86_400)).toEqual([]);
-  });
-
-  test('that corosync was told to do without are dangerous, for as long as it does', () => {
-    const watch = new DetectorDriver();
-    expect(counted(watch, NOW, 1)).toEqual([]);
-    see(watch, { ovh1: 1, ovh2: 1, ovh3: 1 }, NOW);
-    // With a QDevice it expects more; a node that lags behind proves nothing.
-    expect([counted(watch, NOW, 4, 4, 4), counted(watch, NOW, 3, 3, 1)]).toEqual([[], []]);
-    expect(counted(watch, NOW + 300, 1, 1)).toEqual(['votes-unexpected warning opens']);
-    expect(watch.news.at(-1)!.text).toContain('Expected votes LOWERED: corosync expects 1 of 3');
-    expect(see(watch, { ovh1: 1, ovh2: 1, ovh3: 1 }, NOW + 2 * 86_400)).toEqual([]);
-    expect(counted(watch, NOW + 3 * 86_400, 3, 3, 3)).toEqual(['votes-expected info ends']);
   });
 });

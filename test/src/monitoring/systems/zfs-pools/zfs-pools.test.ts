@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { describeScanProgress } from '../../../../../src/monitoring/systems/zfs-pools/status.ts';
+import { DetectorDriver, gistOf } from '../../detector-driver.ts';
+import { NOW } from '../../sample-resources.ts';
 import { StorageDriver } from '../storage-driver.ts';
 
 /** Made from pve-storage's API2/Disks/ZFS.pm and the texts of OpenZFS's zpool status; scrubs are recorded ones. */
@@ -110,4 +112,27 @@ test('the alerts of a destroyed pool end without calling it well, and not by a l
   expect(lists([])).toEqual(
     Array(2).fill('info: ZFS pool tank on ovh1, which was destroyed, exported or not imported'),
   );
+});
+
+test('a ZFS pool is told when it degrades, gets worse, and is well', () => {
+  const watch = new DetectorDriver();
+  const health = (is: string) =>
+    gistOf(
+      watch.sees(
+        '/nodes/ovh1/disks/zfs',
+        [
+          { name: 'rpool', health: is },
+          { name: 'tank', health: 'ONLINE' },
+        ],
+        NOW,
+      ),
+    );
+  expect(['ONLINE', 'DEGRADED', 'DEGRADED', 'FAULTED', 'ONLINE', 'ONLINE'].map((is) => health(is).join())).toEqual([
+    '',
+    'zfs-degraded error opens',
+    '',
+    'zfs-degraded critical goes-on',
+    'zfs-ok info ends',
+    '',
+  ]);
 });

@@ -1,0 +1,51 @@
+import { connectNodes } from '../../../adapters/ssh/cluster.ts';
+import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
+import type { ClusterConfig, Config } from '../../config/schema.ts';
+import { wantedAllowances, wantedScripts } from '../../config/wanted-allowances.ts';
+import { systemClock } from '../../core/clock.ts';
+import { makeLog } from '../../core/log.ts';
+import { allowancesOfNode } from '../../core/node-program/node-allowances.ts';
+import { volumeFindings } from '../../core/old-programs/volume-findings.ts';
+import { openClusterSsh } from '../connect-ssh.ts';
+import { type DoctorCheck, okFinding } from './run-and-print.ts';
+import { withNodes, withReader } from './with-cluster.ts';
+
+export function nodeChecks(cluster: string, entry: ClusterConfig, config: Config): DoctorCheck[] {
+  const { shell, house } = entry;
+  if (!shell) return [];
+  return Object.keys(shell.nodes).map((node) => ({
+    about: `node ${node}: login`,
+    async look() {
+      const ssh = openClusterSsh(shell, systemClock, makeLog('silent'));
+      try {
+        const jump = house.ssh.jump?.node === node ? house.ssh.jump.account : undefined;
+        const allowances = allowancesOfNode(wantedAllowances(config, cluster), node);
+        const isOnlyCluster = Object.keys(config.clusters).length === 1;
+        const limits = { scripts: wantedScripts(config, cluster), cluster: isOnlyCluster ? undefined : cluster };
+        const expected = { account: shell.user, sudo: house.ssh.sudo, jump, allowances, limits };
+        const found = await checkNodeSetup(node, ssh, expected);
+        const nodes = connectNodes(cluster, ssh, systemClock).reader;
+        const singleClusterConfig = { ...config, clusters: { [cluster]: entry } };
+        return [...found, ...(await withReader(singleClusterConfig, (reader) => volumeFindings(node, reader, nodes)))];
+      } finally {
+        await ssh.close();
+      }
+    },
+  }));
+}
+
+/** A host for copies is asked only one question, so the rest of its set-up does not matter. */
+export function copyHostChecks(cluster: string, { shell }: ClusterConfig): DoctorCheck[] {
+  if (!shell) return [];
+  return Object.keys(shell.copyHosts ?? {}).map((host) => ({
+    about: `copies on ${host}`,
+    look: () =>
+      withNodes(cluster, shell, async (reader) => {
+        const about = `copies on ${host}`;
+        const { copies } = await reader.systemFacts(host, { copies: {} });
+        if (copies?.state === 'ok') return [okFinding(about, 'its snapshots can be read')];
+        const remedy = 'check ZFS there, and update its program: bascule node update';
+        return [{ about, state: 'warning', says: copies?.why ?? 'it gave no answer', remedy }];
+      }),
+  }));
+}

@@ -1,0 +1,27 @@
+import { afterEach, test } from 'vitest';
+import { close, open, world } from '../../src/incidents/news-world.ts';
+import { OPS } from '../../support/fakes/bot-world.ts';
+
+afterEach(close);
+
+test('a test alert goes where a real one would', async () => {
+  await open({ alerts: [{ slack: OPS, severity: 'error' }] });
+  await world.oscar.says('alert test');
+  await world.oscar.reads('Test alert NOT posted', 'No channel gets alerts of severity warning');
+  await world.oscar.says('alert test severity:critical');
+  await world.oscar.reads('TEST ALERT, critical', 'Asked for by oscar');
+  await world.oscar.reads('Test alert posted to 1 place');
+  await world.vera.says('alert test');
+  await world.vera.seesRefusalOf('alert test');
+});
+
+test('a test alert says where it did not arrive, and what is missing where it did', async () => {
+  await open({ alerts: [{ slack: OPS, severity: 'error', mentions: ['here'] }] });
+  world.slack.world.rules.set(OPS, { noHere: true });
+  await world.oscar.says('alert test severity:critical');
+  await world.oscar.reads('Test alert posted to 1 place', 'posted, but @here is missing');
+  world.slack.world.rules.set(OPS, { refuses: 'is_archived' });
+  await world.oscar.says('alert test severity:critical');
+  await world.oscar.reads('Test alert NOT posted', 'the channel is archived');
+  world.slack.world.rules.clear();
+});

@@ -1,0 +1,47 @@
+import { expect, test } from 'vitest';
+import { answerOf } from '../../support/commands/call-command.ts';
+import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
+
+test('the cluster at a glance names HA errors and failing replication', async () => {
+  const world = fourNodes();
+  world.services = [{ sid: 'ct:103', node: 'ovh1', crmState: 'error', state: 'error' }];
+  world.states = ['103-0', '110-0'].map((id) => ({
+    ...world.states[0]!,
+    id,
+    failCount: 3,
+    error: 'No route to host',
+  }));
+  const card = await answerOf('cluster status', {}, world);
+  expect(card.tone).toBe('warning');
+  expect(card.lines).toEqual([
+    'HA ct:103 on ovh1: error',
+    'Replication FAILED: 103-0, 110-0 to ovh3. No route to host',
+  ]);
+});
+
+test('the cluster at a glance and the list give a disabled replication job neither a tick nor a warning', async () => {
+  const world = fourNodes();
+  world.jobs = [{ ...world.jobs[0]!, disabled: true }];
+  const card = await answerOf('cluster status', {}, world);
+  expect(card.tone).toBe('plain');
+  expect(card.facts).toContainEqual({ label: 'Replication', value: '0 of 1 job OK; 103-0 disabled' });
+  expect(await answerOf('replication list', {}, world)).toMatchObject({
+    title: '0 of 1 replication job OK, 1 disabled: cluster off',
+    tone: 'plain',
+  });
+});
+
+test('what HA and replication do on a node that is down is not called well', async () => {
+  const world = withNodesOff(fourNodes(), 'ovh1');
+  world.services = [
+    { sid: 'ct:103', node: 'ovh1', state: 'started' },
+    { sid: 'ct:110', node: 'ovh2', state: 'started' },
+  ];
+  world.states = [];
+  const card = await answerOf('cluster status', {}, world);
+  expect(card.facts).toContainEqual({ label: 'HA', value: '1 of 2 started, 1 unknown (node unreachable)' });
+  expect(card.facts).toContainEqual({
+    label: 'Replication',
+    value: '0 of 1 job OK; 103-0 unknown',
+  });
+});

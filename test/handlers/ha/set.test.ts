@@ -1,0 +1,50 @@
+import { describe, expect, test } from 'vitest';
+import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { anywhere } from '../../support/commands/fake-cluster-reader.ts';
+import { api, calls, managed, says, started } from './given.ts';
+
+describe('the plan to change where HA runs a guest', () => {
+  test('changes its own rule', async () => {
+    const plan = await planOf('ha set', { vmid: '103', nodes: 'ovh1', strict: 'yes' }, managed());
+    expect(calls(plan)).toEqual([
+      ['PUT /cluster/ha/rules/web', { type: 'node-affinity', resources: 'ct:103', nodes: 'ovh1:1', strict: '1' }],
+    ]);
+    const { text, file } = goldenPlan('ha set', plan);
+    await expect(text).toMatchFileSnapshot(file);
+  });
+
+  test('leaves a rule that others share to them', async () => {
+    const plan = await planOf('ha set', { vmid: '103', nodes: 'ovh1', strict: 'yes' }, managed('ct:117'));
+    expect(calls(plan)).toMatchObject([
+      ['PUT /cluster/ha/rules/web', { resources: 'ct:117', nodes: 'ovh1:2,ovh3:1' }],
+      ['POST /cluster/ha/rules', { rule: 'home-103', resources: 'ct:103', nodes: 'ovh1:1' }],
+    ]);
+    expect(plan.steps[0]?.undo).toMatchObject([{ call: { params: { resources: 'ct:103,ct:117' } } }]);
+  });
+
+  test('says what a state does to the guest', async () => {
+    const plan = await planOf('ha set', { vmid: '103', state: 'stopped' }, managed());
+    expect(calls(plan)).toEqual([['PUT /cluster/ha/resources/ct%3A103', { state: 'stopped' }]]);
+    expect(says(plan)).toContain('HA shuts the guest down now.');
+  });
+
+  test('refuses what is so already, what is not under HA, and orders to a guest in error', async () => {
+    const refusal = async (options: Record<string, string>, world = managed()) =>
+      (await refusalOf('ha set', { vmid: '103', ...options }, world)).why;
+    expect(await refusal({ nodes: 'ovh1,ovh3' })).toBe('HA has these settings already');
+    expect(await refusal({})).toBe('The command names no setting');
+    expect(await refusal({ nodes: 'any' }, api())).toBe('The guest is not under HA');
+    const broken = managed();
+    broken.services = [{ ...started('ct:103', 'ovh1'), state: 'error', crmState: 'error' }];
+    expect(await refusal({ state: 'started' }, broken)).toContain('HA gave up on the guest');
+  });
+});
+
+test.each([
+  [{ state: 'disabled' }, { state: 'disabled' }],
+  [{ failback: 'no' }, { failback: '0' }],
+])('ha set %j gives a guest without a rule none', async (options, params) => {
+  const world = { ...managed(), homes: [anywhere('ct:103')] };
+  const plan = await planOf('ha set', { vmid: '103', ...options }, world);
+  expect(calls(plan)).toEqual([[expect.stringContaining('PUT /cluster/ha/resources/'), params]]);
+});

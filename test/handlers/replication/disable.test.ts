@@ -1,0 +1,27 @@
+import { test } from 'vitest';
+import { expectPlan, type Row } from '../../support/commands/command-cases.ts';
+import { off } from '../checks/tables/given.ts';
+import { conflict, disabled, theJob } from './given.ts';
+
+const looksAt = (node: string) => ({ steps: [{ probe: { want: true }, observes: { nodes: [node], vmids: [103] } }] });
+
+test.each<Row>([
+  ['refuses a disabled job', conflict(/already/), disabled],
+  ['checks the copy on the target afterwards', looksAt('ovh3'), off('ovh2')],
+  ['checks the node of the guest if that is away', looksAt('ovh1'), off('ovh1')],
+])('replication disable %s', (_name, expected, ...given) =>
+  expectPlan('replication disable', expected, theJob, ...given),
+);
+
+test('replication disable says what it does not prevent', () =>
+  expectPlan(
+    'replication disable',
+    {
+      title: /^Disable/,
+      refusal: /disabled$/,
+      dangers: [],
+      facts: [/^Schedule: /],
+      preview: { lines: [/not stopped/], dangers: [{ code: 'caution' }, { code: 'caution' }] },
+    },
+    theJob,
+  ));

@@ -1,0 +1,102 @@
+import { test } from 'vitest';
+import { findGuestsWithoutCopy } from '../../../handlers/replication/status/missing-copies.ts';
+import { DAY } from '../../../src/core/basics/time-units.ts';
+import { type CopiedDisk, type DiskCopy, findZfsCopyReport } from '../../../src/core/systems/zfs-copies.ts';
+import { defaults } from '../../support/commands/call-command.ts';
+import { type CommandScenario, contextOf, expectOutcome, type Row } from '../../support/commands/command-cases.ts';
+import { alertsWith, sentDisk } from '../../support/commands/fake-copies.ts';
+import { around, disks, type Given, guest, hidden, itsJob, off, underHa, world } from '../checks/tables/given.ts';
+import { ago, answerTo, broken, HANGING, noJob, noState, otherJob, REQUESTED, state } from './given.ts';
+
+function sent(copy: Partial<DiskCopy> = {}, more: Partial<CopiedDisk> = {}): CopiedDisk {
+  const disk = sentDisk(103, 'vault');
+  return { ...disk, copies: disk.copies.map((one) => ({ ...one, ...copy })), ...more };
+}
+const unsent = (more: Partial<CopiedDisk> = {}) => sent({}, { key: 'mp0', copies: [], ...more });
+const seen = (...disks: CopiedDisk[]) =>
+  around({ alerts: alertsWith({ 103: { node: 'ovh1', disks }, 110: { node: 'ovh1', disks: [] } }) });
+const unsearched = around({ alerts: undefined });
+function unread(...hosts: string[]): Given {
+  const alerts = alertsWith({});
+  const copies = { guests: {}, only: { ovh1: [] }, unread: hosts, outside: {} };
+  return around({
+    alerts: {
+      ...alerts,
+      systems: async (name) => (await alerts.systems(name))?.map((report) => ({ ...report, copies })),
+    },
+  });
+}
+const [STALE, EXCLUDED] = [{ until: ago(1) }, { excluded: true }];
+const lacks = (state: string, says: string | RegExp, more: object = {}) => [
+  { state, says, canAdd: false, isUnsure: undefined, isByChoice: undefined, ...more },
+];
+
+async function lackOf103(scenario: CommandScenario) {
+  const report = findZfsCopyReport(await scenario.around.alerts?.systems('off'));
+  const rows = await findGuestsWithoutCopy(contextOf(scenario), report, new Set([103]));
+  return rows.map((one) => ({ isUnsure: undefined, isByChoice: undefined, ...one }));
+}
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['is current after a run', []],
+  ['is current during the next one', [], state({ running: true })],
+  ['is not current if that does not end', lacks('old', /1 h 5 min old/), state(HANGING)],
+  ['is not current because a run was requested', lacks('old', /1 h old/), state(REQUESTED)],
+  ['is not current during the first one', lacks('old', 'not copied yet'), state({ running: true, lastSync: 0 })],
+  ['is not current because a failing job tries again', lacks('old', /3 d old/), state({ running: true, failCount: 9, lastSync: ago(3 * DAY) })],
+  ['is current if one of two jobs works', [], otherJob('103-1', {}, { failCount: 1 })],
+  ['is as old as the newer of two', lacks('old', /3 min old/), itsJob({ disabled: true }), otherJob('103-1', { disabled: true }, { lastSync: ago(DAY) }), unsearched],
+  ['is not current without a state', lacks('old', 'not copied yet'), noState],
+  ['is unknown if the states are', lacks('unknown', /timeout/), broken('replicationState')],
+  ['is unknown while its node is down', lacks('unknown', /^unknown: ovh1/), off('ovh1')],
+  ['is then named if syncoid made it', lacks('unknown', /vault.*; ovh1/), off('ovh1'), seen(sent())],
+  ['does not count during its removal', lacks('none', 'no copy', { canAdd: true }), itsJob({ removing: true })],
+  ['is complete if syncoid sends what is excluded', [], seen(unsent(), sent({}, EXCLUDED))],
+  ['is old if that part is', lacks('old', /leaves out/), seen(sent(STALE, EXCLUDED))],
+  ['lacks an excluded disk by choice', lacks('old', /but no copy of mp0$/, { isByChoice: true }), seen(unsent(EXCLUDED))],
+  ['lacks only the one that nobody sends', lacks('old', /but no copy of mp0$/, { isByChoice: true }), seen(unsent(EXCLUDED), sent({}, EXCLUDED))],
+])('the copy of a guest with a job %s', (_name, expected, ...given) =>
+  expectOutcome(lackOf103, expected, seen(), ...given),
+);
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['can be added', lacks('none', 'no copy', { canAdd: true, hasSentCopy: false })],
+  ['can be added by hand', lacks('none', 'no copy', { canAdd: true }), world({ permissions: { '/': [] } })],
+  ['can be added on the next target while the usual one is down', [{ canAdd: true, target: 'ovh4' }], off('ovh3')],
+  ['cannot be added while all targets are down', lacks('none', /^no copy: .*ovh3/), off('ovh3'), off('ovh4')],
+  ['may exist where nobody has searched', lacks('none', 'no replica', { canAdd: true, isUnsure: true }), unsearched],
+  ['does not count on its own node', lacks('none', /own node/, { canAdd: true }), seen(unsent(), unsent({ isCopiedBeside: true }))],
+  ['may come from syncoid', [], seen(sent())],
+  ['must be a replica under HA', lacks('none', /HA needs/, { canAdd: true, hasSentCopy: true }), seen(sent()), underHa(103)],
+  ['is old if syncoid is late', lacks('old', /vault/), seen(sent(STALE))],
+  ['is missing if syncoid skips a disk', lacks('none', /mp0/), seen(sent(), unsent())],
+  ['can then be added under HA', lacks('none', /mp0.* old$/, { canAdd: true }), seen(sent(), unsent()), underHa(103)],
+  ['is not needed on shared storage, even with a local CD', [], disks(103, { scsi0: 'backups:103/a.raw', ide2: 'local:iso/a.iso,media=cdrom' })],
+  ['is missing by choice without ZFS', lacks('none', /local is dir/, { isByChoice: true }), disks(103, { rootfs: 'backups:103/a.raw', mp0: 'local:103/b.raw' })],
+  ['is unknown if its disks are', lacks('unknown', /its disks/), broken('guestDetailFromConfig')],
+  ['is unknown if the storages are', lacks('unknown', /storages of ovh1/), broken('storages')],
+  ['is unknown if the token does not see its storage', lacks('unknown', /storage secret/), disks(103, { rootfs: 'secret:subvol-103-disk-0' })],
+])('the copy of a guest without a job %s', (_name, expected, ...given) =>
+  expectOutcome(lackOf103, expected, seen(), noJob, ...given),
+);
+
+const [MEANING, NEXT] = [/If its node fails/, /^Next/];
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['promises a start where all have replicas', { tone: 'good', title: /can start/, footer: undefined }, seen(unsent())],
+  ['promises only data where syncoid copies', { tone: 'good', title: /has current data/, footer: /syncoid/ }, seen(unsent(), sent())],
+  ['offers a job to the usual target', { tone: 'warning', title: /^1 guest without a current/, lines: [MEANING, /vmid:103 target:ovh3/], table: { columns: ['Guest', 'Copy', 'Node'] } }, noJob],
+  ['offers the next target to a guest that is on the first', { lines: [MEANING, /target:ovh4/] }, noJob, guest(103, { node: 'ovh3' }), around({ alerts: alertsWith({}) })],
+  ['leaves the target open if the config has none', { lines: [MEANING, /target:…/] }, noJob, around({ defaults: { ...defaults, ct: { ...defaults.ct, replicateTo: [] } } })],
+  ['offers no second job', { lines: [MEANING] }, itsJob({ disabled: true })],
+  ['claims less if one guest is unknown', { title: /^3 guests without a known/ }, hidden(), off('ovh2')],
+  ['says that nobody has searched', { title: /known/, lines: [MEANING, /only by monitoring/, NEXT] }, noJob, unsearched],
+  ['says that some guests were skipped', { lines: [MEANING, /for some guests:/, NEXT] }, hidden(), unread()],
+  ['names three unread machines', { lines: [MEANING, /on a, b, c:/, NEXT] }, noJob, unread('a', 'b', 'c')],
+  ['does not name a fourth', { lines: [MEANING, /on a, b, c and more:/, NEXT] }, noJob, unread('a', 'b', 'c', 'd')],
+])('replication missing %s', (_name, expected, ...given) =>
+  expectOutcome(answerTo('replication missing'), expected, seen(), hidden(110, 117, 200), ...given),
+);

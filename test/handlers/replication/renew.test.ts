@@ -1,0 +1,12 @@
+import { test } from 'vitest';
+import { expectPlan, type Row } from '../../support/commands/command-cases.ts';
+import { itsJob, off } from '../checks/tables/given.ts';
+import { gone, LAST_COPY, needs, state, theJob } from './given.ts';
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['adds the same job again', { steps: [{ call: { method: 'DELETE' } }, { call: { params: { id: '103-0', target: 'ovh3', schedule: '*/5', rate: 10 } } }] }, itsJob({ rate: 10 })],
+  ['needs its target online', needs('ovh3'), off('ovh3')],
+  ['needs its target in the cluster', needs('ovh3'), gone('ovh3')],
+  ['shows the last error', { facts: [LAST_COPY, /broken/] }, state({ error: 'broken' })],
+])('replication renew %s', (_name, expected, ...given) => expectPlan('replication renew', expected, theJob, ...given));

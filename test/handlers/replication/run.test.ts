@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest';
+import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
+import { guest, hidden, itsJob, off, world } from '../checks/tables/given.ts';
+import { ago, conflict, disabled, gone, LAST_COPY, needs, otherJob, state, theJob } from './given.ts';
+
+const FOUND = { intent: { job: '103-0', target: 'ovh3', guest: 103 } };
+const waits = (seconds: number) => ({ steps: [{ settle: { seconds } }] });
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['shows the policies the tags and pool of the guest', { target: { kind: 'replication', id: '103-0', vmid: 103, tags: ['a', 'b'], pool: 'web' } }, guest(103, { tags: ['b', 'a'], pool: 'web' })],
+  ['leaves an empty pool out of the fingerprint', { target: expect.not.objectContaining({ pool: '' }) }, guest(103, { pool: '' })],
+  ['finds a job by its vmid', FOUND, typed({ job: '103' }), otherJob('110-0')],
+  ['finds it by a name that ends in a digit', FOUND, typed({ job: 'db1' }), guest(103, { name: 'db1' })],
+  ['finds it by a name that begins with a digit', FOUND, typed({ job: '3cx' }), guest(103, { name: '3cx' })],
+  ['finds a job with a long number', { intent: { job: '103-10' } }, typed({ job: '103-10' }), otherJob('103-10')],
+  ['finds the target of a job that has not turned round', FOUND, itsJob({ source: 'ovh3', target: 'ovh1' })],
+  ['says that a vmid has no job', { refused: 'not-found', why: /replication job/ }, typed({ job: '999' })],
+  ['does not choose between two jobs', { refused: 'bad-input', next: /job:103-1, job:103-0/ }, typed({ job: '103' }), otherJob('103-1')],
+  ['refuses a job that is being removed', conflict(/removed/), itsJob({ removing: true })],
+  ['refuses a disabled job', { ...conflict(/disabled/), next: /enable job:103-0/ }, disabled],
+  ['refuses a running job', conflict(/right now/), state({ running: true })],
+  ['does not mind another running job', FOUND, otherJob('110-0', {}, { running: true })],
+  ['refuses to wait behind one that has run for five minutes', conflict(/^Job 110-0 .* on ovh1 for 5 min/), otherJob('110-0', {}, { running: true, lastTry: ago(300) })],
+  ['does not name that job if its guest is hidden', conflict(/^Another job/), otherJob('110-0', {}, { running: true, lastTry: ago(300) }), hidden(110)],
+  ['needs its target online', needs('ovh3'), off('ovh3')],
+  ['needs its target in the cluster', needs('ovh3'), gone('ovh3')],
+  ['advises renewing a copy without a common snapshot', { refused: 'conflict', next: /renew job:103-0/ }, state({ error: 'No common base snapshot on volume' })],
+  ['waits for the scheduler and two minutes', waits(90 + 120)],
+  ['waits five times as long as a slow job took', waits(90 + 500), state({ duration: 100 })],
+  ['waits half an hour at most', waits(1800), state({ duration: 1000 })],
+  ['shows past failures', { facts: [/never/, /^Failed: 2 times: .*broken/] }, state({ lastSync: 0, duration: 0, failCount: 2, error: 'broken' })],
+  ['says that the last copy is unknown', { facts: ['Last copy: unknown'] }, world({ broken: { replicationState: 'timeout' } })],
+])('replication run %s', (_name, expected, ...given) => expectPlan('replication run', expected, theJob, ...given));
+
+test('replication run copies from the node of the guest', () =>
+  expectPlan(
+    'replication run',
+    {
+      ...FOUND,
+      title: /^Run/,
+      refusal: /not run$/,
+      guards: ['replication:103-0'],
+      locks: [/103/],
+      dangers: [],
+      facts: [LAST_COPY, 'Took: 4 s'],
+      preview: { lines: [/ovh3/] },
+      result: { lines: [/ovh3/] },
+    },
+    theJob,
+  ));

@@ -1,0 +1,72 @@
+import { describe, expect, test } from 'vitest';
+import { translateShellHabit } from '../../../handlers/shell-habits.ts';
+import type { Card } from '../../../src/core/chat/card.ts';
+import { cardTextAsString } from '../../../src/core/text/card-text.ts';
+import { commandNamed, parse } from '../../support/commands/call-command.ts';
+import { report, seeing, trouble } from '../../support/commands/fake-systems.ts';
+import { show } from './given.ts';
+
+const linesOf = ({ lines = [] }: Card) => lines.map(cardTextAsString);
+
+describe('system show', () => {
+  test('says what is wrong, since when, what that means and what to do, and how old that is', async () => {
+    const card = await show(
+      'ceph',
+      seeing([
+        report({
+          troubles: [trouble({ next: { id: 'look', says: 'check the disk.', needs: [], shell: ['ceph osd tree'] } })],
+        }),
+      ]),
+    );
+    expect(linesOf(card).join('\n')).toMatch(/^Ceph disk DOWN: osd.1, since \d\d:\d\d CET\nSome data.*\nNext: check/);
+    expect(card).toMatchObject({ code: ['ceph osd tree'], footer: 'Ceph checked 20 s ago' });
+    expect(card.details?.at(-1)).toMatch(/systems.ignore.*ceph\/osd.1$/);
+  });
+
+  test('takes the words that people have for a system, and refuses others', () => {
+    const read = (system: string) => parse(commandNamed('system show'), { system });
+    expect(['ZFS', 'k8s', 'iSCSI', 'bond', 'WireGuard'].map(read)).toEqual(
+      ['storage', 'kubernetes', 'san', 'network', 'vpn'].map((system) => ({ system })),
+    );
+    expect(() => read('constructor')).toThrow('system is one of ceph');
+    expect(translateShellHabit(['sudo', 'ceph', '-s'])).toEqual({ text: 'system show system:ceph' });
+  });
+
+  test('neither names nor counts guests that the asker may not see', async () => {
+    const guests = {
+      says: 'Disks on it',
+      all: [
+        { vmid: 103, name: 'nutrition' },
+        { vmid: 117, name: 'wiki' },
+      ],
+    };
+    const around = seeing([report({ troubles: [trouble({ guests }), trouble({ guests })] })]);
+    const card = await show('ceph', { ...around, sees: (vmid) => vmid === 117 });
+    expect(card.lines).toContain('Disks on it: 117 wiki.');
+    expect(JSON.stringify(card)).not.toContain('nutrition');
+  });
+
+  test('stays short with 500 troubles, the gravest on top', async () => {
+    const troubles = [
+      ...Array.from({ length: 499 }, () => trouble()),
+      trouble({ severity: 'critical', title: 'LOST' }),
+    ];
+    const card = await show('ceph', seeing([report({ troubles })]));
+    expect(linesOf(card)[0]).toMatch(/^LOST/);
+    expect(linesOf(card).at(-1)).toContain('494 more problems');
+    expect(JSON.stringify(card).length).toBeLessThan(2000);
+  });
+
+  test('shows pools and shares together, each with its rows', async () => {
+    const of = (title: string, row: string) =>
+      report({ system: 'storage', title, table: { columns: ['Name'], rows: [[row]] } });
+    const card = await show('nfs', seeing([of('Shares', 'nas'), of('ZFS', 'tank')]));
+    expect(card.table?.rows).toEqual([['nas']]);
+    expect(card.lines).toContain('Name tank');
+  });
+
+  test('says what it takes to find a system, unless the config ignores it', async () => {
+    expect(linesOf(await show('k8s', seeing([])))[0]).toContain('read-only token');
+    expect(linesOf(await show('vpn', seeing([], ['vpn'])))).toEqual(['The config has vpn in systems.ignore.']);
+  });
+});

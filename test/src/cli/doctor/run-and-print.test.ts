@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { runDoctorChecks } from '../../../../src/cli/doctor/run-and-print.ts';
+import { fail } from '../../../../src/core/failure.ts';
+
+test('what cannot be looked at is one line with a remedy, and the rest is still looked at', async () => {
+  const lines: string[] = [];
+  const down = async () => fail('unavailable', { what: 'x', why: 'connection refused', next: 'look at that node' });
+  const checks = [
+    { about: 'node ovh2', look: down },
+    { about: 'clock', look: async () => [{ about: 'clock', state: 'ok' as const, says: 'right' }] },
+  ];
+  expect(await runDoctorChecks(checks, (line) => lines.push(line))).toBe(false);
+  expect(lines).toEqual(['FAIL  node ovh2: connection refused → look at that node', 'ok    clock: right']);
+});
+
+test('what nobody thought of is one line as well, and no stack', async () => {
+  const lines: string[] = [];
+  const looks = [
+    new Error('connect ECONNREFUSED\n    at somewhere'),
+    Object.assign(new AggregateError([]), { code: 'EHOSTDOWN' }),
+  ];
+  const checks = looks.map((error) => ({ about: 'store', look: () => Promise.reject(error) }));
+  expect(await runDoctorChecks(checks, (line) => lines.push(line))).toBe(false);
+  expect(lines).toEqual([
+    expect.stringMatching(/^FAIL {2}store: connect ECONNREFUSED → .+$/),
+    expect.stringMatching(/^FAIL {2}store: EHOSTDOWN → .+$/),
+  ]);
+});

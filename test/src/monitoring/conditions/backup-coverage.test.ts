@@ -1,0 +1,99 @@
+import { describe, expect, test } from 'vitest';
+import { DetectorDriver, gistOf } from '../detector-driver.ts';
+import { NOW, RESOURCES, well } from '../sample-resources.ts';
+
+describe('backups', () => {
+  const guests = (...vmids: number[]) =>
+    vmids.map((vmid) => ({ type: 'lxc', vmid, node: 'ovh1', status: 'running', name: `ct${vmid}` }));
+  const jobs = [
+    { id: 'nightly', storage: 'backups', vmid: '101,103', enabled: 1, schedule: '02:00' },
+    { id: 'weekly', storage: 'backups', vmid: '104', enabled: '1', schedule: 'sun 04:15' },
+    { id: 'old', storage: 'backups', vmid: '110', enabled: 0, schedule: '02:00' },
+  ];
+  const DAY = 86_400;
+
+  test('of more guests in a disabled job than the alert lists are counted', () => {
+    const watch = new DetectorDriver();
+    const vmids = Array.from({ length: 12 }, (_, n) => 110 + n);
+    watch.sees(RESOURCES, [...well, ...guests(...vmids)], NOW);
+    watch.sees('/cluster/backup', [{ ...jobs[2], vmid: vmids.join() }], NOW);
+    watch.sees('/cluster/backup-info/not-backed-up', [], NOW);
+    expect(watch.waits(NOW + 1)[0]?.text).toContain('… 2 more lines');
+  });
+
+  test('that no job makes are missed, also of guests only in a disabled one; new guests get a day', () => {
+    const watch = new DetectorDriver();
+    watch.sees(RESOURCES, [...well, ...guests(101, 110, 117), { ...guests(900)[0], template: 1 }], NOW);
+    watch.sees('/cluster/backup', jobs, NOW);
+    watch.sees('/cluster/backup-info/not-backed-up', [{ vmid: 117 }, { vmid: 900 }], NOW);
+    const told = watch.waits(NOW + 1);
+    expect(told).toMatchObject([{ kind: 'backup-not-covered', severity: 'warning', phase: 'opens' }]);
+    expect(told[0]!.text).toBe(
+      [
+        '2 guests have no backup job: 110 ct110, 117 ct117',
+        '110 ct110: its job old is disabled',
+        'Next: {root}backup cover',
+      ].join('\n'),
+    );
+    watch.sees(RESOURCES, [...well, ...guests(101, 110, 117, 120)], NOW + 100);
+    watch.sees('/cluster/backup-info/not-backed-up', [{ vmid: 120 }], NOW + 100);
+    watch.sees('/cluster/backup', [...jobs, { ...jobs[2], id: 'new', enabled: 1 }], NOW + 100);
+    expect(gistOf(watch.waits(NOW + 200))).toEqual(['backup-covered info ends']);
+    expect(watch.waits(NOW + 80_000).filter(({ incident }) => incident === 'backup-coverage')).toEqual([]);
+    expect(gistOf(watch.waits(NOW + 100 + DAY).filter(({ incident }) => incident === 'backup-coverage'))).toEqual([
+      'backup-not-covered warning opens',
+    ]);
+  });
+
+  test('of a guest that is gone are not those of the next one by its number, which is new and gets its day', () => {
+    const watch = new DetectorDriver();
+    const there = (at: number, ...vmids: number[]) => watch.sees(RESOURCES, [...well, ...guests(...vmids)], at);
+    const content = (at: number, vmid: number, ctime: number) =>
+      watch.sees(
+        '/nodes/ovh1/storage/backups/content?content=backup',
+        [{ volid: `backups:backup/${vmid}`, vmid, ctime }],
+        at,
+      );
+    there(NOW, 101, 103, 120);
+    watch.sees('/cluster/backup', jobs, NOW);
+    watch.sees('/cluster/backup-info/not-backed-up', [], NOW);
+    content(NOW, 103, NOW - 3600);
+    for (const at of [100, 130]) there(NOW + at, 101);
+    const later = NOW + 5 * DAY;
+    content(later - 60, 101, later - 3600);
+    there(later, 101, 103, 120);
+    content(later + 10, 103, NOW - 3600);
+    watch.sees('/cluster/backup-info/not-backed-up', [{ vmid: 120 }], later + 10);
+    expect(watch.waits(later + 60).filter(({ phase }) => phase !== 'ends')).toEqual([]);
+    content(later + 27 * 3600, 101, later + 26 * 3600);
+    expect(gistOf(watch.waits(later + 27 * 3600))).toEqual([
+      'backup-not-covered warning opens',
+      'backup-too-old warning opens',
+    ]);
+  });
+
+  test('that are too old are told by what lies on the storage, each guest by its own schedule', () => {
+    const watch = new DetectorDriver();
+    const content = (at: number, ...rows: [vmid: number, age: number, more?: object][]) =>
+      watch.sees(
+        '/nodes/ovh1/storage/backups/content?content=backup',
+        rows.map(([vmid, age, more]) => ({
+          volid: `backups:backup/vzdump-lxc-${vmid}-x.tar.zst`,
+          ctime: at - age,
+          ...more,
+        })),
+        at,
+      );
+    watch.sees(RESOURCES, [...well, ...guests(101, 103, 104)], NOW);
+    watch.sees('/cluster/backup', jobs, NOW);
+    expect(watch.waits(NOW + 1)).toEqual([]);
+    content(NOW + 2, [101, 3600], [103, 3600, { verification: { state: 'failed' } }], [103, 30 * 3600], [104, 5 * DAY]);
+    const told = watch.waits(NOW + 70);
+    expect(told).toMatchObject([{ kind: 'backup-too-old', phase: 'opens', guests: [{ vmid: 103, name: 'ct103' }] }]);
+    // A list that shows nothing is a missing right, and one that is old proves nothing.
+    content(NOW + 100);
+    expect(watch.waits(NOW + 12 * 3600)).toEqual([]);
+    content(NOW + 13 * 3600, [103, 60]);
+    expect(gistOf(watch.waits(NOW + 13 * 3600 + 60))).toEqual(['backup-recent info ends']);
+  });
+});

@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+import { describeNewsSubject } from '../../../../src/incidents/cards/group-card.ts';
+import { PlainDetectorDriver } from '../detector-driver.ts';
+import { NOW } from '../sample-resources.ts';
+
+test('a shared card names a datastore by its name, also once its maintenance has ended', () => {
+  const watch = new PlainDetectorDriver();
+  const sees = (row: object, at: number) =>
+    watch.sees('/status/datastore-usage', [{ store: 'second', ...row }], NOW + at, { via: 'pbs:vault' });
+  for (const at of [0, 90_000]) sees({ error: 'offline maintenance mode' }, at);
+  for (const at of [90_060, 91_000]) sees({ total: 100, used: 1 }, at);
+  expect(watch.news.map(describeNewsSubject)).toEqual(['second on vault', 'second on vault']);
+});
