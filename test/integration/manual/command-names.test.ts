@@ -17,7 +17,7 @@ const bare = new RegExp(
 );
 /** Not for people in a chat, typed for them behind `/pve`, or the same words with another meaning. */
 const OTHERWISE = new RegExp(
-  String.raw`^(\/?\*|\/\/|import |summary: |name: |const text =)|\btext: |\bfill: |cluster status'|final replication run|` +
+  String.raw`^(\/?\*|\/\/|import |summary: |name: |const text =)|\btext: |\bsend: |cluster status'|final replication run|` +
     'backup list irc|backup jobs and backups|(the|change) backup jobs|pvenode task list|not a file restore',
 );
 const NO_CHAT = new Set([
