@@ -123,7 +123,7 @@ function assess(memory: DrivesMemory, context: SystemContext): SystemAssessment 
     .filter(([node]) => world.nodes[node]?.online !== false)
     .flatMap(([, { heardAt }]) => heardAt ?? []);
   return {
-    state: summarizeState(all.length, faulty.length, stalls.length, unknown.length > 0),
+    state: summarizeState(all, faulty.length, stalls.length, unknown.length > 0),
     seenAt: heard.length > 0 ? Math.min(...heard) : Math.max(0, ...all.map(({ drive }) => drive.listedAt)),
     troubles: [...faulty.flatMap(({ trouble }) => trouble ?? []), ...stalls],
     isHealthy: (key) =>
@@ -139,11 +139,13 @@ function assess(memory: DrivesMemory, context: SystemContext): SystemAssessment 
   };
 }
 
-function summarizeState(drives: number, faulty: number, stalls: number, isPartlyUnknown: boolean): string {
+function summarizeState(all: readonly DriveOnNode[], faulty: number, stalls: number, isPartlyUnknown: boolean): string {
   if (stalls > 0) return `STALLED on ${countOf(stalls, 'node')}`;
-  if (faulty > 0) return `${faulty} of ${drives} NOT OK`;
+  if (faulty > 0) return `${faulty} of ${all.length} NOT OK`;
   if (isPartlyUnknown) return 'partly unknown';
-  return `OK, ${countOf(drives, 'drive')}`;
+  const unread = all.filter(({ drive }) => drive.health === undefined).length;
+  const drives = countOf(all.length, 'drive');
+  return unread > 0 ? `${unread} of ${drives} not checked` : `OK, ${drives}`;
 }
 
 const nameWithNode = ({ node, drive }: DriveOnNode): string => `${node} ${drive.device.replace('/dev/', '')}`;

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { readRecording, replay } from '../../../../../src/cli/replay.ts';
 import type { News, Observation } from '../../../../../src/core/alerts/news.ts';
 import { groupNews } from '../../../../../src/incidents/grouping/grouping.ts';
+import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
 import { DetectorDriver } from '../../detector-driver.ts';
 import { T0 } from '../../timeline.ts';
 import { notifying } from '../notifying-titles.ts';
@@ -57,6 +58,15 @@ test.each([
   const news = replay(readRecording(text, name)).filter(({ kind }) => /^(drive|zfs)-/.test(kind));
   expect(news.map(headOf)).toEqual([`opens warning: ${title}`]);
   expect(news[0]!.text).toContain(words);
+});
+
+test('drives are called OK only once their health has been read', () => {
+  const node = new Node();
+  const state = () => systemReports(node.watch.memory.parts).find(({ title }) => title === 'Drives')?.state;
+  node.answers(60, { 'disks/list': [ssd(), ssd({ devpath: '/dev/sdb', serial: 'S2', health: 'UNKNOWN' })] });
+  expect(state()).toBe('1 of 2 drives not checked');
+  node.answers(60, { 'disks/smart?disk=/dev/sdb': { health: 'PASSED' } });
+  expect(state()).toBe('OK, 2 drives');
 });
 
 describe('wear', () => {
