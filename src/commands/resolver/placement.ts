@@ -62,6 +62,8 @@ export class Placement {
 
   fits(word: Word): boolean {
     const { command, fitting, slots } = this.#entry;
+    // A stop is always by force, so `force:yes` asks for nothing more.
+    if (command.name === 'ct stop' && word.label === 'force') return /^(?:yes|true|1)$/.test(word.lower);
     // A flag such as `--purge` asks for something of its own, so a change never passes over it in silence.
     if (command.risk !== 'read' && word.typed.startsWith('-')) return false;
     if (saysNo(word) && 'plan' in command && slots.some(({ kind }) => kind === 'switch')) return false;
