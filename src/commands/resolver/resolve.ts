@@ -216,8 +216,9 @@ function isPoor(reading: Reading, words: readonly Word[], { asking, entries, ver
   if (command.risk === 'read') return unused.some(({ names }) => names.path);
   const passedOver = words.filter((word) => word.isFiller || unused.includes(word)).map(({ typed }) => typed);
   const asks = (word: Word) => isAmong(word, asking) || entries.some((entry) => entry.command.name === word.lower);
-  if (unused.some(saysNo) || NEGATION.test(passedOver.join(' ')) || unused.some((word) => word === first && asks(word)))
-    return true;
+  // Without its `force:no`, the offer for `stop 200 force:no` would do what the line rules out.
+  if (unused.some((word) => saysNo({ ...word, label: undefined }))) return true;
+  if (NEGATION.test(passedOver.join(' ')) || unused.some((word) => word === first && asks(word))) return true;
   const isEssential = (word: Word) => {
     const [after, ...rest] = words.slice(words.indexOf(word) + 1).slice(0, 3);
     const isTarget = after?.guest || after?.names.node || isGroupKind(after?.label);
