@@ -11,6 +11,7 @@ import {
   splitLine,
   type TypedWord,
 } from '../../commands/resolver/words.ts';
+import { ownOptionName } from '../../commands/unknown-option.ts';
 import type { Card, CardButton, CardText } from '../../core/chat/card.ts';
 import type { IncomingCommand } from '../../core/chat/chat.ts';
 import { type Command, shownCommandName } from '../../core/commands/command.ts';
@@ -63,7 +64,8 @@ export class Guesses {
     const words = splitLine(text);
     // A guess repeats the words, perhaps in the channel.
     if (words.length === 0 || maskSecrets(ask.input.text) !== ask.input.text) return undefined;
-    const bare = Object.entries(parsed?.options ?? {}).filter(([name]) => !words.some(({ label }) => label === name));
+    const labels = words.map(({ label }) => label && parsed && ownOptionName(parsed.command, label));
+    const bare = Object.entries(parsed?.options ?? {}).filter(([name]) => !labels.includes(name));
     // A shell line with flags that has parsed was translated exactly.
     if (parsed && (bare.length === 0 || /\b(?:qm|pct) .* -/.test(text))) return undefined;
     const names = await readVisibleNames(words, ask, person, this.#sources);
