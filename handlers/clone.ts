@@ -9,7 +9,7 @@ import { connectCopyLine, copyAddressLine } from './guest/restore/copy-cards.ts'
 export const guestClone = defineCommand({
   name: 'clone',
   summary: 'Make a full copy of a container, VM or template, stopped and without network',
-  examples: ['clone 117 wiki-test', 'clone 200 docker-test newid:210 storage:local-zfs'],
+  examples: ['clone 117 upgrade-test', 'clone 200 docker-test newid:210 storage:local-zfs'],
   options: CLONE_OPTIONS,
   positional: ['vmid', 'hostname'],
   aliases: ['pct clone {vmid} {newid} --hostname {hostname}', 'qm clone {vmid} {newid} --name {hostname}'],
