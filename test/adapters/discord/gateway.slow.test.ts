@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, test } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { createDiscord } from '../../../adapters/discord/index.ts';
+import { plainFailure } from '../../../src/core/failure.ts';
 import type { AdapterEvent } from '../../../src/core/log.ts';
 import { menu, scriptedDesk } from '../../contract/scripted-receiver.ts';
 import { closedPort } from '../../support/fakes/closed-port.ts';
@@ -135,7 +136,8 @@ test.each([
   expect(room.chat.connectionFailure?.()).toBeUndefined();
   room.discord.gateway.close(code);
   await until(() => room.chat.connectionFailure?.() !== undefined);
-  expect(room.chat.connectionFailure?.()).toMatchObject({ kind: 'refused', why, next: expect.stringContaining(next) });
+  const failure = plainFailure(room.chat.connectionFailure!()!);
+  expect(failure).toMatchObject({ kind: 'refused', why, next: expect.stringContaining(next) });
   expect(room.events.filter(({ level }) => level === 'error')).toMatchObject([{ code, reason: why }]);
 });
 

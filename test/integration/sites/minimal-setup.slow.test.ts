@@ -71,6 +71,12 @@ async function expectNothingRefuses(): Promise<void> {
       const offer = await world.store.offer(ref);
       // These work in every set-up, and would change the card under our hands.
       if (!offer || /^alert (ack|snooze|silence)$/.test(offer.command)) continue;
+      if (offer.command === 'node log') {
+        // It is for admins and needs an optional right, so it leads to the line that gives that right.
+        await world.alice.clicks(label, message);
+        await world.alice.reads('Sys.Syslog', 'pveum');
+        continue;
+      }
       const fields = Object.entries(FORM_ANSWERS).filter(([name]) => offer.options[name] === '');
       if (fields.length > 0) await attempt(label, () => world.oscar.fills(label, Object.fromEntries(fields)));
       else await attempt(label, () => world.oscar.clicks(label, message));
