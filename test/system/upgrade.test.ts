@@ -127,7 +127,8 @@ test.for(IS_FULL_RUN ? SET_UPS : SET_UPS.slice(0, 1))(
     const pid = readFileSync(at('pid'), 'utf8').trim();
     expect(readFileSync(`/proc/${pid}/cmdline`, 'utf8')).toContain(at(`${prefix}/lib/node_modules/bascule/`));
     expect(said).toContain(`It reports version ${versionWithBuild()}.`);
-    expect(said).toContain(`ok    version: the running service reports ${versionWithBuild()}`);
+    const checks = await type('root', ['bascule doctor --all']);
+    expect(checks).toContain(`ok    version: the running service reports ${versionWithBuild()}`);
     expect(said.includes(`Bascule 0.3.0 is still in ${at(folder)}`)).toBe(commit === CLONE.commit);
     expect(readFileSync(at('var/lib/bascule/keys/audit.key'), 'utf8')).toBe(auditKey);
 
