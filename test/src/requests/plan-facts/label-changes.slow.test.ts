@@ -37,7 +37,7 @@ test.each([
   expect(card).toContain(`${change}. That affects the site policy site.frozen.`);
   expect(card).toContain('There is no other admin to approve this.');
   expect(card).not.toContain(CAN_APPROVE_UNTIL);
-  expect(card.includes('let an operator request it')).toBe(!/replace|rollback/.test(line));
+  expect(card.includes('let an operator request it')).toBe(!/overwrite|rollback/.test(line));
   await world.alice.cancels(id);
   await world.settled();
 });
