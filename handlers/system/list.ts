@@ -5,7 +5,14 @@ import { SYSTEM_NAMES } from '../../src/core/systems/systems.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { readOpenAlerts } from '../alert/open/worst-first.ts';
-import { GRADE_TONES, notCheckedCard, readSystemStatuses, type SystemStatus, statusLine } from './status/grades.ts';
+import {
+  GRADE_TONES,
+  needsAttention,
+  notCheckedCard,
+  readSystemStatuses,
+  type SystemStatus,
+  statusLine,
+} from './status/grades.ts';
 import { SYSTEM_DESCRIPTIONS } from './status/names.ts';
 
 const MAX_BUTTONS = 5;
@@ -33,7 +40,7 @@ export const systemList = defineCommand({
     const lines = [...all.map(statusLine), ...keepOff.map((order) => keepOffText(order)), ...expected];
     const gaps = open.filter(isMonitoringGap);
     for (const gap of gaps) lines.push((await alerts.card(withoutAges(gap))).title);
-    const isOnlyGap = gaps.length > 0 && notOk.every(({ grade }) => grade === 'risky' || grade === 'off');
+    const isOnlyGap = gaps.length > 0 && !all.some(({ grade }) => needsAttention(grade));
     const [worstSystem] = toShow[0] ?? [];
     if (isOnlyGap) lines.push(cardText`Next: ${asCode(`${root}alert list`)}`);
     else if (worstSystem) lines.push(cardText`Next: ${asCode(`${root}system show system:${worstSystem}`)}`);
@@ -64,7 +71,9 @@ function titleOf(all: readonly SystemStatus[], notOk: readonly SystemStatus[]): 
   if (troubled.length > 0) return `${nameSystems(troubled, all.length)} NOT OK`;
   if (unknown.length > 0) return `${nameSystems(unknown, all.length)} UNKNOWN`;
   if (notOk.some(({ grade }) => grade === 'off')) return 'No fault seen, but not all is checked while a node is off';
-  return `Nothing broken, ${countOf(notOk.length, 'system')} to improve`;
+  const toImprove = notOk.filter(({ grade }) => grade === 'risky');
+  if (toImprove.length > 0) return `Nothing broken, ${countOf(toImprove.length, 'system')} to improve`;
+  return 'No fault seen, but not all is checked';
 }
 
 function nameSystems(systems: readonly SystemStatus[], total: number): string {

@@ -23,10 +23,10 @@ import { bold } from '../../../src/core/text/parts.ts';
 /** This file says how far a report can be trusted now: what was OK when the answers stopped is not known to be OK. */
 
 /**
- * The worst comes first. `limps` has only minor troubles, `off` is unknown while a node is off on purpose, and `risky` has
- * only advice.
+ * The worst comes first. `limps` has only minor troubles, `off` is unknown while a node is off on purpose, `risky` has
+ * only advice, and `unchecked` has parts that are not read although nothing failed.
  */
-const GRADES = ['broken', 'limps', 'unknown', 'off', 'risky', 'well'] as const;
+const GRADES = ['broken', 'limps', 'unknown', 'off', 'risky', 'unchecked', 'well'] as const;
 type Grade = (typeof GRADES)[number];
 
 export const GRADE_TONES = {
@@ -35,8 +35,11 @@ export const GRADE_TONES = {
   unknown: 'warning',
   off: 'plain',
   risky: 'plain',
+  unchecked: 'plain',
   well: 'good',
 } as const;
+
+export const needsAttention = (grade: Grade): boolean => ['bad', 'warning'].includes(GRADE_TONES[grade]);
 
 export interface SystemStatus {
   readonly report: SystemReport;
@@ -95,11 +98,12 @@ function rankAmongEquals({ report }: SystemStatus): number {
   return CAUSES.length + SYSTEM_NAMES.indexOf(report.system);
 }
 
-function gradeOf({ troubles, advice = [], unknown = [] }: SystemReport, isOld: boolean): Grade {
+function gradeOf({ troubles, advice = [], unknown = [], isPartlyChecked }: SystemReport, isOld: boolean): Grade {
   if (troubles.some((trouble) => severityRank(trouble.severity) >= severityRank('error'))) return 'broken';
   if (troubles.length > 0) return 'limps';
   if (isOld || unknown.length > 0) return 'unknown';
-  return advice.length > 0 ? 'risky' : 'well';
+  if (advice.length > 0) return 'risky';
+  return isPartlyChecked ? 'unchecked' : 'well';
 }
 
 function describeOldState({ state, troubles }: SystemReport, age: number): string {
@@ -122,7 +126,7 @@ const STATUS_WORDS = new RegExp(
 /** A report words its state for a title. In a line, bold takes the place of the capitals. */
 export function statusLine({ report, says, grade }: SystemStatus): CardText {
   const state = says.replace(STATUS_WORDS, (word) => word.toLowerCase());
-  return cardText`${report.title}: ${['well', 'risky', 'off'].includes(grade) ? state : bold(state)}`;
+  return cardText`${report.title}: ${needsAttention(grade) ? bold(state) : state}`;
 }
 
 export function notCheckedCard({ monitoring, reader, root }: ReadContext, what: string): Card {

@@ -82,6 +82,8 @@ export interface SystemReport {
   readonly troubles: readonly SystemTrouble[];
   /** What could not be read, and why. It counts as neither OK nor broken. */
   readonly unknown?: readonly CardText[];
+  /** Something is unread although nothing failed, such as a sleeping drive. Nobody has to act, but it is not OK. */
+  readonly isPartlyChecked?: boolean;
   /** What a person would look for first. */
   readonly lines?: readonly CardText[];
   /** Rows with a problem come first, because a long table is cut. */

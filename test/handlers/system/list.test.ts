@@ -40,6 +40,24 @@ describe('system list', () => {
     ]);
   });
 
+  test('and system show are neither green nor a warning while a drive is not checked', async () => {
+    const drives = report({
+      system: 'storage',
+      title: 'Drives',
+      state: '1 of 2 drives not checked',
+      isPartlyChecked: true,
+    });
+    const around = seeing([report({ system: 'storage', title: 'ZFS' }), drives]);
+    expect(await list(around)).toMatchObject({
+      title: 'No fault seen, but not all is checked: cluster off',
+      tone: 'plain',
+    });
+    expect(await show('storage', around)).toMatchObject({
+      title: 'Drives, 1 of 2 drives not checked: cluster off',
+      tone: 'plain',
+    });
+  });
+
   test.each([
     ['partly UNKNOWN', seeing([report({ unknown: ['Pools: no answer'] })])],
     ['3 of 4 online, partly UNKNOWN', seeing([report({ state: '3 of 4 online', unknown: ['ovh2: no answer'] })])],

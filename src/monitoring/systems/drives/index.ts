@@ -131,6 +131,7 @@ function assess(memory: DrivesMemory, context: SystemContext): SystemAssessment 
       activities.some(([node, { hasRecovered }]) => diskStallKey(node) === key && hasRecovered),
     ended: gone,
     unknown,
+    isPartlyChecked: all.some(isUnchecked),
     lines: remarkLines(lists, all),
     table: {
       columns: ['Drive', 'Health', 'Life left'],
@@ -139,11 +140,13 @@ function assess(memory: DrivesMemory, context: SystemContext): SystemAssessment 
   };
 }
 
+const isUnchecked = ({ drive }: DriveOnNode): boolean => drive.health === undefined;
+
 function summarizeState(all: readonly DriveOnNode[], faulty: number, stalls: number, isPartlyUnknown: boolean): string {
   if (stalls > 0) return `STALLED on ${countOf(stalls, 'node')}`;
   if (faulty > 0) return `${faulty} of ${all.length} NOT OK`;
   if (isPartlyUnknown) return 'partly unknown';
-  const unread = all.filter(({ drive }) => drive.health === undefined).length;
+  const unread = all.filter(isUnchecked).length;
   const drives = countOf(all.length, 'drive');
   return unread > 0 ? `${unread} of ${drives} not checked` : `OK, ${drives}`;
 }

@@ -62,11 +62,11 @@ test.each([
 
 test('drives are called OK only once their health has been read', () => {
   const node = new Node();
-  const state = () => systemReports(node.watch.memory.parts).find(({ title }) => title === 'Drives')?.state;
+  const report = () => systemReports(node.watch.memory.parts).find(({ title }) => title === 'Drives');
   node.answers(60, { 'disks/list': [ssd(), ssd({ devpath: '/dev/sdb', serial: 'S2', health: 'UNKNOWN' })] });
-  expect(state()).toBe('1 of 2 drives not checked');
+  expect(report()).toMatchObject({ state: '1 of 2 drives not checked', isPartlyChecked: true });
   node.answers(60, { 'disks/smart?disk=/dev/sdb': { health: 'PASSED' } });
-  expect(state()).toBe('OK, 2 drives');
+  expect(report()).toMatchObject({ state: 'OK, 2 drives', isPartlyChecked: false });
 });
 
 describe('wear', () => {
