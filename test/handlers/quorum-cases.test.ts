@@ -10,7 +10,7 @@ import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { noAlerts, parse } from '../support/commands/call-command.ts';
 import { type CommandScenario, contextOf, expectOutcome, type Row, typed } from '../support/commands/command-cases.ts';
 import { fakeNodes, quorumFacts } from '../support/commands/fake-nodes.ts';
-import { all, around, failure, type Given, ssh, world } from './checks/tables/given.ts';
+import { all, around, failure, type Given, ssh, world } from '../support/commands/scenario.ts';
 
 /** Each number is the votes of one node, from ovh1 on. A node that is down has a minus. */
 function membershipOf(votes: readonly number[], more: Partial<Membership> = {}): Membership {

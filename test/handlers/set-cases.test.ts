@@ -6,7 +6,7 @@ import { defaults } from '../support/commands/call-command.ts';
 import { expectPlan, type Row, typed } from '../support/commands/command-cases.ts';
 import { card } from '../support/commands/fake-cluster-reader.ts';
 import { fakeGrant, withGrants } from '../support/commands/fake-grants.ts';
-import { all, answering, around, type Given, guest, hidden, off, ssh, underHa, world } from './checks/tables/given.ts';
+import { all, answering, around, type Given, guest, hidden, off, ssh, underHa, world } from '../support/commands/scenario.ts';
 
 const RIGHTS = 'VM.Audit VM.Allocate VM.Config.Options VM.Config.Network SDN.Use Pool.Audit Pool.Allocate'.split(' ');
 const without =

@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { createTask } from '../../support/commands/killed-create.ts';
-import { guest, underHa, world } from '../checks/tables/given.ts';
+import { guest, underHa, world } from '../../support/commands/scenario.ts';
 
 const runs = (type: string, vmid = 103) => world({ tasks: [{ ...createTask(vmid, type), exit: undefined }] });
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
-import { guest, off, ruled, unanswered, underHa } from '../checks/tables/given.ts';
+import { guest, off, ruled, unanswered, underHa } from '../../support/commands/scenario.ts';
 
 /** No card asks people to wait for HA, or warns of it, for a guest that HA would leave alone. */
 

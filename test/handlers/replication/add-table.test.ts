@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
-import { around, disks, off, storage, world } from '../checks/tables/given.ts';
+import { around, disks, off, storage, world } from '../../support/commands/scenario.ts';
 import { conflict, gone, otherJob, ROOT } from './given.ts';
 
 const beside = (more: Record<string, string>) => disks(103, { rootfs: ROOT, ...more });

@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import { expectPlan, type Row } from '../../support/commands/command-cases.ts';
-import { off } from '../checks/tables/given.ts';
+import { off } from '../../support/commands/scenario.ts';
 import { conflict, disabled, theJob } from './given.ts';
 
 const looksAt = (node: string) => ({ steps: [{ probe: { want: true }, observes: { nodes: [node], vmids: [103] } }] });

@@ -4,7 +4,7 @@ import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { type CommandScenario, typed } from '../../support/commands/command-cases.ts';
 import { fourNodes, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
-import { type Given, itsJob, world } from '../checks/tables/given.ts';
+import { type Given, itsJob, world } from '../../support/commands/scenario.ts';
 
 export const ago = (seconds: number): number => NOW / 1000 - seconds;
 

@@ -29,7 +29,7 @@ import {
   ssh,
   unanswered,
   underHa,
-} from '../checks/tables/given.ts';
+} from '../../support/commands/scenario.ts';
 import { state } from './given.ts';
 
 const program = { dryRun: async () => ({ would: [] }), switchesRebalancing: async () => true };

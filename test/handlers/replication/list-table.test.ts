@@ -11,7 +11,7 @@ import {
   type Row,
   typed,
 } from '../../support/commands/command-cases.ts';
-import { answering, disks, guest, itsJob, off, world } from '../checks/tables/given.ts';
+import { answering, disks, guest, itsJob, off, world } from '../../support/commands/scenario.ts';
 import { ago, answerTo, broken, HANGING, noJob, noState, otherJob, REQUESTED, state } from './given.ts';
 
 const fine = (text: string) => ({ tone: 'good', states: [text] });

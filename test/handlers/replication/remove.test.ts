@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import { expectPlan, type Row } from '../../support/commands/command-cases.ts';
-import { guest, off, underHa, world } from '../checks/tables/given.ts';
+import { guest, off, underHa, world } from '../../support/commands/scenario.ts';
 import { gone, LAST_COPY, needs, otherJob, theJob } from './given.ts';
 
 for (const [verb, title, refusal] of [

@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import { expectPlan, type Row } from '../../support/commands/command-cases.ts';
-import { itsJob, off } from '../checks/tables/given.ts';
+import { itsJob, off } from '../../support/commands/scenario.ts';
 import { gone, LAST_COPY, needs, state, theJob } from './given.ts';
 
 // biome-ignore format: this is a table

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
-import { guest, hidden, itsJob, off, world } from '../checks/tables/given.ts';
+import { guest, hidden, itsJob, off, world } from '../../support/commands/scenario.ts';
 import { ago, conflict, disabled, gone, LAST_COPY, needs, otherJob, state, theJob } from './given.ts';
 
 const FOUND = { intent: { job: '103-0', target: 'ovh3', guest: 103 } };

@@ -10,7 +10,7 @@ import {
   planWith,
   type Scenario,
   scenarioWith,
-} from '../../handlers/checks/tables/given.ts';
+} from './scenario.ts';
 import { commandNamed, parse } from './call-command.ts';
 import { orRefusal } from './outcomes.ts';
 

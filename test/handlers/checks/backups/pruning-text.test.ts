@@ -10,7 +10,7 @@ import type { PlanChange } from '../../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../../src/core/changes/check.ts';
 import type { Backup, Guest } from '../../../../src/core/cluster/cluster.ts';
 import { GIB } from '../../../support/commands/fake-cluster-reader.ts';
-import { create, restore, start } from '../tables/changes.ts';
+import { create, restore, start } from '../sample-changes.ts';
 
 /** The backups are those of January 2024, which began on a Monday. Each is of 02:30 and has 1 GiB. */
 

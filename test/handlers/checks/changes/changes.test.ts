@@ -19,8 +19,8 @@ import {
   restore,
   start,
   stop,
-} from '../tables/changes.ts';
-import { preferring } from '../tables/given.ts';
+} from '../sample-changes.ts';
+import { preferring } from '../../../support/commands/scenario.ts';
 
 /** What several checks read from the changes of a plan. */
 

@@ -7,8 +7,8 @@ import { findIndirectAccessFilesInVm } from '../../../../handlers/checks/files/v
 import { addressesOfCard, areOnSameNetwork, connectedCards } from '../../../../handlers/checks/network/cards.ts';
 import type { PlanChange } from '../../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../../src/core/changes/check.ts';
-import { configure, ha, haRule, recover, start } from '../tables/changes.ts';
-import { failure, preferring } from '../tables/given.ts';
+import { configure, ha, haRule, recover, start } from '../sample-changes.ts';
+import { failure, preferring } from '../../../support/commands/scenario.ts';
 
 /** The small rules that several checks share. */
 

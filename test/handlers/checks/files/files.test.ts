@@ -9,8 +9,8 @@ import type { NodeReader } from '../../../../src/core/node-program/nodes.ts';
 import { startStep } from '../../../../src/core/operations/guest/power.ts';
 import { nodeProgramStep } from '../../../../src/core/operations/node-verb.ts';
 import type { PlannedStep } from '../../../../src/core/plans/plan.ts';
-import { restoreFile, stop, undoFile } from '../tables/changes.ts';
-import { failure, planWith } from '../tables/given.ts';
+import { restoreFile, stop, undoFile } from '../sample-changes.ts';
+import { failure, planWith } from '../../../support/commands/scenario.ts';
 
 /** What the checks of restored files read about them. */
 

@@ -6,8 +6,8 @@ import type { GuestChange, PlanChange } from '../../../../src/core/changes/chang
 import type { CheckContext } from '../../../../src/core/changes/check.ts';
 import type { Guest, NetworkCard } from '../../../../src/core/cluster/cluster.ts';
 import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
-import { configure, create, recover, replace, rollback, start, stop } from '../tables/changes.ts';
-import { failure } from '../tables/given.ts';
+import { configure, create, recover, replace, rollback, start, stop } from '../sample-changes.ts';
+import { failure } from '../../../support/commands/scenario.ts';
 
 /** What the checks of addresses and gateways read about guests and nodes. */
 

@@ -28,8 +28,8 @@ import {
   setRetention,
   setSchedule,
   snapshot,
-} from './changes.ts';
-import { action, expectFindings, fact, NOTHING, note, type Row, refused, risk } from './findings.ts';
+} from '../sample-changes.ts';
+import { action, expectFindings, fact, NOTHING, note, type Row, refused, risk } from '../findings.ts';
 import {
   aboutCluster,
   answering,
@@ -46,7 +46,7 @@ import {
   unanswered,
   underHa,
   world,
-} from './given.ts';
+} from '../../../support/commands/scenario.ts';
 
 const jobs = (...backupJobs: BackupJob[]) => world({ backupJobs });
 const forAll = (id: string, parts: Partial<BackupJob> = {}) => backupJob(id, [], { all: true, ...parts });

@@ -2,8 +2,8 @@ import { test } from 'vitest';
 import { canRunThereCheck } from '../../../../handlers/checks/can-run-there.ts';
 import { stopStep } from '../../../../src/core/operations/guest/power.ts';
 import { card } from '../../../support/commands/fake-cluster-reader.ts';
-import { BACKUP_OF_110, giveBack, maintenance, move, ROOT_DISK, recover, restore } from './changes.ts';
-import { expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
+import { BACKUP_OF_110, giveBack, maintenance, move, ROOT_DISK, recover, restore } from '../sample-changes.ts';
+import { expectFindings, NOTHING, type Row, refused, risk } from '../findings.ts';
 import {
   answering,
   disks,
@@ -17,7 +17,7 @@ import {
   ssh,
   unanswered,
   world,
-} from './given.ts';
+} from '../../../support/commands/scenario.ts';
 
 /** Which obstacles count depends on how a guest arrives on a node. */
 

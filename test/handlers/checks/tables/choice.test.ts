@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checks } from '../../../../handlers/checks/index.ts';
 import { changesForCheck } from '../../../../src/core/changes/checked-plan.ts';
-import * as change from './changes.ts';
+import * as change from '../sample-changes.ts';
 
 /** The table says which changes each check must look at. It is written out, and follows from no list in the code. */
 

@@ -33,8 +33,8 @@ import {
   snapshot,
   start,
   stop,
-} from './changes.ts';
-import { expectFindings, guard, NOTHING, type Row, refused, risk } from './findings.ts';
+} from '../sample-changes.ts';
+import { expectFindings, guard, NOTHING, type Row, refused, risk } from '../findings.ts';
 import {
   all,
   around,
@@ -51,7 +51,7 @@ import {
   unanswered,
   underHa,
   world,
-} from './given.ts';
+} from '../../../support/commands/scenario.ts';
 
 // biome-ignore format: this is a table
 test.each<Row>([

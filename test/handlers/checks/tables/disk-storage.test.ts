@@ -2,9 +2,9 @@ import { test } from 'vitest';
 import { diskStorageCheck } from '../../../../handlers/checks/disk-storage.ts';
 import { storageAnswersCheck } from '../../../../handlers/checks/storage-answers.ts';
 import { GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
-import { addDisk, attachDisk, create, move, moveDisk, ROOT_DISK, replace, resizeDisk, restore } from './changes.ts';
-import { action, expectFindings, fact, NOTHING, note, type Row, refused, risk } from './findings.ts';
-import { all, disks, guest, itsJob, off, ruled, storage, unanswered, underHa, world } from './given.ts';
+import { addDisk, attachDisk, create, move, moveDisk, ROOT_DISK, replace, resizeDisk, restore } from '../sample-changes.ts';
+import { action, expectFindings, fact, NOTHING, note, type Row, refused, risk } from '../findings.ts';
+import { all, disks, guest, itsJob, off, ruled, storage, unanswered, underHa, world } from '../../../support/commands/scenario.ts';
 
 /** A new disk has 10 GiB, and the root disk of CT 103 has 8 GiB. That guest is replicated to ovh3. */
 const free = (bytes: number | undefined, ...nodes: string[]) => storage('tank', { free: bytes }, ...nodes);

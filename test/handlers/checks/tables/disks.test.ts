@@ -22,8 +22,8 @@ import {
   resizeDisk,
   start,
   UNUSED_DISK,
-} from './changes.ts';
-import { action, expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
+} from '../sample-changes.ts';
+import { action, expectFindings, NOTHING, type Row, refused, risk } from '../findings.ts';
 import {
   aboutCluster,
   all,
@@ -37,7 +37,7 @@ import {
   storage,
   unanswered,
   world,
-} from './given.ts';
+} from '../../../support/commands/scenario.ts';
 
 const borrower = (parts = {}, volid = ROOT_DISK) => all(guest(190, parts), disks(190, { mp0: `${volid},mp=/mnt` }));
 const inSnapshots = (vmid: number, volid: string, ...names: string[]) =>

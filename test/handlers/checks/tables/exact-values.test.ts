@@ -27,9 +27,9 @@ import {
   rollback,
   stop,
   UNUSED_DISK,
-} from './changes.ts';
-import { expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
-import { disks, failure, guest, otherRun, ssh, storage, world } from './given.ts';
+} from '../sample-changes.ts';
+import { expectFindings, NOTHING, type Row, refused, risk } from '../findings.ts';
+import { disks, failure, guest, otherRun, ssh, storage, world } from '../../../support/commands/scenario.ts';
 
 /** These rows go through the members of lists and the edges of patterns, and through the values that a check passes on. */
 

@@ -11,9 +11,9 @@ import type { FileVersion, FileVersions, NodeReader } from '../../../../src/core
 import { nodeProgramStep } from '../../../../src/core/operations/node-verb.ts';
 import { noRecords } from '../../../support/commands/call-command.ts';
 import { fileVersion } from '../../../support/commands/fake-files.ts';
-import { restoreFile, stop, undoFile } from './changes.ts';
-import { action, expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
-import { all, answering, around, failure, type Given, guest, hidden, planWith, ssh } from './given.ts';
+import { restoreFile, stop, undoFile } from '../sample-changes.ts';
+import { action, expectFindings, NOTHING, type Row, refused, risk } from '../findings.ts';
+import { all, answering, around, failure, type Given, guest, hidden, planWith, ssh } from '../../../support/commands/scenario.ts';
 
 interface Files extends Pick<FileVersions, 'bind' | 'sharers'> {
   /** The version that is restored, and the one that is there now. */

@@ -1,9 +1,9 @@
 import { test } from 'vitest';
 import { firstCopyCheck } from '../../../../handlers/checks/first-copy.ts';
 import { GIB } from '../../../support/commands/fake-cluster-reader.ts';
-import { create, replication } from './changes.ts';
-import { expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
-import { all, disks, guest, storage, unanswered, world } from './given.ts';
+import { create, replication } from '../sample-changes.ts';
+import { expectFindings, NOTHING, type Row, refused, risk } from '../findings.ts';
+import { all, disks, guest, storage, unanswered, world } from '../../../support/commands/scenario.ts';
 
 const addFor = (vmid: number) => replication({ how: 'add', vmid, job: `${vmid}-1`, target: 'ovh2' });
 const add = addFor(103);

@@ -1,8 +1,8 @@
 import { test } from 'vitest';
 import { guestSettingsCheck } from '../../../../handlers/checks/guest-settings.ts';
-import { configure } from './changes.ts';
-import { action, expectFindings, NOTHING, type Row, risk } from './findings.ts';
-import { node, off, world } from './given.ts';
+import { configure } from '../sample-changes.ts';
+import { action, expectFindings, NOTHING, type Row, risk } from '../findings.ts';
+import { node, off, world } from '../../../support/commands/scenario.ts';
 
 const CARD = 'virtio=BC:24:11:00:02:00,bridge=vmbr0';
 const vm = (values: Record<string, string>) => configure({ vmid: 200, values });

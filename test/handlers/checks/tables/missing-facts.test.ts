@@ -41,8 +41,8 @@ import {
   rollback,
   start,
   stop,
-} from './changes.ts';
-import { expectFindings, NOTHING, note, type Row, refused, risk } from './findings.ts';
+} from '../sample-changes.ts';
+import { expectFindings, NOTHING, note, type Row, refused, risk } from '../findings.ts';
 import {
   answering,
   around,
@@ -55,7 +55,7 @@ import {
   unanswered,
   underHa,
   world,
-} from './given.ts';
+} from '../../../support/commands/scenario.ts';
 
 /** In these rows a guest, a disk or a storage is not listed or cannot be read, or the list of the cluster is old. */
 

@@ -19,9 +19,9 @@ import {
   resizeDisk,
   restore,
   stopBackup,
-} from './changes.ts';
-import { action, expectFindings, NOTHING, type Row, risk } from './findings.ts';
-import { aboutCluster, answering, guest, hidden, off, plan, unanswered, world } from './given.ts';
+} from '../sample-changes.ts';
+import { action, expectFindings, NOTHING, type Row, risk } from '../findings.ts';
+import { aboutCluster, answering, guest, hidden, off, plan, unanswered, world } from '../../../support/commands/scenario.ts';
 
 const access = (how: 'give' | 'end' = 'give'): PlanChange => ({
   kind: 'access',

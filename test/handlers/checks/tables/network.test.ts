@@ -25,8 +25,8 @@ import {
   rollback,
   start,
   stop,
-} from './changes.ts';
-import { action, expectFindings, fact, NOTHING, type Row, risk } from './findings.ts';
+} from '../sample-changes.ts';
+import { action, expectFindings, fact, NOTHING, type Row, risk } from '../findings.ts';
 import {
   all,
   answering,
@@ -42,7 +42,7 @@ import {
   unanswered,
   underHa,
   world,
-} from './given.ts';
+} from '../../../support/commands/scenario.ts';
 
 /** Each container has the address 10.1.0.<vmid> on vmbr0, and the gateway 10.1.0.1. */
 const wired = (vmid: number, parts: Partial<NetworkCard>) =>

@@ -14,8 +14,8 @@ import { startStep, stopStep } from '../../../../src/core/operations/guest/power
 import { replaceStep } from '../../../../src/core/operations/guest/restore.ts';
 import { nodePowerStep } from '../../../../src/core/operations/node/power.ts';
 import type { CephSummary } from '../../../../src/core/systems/ceph.ts';
-import { backUp, empty, maintenance, move, powerOff, reboot, stop, update } from './changes.ts';
-import { expectFindings, guard, NOTHING, note, type Row, refused, risk } from './findings.ts';
+import { backUp, empty, maintenance, move, powerOff, reboot, stop, update } from '../sample-changes.ts';
+import { expectFindings, guard, NOTHING, note, type Row, refused, risk } from '../findings.ts';
 import {
   all,
   drained,
@@ -31,7 +31,7 @@ import {
   ssh,
   underHa,
   world,
-} from './given.ts';
+} from '../../../support/commands/scenario.ts';
 
 const ceph = (parts: Partial<CephSummary>) =>
   world({ ceph: { whole: true, agreeing: ['ovh1', 'ovh2', 'ovh3'], monitors: 3, disksOn: [], pools: [], ...parts } });

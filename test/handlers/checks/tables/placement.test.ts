@@ -18,8 +18,8 @@ import {
   replace,
   restore,
   start,
-} from './changes.ts';
-import { action, expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
+} from '../sample-changes.ts';
+import { action, expectFindings, NOTHING, type Row, refused, risk } from '../findings.ts';
 import {
   aboutCluster,
   disks,
@@ -37,7 +37,7 @@ import {
   unanswered,
   underHa,
   world,
-} from './given.ts';
+} from '../../../support/commands/scenario.ts';
 
 const mayUseNetworks: Given = ({ world }) => world.permissions['/']!.push('SDN.Audit', 'SDN.Use');
 const noBridge =

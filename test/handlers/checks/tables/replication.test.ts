@@ -4,8 +4,8 @@ import { newerDataCheck } from '../../../../handlers/checks/newer-data.ts';
 import { oldDisksCheck } from '../../../../handlers/checks/old-disks.ts';
 import { secondCopyCheck } from '../../../../handlers/checks/second-copy.ts';
 import { fourNodes, job } from '../../../support/commands/fake-cluster-reader.ts';
-import { create, move, ROOT_DISK, recover, replace, replication, rollback } from './changes.ts';
-import { action, expectFindings, guard, NOTHING, type Row, refused, risk } from './findings.ts';
+import { create, move, ROOT_DISK, recover, replace, replication, rollback } from '../sample-changes.ts';
+import { action, expectFindings, guard, NOTHING, type Row, refused, risk } from '../findings.ts';
 import {
   aboutCluster,
   all,
@@ -19,7 +19,7 @@ import {
   unanswered,
   underHa,
   world,
-} from './given.ts';
+} from '../../../support/commands/scenario.ts';
 
 const run = replication();
 const remove = replication({ how: 'remove', does: ['deletes', 'ends-failover'] });

@@ -8,9 +8,9 @@ import type { Grant } from '../../../../src/core/store/kept-records.ts';
 import { grantEntry, granted } from '../../../support/commands/fake-access.ts';
 import { backup, type FakeWorld, GIB, NOW } from '../../../support/commands/fake-cluster-reader.ts';
 import { zfsOf, zfsSnapshot } from '../../../support/commands/fake-nodes.ts';
-import { BACKUP_OF_110, create, destroy, recover, replace, restore, rollback, start } from './changes.ts';
-import { expectFindings, NOTHING, note, type Row, refused, risk } from './findings.ts';
-import { around, disks, guest, off, ssh, storage, unanswered, world } from './given.ts';
+import { BACKUP_OF_110, create, destroy, recover, replace, restore, rollback, start } from '../sample-changes.ts';
+import { expectFindings, NOTHING, note, type Row, refused, risk } from '../findings.ts';
+import { around, disks, guest, off, ssh, storage, unanswered, world } from '../../../support/commands/scenario.ts';
 
 const holds = (parts: NonNullable<FakeWorld['archived']>[string]) => world({ archived: { [BACKUP_OF_110]: parts } });
 const description = 'CT 110 metabase as of today, restored for Alice by Bascule';

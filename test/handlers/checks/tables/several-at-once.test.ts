@@ -34,8 +34,8 @@ import {
   snapshot,
   start,
   stop,
-} from './changes.ts';
-import { action, expectFindings, fact, NOTHING, note, type Row, refused, risk } from './findings.ts';
+} from '../sample-changes.ts';
+import { action, expectFindings, fact, NOTHING, note, type Row, refused, risk } from '../findings.ts';
 import {
   all,
   answering,
@@ -51,7 +51,7 @@ import {
   unanswered,
   underHa,
   world,
-} from './given.ts';
+} from '../../../support/commands/scenario.ts';
 
 /** In these rows a check meets more than one guest, node, job or reason, and must keep them apart. */
 

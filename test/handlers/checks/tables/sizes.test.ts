@@ -5,9 +5,9 @@ import { sizesForHaCheck } from '../../../../handlers/checks/sizes-for-ha.ts';
 import { vmLayoutCheck } from '../../../../handlers/checks/vm-layout.ts';
 import type { GuestSetting } from '../../../../src/core/cluster/guest-settings.ts';
 import { GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
-import { configure, destroy, ha, move, replace, rollback, start, stop } from './changes.ts';
-import { expectFindings, NOTHING, note, type Row, refused, risk } from './findings.ts';
-import { guest, hidden, node, off, ruled, underHa, world } from './given.ts';
+import { configure, destroy, ha, move, replace, rollback, start, stop } from '../sample-changes.ts';
+import { expectFindings, NOTHING, note, type Row, refused, risk } from '../findings.ts';
+import { guest, hidden, node, off, ruled, underHa, world } from '../../../support/commands/scenario.ts';
 
 /** Each node has 16 cores and 64 GiB, of which ovh1 has 44 GiB free. CT 103 uses 1 GiB. VM 200 has 2 cores and 2 GiB. */
 const set = (vmid: number, values: Record<string, number>) =>

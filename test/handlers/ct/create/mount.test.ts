@@ -3,7 +3,7 @@ import { ctCreatePreview } from '../../../../handlers/ct/create/cards.ts';
 import type { AllowedMount } from '../../../../src/core/node-program/node-allowances.ts';
 import type { NodeProgramInfo } from '../../../../src/core/node-program/nodes.ts';
 import { fakeNodes, helloWithoutVms } from '../../../support/commands/fake-nodes.ts';
-import { around, ssh } from '../../checks/tables/given.ts';
+import { around, ssh } from '../../../support/commands/scenario.ts';
 import { answers, config, create, expectDecision, having, planContainer, type Row, refused, text } from './scenario.ts';
 
 const PHOTOS = { name: 'photos', source: '/tank/p', path: '/srv/p', readOnly: false, shared: false, sha256: 'ab' };

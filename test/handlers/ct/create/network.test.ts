@@ -9,7 +9,7 @@ import type { Grant } from '../../../../src/core/store/kept-records.ts';
 import { grantEntry, queueEntry } from '../../../support/commands/fake-access.ts';
 import { NOW } from '../../../support/commands/fake-cluster-reader.ts';
 import { fakeGrant } from '../../../support/commands/fake-grants.ts';
-import { all, type Given, guest, hidden, off, ssh, unanswered, world } from '../../checks/tables/given.ts';
+import { all, type Given, guest, hidden, off, ssh, unanswered, world } from '../../../support/commands/scenario.ts';
 import {
   answers,
   approved,

@@ -5,7 +5,7 @@ import { unlessFailed } from '../../../../src/core/failure.ts';
 import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
 import { asOptional, awaitAnswer, withDeadline } from '../../../../src/core/waiting/bystanders.ts';
 import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
-import { all, drained, failure, type Given, node, off, storage, unanswered, world } from '../../checks/tables/given.ts';
+import { all, drained, failure, type Given, node, off, storage, unanswered, world } from '../../../support/commands/scenario.ts';
 import {
   answers,
   approved,

@@ -9,8 +9,8 @@ import type { CtRules, Defaults } from '../../../../src/core/site/house-rules.ts
 import type { KeptRecord } from '../../../../src/core/store/kept-records.ts';
 import { defaults, parse } from '../../../support/commands/call-command.ts';
 import { orRefusal } from '../../../support/commands/outcomes.ts';
-import { textWith } from '../../checks/tables/findings.ts';
-import { around, contextOf, type Given, guest, planWith, scenarioWith } from '../../checks/tables/given.ts';
+import { textWith } from '../../checks/findings.ts';
+import { around, contextOf, type Given, guest, planWith, scenarioWith } from '../../../support/commands/scenario.ts';
 
 /**
  * A row asks one question on the nodes of `fourNodes`, with the config `defaults`. Where it expects an object, it names

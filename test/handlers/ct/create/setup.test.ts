@@ -9,7 +9,7 @@ import { grantEntry, keyOf, seen } from '../../../support/commands/fake-access.t
 import { backupJob, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 import { fakeGrant } from '../../../support/commands/fake-grants.ts';
 import { fakeNodes, helloWithoutVms } from '../../../support/commands/fake-nodes.ts';
-import { all, around, failure, node, ssh, world } from '../../checks/tables/given.ts';
+import { all, around, failure, node, ssh, world } from '../../../support/commands/scenario.ts';
 import {
   answers,
   CRASHES,

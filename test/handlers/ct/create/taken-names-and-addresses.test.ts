@@ -27,7 +27,7 @@ import {
   unanswered,
   underHa,
   world,
-} from '../../checks/tables/given.ts';
+} from '../../../support/commands/scenario.ts';
 import {
   answers,
   approved,

@@ -7,7 +7,7 @@ import {
   type Row,
   typed,
 } from '../../../support/commands/command-cases.ts';
-import { storage, world } from '../../checks/tables/given.ts';
+import { storage, world } from '../../../support/commands/scenario.ts';
 import { oldDisks } from '../given.ts';
 
 async function obstacle(scenario: CommandScenario) {

@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 import { assertNoOldDisks, findNewerData } from '../../../../handlers/replication/safeguards/newer-data.ts';
 import { type CommandScenario, contextOf, expectOutcome, type Row } from '../../../support/commands/command-cases.ts';
-import { all, answering, off, storage, unanswered, world } from '../../checks/tables/given.ts';
+import { all, answering, off, storage, unanswered, world } from '../../../support/commands/scenario.ts';
 import { conflict, disabled, oldDisks, otherJob, ROOT, state } from '../given.ts';
 
 const checkTarget = (scenario: CommandScenario) =>

@@ -11,8 +11,8 @@ import {
   unlessUnreachable,
 } from '../../../../src/core/operations/lookups.ts';
 import type { ProbedCluster } from '../../../../src/core/operations/operation.ts';
-import { failure } from '../../../handlers/checks/tables/given.ts';
-import { CT, OUR_MARK, TRACE } from './probes/scenario.ts';
+import { failure } from '../../../support/commands/scenario.ts';
+import { CT, OUR_MARK, TRACE } from './probe-answers.ts';
 
 /** The lookups that all probes share. None may take a failure for "there is no such thing". */
 

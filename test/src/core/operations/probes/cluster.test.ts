@@ -10,7 +10,7 @@ import {
   unanswered,
   underHa,
   world,
-} from '../../../../handlers/checks/tables/given.ts';
+} from '../../../../support/commands/scenario.ts';
 import { fourNodes, GIB, job } from '../../../../support/commands/fake-cluster-reader.ts';
 import {
   api,
@@ -30,7 +30,7 @@ import {
   task,
   UNANSWERED,
   waited,
-} from './scenario.ts';
+} from '../probe-answers.ts';
 
 const gaveUp = { gaveUp: true } as const;
 const ceph = (parts: Partial<CephSummary> = {}) =>

@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import type { BackupJob } from '../../../../../src/core/cluster/cluster.ts';
-import { guest, off, unanswered, world } from '../../../../handlers/checks/tables/given.ts';
+import { guest, off, unanswered, world } from '../../../../support/commands/scenario.ts';
 import { backupJob, NOW } from '../../../../support/commands/fake-cluster-reader.ts';
 import {
   api,
@@ -21,7 +21,7 @@ import {
   UNANSWERED,
   VM,
   waited,
-} from './scenario.ts';
+} from '../probe-answers.ts';
 
 const VOLID = 'backups:backup/a.tar.zst';
 const CONTENT = '/nodes/ovh1/storage/backups/content';

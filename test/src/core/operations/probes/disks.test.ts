@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import type { GuestSetting } from '../../../../../src/core/cluster/guest-settings.ts';
-import { guest, off, world } from '../../../../handlers/checks/tables/given.ts';
+import { guest, off, world } from '../../../../support/commands/scenario.ts';
 import { GIB } from '../../../../support/commands/fake-cluster-reader.ts';
 import {
   api,
@@ -18,7 +18,7 @@ import {
   task,
   UNANSWERED,
   VM,
-} from './scenario.ts';
+} from '../probe-answers.ts';
 
 const DISK = 'local-zfs:vm-200-disk-1';
 const OTHER = 'tank:vm-200-disk-9';

@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import type { GuestSetting } from '../../../../../src/core/cluster/guest-settings.ts';
-import { failure, guest, off, world } from '../../../../handlers/checks/tables/given.ts';
+import { failure, guest, off, world } from '../../../../support/commands/scenario.ts';
 import { NOW } from '../../../../support/commands/fake-cluster-reader.ts';
 import {
   apiFails,
@@ -24,7 +24,7 @@ import {
   UNANSWERED,
   VM,
   waited,
-} from './scenario.ts';
+} from '../probe-answers.ts';
 
 const underWay = { underWay: true };
 const gaveUp = { gaveUp: true } as const;

@@ -7,8 +7,8 @@ import type { ProbedRun } from '../../../../../src/core/operations/operation.ts'
 import { WRITE_RECORD } from '../../../../../src/core/operations/record.ts';
 import type { Json, RecordWrite } from '../../../../../src/core/plans/plan.ts';
 import type { Probe } from '../../../../../src/core/plans/probe.ts';
-import { failure } from '../../../../handlers/checks/tables/given.ts';
-import { is, outlineOf, TRACE, VM } from './scenario.ts';
+import { failure } from '../../../../support/commands/scenario.ts';
+import { is, outlineOf, TRACE, VM } from '../probe-answers.ts';
 
 /** These probes ask the store or a node, and the guards look at a guest right before a call. */
 

@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import { failure, guest } from '../../../../handlers/checks/tables/given.ts';
+import { failure, guest } from '../../../../support/commands/scenario.ts';
 import {
   api,
   apiFails,
@@ -12,7 +12,7 @@ import {
   reads,
   status,
   UNANSWERED,
-} from './scenario.ts';
+} from '../probe-answers.ts';
 
 const inPool = (pool?: string) => api('/cluster/resources', [{ ...CT, id: 'lxc/103', pool }]);
 const pool = (name: string) => ({ kind: 'guest-pool', ...CT, pool: name }) as const;

@@ -1,15 +1,15 @@
 import { expect } from 'vitest';
-import type { ClusterReader, ProbeAnswer, TaskResult } from '../../../../../src/core/cluster/cluster.ts';
-import type { GuestLocation } from '../../../../../src/core/cluster/guest-lookup.ts';
-import { Failed, type FailureKind } from '../../../../../src/core/failure.ts';
-import { definitionOf } from '../../../../../src/core/operations/index.ts';
-import type { ProbedCluster } from '../../../../../src/core/operations/operation.ts';
-import type { Probe, TimedTrace } from '../../../../../src/core/plans/probe.ts';
-import type { ApiRead } from '../../../../../src/core/pve/api-reads.ts';
-import { textWith } from '../../../../handlers/checks/tables/findings.ts';
-import { failure, type Scenario, scenarioWith } from '../../../../handlers/checks/tables/given.ts';
-import { planContext } from '../../../../support/commands/call-command.ts';
-import { NOW } from '../../../../support/commands/fake-cluster-reader.ts';
+import type { ClusterReader, ProbeAnswer, TaskResult } from '../../../../src/core/cluster/cluster.ts';
+import type { GuestLocation } from '../../../../src/core/cluster/guest-lookup.ts';
+import { Failed, type FailureKind } from '../../../../src/core/failure.ts';
+import { definitionOf } from '../../../../src/core/operations/index.ts';
+import type { ProbedCluster } from '../../../../src/core/operations/operation.ts';
+import type { Probe, TimedTrace } from '../../../../src/core/plans/probe.ts';
+import type { ApiRead } from '../../../../src/core/pve/api-reads.ts';
+import { textWith } from '../../../handlers/checks/findings.ts';
+import { failure, type Scenario, scenarioWith } from '../../../support/commands/scenario.ts';
+import { planContext } from '../../../support/commands/call-command.ts';
+import { NOW } from '../../../support/commands/fake-cluster-reader.ts';
 
 /**
  * A row calls one probe on the four nodes of `fourNodes`, a minute after its step began. The answers are worked out from

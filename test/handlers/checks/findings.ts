@@ -1,12 +1,12 @@
 import { expect } from 'vitest';
-import type { PlanChange } from '../../../../src/core/changes/change.ts';
-import { readGuestsWithDetail } from '../../../../src/core/changes/changed-guests.ts';
-import type { CheckFindings, PlanCheck } from '../../../../src/core/changes/check.ts';
-import { createCheckContext, existingVmids, runChecks } from '../../../../src/core/changes/checked-plan.ts';
-import { type Failed, type FailureKind, plainFailure } from '../../../../src/core/failure.ts';
-import type { Plan, PlanTarget } from '../../../../src/core/plans/plan.ts';
-import { orRefusal } from '../../../support/commands/outcomes.ts';
-import { contextOf, type Given, plan as planned, planWith, scenarioWith } from './given.ts';
+import type { PlanChange } from '../../../src/core/changes/change.ts';
+import { readGuestsWithDetail } from '../../../src/core/changes/changed-guests.ts';
+import type { CheckFindings, PlanCheck } from '../../../src/core/changes/check.ts';
+import { createCheckContext, existingVmids, runChecks } from '../../../src/core/changes/checked-plan.ts';
+import { type Failed, type FailureKind, plainFailure } from '../../../src/core/failure.ts';
+import type { Plan, PlanTarget } from '../../../src/core/plans/plan.ts';
+import { orRefusal } from '../../support/commands/outcomes.ts';
+import { contextOf, type Given, plan as planned, planWith, scenarioWith } from '../../support/commands/scenario.ts';
 
 /**
  * A row calls one check, without a command, on the four nodes of `fourNodes`. It lists all that the check must find

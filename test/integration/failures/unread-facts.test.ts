@@ -7,8 +7,8 @@ import { QUORUM_OK } from '../../../src/core/text/common-words.ts';
 import { answerOf, commandNamed, noAlerts, parse, planContext } from '../../support/commands/call-command.ts';
 import { card, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
-import { changeGuest } from '../checks/danger.ts';
-import { failure } from '../checks/tables/given.ts';
+import { changeGuest } from '../../handlers/checks/danger.ts';
+import { failure } from '../../support/commands/scenario.ts';
 
 function contextWithout(question: keyof ClusterReader, world = fourNodes()) {
   const context = planContext(world);

@@ -5,22 +5,22 @@ import type {
   ReplicationJob,
   Storage,
   VisibleCluster,
-} from '../../../../src/core/cluster/cluster.ts';
-import type { PlanContext } from '../../../../src/core/commands/command.ts';
-import { type FailureKind, fail } from '../../../../src/core/failure.ts';
-import type { NodeReader } from '../../../../src/core/node-program/nodes.ts';
-import type { Plan, PlannedStep } from '../../../../src/core/plans/plan.ts';
-import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
-import { DRAIN_RECORDS } from '../../../../src/core/store/kept-records.ts';
-import { type Around, planContext } from '../../../support/commands/call-command.ts';
+} from '../../../src/core/cluster/cluster.ts';
+import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { type FailureKind, fail } from '../../../src/core/failure.ts';
+import type { NodeReader } from '../../../src/core/node-program/nodes.ts';
+import type { Plan, PlannedStep } from '../../../src/core/plans/plan.ts';
+import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
+import { DRAIN_RECORDS } from '../../../src/core/store/kept-records.ts';
+import { type Around, planContext } from './call-command.ts';
 import {
   anywhere,
   type FakeGuest,
   type FakeWorld,
   fourNodes,
   GIB,
-} from '../../../support/commands/fake-cluster-reader.ts';
-import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
+} from './fake-cluster-reader.ts';
+import { fakeNodes } from './fake-nodes.ts';
 
 /** These functions say how the world of a row differs from `fourNodes`. */
 

@@ -1,5 +1,5 @@
-import type { ChangeKind, ChangeOf, PlanChange } from '../../../../src/core/changes/change.ts';
-import { GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import type { ChangeKind, ChangeOf, PlanChange } from '../../../src/core/changes/change.ts';
+import { GIB } from '../../support/commands/fake-cluster-reader.ts';
 
 /**
  * These changes are written out here, so that no table takes them from the code. Unless it says otherwise, each is one
