@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { parseConfigWithRemarks } from '../../../../src/config/read.ts';
-import { readConfigDuration } from '../../../../src/core/text/read-duration.ts';
 
 const HOUR = 3600;
 const MONTH = 30 * 24 * HOUR;
@@ -11,31 +10,6 @@ function clusterWith(...lines: readonly string[]) {
   const { config, remarks } = parseConfigWithRemarks(text, 'bascule.yaml', {});
   return { ...config.clusters['home']!, remarks };
 }
-
-describe('durations are read as people write them', () => {
-  test.each([
-    ['90min', 1.5 * HOUR],
-    ['90m', 1.5 * HOUR],
-    ['2 hours', 2 * HOUR],
-    ['1.5h', 1.5 * HOUR],
-    ['1,5h', 1.5 * HOUR],
-    ['2h30', 2.5 * HOUR],
-    ['2h 30m', 2.5 * HOUR],
-    ['8H', 8 * HOUR],
-    ['1 Day', 24 * HOUR],
-    ['2mo', 2 * MONTH],
-    ['1y2m', 365 * 24 * HOUR + 2 * MONTH],
-  ])('%s', (text, seconds) => {
-    expect(readConfigDuration(text, 'minutes')).toBe(seconds);
-  });
-
-  test.each(['', '0h', '10', 'h', '2x', '1,000d', '-2h', '10M', 'NaNh', '99999999h', '2h and more'])(
-    'and what is none is none: %j',
-    (text) => {
-      expect(readConfigDuration(text, 'minutes')).toBeUndefined();
-    },
-  );
-});
 
 describe('m is minutes, and months only where those make sense', () => {
   test('a reminder after 10m comes after ten minutes, and an old config hears that this has changed', () => {

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { readConfigDuration, readDuration } from '../../../../src/core/text/read-duration.ts';
 
 type Seconds = number | undefined;
@@ -40,4 +40,32 @@ test.each(AWKWARD)('%j keeps its released meaning', (text, inCommand, inSetting,
 
 test('a number alone is seconds where the unit goes without saying', () => {
   expect(['90', '0', '2m', '1.5'].map((text) => readDuration(text, 's'))).toEqual([90, 0, 120, NO]);
+});
+
+const HOUR = 3600;
+const MONTH = 30 * 24 * HOUR;
+
+describe('durations are read as people write them', () => {
+  test.each([
+    ['90min', 1.5 * HOUR],
+    ['90m', 1.5 * HOUR],
+    ['2 hours', 2 * HOUR],
+    ['1.5h', 1.5 * HOUR],
+    ['1,5h', 1.5 * HOUR],
+    ['2h30', 2.5 * HOUR],
+    ['2h 30m', 2.5 * HOUR],
+    ['8H', 8 * HOUR],
+    ['1 Day', 24 * HOUR],
+    ['2mo', 2 * MONTH],
+    ['1y2m', 365 * 24 * HOUR + 2 * MONTH],
+  ])('%s', (text, seconds) => {
+    expect(readConfigDuration(text, 'minutes')).toBe(seconds);
+  });
+
+  test.each(['', '0h', '10', 'h', '2x', '1,000d', '-2h', '10M', 'NaNh', '99999999h', '2h and more'])(
+    'and what is none is none: %j',
+    (text) => {
+      expect(readConfigDuration(text, 'minutes')).toBeUndefined();
+    },
+  );
 });

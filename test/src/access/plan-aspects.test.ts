@@ -1,11 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { commands } from '../../handlers/index.ts';
-import { loadPolicies } from '../../policies/index.ts';
-import { type JudgedPlan, planAspects } from '../../src/access/plan-aspects.ts';
-import type { ChangedGuest, GuestAction } from '../../src/core/changes/change.ts';
-import { describePolicyNeed, type PolicyJudge, type PolicyQuestion } from '../../src/core/people/policy.ts';
-import { titleInSentence } from '../../src/core/plans/plan-title.ts';
-import { site, tuesday } from '../support/fakes/policy-questions.ts';
+import { commands } from '../../../handlers/index.ts';
+import { loadPolicies } from '../../../policies/index.ts';
+import { type JudgedPlan, planAspects } from '../../../src/access/plan-aspects.ts';
+import type { ChangedGuest, GuestAction } from '../../../src/core/changes/change.ts';
+import { describePolicyNeed, type PolicyJudge, type PolicyQuestion } from '../../../src/core/people/policy.ts';
+import { site, tuesday } from '../../support/fakes/policy-questions.ts';
 
 /** What policies answer about a whole plan: its command, each changed guest, and each effect. */
 
@@ -128,9 +127,4 @@ describe('the rules of a site', () => {
     expect(answer(judge, 'rules.fix', about(guest(103, [PRUNE])))).toBe('no');
     expect(answer(judge, 'rules.fix', about(guest(103, [], { joins: 'shop' })))).toBe('no');
   });
-});
-
-test('a title keeps a first word in capitals behind a colon', () => {
-  expect(titleInSentence({ title: 'DELETE 4 backups: keep 1' })).toBe('DELETE 4 backups: keep 1');
-  expect(titleInSentence({ title: 'Stop CT 103' })).toBe('stop CT 103');
 });

@@ -1,23 +1,23 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { commands as allCommands } from '../../handlers/index.ts';
-import type { PolicyScene } from '../../src/access/policy-questions.ts';
-import { requestForPart } from '../../src/access/single-requests.ts';
-import { loadJudge } from '../../src/app.ts';
-import { configSchema } from '../../src/config/schema.ts';
-import type { PolicyVerdict } from '../../src/core/people/policy.ts';
-import { membersOfPlan } from '../../src/core/plans/members.ts';
-import type { RequestRecord, Vote } from '../../src/core/plans/request.ts';
-import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { judgeDecision, judgePlan } from '../../src/requests/plan-verdict.ts';
-import { SeededRandom } from '../fuzz/requests/seeded-random.ts';
-import { NOW } from '../support/commands/fake-cluster-reader.ts';
-import { JOINT_CASES, severalGuests } from '../support/commands/joint-requests.ts';
-import { site } from '../support/fakes/policy-questions.ts';
-import { SEED, sweepSize } from '../support/setup/extent.ts';
+import { commands as allCommands } from '../../../handlers/index.ts';
+import type { PolicyScene } from '../../../src/access/policy-questions.ts';
+import { requestForPart } from '../../../src/access/single-requests.ts';
+import { loadJudge } from '../../../src/app.ts';
+import { configSchema } from '../../../src/config/schema.ts';
+import type { PolicyVerdict } from '../../../src/core/people/policy.ts';
+import { membersOfPlan } from '../../../src/core/plans/members.ts';
+import type { RequestRecord, Vote } from '../../../src/core/plans/request.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { judgeDecision, judgePlan } from '../../../src/requests/plan-verdict.ts';
+import { SeededRandom } from '../../fuzz/requests/seeded-random.ts';
+import { NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { JOINT_CASES, severalGuests } from '../../support/commands/joint-requests.ts';
+import { site } from '../../support/fakes/policy-questions.ts';
+import { SEED, sweepSize } from '../../support/setup/extent.ts';
 
 const read = (path: string) => readFileSync(new URL(path, import.meta.url), 'utf8');
-const examples = [...read('../../docs/reference/policies.md').matchAll(/```cedar\n(.*?)```/gs)].map(([, text]) => text);
+const examples = [...read('../../../docs/reference/policies.md').matchAll(/```cedar\n(.*?)```/gs)].map(([, text]) => text);
 
 /** Each of these gives another answer if it is asked about the list as a whole, or under the first guest's command. */
 const AGAINST_LISTS = `
@@ -56,7 +56,7 @@ function drawVotes(random: SeededRandom): readonly Vote[] {
 
 test.each([
   ['the examples of the manual', 'team', examples.join('\n')],
-  ['the policies of a released site', 'strict', read('../compatibility/site.cedar')],
+  ['the policies of a released site', 'strict', read('../../compatibility/site.cedar')],
   ['rules that a list could evade', 'solo', AGAINST_LISTS],
 ])(
   'under %s, several guests get the strictest verdict that one of them gets alone',
