@@ -14,7 +14,7 @@ import {
   assignBackupNewsToAlerts,
   givenUpBackupNews,
 } from '../../../../src/monitoring/detectors/backups/open-and-end.ts';
-import { alertStateOf, NOW } from './alert-state.ts';
+import { alertStateOf, NOW } from '../alert-state.ts';
 
 /** How the alerts about failed backups and about the jobs of a backup server end. */
 

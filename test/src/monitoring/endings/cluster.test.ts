@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { DAY } from '../../../../src/core/basics/time-units.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../../../../src/monitoring/conditions/corosync-links.ts';
+import { type Case, NOW, PolledCluster } from '../alert-state.ts';
 import { PlainDetectorDriver } from '../detector-driver.ts';
-import { type Case, NOW, PolledCluster } from './alert-state.ts';
 
 /** How the alerts about certificates, corosync links, votes and the QDevice end. */
 

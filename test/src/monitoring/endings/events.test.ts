@@ -15,7 +15,7 @@ import { restartedGuestsDetector } from '../../../../src/monitoring/detectors/re
 import { answeredAgainNews } from '../../../../src/monitoring/detectors/unanswered/news.ts';
 import { earlierCephIncidentDetector } from '../../../../src/monitoring/systems/ceph/earlier-releases.ts';
 import { endPoolAlertsUnseen, updateDamageAlert } from '../../../../src/monitoring/systems/zfs-pools/posting/news.ts';
-import { type AlertState, alertStateOf, NOW } from './alert-state.ts';
+import { type AlertState, alertStateOf, NOW } from '../alert-state.ts';
 
 /** How the alerts end that follow events, not lasting conditions. Each case has only the fields that its rule reads. */
 

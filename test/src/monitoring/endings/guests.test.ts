@@ -6,7 +6,7 @@ import {
   endAlertsOfStoppedFrozenGuests,
   type FrozenGuests,
 } from '../../../../src/monitoring/detectors/backups/frozen-guests.ts';
-import { alertStateOf, type Case, NOW, PolledCluster } from './alert-state.ts';
+import { alertStateOf, type Case, NOW, PolledCluster } from '../alert-state.ts';
 
 /** An alert about a guest is resolved only by an answer that shows this very guest well. */
 

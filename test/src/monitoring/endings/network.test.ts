@@ -4,7 +4,7 @@ import { assessCorosyncLatency } from '../../../../src/monitoring/systems/networ
 import { assessLargeFrames } from '../../../../src/monitoring/systems/network/frames.ts';
 import { assessMustAnswer } from '../../../../src/monitoring/systems/network/must-answer.ts';
 import { assessSiteLinks } from '../../../../src/monitoring/systems/network/sites.ts';
-import { NOW } from './alert-state.ts';
+import { NOW } from '../alert-state.ts';
 
 /** A check of the network proves only its own key, and only for all that the alert was about. */
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { spaceTroublesAndEnds } from '../../../../src/monitoring/systems/space/troubles.ts';
 import { storageAvailabilityDetector } from '../../../../src/monitoring/systems/storage-availability.ts';
-import { alertStateOf, NOW } from './alert-state.ts';
+import { alertStateOf, NOW } from '../alert-state.ts';
 
 /** How the alerts about storages that are away, and about full storages and disks, end. */
 

@@ -11,7 +11,7 @@ import { sanAlertEnds } from '../../../../src/monitoring/systems/san/alert-ends.
 import type { SystemContext } from '../../../../src/monitoring/systems/system.ts';
 import { webAlertEnds } from '../../../../src/monitoring/systems/web/alert-ends.ts';
 import type { ProxyStatus, SiteStatus } from '../../../../src/monitoring/systems/web/due-or-excused.ts';
-import { NOW } from './alert-state.ts';
+import { NOW } from '../alert-state.ts';
 
 /** What proves that a trouble of a system was fixed. Each case has only the fields that its rule reads. */
 

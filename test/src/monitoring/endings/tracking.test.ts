@@ -10,7 +10,7 @@ import {
   type Trouble,
   trackTroubles,
 } from '../../../../src/monitoring/systems/tracking.ts';
-import { alertStateOf } from './alert-state.ts';
+import { alertStateOf } from '../alert-state.ts';
 
 /** The rules that all lasting troubles share. Times are seconds. */
 

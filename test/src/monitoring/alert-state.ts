@@ -1,5 +1,5 @@
-import type { News } from '../../../../src/core/alerts/news.ts';
-import { DetectorDriver, type PlainDetectorDriver } from '../detector-driver.ts';
+import type { News } from '../../../src/core/alerts/news.ts';
+import { DetectorDriver, type PlainDetectorDriver } from './detector-driver.ts';
 
 /** What the tables of this folder share. Each opens an alert, lets one thing happen, and says what becomes of the alert. */
 

@@ -5,7 +5,7 @@ import { drivesSystem } from '../../../../src/monitoring/systems/drives/index.ts
 import { assess } from '../../../../src/monitoring/systems/hosts/assess.ts';
 import { servicesSystem } from '../../../../src/monitoring/systems/services/index.ts';
 import { poolsSystem } from '../../../../src/monitoring/systems/zfs-pools/index.ts';
-import { NOW } from './alert-state.ts';
+import { NOW } from '../alert-state.ts';
 
 /** What proves that the clock, a service, a pool or the disks of a node are well again. */
 

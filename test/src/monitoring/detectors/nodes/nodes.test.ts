@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { DetectedNews } from '../../../../src/core/alerts/news.ts';
-import type { HaContext } from '../../../../src/monitoring/detectors/ha/memory.ts';
-import { updateNodeOutages } from '../../../../src/monitoring/detectors/nodes/index.ts';
-import { alertStateOf, NOW } from './alert-state.ts';
+import type { DetectedNews } from '../../../../../src/core/alerts/news.ts';
+import type { HaContext } from '../../../../../src/monitoring/detectors/ha/memory.ts';
+import { updateNodeOutages } from '../../../../../src/monitoring/detectors/nodes/index.ts';
+import { alertStateOf, NOW } from '../../alert-state.ts';
 
 /** When the outage of ovh2 is over. It began ten minutes ago, and unless a case says otherwise the node is online now. */
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { stalledCopiesKey, stalledSnapshotsKey } from '../../../../src/monitoring/systems/copies/guests.ts';
-import { copyTroublesAndEnds } from '../../../../src/monitoring/systems/copies/troubles.ts';
-import { NOW } from './alert-state.ts';
+import { stalledCopiesKey, stalledSnapshotsKey } from '../../../../../src/monitoring/systems/copies/guests.ts';
+import { copyTroublesAndEnds } from '../../../../../src/monitoring/systems/copies/troubles.ts';
+import { NOW } from '../../alert-state.ts';
 
 /** When stalled copies to the machine nas count as arriving again. */
 
