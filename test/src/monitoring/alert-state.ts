@@ -1,7 +1,10 @@
-import type { News } from '../../../src/core/alerts/news.ts';
+import { expect } from 'vitest';
+import type { DetectedNews, DetectorWorld, News } from '../../../src/core/alerts/news.ts';
+import type { HaContext } from '../../../src/monitoring/detectors/ha/memory.ts';
+import { DEFAULT_MONITORING_LIMITS } from '../../../src/monitoring/detectors/index.ts';
 import { DetectorDriver, type PlainDetectorDriver } from './detector-driver.ts';
 
-/** What the tables of this folder share. Each opens an alert, lets one thing happen, and says what becomes of the alert. */
+/** What the tables of how alerts end share. Each opens an alert, lets one thing happen, and says what becomes of the alert. */
 
 export const NOW = 1_795_000_000;
 
@@ -63,3 +66,21 @@ export class PolledCluster {
 
 /** What happens, how, and what becomes of the alert. */
 export type Case = readonly [string, (cluster: PolledCluster) => unknown, AlertState];
+
+/** How the alerts end that follow events, not lasting conditions. Each case has only the fields that its rule reads. */
+
+export const worldWith = (more: object = {}) =>
+  ({ guests: {}, nodes: {}, trouble: {}, syncs: {}, limits: DEFAULT_MONITORING_LIMITS, ...more }) as DetectorWorld;
+
+/** Without news, the alert stays as it is. */
+export function alertStateAfter(news: readonly DetectedNews[] | undefined): AlertState {
+  expect(news?.length).toBeLessThan(2);
+  return news?.[0] ? alertStateOf(news[0]) : 'stays open';
+}
+
+export function reportedBy(rule: (context: HaContext) => void, memory: object = {}): DetectedNews[] {
+  const news: DetectedNews[] = [];
+  const report = (one: DetectedNews) => news.push(one);
+  rule({ at: NOW, world: worldWith(), memory: { nodes: {}, services: {}, ...memory }, report } as unknown as HaContext);
+  return news;
+}

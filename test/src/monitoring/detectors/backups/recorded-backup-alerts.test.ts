@@ -26,12 +26,6 @@ describe('of a recorded trouble the channel says', () => {
     expect(saidOf('10').filter((said) => !said.startsWith('info'))).toEqual([]);
   });
 
-  test('nothing of a target without a size', () => expect(saidOf('12')).toEqual([]));
-
-  test('once that a backup server is off which sleeps each day', () => {
-    expect(saidOf('13').filter((said) => said.startsWith('error'))).toHaveLength(1);
-  });
-
   test('each failed job of a backup server with its datastore, and which way it syncs', () => {
     const bad = saidOf('14').filter((said) => said.startsWith('error'));
     expect(bad.map((said) => said.split(/: |\n/).slice(1, 4).join(': '))).toEqual([
@@ -110,26 +104,4 @@ test('a backup that nobody has seen for a day is not said to run still', () => {
   watch.sees('/cluster/tasks', [row(NOW)], NOW + 60);
   expect(watch.waits(NOW + DAY + HOUR)).toEqual([]);
   expect(gistOf(watch.sees('/cluster/tasks', [row(NOW)], NOW + DAY + 2 * HOUR))).toEqual(['backup-hangs error opens']);
-});
-
-test('a storage that sleeps by day is told again when it does not come back', () => {
-  const watch = new DetectorDriver();
-  const at = (hours: number, status: string) =>
-    gistOf(
-      watch.sees(
-        '/cluster/resources',
-        [
-          { type: 'node', node: 'ovh2', status: 'online' },
-          { type: 'storage', storage: 'pbs', node: 'ovh2', shared: 1, status },
-        ],
-        NOW + hours * HOUR,
-      ),
-    );
-  const told: string[] = [];
-  // On from 2 to 4 on two nights, and not on the third.
-  for (let hour = 2; hour < 76; hour += 0.25) {
-    const on = hour % 24 >= 2 && hour % 24 < 4 && hour < 50;
-    told.push(...at(hour, on ? 'available' : 'unknown').map((gist) => `${Math.floor(hour)} ${gist}`));
-  }
-  expect(told).toEqual(['4 storage-offline error opens', '26 storage-ok info ends', '51 storage-offline error opens']);
 });

@@ -1,0 +1,35 @@
+import { expect, test } from 'vitest';
+import { endFailoverCleanup } from '../../../../../src/monitoring/detectors/ha/cleanup-news.ts';
+import { type AlertState, alertStateAfter, NOW, reportedBy, worldWith } from '../../alert-state.ts';
+
+test.each<[string, object, AlertState]>([
+  ['is done', { saidCleanup: 'x' }, 'resolved'],
+  [
+    'can no longer be followed',
+    { saidCleanup: 'x', unproven: 'ovh2 has failed again', mayGoHome: [103] },
+    'no longer seen',
+  ],
+  ['was never asked for', {}, 'stays open'],
+])('the cleanup after a failover %s', (_, aftermath, alertState) => {
+  const news = reportedBy((context) => endFailoverCleanup(context, 'ovh2', aftermath as never));
+  expect([alertStateAfter(news), news[0]?.offers, aftermath]).toEqual([alertState, undefined, {}]);
+  for (const { text } of news) expect(text).toMatch(alertState === 'resolved' ? /nothing is left/ : /failed again/);
+});
+
+test.each([
+  [{}, [{ command: 'ct migrate', options: { vmid: '103', target: 'ovh2' } }]],
+  [{ unproven: 'ovh2 has failed again' }, undefined],
+])('the end of a cleanup with %j offers the guests that are away these ways home: %j', (more, offers) => {
+  const guests = { 103: { type: 'lxc', node: 'ovh1' }, 110: { type: 'lxc', node: 'ovh2' } };
+  const aftermath = { saidCleanup: 'x', mayGoHome: [103, 110, 999], ...more };
+  const [end] = reportedBy((context) =>
+    endFailoverCleanup({ ...context, world: worldWith({ guests }) }, 'ovh2', aftermath as never),
+  );
+  expect(end).toMatchObject({
+    kind: 'failover-cleanup',
+    incident: 'failover/ovh2',
+    from: 'ovh2',
+    endedAt: NOW,
+    offers,
+  });
+});

@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest';
+import { endFailedMoves } from '../../../../../src/monitoring/detectors/ha/failing-moves.ts';
+import { type AlertState, alertStateAfter, NOW, reportedBy } from '../../alert-state.ts';
+
+test.each<[string, object, string | undefined, AlertState, RegExp]>([
+  ['has moved', {}, 'ovh2', 'resolved', /moved to ovh2, after 5 min/],
+  ['stays where it is', {}, undefined, 'no longer seen', /stays on ovh1/],
+  ['was removed from HA', { missed: 1 }, undefined, 'no longer seen', /removed/],
+  ['has moved before anybody was told', { tries: { since: NOW } }, 'ovh2', 'stays open', /^$/],
+  ['has moved at the first try', { tries: undefined }, 'ovh2', 'stays open', /^$/],
+])('a guest that HA failed to move %s', (_, more, to, alertState, text) => {
+  const service = { node: 'ovh1', target: 'ovh2', tries: { since: NOW - 300, told: true }, ...more };
+  const news = reportedBy((context) => endFailedMoves(context, 'ct:103', service as never, to));
+  expect([alertStateAfter(news), news[0]?.text ?? '']).toEqual([alertState, expect.stringMatching(text)]);
+  expect(Object.keys(service)).not.toContain('tries');
+  const end = { kind: 'ha-move-failing', severity: 'warning', incident: 'ha/ct:103/move', from: 'ovh1', to };
+  for (const one of news) expect(one).toMatchObject(end);
+});
