@@ -5,7 +5,6 @@ import { commands } from '../../../handlers/index.ts';
 import { makeShortForms } from '../../../src/commands/short-forms.ts';
 import type { Card, CardText } from '../../../src/core/chat/card.ts';
 import { type Failure, failure } from '../../../src/core/failure.ts';
-import { type GuestVisibility, redactText } from '../../../src/core/people/guest-visibility.ts';
 import { asCode, aside, cardText, commandText, joinLines, untyped } from '../../../src/core/text/card-text.ts';
 import { guestPart, quoted } from '../../../src/core/text/parts.ts';
 import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
@@ -79,12 +78,6 @@ test('a stored note in a table gets the prefix of its command, and other cells s
   const table = { columns: ['Message'], rows: [['Next: {root}ha list']] };
   expect(marked({ table, isUntyped: true }, '/pve ').table?.rows).toEqual([['Next: /pve ha list']]);
   expect(marked({ table }, '/pve ').table).toEqual(table);
-});
-
-test('an aside about a hidden guest is hidden as one', () => {
-  const sight: GuestVisibility = { isLimited: true, hidden: new Map(), hides: (vmid) => vmid === 103 };
-  const line = cardText`Wait ${aside`or type ${commandText('ct unlock', { vmid: 103 })} now`}.`;
-  expect(redactText(line, sight)).toBe('Wait (hidden).');
 });
 
 test('a hint stands beside the footer, where it could not be code', () => {

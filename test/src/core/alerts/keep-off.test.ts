@@ -1,10 +1,17 @@
 import { expect, test } from 'vitest';
 import { nextStep, worded } from '../../../../src/core/alerts/advice.ts';
-import { applyOrdersToCard, applyOrdersToNews, type NodeOrders } from '../../../../src/core/alerts/keep-off.ts';
+import {
+  applyOrdersToCard,
+  applyOrdersToNews,
+  NO_ORDERS,
+  type NodeOrders,
+} from '../../../../src/core/alerts/keep-off.ts';
 import { readStoredNews } from '../../../../src/core/alerts/stored-news.ts';
 import type { Advice, Card } from '../../../../src/core/chat/card.ts';
+import { type FailureText, failure } from '../../../../src/core/failure.ts';
 import { cardText, cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { nodePart } from '../../../../src/core/text/parts.ts';
+import { failureCard } from '../../../../src/requests/refusal-cards.ts';
 
 /** Advice of kinds that do not exist yet, while the node `backup` must stay off. */
 
@@ -65,4 +72,22 @@ test.each([
 ])('advice that an earlier release stored gives way in doubt: %s', (says, node, shown) => {
   const stored = readStoredNews({ text: `Trouble\nNext: ${says}`, node });
   expect(applyOrdersToNews(stored, orders()).text).toBe(`Trouble\nNext: ${shown}`);
+});
+
+/** A node named proxmox must stay off. */
+function refusal(more: Partial<FailureText>): readonly string[] {
+  const card = failureCard(failure('conflict', { what: 'Not done', why: '', next: 'blah', ...more }));
+  const keepOff = [{ node: 'proxmox', alert: 'k3f9w', isSoon: false }];
+  return applyOrdersToCard(card, { ...NO_ORDERS, keepOff }).lines!.map(cardTextAsString);
+}
+
+test('a refusal gives way to the order by the nodes that it needs, whatever it says', () => {
+  expect(refusal({ next: 'start it in Proxmox' })).toEqual(['Next: start it in Proxmox']);
+  expect(refusal({ nodes: ['proxmox'] })).toEqual([
+    expect.stringMatching(/^Do not start or reconnect proxmox/),
+    'Next: blah',
+  ]);
+  expect(refusal({ needs: ['proxmox'], otherwise: 'Restore it.' })).toEqual([
+    expect.stringMatching(/^Next: do not start or reconnect proxmox.*\)\. Restore it\.$/),
+  ]);
 });

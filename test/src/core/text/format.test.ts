@@ -13,6 +13,7 @@ import {
   formatTimeWithZone,
   formatUsedOfTotal,
   formatWeekdayAndTime,
+  linesAtMost,
 } from '../../../../src/core/text/format.ts';
 
 const at = Date.parse('2026-09-12T12:02:11Z');
@@ -83,4 +84,10 @@ test('a text with a time in it reads as words where only words can stand', () =>
   expect(cardText`Open until ${until}, ${2} of ${'3'}`).toEqual(['Open until ', until, ', 2 of 3']);
   expect(cardTextAsString(cardText`Open until ${until}`)).toBe('Open until 14:02 CEST (less than 10 min left)');
   expect(cardText`Open ${'for'} ${2} h`).toBe('Open for 2 h');
+});
+
+test('lines that were left out are counted, and a list that fits gets no note', () => {
+  expect(linesAtMost(['a', 'b'], 2)).toEqual(['a', 'b']);
+  expect(linesAtMost(['a', 'b', 'c'], 2)).toEqual(['a', 'b', '… 1 more line']);
+  expect(linesAtMost(['a', 'b', 'c'], 1, (more) => `# ${more}`)).toEqual(['a', '# … 2 more lines']);
 });

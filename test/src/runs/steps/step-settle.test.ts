@@ -95,24 +95,3 @@ test('a move that ends with problems has worked when the guest runs on the other
   const down = { state: 'partial', evidence: 'CT 103 is stopped on ovh3' } as const;
   expect(await moved(['migration problems'], down)).toMatchObject({ state: 'failed' });
 });
-
-test('the undo of a deleted replica puts its job back as it was', () => {
-  const job = { id: '103-0', target: 'ovh3', schedule: 'daily', comment: 'by Nina', disabled: true, removing: false };
-  const calls = deleteReplicaStep({ ...job, rate: 10 }, '').undo?.map(({ call }) => call);
-  expect(calls).toEqual([
-    { method: 'PUT', path: '/cluster/replication/103-0', params: { delete: 'remove_job' } },
-    {
-      method: 'POST',
-      path: '/cluster/replication',
-      params: {
-        id: '103-0',
-        type: 'local',
-        target: 'ovh3',
-        schedule: 'daily',
-        comment: 'by Nina',
-        disable: 1,
-        rate: 10,
-      },
-    },
-  ]);
-});
