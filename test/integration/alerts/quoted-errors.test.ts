@@ -1,18 +1,17 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { readRecording } from '../../../../src/cli/replay.ts';
-import type { Incident } from '../../../../src/core/alerts/incident.ts';
-import type { Observation } from '../../../../src/core/alerts/news.ts';
-import { BACKUP_FAILED } from '../../../../src/core/text/common-words.ts';
-import { groupNews } from '../../../../src/incidents/grouping/grouping.ts';
-import { followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
-import { blankDetectorMemory, detectNews } from '../../../../src/monitoring/detectors/index.ts';
-import { drawnCard } from '../../../support/fakes/wording.ts';
-import { lose, recover } from '../../monitoring/node-timelines.ts';
-import { Timeline } from '../../monitoring/timeline.ts';
+import { readRecording } from '../../../src/cli/replay.ts';
+import type { Incident } from '../../../src/core/alerts/incident.ts';
+import type { Observation } from '../../../src/core/alerts/news.ts';
+import { BACKUP_FAILED } from '../../../src/core/text/common-words.ts';
+import { groupNews } from '../../../src/incidents/grouping/grouping.ts';
+import { followUpEndpoints } from '../../../src/monitoring/detectors/detector-list.ts';
+import { blankDetectorMemory, detectNews } from '../../../src/monitoring/detectors/index.ts';
+import { lose, recover } from '../../src/monitoring/node-timelines.ts';
+import { Timeline } from '../../src/monitoring/timeline.ts';
+import { drawnCard } from '../../support/fakes/wording.ts';
 
-const read = (path: string) =>
-  readFileSync(new URL(`../../../fixtures/cases/reports/${path}`, import.meta.url), 'utf8');
+const read = (path: string) => readFileSync(new URL(`../../fixtures/cases/reports/${path}`, import.meta.url), 'utf8');
 
 function recorded(name: string, ...replacements: (readonly [string, string])[]) {
   const text = replacements.reduce((all, [old, fresh]) => all.replaceAll(old, fresh), read(`${name}/input.json`));
