@@ -4,6 +4,8 @@ import { type Around, planOf, refusalOf } from '../../support/commands/call-comm
 import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, nodesAllowing } from '../../support/commands/fake-nodes.ts';
 import { createTask, killed } from '../../support/commands/killed-create.ts';
+import { endOfRun } from '../guest/end-of-run.ts';
+import { openWithScript } from './create/script-world.ts';
 
 describe('ct unlock', () => {
   const locked = (lock?: string) => {
@@ -66,5 +68,27 @@ describe('ct unlock', () => {
         fail('conflict', { what: 'no', why: 'a task that creates it is still running', next: 'wait' }),
     });
     expect((await refusal(locked('create'), { ...killed(110), nodes })).why).toContain('still running');
+  });
+});
+
+describe('ct unlock', () => {
+  test('a create that was killed early is unlocked and then destroyed, with its volume', async () => {
+    const world = await openWithScript();
+    world.simulator.onTask({ type: 'vzcreate' }, { stage: 'locked', kill: true });
+    await world.oscar.says('ct create hostname:fresh node:ovh1');
+    await world.alice.clicks('Approve');
+    expect((await endOfRun(world)).left.join('\n')).toContain('{root}ct unlock 100');
+    expect(world.guest(100)).toMatchObject({ lock: 'create' });
+    await world.oscar.says('ct unlock 100');
+    await world.alice.clicks('Approve', 'unlock CT 100');
+    expect(await endOfRun(world)).toMatchObject({ command: 'ct unlock', state: 'done' });
+    await world.oscar.reads('CT 100 is unlocked', 'ct destroy 100');
+    expect(world.guest(100)?.lock).toBeUndefined();
+    await world.alice.says('ct destroy 100');
+    await world.alice.confirms('100');
+    await world.oscar.clicks('Approve', 'DESTROY CT 100');
+    expect(await endOfRun(world)).toMatchObject({ command: 'ct destroy', state: 'done' });
+    expect(world.guest(100)).toBeUndefined();
+    expect(world.simulator.world.volumes.filter(({ vmid }) => vmid === 100)).toEqual([]);
   });
 });

@@ -1,6 +1,6 @@
-import { test } from 'vitest';
-import { expectPlan, type Row } from '../../support/commands/command-cases.ts';
-import { off } from '../../support/commands/scenario.ts';
+import { expect, test } from 'vitest';
+import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
+import { off, underHa } from '../../support/commands/scenario.ts';
 import { conflict, disabled, theJob } from './given.ts';
 
 const looksAt = (node: string) => ({ steps: [{ probe: { want: true }, observes: { nodes: [node], vmids: [103] } }] });
@@ -25,3 +25,13 @@ test('replication disable says what it does not prevent', () =>
     },
     theJob,
   ));
+
+const warning = (end: RegExp) => ({ preview: { dangers: [expect.anything(), { says: end }] } });
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['warns of a move by HA', warning(/which HA may do by itself\.$/), underHa(103)],
+  ['does not do so for a guest that HA leaves alone', warning(/if the guest moves there\.$/), underHa(103, { requested: 'ignored' })],
+])('replication disable %s', (_name, expected, ...given) =>
+  expectPlan('replication disable', expected, typed({ job: '103-0' }), ...given),
+);

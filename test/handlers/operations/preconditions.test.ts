@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { guest, off, ruled, unanswered, underHa } from '../../support/commands/scenario.ts';
 
@@ -22,13 +22,4 @@ test.each<Row>([
     typed({ vmid: '103' }),
     ...given,
   ),
-);
-
-const warning = (end: RegExp) => ({ preview: { dangers: [expect.anything(), { says: end }] } });
-
-test.each<Row>([
-  ['warns of a move by HA', warning(/which HA may do by itself\.$/), underHa(103)],
-  ['does not do so for a guest that HA leaves alone', warning(/if the guest moves there\.$/), ignored],
-])('replication disable %s', (_name, expected, ...given) =>
-  expectPlan('replication disable', expected, typed({ job: '103-0' }), ...given),
 );
