@@ -15,6 +15,7 @@ import { failureOf } from '../../support/fakes/failures.ts';
 import { discordApiPresent } from '../../support/oracles/discord-api.ts';
 import { commandCharacters, commandProblems, commandSchemaProblems } from '../../support/oracles/discord-commands.ts';
 import { type FakeDiscord, startDiscord } from '../../support/platforms/discord.ts';
+import { full } from './command-picker.ts';
 
 const option = (name: string, more: Partial<MenuOption> = {}): MenuOption => ({
   name,
@@ -267,4 +268,19 @@ describe('bascule setup discord', () => {
     });
     expect(puts()).toBe(0);
   });
+});
+
+test.each([
+  ['/ct create', 'cores', { type: 4, min_value: 1, max_value: 512 }],
+  ['/ct create', 'vmid', { type: 4, min_value: 100, max_value: 999_999_999 }],
+  ['/proxy add', 'port', { type: 4, min_value: 1, max_value: 65_535 }],
+  ['/service log', 'back', { type: 4, min_value: 0 }],
+  ['/audit show', 'page', { type: 4, min_value: 1 }],
+  ['/ssh grant', 'member', { type: 6 }],
+  ['/file restore', 'overwrite', { type: 3, choices: [{ value: 'yes' }, { value: 'no' }] }],
+  ['/start', 'vmid', { type: 3, autocomplete: true }],
+  ['/ct create', 'memory', { type: 3 }],
+  ['/ct create', 'vlan', { type: 3 }],
+])('%s takes %s in the narrowest type that has all of its spellings', (command, option, expected) => {
+  expect(full.get(command)?.find(({ name }) => name === option)).toMatchObject(expected);
 });

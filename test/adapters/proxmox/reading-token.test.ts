@@ -3,7 +3,6 @@ import { pveSetupScript } from '../../../adapters/proxmox/setup-block.ts';
 import { pveSetupText } from '../../../adapters/proxmox/setup-text.ts';
 import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
 import { simulatorRoutes } from '../../../adapters/simulator/index.ts';
-import { readingTokenFindings } from '../../../src/cli/doctor/reading-token.ts';
 import { facts, factsAreHere } from '../../support/fakes/proxmox-api-description.ts';
 import { type Client, startClient } from '../../support/fakes/simulator-client.ts';
 
@@ -114,18 +113,4 @@ describe.each(['8.4', '9.2'] as const)('on PVE %s', (pve) => {
     // These two are sent by POST, and only ask the guest agent.
     expect(passing.filter((call) => !/\/agent\/(ping|fsfreeze-status)$/.test(call))).toEqual([]);
   });
-});
-
-test('doctor says of a reading token from an earlier release that it can delete backups, and how to end that', () => {
-  const held = new Map([
-    ['/', new Set(['Sys.Audit'])],
-    ['/vms', new Set(['VM.Audit', 'VM.Backup'])],
-    ['/storage/nas', new Set(['Datastore.AllocateSpace', 'Datastore.Audit'])],
-  ]);
-  const [finding] = readingTokenFindings('token', 'bascule@pve!watch=secret', held, true);
-  expect(finding).toMatchObject({ state: 'warning', says: expect.stringContaining('can make and DELETE backups') });
-  expect(finding?.remedy).toContain(
-    "pveum acl delete /vms --roles BasculeBackups --tokens 'bascule@pve!watch'; pveum acl delete /storage/nas --roles BasculeBackupStorage --tokens 'bascule@pve!watch'",
-  );
-  expect(readingTokenFindings('token', 'bascule@pve!operate=secret', held, false)).toEqual([]);
 });

@@ -1,9 +1,10 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { connectProxmox } from '../../../../adapters/proxmox/index.ts';
 import { startSimulator } from '../../../../adapters/simulator/index.ts';
 import type { Prompter } from '../../../../src/cli/init/types.ts';
 import { findUnlistedStorages, offerBackupRights } from '../../../../src/cli/init/widen-reading-token.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
+import { setUp } from '../../../support/fakes/proxmox-client.ts';
 
 test('where a Backup Server is, init offers the wider rights, says what they allow, and prints them after a yes', async () => {
   const simulator = await startSimulator({ pve: '9.2', speed: 0, pbs: true });
@@ -33,4 +34,16 @@ test('where a Backup Server is, init offers the wider rights, says what they all
   );
   const withoutServer = unlisted.storages.filter(({ type }) => type !== 'pbs');
   expect(await offer(false, withoutServer)).toBe('');
+});
+
+test('wider rights are proposed for no backup storage that may hold disks', async () => {
+  const world = await setUp('9.3');
+  onTestFinished(() => world.close());
+  const proposed = async (more: string) => {
+    world.sim.world.state.storages.get('backups')!.content = ['backup', more];
+    const { storages } = await findUnlistedStorages(world.connect({ token: 'bascule@pve!watch' }));
+    return storages.some(({ storage }) => storage === 'backups');
+  };
+  expect(await proposed('iso')).toBe(true);
+  for (const more of ['ct-vol', 'vm-vol', 'vm-state', 'ct-layer']) expect(await proposed(more), more).toBe(false);
 });

@@ -1,35 +1,14 @@
 import { globSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { discordCommands } from '../../../adapters/discord/commands.ts';
-import { examineDiscord } from '../../../adapters/discord/doctor.ts';
-import { registerCommands } from '../../../adapters/discord/register.ts';
-import { commands } from '../../../handlers/index.ts';
-import { sharedOptions } from '../../../handlers/options/index.ts';
-import { makeRegistry } from '../../../src/commands/registry.ts';
-import { shortMenuSpelling } from '../../../src/core/commands/short-menu.ts';
-import { startDiscord } from '../../support/platforms/discord.ts';
+import { examineDiscord } from '../../../../adapters/discord/doctor.ts';
+import { registerCommands } from '../../../../adapters/discord/register.ts';
+import { shortMenuSpelling } from '../../../../src/core/commands/short-menu.ts';
+import { full, menu, type Part, picker } from '../../../adapters/discord/command-picker.ts';
+import { startDiscord } from '../../../support/platforms/discord.ts';
 
-/** The bot's real commands, as Discord's picker lists them. */
-
-const { menu } = makeRegistry(commands, ['a'], sharedOptions);
 const spell = shortMenuSpelling(menu);
-
-interface Part {
-  readonly name: string;
-  readonly type?: number;
-  readonly options?: readonly Part[];
-}
-
-function picker(shortMenu: boolean): ReadonlyMap<string, readonly Part[]> {
-  const entries = discordCommands(menu, { shortMenu }).flatMap(({ name, options = [] }: Part) => {
-    if (options[0]?.type !== 1) return [[`/${name}`, options] as const];
-    return options.map((verb) => [`/${name} ${verb.name}`, verb.options ?? []] as const);
-  });
-  return new Map(entries);
-}
-
-const [full, short] = [picker(false), picker(true)];
+const short = picker(true);
 
 describe('the short menu', () => {
   test.each(['/ct start', '/vm start', '/ct restore', '/vm recover', '/factor reset', '/ssh adopt', '/snapshot keep'])(
@@ -51,7 +30,7 @@ describe('the short menu', () => {
   });
 
   test('has every command that a text of the bot names', () => {
-    const cwd = resolve(import.meta.dirname, '../../..');
+    const cwd = resolve(import.meta.dirname, '../../../..');
     const source = globSync('{src,handlers}/**/*.ts', { cwd }).map((file) => readFileSync(resolve(cwd, file), 'utf8'));
     const named = [...source.join().matchAll(/(?:\{root\}|commandText\(')([a-z0-9]+)(?: ([a-z]+)\b|(?![\w ]))/g)];
     expect(named.length).toBeGreaterThan(100);
@@ -63,7 +42,7 @@ describe('the short menu', () => {
   });
 
   test('has the commands of the guides as they are printed', () => {
-    const cwd = resolve(import.meta.dirname, '../../..');
+    const cwd = resolve(import.meta.dirname, '../../../..');
     const pages = globSync(['README.md', 'docs/*.md'], { cwd }).map((file) => readFileSync(resolve(cwd, file), 'utf8'));
     const printed = [...pages.join().matchAll(/\/pve ([\w-]+ [\w-]+)/g)].map(([, words]) => `/${words}`);
     expect(printed).toContain('/ct create');
@@ -95,19 +74,4 @@ describe('the short menu', () => {
       await discord.stop();
     }
   });
-});
-
-test.each([
-  ['/ct create', 'cores', { type: 4, min_value: 1, max_value: 512 }],
-  ['/ct create', 'vmid', { type: 4, min_value: 100, max_value: 999_999_999 }],
-  ['/proxy add', 'port', { type: 4, min_value: 1, max_value: 65_535 }],
-  ['/service log', 'back', { type: 4, min_value: 0 }],
-  ['/audit show', 'page', { type: 4, min_value: 1 }],
-  ['/ssh grant', 'member', { type: 6 }],
-  ['/file restore', 'overwrite', { type: 3, choices: [{ value: 'yes' }, { value: 'no' }] }],
-  ['/start', 'vmid', { type: 3, autocomplete: true }],
-  ['/ct create', 'memory', { type: 3 }],
-  ['/ct create', 'vlan', { type: 3 }],
-])('%s takes %s in the narrowest type that has all of its spellings', (command, option, expected) => {
-  expect(full.get(command)?.find(({ name }) => name === option)).toMatchObject(expected);
 });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
+import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
 
 test('hardware of the node is told, what is made anew elsewhere is not', () => {
   const { devices, cpuType } = parseGuestSetup({

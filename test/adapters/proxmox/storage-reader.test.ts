@@ -1,0 +1,22 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { configuredContent } from '../../../src/core/pve/content-types.ts';
+import { setUp } from '../../support/fakes/proxmox-client.ts';
+
+test.each([
+  ['ct-vol', true],
+  ['vm-vol,ct-vol', true],
+  ['ct-layer', false],
+])('the disks of a container are found on a storage for %s', async (content, takesNewDisks) => {
+  const world = await setUp('9.3');
+  onTestFinished(() => world.close());
+  const disk = world.sim.world.volumes.find(({ vmid, content }) => vmid === 103 && content === 'rootdir')!;
+  const { node } = world.sim.world.guest(103)!;
+  world.sim.world.state.storages.get(disk.storage)!.content = content.split(',');
+  for (const volume of world.sim.world.volumes)
+    if (volume.content === 'rootdir') Object.assign(volume, { content: content.split(',').at(-1) });
+  const view = world.connect().reader();
+  expect(await view.disksOf({ node, vmid: 103, type: 'lxc' })).toContain(disk.volid);
+  const storage = (await view.storages(node)).find(({ id }) => id === disk.storage)!;
+  expect(storage.content.includes('rootdir')).toBe(takesNewDisks);
+  expect(configuredContent(storage.content)).toEqual(content.split(',').sort());
+});
