@@ -1,8 +1,10 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { afterEach, describe, expect, test } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { createDiscord } from '../../../adapters/discord/index.ts';
+import type { ChatListener } from '../../../src/core/chat/chat.ts';
+import { systemClock } from '../../../src/core/clock.ts';
 import { plainFailure } from '../../../src/core/failure.ts';
 import type { AdapterEvent } from '../../../src/core/log.ts';
 import { menu, scriptedDesk } from '../../contract/scripted-receiver.ts';
@@ -234,3 +236,23 @@ function ready(socket: WebSocket, url: string): void {
 async function until(condition: () => boolean): Promise<void> {
   await expect.poll(condition, { timeout: 15_000, interval: 20 }).toBe(true);
 }
+
+test('Discord’s gateway counts as lost when it stays cut, and not when the session is resumed', async () => {
+  const discord = await startDiscord();
+  let ahead = 0;
+  const logged: string[] = [];
+  const clock = { ...systemClock, now: () => Date.now() + ahead };
+  const { token: botToken, guildId, apiUrl } = discord;
+  const chat = createDiscord({ botToken, guildId, apiUrl, clock, log: ({ says }) => logged.push(says) });
+  onTestFinished(() => chat.stop().then(() => discord.stop()));
+  await chat.start({ menu: [] } as unknown as ChatListener);
+  discord.gateway.drop();
+  await expect.poll(() => logged.join(), { interval: 5 }).toContain('is cut');
+  expect(chat.connectionFailure?.()).toBeUndefined();
+  // discord.js waits half a second before it connects again.
+  ahead += 31_000;
+  expect(chat.connectionFailure?.()?.why).toBe('the connection to its gateway is cut');
+  await expect.poll(() => logged.join(), { timeout: 10_000 }).toContain('resumed');
+  ahead += 31_000;
+  expect(chat.connectionFailure?.()).toBeUndefined();
+});

@@ -1,7 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import type { Incident } from '../../../../src/core/alerts/incident.ts';
+import { addToDailyNotes, emptyDailyNotes } from '../../../../src/incidents/daily-report/notes.ts';
+import { groupNews } from '../../../../src/incidents/grouping/grouping.ts';
 import { readNotification } from '../../../../src/monitoring/detectors/notification-text.ts';
 import { DetectorDriver, gistOf, recordings } from '../detector-driver.ts';
 import { powerOff } from '../node-timelines.ts';
+import { deliver, diskFaultMail, forwardedMail, smartdMail } from '../systems/sample-mails.ts';
 import { T0 } from '../timeline.ts';
 
 const NOW = 1_795_000_000;
@@ -257,5 +261,59 @@ describe('recorded', () => {
     expect(lines).toHaveLength(1);
     expect(lines[0]).toMatchObject(event);
     for (const wrong of expected.mustNotReport ?? []) if (wrong === 'an incident') expect(lines[0].phase).toBe('note');
+  });
+});
+
+describe('a forwarded mail', () => {
+  test('of a power supply on battery, or a RAID that lost a spare, is an alarm', () => {
+    for (const title of ['UPS rack1 is on battery', 'SparesMissing event on /dev/md/1:ovh2'])
+      expect(gistOf(deliver(new DetectorDriver(), forwardedMail(title, 'x')))).toEqual(['system-mail warning opens']);
+  });
+
+  test('of one disk takes the place of no other mail of that node', () => {
+    const watch = new DetectorDriver();
+    deliver(watch, smartdMail('ErrorCount', 'ATA error count increased from 0 to 3'));
+    deliver(watch, forwardedMail('DegradedArray event on /dev/md0:ovh2', 'A DegradedArray event had been detected'));
+    deliver(watch, forwardedMail('Cron <root@ovh2> /usr/local/bin/report', 'done'));
+    expect(watch.news.map(({ phase }) => phase)).toEqual(['opens', 'opens', 'note']);
+    expect(new Set(watch.news.map(({ incident }) => incident)).size).toBe(3);
+  });
+
+  test('of a failed renewal is an alarm until none has failed for two days', () => {
+    const watch = new DetectorDriver();
+    const text = (day: number) =>
+      forwardedMail('Could not renew certificate', `day ${day}\nvalidating challenge failed`, 'ovh2', 'acme');
+    expect(gistOf(deliver(watch, text(0)))).toEqual(['certificate-expiring warning opens']);
+    expect(watch.news[0]!.text).toContain('Certificate renewal FAILED on ovh2\nvalidating challenge failed');
+    expect(gistOf(deliver(watch, text(1), NOW + 86_400))).toEqual(['certificate-expiring warning goes-on']);
+    expect(watch.waits(NOW + 2 * 86_400)).toEqual([]);
+    expect(gistOf(watch.waits(NOW + 3 * 86_400))).toEqual(['certificate-ok info ends']);
+  });
+});
+
+describe('of two different mails of one node', () => {
+  const mails: Readonly<Record<string, string>> = {
+    smart: smartdMail('CurrentPendingSector', '8 Currently unreadable (pending) sectors'),
+    zed: diskFaultMail('tank', 'ata-ST4000'),
+    renewal: forwardedMail('Could not renew certificate', 'validating challenge failed', 'ovh2', 'acme'),
+    cron: forwardedMail('Cron <root@ovh2> /usr/local/bin/rotate', 'rotate: error: disk quota exceeded'),
+    raid: forwardedMail('DegradedArray event on /dev/md0:ovh2', 'A DegradedArray event had been detected'),
+    unreadable: '{"title":"SMART error on ovh2: "/dev/sdx" failing"}',
+  };
+  const pairs = Object.keys(mails).flatMap((a) => Object.keys(mails).flatMap((b) => (a === b ? [] : [[a, b]])));
+
+  test.each(pairs)('%s and then %s, neither takes the place of the other', (a, b) => {
+    const watch = new DetectorDriver();
+    let all: readonly Incident[] = [];
+    let notes = emptyDailyNotes(0);
+    for (const [n, one] of [a!, b!].entries()) {
+      const told = watch.sees('/hooks/pve/off', mails[one], NOW + n * 20);
+      expect(told).toHaveLength(1);
+      const folded = groupNews(all, told, (NOW + n * 20) * 1000);
+      all = [...new Map([...all, ...folded.changed].map((incident) => [incident.id, incident])).values()];
+      notes = addToDailyNotes(notes, folded.notes);
+    }
+    expect(all.length + Object.keys(notes.lines).length).toBe(2);
+    expect(all.every(({ news }) => news.length === 1)).toBe(true);
   });
 });

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { replay } from '../../../../src/cli/replay.ts';
 import type { News, Observation } from '../../../../src/core/alerts/news.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
+import { openMonitoredWorld, runClusterFor } from '../monitored-world.ts';
 import { three } from '../node-timelines.ts';
 import { T0, Timeline } from '../timeline.ts';
 import { stories } from './ha/ha-stories.ts';
@@ -128,4 +129,16 @@ describe('a bot that is answered', () => {
   test.each(stories)('is not blind when $title', ({ timeline }) => {
     expect(played(timeline)).toEqual([]);
   });
+});
+
+test('when a cluster answers again, its alert says from when to when it was not monitored', async () => {
+  const world = await openMonitoredWorld();
+  const { simulator, oscar } = world;
+  await runClusterFor(world, 3);
+  for (const node of simulator.nodes) await simulator.unplug(node);
+  await runClusterFor(world, 4);
+  await oscar.reads('NO ANSWER from cluster off');
+  for (const node of simulator.nodes) await simulator.plug(node);
+  await runClusterFor(world, 1);
+  await oscar.reads('Cluster off answers again', 'Not monitored from about', 'in those 4 min');
 });

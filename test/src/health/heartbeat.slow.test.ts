@@ -1,0 +1,38 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { expect, onTestFinished, test } from 'vitest';
+import { ONLY_MONITORING, openMonitoredWorld, runClusterFor } from '../monitoring/monitored-world.ts';
+
+test('without Slack’s socket the bot is not ready and sends no heartbeat, and a routine reconnect changes nothing', async () => {
+  let pings = 0;
+  const monitor = createServer((_, response) => response.end(String(++pings)));
+  await once(monitor.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => monitor.close().closeAllConnections());
+  const url = `http://127.0.0.1:${(monitor.address() as AddressInfo).port}/`;
+  const world = await openMonitoredWorld({ ...ONLY_MONITORING, config: { deadMan: { url } } });
+  const { bot, clock, slack, logged } = world;
+  await slack.sockets.refresh({ all: true, graceMs: 10 });
+  expect(bot.connected).toBe(true);
+  await expect.poll(() => slack.sockets.opened).toBeGreaterThanOrEqual(4);
+  await runClusterFor(world, 2);
+  expect([bot.connected, pings > 1]).toEqual([true, true]);
+
+  const { open } = slack.sockets;
+  slack.sockets.open = () => ({ ok: false, error: 'invalid_auth' });
+  slack.sockets.drop(true);
+  await expect.poll(() => logged.join()).toContain('Socket Mode connection failed');
+  expect(bot.connected).toBe(true);
+  clock.passes(31_000);
+  expect(bot.connected).toBe(false);
+  expect((await bot.status())[0]).toMatch(/^slack is disconnected: Socket Mode has no connection.*invalid_auth/);
+  await runClusterFor(world, 1);
+  const before = pings;
+  await runClusterFor(world, 3);
+  expect(pings).toBe(before);
+
+  slack.sockets.open = open;
+  await expect.poll(() => bot.connected, { timeout: 20_000 }).toBe(true);
+  await runClusterFor(world, 2);
+  expect(pings).toBeGreaterThan(before);
+});
