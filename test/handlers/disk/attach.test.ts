@@ -3,7 +3,7 @@ import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { changed } from '../../support/commands/normal-cases.ts';
-import { worldWith } from './given.ts';
+import { worldWith } from './sample-disks.ts';
 
 describe('disk attach', () => {
   test.each([

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { answerOf } from '../../support/commands/call-command.ts';
-import { DISKS, worldWith } from './given.ts';
+import { DISKS, worldWith } from './sample-disks.ts';
 
 describe('disk list', () => {
   test('says of each disk where it is, and whether backups and replication hold it', async () => {

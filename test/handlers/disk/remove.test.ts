@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { planOf } from '../../support/commands/call-command.ts';
 import { changed } from '../../support/commands/normal-cases.ts';
-import { worldWith } from './given.ts';
+import { worldWith } from './sample-disks.ts';
 
 test('the protection that is lifted to remove a disk is set again, however the run ends', async () => {
   const world = worldWith();

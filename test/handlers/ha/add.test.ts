@@ -3,7 +3,7 @@ import type { HaPlacement } from '../../../src/core/cluster/cluster.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { anywhere, type FakeWorld } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
-import { api, calls, says, started } from './given.ts';
+import { api, calls, says, started } from './managed-guests.ts';
 
 describe('the plan to put a guest under HA', () => {
   test('binds it to the nodes that have its disks, and names what changes for its node', async () => {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { goldenPlan, planOf } from '../../support/commands/call-command.ts';
-import { calls, managed } from './given.ts';
+import { calls, managed } from './managed-guests.ts';
 
 test('the plan to take a guest out of HA says that it goes on running, and what is lost', async () => {
   const plan = await planOf('ha remove', { vmid: '103' }, managed());

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { anywhere } from '../../support/commands/fake-cluster-reader.ts';
-import { api, calls, managed, says, started } from './given.ts';
+import { api, calls, managed, says, started } from './managed-guests.ts';
 
 describe('the plan to change where HA runs a guest', () => {
   test('changes its own rule', async () => {

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 
 /** 104 mongodb is gone from ovh2, and ovh1 still has its replica, which is newer than its backup. */
 

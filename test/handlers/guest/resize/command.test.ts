@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { fourNodes, GIB } from '../../support/commands/fake-cluster-reader.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { goldenPlan, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 
 const data = {
   ...{ key: 'mp0', storage: 'local-zfs', volid: 'local-zfs:subvol-103-disk-1', size: '100G', replicate: true },

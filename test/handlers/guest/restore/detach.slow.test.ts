@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 
 describe('ct restore', () => {
   let world: World;

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import type { ChangeCommand } from '../../../src/core/commands/command.ts';
-import type { Plan } from '../../../src/core/plans/plan.ts';
-import { commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { backupJob, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
+import type { Plan } from '../../../../src/core/plans/plan.ts';
+import { commandNamed, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { backupJob, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 
 describe('a new container', () => {
   let world: World | undefined;

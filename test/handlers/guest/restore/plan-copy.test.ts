@@ -1,10 +1,10 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import type { ChangeCommand } from '../../../src/core/commands/command.ts';
-import type { Plan } from '../../../src/core/plans/plan.ts';
-import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { commandNamed, goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { backup, backupJob, fourNodes, GIB } from '../../support/commands/fake-cluster-reader.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
+import type { Plan } from '../../../../src/core/plans/plan.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { commandNamed, goldenPlan, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { backup, backupJob, fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 
 /** A container with a backup of last night, and one of the night before. */
 function backedUp() {

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openWorld, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
 
 /** A container or VM is restored in its place, by the whole bot. */
 

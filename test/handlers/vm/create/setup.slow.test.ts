@@ -1,14 +1,14 @@
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { DEMO_VM_SETTINGS, demoWorld, withVmSources } from '../../../adapters/simulator/index.ts';
-import { simulatedScriptsOf } from '../../../adapters/simulator/node-program/site-scripts.ts';
-import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { DEMO_VM_SETTINGS, demoWorld, withVmSources } from '../../../../adapters/simulator/index.ts';
+import { simulatedScriptsOf } from '../../../../adapters/simulator/node-program/site-scripts.ts';
+import { wantedAllowances } from '../../../../src/config/wanted-allowances.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 
 let world: World;
 afterEach(() => world?.close());
 
-const file = join(import.meta.dirname, '../../fuzz/requests/tidy.sh');
+const file = join(import.meta.dirname, '../../../fuzz/requests/tidy.sh');
 const LINE = 'vm create builder vmid:300 address:dhcp replicate:no';
 const SETUP = 'image:docker setup:base';
 const images = { stock: { url: 'https://cloud.debian.org/a.qcow2', checksum: 'a'.repeat(64) } };

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 
 const offered = [
   { file: 'debian-13-standard_13.1-2_amd64.tar.zst', name: 'debian-13-standard_13.1-2_amd64', from: 'example.org' },

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { isApiCall, type Plan } from '../../../src/core/plans/plan.ts';
-import { planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-import { withRounds } from '../../support/fakes/replication-rounds.ts';
+import { isApiCall, type Plan } from '../../../../src/core/plans/plan.ts';
+import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { fourNodes, job } from '../../../support/commands/fake-cluster-reader.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { withRounds } from '../../../support/fakes/replication-rounds.ts';
 
 const calls = ({ steps }: Plan) => steps.map(({ call }) => (isApiCall(call) ? `${call.method} ${call.path}` : ''));
 const destroying = (world = fourNodes(), more = {}) => planOf('ct destroy', { vmid: '110', ...more }, world);

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import type { ChangeCommand } from '../../../src/core/commands/command.ts';
-import { parseArchivedConfig } from '../../../src/core/pve/archived-guest.ts';
-import { parseGuestConfigFile, parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
-import { commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { backup, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
+import { parseArchivedConfig } from '../../../../src/core/pve/archived-guest.ts';
+import { parseGuestConfigFile, parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
+import { commandNamed, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { backup, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 
 /** What Proxmox does not restore for a token, from the configuration in a backup to the cards. */
 

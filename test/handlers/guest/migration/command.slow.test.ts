@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import type { RequestRecord, RunRecord } from '../../../src/core/plans/request.ts';
-import { type Around, noRecords, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { fourNodes, GIB, job } from '../../support/commands/fake-cluster-reader.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { RequestRecord, RunRecord } from '../../../../src/core/plans/request.ts';
+import { type Around, noRecords, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { fourNodes, GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 
 describe('moving guests in a whole world', () => {
   let world: World;

@@ -1,17 +1,17 @@
 import { test } from 'vitest';
-import { mayHoldLease, networkedGuestOf, readNetworksAtOnce } from '../../../../handlers/guest/guest-networks.ts';
-import { assertHostnameFree, chooseMacAddress } from '../../../../handlers/guest/hostname-and-vmid.ts';
-import { readTakenAddresses } from '../../../../handlers/guest/taken-addresses.ts';
-import { readVmidTraces, restoresOwnVmid } from '../../../../handlers/guest/used-vmids.ts';
-import type { ChangeOf } from '../../../../src/core/changes/change.ts';
-import type { GuestDetail } from '../../../../src/core/cluster/cluster.ts';
-import type { FailureKind } from '../../../../src/core/failure.ts';
-import type { NodeReader } from '../../../../src/core/node-program/nodes.ts';
-import { createCtStep } from '../../../../src/core/operations/guest/create-ct.ts';
-import { startStep } from '../../../../src/core/operations/guest/power.ts';
-import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
-import { backup, backupJob, fakeView, fourNodes, job, NOW } from '../../../support/commands/fake-cluster-reader.ts';
-import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
+import { mayHoldLease, networkedGuestOf, readNetworksAtOnce } from '../../../handlers/guest/guest-networks.ts';
+import { assertHostnameFree, chooseMacAddress } from '../../../handlers/guest/hostname-and-vmid.ts';
+import { readTakenAddresses } from '../../../handlers/guest/taken-addresses.ts';
+import { readVmidTraces, restoresOwnVmid } from '../../../handlers/guest/used-vmids.ts';
+import type { ChangeOf } from '../../../src/core/changes/change.ts';
+import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
+import type { FailureKind } from '../../../src/core/failure.ts';
+import type { NodeReader } from '../../../src/core/node-program/nodes.ts';
+import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
+import { startStep } from '../../../src/core/operations/guest/power.ts';
+import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
+import { backup, backupJob, fakeView, fourNodes, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import {
   all,
   around,
@@ -27,7 +27,7 @@ import {
   unanswered,
   underHa,
   world,
-} from '../../../support/commands/scenario.ts';
+} from '../../support/commands/scenario.ts';
 import {
   answers,
   approved,
@@ -44,7 +44,7 @@ import {
   refused,
   reserved,
   text,
-} from './scenario.ts';
+} from '../ct/create/scenario.ts';
 
 async function taken(how: 'quickly' | 'thoroughly', context: Context) {
   const read = await (how === 'quickly' ? readTakenAddresses(context) : readTakenAddresses(context, true));

@@ -1,5 +1,5 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 
 describe('a template that is downloaded for a new container', () => {
   let world: World;

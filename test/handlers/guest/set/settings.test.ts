@@ -1,7 +1,7 @@
 import { afterEach, expect, test } from 'vitest';
-import { demoWorld } from '../../adapters/simulator/index.ts';
-import { openWorld, type World } from '../support/fakes/bot-world.ts';
-import { site } from '../support/fakes/policy-questions.ts';
+import { demoWorld } from '../../../../adapters/simulator/index.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { site } from '../../../support/fakes/policy-questions.ts';
 
 let world: World;
 afterEach(() => world.close());

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import type { ChangeCommand } from '../../../src/core/commands/command.ts';
-import { isApiCall, type Plan } from '../../../src/core/plans/plan.ts';
-import { commandNamed, goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { backup, card, fourNodes, GIB, job } from '../../support/commands/fake-cluster-reader.ts';
+import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
+import { isApiCall, type Plan } from '../../../../src/core/plans/plan.ts';
+import { commandNamed, goldenPlan, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { backup, card, fourNodes, GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
 
 /** Restoring a container in its place: what is refused, and what is saved first. */
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import type { RecoveryGuest, RecoveryState } from '../../../handlers/recovery/forecast/cluster-state.ts';
-import { recoveryPlanCard } from '../../../handlers/recovery/page/card.ts';
-import { buildRecoveryPlan } from '../../../handlers/recovery/page/page.ts';
-import { BOT } from '../../support/commands/call-command.ts';
-import { GIB, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import type { RecoveryGuest, RecoveryState } from '../../../../handlers/recovery/forecast/cluster-state.ts';
+import { recoveryPlanCard } from '../../../../handlers/recovery/page/card.ts';
+import { buildRecoveryPlan } from '../../../../handlers/recovery/page/page.ts';
+import { BOT } from '../../../support/commands/call-command.ts';
+import { GIB, job, NOW } from '../../../support/commands/fake-cluster-reader.ts';
 
 /** Every guest is replicated to the node after its own. */
 function cluster(size: number): RecoveryState {
