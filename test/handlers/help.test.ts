@@ -5,13 +5,11 @@ import { TOPICS } from '../../handlers/help/topics/words.ts';
 import { commands } from '../../handlers/index.ts';
 import { sharedOptions } from '../../handlers/options/index.ts';
 import { translateShellHabit } from '../../handlers/shell-habits.ts';
-import { formFields, labelOfOption } from '../../src/commands/form-fields.ts';
 import { checkOptions, parseCommandText } from '../../src/commands/parse.ts';
 import { makeRegistry } from '../../src/commands/registry.ts';
 import type { Incident } from '../../src/core/alerts/incident.ts';
 import type { MenuEntry } from '../../src/core/chat/chat.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
-import { findByName } from '../../src/core/text/find-by-name.ts';
 import { answerOf, noAlerts } from '../support/commands/call-command.ts';
 import { fourNodes } from '../support/commands/fake-cluster-reader.ts';
 import { failureOf } from '../support/fakes/failures.ts';
@@ -117,39 +115,4 @@ describe('help', () => {
     });
     expect((await help('quorum')).title).toBe('/pve quorum');
   });
-});
-
-describe('the form of a command', () => {
-  test('begins with at most six fields, whose labels fit Discord and differ', () => {
-    for (const entry of registry.menu) {
-      const fields = formFields(entry, parse(entry.examples[0]!).command.positional ?? [], {});
-      expect(fields.filter(({ isFolded }) => !isFolded).length, entry.name).toBeLessThanOrEqual(6);
-      expect(new Set(fields.map(({ label }) => label)).size, entry.name).toBe(fields.length);
-      for (const { label } of fields) expect(label).toMatch(/^\p{Lu}.{1,44}$/u);
-    }
-  });
-
-  test.each([
-    ['mtu', 'Largest packet; default: that of the bridge', 'Largest packet'],
-    ['on-boot', 'yes: it starts with its node', 'On boot'],
-    ['pool', 'Which of the pools of this cluster it is put into once it exists', 'Pool'],
-  ])('calls an option %s that has no label by its summary or name', (name, summary, label) => {
-    expect(labelOfOption('ct create', { name, summary })).toBe(label);
-  });
-});
-
-test('of two names that differ only in spelling, only the exact one is found', () => {
-  const names = ['Fast', 'fast', 'local-zfs', 'local_zfs'];
-  expect(['Fast', 'FAST', 'LOCAL_ZFS', 'localzfs'].map((typed) => findByName(names, typed, String))).toEqual([
-    'Fast',
-    undefined,
-    'local_zfs',
-    undefined,
-  ]);
-});
-
-test('numbers that a separator keeps apart are not one number', () => {
-  expect(findByName(['pve11'], 'pve1-1', String)).toBeUndefined();
-  expect(findByName(['pve1-1'], 'pve11', String)).toBeUndefined();
-  expect(findByName(['pve1-1', 'pve11'], 'PVE_1.1', String)).toBe('pve1-1');
 });

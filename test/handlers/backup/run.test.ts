@@ -3,7 +3,15 @@ import { backupLimitFrom } from '../../../adapters/proxmox/backup-jobs.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { isApiCall, type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
 import { commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { backup, backupJob, fourNodes, GIB } from '../../support/commands/fake-cluster-reader.ts';
+import { backup, backupJob, type FakeWorld, fourNodes, GIB } from '../../support/commands/fake-cluster-reader.ts';
+import {
+  asIs,
+  expectRefusedWithAdvice,
+  isOff,
+  ofGuest,
+  type RefusalRow,
+  twoOff,
+} from '../../support/commands/refusal-cases.ts';
 
 /** What Proxmox is told by the first step. */
 const paramsOf = ({ steps: [first] }: Plan) => (first && isApiCall(first.call) ? first.call.params : {});
@@ -75,3 +83,16 @@ test.each([
 ])('a storage with the retention %s takes %s backups of a guest', (rule, limit) => {
   expect(backupLimitFrom({ 'prune-backups': rule })).toBe(limit);
 });
+
+const backupOf110Runs = (world: FakeWorld) =>
+  (world.runningBackups = { ovh1: [{ upid: 'UPID', vmid: 110, ours: false }] });
+
+// biome-ignore format: this is a table
+test.each<RefusalRow>([
+  ['backup run', 'a backup of a hidden guest', { vmid: '103' }, asIs, 'not-found', /no such guest/, { sees: (vmid) => vmid !== 103 }],
+  ['backup run', 'a backup under a lock', { vmid: '103' }, ofGuest(0, { lock: 'backup' }), 'conflict', /locked \(backup\)/],
+  ['backup run', 'a backup on a dead node', { vmid: '117' }, isOff('ovh2'), 'unavailable', /ovh2 is offline/],
+  ['backup run', 'a backup without quorum', { vmid: '103' }, twoOff, 'no-quorum', /The cluster has no quorum/],
+  ['backup run', 'a backup beside another of the node', { vmid: '103' }, backupOf110Runs, 'conflict', /A backup of 110 runs on ovh1/],
+  ['backup run', 'a backup beside a job of the node', { vmid: '103' }, (world) => (world.runningBackups = { ovh1: [{ upid: 'UPID', ours: false }] }), 'conflict', /A backup job runs on ovh1/],
+])('%s refuses %s, says why and what next', expectRefusedWithAdvice);

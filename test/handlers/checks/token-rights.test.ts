@@ -73,3 +73,28 @@ test.each([
   world.permissions['/mapping/cpu/office'] = ['Mapping.Use'];
   expect(await adviceOn(2)).toBe('planned');
 });
+
+test('the missing right comes with the pveum line of its version', async () => {
+  const world = fourNodes();
+  world.permissions = { '/': ['Sys.Audit'] };
+  const nine = await refusalOf('replication add', { vmid: '110', target: 'ovh3' }, world);
+  expect(nine.next).toContain('pveum role add BasculeReplicate --privs VM.Audit,VM.Replicate; pveum acl modify /vms ');
+  world.version = { major: 8, minor: 4, text: '8.4.21' };
+  const eight = await refusalOf('replication add', { vmid: '110', target: 'ovh3' }, world);
+  expect(eight.next).toContain('--privs Datastore.Allocate,Datastore.Audit; pveum acl modify /storage');
+});
+
+test('the pveum line keeps what the token has from above, which a first role on /vms would take away', async () => {
+  const world = fourNodes();
+  const everywhere = ['Sys.Audit', 'VM.Audit', 'VM.PowerMgmt'];
+  world.permissions = { '/': everywhere, '/vms': everywhere };
+  const { next } = await refusalOf('replication add', { vmid: '110', target: 'ovh3' }, world);
+  expect(next).toContain('--privs VM.Audit,VM.PowerMgmt,VM.Replicate;');
+});
+
+test('a right on the pool of a guest counts', async () => {
+  const world = fourNodes();
+  world.guests[1] = { ...world.guests[1]!, pool: 'chatops' };
+  world.permissions = { '/': ['Sys.Audit'], '/pool/chatops': ['VM.Replicate'] };
+  await expect(planOf('replication add', { vmid: '110', target: 'ovh3' }, world)).resolves.toBeDefined();
+});

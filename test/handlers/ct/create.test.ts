@@ -5,8 +5,17 @@ import type { FetchedGithubKeys } from '../../../src/core/people/github.ts';
 import { fillPlaceholders, isApiCall, type Json, type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { type Around, commandNamed, defaults, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { fourNodes, GIB, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { card, type FakeWorld, fourNodes, GIB, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import {
+  asIs,
+  expectRefusedWithAdvice,
+  isOff,
+  ofGuest,
+  ofStorage,
+  type RefusalRow,
+  twoOff,
+} from '../../support/commands/refusal-cases.ts';
 
 /** What Proxmox is told by the first step. */
 const paramsOf = ({ steps: [first] }: Plan) => (first && isApiCall(first.call) ? first.call.params : {});
@@ -316,4 +325,54 @@ describe('ct create with people, Docker and a script', () => {
     const privileged = { ...defaults, ct: { ...defaults.ct, unprivileged: false } };
     expect((await refused({ docker: 'yes' }, { defaults: privileged })).why).toContain('would give access to the node');
   });
+});
+
+const newbie = { hostname: 'newbie', node: 'ovh1' };
+const houseCt = (change: object): Around => ({ defaults: { ...defaults, ct: { ...defaults.ct, ...change } } });
+
+const mayOnlyAllocate = (world: FakeWorld) => (world.permissions = { '/': ['Sys.Audit', 'Datastore.Allocate'] });
+
+// biome-ignore format: this is a table
+test.each<RefusalRow>([
+  ['ct create', 'a name that is taken', { ...newbie, hostname: 'robotoff' }, asIs, 'conflict', /The name robotoff is taken by CT 103 on ovh1/],
+  ['ct create', 'a name that is reserved', newbie, asIs, 'conflict', /The name newbie is reserved/, { reserved: ['hostname/off/newbie'] }],
+  ['ct create', 'a number that is taken', { ...newbie, vmid: '103' }, asIs, 'conflict', /number 103 is taken/],
+  ['ct create', 'a number that is reserved', { ...newbie, vmid: '150' }, asIs, 'conflict', /number 150 is reserved/, { reserved: ['vmid/off/150'] }],
+  ['ct create', 'a number outside the house range', { ...newbie, vmid: '300' }, asIs, 'bad-input', /get a number from 100 to 199, not 300/],
+  ['ct create', 'a number over the octet', { ...newbie, vmid: '256' }, asIs, 'bad-input', /256 does not fit an octet/, houseCt({ range: undefined })],
+  ['ct create', 'the broadcast number', { ...newbie, vmid: '255' }, asIs, 'bad-input', /255 does not fit the last octet/, houseCt({ range: undefined })],
+  ['ct create', 'a network address in a small network', { ...newbie, vmid: '112' }, asIs, 'bad-input', /network's own address/, houseCt({ address: '10.1.0.{vmid}/28' })],
+  ['ct create', 'a broadcast address in a small network', { ...newbie, vmid: '127' }, asIs, 'bad-input', /broadcast address/, houseCt({ address: '10.1.0.{vmid}/28' })],
+  ['ct create', 'an address that is taken', { ...newbie, vmid: '150' }, ofGuest(2, { networks: [card('10.1.0.150/24')] }), 'conflict', /10\.1\.0\.150 is taken by guest 117/],
+  ['ct create', 'an address that is reserved', { ...newbie, vmid: '150' }, asIs, 'conflict', /address 10\.1\.0\.150 is reserved/, { reserved: ['address/off/10.1.0.150'] }],
+  ['ct create', 'the address of the gateway', { ...newbie, vmid: '150' }, asIs, 'conflict', /is the gateway/, houseCt({ gateway: '10.1.0.150' })],
+  ['ct create', 'a range without a free number', newbie, asIs, 'conflict', /No number from 103 to 103/, houseCt({ range: [103, 103] })],
+  ['ct create', 'an unknown node', { ...newbie, node: 'ovh9' }, asIs, 'not-found', /There is no node ovh9/],
+  ['ct create', 'a node that is down', { ...newbie, node: 'ovh2' }, isOff('ovh2'), 'unavailable', /ovh2 is offline/],
+  ['ct create', 'no quorum', newbie, twoOff, 'no-quorum', /2 of 3 needed votes/],
+  ['ct create', 'a full storage', newbie, ofStorage('ovh1', { free: 7 * GIB }), 'conflict', /8 GiB do not fit: 7 GiB free on local-zfs/],
+  ['ct create', 'an unknown storage', { ...newbie, storage: 'fast' }, asIs, 'not-found', /ovh1 has no storage fast/],
+  ['ct create', 'an inactive storage', newbie, ofStorage('ovh1', { active: false }), 'unavailable', /not active on ovh1/],
+  ['ct create', 'a storage without containers', { ...newbie, storage: 'local' }, asIs, 'bad-input', /takes no containers/],
+  ['ct create', 'a missing template', { ...newbie, template: 'alpine' }, asIs, 'not-found', /no template that begins with alpine/],
+  ['ct create', 'a missing bridge', newbie, (world) => { world.bridges['ovh1'] = ['vmbr7']; world.permissions['/']!.push('SDN.Use'); }, 'not-found', /ovh1 has no bridge vmbr0/],
+  ['ct create', 'a replica on the same node', { ...newbie, replicate: 'ovh1' }, asIs, 'bad-input', /on ovh1 itself/],
+  ['ct create', 'a replica on a dead node', { ...newbie, replicate: 'ovh3' }, isOff('ovh3'), 'unavailable', /ovh3 is offline/],
+  ['ct create', 'a replica where the storage is no ZFS', newbie, ofStorage('ovh3', { type: 'lvmthin' }), 'conflict', /Storage local-zfs of ovh3 is lvmthin; only ZFS/],
+  ['ct create', 'a replica where the storage id is missing', newbie, ofStorage('ovh3', { id: 'tank' }), 'conflict', /ovh3 has no storage local-zfs/],
+  ['ct create', 'a replica from a storage that is no ZFS', newbie, ofStorage('ovh1', { type: 'dir' }), 'conflict', /of ovh1 is dir; only ZFS/],
+  ['ct create', 'replicate:yes without a configured target', { ...newbie, replicate: 'yes' }, asIs, 'bad-input', /names no node/, houseCt({ replicateTo: [] })],
+  ['ct create', 'a bad schedule in the house rules', newbie, asIs, 'bad-input', /minute 22 of every hour/, houseCt({ replicateSchedule: '22' })],
+  ['ct create', 'a token that may not replicate on 9', newbie, mayOnlyAllocate, 'no-privilege', /lacks VM\.Replicate on \/vms\/100 \(PVE 9\)/],
+])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
+
+test('what the asker may not see is refused without being named', async () => {
+  const world = fourNodes();
+  world.guests[2] = { ...world.guests[2]!, networks: [card('10.1.0.150/24')] };
+  const around: Around = { sees: (vmid) => vmid === 103 };
+  const address = await refusalOf('ct create', { ...newbie, vmid: '150' }, world, around);
+  expect(address.why).toBe('The address 10.1.0.150 is taken by another guest');
+  const name = await refusalOf('ct create', { ...newbie, hostname: 'wiki' }, world, around);
+  expect(name.why).toBe('The name wiki is taken');
+  expect(JSON.stringify([address, name])).not.toMatch(/117|ovh2/);
 });

@@ -1,5 +1,6 @@
 import { expect } from 'vitest';
 import { searchVersions } from '../../../handlers/file/versions/by-time.ts';
+import { type SourcedVersion, toSourcedVersion } from '../../../handlers/file/versions/version.ts';
 import type { FilePath } from '../../../src/core/backups/archive-source.ts';
 import type { Backup } from '../../../src/core/backups/backups.ts';
 import { makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
@@ -179,3 +180,10 @@ export async function expectFileOutcome<S extends Scenario>(
   const outcome = await orRefusal(() => ask({ ...usual, ...scenario, typed: { ...usual.typed, ...scenario.typed } }));
   expect({ outcome }).toMatchObject({ outcome: expected });
 }
+
+export const saved = (name: string, more: Partial<SourcedVersion> = {}): SourcedVersion => ({
+  ...toSourcedVersion(old({ from: name }), 'ovh1', false),
+  ...more,
+});
+export const inBackup = (more: Partial<SourcedVersion> = {}) =>
+  saved('backup', { source: 'backup', sha256: undefined, identity: undefined, ...more });

@@ -3,6 +3,15 @@ import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { commandNamed, planOf } from '../../support/commands/call-command.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { dangerCodes } from '../../support/commands/outcomes.ts';
+import {
+  asIs,
+  expectRefusedWithAdvice,
+  isOff,
+  ofGuest,
+  type RefusalRow,
+  twoOff,
+} from '../../support/commands/refusal-cases.ts';
 
 /** What the plan says that happens to a guest which does not shut down in time. */
 async function atTheEnd(command: string, ha: 'started' | 'ignored' | undefined): Promise<string> {
@@ -39,4 +48,46 @@ test.each([
     'robotoff will be offline while it reboots.',
     `If it has not shut down after ${words}, ${FORCED}`,
   ]);
+});
+
+// biome-ignore format: this is a table
+test.each<RefusalRow>([
+  ['ct start', 'starting what runs', { vmid: '103' }, asIs, 'conflict', /The guest is already running/],
+  ['ct stop', 'stopping what is stopped', { vmid: '110' }, asIs, 'conflict', /The guest is already stopped/],
+  ['ct shutdown', 'shutting down what is stopped', { vmid: '110' }, asIs, 'conflict', /The guest is already stopped/],
+  ['ct reboot', 'rebooting what is stopped', { vmid: '110' }, asIs, 'conflict', /The guest is already stopped/],
+  ['ct start', 'starting under a lock', { vmid: '110' }, ofGuest(1, { lock: 'backup' }), 'conflict', /locked \(backup\)/],
+  ['ct stop', 'stopping on a dead node', { vmid: '117' }, isOff('ovh2'), 'unavailable', /ovh2 is offline/],
+  ['ct stop', 'stopping what is unknown', { vmid: '103' }, ofGuest(0, { status: 'unknown' }), 'unavailable', /does not report whether it runs/],
+  ['vm shutdown', 'shutting down a paused VM', { vmid: '200' }, ofGuest(3, { status: 'paused' }), 'conflict', /The guest is paused, and cannot shut down by itself/],
+  ['vm reboot', 'rebooting a paused VM', { vmid: '200' }, ofGuest(3, { status: 'paused' }), 'conflict', /The guest is paused/],
+  ['ct start', 'starting without quorum', { vmid: '110' }, twoOff, 'no-quorum', /The cluster has no quorum/],
+  ['ct start', 'starting what HA gave up on', { vmid: '110' }, (world) => (world.services = [{ sid: 'ct:110', node: 'ovh1', crmState: 'error', state: 'error' }]), 'conflict', /HA gave up on it/],
+  ['ct start', 'a VM as a container', { vmid: '200' }, asIs, 'not-found', /no such guest/],
+  ['vm stop', 'a container as a VM', { vmid: '103' }, asIs, 'not-found', /no such guest/],
+  ['ct stop', 'a guest that the asker may not see', { vmid: '103' }, asIs, 'not-found', /no such guest/, { sees: (vmid) => vmid !== 103 }],
+])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
+
+test('stopping an HA-managed guest says that HA will keep it down', async () => {
+  const world = fourNodes();
+  world.services = [{ sid: 'ct:103', node: 'ovh1', crmState: 'started', state: 'started', requested: 'started' }];
+  const plan = await planOf('ct stop', { vmid: '103' }, world);
+  expect(plan.risks).toEqual([
+    {
+      code: 'ha-managed',
+      vmid: 103,
+      says: 'HA keeps the guest off until somebody starts it: its wanted state becomes "stopped".',
+    },
+  ]);
+  const reboot = await planOf('ct reboot', { vmid: '103' }, world);
+  expect(reboot.risks[0]?.says).toContain('HA manages this guest, and may start it again by itself.');
+  world.guests[0] = { ...world.guests[0]!, status: 'stopped' };
+  const start = await planOf('ct start', { vmid: '103' }, world);
+  expect((commandNamed('ct start') as ChangeCommand).preview(start).lines?.join()).toContain('HA starts the guest');
+});
+
+test('a production tag and a cluster without a spare node are dangers of a stop', async () => {
+  const world = fourNodes();
+  world.nodes[3] = { ...world.nodes[3]!, online: false };
+  expect(dangerCodes(await planOf('ct stop', { vmid: '117' }, world))).toEqual(['prod-tag', 'quorum-margin-0']);
 });

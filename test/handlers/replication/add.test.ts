@@ -1,4 +1,16 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { planOf } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
+import {
+  asIs,
+  disabledJob,
+  expectRefusedWithAdvice,
+  isOff,
+  jobInRemoval,
+  ofGuest,
+  ofStorage,
+  type RefusalRow,
+} from '../../support/commands/refusal-cases.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** The first run of a new job writes over whatever the target has of the guest. */
@@ -67,4 +79,68 @@ test('a target that is off gets the other nodes offered, but not that of the gue
   await world.simulator.unplug('ovh4');
   await world.oscar.says('replication add 104 ovh4');
   expect(await world.oscar.reads('ovh4 is offline')).toContain('choose another node: target:ovh1, target:ovh3');
+});
+
+const bindMount = ofGuest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: true }] });
+const skippedBindMount = ofGuest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: false }] });
+const mayOnlyAudit110 = (world: FakeWorld) => (world.permissions = { '/': ['VM.Replicate'], '/vms/110': ['VM.Audit'] });
+const mayAllocateOneStorageOn8 = (world: FakeWorld) => {
+  world.version = { major: 8, minor: 4, text: '8.4.21' };
+  world.permissions = { '/': ['VM.Replicate'], '/storage/local-zfs': ['Datastore.Allocate'] };
+};
+
+// biome-ignore format: this is a table
+test.each<RefusalRow>([
+  ['replication add', 'replicating to its own node', { vmid: '110', target: 'ovh1' }, asIs, 'bad-input', /on ovh1 itself/],
+  ['replication add', 'replicating to an unknown node', { vmid: '110', target: 'ovh9' }, asIs, 'not-found', /There is no node ovh9/],
+  ['replication add', 'replicating to a dead node', { vmid: '110', target: 'ovh3' }, isOff('ovh3'), 'unavailable', /ovh3 is offline/],
+  ['replication add', 'a second job to one target', { vmid: '103', target: 'ovh3' }, asIs, 'conflict', /Job 103-0 already copies the guest there/],
+  ['replication add', 'a second job where the first is disabled', { vmid: '103', target: 'ovh3' }, disabledJob, 'conflict', /Job 103-0 to that node is disabled/],
+  ['replication add', 'a job to a target that is just being removed', { vmid: '103', target: 'ovh3' }, jobInRemoval, 'conflict', /being removed/],
+  ['replication add', 'replicating without the storage', { vmid: '110', target: 'ovh3' }, ofStorage('ovh3', { id: 'tank' }), 'conflict', /no storage local-zfs; both sides/],
+  ['replication add', 'replicating a bind mount', { vmid: '110', target: 'ovh3' }, bindMount, 'conflict', /mp0 is a bind or device mount/],
+  ['replication add', 'replicating nothing', { vmid: '110', target: 'ovh3' }, skippedBindMount, 'conflict', /None of its disks needs a copy/],
+  ['replication add', 'replicating without the right on 9', { vmid: '110', target: 'ovh3' }, mayOnlyAudit110, 'no-privilege', /VM\.Replicate on \/vms\/110/],
+  ['replication add', 'replicating without the right on 8', { vmid: '110', target: 'ovh3' }, mayAllocateOneStorageOn8, 'no-privilege', /Datastore\.Allocate on \/storage \(PVE 8\)/],
+])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
+
+test('the number of a removed job is taken until it is gone', async () => {
+  const world = fourNodes();
+  world.jobs = [job('110-0', 'ovh1', 'ovh2', { removing: true })];
+  const around = { reserved: ['replication/off/110-1'] };
+  const plan = await planOf('replication add', { vmid: '110', target: 'ovh3' }, world, around);
+  expect(plan.intent['job']).toBe('110-2');
+});
+
+test('a VM is replicated without its CD, its cloud-init disk and excluded devices of the host', async () => {
+  const world = fourNodes();
+  const volume = (key: string, volid: string, storage?: string) => ({ key, volid, storage, replicate: true });
+  const device = volume('scsi1', '/dev/disk/by-id/x');
+  const vm = world.guests[3]!;
+  world.guests[3] = { ...vm, volumes: [device] };
+  await expect(planOf('replication add', { vmid: '200', target: 'ovh4' }, world)).rejects.toThrow(
+    'scsi1 is a bind or device mount (/dev/disk/by-id/x), which cannot be replicated',
+  );
+  world.guests[3] = {
+    ...vm,
+    volumes: [
+      volume('ide2', 'local:iso/debian-13.iso', 'local'),
+      volume('ide0', 'local-zfs:vm-200-cloudinit', 'local-zfs'),
+      volume('sata0', 'none'),
+      { ...device, replicate: false },
+      volume('scsi0', 'local-zfs:vm-200-disk-0', 'local-zfs'),
+    ],
+  };
+  const plan = await planOf('replication add', { vmid: '200', target: 'ovh4' }, world);
+  expect(plan.intent['storages']).toEqual(['local-zfs']);
+});
+
+test('rights that cannot be read are shown, not assumed', async () => {
+  const world = fourNodes();
+  world.permissions = {};
+  const plan = await planOf('replication add', { vmid: '110', target: 'ovh3' }, world);
+  expect(plan.observations.at(-1)).toEqual({
+    label: 'Token rights',
+    value: 'not checked: the token cannot read its own rights',
+  });
 });

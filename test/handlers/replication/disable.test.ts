@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
+import { planOf } from '../../support/commands/call-command.ts';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
+import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
+import { disabledJob, expectRefusedWithAdvice, type RefusalRow, twoOff } from '../../support/commands/refusal-cases.ts';
 import { off, underHa } from '../../support/commands/scenario.ts';
 import { conflict, disabled, theJob } from './given.ts';
 
@@ -35,3 +38,18 @@ test.each<Row>([
 ])('replication disable %s', (_name, expected, ...given) =>
   expectPlan('replication disable', expected, typed({ job: '103-0' }), ...given),
 );
+
+// biome-ignore format: this is a table
+test.each<RefusalRow>([
+  ['replication disable', 'a guest with two jobs', { job: '103' }, (world) => world.jobs.push(job('103-1', 'ovh1', 'ovh4')), 'bad-input', /103 has 2 jobs/],
+  ['replication disable', 'disabling twice', { job: '103-0' }, disabledJob, 'conflict', /already disabled/],
+  ['replication disable', 'disabling without quorum', { job: '103-0' }, twoOff, 'no-quorum', /The cluster has no quorum/],
+])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
+
+test('disabling a job asks no node that is down, so that a rescue is fast', async () => {
+  const world = fourNodes();
+  world.nodes[0] = { ...world.nodes[0]!, online: false };
+  const plan = await planOf('replication disable', { job: '103-0' }, world);
+  expect(world.asked.filter((name) => /Detail|Configured|State|storages|disksOf/.test(name))).toEqual([]);
+  expect(plan.guests).toMatchObject([{ vmid: 103, protected: 'unknown' }]);
+});

@@ -1,5 +1,9 @@
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
+import { planOf } from '../../support/commands/call-command.ts';
 import { expectPlan } from '../../support/commands/command-cases.ts';
+import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
+import { dangerCodes } from '../../support/commands/outcomes.ts';
+import { asIs, expectRefusedWithAdvice, type RefusalRow } from '../../support/commands/refusal-cases.ts';
 import { conflict, disabled, LAST_COPY, theJob } from './given.ts';
 
 test('replication enable refuses an enabled job', () => expectPlan('replication enable', conflict(/already/), theJob));
@@ -19,3 +23,15 @@ test('replication enable warns that the copy is overwritten', () =>
     theJob,
     disabled,
   ));
+
+test.each<RefusalRow>([
+  ['replication enable', 'enabling twice', { job: '103-0' }, asIs, 'conflict', /already enabled/],
+])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
+
+test('enabling a job that has not run from this side warns that it overwrites the target', async () => {
+  const world = fourNodes();
+  world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })];
+  expect(dangerCodes(await planOf('replication enable', { job: '103-0' }, world))).toEqual([]);
+  world.states = [{ ...world.states[0]!, lastSync: 0 }];
+  expect(dangerCodes(await planOf('replication enable', { job: '103-0' }, world))).toEqual(['overwrites-target']);
+});

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
+import { disabledJob, expectRefusedWithAdvice, isOff, type RefusalRow } from '../../support/commands/refusal-cases.ts';
 import { guest, hidden, itsJob, off, world } from '../../support/commands/scenario.ts';
 import { ago, conflict, disabled, gone, LAST_COPY, needs, otherJob, state, theJob } from './given.ts';
 
@@ -49,3 +50,11 @@ test('replication run copies from the node of the guest', () =>
     },
     theJob,
   ));
+
+// biome-ignore format: this is a table
+test.each<RefusalRow>([
+  ['replication run', 'running a disabled job', { job: '103-0' }, disabledJob, 'conflict', /The job is disabled/],
+  ['replication run', 'running a job that runs', { job: '103-0' }, (world) => (world.states = world.states.map((state) => ({ ...state, running: true }))), 'conflict', /The job is copying right now/],
+  ['replication run', 'running a job to a dead node', { job: '103-0' }, isOff('ovh3'), 'unavailable', /target ovh3 is offline/],
+  ['replication run', 'running a job from a dead node', { job: '103-0' }, isOff('ovh1'), 'unavailable', /ovh1 is offline/],
+])('%s refuses %s, says why and what next', expectRefusedWithAdvice);

@@ -3,9 +3,17 @@ import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { NodeReader, ZfsSnapshot } from '../../../src/core/node-program/nodes.ts';
 import { planFingerprint } from '../../../src/core/plans/plan.ts';
-import { commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { fourNodes, snapshot } from '../../support/commands/fake-cluster-reader.ts';
+import { commandNamed, defaults, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fourNodes, NOW, snapshot } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
+import { dangerCodes } from '../../support/commands/outcomes.ts';
+import {
+  asIs,
+  expectRefusedWithAdvice,
+  halfSnapshot,
+  ofGuest,
+  type RefusalRow,
+} from '../../support/commands/refusal-cases.ts';
 
 describe('snapshot rollback with access to the node', () => {
   const seen = (...newer: readonly ZfsSnapshot[]) =>
@@ -96,4 +104,96 @@ test('after a rollback the snapshot that replication goes on from is not deleted
   const base = zfsSnapshot('__replicate_103-0_1794747600__', 0.05, { hidden: true });
   const synced = fakeNodes(['ovh1'], { zfsSnapshots: async () => zfsOf([zfsSnapshot('before-upgrade', 5), base]) });
   expect((await planOf('snapshot delete', wanted, fourNodes(), { nodes: synced })).steps).toHaveLength(1);
+});
+
+const HAS_NEWER = /only to the newest snapshot, and autodaily261114020001 has newer ones: before-upgrade/;
+const mayOnlyRollBack = (world: FakeWorld) => (world.permissions = { '/': ['VM.Snapshot.Rollback'] });
+const mayOnlySnapshot = (world: FakeWorld) =>
+  (world.permissions = { '/': ['VM.Snapshot.Rollback'], '/vms': ['VM.Snapshot'] });
+const snapshotWithMemory = (world: FakeWorld) => (world.snapshots[200] = [snapshot('golden', 3, { memory: true })]);
+
+// biome-ignore format: this is a table
+test.each<RefusalRow>([
+  ['snapshot rollback', 'a name in another case', { vmid: '103', snapshot: 'Before-Upgrade' }, asIs, 'not-found', /no snapshot Before-Upgrade/],
+  ['snapshot rollback', 'half a snapshot', { vmid: '103', snapshot: 'v3' }, halfSnapshot, 'conflict', /v3 is incomplete: creating or deleting it was interrupted/],
+  ['snapshot rollback', 'an older snapshot on ZFS', { vmid: '103', snapshot: 'autodaily261114020001' }, asIs, 'conflict', HAS_NEWER],
+  ['snapshot rollback', 'a token that may not start it after a rollback', { vmid: '103', snapshot: 'before-upgrade' }, mayOnlyRollBack, 'no-privilege', /lacks VM\.PowerMgmt on \/vms\/103/],
+  ['snapshot rollback', 'a token that may not roll back', { vmid: '103', snapshot: 'before-upgrade' }, mayOnlySnapshot, 'no-privilege', /lacks VM\.Snapshot\.Rollback on \/vms\/103/],
+  ['snapshot rollback', 'a guest of unknown state', { vmid: '103', snapshot: 'before-upgrade' }, ofGuest(0, { status: 'unknown' }), 'unavailable', /does not report whether it runs/],
+  ['snapshot rollback', 'to keep a VM down whose memory comes back', { vmid: '200', snapshot: 'golden', start: 'no' }, snapshotWithMemory, 'bad-input', /golden includes its memory/],
+])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
+
+test('a rollback says what is lost, what stops, and that protection does not help', async () => {
+  const world = fourNodes();
+  const roll = (options = {}) =>
+    planOf('snapshot rollback', { vmid: '103', snapshot: 'before-upgrade', ...options }, world);
+  world.guests[0] = { ...world.guests[0]!, protection: true };
+  world.services = [{ sid: 'ct:103', node: 'ovh1', state: 'started' }];
+  const plan = await roll();
+  expect(dangerCodes(plan)).toEqual([
+    'loses-changes',
+    'configuration-back',
+    'protection-no-help',
+    'running',
+    'ha-managed',
+    'replication-restarts',
+  ]);
+  expect(plan.target.protected).toBe(true);
+  expect(plan.risks[0]?.says).toContain('since Sun 15 Nov 09:02');
+  expect((await roll({ start: 'no' })).steps.map((step) => step.name)).toEqual(['rollback']);
+  world.guests[0] = { ...world.guests[0]!, status: 'stopped' };
+  expect(dangerCodes(await roll())).not.toContain('running');
+  expect((await roll()).steps.map((step) => step.name)).toEqual(['rollback']);
+  expect((await roll({ start: 'yes' })).steps.map((step) => step.name)).toEqual(['rollback', 'start']);
+});
+
+test('a copy that is older than the snapshot loses nothing; one whose age is unknown may', async () => {
+  const world = fourNodes();
+  const roll = () => planOf('snapshot rollback', { vmid: '103', snapshot: 'before-upgrade' }, world);
+  world.states = [{ ...world.states[0]!, lastSync: NOW / 1000 - 6 * 3600 }];
+  expect(dangerCodes(await roll())).not.toContain('replication-restarts');
+  world.broken.replicationState = 'the node is silent';
+  expect(dangerCodes(await roll())).toContain('replication-restarts');
+});
+
+test('off ZFS an older snapshot can be gone back to; where the storages are hidden Proxmox decides', async () => {
+  const world = fourNodes();
+  const roll = () => planOf('snapshot rollback', { vmid: '103', snapshot: 'autodaily261114020001' }, world);
+  await expect(roll()).rejects.toThrow(/only to the newest/);
+  world.broken.storages = 'no right to see them';
+  expect((await roll()).guards).not.toContain('newest-snapshot:autodaily261114020001');
+  world.broken = {};
+  world.storages['ovh1']![0] = { ...world.storages['ovh1']![0]!, type: 'lvmthin' };
+  expect(dangerCodes(await roll())).toEqual(['loses-changes', 'configuration-back', 'running']);
+});
+
+test('scheduled snapshots do not stand in the way of a rollback: they go first, and that is said', async () => {
+  const world = fourNodes();
+  const rules = { ...defaults, snapshots: [{ vmids: [103], tags: [], keep: { hourly: 86_400 } }] };
+  const scheduled = (name: string, hours: number) =>
+    snapshot(name, hours, { description: 'scheduled hourly\nbascule:abcdefgh' });
+  const names = ['bascule-hourly-20261115T0807', 'bascule-hourly-20261115T0907'];
+  world.snapshots[103]!.push(...names.map((name, at) => scheduled(name, 3 - at)));
+  const roll = () => planOf('snapshot rollback', { vmid: '103', snapshot: 'before-upgrade' }, world);
+  const plan = await roll();
+  expect(plan.steps.map(({ name }) => name)).toEqual([...names.map((name) => `delete-${name}`), 'rollback', 'start']);
+  expect(plan.risks.find(({ code }) => code === 'scheduled-snapshots-lost')?.says).toContain(names.join(', '));
+  const card = await planOf('snapshot create', { vmid: '103', snapshot: 'v2' }, world, { defaults: rules });
+  expect(card.observations).toContainEqual({
+    label: 'Schedule',
+    value: 'newer snapshots will follow, and a rollback to this one deletes them',
+    stands: 'in-summary',
+  });
+  world.snapshots[103]!.push(snapshot('by-hand', 1));
+  await expect(roll()).rejects.toThrow(/has newer ones: by-hand/);
+});
+
+test('a VM whose memory was kept runs on from it, without a start of ours', async () => {
+  const world = fourNodes();
+  world.snapshots[200] = [snapshot('golden', 3, { memory: true })];
+  const plan = await planOf('snapshot rollback', { vmid: '200', snapshot: 'golden' }, world);
+  expect(plan.steps.map((step) => step.name)).toEqual(['rollback']);
+  expect((commandNamed('snapshot rollback') as ChangeCommand).preview(plan).summary).toContain(
+    'memory are rolled back',
+  );
 });

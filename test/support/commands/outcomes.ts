@@ -48,3 +48,5 @@ export async function orRefusal(work: () => unknown, describeRefusal = failureWi
     return describeRefusal(error);
   }
 }
+
+export const dangerCodes = (plan: Plan) => plan.risks.map((risk) => risk.code);

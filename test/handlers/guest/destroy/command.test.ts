@@ -1,7 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { isApiCall, type Plan } from '../../../../src/core/plans/plan.ts';
 import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
-import { fourNodes, job } from '../../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, job, NOW } from '../../../support/commands/fake-cluster-reader.ts';
+import { dangerCodes } from '../../../support/commands/outcomes.ts';
+import { asIs, expectRefusedWithAdvice, ofGuest, type RefusalRow } from '../../../support/commands/refusal-cases.ts';
 import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 import { withRounds } from '../../../support/fakes/replication-rounds.ts';
 
@@ -133,4 +135,42 @@ describe('destroying a replicated container', () => {
     expect(world.guest(115)).toMatchObject({ config: { hostname: 'payroll' } });
     expect(world.writes().filter((call) => /DELETE .*lxc|POST .*replication/.test(call))).toEqual([]);
   });
+});
+
+// biome-ignore format: this is a table
+test.each<RefusalRow>([
+  ['ct destroy', 'destroying with a wrong number', { vmid: '110', confirm: '103' }, asIs, 'bad-input', /confirm:103 is not its number/],
+  ['ct destroy', 'destroying what runs', { vmid: '103', confirm: '103' }, asIs, 'conflict', /The guest is running/],
+  ['ct destroy', 'destroying what is protected', { vmid: '110', confirm: '110' }, ofGuest(1, { protection: true }), 'conflict', /The guest is protected/],
+  ['ct destroy', 'destroying what a cut-off create left', { vmid: '110', confirm: '110' }, ofGuest(1, { lock: 'create' }), 'conflict', /locked \(create\)/],
+])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
+
+test('destroying names HA, copies and the missing backup', async () => {
+  const world = fourNodes();
+  world.services = [{ sid: 'ct:110', node: 'ovh1' }];
+  world.jobs = [job('110-0', 'ovh1', 'ovh3'), job('110-1', 'ovh1', 'ovh4')];
+  world.states = world.jobs.map(({ id, target }) => ({ ...world.states[0]!, id, target, guest: 110 }));
+  world.backups = [];
+  const plan = await planOf('ct destroy', { vmid: '110', confirm: '110' }, world);
+  expect(dangerCodes(plan)).toEqual(['ha-managed', 'replicated', 'no-recent-backup']);
+  expect(plan.risks[1]?.says).toBe('The replica on ovh3 and ovh4 is deleted first, which takes a few minutes.');
+  expect(plan.risks[2]?.says).toBe('No backup was found.');
+  expect(plan.observations.map(({ label }) => label)).not.toContain('Last successful backup');
+  expect(plan.target.identity).toBe('BC:24:11:00:01:10');
+});
+
+test('a backup of yesterday is recent, one of the day before or a broken one is not', async () => {
+  const world = fourNodes();
+  const destroy = () => planOf('ct destroy', { vmid: '110', confirm: '110' }, world);
+  const aged = (hours: number) => (world.backups = [{ ...world.backups[0]!, at: NOW / 1000 - hours * 3600 }]);
+  aged(25);
+  expect(dangerCodes(await destroy())).toEqual([]);
+  aged(27);
+  expect((await destroy()).risks).toEqual([
+    { code: 'no-recent-backup', says: 'The last successful backup is 1 d 3 h old.' },
+  ]);
+  world.backups = [{ ...world.backups[0]!, at: NOW / 1000, verified: 'failed' }];
+  expect((await destroy()).risks[0]?.says).toBe('No usable backup was found.');
+  world.broken.backups = 'no right to see them';
+  expect((await destroy()).risks[0]?.says).toBe('Whether there is a backup is unknown.');
 });

@@ -69,3 +69,19 @@ describe('durations are read as people write them', () => {
     },
   );
 });
+
+test.each([
+  ['90s', 90],
+  ['2h30', 9000],
+  ['2 h 30 min', 9000],
+  ['2 hours and 30 minutes', 9000],
+  ['1,5h', 5400],
+  ['an hour', 3600],
+  ['1w', 604_800],
+  ['2h 103', undefined],
+  ['2h 2h', undefined],
+  ['30m 2h', undefined],
+  ['90', undefined],
+  ['h', undefined],
+  ['', undefined],
+])('"%s" lasts %s seconds', (text, seconds) => expect(readDuration(text)).toBe(seconds));

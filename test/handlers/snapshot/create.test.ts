@@ -1,0 +1,50 @@
+import { expect, test } from 'vitest';
+import { isApiCall, type Plan } from '../../../src/core/plans/plan.ts';
+import { planOf } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fourNodes, GIB, job } from '../../support/commands/fake-cluster-reader.ts';
+import { dangerCodes } from '../../support/commands/outcomes.ts';
+import {
+  asIs,
+  expectRefusedWithAdvice,
+  isOff,
+  ofGuest,
+  type RefusalRow,
+  twoOff,
+} from '../../support/commands/refusal-cases.ts';
+
+const cannotSnapshotMount = (world: FakeWorld) => {
+  world.unable = [110];
+  ofGuest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: true }] })(world);
+};
+const MOUNT_IS_LEFT_OUT = /mp0 \(\/mnt\/data\) is a bind or device mount.*A backup leaves such mounts out too/;
+
+// biome-ignore format: this is a table
+test.each<RefusalRow>([
+  ['snapshot create', 'a snapshot name that is taken', { vmid: '103', snapshot: 'before-upgrade' }, asIs, 'conflict', /taken by a snapshot that is 5 h old/],
+  ['snapshot create', 'a snapshot name that is reserved', { vmid: '103', snapshot: 'v3' }, asIs, 'conflict', /snapshot name v3 is reserved/, { reserved: ['snapshot/off/103/v3'] }],
+  ['snapshot create', 'a guest with a bind mount', { vmid: '110', snapshot: 'v3' }, cannotSnapshotMount, 'conflict', MOUNT_IS_LEFT_OUT],
+  ['snapshot create', 'a guest on a directory', { vmid: '110', snapshot: 'v3' }, (world) => (world.unable = [110]), 'conflict', /storage without snapshots \(rootfs local-zfs:subvol-110-disk-0\)/],
+  ['snapshot create', 'a snapshot under a lock', { vmid: '103', snapshot: 'v3' }, ofGuest(0, { lock: 'backup' }), 'conflict', /locked \(backup\)/],
+  ['snapshot create', 'a snapshot on a dead node', { vmid: '117', snapshot: 'v3' }, isOff('ovh2'), 'unavailable', /ovh2 is offline/],
+  ['snapshot create', 'a snapshot without quorum', { vmid: '103', snapshot: 'v3' }, twoOff, 'no-quorum', /The cluster has no quorum/],
+  ['snapshot create', 'a snapshot of a hidden guest', { vmid: '103', snapshot: 'v3' }, asIs, 'not-found', /no such guest/, { sees: (vmid) => vmid !== 103 }],
+])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
+
+/** What Proxmox is told by the first step. */
+const paramsOf = ({ steps: [first] }: Plan) => (first && isApiCall(first.call) ? first.call.params : {});
+
+test('a snapshot on a storage that is nearly full says what it will hold on to', async () => {
+  const world = fourNodes();
+  world.storages['ovh1']![0] = { ...world.storages['ovh1']![0]!, free: 20 * GIB };
+  const plan = await planOf('snapshot create', { vmid: '103', snapshot: 'v3' }, world);
+  expect(dangerCodes(plan)).toEqual(['little-room']);
+  expect(plan.observations).toContainEqual({ label: 'Free', value: 'local-zfs 20 GiB' });
+  expect(paramsOf(plan)['description']).toBe('bascule:{run}');
+});
+
+test('a snapshot is said to be replicated only by a job that is not disabled', async () => {
+  const world = fourNodes();
+  world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true }), job('103-1', 'ovh1', 'ovh4')];
+  const plan = await planOf('snapshot create', { vmid: '103', snapshot: 'v3' }, world);
+  expect(plan.intent['copies']).toBe('103-1 to ovh4');
+});
