@@ -34,7 +34,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'If a policy requires a second factor, the account alone can neither approve nor enrol a factor',
-    file: 'test/src/access/second-factor-stolen-account.slow.test.ts',
+    file: 'test/integration/requests/stolen-account.slow.test.ts',
     test: 'cannot enrol itself',
   },
   {

@@ -1,9 +1,9 @@
 import { afterEach, describe, expect, test } from 'vitest';
-import type { RequestState } from '../../../src/core/plans/request.ts';
-import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
-import { withHeldLocksOnly } from '../../../src/requests/under-way.ts';
-import { accessIn, openSshAccessWorld, REFUSED } from '../../integration/ssh-access/ssh-access.ts';
-import type { World } from '../../support/fakes/bot-world.ts';
+import type { RequestState } from '../../../../src/core/plans/request.ts';
+import { APPROVAL_NEEDED } from '../../../../src/core/text/common-words.ts';
+import { withHeldLocksOnly } from '../../../../src/requests/under-way.ts';
+import { accessIn, openSshAccessWorld, REFUSED } from '../../../integration/ssh-access/ssh-access.ts';
+import type { World } from '../../../support/fakes/bot-world.ts';
 
 let world: World;
 afterEach(() => world.close());
