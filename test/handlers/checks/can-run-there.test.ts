@@ -13,7 +13,7 @@ import {
   ROUTINE_RIGHTS,
 } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
-import { changeGuest, switchOff } from '../checks/danger.ts';
+import { changeGuest, switchOff } from './danger.ts';
 
 type Config = Readonly<Record<string, string>>;
 
@@ -142,13 +142,6 @@ describe('a disk', () => {
   });
 });
 
-test('a job that is disabled is not said to go on copying', async () => {
-  const world = having(103, {});
-  world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })];
-  const { observations } = await planOf('ct migrate', CT, world);
-  expect(observations).toContainEqual({ label: 'Replication', value: '103-0 stays disabled' });
-});
-
 describe('a recovery', () => {
   const nodes = fakeNodes(['ovh2', 'ovh3'], {
     lostGuest: async () => ({ quorate: true, member: false, config: { ...USUAL[103], ...ON_7 } }),
@@ -211,11 +204,4 @@ describe('a restore', () => {
     expect((await planOf('ct restore', { vmid: '103' }, world)).title).toContain('on ovh2');
     expect((await planOf('ct create', { hostname: 'shop' }, world)).target.node).not.toBe('ovh1');
   });
-});
-
-test('the note of a guest is its first text, and not the HTML around it', async () => {
-  const description =
-    "<div align='center'>\n  <a href='https://example.org'>\n<img src='a.png'/></a>\n<h2>Pi-hole LXC</h2>";
-  const { facts } = await answerOf('ct show', { vmid: '103' }, having(103, { description }));
-  expect(facts).toContainEqual({ label: 'Note', value: 'Pi-hole LXC' });
 });

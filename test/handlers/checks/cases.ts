@@ -183,3 +183,5 @@ export const cases: readonly Case[] = commands
       return { title, command, options, around, world };
     });
   });
+
+export const caseOf = (title: string): Case => cases.find((one) => one.title === title)!;

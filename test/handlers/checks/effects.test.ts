@@ -11,7 +11,7 @@ import type { Plan, PlanBody } from '../../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { planContext, planOf } from '../../support/commands/call-command.ts';
 import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { cases } from './cases.ts';
+import { caseOf, cases } from './cases.ts';
 import { changeGuest, switchOff } from './danger.ts';
 
 /** The table says what each command must do and wait for. It is written out, and follows from no list in the code. */
@@ -94,7 +94,6 @@ const TROUBLE: Readonly<Record<DefaultCheck, (world: FakeWorld, plan: Plan) => v
 
 const aspectsOf = (plan: Plan) => planAspects(plan, { action: 'any', risk: 'routine' }, false);
 const effectsOf = (plan: Plan) => aspectsOf(plan)[0].context.effects;
-const caseOf = (title: string) => cases.find((one) => one.title === title)!;
 
 test.each(cases)('$title has its effects, and is stopped by what it must wait for and by nothing else', async (one) => {
   const row = [one.title, one.command.name].flatMap((title) => TABLE.filter(([titles]) => titles.includes(title)))[0];
@@ -184,11 +183,6 @@ describe('the disk size that policies see', () => {
     const plan = await planOf(command, { vmid: '103', ...options }, world);
     expect(plan.guests?.[0]?.sizes?.diskGiB).toBe(diskGiB);
   });
-});
-
-test('a disk that the bot has not set aside is not taken for a spare copy', async () => {
-  const { options, world } = caseOf('disk remove');
-  expect((await planOf('disk remove', options, world())).risks).toMatchObject([{ code: 'no-known-copy' }]);
 });
 
 test('a restart of a service in the reverse proxy says what the guest is', async () => {

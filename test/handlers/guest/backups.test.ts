@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
-import { volumesNotBackedUp } from '../../../handlers/guest/backups.ts';
+import { backupJobsIfPermitted, disksNotBackedUp, volumesNotBackedUp } from '../../../handlers/guest/backups.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
+import { backupJob, fakeView, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { failing, silent } from '../../support/commands/outcomes.ts';
 
 test.each([
   [
@@ -18,4 +20,24 @@ test.each([
   ['an unused disk', { rootfs: 'z:subvol-1-disk-0', unused0: 'z:subvol-1-disk-3' }, ['unused0 z:subvol-1-disk-3']],
 ])('no backup holds what vzdump leaves out of %s', (_what, config, expected) => {
   expect(volumesNotBackedUp(parseGuestSetup(config).volumes)).toEqual(expected);
+});
+
+test('a backup leaves out excluded disks, devices and bind mounts', async () => {
+  const reader = fakeView(fourNodes());
+  const guest = await reader.guestDetail(await reader.findGuest('103'));
+  const volumes = [
+    ...guest.volumes,
+    { key: 'mp0', storage: 'tank', volid: 'tank:cache', mountpoint: '/cache', notBackedUp: true, replicate: true },
+    { key: 'mp1', volid: '/dev/sdb', replicate: false },
+    { key: 'mp2', volid: '/mnt/photos', mountpoint: '/photos', replicate: false },
+  ] as const;
+  expect(volumesNotBackedUp(volumes)).toEqual(['mp0 /cache', 'mp1 /dev/sdb', 'mp2 /photos']);
+  expect(disksNotBackedUp({ ...guest, volumes })).toEqual(['mp0 /cache', 'mp1 /dev/sdb']);
+});
+
+test('jobs that the token may not see are unknown, and any other failure is passed on', async () => {
+  const jobs = [backupJob('nightly', [])];
+  expect(await backupJobsIfPermitted(async () => jobs)).toEqual(jobs);
+  expect(await backupJobsIfPermitted(failing('no-privilege'))).toBeUndefined();
+  await expect(backupJobsIfPermitted(silent)).rejects.toMatchObject({ failure: { kind: 'unavailable' } });
 });

@@ -3,6 +3,7 @@ import { settingRowsFor } from '../../../handlers/guest/settings/table.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
+import { changeGuest } from '../checks/danger.ts';
 
 test('guests of a dead node are unknown, not running', async () => {
   const card = await answerOf('ct list', {}, withNodesOff(fourNodes(), 'ovh2'));
@@ -122,4 +123,13 @@ test('a failed replication is not shown with the whole command line of its ssh',
     expect(card).toMatch(/command 'ssh …' failed: exit code 255/i);
     expect(card).not.toContain('BatchMode');
   }
+});
+
+test('the note of a guest is its first text, and not the HTML around it', async () => {
+  const description =
+    "<div align='center'>\n  <a href='https://example.org'>\n<img src='a.png'/></a>\n<h2>Pi-hole LXC</h2>";
+  const world = fourNodes();
+  changeGuest(world, 103, { description });
+  const { facts } = await answerOf('ct show', { vmid: '103' }, world);
+  expect(facts).toContainEqual({ label: 'Note', value: 'Pi-hole LXC' });
 });

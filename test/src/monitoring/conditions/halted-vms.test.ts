@@ -71,3 +71,19 @@ test.each([
 ] as const)('status %s with %s of QEMU is %s', (status, qmp, meant) =>
   expect(guestStatusFrom(status, qmp)).toBe(meant),
 );
+
+test.each([{ status: 'dozing' }, { status: 'constructor' }, { type: 'microvm' }, { node: null }])(
+  'the alert of a halted VM stays open while its row has %o, and ends when it runs',
+  (odd) => {
+    const watch = new DetectorDriver();
+    const halted = { status: 'io-error' };
+    const news = [halted, halted, odd, odd, odd, {}].map((fields, n) => {
+      const vm = { type: 'qemu', vmid: 200, name: 'win', node: 'ovh1', status: 'running', ...fields };
+      const rows = [{ type: 'node', node: 'ovh1', status: 'online' }, vm];
+      return gistOf(watch.sees('/cluster/resources', rows, 1_795_221_000 + n * 60));
+    });
+    expect(news[1]).toEqual(['guest-down error opens']);
+    expect(news.slice(2, 5).flat().join()).not.toMatch(/ends/);
+    expect(news[5]).toContain('guest-up info ends');
+  },
+);

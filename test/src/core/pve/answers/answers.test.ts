@@ -4,6 +4,7 @@ import { cephFrom } from '../../../../../adapters/proxmox/ceph.ts';
 import { guestsFrom } from '../../../../../adapters/proxmox/guests.ts';
 import { num } from '../../../../../src/core/pve/answers/fields.ts';
 import * as schema from '../../../../../src/core/pve/answers/for-commands.ts';
+import { TaskStatus } from '../../../../../src/core/pve/answers/for-commands.ts';
 import { GuestConfigAnswer, startsAtBoot } from '../../../../../src/core/pve/answers/guest-config.ts';
 import { replicationJobFrom, replicationStateFrom } from '../../../../../src/core/pve/replication-jobs.ts';
 import { readMonitoredBackupJobs } from '../../../../../src/monitoring/detectors/backups/jobs.ts';
@@ -109,4 +110,8 @@ test('“Start at boot” is off unless it is set, and unknown when it cannot be
     startsAtBoot(GuestConfigAnswer.parse({ onboot })),
   );
   expect(settings).toEqual([true, true, false, false, undefined]);
+});
+
+test('a task in an unknown state has not ended well, whatever its exit status says', () => {
+  expect(TaskStatus.safeParse({ status: 'suspended', exitstatus: 'OK' }).success).toBe(false);
 });
