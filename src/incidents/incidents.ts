@@ -34,7 +34,7 @@ import { overdueRebootNews, readPlannedDowntimes } from './muting/planned-downti
 import { deleteSpentSilences, newsOfClosings } from './muting/silences.ts';
 import { findHold } from './muting/stages.ts';
 import { AlertSaver } from './notifying/alert-saver.ts';
-import { CatchUp } from './notifying/catch-up.ts';
+import { CatchUp } from './notifying/catch-up-after-start.ts';
 import { changeOf, judgeNews, withoutPendingMessages } from './notifying/escalation.ts';
 import { IncidentMessages } from './notifying/messages.ts';
 import { QuietSummary } from './notifying/quiet-hours-summary.ts';

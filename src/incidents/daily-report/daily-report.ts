@@ -14,7 +14,7 @@ import type { BackupNightRecorder } from '../backup-nights.ts';
 import { nextTimeOfDay } from '../daylight-saving.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { readExceptions } from '../muting/exception-sources.ts';
-import type { CatchUp } from '../notifying/catch-up.ts';
+import type { CatchUp } from '../notifying/catch-up-after-start.ts';
 import { awaitsOutcomes, currentOutcomes } from '../outcomes/current-outcomes.ts';
 import type { IncidentParts } from '../parts.ts';
 import { clusterAlertRoutes } from '../routes.ts';

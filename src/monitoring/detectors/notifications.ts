@@ -18,7 +18,7 @@ import { cardText } from '../../core/text/card-text.ts';
 import { NODE_UNREACHABLE } from '../../core/text/common-words.ts';
 import { quoted } from '../../core/text/parts.ts';
 import { hasLeftCluster } from '../systems/readings.ts';
-import { multipathNode } from '../systems/san/notified.ts';
+import { multipathNode } from '../systems/san/multipath-notifications.ts';
 import { driveCause, readSmartdMail, type SmartdMail } from '../systems/smartd-mail.ts';
 import { readZedMail } from '../systems/zed-mail.ts';
 import { guestList } from './guest-names.ts';

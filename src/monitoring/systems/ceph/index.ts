@@ -1,8 +1,8 @@
 import type { MonitoredSystem, SystemAssessment, SystemContext } from '../system.ts';
 import { assessCeph, assessUnreadCeph } from './assess.ts';
 import { PROXMOX_CEPH } from './identity.ts';
-import { type CephMemory, diskTreeStamp, queries, readsEndpoint, record } from './memory.ts';
 import { cephTable } from './report.ts';
+import { type CephMemory, diskTreeStamp, queries, readsEndpoint, record } from './status-queries.ts';
 import { cephSilenceTroubles } from './troubles.ts';
 
 /** The Ceph that Proxmox runs itself. */

@@ -3,7 +3,7 @@ import { MAX_NOOUT_SECONDS } from '../../../core/systems/ceph.ts';
 import type { AffectedByKey } from '../affected.ts';
 import { type CephStatusSummary, type CephTreeDisk, countPlacementGroups, findCephCheck } from './answers.ts';
 import { type DownCephDisks, trackDownDisks } from './down-disks.ts';
-import type { WaitsByPart } from './due-parts.ts';
+import type { WaitsByPart } from './when-to-post.ts';
 
 /** Describes what is kept of one Ceph from status to status, whoever runs it. */
 

@@ -8,15 +8,6 @@ import { keepOpenBesideWorse } from '../worsened.ts';
 import { type CephStatusSummary, type CephTreeDisk, findCephCheck } from './answers.ts';
 import { trackDownDisks } from './down-disks.ts';
 import {
-  areAllNodesAway,
-  CEPH_NODE_REBOOT_TIME,
-  partsThatCount,
-  trackAwayNodes,
-  trackPartWaits,
-  type WaitingPart,
-  waitOfPart,
-} from './due-parts.ts';
-import {
   blockedIoFindings,
   CEPH_DISK_RESTART_TIME,
   type CephFinding,
@@ -25,9 +16,18 @@ import {
   lostDataFinding,
 } from './findings.ts';
 import { type CephIdentity, PROXMOX_CEPH } from './identity.ts';
-import type { CephCallFailure } from './memory.ts';
 import { describeCephData } from './report.ts';
 import { CEPH_FLAGS_FORGOTTEN_AFTER, type CephAlertHistory, type LastCephStatus } from './state.ts';
+import type { CephCallFailure } from './status-queries.ts';
+import {
+  areAllNodesAway,
+  CEPH_NODE_REBOOT_TIME,
+  partsThatCount,
+  trackAwayNodes,
+  trackPartWaits,
+  type WaitingPart,
+  waitOfPart,
+} from './when-to-post.ts';
 
 /** Findings become alerts: one for all that only weakens Ceph, and one each for what stops or loses data. */
 

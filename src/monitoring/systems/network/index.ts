@@ -15,12 +15,12 @@ import {
 } from '../readings.ts';
 import type { MonitoredSystem, SystemAssessment, SystemContext, SystemQuery } from '../system.ts';
 import { assessBonds, bondTable, listBonds } from './bonds.ts';
-import { assessCorosyncLatency } from './corosync.ts';
-import { assessLargeFrames, largeFrameTargets } from './frames.ts';
+import { assessCorosyncLatency } from './corosync-latency.ts';
 import { interfaceListQueries, isInterfaceListEndpoint, recordInterfaceNames } from './interface-names.ts';
+import { assessLargeFrames, largeFrameTargets } from './large-frames.ts';
 import { ipAddress, NETWORK_ANSWERS, type NetworkMemory, type NetworkQuestion } from './memory.ts';
 import { assessMustAnswer } from './must-answer.ts';
-import { assessSiteLinks, siteLinkTargets } from './sites.ts';
+import { assessSiteLinks, siteLinkTargets } from './site-links.ts';
 
 const CLUSTER_STATUS = '/cluster/status';
 

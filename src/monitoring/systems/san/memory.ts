@@ -15,7 +15,7 @@ import {
   recordNodeReading,
 } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
-import { multipathNode, type NotifiedVolume, withNotice } from './notified.ts';
+import { multipathNode, type NotifiedVolume, withNotice } from './multipath-notifications.ts';
 
 /** Keeps what the nodes say of their SAN, and what they had before: a path that the kernel removed is in no list. */
 

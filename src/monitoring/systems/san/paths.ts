@@ -5,7 +5,7 @@ import type { TroubleWithAffected } from '../affected.ts';
 import { lastGoodReadings } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
 import type { SanMemory } from './memory.ts';
-import type { NotifiedVolume } from './notified.ts';
+import type { NotifiedVolume } from './multipath-notifications.ts';
 
 /**
  * Checks the ways from each node to its SAN. One cable carries a path of every volume, so a node has one trouble for

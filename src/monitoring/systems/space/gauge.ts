@@ -8,7 +8,7 @@ import {
   forecastFill,
   type TrendName,
   type UsageHistory,
-} from './history.ts';
+} from './forecast.ts';
 
 /** A gauge measures one thing that can fill up: how full it is, and whether that is worth an alert. */
 

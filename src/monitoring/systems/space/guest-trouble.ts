@@ -5,11 +5,11 @@ import { formatBytes } from '../../../core/text/format.ts';
 import { vmidAndName } from '../../../core/text/parts.ts';
 import { bareGuestName } from '../bare-guest-name.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
+import { freeBytesOf } from './forecast.ts';
 import { isCompletelyFull, requireAlarm } from './gauge.ts';
-import { freeBytesOf } from './history.ts';
-import { describeDiskHolders, recentSpaceHolders } from './holders.ts';
 import { type DiskGauge, guestDiskSpaceKey, type SpaceMemory } from './memory.ts';
 import { freeSpaceLeeway, haveSameFreeSpace, isZfsStorage, type SpaceMember } from './shared-spaces.ts';
+import { describeDiskHolders, recentSpaceHolders } from './what-takes-space.ts';
 import { whenToPostFull } from './when-to-post.ts';
 import {
   describeFillState,

@@ -2,7 +2,6 @@ import type { Observation } from '../../../core/alerts/news.ts';
 import { pathWithoutQuery } from '../../detectors/read-answers.ts';
 import { parseNodeQuestion } from '../readings.ts';
 import type { MonitoredSystem, SystemAssessment, SystemContext } from '../system.ts';
-import { readSpaceHolders } from './holders.ts';
 import type { SpaceMemory } from './memory.ts';
 import { queries, ZFS_STORAGES_ENDPOINT } from './queries.ts';
 import { forgetGuestSpaces, recordContainerRootDisks, recordContainerVolumes } from './record-containers.ts';
@@ -18,6 +17,7 @@ import { GUEST_FSINFO_PATH, recordGuestAgentAnswer, recordGuestAgentsOfNode } fr
 import { describeSpaceGaps, spaceTable } from './report.ts';
 import { listSpaceMembers } from './shared-spaces.ts';
 import { spaceTroublesAndEnds } from './troubles.ts';
+import { readSpaceHolders } from './what-takes-space.ts';
 
 /** Monitors everything that can fill up: storages, ZFS pools, the root disks of nodes and the disks of guests. */
 

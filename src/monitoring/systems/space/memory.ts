@@ -1,7 +1,7 @@
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import type { ReadingsByNode } from '../readings.ts';
 import type { SpaceGauge } from './gauge.ts';
-import type { SpaceHolders } from './holders.ts';
+import type { SpaceHolders } from './what-takes-space.ts';
 
 export interface StorageGauge extends SpaceGauge {
   readonly storage: string;

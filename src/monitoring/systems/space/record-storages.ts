@@ -13,8 +13,8 @@ import {
 } from '../../detectors/resources.ts';
 import { isStorageOutOfSight } from '../../detectors/rights/sight.ts';
 import type { SystemContext } from '../system.ts';
+import type { FillLevel } from './forecast.ts';
 import { updateGauge } from './gauge.ts';
-import type { FillLevel } from './history.ts';
 import type { SpaceMemory } from './memory.ts';
 import { diskFillRule, storageFillRule } from './rules.ts';
 

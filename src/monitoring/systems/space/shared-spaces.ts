@@ -1,6 +1,6 @@
 import { severityRank } from '../../../core/alerts/severity.ts';
+import { type FillLevel, fillFraction, freeBytesOf } from './forecast.ts';
 import type { SpaceGauge } from './gauge.ts';
-import { type FillLevel, fillFraction, freeBytesOf } from './history.ts';
 import { poolSpaceKey, rootSpaceKey, type SpaceMemory, type StorageGauge, storageSpaceKey } from './memory.ts';
 
 /** Works out which storages, pools and root disks share their space, and so share one card. */

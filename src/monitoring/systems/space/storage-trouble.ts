@@ -5,11 +5,11 @@ import { mayHoldDisks } from '../../../core/pve/content-types.ts';
 import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { formatBytes } from '../../../core/text/format.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
+import { fillFraction, freeBytesOf } from './forecast.ts';
 import { isCompletelyFull, requireAlarm } from './gauge.ts';
-import { fillFraction, freeBytesOf } from './history.ts';
-import { poolHolderLines, recentSpaceHolders, rootHolderLines } from './holders.ts';
 import type { SpaceMemory } from './memory.ts';
 import { fullestFirst, isZfsStorage, type SharedSpace, type SpaceMember } from './shared-spaces.ts';
+import { poolHolderLines, recentSpaceHolders, rootHolderLines } from './what-takes-space.ts';
 import { whenToPostFull } from './when-to-post.ts';
 import {
   describeFillState,

@@ -1,8 +1,8 @@
 import { DAY, HOUR, WEEK } from '../../../core/basics/time-units.ts';
 import type { Curve, CurvesPicture } from '../../../core/chat/picture.ts';
 import { countOf, formatAge, formatBytes } from '../../../core/text/format.ts';
+import { type FillForecast, type FillLevel, fillFraction, freeBytesOf, samplesUpToNow } from './forecast.ts';
 import { isCompletelyFull, type SpaceAlarm, type SpaceGauge } from './gauge.ts';
-import { type FillForecast, type FillLevel, fillFraction, freeBytesOf, samplesUpToNow } from './history.ts';
 
 /** It is rounded down, so that 100 % means full. */
 export const fillPercentText = (level: FillLevel): string => `${Math.floor(100 * fillFraction(level) + 1e-9)} %`;

@@ -3,7 +3,7 @@ import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { capitalize, countOf, listFirstNames } from '../../../core/text/format.ts';
 import type { TroubleAdvice } from '../system.ts';
 import { hasDiskFailed, haveDiskErrorsGrown, isDiskOffline, isDiskOut, type PoolDisk, poolDiskName } from './disks.ts';
-import { type DiskLabelsByNode, describeDiskLabel } from './labels.ts';
+import { type DiskLabelsByNode, describeDiskLabel } from './serial-and-bay.ts';
 import { isResilvering } from './status.ts';
 
 /** Says what the state of a pool means and asks for, in the same words for its alert and for `system show`. */

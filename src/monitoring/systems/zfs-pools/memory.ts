@@ -4,7 +4,7 @@ import { strictName, strictText } from '../../detectors/read-answers.ts';
 import { nodeQuestionEndpoint, parseNodeQuestion, type ReadingsByNode, recordNodeReading } from '../readings.ts';
 import { type PoolDisk, readPoolDisks, unhealthyDisks } from './disks.ts';
 import { poolRow } from './kernel.ts';
-import { type DiskLabelsByNode, nodeOfDiskList, recordDiskLabels } from './labels.ts';
+import { type DiskLabelsByNode, nodeOfDiskList, recordDiskLabels } from './serial-and-bay.ts';
 import {
   hasNoZfs,
   parseDataErrors,

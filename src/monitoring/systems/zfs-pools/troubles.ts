@@ -8,8 +8,8 @@ import {
   WAIT_FOR_RESILVER,
   type ZfsPoolState,
 } from './findings.ts';
-import type { DiskLabelsByNode } from './labels.ts';
 import type { MonitoredPool } from './memory.ts';
+import type { DiskLabelsByNode } from './serial-and-bay.ts';
 import { describeScanProgress, isResilvering } from './status.ts';
 
 /**

@@ -5,7 +5,7 @@ import { MINUTE, toMs } from '../../../../src/core/basics/time-units.ts';
 import type { RequestRecord } from '../../../../src/core/plans/request.ts';
 import type { Store, StoredStep } from '../../../../src/core/store/store.ts';
 import { readPlannedDowntimes } from '../../../../src/incidents/muting/planned-downtime.ts';
-import { CatchUp } from '../../../../src/incidents/notifying/catch-up.ts';
+import { CatchUp } from '../../../../src/incidents/notifying/catch-up-after-start.ts';
 import { planOf } from '../../../support/commands/call-command.ts';
 import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 import { allowReboots, nodesWithUpdates } from '../../../support/commands/fake-updates.ts';

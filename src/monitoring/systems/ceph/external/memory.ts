@@ -8,8 +8,8 @@ import { isStorageOutOfSight } from '../../../detectors/rights/sight.ts';
 import { NODE_ANSWER_STATUS, nodeQuestionEndpoint, parseNodeQuestion, UNKNOWN_FORM } from '../../readings.ts';
 import type { SystemContext, SystemQuery } from '../../system.ts';
 import { summarizeCephStatus } from '../answers.ts';
-import { isCephStatusEndpoint } from '../memory.ts';
 import { type CephAlertHistory, type LastCephStatus, nextCephStatus } from '../state.ts';
+import { isCephStatusEndpoint } from '../status-queries.ts';
 
 /** Keeps which storages are on a Ceph that Proxmox does not run, which nodes to ask about it, and what they said. */
 

@@ -6,7 +6,7 @@ import { askedNodeOf, hasLeftCluster } from '../../readings.ts';
 import { readZedMail } from '../../zed-mail.ts';
 import { isDiskOut } from '../disks.ts';
 import { isKernelPoolsEndpoint } from '../kernel.ts';
-import { nodeOfDiskList, recordDiskLabels } from '../labels.ts';
+import { nodeOfDiskList, recordDiskLabels } from '../serial-and-bay.ts';
 import { hasNoZfs, ZFS_POOL_LIST_PATH, ZFS_POOL_PATH } from '../status.ts';
 import { recordZedMail } from './mails.ts';
 import { splitPoolKey, type ZfsMemory } from './memory.ts';

@@ -1,5 +1,5 @@
 import type { PoolDisk, PoolDiskRole } from '../disks.ts';
-import type { DiskLabelsByNode } from '../labels.ts';
+import type { DiskLabelsByNode } from '../serial-and-bay.ts';
 
 /** Describes what is kept for the alerts about pools. Keys are `node/pool`, and times are epoch seconds. */
 

@@ -13,7 +13,7 @@ import {
   type PoolFinding,
   poolDiskLines,
 } from '../findings.ts';
-import { describeDiskLabel } from '../labels.ts';
+import { describeDiskLabel } from '../serial-and-bay.ts';
 import { describeScanProgress, isResilvering, scanSecondsLeft } from '../status.ts';
 import { splitPoolKey, type ZfsMemory } from './memory.ts';
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { assessCorosyncLatency } from '../../../../../src/monitoring/systems/network/corosync.ts';
+import { assessCorosyncLatency } from '../../../../../src/monitoring/systems/network/corosync-latency.ts';
 import { contextWith, read } from './three-nodes.ts';
 
 test.each<[string, string[], string | undefined, boolean]>([

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { assessLargeFrames } from '../../../../../src/monitoring/systems/network/frames.ts';
+import { assessLargeFrames } from '../../../../../src/monitoring/systems/network/large-frames.ts';
 import { contextWith, read } from './three-nodes.ts';
 
 test.each<[string, string[], string[], boolean]>([

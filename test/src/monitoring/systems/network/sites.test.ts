@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { assessSiteLinks } from '../../../../../src/monitoring/systems/network/sites.ts';
+import { assessSiteLinks } from '../../../../../src/monitoring/systems/network/site-links.ts';
 import { contextWith, read } from './three-nodes.ts';
 
 test.each<[string, string, string[], boolean]>([
