@@ -212,7 +212,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'the node accepts only an exit code and 16 KiB of text',
-    file: 'test/adapters/ssh/agent/scripts/site-scripts.slow.test.ts',
+    file: 'test/adapters/ssh/agent/scripts/site.slow.test.ts',
     test: 'has made too large',
   },
   {
@@ -280,12 +280,12 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   {
     claim:
       'The container must be unprivileged, and its last task on the node must be its creation by a `bascule@pve` token',
-    file: 'test/adapters/ssh/agent/guards/new-mounts.slow.test.ts',
+    file: 'test/adapters/ssh/agent/guests/mount.slow.test.ts',
     test: 'whatever its description says',
   },
   {
     claim: '`vm.discard` destroys a VM in `vmids` only while it is locked by a dead create or clone task',
-    file: 'test/adapters/ssh/agent/guests/discard-vm.slow.test.ts',
+    file: 'test/adapters/ssh/agent/guests/discard.slow.test.ts',
     test: 'removed outside vmids',
   },
   {
@@ -330,17 +330,17 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'These lists start empty, regardless of `scripts` and `vmids`',
-    file: 'test/adapters/ssh/agent/scripts/site-scripts.slow.test.ts',
+    file: 'test/adapters/ssh/agent/scripts/site.slow.test.ts',
     test: 'their lists are empty',
   },
   {
     claim: 'The node checks the hash, target and time limit',
-    file: 'test/adapters/ssh/agent/scripts/site-scripts.slow.test.ts',
+    file: 'test/adapters/ssh/agent/scripts/site.slow.test.ts',
     test: 'a changed script',
   },
   {
     claim: 'each value must match its pattern completely',
-    file: 'test/adapters/ssh/agent/scripts/site-scripts.slow.test.ts',
+    file: 'test/adapters/ssh/agent/scripts/site.slow.test.ts',
     test: 'only a part fits',
   },
   {

@@ -17,7 +17,7 @@ import {
   type Row,
   resultOf,
   withMode,
-} from './scenario.ts';
+} from '../scenario.ts';
 
 /** Accounts, keys, the jump account and sshd. Root in the container decides what its programs say. */
 

@@ -22,7 +22,7 @@ import {
   type Row,
   resultOf,
   VOLUME,
-} from './scenario.ts';
+} from '../scenario.ts';
 
 /** Files on a container's own ZFS volume, and in its backups. test/system has the real sandbox and real mounts. */
 

@@ -20,7 +20,7 @@ import {
   type Row,
   STOPPED,
   VOLUME,
-} from './scenario.ts';
+} from '../scenario.ts';
 
 /** The settings of guests, their way to another node, HA and backup jobs. */
 

@@ -17,7 +17,7 @@ import {
   resultOf,
   STOPPED,
   withMode,
-} from './scenario.ts';
+} from '../scenario.ts';
 
 /** Bind mounts, which are folders of the node, and volumes that are not on ZFS. */
 

@@ -10,7 +10,7 @@ import {
   link,
   resultOf,
   STOPPED,
-} from './scenario.ts';
+} from '../scenario.ts';
 
 /** A question that cannot be answered says so, and gives no facts that would look like a healthy node. */
 eachTestHasNode({});

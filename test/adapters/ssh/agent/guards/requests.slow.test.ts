@@ -17,7 +17,7 @@ import {
   resultOf,
   STOPPED,
   withMode,
-} from './scenario.ts';
+} from '../scenario.ts';
 
 /** The guards of every verb: the limits of a request, root's files, the locks, and a node that fails. */
 eachTestHasNode({ ...STOPPED });

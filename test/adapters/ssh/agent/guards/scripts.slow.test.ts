@@ -18,7 +18,7 @@ import {
   type Row,
   resultOf,
   withMode,
-} from './scenario.ts';
+} from '../scenario.ts';
 
 /** Scripts and units: root's lists, and the record that lets each run once. No script runs here, a stand-in answers. */
 

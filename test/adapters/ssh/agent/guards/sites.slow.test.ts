@@ -11,7 +11,7 @@ import {
   inContainer,
   type Row,
   resultOf,
-} from './scenario.ts';
+} from '../scenario.ts';
 
 /** Web sites behind the nginx of a container. */
 

@@ -14,7 +14,7 @@ import {
   node,
   type Row,
   resultOf,
-} from './scenario.ts';
+} from '../scenario.ts';
 
 /** What apt 2.6.1 printed for `-s dist-upgrade`, in a root of its own with three made-up packages. */
 const SIMULATED = `2 upgraded, 1 newly installed, 1 to remove and 0 not upgraded.

@@ -14,7 +14,7 @@ import {
   node,
   type Row,
   resultOf,
-} from './scenario.ts';
+} from '../scenario.ts';
 
 /** Files in a VM. All that the node knows of them is the VM's own word, so here the VM only talks. */
 

@@ -14,8 +14,8 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished } from 'vitest';
-import { openManyCalls } from '../../../../system/node/many-calls.ts';
-import { type Answered, type NodeWorld, OPEN_CONFIG, openNode } from '../world.ts';
+import { openManyCalls } from '../../../system/node/many-calls.ts';
+import { type Answered, type NodeWorld, OPEN_CONFIG, openNode } from './world.ts';
 
 /**
  * Tables of what the real node program refuses. Perl compiles it once for a file of tests, and each call is a process
@@ -103,7 +103,7 @@ export function eachTestHasNode(common: Given, settings: Record<string, unknown>
       `$main::TEST_NODE = q(${node.folder});
       require q(${import.meta.dirname}/surroundings.pl);
       local @ARGV = (q(${node.settings.self}), q(${JSON.stringify({ ...node.settings, self })}));
-      require q(${import.meta.dirname}/../harness.pl);`,
+      require q(${import.meta.dirname}/harness.pl);`,
     );
     for (const tool of STAND_INS) await give({ [`tools/${tool}`]: `exec $NODE/${tool} "$@"` });
     await give({ [CT]: CT_CONFIG, ...common });

@@ -4,7 +4,7 @@ import type { Card } from '../../../src/core/chat/card.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import { Outbox } from '../../../src/messages/outbox.ts';
-import { openRoom, type Room } from './server-with-bot.ts';
+import { openRoom, type Room } from '../../adapters/discord/server-with-bot.ts';
 
 /** Messages that must arrive, on a Discord where people delete, lock and forbid: what stands there in the end. */
 

@@ -18,7 +18,7 @@ import {
   type Row,
   resultOf,
   STOPPED,
-} from './scenario.ts';
+} from '../scenario.ts';
 
 /** ct.mount gives a folder of the node only to a container that the bot has just made. */
 
