@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import type { News } from '../../../../../src/core/alerts/news.ts';
-import { openWorld } from '../../../../support/fakes/bot-world.ts';
+import type { News } from '../../../../src/core/alerts/news.ts';
+import { openWorld } from '../../../support/fakes/bot-world.ts';
 
 /** The token of a cluster loses its sight of things that have alerts. */
 async function monitored() {

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { openFleetWorld } from '../../../../support/fakes/fleet-world.ts';
+import { openFleetWorld } from '../../../support/fakes/fleet-world.ts';
 
 test('a power cut of one of two nodes without HA pages once, and names no false cause', async () => {
   const world = await openFleetWorld({
