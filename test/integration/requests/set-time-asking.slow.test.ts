@@ -148,7 +148,7 @@ test('what a refusal suggests keeps the time', async () => {
 });
 
 describe('with maintenance windows', () => {
-  const config = { policy: { directory: join(import.meta.dirname, '../../src/requests/windows') } };
+  const config = { policy: { directory: join(import.meta.dirname, 'windows') } };
 
   test.each([
     ['node drain ovh2', 'Wed 13 Jan 22:10'],

@@ -1,7 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { currentAndReplacedKeys } from '../../../adapters/key-files/rotated.ts';
 import { checkAudit, openAudit } from '../../../adapters/store/audit-reader.ts';
 import { openStore } from '../../../adapters/store/index.ts';
@@ -11,32 +11,22 @@ import { backUpStore, restoreStore } from '../../../src/cli/backup.ts';
 import { createAuditSealer } from '../../../src/core/store/audit-chain.ts';
 import { NOT_ALLOWED, WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
 import { enrolled } from '../../support/fakes/authenticator.ts';
-import { OPS, openWorld, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { OPS, PEOPLE } from '../../support/fakes/bot-world.ts';
 import { guesses } from '../../support/fakes/guessed-button.ts';
+import { site } from '../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
-/** What an approval, a second factor and broken glass still hold after time, places and phones have changed. */
-
-const MINUTE = 60_000;
-const RULES = `// What is asked for anywhere is approved in #ops.
+const APPROVED_IN_OPS = `// What is asked for anywhere is approved in #ops.
 @id("site.approved-in-ops")
 @says("Approve it in #ops.")
 forbid (principal, action == Action::"approve", resource)
 unless { context.channel == "${OPS}" };
 `;
 
-let site: string;
-let world: World;
-beforeAll(() => {
-  site = mkdtempSync(join(tmpdir(), 'bascule-rules-'));
-  writeFileSync(join(site, 'site.cedar'), RULES);
-});
-afterEach(() => world?.close());
-afterAll(() => rmSync(site, { recursive: true }));
-
 describe('a rule about where people approve', () => {
   test('is held at the click, and lets it run wherever it was asked for', async () => {
-    world = await openWorld({
-      config: { policy: { directory: site } },
+    const world = await openTestWorld({
+      config: { policy: { directory: site({ 'site.cedar': APPROVED_IN_OPS }) } },
       cluster: { approvals: { shownIn: [{ slack: OPS }] } },
     });
     await world.slack.user(PEOPLE.oscar.slack).says('/pve ct stop 120', { channel: 'C000DEV' }).acked();
@@ -48,7 +38,7 @@ describe('a rule about where people approve', () => {
 
 describe('a second factor that was exchanged', () => {
   test('takes the votes along that were given with the old one: its phone may have been stolen', async () => {
-    world = await openWorld({ config: { policy: { preset: 'strict' } } });
+    const world = await openTestWorld({ config: { policy: { preset: 'strict' } } });
     const { alice, nina, oscar, vera, clock } = world;
     const lost = await enrolled(world.config, 'nina', clock);
     const phone = await enrolled(world.config, 'oscar', clock);
@@ -56,7 +46,7 @@ describe('a second factor that was exchanged', () => {
     await alice.confirms('115');
     await nina.types('Approve', lost.code(), 'code');
     await alice.reads('DESTROY CT 115 matomo', '1 more approval');
-    clock.passes(2 * MINUTE);
+    clock.passes(2 * 60_000);
     await enrolled(world.config, 'nina', clock);
     await oscar.types('Approve', phone.code(), 'code');
     await vera.reads(
@@ -111,7 +101,7 @@ test('a backup of yesterday does not bring back the phone that was exchanged tod
   await enrolled(config, 'alice', clock);
   await enrolled(config, 'oscar', clock);
   await backUpStore(join(folder, 'backup.gz'), config, () => undefined);
-  now += 24 * 60 * MINUTE;
+  now += 24 * 3_600_000;
   const phone = await enrolled(config, 'alice', clock);
   for (const end of ['', '-wal', '-shm']) rmSync(`${config.store.file}${end}`, { force: true });
   await restoreStore(join(folder, 'backup.gz'), config, () => undefined);
@@ -123,7 +113,7 @@ test('a backup of yesterday does not bring back the phone that was exchanged tod
 });
 
 test('a run that had begun nothing when the bot died is looked at again, not done days later', async () => {
-  world = await openWorld();
+  const world = await openTestWorld();
   const { alice, oscar } = world;
   await alice.says('ct destroy 115');
   await alice.confirms('115');
@@ -136,7 +126,7 @@ test('a run that had begun nothing when the bot died is looked at again, not don
     await store.lead(() => undefined);
     await store.changeRequestState(id, ['approved'], 'running', { startedAt: world.clock.now() }, []);
     await store.close();
-    world.clock.passes(48 * 60 * MINUTE);
+    world.clock.passes(48 * 3_600_000);
   });
   await world.becomes('expired');
   await world.settled();
@@ -146,7 +136,7 @@ test('a run that had begun nothing when the bot died is looked at again, not don
 describe('a Slack group that somebody deleted', () => {
   test('keeps nobody from denying, withdrawing, stopping or going read-only; what says yes waits, and is told which role is in doubt', async () => {
     const roles = { sre: { slackGroups: ['S0000SRE'] }, operator: { slackGroups: ['S0000OPS'] } };
-    world = await openWorld({ config: { roles } });
+    const world = await openTestWorld({ config: { roles } });
     const { alice, oscar, nina, mallory } = world;
     world.slack.group('S0000SRE', []);
     world.slack.group('S0000OPS', [PEOPLE.mallory.slack]);
@@ -173,7 +163,7 @@ describe('a Slack group that somebody deleted', () => {
   });
 
   test('takes nothing from whoever holds its role by the config', async () => {
-    world = await openWorld({ config: { roles: { operator: { slackGroups: ['S0000OPS'] } } } });
+    const world = await openTestWorld({ config: { roles: { operator: { slackGroups: ['S0000OPS'] } } } });
     await world.oscar.says('ct stop 120');
     await world.alice.clicks('Approve');
     await world.oscar.reads('CT 120 staging is stopped', 'approved by alice');
@@ -184,7 +174,7 @@ describe('a Slack group that somebody deleted', () => {
 
 describe('broken glass', () => {
   test('ends nobody’s second factor: one stolen account could take them all', async () => {
-    world = await openWorld();
+    const world = await openTestWorld();
     const { alice } = world;
     await enrolled(world.config, 'nina', world.clock);
     await alice.says('factor reset @nina');
@@ -198,7 +188,7 @@ describe('broken glass', () => {
   });
 
   test('calls nobody where policy wants a second factor and who broke it has none', async () => {
-    world = await openWorld({ config: { policy: { preset: 'strict' } }, watch: true });
+    const world = await openTestWorld({ config: { policy: { preset: 'strict' } }, watch: true });
     const { alice } = world;
     await alice.says('ct destroy 115');
     await alice.clicks('Emergency override…');

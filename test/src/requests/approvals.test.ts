@@ -1,39 +1,28 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { OPS, openWorld, TWO_OTHERS, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { OPS, TWO_OTHERS, type World } from '../../support/fakes/bot-world.ts';
+import { site } from '../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
-/** Who decides: requesters, approvers, bystanders, and clicks that come twice, late or from the wrong person. */
-
-let world: World;
-afterEach(() => world?.close());
-
-const open = async (options: WorldOptions = {}) => {
-  world = await openWorld(options);
-  return world;
-};
-const preset = (name: 'team' | 'solo') => open({ config: { policy: { preset: name } } });
-const started = (vmid: number) => world.simulator.effects.count('start', vmid);
-const stopped = (vmid: number) => world.simulator.effects.count('stop', vmid);
-const approvers = async () =>
+const approvers = async (world: World) =>
   (await world.request()).votes.filter(({ kind }) => kind === 'approve').map(({ person }) => person);
 const OWN = 'You asked for this yourself; someone else has to approve it.';
 
 describe('nobody approves their own request', () => {
   test('an operator who asked is told so, and nothing runs', async () => {
-    const { oscar } = await open();
+    const world = await openTestWorld();
+    const { oscar } = world;
     await oscar.says('ct stop 120');
     await oscar.clicks('Approve');
     await oscar.reads('NOT ALLOWED', OWN);
     await world.settled();
     expect(await world.request()).toMatchObject({ state: 'waiting', votes: [] });
-    expect(stopped(120)).toBe(0);
+    expect(world.simulator.effects.count('stop', 120)).toBe(0);
   });
 
   test('an admin who asked is no exception', async () => {
-    const { alice } = await open();
+    const world = await openTestWorld();
+    const { alice } = world;
     await alice.says('ct stop 120');
     await alice.clicks('Approve');
     await alice.reads('NOT ALLOWED', OWN, 'common.own-request');
@@ -42,7 +31,8 @@ describe('nobody approves their own request', () => {
   });
 
   test('another display name makes nobody another person', async () => {
-    const { oscar } = await open();
+    const world = await openTestWorld();
+    const { oscar } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest();
     const { id } = await world.request();
@@ -65,20 +55,22 @@ describe('nobody approves their own request', () => {
 
 describe('how many must agree', () => {
   test('team: routine work needs only the confirmation of who asked', async () => {
-    const { oscar, nina } = await preset('team');
+    const world = await openTestWorld({ config: { policy: { preset: 'team' } } });
+    const { oscar, nina } = world;
     await oscar.says('ct start matomo');
     await oscar.reads('start CT 115 matomo', 'oscar, who must confirm');
     await nina.clicks('Run it');
     await nina.reads('Only the person who asked can confirm');
-    expect(started(115)).toBe(0);
+    expect(world.simulator.effects.count('start', 115)).toBe(0);
     await oscar.clicks('Run it');
     await nina.reads('CT 115 matomo runs on ovh3', 'confirmed by oscar');
     await world.settled();
-    expect(started(115)).toBe(1);
+    expect(world.simulator.effects.count('start', 115)).toBe(1);
   });
 
   test('two others where a rule says so, and the card counts them', async () => {
-    const { alice, oscar, nina } = await open({ config: { policy: TWO_OTHERS } });
+    const world = await openTestWorld({ config: { policy: TWO_OTHERS } });
+    const { alice, oscar, nina } = world;
     await alice.says('ct destroy 115');
     await alice.reads(
       'DESTROY CT 115 matomo',
@@ -99,19 +91,21 @@ describe('how many must agree', () => {
   });
 
   test('solo: one admin types the number into a form', async () => {
-    const { alice } = await preset('solo');
+    const world = await openTestWorld({ config: { policy: { preset: 'solo' } } });
+    const { alice } = world;
     await alice.says('ct stop 120');
     await alice.reads('alice, who must confirm by typing 120');
     expect(await alice.fills('Run it…', { typed: '121' })).toEqual({ 'field-typed': 'This is not 120' });
-    expect(stopped(120)).toBe(0);
+    expect(world.simulator.effects.count('stop', 120)).toBe(0);
     await alice.types('Run it…', '120');
     await alice.reads('CT 120 staging is stopped on ovh4', 'confirmed by alice');
     await world.settled();
-    expect(stopped(120)).toBe(1);
+    expect(world.simulator.effects.count('stop', 120)).toBe(1);
   });
 
   test('solo: a click creates a container with its SSH access', async () => {
-    const { alice } = await open({ ssh: true, config: { policy: { preset: 'solo' } } });
+    const world = await openTestWorld({ ssh: true, config: { policy: { preset: 'solo' } } });
+    const { alice } = world;
     await alice.says('ct create fresh ovh1 person:@alice');
     await alice.reads('fresh', 'who must confirm before');
     await alice.clicks('Run it');
@@ -119,7 +113,8 @@ describe('how many must agree', () => {
   });
 
   test('solo: nobody else can type it', async () => {
-    const { alice, oscar } = await preset('solo');
+    const world = await openTestWorld({ config: { policy: { preset: 'solo' } } });
+    const { alice, oscar } = world;
     await alice.says('ct stop 120');
     await oscar.clicks('Run it…');
     await oscar.reads('Only the person who asked can confirm');
@@ -129,7 +124,8 @@ describe('how many must agree', () => {
 
 describe('who may not', () => {
   test('a viewer’s click is refused, privately', async () => {
-    const { oscar, vera } = await open();
+    const world = await openTestWorld();
+    const { oscar, vera } = world;
     await oscar.says('ct stop 120');
     await vera.clicks('Approve');
     await vera.reads('approve', 'NOT ALLOWED', 'Next: ask an operator (alice or nina) to approve it');
@@ -145,7 +141,8 @@ describe('who may not', () => {
   });
 
   test('a stranger sees no more than a refusal, whatever is pressed or typed', async () => {
-    const { oscar, mallory } = await open();
+    const world = await openTestWorld();
+    const { oscar, mallory } = world;
     await oscar.says('ct stop 120');
     await mallory.clicks('Approve');
     await mallory.reads('approve', 'NOT ALLOWED');
@@ -161,7 +158,8 @@ describe('who may not', () => {
   });
 
   test('a viewer may not ask for a change, and the refusal is in the audit', async () => {
-    const { vera } = await open();
+    const world = await openTestWorld();
+    const { vera } = world;
     await vera.says('ct start matomo');
     await vera.reads('ct start NOT ALLOWED');
     expect(await world.store.requests({})).toEqual([]);
@@ -172,33 +170,36 @@ describe('who may not', () => {
 
 describe('clicks that come more than once', () => {
   test('two people at once: both are counted, it runs once', async () => {
-    const { alice, oscar, nina } = await open({ config: { policy: TWO_OTHERS } });
+    const world = await openTestWorld({ config: { policy: TWO_OTHERS } });
+    const { alice, oscar, nina } = world;
     await alice.says('ct destroy 115');
     await alice.confirms('115');
     await alice.reads('This needs 2 approvals');
     await Promise.all([oscar.clicks('Approve'), nina.clicks('Approve')]);
     await alice.reads('CT 115 matomo is destroyed');
     await world.settled();
-    expect((await approvers()).sort()).toEqual(['nina', 'oscar']);
+    expect((await approvers(world)).sort()).toEqual(['nina', 'oscar']);
     expect(world.simulator.effects.count('destroy', 115)).toBe(1);
     expect(world.writes()).toHaveLength(1);
   });
 
   test('two people at once where one is enough: it runs once, and the other is told', async () => {
-    const { oscar, nina, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, nina, alice } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest();
     await Promise.all([alice.clicks('Approve'), nina.clicks('Approve')]);
     await oscar.reads('CT 120 staging is stopped');
     await world.settled();
-    expect(stopped(120)).toBe(1);
+    expect(world.simulator.effects.count('stop', 120)).toBe(1);
     expect(world.writes()).toHaveLength(1);
     const audit = await world.store.auditOf((await world.request()).id);
     expect(audit.filter(({ kind }) => kind === 'approved')).toHaveLength(1);
   });
 
   test('the same person twice counts once', async () => {
-    const { alice, oscar } = await open({ config: { policy: TWO_OTHERS } });
+    const world = await openTestWorld({ config: { policy: TWO_OTHERS } });
+    const { alice, oscar } = world;
     await alice.says('ct destroy 115');
     await alice.confirms('115');
     await alice.reads('This needs 2 approvals');
@@ -206,12 +207,13 @@ describe('clicks that come more than once', () => {
     await Promise.all([oscar.clicks('Approve', screen), oscar.clicks('Approve', screen)]);
     await oscar.reads('Already counted: your approve');
     await alice.reads('This needs 1 more approval');
-    expect(await approvers()).toEqual(['oscar']);
+    expect(await approvers(world)).toEqual(['oscar']);
     expect(world.writes()).toEqual([]);
   });
 
   test('the same delivery twice is one click', async () => {
-    const { alice, oscar } = await open({ config: { policy: TWO_OTHERS } });
+    const world = await openTestWorld({ config: { policy: TWO_OTHERS } });
+    const { alice, oscar } = world;
     await alice.says('ct destroy 115');
     await alice.confirms('115');
     await alice.reads('This needs 2 approvals');
@@ -221,14 +223,15 @@ describe('clicks that come more than once', () => {
     await alice.reads('1 more approval');
     await oscar.says('whoami');
     await oscar.reads('oscar');
-    expect(await approvers()).toEqual(['oscar']);
+    expect(await approvers(world)).toEqual(['oscar']);
     expect(oscar.sees().filter((text) => text.includes('Already counted'))).toEqual([]);
   });
 });
 
 describe('saying no', () => {
   test('deny ends it for everybody and names who', async () => {
-    const { oscar, nina, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, nina, alice } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest();
     const old = alice.screen('can approve until');
@@ -246,7 +249,8 @@ describe('saying no', () => {
   });
 
   test('who asked is called below the card, and reads why', async () => {
-    const { oscar, nina } = await open();
+    const world = await openTestWorld();
+    const { oscar, nina } = world;
     await oscar.says('ct stop 120');
     await nina.denies('ask again after 15:00');
     const told = await world.slack.waitFor(() => {
@@ -259,7 +263,8 @@ describe('saying no', () => {
   });
 
   test('deny typed as a command says why as well, and only to what still waits', async () => {
-    const { oscar, nina, vera } = await open();
+    const world = await openTestWorld();
+    const { oscar, nina, vera } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest();
     const { id } = await world.request();
@@ -273,12 +278,12 @@ describe('saying no', () => {
   });
 
   test('where a policy asks for a reason, nobody denies without one', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'rules-'));
-    writeFileSync(
-      join(directory, 'site.cedar'),
-      '@id("site.why") forbid (principal, action == Action::"deny", resource) when { context.reason == "" };',
-    );
-    const { oscar, nina } = await open({ config: { policy: { directory } } });
+    const directory = site({
+      'site.cedar':
+        '@id("site.why") forbid (principal, action == Action::"deny", resource) when { context.reason == "" };',
+    });
+    const world = await openTestWorld({ config: { policy: { directory } } });
+    const { oscar, nina } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest();
     const { id } = await world.request();
@@ -287,11 +292,11 @@ describe('saying no', () => {
     expect((await world.request()).state).toBe('waiting');
     await nina.denies('the backup still runs');
     await oscar.reads('DENIED by nina', '"the backup still runs"');
-    rmSync(directory, { recursive: true });
   });
 
   test('withdraw by who asked ends it, and frees what it reserved', async () => {
-    const { oscar } = await open();
+    const world = await openTestWorld();
+    const { oscar } = world;
     await oscar.says('ct create hostname:fresh node:ovh1');
     await oscar.reads('fresh', 'Approve');
     expect((await world.store.reserved('off')).size).toBeGreaterThan(0);
@@ -303,7 +308,8 @@ describe('saying no', () => {
   });
 
   test('in read-only mode nothing can be asked or approved, but denied and withdrawn', async () => {
-    const { oscar } = await open({ config: { readonly: true } });
+    const world = await openTestWorld({ config: { readonly: true } });
+    const { oscar } = world;
     await oscar.says('ct stop 120');
     await oscar.reads('ct stop NOT POSSIBLE here', 'readonly: true');
     expect(await world.store.requests({})).toEqual([]);
@@ -312,7 +318,8 @@ describe('saying no', () => {
   });
 
   test('what nobody decides within the hour expires, and its buttons do nothing', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest();
     const old = alice.screen('can approve until');

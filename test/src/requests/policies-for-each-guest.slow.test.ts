@@ -1,16 +1,12 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
 import { CAN_APPROVE_UNTIL, NOT_ALLOWED } from '../../../src/core/text/common-words.ts';
-import { openWorld, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { site } from '../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
-/** A site's rules about a guest hold whichever command changes it. 110 and 115 are in the pool data; 104 is protected. */
-
-let world: World;
-afterEach(() => world?.close());
-
-/** Vera also has the role dev, and Nina the role sre. */
-async function open(rules: string, options: WorldOptions = {}): Promise<World> {
+/** Vera also has the role dev, and Nina the role sre. 110 and 115 are in the pool data; 104 is protected. */
+async function openWithRules(rules: string, options: WorldOptions = {}): Promise<World> {
   const { alice, oscar, nina, vera } = PEOPLE;
   const people = {
     alice: { ...alice, ...(options.ssh ? { github: 'alice-hub' } : {}) },
@@ -20,8 +16,7 @@ async function open(rules: string, options: WorldOptions = {}): Promise<World> {
   };
   const roles = { sre: { includes: ['operator'] }, dev: { includes: ['viewer'] } };
   const policy = { directory: site({ 'site.cedar': rules }) };
-  world = await openWorld({ ...options, config: { people, roles, policy } });
-  return world;
+  return openTestWorld({ ...options, config: { people, roles, policy } });
 }
 
 const forbid = (head: string, rest = '') => `@id("site.rule") @says("Not that one.") forbid (${head}) ${rest};`;
@@ -31,7 +26,8 @@ const hidden = `@id("site.hidden") forbid (principal == Person::"oscar", action 
 
 describe('a command that changes several guests', () => {
   test('is refused for the rule of one of them, and says which', async () => {
-    const { oscar } = await open(forbid(CHANGES, IN_DATA), { ssh: true });
+    const world = await openWithRules(forbid(CHANGES, IN_DATA), { ssh: true });
+    const { oscar } = world;
     await oscar.says('backup cover vmid:120,110');
     await oscar.seesRefusalOf('backup cover', 'The plan also changes CT 110 metabase.', 'Not that one.', 'site.rule');
     await oscar.says('node shutdown ovh3 down:yes');
@@ -41,7 +37,8 @@ describe('a command that changes several guests', () => {
 
   test('waits for the approvals that the single command needs for one of them, and for nothing else', async () => {
     const head = 'principal, action == Action::"ct.migrate", resource == Guest::"off/104"';
-    const { oscar, alice } = await open(forbid(head, 'unless { context.approvals.sre >= 1 }'), { ssh: true });
+    const world = await openWithRules(forbid(head, 'unless { context.approvals.sre >= 1 }'), { ssh: true });
+    const { oscar, alice } = world;
     await oscar.says('node drain ovh2');
     await oscar.reads(`. nina ${CAN_APPROVE_UNTIL}`);
     await alice.clicks('Approve');
@@ -51,7 +48,8 @@ describe('a command that changes several guests', () => {
 
   test('is approved only by somebody who sees all of them, and whose pool holds all of them', async () => {
     const head = 'principal in Role::"sre", action == Action::"approve", resource';
-    const { alice, oscar, nina } = await open(hidden + forbid(head, 'unless { resource.pools == ["data"] }'));
+    const world = await openWithRules(hidden + forbid(head, 'unless { resource.pools == ["data"] }'));
+    const { alice, oscar, nina } = world;
     await alice.says('ct stop 120');
     await alice.reads('CT 120', `. oscar ${CAN_APPROVE_UNTIL}`);
     await nina.clicks('Approve', 'CT 120');
@@ -69,14 +67,15 @@ describe('a command that changes several guests', () => {
 test('a guest whose pool the token cannot see is held to the rules of that pool', async () => {
   const cluster = demoWorld('9.2');
   const roles = cluster.roles?.map((role) => ({ ...role, privs: role.privs.filter((one) => one !== 'Pool.Audit') }));
-  const { oscar } = await open(forbid(CHANGES, IN_DATA), { simulator: { world: { ...cluster, roles } } });
+  const { oscar } = await openWithRules(forbid(CHANGES, IN_DATA), { simulator: { world: { ...cluster, roles } } });
   await oscar.says('ct stop 110');
   await oscar.seesRefusalOf('ct stop', 'Not that one.', 'ask an admin (alice) about that rule');
 });
 
 describe('whether a guest is protected', () => {
   test('is read for every command, and counts as so where its node is off', async () => {
-    const { oscar, simulator } = await open(forbid(CHANGES, 'when { resource.protected }'), { ssh: true });
+    const world = await openWithRules(forbid(CHANGES, 'when { resource.protected }'), { ssh: true });
+    const { oscar, simulator } = world;
     for (const command of ['ct stop 104', 'ct migrate 104 target:ovh1', 'replication disable 104-0', 'vm stop 201']) {
       await oscar.says(command);
       await oscar.seesRefusalOf(command.split(' ', 2).join(' '), 'Not that one.');
@@ -93,7 +92,7 @@ describe('whether a guest is protected', () => {
   });
 
   test('is read for a list where a rule hides protected guests', async () => {
-    const { vera } = await open(
+    const { vera } = await openWithRules(
       forbid('principal in Role::"dev", action == Action::"guest.see", resource', 'when { resource.protected }'),
     );
     await vera.says('ct list');
@@ -108,7 +107,8 @@ describe('an effect', () => {
       'principal, action in Action::"destructive", resource',
       'unless { context.approvals.sre >= 1 }',
     );
-    const { alice, oscar, vera } = await open(restores + rule);
+    const world = await openWithRules(restores + rule);
+    const { alice, oscar, vera } = world;
     await oscar.says('backup run 115 storage:backups');
     await oscar.runsIt();
     await world.becomes('done');
@@ -122,7 +122,7 @@ describe('an effect', () => {
 
   test('is refused as its own command is: a stop by HA, and access to a new container', async () => {
     const head = 'principal, action in [Action::"ct.shutdown", Action::"ssh.grant"], resource';
-    const { oscar } = await open(forbid(head), { ssh: true });
+    const { oscar } = await openWithRules(forbid(head), { ssh: true });
     await oscar.says('ha set vmid:103 state:stopped');
     await oscar.seesRefusalOf('ha set', 'it counts as ct shutdown');
     await oscar.says('ct create hostname:shop node:ovh1 person:alice');
@@ -131,7 +131,8 @@ describe('an effect', () => {
 });
 
 test('a cap on sizes holds for create, resize and restore', async () => {
-  const { oscar } = await open(forbid(CHANGES, 'when { context.cores > 4 || context.diskGiB > 50 }'));
+  const world = await openWithRules(forbid(CHANGES, 'when { context.cores > 4 || context.diskGiB > 50 }'));
+  const { oscar } = world;
   await oscar.says('ct create hostname:big node:ovh1 disk:60');
   await oscar.seesRefusalOf('ct create');
   await oscar.says('ct resize 120 cores:6');
@@ -149,14 +150,16 @@ test('a cap on sizes holds for create, resize and restore', async () => {
 test('a guest that a rule keeps from the schedule does not cost the others their snapshots', async () => {
   const rule = forbid('principal, action in Action::"changes", resource is Guest', IN_DATA);
   const house = { snapshots: [{ vmids: [110, 120], keep: { daily: '7d' } }] };
-  const { alice } = await open(rule, { watch: true, cluster: { house } });
+  const world = await openWithRules(rule, { watch: true, cluster: { house } });
+  const { alice } = world;
   await world.runs('snapshots');
   await alice.reads('Scheduled snapshots NOT possible for 1 guest', 'CT 110 metabase: Not that one.');
   expect(world.writes()).toEqual(['POST /nodes/ovh4/lxc/120/snapshot']);
 });
 
 test('a guest that was made anew under its number is not stopped on the old approval', async () => {
-  const { oscar, nina } = await open('');
+  const world = await openWithRules('');
+  const { oscar, nina } = world;
   await oscar.says('ct stop 120');
   await nina.seesRequest();
   const { config } = world.guest(120)!;
@@ -170,7 +173,7 @@ test.each([
   ['ct.restore', 'resource == Guest::"off/110"', ''],
   ['ct.create', 'resource is Guest', IN_DATA],
 ])('a clone obeys a rule for %s', async (action, resource, condition) => {
-  const { oscar } = await open(forbid(`principal, action == Action::"${action}", ${resource}`, condition));
+  const { oscar } = await openWithRules(forbid(`principal, action == Action::"${action}", ${resource}`, condition));
   await oscar.says('clone 110 trial');
   await oscar.seesRefusalOf('clone', 'site.rule');
 });

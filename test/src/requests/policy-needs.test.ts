@@ -1,9 +1,8 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { DateTime } from 'luxon';
-import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
-import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { describe, expect, test } from 'vitest';
+import { OPS, type World } from '../../support/fakes/bot-world.ts';
+import { site } from '../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** What a site's own policies can demand besides approvals: a reason, a time, a channel. */
 
@@ -27,23 +26,10 @@ forbid (principal is Person, action == Action::"ct.shutdown", resource)
 unless { context.channel == "${OPS}" };
 `;
 
-let folder: string;
-let world: World;
-beforeAll(() => {
-  folder = mkdtempSync(join(tmpdir(), 'bascule-rules-'));
-  mkdirSync(join(folder, 'policies'));
-  writeFileSync(join(folder, 'policies', 'site.cedar'), RULES);
-});
-afterEach(() => world?.close());
-afterAll(() => rmSync(folder, { recursive: true }));
-
-const open = async () => {
-  world = await openWorld({ config: { policy: { preset: 'team', directory: join(folder, 'policies') } } });
-  return world;
-};
+const open = () => openTestWorld({ config: { policy: { preset: 'team', directory: site({ 'site.cedar': RULES }) } } });
 
 /** Turns the bot's clock to the next such moment in the cluster's zone. */
-function turnTo(weekday: number, hour: number, minute: number): void {
+function turnTo(world: World, weekday: number, hour: number, minute: number): void {
   const now = DateTime.fromMillis(world.clock.now(), { zone: ZONE });
   const then = now.set({ weekday: weekday as 1, hour, minute, second: 0 });
   world.clock.passes((then > now ? then : then.plus({ weeks: 1 })).diff(now).toMillis());
@@ -51,7 +37,8 @@ function turnTo(weekday: number, hour: number, minute: number): void {
 
 describe('a reason', () => {
   test('that policy demands is asked for in a form, and stands on the card, in approval show and in the audit', async () => {
-    const { oscar, nina, alice } = await open();
+    const world = await open();
+    const { oscar, nina, alice } = world;
     await oscar.says('ct stop 120');
     await nina.reads('stop CT 120 staging', '. alice or nina can approve until', 'oscar must also give a reason');
     await nina.clicks('Approve');
@@ -83,18 +70,20 @@ describe('a reason', () => {
 
 describe('a time and a place', () => {
   test('outside its hours it is refused in the words of the policy; inside it is planned', async () => {
-    const { oscar } = await open();
-    turnTo(6, 12, 0);
+    const world = await open();
+    const { oscar } = world;
+    turnTo(world, 6, 12, 0);
     await oscar.says('ct reboot 120');
     await oscar.seesRefusalOf('ct reboot', 'Reboots are for Monday to Friday, 08:00 to 18:00.');
-    turnTo(1, 9, 0);
+    turnTo(world, 1, 9, 0);
     await oscar.says('ct reboot 120');
     await oscar.seesRequest('reboot CT 120 staging');
   });
 
   test('what was asked in time is not done after it, and its card says why', async () => {
-    const { oscar, alice } = await open();
-    turnTo(5, 17, 50);
+    const world = await open();
+    const { oscar, alice } = world;
+    turnTo(world, 5, 17, 50);
     await oscar.says('ct reboot 120');
     await oscar.seesRequest('reboot CT 120 staging');
     world.clock.passes(15 * 60_000);
@@ -108,7 +97,7 @@ describe('a time and a place', () => {
   });
 
   test('in the wrong channel it is refused, with the right one', async () => {
-    await open();
+    const world = await open();
     const oscar = world.slack.user('U000OSCAR');
     await oscar.says('/pve ct shutdown 120', { channel: 'C000DEV' }).acked();
     await world.slack.waitFor(

@@ -1,13 +1,11 @@
-import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
 import { APPROVAL_NEEDED, CAN_APPROVE_UNTIL } from '../../../src/core/text/common-words.ts';
-import { openWorld, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { startDiscord } from '../../support/platforms/discord.ts';
 
-let world: World;
-afterEach(() => world?.close());
-
-async function goesOn(seconds: number): Promise<void> {
+async function goesOn(world: World, seconds: number): Promise<void> {
   for (let passed = 0; passed < seconds; passed += 20) {
     world.clock.passes(20_000);
     world.tasks.passes(20_000);
@@ -18,10 +16,10 @@ async function goesOn(seconds: number): Promise<void> {
 
 test('requests wait while the cluster cannot be read, and end when the node has undone their purpose', async () => {
   const config = { policy: { preset: 'strict' } };
-  world = await openWorld({ ssh: true, automations: [], config, simulator: { speed: 1, past: true } });
+  const world = await openTestWorld({ ssh: true, automations: [], config, simulator: { speed: 1, past: true } });
   await world.polls();
   await world.simulator.unplug('ovh2');
-  await goesOn(240);
+  await goesOn(world, 240);
   await world.polls();
   await world.alice.says('replication keep ovh2');
   await world.alice.reads(APPROVAL_NEEDED, 'keep the lost changes');
@@ -31,17 +29,17 @@ test('requests wait while the cluster cannot be read, and end when the node has 
     JSON.stringify(world.alice.screen(title).blocks).includes('Emergency override');
   expect(['start CT 104', 'keep the lost changes'].map(showsOverride)).toEqual([true, false]);
   world.simulator.onRequest({ method: 'GET', path: /replication/ }, { kind: 'answer', status: 403, reason: 'Denied' });
-  await goesOn(60);
+  await goesOn(world, 60);
   expect(await world.store.requests({ states: ['waiting'] })).toHaveLength(2);
   await world.simulator.plug('ovh2');
-  await goesOn(400);
+  await goesOn(world, 400);
   await world.alice.reads('Cancelled: start CT 104', 'ovh2 is back');
   await world.alice.reads('Cancelled: keep the lost changes', 'no longer applies', 'overwritten');
 });
 
 test('a new job to a node that never failed does not spare a change of HA its approval', async () => {
   const cluster = { ...demoWorld('9.2'), haRules: [] };
-  world = await openWorld({ ssh: true, automations: [], simulator: { speed: 0, world: cluster } });
+  const world = await openTestWorld({ ssh: true, automations: [], simulator: { speed: 0, world: cluster } });
   const { jobs } = world.simulator.world.state;
   jobs.set('103-1', { ...jobs.get('103-0')!, id: '103-1' });
   jobs.delete('103-0');
@@ -55,7 +53,7 @@ test('a card waits for a Discord role only if somebody else has it', async () =>
   onTestFinished(() => discord.stop());
   const alice = { slack: PEOPLE.alice.slack, discord: discord.user('alice', { roles: ['sre'] }).id, roles: ['admin'] };
   const config = { people: { alice }, roles: { operator: { discordRoles: [discord.role('sre')] } } };
-  world = await openWorld({ automations: [], discord, config });
+  const world = await openTestWorld({ automations: [], discord, config });
   await world.alice.says('ct stop 120');
   expect(await world.alice.reads('Nobody may approve', 'solo')).not.toContain(CAN_APPROVE_UNTIL);
   discord.user('olga', { roles: ['sre'] });

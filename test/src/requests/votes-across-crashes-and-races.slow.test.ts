@@ -1,34 +1,25 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { CAN_APPROVE_UNTIL } from '../../../src/core/text/common-words.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { site } from '../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Votes, denials and time: what a crash, a long night or a race must not turn into a run. */
 
-let world: World;
-afterEach(() => world?.close());
-
-const open = async (options: WorldOptions = {}) => {
-  world = await openWorld(options);
-  return world;
-};
 const MINUTES = 60_000;
 
 /** From now on the bot cannot count: a vote is stored and nothing follows, as if it was killed right there. */
-function stopsCounting() {
+function stopsCounting(world: World) {
   world.bot.requests.reassess = async () => undefined;
 }
 
-const kinds = async (id: string) => (await world.store.auditOf(id)).map((entry) => entry.kind);
-
 describe('a vote that was stored right before the bot died', () => {
   test('is counted at the next start, while it is fresh', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest('stop CT 120');
-    stopsCounting();
+    stopsCounting(world);
     await alice.clicks('Approve');
     await world.slack.waitFor(async () => (await world.request()).votes.length === 1, 'the vote');
     await world.restart();
@@ -36,10 +27,11 @@ describe('a vote that was stored right before the bot died', () => {
   });
 
   test('does not run hours later, when the request has long expired', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest('stop CT 120');
-    stopsCounting();
+    stopsCounting(world);
     await alice.clicks('Approve');
     await world.slack.waitFor(async () => (await world.request()).votes.length === 1, 'the vote');
     await world.restart(() => world.clock.passes(600 * MINUTES));
@@ -49,10 +41,11 @@ describe('a vote that was stored right before the bot died', () => {
   });
 
   test('asks again when it is older than five minutes', async () => {
-    const { oscar, alice, nina } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice, nina } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest('stop CT 120');
-    stopsCounting();
+    stopsCounting(world);
     await alice.clicks('Approve');
     await world.slack.waitFor(async () => (await world.request()).votes.length === 1, 'the vote');
     await world.restart(() => world.clock.passes(20 * MINUTES));
@@ -65,7 +58,8 @@ describe('a vote that was stored right before the bot died', () => {
 
 describe('time', () => {
   test('a click after the hour is over counts for nothing, even before anybody has looked at the clock', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest('stop CT 120');
     world.bot.requests.expire = async () => undefined;
@@ -78,7 +72,8 @@ describe('time', () => {
   });
 
   test('approved, but its guest stays held: after five minutes it asks again, and in the end it expires', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct reboot 120');
     await oscar.seesRequest('reboot CT 120');
     world.tasks.hold();
@@ -96,7 +91,8 @@ describe('time', () => {
 
 describe('a denial', () => {
   test('holds when the bot dies right after it was stored', async () => {
-    const { oscar, alice, nina } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice, nina } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest('stop CT 120');
     const { store } = world;
@@ -115,7 +111,8 @@ describe('a denial', () => {
   });
 
   test('that came first wins over an approval that is being counted', async () => {
-    const { oscar, alice, nina } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice, nina } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest('stop CT 120');
     const { store } = world;
@@ -135,18 +132,18 @@ describe('a denial', () => {
     await world.settled();
     expect(world.writes()).toEqual([]);
     const { id } = await world.request();
-    expect((await kinds(id)).filter((kind) => kind === 'outcome')).toHaveLength(1);
+    expect((await world.store.auditOf(id)).filter(({ kind }) => kind === 'outcome')).toHaveLength(1);
   });
 });
 
 describe('roles that changed', () => {
   test('an approver with fewer roles is asked again once, not for ever', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'bascule-policy-'));
-    writeFileSync(
-      join(directory, 'site.cedar'),
-      '@id("site.stop")\nforbid (principal, action == Action::"ct.stop", resource) unless { context.approvals.admin >= 1 };\n',
-    );
-    const { oscar, alice } = await open({ config: { policy: { preset: 'team', directory } } });
+    const directory = site({
+      'site.cedar':
+        '@id("site.stop")\nforbid (principal, action == Action::"ct.stop", resource) unless { context.approvals.admin >= 1 };\n',
+    });
+    const world = await openTestWorld({ config: { policy: { preset: 'team', directory } } });
+    const { oscar, alice } = world;
     await oscar.says('ct stop 120');
     await oscar.reads('stop CT 120', `. alice ${CAN_APPROVE_UNTIL}`);
     // Alice may still approve, but by the time of the last look her vote no longer counts as an admin's.
@@ -162,13 +159,13 @@ describe('roles that changed', () => {
     await world.settled();
     const { id, state, votes } = await world.request();
     expect([state, votes]).toEqual(['waiting', []]);
-    expect((await kinds(id)).filter((kind) => kind === 'approved')).toHaveLength(1);
+    expect((await world.store.auditOf(id)).filter(({ kind }) => kind === 'approved')).toHaveLength(1);
     expect(world.writes()).toEqual([]);
-    rmSync(directory, { recursive: true });
   });
 
   test('who asked under an account that is somebody else’s by now does not get it run', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest('stop CT 120');
     const { people } = world.config;
@@ -185,7 +182,8 @@ describe('roles that changed', () => {
 });
 
 test('the audit of a click names the policies that let it count', async () => {
-  const { oscar, alice } = await open();
+  const world = await openTestWorld();
+  const { oscar, alice } = world;
   await oscar.says('ct stop 120');
   await oscar.seesRequest('stop CT 120');
   await alice.clicks('Approve');
@@ -200,7 +198,8 @@ test('the audit of a click names the policies that let it count', async () => {
 });
 
 test('a request that was replaced says so in its own audit', async () => {
-  const { oscar, alice } = await open();
+  const world = await openTestWorld();
+  const { oscar, alice } = world;
   await oscar.says('ct stop 120');
   await oscar.reads('stop CT 120', 'Approve');
   const { id } = await world.request();

@@ -1,27 +1,12 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { hangVm } from '../../../adapters/simulator/cluster/hung-vms.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
-import { requestsIn } from './requests-by-id.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openRuns } from './requests-by-id.ts';
 
-let world: World;
-beforeEach(async () => {
-  world = await openWorld({ automations: [], watch: true });
-});
-afterEach(() => {
-  world.tasks.release();
-  return world.close();
-});
-const { approves, asks, begins, card, ends, task, until } = requestsIn(() => world);
-const vm = () => world.guest(200)!;
-const effects = () =>
+const effects = (world: World) =>
   world.simulator.effects.all.map(({ kind }) => kind).filter((kind) => /^(stop|start|reboot)$/.test(kind));
 
-async function reopen(options: WorldOptions) {
-  await world.close();
-  world = await openWorld({ automations: [], ...options });
-}
-
-async function monitorAgents(...vmids: number[]) {
+async function monitorAgents(world: World, ...vmids: number[]) {
   for (const vmid of vmids) world.guest(vmid)!.config['agent'] = '1';
   for (let round = 0; round < 3; round += 1) {
     world.clock.passes(300_000);
@@ -33,7 +18,8 @@ test.each([
   ['reboot 200', 'qm reset 200', ['stop', 'start']],
   ['shutdown 200', 'stop 200', ['stop']],
 ])('a hanging "%s" is ended by "%s" once that is approved', async (gentle, forced, expected) => {
-  hangVm(vm());
+  const { world, approves, asks, begins, card, ends, task } = await openRuns({ watch: true });
+  hangVm(world.guest(200)!);
   const first = await begins(gentle);
   await task(first);
   const second = await asks(forced);
@@ -41,11 +27,12 @@ test.each([
   expect(world.writes()).toHaveLength(1);
   expect((await ends(await approves(second))).state).toBe('done');
   expect((await ends(first)).card).toContain(`ended so that run ${second} can force`);
-  expect(effects()).toEqual(expected);
+  expect(effects(world)).toEqual(expected);
 });
 
 test('a stop that was planned before the reboot began asks again before it ends that', async () => {
-  hangVm(vm());
+  const { world, approves, asks, begins, card, ends, task, until } = await openRuns({ watch: true });
+  hangVm(world.guest(200)!);
   const stop = await asks('stop 200');
   await task(await begins('reboot 200'));
   await until(await approves(stop), 'to be replaced', ({ state }) => state === 'superseded');
@@ -56,6 +43,7 @@ test('a stop that was planned before the reboot began asks again before it ends 
 });
 
 test('the shutdown of a container is ended too', async () => {
+  const { world, begins, ends, task } = await openRuns({ watch: true });
   world.tasks.hold();
   const first = await begins('shutdown 120');
   await task(first);
@@ -70,6 +58,7 @@ test.each([
   ['stop 120', false],
   ['reboot 120 force:yes', true],
 ])('the approval of "%s" holds if the shutdown works after all', async (forced, runs) => {
+  const { world, approves, asks, begins, ends, task } = await openRuns({ watch: true });
   world.tasks.hold();
   const first = await begins('shutdown 120');
   await task(first);
@@ -81,10 +70,11 @@ test.each([
 });
 
 test('under HA, a forced reboot leaves the VM running and wanted', async () => {
+  const { world, begins, ends } = await openRuns({ watch: true });
   world.simulator.world.state.ha.resources.set('vm:200', { sid: 'vm:200', type: 'vm', state: 'started' });
-  hangVm(vm());
+  hangVm(world.guest(200)!);
   expect((await ends(await begins('reboot 200 force:yes'))).state).toBe('done');
-  expect(effects()).toEqual(['stop', 'start']);
+  expect(effects(world)).toEqual(['stop', 'start']);
   expect(world.simulator.world.state.ha.resources.get('vm:200')?.state).toBe('started');
 });
 
@@ -92,7 +82,8 @@ test.each([
   ['reboot', 'vm reboot vmid:200 force:yes'],
   ['shutdown', 'vm stop vmid:200'],
 ])('a %s that times out says what may follow, and offers force', async (verb, offer) => {
-  hangVm(vm());
+  const { world, begins, ends } = await openRuns({ watch: true });
+  hangVm(world.guest(200)!);
   const { after } = world.tasks;
   world.tasks.after = (ms, run) => after(ms === 180_000 ? 0 : ms, run);
   const ended = await ends(await begins(`${verb} 200`));
@@ -101,8 +92,9 @@ test.each([
 });
 
 test('a boot is green only when the agent answers again, also after a restart of the bot', async () => {
-  await monitorAgents(200);
-  vm().hangsAtBoot = true;
+  const { world, begins, card, ends } = await openRuns({ watch: true });
+  await monitorAgents(world, 200);
+  world.guest(200)!.hangsAtBoot = true;
   const first = await begins('reboot 200');
   expect((await ends(first)).card).toContain('waiting for its guest agent');
   const second = await begins('reboot 200 force:yes');
@@ -111,22 +103,23 @@ test('a boot is green only when the agent answers again, also after a restart of
   world.clock.passes(300_000);
   await expect.poll(() => card(first)).toContain('Another run stopped');
   await expect.poll(() => card(second)).toContain('boot was not confirmed');
-  vm().hangsAtBoot = false;
+  world.guest(200)!.hangsAtBoot = false;
   await world.restart();
   const third = await begins('reboot 200 force:yes');
   await expect.poll(() => card(third)).toContain('Its guest agent answers again');
 });
 
 test('the task of somebody else is named before the approval', async () => {
-  world.simulator.tasks.start({ node: vm().node, type: 'qmshutdown', id: '200' }, (run) => run.wait(60_000));
+  const { world, asks, card } = await openRuns({ watch: true });
+  world.simulator.tasks.start({ node: 'ovh4', type: 'qmshutdown', id: '200' }, (run) => run.wait(60_000));
   expect(card(await asks('stop 200'))).toMatch(/root@pam.*holds the guest.*\/pve task stop id:\w+/);
   expect(world.oscar.sees().join()).not.toContain('[Stop task]');
 });
 
 test('with SSH access, a button ends the task of somebody else, and the stop then works', async () => {
-  await reopen({ ssh: true });
-  const spec = { node: vm().node, type: 'qmshutdown', id: '200' };
-  vm().heldBy = world.simulator.tasks.start(spec, (run) => run.wait(60_000));
+  const { world, approves, asks, ends } = await openRuns({ ssh: true });
+  const spec = { node: 'ovh4', type: 'qmshutdown', id: '200' };
+  world.guest(200)!.heldBy = world.simulator.tasks.start(spec, (run) => run.wait(60_000));
   const stop = await asks('stop 200');
   await world.oscar.clicks('Stop task');
   const { id } = await world.becomes('waiting', 'task stop');
@@ -136,16 +129,17 @@ test('with SSH access, a button ends the task of somebody else, and the stop the
 });
 
 test('on Proxmox VE 8, the node program confirms a boot', async () => {
-  await reopen({ ssh: true, pve: '8.4' });
-  await monitorAgents(200);
+  const { world, begins, card } = await openRuns({ ssh: true, pve: '8.4' });
+  await monitorAgents(world, 200);
   const id = await begins('reboot 200');
   await expect.poll(() => card(id)).toContain('Its guest agent answers again');
 });
 
 test('a reboot of several VMs awaits each agent, and asks it what monitoring asks', async () => {
-  const config = { ...vm().config, name: 'fragile', tags: 'ignore-space' };
-  world.simulator.world.state.guests.set(299, { ...vm(), vmid: 299, config, hangsAtBoot: true });
-  await monitorAgents(200, 299);
+  const { world, begins, card } = await openRuns({ watch: true });
+  const config = { ...world.guest(200)!.config, name: 'fragile', tags: 'ignore-space' };
+  world.simulator.world.state.guests.set(299, { ...world.guest(200)!, vmid: 299, config, hangsAtBoot: true });
+  await monitorAgents(world, 200, 299);
   const id = await begins('reboot 200,299');
   await expect.poll(() => card(id)).toMatch(/⏳ Waiting for guest agents.*✓ VM 200.*… VM 299/s);
   world.clock.passes(300_000);

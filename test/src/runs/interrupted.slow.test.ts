@@ -1,16 +1,10 @@
-import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-import { CREATE, creationIn, DESTROY, REPLICATE, START, UNPROTECT } from './creation.ts';
-
-/** Runs that somebody stops, and runs in whose middle the bot starts anew. */
-
-let world: World;
-afterEach(() => world?.close());
-const { holdAt, arrived, underWay, over, approveCreate, nothingOfOursIsLeft, itIsThereOnce } = creationIn(() => world);
+import { describe, expect, test } from 'vitest';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { CREATE, DESTROY, openCreation, REPLICATE, START, UNPROTECT } from './creation.ts';
 
 describe('stopping a run', () => {
   test('run cancel lets the step end, then takes everything back', async () => {
-    world = await openWorld();
+    const { world, approveCreate, nothingOfOursIsLeft, over, underWay } = await openCreation();
     world.tasks.hold();
     await approveCreate();
     const { id } = await underWay(0);
@@ -25,7 +19,7 @@ describe('stopping a run', () => {
   });
 
   test('the button does the same', async () => {
-    world = await openWorld();
+    const { world, approveCreate, nothingOfOursIsLeft, over, underWay } = await openCreation();
     world.tasks.hold();
     await approveCreate();
     await underWay(0);
@@ -41,7 +35,7 @@ describe('stopping a run', () => {
   });
 
   test('a run without a way back offers none, and says so when it is stopped', async () => {
-    world = await openWorld();
+    const { world, over, underWay } = await openCreation();
     world.tasks.hold();
     await world.oscar.says('ct stop 120');
     await world.alice.clicks('Approve');
@@ -54,7 +48,7 @@ describe('stopping a run', () => {
   });
 
   test('why a task failed stands once on its card', async () => {
-    world = await openWorld();
+    const world = await openTestWorld();
     world.simulator.onTask({ type: 'vzstop' }, { fail: 'got timeout' });
     await world.oscar.says('ct stop 120');
     await world.alice.clicks('Approve');
@@ -63,7 +57,7 @@ describe('stopping a run', () => {
   });
 
   test('asked for while the last step runs, it is taken back all the same', async () => {
-    world = await openWorld();
+    const { world, approveCreate, arrived, holdAt, nothingOfOursIsLeft, over } = await openCreation();
     world.simulator.onRequest({ method: 'POST', path: '/cluster/replication' }, { kind: 'delay', ms: 10 });
     holdAt(REPLICATE);
     await approveCreate();
@@ -76,7 +70,7 @@ describe('stopping a run', () => {
   });
 
   test('a run without a way back is not called failed because somebody asked to stop it', async () => {
-    world = await openWorld();
+    const { world, over } = await openCreation();
     await world.oscar.says('ct stop 120');
     world.tasks.hold();
     await world.alice.clicks('Approve');
@@ -96,7 +90,7 @@ describe('a restart in the middle', () => {
   ])(
     'while the task of step %i is under way: the next process goes on, and nothing is done twice',
     async (step, call) => {
-      world = await openWorld();
+      const { world, approveCreate, holdAt, itIsThereOnce, over, underWay } = await openCreation();
       holdAt(call);
       await approveCreate();
       await underWay(step);
@@ -112,7 +106,7 @@ describe('a restart in the middle', () => {
   );
 
   test('while undoing: the next process takes back the rest', async () => {
-    world = await openWorld();
+    const { world, approveCreate, arrived, holdAt, nothingOfOursIsLeft, over } = await openCreation();
     world.simulator.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'no' });
     holdAt(DESTROY);
     await approveCreate();
@@ -125,7 +119,7 @@ describe('a restart in the middle', () => {
   });
 
   test('for hours: what is under way is followed, nothing new is begun, and all of it is named', async () => {
-    world = await openWorld();
+    const { world, approveCreate, holdAt, over, underWay } = await openCreation();
     holdAt(CREATE);
     await approveCreate();
     await underWay(0);
@@ -143,7 +137,7 @@ describe('a restart in the middle', () => {
   });
 
   test('for hours, before a step that fails: what people may use by now is not taken back, and is named', async () => {
-    world = await openWorld();
+    const { world, approveCreate, holdAt, over, underWay } = await openCreation();
     world.simulator.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'no' });
     holdAt(START);
     await approveCreate();
@@ -156,7 +150,7 @@ describe('a restart in the middle', () => {
   });
 
   test('with a card waiting: it can still be approved, and its buttons still count', async () => {
-    world = await openWorld();
+    const world = await openTestWorld();
     await world.oscar.says('ct stop 120');
     await world.oscar.seesRequest();
     await world.restart();

@@ -1,48 +1,44 @@
-import { afterEach, expect, test } from 'vitest';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-import { requestsIn } from './requests-by-id.ts';
+import { expect, test } from 'vitest';
+import { openRuns } from './requests-by-id.ts';
 
-let world: World;
-async function open(): Promise<void> {
-  world = await openWorld({ ssh: true, automations: [], simulator: { speed: 1000 } });
-}
-afterEach(() => {
-  world.tasks.release();
-  return world.close();
-});
+/** Opens a world for runs that take long, such as an update of nodes, and holds them half way. */
+async function openLongRuns() {
+  const runs = await openRuns({ ssh: true, simulator: { speed: 1000 } });
+  const { world, begins, card, ends } = runs;
+  const installs = () => world.simulator.effects.all.filter(({ kind }) => kind === 'update.install').length;
+  const stateOf = async (id: string) => (await world.store.request(id))?.state;
+  const works = async (command: string) => expect(await ends(await begins(command))).toMatchObject({ state: 'done' });
+  const comes = (what: string, holds: () => boolean) => world.slack.waitFor(holds, what);
 
-const { approves, asks, begins, card, ends, until } = requestsIn(() => world);
-const installs = () => world.simulator.effects.all.filter(({ kind }) => kind === 'update.install').length;
-const stateOf = async (id: string) => (await world.store.request(id))?.state;
-const works = async (command: string) => expect(await ends(await begins(command))).toMatchObject({ state: 'done' });
-const comes = (what: string, holds: () => boolean) => world.slack.waitFor(holds, what);
+  async function updateHeldInApt(command: string): Promise<string> {
+    world.tasks.hold(() => installs() > 0);
+    const id = await begins(command);
+    await comes('the installation', () => installs() > 0);
+    return id;
+  }
 
-async function updateHeldInApt(command: string): Promise<string> {
-  world.tasks.hold(() => installs() > 0);
-  const id = await begins(command);
-  await comes('the installation', () => installs() > 0);
-  return id;
-}
+  async function heldInFirstMove(command: string): Promise<string> {
+    const isMoving = () => world.writes().some((call) => call.endsWith('/migrate'));
+    world.simulator.world.state.options.max_workers = 1;
+    world.tasks.hold(isMoving);
+    const id = await begins(command);
+    await comes('the first move', isMoving);
+    return id;
+  }
 
-async function heldInFirstMove(command: string): Promise<string> {
-  const isMoving = () => world.writes().some((call) => call.endsWith('/migrate'));
-  world.simulator.world.state.options.max_workers = 1;
-  world.tasks.hold(isMoving);
-  const id = await begins(command);
-  await comes('the first move', isMoving);
-  return id;
-}
+  async function waitsBecause(id: string, reason: string): Promise<void> {
+    const look = () => {
+      world.clock.passes(2000);
+      return card(id);
+    };
+    await expect.poll(look, { interval: 100, timeout: 30_000 }).toContain(reason);
+  }
 
-async function waitsBecause(id: string, reason: string): Promise<void> {
-  const look = () => {
-    world.clock.passes(2000);
-    return card(id);
-  };
-  await expect.poll(look, { interval: 100, timeout: 30_000 }).toContain(reason);
+  return { ...runs, installs, stateOf, works, comes, updateHeldInApt, heldInFirstMove, waitsBecause };
 }
 
 test('an update holds only the guests of its current part, lets what is urgent pass, and waits for a backup', async () => {
-  await open();
+  const { world, asks, begins, comes, ends, stateOf, until, waitsBecause, works } = await openLongRuns();
   await works('ssh grant person:oscar vmid:110');
   const backedUp = world.guest(115)!;
   backedUp.running = true;
@@ -90,7 +86,7 @@ test('an update holds only the guests of its current part, lets what is urgent p
 });
 
 test('a drain waits for an update of another node, and its node does not count as being emptied meanwhile', async () => {
-  await open();
+  const { world, asks, begins, card, updateHeldInApt } = await openLongRuns();
   const update = await updateHeldInApt('node update ovh4');
   const drain = await begins('node drain ovh3');
   await world.oscar.reads(drain, `Waits for run ${update} that may not run at the same time`);
@@ -99,7 +95,7 @@ test('a drain waits for an update of another node, and its node does not count a
 });
 
 test('a node that is lost during its installation ends that step and the run, which then holds nothing', async () => {
-  await open();
+  const { world, ends, installs, updateHeldInApt, waitsBecause } = await openLongRuns();
   const update = await updateHeldInApt('node update ovh2,ovh3 reboot:no');
   await world.simulator.unplug('ovh2');
   world.tasks.release();
@@ -109,7 +105,7 @@ test('a node that is lost during its installation ends that step and the run, wh
 });
 
 test('a node that crashed and came back while the bot was away ends the run, and its newer data stays', async () => {
-  await open();
+  const { world, ends, installs, updateHeldInApt, works } = await openLongRuns();
   await works('ha add 104');
   const update = await updateHeldInApt('node update ovh4,ovh2');
   await world.restart(async () => {
@@ -126,7 +122,7 @@ test('a node that crashed and came back while the bot was away ends the run, and
 });
 
 test('a guest that somebody else has moved away is not moved back, and the result says so', async () => {
-  await open();
+  const { world, begins, ends, until, updateHeldInApt } = await openLongRuns();
   const update = await updateHeldInApt('node update ovh4,ovh2');
   const move = await begins('ct migrate 104 ovh1');
   await until(move, 'to run', ({ state }) => state === 'running');
@@ -138,7 +134,7 @@ test('a guest that somebody else has moved away is not moved back, and the resul
 });
 
 test('a drain passes over guests that were deleted or moved to a third node, and does not claim to have moved them', async () => {
-  await open();
+  const { world, ends, heldInFirstMove } = await openLongRuns();
   const drain = await heldInFirstMove('node drain ovh1');
   const { plan } = (await world.store.request(drain))!;
   const move = plan.steps.find(({ name }) => name === 'move-117')!;
@@ -155,7 +151,7 @@ test('a drain passes over guests that were deleted or moved to a third node, and
 });
 
 test('the rest of an update that was stopped half emptied offers to bring home the guests of the first run', async () => {
-  await open();
+  const { world, begins, ends, heldInFirstMove, works } = await openLongRuns();
   const first = await heldInFirstMove('node update ovh4 reboot:yes');
   await world.oscar.clicks('Stop here');
   await world.oscar.reads('Stopping');
@@ -169,7 +165,7 @@ test('the rest of an update that was stopped half emptied offers to bring home t
 });
 
 test('a guest that somebody else has stopped is not started after the reboot, also by a restarted bot', async () => {
-  await open();
+  const { world, comes, ends, updateHeldInApt } = await openLongRuns();
   world.guest(110)!.config['onboot'] = 0;
   const update = await updateHeldInApt('node update ovh3 move:no down:yes');
   world.guest(110)!.running = false;
@@ -187,7 +183,7 @@ test('a guest that somebody else has stopped is not started after the reboot, al
 test.each(['node update ovh3 move:no', 'node reboot ovh3'])(
   '%s does not start a guest that somebody stops just after the boot',
   async (command) => {
-    await open();
+    const { world, begins, comes, ends } = await openLongRuns();
     world.guest(110)!.config['onboot'] = 1;
     const write = world.store.writeStep;
     world.store.writeStep = async (row, audit) => {
@@ -205,7 +201,7 @@ test.each(['node update ovh3 move:no', 'node reboot ovh3'])(
 );
 
 test('a reboot that is stopped half way names the guests that it leaves down', async () => {
-  await open();
+  const { world, begins, comes, ends } = await openLongRuns();
   world.guest(110)!.config['onboot'] = 0;
   const isOff = () => !world.simulator.world.node('ovh3').powered;
   world.tasks.hold(isOff);
@@ -219,14 +215,14 @@ test('a reboot that is stopped half way names the guests that it leaves down', a
 });
 
 test('nobody is told to return a node that an update still works on', async () => {
-  await open();
+  const { world, updateHeldInApt } = await openLongRuns();
   await updateHeldInApt('node update ovh3');
   await world.oscar.says('ct start 115');
   await world.oscar.reads('ovh3 was emptied', 'wait until the run on ovh3 has ended');
 });
 
 test('access ends while the bot backs up the guest', async () => {
-  await open();
+  const { world, begins, comes, stateOf, works } = await openLongRuns();
   await works('ssh grant person:oscar vmid:110');
   const isBackingUp = () => world.writes().some((call) => call.endsWith('/vzdump'));
   world.simulator.onTask({ type: 'vzdump' }, { delayMs: 36_000_000 });
@@ -240,7 +236,7 @@ test.each([
   ['backup run vmid:104 storage:backups', 'replication disable 104-0'],
   ['replication run 104-0', 'ssh revoke person:oscar vmid:104'],
 ])('while %s lasts, %s does not wait', async (long, urgent) => {
-  await open();
+  const { world, begins, comes, stateOf, works } = await openLongRuns();
   await works('ssh grant person:oscar vmid:104');
   const earlier = world.writes().length;
   const isUnderWay = () => world.writes().length > earlier;
@@ -252,14 +248,14 @@ test.each([
 });
 
 test('a move that a backup gets ahead of is sent again', async () => {
-  await open();
+  const { world, works } = await openLongRuns();
   world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'CT is locked (backup)' });
   await works('ct migrate 104 ovh1');
   expect(world.writes()).toHaveLength(2);
 });
 
 test('a move does not wait for the lock of a killed backup, which would hold up the unlock', async () => {
-  await open();
+  const { world, begins, ends } = await openLongRuns();
   const write = world.store.writeStep;
   world.store.writeStep = async (row, audit) => {
     await write.call(world.store, row, audit);
@@ -271,7 +267,7 @@ test('a move does not wait for the lock of a killed backup, which would hold up 
 });
 
 test('of two removals of backup jobs that are approved at once, the second asks again', async () => {
-  await open();
+  const { approves, asks, stateOf, works } = await openLongRuns();
   for (const job of ['one', 'two']) await works(`backup add ${job} vmid:110 schedule:03:00 storage:backups`);
   const ids = [await asks('backup remove one'), await asks('backup remove two')];
   await Promise.all(ids.map(approves));

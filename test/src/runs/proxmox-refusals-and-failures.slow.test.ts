@@ -1,40 +1,17 @@
-import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
-import { requestsIn } from './requests-by-id.ts';
-
-/** What a run does when Proxmox refuses, warns or fails, and when people work in Proxmox meanwhile. */
-
-let world: World;
-afterEach(() => {
-  world.tasks.release();
-  return world.close();
-});
-const open = async (options: WorldOptions = {}) => {
-  world = await openWorld({ automations: [], ...options });
-};
-const { approves, asks, begins, card, ends, task, until } = requestsIn(() => world);
-const sends = (call: string) => world.writes().filter((write) => write === call).length;
-
-/** Something happens right before a call of the bot is sent, when the last look is over. */
-function beforeCallOf(step: string, happens: () => void): void {
-  const { store } = world;
-  const write = store.writeStep.bind(store);
-  store.writeStep = (row, audit) => {
-    if (row.name === step && row.state === 'intent' && row.upid === undefined && row.sent === 1) happens();
-    return write(row, audit);
-  };
-}
+import { describe, expect, test } from 'vitest';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openRuns } from './requests-by-id.ts';
 
 describe('a refusal', () => {
   const CONFIG = { method: 'PUT', path: '/nodes/ovh4/qemu/200/config' };
-  const openSmall = () => open().then(() => Object.assign(world.guest(200)!.config, { memory: 1536 }));
-  const plugsMemory = () => Object.assign(world.guest(200)!.config, { hotplug: 'memory', numa: 1 });
+  const plugsMemory = (world: World) => Object.assign(world.guest(200)!.config, { hotplug: 'memory', numa: 1 });
 
   test('is a failure although the value is pending, and only what this run left pending is dropped', async () => {
-    await openSmall();
+    const { world, beforeCallOf, begins, ends } = await openRuns();
+    world.guest(200)!.config['memory'] = 1536;
     const { memory } = world.guest(200)!.config;
     world.guest(200)!.pending = { sockets: 2 };
-    beforeCallOf('sizes', plugsMemory);
+    beforeCallOf('sizes', () => plugsMemory(world));
     const { state, card } = await ends(await begins('vm resize 200 memory:700 cores:4'));
     expect(state).toBe('failed');
     expect(card).toContain('FAILED, undone');
@@ -44,38 +21,40 @@ describe('a refusal', () => {
   });
 
   test('whose answer was lost is heard by asking again', async () => {
-    await openSmall();
-    beforeCallOf('sizes', plugsMemory);
+    const { world, beforeCallOf, begins, ends } = await openRuns();
+    world.guest(200)!.config['memory'] = 1536;
+    beforeCallOf('sizes', () => plugsMemory(world));
     world.simulator.onRequest(CONFIG, { kind: 'lose-answer' });
     expect(await ends(await begins('vm resize 200 memory:700'))).toMatchObject({ state: 'failed', left: [] });
     expect(world.guest(200)!.pending).toBeUndefined();
   });
 
   test('puts back what somebody else had pending under the same key', async () => {
-    await openSmall();
+    const { world, beforeCallOf, begins, ends } = await openRuns();
+    world.guest(200)!.config['memory'] = 1536;
     world.guest(200)!.pending = { cores: 6 };
-    beforeCallOf('sizes', plugsMemory);
+    beforeCallOf('sizes', () => plugsMemory(world));
     expect((await ends(await begins('vm resize 200 memory:700 cores:4'))).state).toBe('failed');
     expect(world.guest(200)!.pending).toEqual({ cores: 6 });
   });
 
   test('is not overruled by the task of the run before', async () => {
-    await open();
+    const { world, begins, ends } = await openRuns();
     await ends(await begins('backup run 120 storage:backups'));
     world.simulator.onRequest({ method: 'POST' }, { kind: 'answer', status: 500, reason: 'got timeout' });
     expect((await ends(await begins('backup run 120 storage:backups'))).state).toBe('failed');
   });
 
   test('that says that the guest runs already is no failure', async () => {
-    await open();
+    const { world, beforeCallOf, begins, ends } = await openRuns();
     beforeCallOf('start', () => Object.assign(world.guest(115)!, { running: true }));
     expect((await ends(await begins('ct start 115'))).state).toBe('done');
   });
 
   test('memory that Proxmox has rounded is set back, and not called nothing', async () => {
-    await open();
+    const { world, beforeCallOf, begins, ends, until } = await openRuns();
     const { memory } = world.guest(200)!.config;
-    beforeCallOf('sizes', plugsMemory);
+    beforeCallOf('sizes', () => plugsMemory(world));
     const id = await begins('vm resize 200 memory:3000');
     await world.slack.waitFor(() => String(world.guest(200)!.config['memory']) !== String(memory), 'other memory');
     await until(id, 'to give up', ({ state }) => {
@@ -91,7 +70,7 @@ describe('a move is not sent again', () => {
   const MOVE = 'POST /nodes/ovh4/qemu/200/migrate';
 
   test.each(['at once', 'after a restart of the bot'])('whose task somebody killed, %s', async (when) => {
-    await open();
+    const { world, begins, ends, sends, task } = await openRuns();
     world.tasks.hold();
     const id = await begins('vm migrate 200 target:ovh3');
     const upid = await task(id);
@@ -106,7 +85,7 @@ describe('a move is not sent again', () => {
   });
 
   test('whose answer was lost and whose task failed: its cause is shown', async () => {
-    await open();
+    const { world, begins, ends, sends } = await openRuns();
     world.simulator.onRequest({ method: 'POST' }, { kind: 'lose-answer' });
     world.simulator.onTask({ type: 'qmigrate' }, { stage: 'copying', fail: 'interrupted by signal' });
     const { state, card } = await ends(await begins('vm migrate 200 target:ovh3'));
@@ -115,7 +94,7 @@ describe('a move is not sent again', () => {
   });
 
   test('after a cancel, although the call never arrived', async () => {
-    await open();
+    const { world, approves, asks, beforeCallOf, ends, sends } = await openRuns();
     const id = await asks('vm migrate 200 target:ovh3');
     world.simulator.onRequest({ method: 'POST' }, { kind: 'drop' });
     beforeCallOf('migrate', () => void world.bot.requests.cancel(id, 'nina'));
@@ -125,7 +104,7 @@ describe('a move is not sent again', () => {
   });
 
   test('after a cancel, although it only met a replication', async () => {
-    await open();
+    const { world, begins, ends, sends, task } = await openRuns();
     const fail = "can't lock file '/var/lock/pve-manager/pve-migrate-200' - got timeout";
     world.simulator.onTask({ type: 'qmigrate' }, { delayMs: 1, fail });
     world.tasks.hold();
@@ -139,7 +118,7 @@ describe('a move is not sent again', () => {
 });
 
 test('a call that never arrived is sent again, although the run before has just left a task of its kind', async () => {
-  await open();
+  const { world, begins, ends } = await openRuns();
   await ends(await begins('ct start 115'));
   world.guest(115)!.running = false;
   world.simulator.onRequest({ method: 'POST' }, { kind: 'drop' });
@@ -148,7 +127,7 @@ test('a call that never arrived is sent again, although the run before has just 
 
 describe('the card', () => {
   test('shows the warnings of a task in its words, also when its answer was lost', async () => {
-    await open();
+    const { world, begins, ends } = await openRuns();
     world.simulator.onTask(
       { type: 'vzstart' },
       { warnings: ['Systemd 257 detected. You may need to enable nesting.'] },
@@ -160,7 +139,7 @@ describe('the card', () => {
   });
 
   test('of a failed move says why, and that the container was restarted', async () => {
-    await open();
+    const { world, begins, ends } = await openRuns();
     world.simulator.onTask({ type: 'vzmigrate' }, { stage: 'copying', fail: 'storage migration failed - no space' });
     const { card } = await ends(await begins('ct migrate 102 target:ovh3'));
     expect(card).toContain('storage migration failed - no space');
@@ -168,14 +147,14 @@ describe('the card', () => {
   });
 
   test('of a killed move says that the container must be unlocked before it starts', async () => {
-    await open();
+    const { world, begins, ends } = await openRuns();
     world.simulator.onTask({ type: 'vzmigrate' }, { stage: 'copying', kill: true });
     const { card } = await ends(await begins('ct migrate 102 target:ovh3'));
     expect(card).toContain('On ovh1: pct unlock 102, then /pve ct start vmid:102');
   });
 
   test('of a failed move says that the container stays down, and nothing of one that was not touched', async () => {
-    await open();
+    const { world, begins, ends } = await openRuns();
     world.simulator.onTask({ type: 'vzmigrate' }, { stage: 'checking', fail: 'no route' });
     expect((await ends(await begins('ct migrate 102 target:ovh3'))).card).not.toMatch(/interrupted|DOWN/);
     world.guest(102)!.startFails = 'hook script gave up';
@@ -187,30 +166,28 @@ describe('the card', () => {
 
 describe('in the middle of a drain', () => {
   /** Of ovh4, VM 200 moves first and CT 120 after it. */
-  async function drain(meanwhile: () => void) {
+  async function drain(meanwhile: (world: World) => void) {
+    const { world, approves, asks, beforeCallOf, ends } = await openRuns(withSsh);
     world.simulator.world.state.options.max_workers = 1;
     const id = await asks('node drain ovh4');
     const [first] = (await world.request()).plan.steps;
-    beforeCallOf(first!.name, meanwhile);
-    return ends(await approves(id));
+    beforeCallOf(first!.name, () => meanwhile(world));
+    return { world, ...(await ends(await approves(id))) };
   }
-  const config = (vmid: number) => world.guest(vmid)!.config;
   const withSsh = { ssh: true, simulator: { speed: 1000 } };
 
-  test.each<[string, () => unknown]>([
-    ['another network card', () => Object.assign(config(120), { net0: 'hwaddr=BC:24:11:00:00:01,bridge=vmbr0' })],
-    ['another name', () => Object.assign(config(120), { hostname: 'payroll' })],
+  test.each<[string, object]>([
+    ['another network card', { net0: 'hwaddr=BC:24:11:00:00:01,bridge=vmbr0' }],
+    ['another name', { hostname: 'payroll' }],
   ])('a guest with %s under the same number is not moved', async (_, change) => {
-    await open(withSsh);
-    const { state, card } = await drain(change);
+    const { world, state, card } = await drain(({ guest }) => Object.assign(guest(120)!.config, change));
     expect([state, world.guest(120)!.node]).toEqual(['failed', 'ovh4']);
     expect(card).toContain('that was approved');
     expect(card).not.toContain('payroll');
   });
 
   test.each([120, 200])('guest %i is stopped: it moves, stays off, and nobody is told to start it', async (vmid) => {
-    await open(withSsh);
-    const { state, card } = await drain(() => Object.assign(world.guest(vmid)!, { running: false }));
+    const { world, state, card } = await drain(({ guest }) => Object.assign(guest(vmid)!, { running: false }));
     expect(state).toBe('done');
     expect(card).toContain(`${vmid} was stopped meanwhile`);
     expect(card).not.toContain('start vmid');
@@ -218,7 +195,7 @@ describe('in the middle of a drain', () => {
   });
 
   test('a guest that was off is started: it is not interrupted', async () => {
-    await open(withSsh);
+    const { world, approves, asks, beforeCallOf, ends, sends, until } = await openRuns(withSsh);
     world.simulator.world.state.options.max_workers = 1;
     const id = await asks('node drain ovh3');
     beforeCallOf('move-110', () => Object.assign(world.guest(115)!, { running: true }));
@@ -233,7 +210,7 @@ describe('in the middle of a drain', () => {
 });
 
 test('a container without a network card that was destroyed and made again is not stopped', async () => {
-  await open();
+  const { world, approves, asks, ends } = await openRuns();
   delete world.guest(120)!.config['net0'];
   const id = await asks('ct stop 120');
   world.simulator.tasks.start({ node: 'ovh4', type: 'vzdestroy', id: '120' }, async () => undefined);
@@ -242,7 +219,7 @@ test('a container without a network card that was destroyed and made again is no
 });
 
 test('a VM without a network card is known by its serial number', async () => {
-  await open();
+  const { world, approves, asks, until } = await openRuns();
   const { config } = world.guest(200)!;
   delete config['net0'];
   config['smbios1'] = 'uuid=11111111-1111-1111-1111-111111111111';
@@ -256,7 +233,7 @@ describe('the queue', () => {
   const RECOVER = 'ct recover 104 seen:"power is off in the panel"';
   const FOR_EVER = { delayMs: 600_000 };
 
-  async function ovh2Fails(): Promise<void> {
+  async function ovh2Fails(world: World): Promise<void> {
     await world.simulator.unplug('ovh2');
     world.clock.passes(20_000);
     await world.bot.poller.poll('off');
@@ -265,12 +242,12 @@ describe('the queue', () => {
   test.each(['still waits for it', 'has ended as unknown'])(
     'a recovery goes ahead of a run that died with the node and %s',
     async (fate) => {
-      await open({ ssh: true });
+      const { world, approves, asks, begins, card, ends, task, until } = await openRuns({ ssh: true });
       await world.polls();
       world.simulator.onTask({ type: 'vzsnapshot' }, FOR_EVER);
       const dead = await begins('snapshot create vmid:104 snapshot:before');
       await task(dead);
-      await ovh2Fails();
+      await ovh2Fails(world);
       if (fate === 'has ended as unknown')
         await until(dead, 'to give up', ({ state }) => {
           world.clock.passes(30_000);
@@ -285,7 +262,7 @@ describe('the queue', () => {
   );
 
   test('a run that a recovery has overtaken sends nothing more', async () => {
-    await open({ ssh: true });
+    const { world, begins, ends } = await openRuns({ ssh: true });
     await world.polls();
     await ends(await begins('replication disable 104-0'));
     const { store } = world;
@@ -297,7 +274,7 @@ describe('the queue', () => {
     };
     const late = await begins('replication enable 104-0');
     await world.slack.waitFor(async () => (await store.steps(late)).length > 0, 'its intent');
-    await ovh2Fails();
+    await ovh2Fails(world);
     await ends(await begins(RECOVER));
     world.simulator.onRequest({ method: 'PUT' }, { kind: 'drop' });
     resolve();
@@ -306,7 +283,7 @@ describe('the queue', () => {
   });
 
   test('eight long runs hold up a ninth, which says so, but no start and no recovery', async () => {
-    await open({ ssh: true });
+    const { world, begins, ends, task } = await openRuns({ ssh: true });
     await world.polls();
     world.simulator.onTask({ type: 'vzsnapshot', times: 7 }, FOR_EVER);
     world.simulator.onTask({ type: 'qmsnapshot' }, FOR_EVER);
@@ -317,7 +294,7 @@ describe('the queue', () => {
     await world.oscar.reads(ninth, 'Approved, not started yet', 'Waits for one of 8 other long runs to end');
     world.clock.passes(6 * 60_000);
     await world.oscar.reads(ninth, 'could not start within 5 min', 'It waited for one of 8');
-    await ovh2Fails();
+    await ovh2Fails(world);
     expect((await ends(await begins(RECOVER))).state).toBe('done');
   });
 });

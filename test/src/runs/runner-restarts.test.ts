@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { ProbeAnswer } from '../../../src/core/cluster/cluster.ts';
 import { Failed, type Failure, failure } from '../../../src/core/failure.ts';
@@ -7,28 +7,15 @@ import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { RequestMessages } from '../../../src/requests/messages.ts';
 import { Interrupted } from '../../../src/runs/abort-signal.ts';
 import { performStep } from '../../../src/runs/steps/step.ts';
-import { fastClock, openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
-
-/** Runs in the places where a process dies, an answer is lost, or somebody else has been there meanwhile. */
-
-let world: World;
-afterEach(() => world?.close());
-
-const open = async (options: WorldOptions = {}) => {
-  world = await openWorld(options);
-  return world;
-};
-const UNPROTECT = 'PUT /nodes/ovh1/lxc/100/config';
-
-async function approveCreate() {
-  await world.oscar.says('ct create hostname:fresh node:ovh1');
-  await world.oscar.seesRequest('create CT 100 fresh');
-  await world.alice.clicks('Approve');
-}
+import { fastClock } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { sample } from '../requests/samples.ts';
+import { openCreation, UNPROTECT } from './creation.ts';
 
 describe('what a process that died left untold', () => {
   test('a run that ended is shown as ended at the next start', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct stop 120');
     await oscar.seesRequest('stop CT 120');
     const { store } = world;
@@ -48,7 +35,8 @@ describe('what a process that died left untold', () => {
   });
 
   test('a request whose card was never wished for gets one', async () => {
-    const { oscar } = await open();
+    const world = await openTestWorld();
+    const { oscar } = world;
     const { store } = world;
     store.queueMessage = async () => undefined;
     await oscar.says('ct stop 120');
@@ -77,7 +65,7 @@ test('a card that was begun earlier does not overwrite a later one', async () =>
     // Drawing a waiting card looks up who asked, which takes as long as the platform takes.
     planning: { currentNeeds: () => lookedUp.then(() => ({ needs: [], why: '' })) },
     store: {
-      request: async () => asked(state),
+      request: async () => sample({ state }, { title: 'Stop CT 120' }),
       requests: async () => [],
       steps: async () => [],
       message: async () => undefined,
@@ -97,7 +85,8 @@ test('a card that was begun earlier does not overwrite a later one', async () =>
 });
 
 test('a cluster that left the config while a run was under way stops that run in doubt, not the bot', async () => {
-  const { oscar, alice } = await open();
+  const world = await openTestWorld();
+  const { oscar, alice } = world;
   await oscar.says('ct reboot 120');
   await oscar.seesRequest('reboot CT 120');
   world.tasks.hold();
@@ -118,7 +107,7 @@ test('a cluster that left the config while a run was under way stops that run in
 });
 
 describe('a step whose answers cannot be trusted', () => {
-  const lost = failure('in-doubt', { what: 'w', why: 'no answer in time', next: 'n', sent: 'unknown' });
+  const unanswered = failure('in-doubt', { what: 'w', why: 'no answer in time', next: 'n', sent: 'unknown' });
   const refusal = failure('refused', { what: 'w', why: 'storage is on fire', next: 'n', sent: 'refused' });
 
   /** Plays these answers to the sends, and to the looks; the last of each repeats. */
@@ -160,22 +149,22 @@ describe('a step whose answers cannot be trusted', () => {
   });
 
   test('a refused repeat does not prove that the lost first call is dead', async () => {
-    const row = await played('refused', [lost, refusal], ['absent']);
+    const row = await played('refused', [unanswered, refusal], ['absent']);
     expect(row).toMatchObject({ state: 'in-doubt', sends: 3 });
     expect(row.note).toContain('may still take effect');
   });
 
   test('a call that must not be repeated is looked for until the patience ends', async () => {
-    expect(await played('never', [lost], ['absent', 'absent', 'absent', 'absent', 'done'])).toMatchObject({
+    expect(await played('never', [unanswered], ['absent', 'absent', 'absent', 'absent', 'done'])).toMatchObject({
       state: 'done',
       sends: 1,
     });
-    expect(await played('never', [lost], ['absent'])).toMatchObject({ state: 'in-doubt', sends: 1 });
+    expect(await played('never', [unanswered], ['absent'])).toMatchObject({ state: 'in-doubt', sends: 1 });
   });
 });
 
 test('resumed in the middle of an undo, somebody else’s guest keeps its protection', async () => {
-  await open();
+  const { world, approveCreate } = await openCreation();
   world.simulator.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'no' });
   const { store } = world;
   const write = store.writeStep.bind(store);
@@ -203,7 +192,8 @@ test('resumed in the middle of an undo, somebody else’s guest keeps its protec
 });
 
 test('a request that is over by the time it would start is left alone', async () => {
-  const { oscar, alice } = await open();
+  const world = await openTestWorld();
+  const { oscar, alice } = world;
   await oscar.says('ct stop 120');
   await oscar.seesRequest('stop CT 120');
   const { store } = world;
@@ -223,7 +213,8 @@ test('a request that is over by the time it would start is left alone', async ()
 });
 
 test('a bug in a command fails the request before anything runs, not the bot', async () => {
-  const { oscar, alice } = await open();
+  const world = await openTestWorld();
+  const { oscar, alice } = world;
   await oscar.says('ct stop 120');
   await oscar.seesRequest('stop CT 120');
   const { store } = world;
@@ -235,39 +226,3 @@ test('a bug in a command fails the request before anything runs, not the bot', a
   expect(world.logged.join('')).not.toContain('BROKEN');
   expect(world.writes()).toEqual([]);
 });
-
-function asked(state: RequestRecord['state']): RequestRecord {
-  const place = { platform: 'web', channel: 'ops' } as const;
-  return {
-    id: 'r1',
-    state,
-    cluster: 'off',
-    command: 'ct stop',
-    action: 'ct.stop',
-    risk: 'disruptive',
-    options: {},
-    requester: 'oscar',
-    actor: { platform: 'web', id: 'oscar', name: 'Oscar' },
-    place,
-    plan: {
-      command: 'ct stop',
-      version: 1,
-      cluster: 'off',
-      target: { kind: 'guest', id: '120', name: 'a' },
-      title: 'Stop CT 120',
-      intent: {},
-      guards: [],
-      observations: [],
-      risks: [],
-      steps: [],
-      reserves: [],
-      locks: [],
-    },
-    fingerprint: 'f1',
-    votes: [],
-    createdAt: 0,
-    expiresAt: 1,
-    left: [],
-    note: '',
-  };
-}

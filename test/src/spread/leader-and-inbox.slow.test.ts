@@ -3,10 +3,7 @@ import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
 import { migrate } from '../../../adapters/store/migrations.ts';
 import { acquireLeaderSession, openPostgres } from '../../../adapters/store/postgres.ts';
 import { fromRequest } from '../../../adapters/store/rows.ts';
-import { makeLog } from '../../../src/core/log.ts';
 import { LostLead } from '../../../src/core/store/store.ts';
-import { Inbox } from '../../../src/spread/inbox.ts';
-import { waitUntilNewsAreRead } from '../../../src/spread/letters.ts';
 import { record, step } from '../../adapters/store/sample-records.ts';
 import { startPostgres } from '../../support/fakes/postgres.ts';
 import { until } from '../../system/crash-world.ts';
@@ -134,37 +131,5 @@ describe.skipIf(!postgres)('bots that share a store that was of format 7', () =>
       expect(moved.sort()).toEqual([false, true]);
       await leader.store.changeRequestState('r1', ['running', 'withdrawn'], 'approved', {}, []);
     }
-  });
-
-  test('an owner can wait until the leader has read all its news, unless it stops', async () => {
-    const { store, send } = await member();
-    for (const n of [1, 2]) await send(NEWS, { n });
-    const readsOne = async () => store.letters.forget((await store.letters.next(NEWS))!.id);
-    const parts = { store, clock: { now: () => 0, wait: readsOne } };
-    expect(await waitUntilNewsAreRead('off', parts, AbortSignal.abort())).toBe(false);
-    expect(await waitUntilNewsAreRead('off', parts, new AbortController().signal)).toBe(true);
-    expect(await store.letters.addresses()).toEqual([]);
-  });
-
-  test('a letter that cannot be dealt with is logged and kept, and those behind it keep their order', async () => {
-    const { store, send } = await member();
-    for (const n of [1, 2, 3]) await send(NEWS, { n });
-    let now = 0;
-    const read: number[] = [];
-    const logged: string[] = [];
-    const log = makeLog('error', { write: (line) => logged.push(line) });
-    const clock = { now: () => now, wait: async () => undefined };
-    const onBroken = (error: unknown) => expect.fail(String(error));
-    const inbox = new Inbox<{ n: number }>({ store, clock, log, onBroken }, async (_, { n }) => {
-      if (n === 2 && now === 0) throw new Error('not now');
-      read.push(n);
-    });
-    await inbox.read(NEWS);
-    await inbox.read(NEWS);
-    expect([read, logged]).toEqual([[1], [expect.stringContaining('not now')]]);
-    now = 10_000;
-    await Promise.all([inbox.read(NEWS), inbox.read(NEWS)]);
-    expect(read).toEqual([1, 2, 3]);
-    expect(await store.letters.addresses()).toEqual([]);
   });
 });

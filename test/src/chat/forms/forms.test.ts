@@ -1,21 +1,13 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { commands } from '../../../../handlers/index.ts';
 import { CAN_APPROVE_UNTIL } from '../../../../src/core/text/common-words.ts';
-import { OPS, openWorld, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { OPS, type World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { unreadableLines } from '../../../support/oracles/suggested-lines.ts';
 import type { SlackView } from '../../../support/platforms/slack.ts';
 
-/** Forms keep what was typed: they stay open where something is wrong, and can be opened again where they could not. */
-
-let world: World;
-afterEach(() => world?.close());
-const open = async (options: WorldOptions = {}) => {
-  world = await openWorld(options);
-  return world;
-};
-
 /** Submits as Oscar; resolves what stands below the fields. */
-async function submitted(view: SlackView, values: Readonly<Record<string, string>>) {
+async function submitted(world: World, view: SlackView, values: Readonly<Record<string, string>>) {
   const named = Object.fromEntries(Object.entries(values).map(([name, value]) => [`field-${name}`, value]));
   const sent = await world.slack.user('U000OSCAR').submits(view, named);
   await sent.acked();
@@ -23,19 +15,21 @@ async function submitted(view: SlackView, values: Readonly<Record<string, string
 }
 
 test('a form with wrong values stays open and says so at each of them, then is sent as it is right', async () => {
-  const { oscar } = await open();
+  const world = await openTestWorld();
+  const { oscar } = world;
   const view = await oscar.opens('ct create node:ovh1');
-  const errors = await submitted(view, { hostname: 'my notes', memory: 'lots' });
+  const errors = await submitted(world, view, { hostname: 'my notes', memory: 'lots' });
   expect(Object.keys(errors)).toEqual(['field-hostname', 'field-memory']);
   expect(errors['field-hostname']).toMatch(/^A space cannot .* for example robotoff$/);
   expect(errors['field-memory']).toContain('"lots" is not');
   expect(await world.store.requests({})).toEqual([]);
-  expect(await submitted(view, { hostname: 'notes', memory: '2048' })).toEqual({});
+  expect(await submitted(world, view, { hostname: 'notes', memory: '2048' })).toEqual({});
   await oscar.seesRequest('create CT', 'notes on ovh1');
 });
 
 test('a form shows a few fields and what was typed, and the others on demand, without touching the first', async () => {
-  const { oscar } = await open();
+  const world = await openTestWorld();
+  const { oscar } = world;
   const typed = world.slack.user('U000OSCAR').says('/pve ct create cores:3');
   const view = await typed.view();
   const current = () => typed.views[0]!;
@@ -46,21 +40,23 @@ test('a form shows a few fields and what was typed, and the others on demand, wi
   await world.slack.waitFor(() => world.slack.visibleText(current()).includes('Allow Docker'), 'the other fields');
   expect(blocksOf().slice(0, first.length)).toEqual(first);
   expect(world.slack.visibleText(current())).not.toContain('more options');
-  expect(await submitted(view, { hostname: 'notes', tags: 'web' })).toEqual({});
+  expect(await submitted(world, view, { hostname: 'notes', tags: 'web' })).toEqual({});
   await oscar.seesRequest('notes');
   expect((await world.request()).options).toEqual({ hostname: 'notes', cores: '3', tags: 'web' });
 });
 
 test('what only the cluster knows is said at the field as well', async () => {
-  const { oscar } = await open();
+  const world = await openTestWorld();
+  const { oscar } = world;
   const view = await oscar.opens('ct create node:ovh1');
-  expect((await submitted(view, { hostname: 'matomo' }))['field-hostname']).toMatch(/matomo.*Next: /);
-  expect(await submitted(view, { hostname: 'matomo-2' })).toEqual({});
+  expect((await submitted(world, view, { hostname: 'matomo' }))['field-hostname']).toMatch(/matomo.*Next: /);
+  expect(await submitted(world, view, { hostname: 'matomo-2' })).toEqual({});
   await oscar.seesRequest('matomo-2 on ovh1');
 });
 
 test('a command typed wrong is corrected by a button, with all that was typed', async () => {
-  const { nina, oscar } = await open();
+  const world = await openTestWorld();
+  const { nina, oscar } = world;
   await oscar.says('ct create hostname:notes node:ovh1 memory:lots');
   await oscar.reads('"lots" is not', '[Correct it…]');
   // Every world checks the lines on its cards in this way when it closes.
@@ -74,7 +70,7 @@ test('a command typed wrong is corrected by a button, with all that was typed', 
 });
 
 test('a taken name can be corrected; that a guest runs already cannot', async () => {
-  const { oscar } = await open();
+  const { oscar } = await openTestWorld();
   await oscar.says('ct create hostname:matomo node:ovh1');
   await oscar.reads('matomo is taken', '[Correct it…]');
   await oscar.says('ct start 103');
@@ -82,7 +78,8 @@ test('a taken name can be corrected; that a guest runs already cannot', async ()
 });
 
 test('a refusal offers a form only where another value in it can help', async () => {
-  const { bot } = await open({ ssh: true });
+  const world = await openTestWorld({ ssh: true });
+  const { bot } = world;
   const hopeless = [
     'node reboot ovh4',
     'node shutdown ovh4',
@@ -121,7 +118,8 @@ test('a refusal offers a form only where another value in it can help', async ()
 });
 
 test('nobody opens the form of somebody else, nor one that is too old', async () => {
-  const { oscar } = await open();
+  const world = await openTestWorld();
+  const { oscar } = world;
   await oscar.says('ct create hostname:notes node:ovh1 memory:lots');
   await oscar.reads('[Correct it…]');
   const [ref] = /again\.[a-z0-9]+/.exec(JSON.stringify(oscar.screen('Correct it…').blocks)) ?? [''];
@@ -140,7 +138,8 @@ test('nobody opens the form of somebody else, nor one that is too old', async ()
 });
 
 test('a form knows who asks, but nobody is suggested to lose their own access', async () => {
-  const { oscar } = await open({ ssh: true });
+  const world = await openTestWorld({ ssh: true });
+  const { oscar } = world;
   const shown = async (text: string) => world.slack.visibleText(await oscar.opens(text));
   expect(await shown('ssh grant')).toContain('U000OSCAR');
   expect(await shown('file restore')).toContain('Which version\nlatest, yesterday');
@@ -148,7 +147,8 @@ test('a form knows who asks, but nobody is suggested to lose their own access', 
 });
 
 test('below a card, a command is about the guest of that card', async () => {
-  const { oscar } = await open();
+  const world = await openTestWorld();
+  const { oscar } = world;
   await oscar.says('ct stop 120');
   await oscar.seesRequest();
   const card = oscar.screen(CAN_APPROVE_UNTIL);

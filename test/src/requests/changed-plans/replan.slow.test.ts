@@ -1,19 +1,11 @@
-import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, TWO_OTHERS, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { describe, expect, test } from 'vitest';
+import { TWO_OTHERS, type World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
-/** Between the card and the first call the world may move: what then still runs, and what asks again. */
-
-let world: World;
-afterEach(() => world?.close());
-
-const open = async (options: WorldOptions = {}) => {
-  world = await openWorld(options);
-  return world;
-};
 const MINUTES = 60_000;
 
 /** Somebody else makes a container by hand. */
-function madeByHand(vmid: number, name: string, address = `10.9.9.${vmid}`) {
+function madeByHand(world: World, vmid: number, name: string, address = `10.9.9.${vmid}`) {
   const { guests } = world.simulator.world.state;
   const copy = structuredClone(guests.get(120)!);
   copy.config = {
@@ -24,16 +16,17 @@ function madeByHand(vmid: number, name: string, address = `10.9.9.${vmid}`) {
   guests.set(vmid, { ...copy, vmid });
 }
 
-const byHostname = (hostname: string) =>
+const byHostname = (world: World, hostname: string) =>
   [...world.simulator.world.state.guests.values()].filter((guest) => guest.config['hostname'] === hostname);
 
 describe('the plan changed before it ran', () => {
   test('the number was taken: a new card with another number asks again, and the old button does nothing', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct create hostname:fresh node:ovh1');
     await oscar.reads('create CT 100 fresh', '10.1.0.100/24');
     const old = alice.screen('create CT 100 fresh');
-    madeByHand(100, 'squatter');
+    madeByHand(world, 100, 'squatter');
     await alice.clicks('Approve');
     await oscar.reads('create CT 105 fresh', '10.1.0.105/24', 'the plan changed, so it must be approved again');
     await oscar.reads('Outdated, see the newer card: create CT 100 fresh');
@@ -43,15 +36,16 @@ describe('the plan changed before it ran', () => {
     await alice.clicks('Approve', 'create CT 105');
     await oscar.reads('CT 105 fresh runs on ovh1', 'approved by alice');
     await world.settled();
-    expect(byHostname('fresh')).toMatchObject([{ vmid: 105, running: true }]);
-    expect(byHostname('squatter')).toMatchObject([{ vmid: 100 }]);
+    expect(byHostname(world, 'fresh')).toMatchObject([{ vmid: 105, running: true }]);
+    expect(byHostname(world, 'squatter')).toMatchObject([{ vmid: 100 }]);
   });
 
   test('the address was taken: a new card with another one asks again', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct create hostname:fresh node:ovh1');
     await oscar.reads('10.1.0.100/24');
-    madeByHand(300, 'squatter', '10.1.0.100');
+    madeByHand(world, 300, 'squatter', '10.1.0.100');
     await alice.clicks('Approve');
     await oscar.reads('create CT 105 fresh', '10.1.0.105/24', 'must be approved again');
     await world.settled();
@@ -59,10 +53,11 @@ describe('the plan changed before it ran', () => {
   });
 
   test('the number was asked for and taken: it is not run, and says why', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct create hostname:fresh node:ovh1 vmid:150');
     await oscar.reads('create CT 150 fresh');
-    madeByHand(150, 'squatter');
+    madeByHand(world, 150, 'squatter');
     await alice.clicks('Approve');
     await oscar.reads('FAILED, nothing changed: create CT 150 fresh on ovh1', 'The number 150 is taken');
     await world.settled();
@@ -71,7 +66,8 @@ describe('the plan changed before it ran', () => {
   });
 
   test('the node went down: it is not run, and says why', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct create hostname:fresh node:ovh2');
     await oscar.reads('create CT 100 fresh on ovh2');
     await world.simulator.unplug('ovh2');
@@ -81,7 +77,8 @@ describe('the plan changed before it ran', () => {
   });
 
   test('the node nobody asked for went down: a new card with another node', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct create hostname:fresh');
     const card = await oscar.reads('create CT 100 fresh on');
     const node = /fresh on (ovh\d)/.exec(card)![1]!;
@@ -95,7 +92,8 @@ describe('the plan changed before it ran', () => {
   });
 
   test('a new danger: HA took the guest over, so a new card says what HA will do', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct stop 120');
     const before = await oscar.reads('stop CT 120 staging', 'Approve');
     expect(before).not.toContain('HA keeps the guest off');
@@ -108,7 +106,8 @@ describe('the plan changed before it ran', () => {
   });
 
   test('a danger that went away needs no new card', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     world.simulator.world.state.ha.resources.set('ct:120', { sid: 'ct:120', type: 'ct', state: 'started' });
     world.simulator.haRound();
     await oscar.says('ct stop 120');
@@ -123,7 +122,8 @@ describe('the plan changed before it ran', () => {
   });
 
   test('the guest is another one by now: the destroy does not run', async () => {
-    const { alice, oscar } = await open();
+    const world = await openTestWorld();
+    const { alice, oscar } = world;
     await alice.says('ct destroy 115');
     await alice.confirms('115');
     await alice.seesRequest('DESTROY CT 115 matomo');
@@ -139,7 +139,7 @@ describe('the plan changed before it ran', () => {
 
 describe('one run per guest at a time', () => {
   /** A run of 120 that stays under way until the tasks are released. */
-  async function rebooting() {
+  async function rebooting(world: World) {
     const { oscar, alice } = world;
     await oscar.says('ct reboot 120');
     await oscar.seesRequest('reboot CT 120');
@@ -149,8 +149,9 @@ describe('one run per guest at a time', () => {
   }
 
   test('two requests on one guest run one after another', async () => {
-    const { oscar, alice } = await open();
-    const first = await rebooting();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
+    const first = await rebooting(world);
     await oscar.says('ct shutdown 120');
     await alice.clicks('Approve', 'shut down CT 120');
     await oscar.reads('shut down CT 120', `Waits for run ${first.id} on the same guest`);
@@ -169,8 +170,9 @@ describe('one run per guest at a time', () => {
   });
 
   test('approved but held back for more than five minutes: it asks again', async () => {
-    const { oscar, alice, nina } = await open();
-    await rebooting();
+    const world = await openTestWorld();
+    const { oscar, alice, nina } = world;
+    await rebooting(world);
     await oscar.says('ct shutdown 120');
     await alice.clicks('Approve', 'shut down CT 120');
     await oscar.reads('shut down CT 120', 'Waits for run');
@@ -183,8 +185,9 @@ describe('one run per guest at a time', () => {
   });
 
   test('withdrawn while it waits for the guest: it never runs, and the guest is free', async () => {
-    const { oscar, alice } = await open();
-    await rebooting();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
+    await rebooting(world);
     await oscar.says('ct shutdown 120');
     await alice.clicks('Approve', 'shut down CT 120');
     await oscar.reads('shut down CT 120', 'Waits for run');
@@ -201,7 +204,8 @@ describe('one run per guest at a time', () => {
   });
 
   test('withdrawn in the very moment its run takes the guest: the guest is not held for ever', async () => {
-    const { oscar, alice } = await open();
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
     await oscar.says('ct reboot 120');
     await oscar.seesRequest('reboot CT 120');
     const { store } = world;
@@ -229,7 +233,8 @@ describe('names that two requests want', () => {
     ['hostname', 'ct create hostname:fresh node:ovh2', 'The name fresh is reserved by another request'],
     ['number', 'ct create hostname:other node:ovh2 vmid:150', 'The number 150 is reserved by another request'],
   ])('the same %s is refused while the first request is open, and free when it is over', async (_what, second, why) => {
-    const { oscar, nina } = await open();
+    const world = await openTestWorld();
+    const { oscar, nina } = world;
     await oscar.says('ct create hostname:fresh node:ovh1 vmid:150');
     await oscar.reads('create CT 150 fresh');
     await nina.says(second);
@@ -242,7 +247,7 @@ describe('names that two requests want', () => {
   });
 
   test('the next free number and address of one request are not given to another', async () => {
-    const { oscar, nina } = await open();
+    const { oscar, nina } = await openTestWorld();
     await oscar.says('ct create hostname:one node:ovh1');
     await oscar.reads('create CT 100 one', '10.1.0.100/24');
     await nina.says('ct create hostname:two node:ovh1');
@@ -250,7 +255,8 @@ describe('names that two requests want', () => {
   });
 
   test('asked for in the same instant, one gets the number and the other another one or a clear refusal', async () => {
-    const { oscar, nina } = await open();
+    const world = await openTestWorld();
+    const { oscar, nina } = world;
     await Promise.all([
       oscar.says('ct create hostname:one node:ovh1 vmid:150'),
       nina.says('ct create hostname:two node:ovh1 vmid:150'),
@@ -268,7 +274,8 @@ describe('votes that no longer qualify', () => {
   const grouped = { config: { policy: TWO_OTHERS, roles: { operator: { slackGroups: [GROUP] } } } };
 
   test('who left the group before the run loses the vote, and the card says so', async () => {
-    const { alice, oscar, nina, mallory } = await open(grouped);
+    const world = await openTestWorld(grouped);
+    const { alice, oscar, nina, mallory } = world;
     world.slack.group(GROUP, ['U0MALLORY']);
     await alice.says('ct destroy 115');
     await alice.confirms('115');
@@ -288,7 +295,8 @@ describe('votes that no longer qualify', () => {
   });
 
   test('who lost the role in the config loses the vote', async () => {
-    const { alice, oscar, nina } = await open({ config: { policy: TWO_OTHERS } });
+    const world = await openTestWorld({ config: { policy: TWO_OTHERS } });
+    const { alice, oscar, nina } = world;
     await alice.says('ct destroy 115');
     await alice.confirms('115');
     await nina.clicks('Approve');
@@ -301,7 +309,8 @@ describe('votes that no longer qualify', () => {
   });
 
   test('a requester who lost the role does not run it any more', async () => {
-    const { alice, oscar } = await open();
+    const world = await openTestWorld();
+    const { alice, oscar } = world;
     await alice.says('ct destroy 115');
     await alice.confirms('115');
     await alice.seesRequest();
@@ -314,7 +323,8 @@ describe('votes that no longer qualify', () => {
   });
 
   test('while Slack cannot say who is in the group nothing is counted, and nothing is lost', async () => {
-    const { alice, mallory } = await open({ config: { roles: { operator: { slackGroups: [GROUP] } } } });
+    const world = await openTestWorld({ config: { roles: { operator: { slackGroups: [GROUP] } } } });
+    const { alice, mallory } = world;
     world.slack.group(GROUP, ['U0MALLORY']);
     await alice.says('ct destroy 115');
     await alice.confirms('115');
@@ -332,7 +342,8 @@ describe('votes that no longer qualify', () => {
   });
 
   test('while Slack cannot say who is in the group right before the run, it waits with its votes and says why', async () => {
-    const { oscar, alice } = await open({ config: { roles: { sre: { slackGroups: [GROUP] } } } });
+    const world = await openTestWorld({ config: { roles: { sre: { slackGroups: [GROUP] } } } });
+    const { oscar, alice } = world;
     world.slack.group(GROUP, []);
     await oscar.says('ct reboot 120');
     await oscar.seesRequest('reboot CT 120');

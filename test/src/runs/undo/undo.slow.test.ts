@@ -1,23 +1,17 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { Simulator } from '../../../../adapters/simulator/index.ts';
-import type { RequestRecord } from '../../../../src/core/plans/request.ts';
-import { openWorld, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
-import { CREATE, creationIn, DESTROY, REPLICATE, START, STOP, UNPROTECT } from '../creation.ts';
-
-/** Every step of a create failing in turn: what is taken back, what is left, and what is never touched. */
-
-let world: World;
-afterEach(() => world?.close());
-const { holdAt, underWay, over, approveCreate, nothingOfOursIsLeft, itIsThereOnce } = creationIn(() => world);
+import type { WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { CREATE, DESTROY, openCreation, REPLICATE, START, STOP, UNPROTECT } from '../creation.ts';
 
 /** Oscar asks for CT 100 on ovh1, Alice approves; resolves once it has ended, well or badly. */
-async function creating(fault: (simulator: Simulator) => void, options: WorldOptions = {}): Promise<RequestRecord> {
-  world = await openWorld(options);
-  fault(world.simulator);
-  await approveCreate();
-  const request = await over();
-  await world.settled();
-  return request;
+async function creating(fault: (simulator: Simulator) => void, options: WorldOptions = {}) {
+  const creation = await openCreation(options);
+  fault(creation.world.simulator);
+  await creation.approveCreate();
+  const request = await creation.over();
+  await creation.world.settled();
+  return { ...creation, request };
 }
 
 describe('a step fails: what was done is taken back in reverse', () => {
@@ -35,7 +29,7 @@ describe('a step fails: what was done is taken back in reverse', () => {
     ['the start fails inside its task', (sim) => sim.onTask({ type: 'vzstart' }, { stage: 'starting', fail: START_FAILED }), [CREATE, START, UNPROTECT, DESTROY], START_FAILED],
     ['the replication is refused', refuseReplication, [CREATE, START, REPLICATE, STOP, UNPROTECT, DESTROY], 'missing replicate feature'],
   ])('%s', async (_what, fault, calls, why) => {
-    const request = await creating(fault);
+const { world, nothingOfOursIsLeft, request } = await creating(fault);
     expect(request.state).toBe('failed');
     expect(request.left).toEqual([]);
     expect(world.writes()).toEqual(calls);
@@ -46,7 +40,7 @@ describe('a step fails: what was done is taken back in reverse', () => {
   });
 
   test('8.4: the right to replicate was taken away under way', async () => {
-    const request = await creating(
+    const { nothingOfOursIsLeft, request } = await creating(
       (sim) =>
         sim.failNext(
           { method: 'POST', path: '/cluster/replication' },
@@ -59,8 +53,10 @@ describe('a step fails: what was done is taken back in reverse', () => {
   });
 
   test('the audit holds every step, its undo and every UPID under one id', async () => {
-    const { id } = await creating((sim) => sim.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'no' }));
-    const audit = await world.store.auditOf(id);
+    const { world, request } = await creating((sim) =>
+      sim.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'no' }),
+    );
+    const audit = await world.store.auditOf(request.id);
     const steps = audit.filter(({ kind }) => kind === 'result').map(({ body }) => `${body['step']} ${body['state']}`);
     expect(steps).toEqual(['create done', 'start failed', 'undo:create:0 done', 'undo:create:1 done']);
     const upids = audit.find(({ kind, body }) => kind === 'outcome' && body['state'] === 'failed')!.body[
@@ -75,7 +71,9 @@ describe('a step fails: what was done is taken back in reverse', () => {
 
 describe('what cannot be taken back is named with the commands that clear it', () => {
   test('a create killed early leaves lock: create', async () => {
-    const request = await creating((sim) => sim.onTask({ type: 'vzcreate' }, { stage: 'locked', kill: true }));
+    const { world, request } = await creating((sim) =>
+      sim.onTask({ type: 'vzcreate' }, { stage: 'locked', kill: true }),
+    );
     expect(request.state).toBe('failed');
     expect(request.left.join('\n')).toContain('locked (create)');
     await world.oscar.reads('✗ Creating CT 100 fresh on ovh1');
@@ -91,7 +89,9 @@ describe('what cannot be taken back is named with the commands that clear it', (
   });
 
   test('a create killed late carries our mark and no lock, so it is taken back', async () => {
-    const request = await creating((sim) => sim.onTask({ type: 'vzcreate' }, { stage: 'complete', kill: true }));
+    const { world, request } = await creating((sim) =>
+      sim.onTask({ type: 'vzcreate' }, { stage: 'complete', kill: true }),
+    );
     expect(request).toMatchObject({ state: 'failed', left: [] });
     expect(world.simulator.effects.count('create', 100)).toBe(1);
     expect(world.simulator.effects.count('destroy', 100)).toBe(1);
@@ -100,7 +100,7 @@ describe('what cannot be taken back is named with the commands that clear it', (
   });
 
   test('the destroy is refused', async () => {
-    const request = await creating((sim) => {
+    const { world, request } = await creating((sim) => {
       sim.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'no' });
       sim.failNext({ method: 'DELETE', path: /\/lxc\/100$/ }, { status: 500, reason: 'dataset is busy' });
     });
@@ -110,7 +110,7 @@ describe('what cannot be taken back is named with the commands that clear it', (
   });
 
   test('protection cannot be cleared, so nothing is destroyed', async () => {
-    await creating((sim) => {
+    const { world } = await creating((sim) => {
       sim.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'no' });
       sim.failNext({ method: 'PUT', path: /config$/ }, { status: 500, reason: 'got lock timeout' });
     });
@@ -130,7 +130,7 @@ describe('lost answers', () => {
   test.each(paths)(
     'the answer of %s is lost after it was done: it is found, not repeated',
     async (_step, method, path) => {
-      const request = await creating((sim) => sim.loseAnswer({ method, path }));
+      const { world, itIsThereOnce, request } = await creating((sim) => sim.loseAnswer({ method, path }));
       expect(request).toMatchObject({ state: 'done', left: [] });
       expect(world.writes()).toEqual([CREATE, START, REPLICATE]);
       itIsThereOnce();
@@ -140,7 +140,9 @@ describe('lost answers', () => {
   test.each(paths)(
     'the call of %s is lost before it was done: it is repeated where Proxmox refuses a second',
     async (step, method, path) => {
-      const request = await creating((sim) => sim.onRequest({ method, path }, { kind: 'drop' }));
+      const { world, itIsThereOnce, request } = await creating((sim) =>
+        sim.onRequest({ method, path }, { kind: 'drop' }),
+      );
       expect(request).toMatchObject({ state: 'done', left: [] });
       itIsThereOnce();
       const rows = await world.store.steps(request.id);
@@ -149,19 +151,21 @@ describe('lost answers', () => {
   );
 
   test.each(paths)('%s hangs, but is done: it is found', async (_step, method, path) => {
-    const request = await creating((sim) => sim.hang({ method, path }, true), { timings: { write: 300 } });
+    const { itIsThereOnce, request } = await creating((sim) => sim.hang({ method, path }, true), {
+      timings: { write: 300 },
+    });
     expect(request).toMatchObject({ state: 'done', left: [] });
     itIsThereOnce();
   });
 
   test.each(paths)('%s hangs and is never done: it is repeated and done once', async (_step, method, path) => {
-    const request = await creating((sim) => sim.hang({ method, path }), { timings: { write: 300 } });
+    const { itIsThereOnce, request } = await creating((sim) => sim.hang({ method, path }), { timings: { write: 300 } });
     expect(request).toMatchObject({ state: 'done', left: [] });
     itIsThereOnce();
   });
 
   test('the answer of the destroy is lost while undoing', async () => {
-    const request = await creating((sim) => {
+    const { world, nothingOfOursIsLeft, request } = await creating((sim) => {
       sim.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'no' });
       sim.loseAnswer({ method: 'DELETE', path: /\/lxc\/100$/ });
     });
@@ -171,7 +175,7 @@ describe('lost answers', () => {
   });
 
   test('the node goes down in the middle of the create: the run stops in doubt and says what to look at', async () => {
-    world = await openWorld();
+    const { world, approveCreate, underWay } = await openCreation();
     world.tasks.hold();
     await approveCreate();
     await underWay(0);
@@ -194,7 +198,7 @@ describe('lost answers', () => {
 
 describe('what is not ours is never touched', () => {
   test('somebody destroyed our container and made another under the same number', async () => {
-    world = await openWorld();
+    const { world, approveCreate, holdAt, over, underWay } = await openCreation();
     world.simulator.onTask({ type: 'vzstart' }, { delayMs: 10, stage: 'starting', fail: 'no' });
     holdAt(START);
     await approveCreate();
@@ -215,7 +219,7 @@ describe('what is not ours is never touched', () => {
   });
 
   test('the number was taken just before the create: the other one stays as it is', async () => {
-    world = await openWorld();
+    const { world, over } = await openCreation();
     world.simulator.onRequest({ method: 'POST', path: /\/lxc$/ }, { kind: 'delay', ms: 10 });
     world.simulator.failNext(
       { method: 'POST', path: /\/lxc$/ },
@@ -240,14 +244,15 @@ describe('what is not ours is never touched', () => {
 
 describe('in doubt', () => {
   const stopping = async (fault: (simulator: Simulator) => void) => {
-    world = await openWorld();
+    const world = await openTestWorld();
     fault(world.simulator);
     await world.oscar.says('ct stop 120');
     await world.alice.clicks('Approve');
+    return world;
   };
 
   test('a stop whose call was lost is not repeated; the card says so, and closing it frees the guest', async () => {
-    await stopping((sim) => sim.onRequest({ method: 'POST', path: /stop$/ }, { kind: 'drop' }));
+    const world = await stopping((sim) => sim.onRequest({ method: 'POST', path: /stop$/ }, { kind: 'drop' }));
     const { oscar, alice } = world;
     await oscar.reads('Result UNKNOWN: stop CT 120 staging on ovh4', 'The step may still take effect');
     const { id } = await world.request();
@@ -263,14 +268,14 @@ describe('in doubt', () => {
   });
 
   test('a stop whose answer was lost is found by its task', async () => {
-    await stopping((sim) => sim.loseAnswer({ method: 'POST', path: /stop$/ }));
+    const world = await stopping((sim) => sim.loseAnswer({ method: 'POST', path: /stop$/ }));
     await world.oscar.reads('CT 120 staging is stopped on ovh4');
     await world.settled();
     expect(world.simulator.effects.count('stop', 120)).toBe(1);
   });
 
   test('only who may stop a run can close it', async () => {
-    await stopping((sim) => sim.onRequest({ method: 'POST', path: /stop$/ }, { kind: 'drop' }));
+    const world = await stopping((sim) => sim.onRequest({ method: 'POST', path: /stop$/ }, { kind: 'drop' }));
     await world.oscar.reads('Result UNKNOWN');
     const { id } = await world.request();
     await world.vera.says(`run cancel id:${id}`);
