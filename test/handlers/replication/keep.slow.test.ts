@@ -1,6 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
+import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
 afterEach(() => world?.close());
@@ -127,4 +129,15 @@ test('a node with lost changes must stay off even when its alert is called expec
   await world.bot.incidents.tick();
   expect(await world.store.incident(id)).toMatchObject({ heldFor: 'silenced' });
   expect(await keptOff()).toEqual(['ovh2']);
+});
+
+test('a new job to a node that never failed does not spare a change of HA its approval', async () => {
+  const cluster = { ...demoWorld('9.2'), haRules: [] };
+  const world = await openTestWorld({ ssh: true, automations: [], simulator: { speed: 0, world: cluster } });
+  const { jobs } = world.simulator.world.state;
+  jobs.set('103-1', { ...jobs.get('103-0')!, id: '103-1' });
+  jobs.delete('103-0');
+  world.simulator.switchBalancer(true);
+  await world.oscar.says('replication keep ovh3 vmid:103');
+  await world.oscar.reads(APPROVAL_NEEDED, 'keep the lost changes');
 });

@@ -6,7 +6,9 @@ import { afterAll, afterEach, expect, test } from 'vitest';
 import { openKeyFile } from '../../../adapters/key-files/index.ts';
 import { loadStore } from '../../../adapters/store/backup.ts';
 import { openStore } from '../../../adapters/store/index.ts';
+import { openSecondFactors } from '../../../src/app.ts';
 import { backUpStore, restoreStore } from '../../../src/cli/backup.ts';
+import { enrolled } from '../../support/fakes/authenticator.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** `bascule backup` and `bascule restore`, in the middle of the work. */
@@ -158,3 +160,23 @@ async function columnsOf(version: number): Promise<ReadonlyMap<string, ReadonlyS
     await db.destroy();
   }
 }
+
+test('a backup of yesterday does not bring back the phone that was exchanged today', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'bascule-phones-'));
+  const config = { store: { file: join(folder, 'bascule.sqlite') }, keys: join(folder, 'keys') };
+  const clock = { now: () => now, wait: async () => undefined };
+  let now = Date.now();
+  await (await openStore(config.store)).close();
+  await enrolled(config, 'alice', clock);
+  await enrolled(config, 'oscar', clock);
+  await backUpStore(join(folder, 'backup.gz'), config, () => undefined);
+  now += 24 * 3_600_000;
+  const phone = await enrolled(config, 'alice', clock);
+  for (const end of ['', '-wal', '-shm']) rmSync(`${config.store.file}${end}`, { force: true });
+  await restoreStore(join(folder, 'backup.gz'), config, () => undefined);
+  const factors = openSecondFactors(config);
+  expect(await factors.check('alice', phone.code(), now)).toBeDefined();
+  expect((await factors.list()).map(({ person }) => person)).toEqual(['alice', 'oscar']);
+  await factors.close();
+  rmSync(folder, { recursive: true });
+});

@@ -1,14 +1,5 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { currentAndReplacedKeys } from '../../../adapters/key-files/rotated.ts';
-import { checkAudit, openAudit } from '../../../adapters/store/audit-reader.ts';
 import { openStore } from '../../../adapters/store/index.ts';
-import { auditSealer, openSecondFactors } from '../../../src/app.ts';
-import { rotateAuditKey } from '../../../src/cli/audit/rotate.ts';
-import { backUpStore, restoreStore } from '../../../src/cli/backup.ts';
-import { createAuditSealer } from '../../../src/core/store/audit-chain.ts';
 import { NOT_ALLOWED, WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
 import { enrolled } from '../../support/fakes/authenticator.ts';
 import { OPS, PEOPLE } from '../../support/fakes/bot-world.ts';
@@ -57,59 +48,6 @@ describe('a second factor that was exchanged', () => {
     await world.settled();
     expect(world.writes()).toEqual([]);
   });
-});
-
-test('the key of the audit can be exchanged, and made anew when it is lost for good', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-rotate-'));
-  const config = { store: { file: join(folder, 'bascule.sqlite') }, keys: join(folder, 'keys') };
-  const works = async () => {
-    const store = await openStore(config.store, auditSealer(config.keys));
-    await store.lead(() => undefined);
-    await store.beginSealing(1);
-    await store.audit([{ at: 2, id: 'r1', kind: 'read', who: 'alice', body: {} }]);
-    await store.close();
-    const reader = openAudit(config.store);
-    const { wrong, unknown } = await checkAudit(reader, {
-      keys: currentAndReplacedKeys(config.keys, 'audit').map(createAuditSealer),
-    });
-    await reader.close();
-    return { wrong, unknown };
-  };
-  const said: string[] = [];
-  const whole = { wrong: [], unknown: 0 };
-  expect(await works()).toEqual(whole);
-  await rotateAuditKey(config, (line) => said.push(line));
-  expect(await works()).toEqual(whole);
-  rmSync(join(config.keys, 'audit.key'));
-  await expect(works()).rejects.toThrow('it is missing');
-  await rotateAuditKey(config, (line) => said.push(line));
-  // The first key is still there; what the second one sealed nobody can prove.
-  expect(await works()).toEqual({ wrong: [], unknown: 2 });
-  expect(said).toEqual([
-    expect.stringContaining('Keep the old keys'),
-    expect.stringContaining('can no longer be checked'),
-  ]);
-  rmSync(folder, { recursive: true });
-});
-
-test('a backup of yesterday does not bring back the phone that was exchanged today', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-phones-'));
-  const config = { store: { file: join(folder, 'bascule.sqlite') }, keys: join(folder, 'keys') };
-  const clock = { now: () => now, wait: async () => undefined };
-  let now = Date.now();
-  await (await openStore(config.store)).close();
-  await enrolled(config, 'alice', clock);
-  await enrolled(config, 'oscar', clock);
-  await backUpStore(join(folder, 'backup.gz'), config, () => undefined);
-  now += 24 * 3_600_000;
-  const phone = await enrolled(config, 'alice', clock);
-  for (const end of ['', '-wal', '-shm']) rmSync(`${config.store.file}${end}`, { force: true });
-  await restoreStore(join(folder, 'backup.gz'), config, () => undefined);
-  const factors = openSecondFactors(config);
-  expect(await factors.check('alice', phone.code(), now)).toBeDefined();
-  expect((await factors.list()).map(({ person }) => person)).toEqual(['alice', 'oscar']);
-  await factors.close();
-  rmSync(folder, { recursive: true });
 });
 
 test('a run that had begun nothing when the bot died is looked at again, not done days later', async () => {

@@ -1,5 +1,4 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { demoWorld } from '../../../adapters/simulator/index.ts';
 import { APPROVAL_NEEDED, CAN_APPROVE_UNTIL } from '../../../src/core/text/common-words.ts';
 import { PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
@@ -35,17 +34,6 @@ test('requests wait while the cluster cannot be read, and end when the node has 
   await goesOn(world, 400);
   await world.alice.reads('Cancelled: start CT 104', 'ovh2 is back');
   await world.alice.reads('Cancelled: keep the lost changes', 'no longer applies', 'overwritten');
-});
-
-test('a new job to a node that never failed does not spare a change of HA its approval', async () => {
-  const cluster = { ...demoWorld('9.2'), haRules: [] };
-  const world = await openTestWorld({ ssh: true, automations: [], simulator: { speed: 0, world: cluster } });
-  const { jobs } = world.simulator.world.state;
-  jobs.set('103-1', { ...jobs.get('103-0')!, id: '103-1' });
-  jobs.delete('103-0');
-  world.simulator.switchBalancer(true);
-  await world.oscar.says('replication keep ovh3 vmid:103');
-  await world.oscar.reads(APPROVAL_NEEDED, 'keep the lost changes');
 });
 
 test('a card waits for a Discord role only if somebody else has it', async () => {

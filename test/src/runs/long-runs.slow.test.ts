@@ -1,41 +1,5 @@
 import { expect, test } from 'vitest';
-import { openRuns } from './requests-by-id.ts';
-
-/** Opens a world for runs that take long, such as an update of nodes, and holds them half way. */
-async function openLongRuns() {
-  const runs = await openRuns({ ssh: true, simulator: { speed: 1000 } });
-  const { world, begins, card, ends } = runs;
-  const installs = () => world.simulator.effects.all.filter(({ kind }) => kind === 'update.install').length;
-  const stateOf = async (id: string) => (await world.store.request(id))?.state;
-  const works = async (command: string) => expect(await ends(await begins(command))).toMatchObject({ state: 'done' });
-  const comes = (what: string, holds: () => boolean) => world.slack.waitFor(holds, what);
-
-  async function updateHeldInApt(command: string): Promise<string> {
-    world.tasks.hold(() => installs() > 0);
-    const id = await begins(command);
-    await comes('the installation', () => installs() > 0);
-    return id;
-  }
-
-  async function heldInFirstMove(command: string): Promise<string> {
-    const isMoving = () => world.writes().some((call) => call.endsWith('/migrate'));
-    world.simulator.world.state.options.max_workers = 1;
-    world.tasks.hold(isMoving);
-    const id = await begins(command);
-    await comes('the first move', isMoving);
-    return id;
-  }
-
-  async function waitsBecause(id: string, reason: string): Promise<void> {
-    const look = () => {
-      world.clock.passes(2000);
-      return card(id);
-    };
-    await expect.poll(look, { interval: 100, timeout: 30_000 }).toContain(reason);
-  }
-
-  return { ...runs, installs, stateOf, works, comes, updateHeldInApt, heldInFirstMove, waitsBecause };
-}
+import { openLongRuns } from './long-runs.ts';
 
 test('an update holds only the guests of its current part, lets what is urgent pass, and waits for a backup', async () => {
   const { world, asks, begins, comes, ends, stateOf, until, waitsBecause, works } = await openLongRuns();
@@ -150,20 +114,6 @@ test('a drain passes over guests that were deleted or moved to a third node, and
   expect([ended.state, world.guest(117)!.node]).toEqual(['done', 'ovh3']);
 });
 
-test('the rest of an update that was stopped half emptied offers to bring home the guests of the first run', async () => {
-  const { world, begins, ends, heldInFirstMove, works } = await openLongRuns();
-  const first = await heldInFirstMove('node update ovh4 reboot:yes');
-  await world.oscar.clicks('Stop here');
-  await world.oscar.reads('Stopping');
-  world.tasks.release();
-  await ends(first);
-  const rest = await ends(await begins('node update ovh4 reboot:yes'));
-  expect(rest.card).toMatch(/Updated: ovh4.*\[Return ovh4\]/s);
-  expect(rest.card).not.toContain('All guests that moved are home');
-  await works('node return ovh4');
-  expect([world.guest(120)!.node, world.guest(200)!.node]).toEqual(['ovh4', 'ovh4']);
-});
-
 test('a guest that somebody else has stopped is not started after the reboot, also by a restarted bot', async () => {
   const { world, comes, ends, updateHeldInApt } = await openLongRuns();
   world.guest(110)!.config['onboot'] = 0;
@@ -212,13 +162,6 @@ test('a reboot that is stopped half way names the guests that it leaves down', a
   world.tasks.release();
   expect((await ends(reboot)).card).toContain('These guests are still off after the reboot of ovh3: 110 metabase.');
   expect(world.guest(110)!.running).toBe(false);
-});
-
-test('nobody is told to return a node that an update still works on', async () => {
-  const { world, updateHeldInApt } = await openLongRuns();
-  await updateHeldInApt('node update ovh3');
-  await world.oscar.says('ct start 115');
-  await world.oscar.reads('ovh3 was emptied', 'wait until the run on ovh3 has ended');
 });
 
 test('access ends while the bot backs up the guest', async () => {

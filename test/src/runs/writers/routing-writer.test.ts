@@ -1,4 +1,3 @@
-import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { CallResult, ClusterWriter, ProbeAnswer } from '../../../../src/core/cluster/cluster.ts';
 import type { SshConnection } from '../../../../src/core/node-program/nodes.ts';
@@ -6,17 +5,14 @@ import { nodeProgramStep } from '../../../../src/core/operations/node-verb.ts';
 import { recordStep } from '../../../../src/core/operations/record.ts';
 import { switchReplicationStep } from '../../../../src/core/operations/replication.ts';
 import {
-  canonicalJson,
   type Effect,
   fillPlaceholders,
-  formatStamp,
   type Json,
   type NodeCall,
   type PlaceholderValues,
   type Plan,
   type PlannedStep,
   type Probe,
-  parseStamp,
 } from '../../../../src/core/plans/plan.ts';
 import type { KeptRecord } from '../../../../src/core/store/kept-records.ts';
 import type { NewAuditEntry } from '../../../../src/core/store/store.ts';
@@ -204,43 +200,5 @@ describe('an entry of a book', () => {
     expect(await writer.probe({ kind: 'book', call: write({ a: 1, b: [{ c: 2, d: 3 }] }) }, trace)).toMatchObject({
       state: 'done',
     });
-  });
-});
-
-describe('holes', () => {
-  const json = fc.jsonValue({ maxDepth: 3 }) as fc.Arbitrary<Json>;
-  const filling = fc.record({
-    run: fc.stringMatching(/^[a-z0-9]{8}$/),
-    approvedAt: fc.integer({ min: 0, max: Date.UTC(2100, 0) }),
-  });
-
-  test('are filled alike every time, and a filled text has none left', () => {
-    fc.assert(
-      fc.property(json, filling, (value, one) => {
-        const holed: Json = [value, { deep: ['{run} {stamp} {until:60} {expiry:60}'] }];
-        const filled = fillPlaceholders(holed, one);
-        expect(canonicalJson(filled)).toBe(canonicalJson(fillPlaceholders(holed, { ...one })));
-        expect(canonicalJson(fillPlaceholders(filled, { run: 'other', approvedAt: 0 }))).toBe(canonicalJson(filled));
-      }),
-    );
-  });
-
-  test('tell the approval and the end of a lease to the second', () => {
-    fc.assert(
-      fc.property(filling, fc.integer({ min: 0, max: 90 * 86_400 }), (one, seconds) => {
-        const second = Math.floor(one.approvedAt / 1000) * 1000;
-        expect(parseStamp(fillPlaceholders('{stamp}', one))).toBe(second);
-        const until = fillPlaceholders(`{until:${seconds}}`, one);
-        expect(parseStamp(until)).toBe(second + seconds * 1000);
-        expect(fillPlaceholders(`{expiry:${seconds}}`, one)).toBe(until.replace('T', ''));
-      }),
-    );
-    expect(formatStamp(AT)).toBe('20261121T003152Z');
-  });
-
-  test('without an approval are filled by nobody', () => {
-    for (const hole of ['{stamp}', '{until:1}', '{expiry:1}'])
-      expect(() => fillPlaceholders([{ a: hole }] as Json, { run: 'r1' })).toThrow(RangeError);
-    expect(fillPlaceholders('{run} {until:x}', { run: 'r1' })).toBe('r1 {until:x}');
   });
 });

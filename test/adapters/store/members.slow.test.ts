@@ -4,9 +4,9 @@ import { migrate } from '../../../adapters/store/migrations.ts';
 import { acquireLeaderSession, openPostgres } from '../../../adapters/store/postgres.ts';
 import { fromRequest } from '../../../adapters/store/rows.ts';
 import { LostLead } from '../../../src/core/store/store.ts';
-import { record, step } from '../../adapters/store/sample-records.ts';
 import { startPostgres } from '../../support/fakes/postgres.ts';
 import { until } from '../../system/crash-world.ts';
+import { record, step } from './sample-records.ts';
 
 const postgres = await startPostgres();
 afterAll(() => postgres?.stop());
