@@ -59,6 +59,12 @@ export class PolledCluster {
     return news.at(-1)!;
   }
 
+  /** Lists the phases of an alert. An end without proof is given with its title. */
+  history(incident: string): string[] {
+    const said = ({ phase, unseen, text }: News) => (unseen ? `unseen: ${text.split('\n')[0]!}` : phase);
+    return this.watch.news.filter((one) => one.incident === incident).map(said);
+  }
+
   alertState(incident: string): AlertState {
     return alertStateOf(this.last(incident));
   }
@@ -84,3 +90,19 @@ export function reportedBy(rule: (context: HaContext) => void, memory: object = 
   rule({ at: NOW, world: worldWith(), memory: { nodes: {}, services: {}, ...memory }, report } as unknown as HaContext);
   return news;
 }
+
+/** How the alerts about certificates, corosync links, votes and the QDevice end. */
+
+export const hasMembers = (cluster: PolledCluster, ...names: string[]) =>
+  cluster.sees('/cluster/status', [
+    { type: 'cluster', name: 'off', quorate: 1, nodes: names.length },
+    ...names.map((name) => ({ type: 'node', name, nodeid: Number(name.at(-1)), online: 1 })),
+  ]);
+
+export const nightlyJobOf = (vmid: string, enabled = 1) => ({
+  id: 'nightly',
+  storage: 'nas',
+  vmid,
+  enabled,
+  schedule: '02:00',
+});

@@ -1,4 +1,4 @@
-import { Timeline } from './timeline.ts';
+import { T0, Timeline } from './timeline.ts';
 
 /** Nodes that are lost, cut off, restarted or emptied, and what becomes of their guests, poll by poll. */
 
@@ -299,4 +299,15 @@ export function nowhereToGo(): Timeline {
   line.service('ct:110', { node: 'ovh3', crm: 'started', state: 'starting' });
   line.until(200).service('ct:110', { state: 'started' });
   return line.until(420);
+}
+
+/** ovh2 is missed by the others from the second minute on, and asked itself as well. */
+export function cutOff(answers: boolean, until = 240): Timeline {
+  const line = new Timeline().guest(117, 'wiki', 'ovh2', { ha: false }).until(60);
+  line.node('ovh2', { quorate: false, state: 'unknown' });
+  for (; line.at < T0 + until; line.until(line.at - T0 + 10)) {
+    if (answers) line.see('ovh2', '/cluster/status', 200, line.status('ovh2'));
+    else line.see('ovh2', '/cluster/status', 0, undefined, 'connect ETIMEDOUT');
+  }
+  return line;
 }

@@ -1,10 +1,12 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseSchedule } from '../../../../adapters/simulator/cluster/calendar-events.ts';
+import { DAY, HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import {
   checkCalendarEvent,
   describeSchedule,
   longestGapBetweenRuns,
+  longestPauseBetweenRuns,
 } from '../../../../src/core/pve/calendar-event.ts';
 
 const problem = (text: string): string => {
@@ -162,4 +164,23 @@ test.each([
   ['mon..fri 22:00', 'mon..fri 22:00'],
 ])('a card says %s as %s', (schedule, text) => {
   expect(describeSchedule(schedule)).toBe(text);
+});
+
+test.each([
+  ['hourly', HOUR],
+  ['*/15', 15 * MINUTE],
+  ['8..17:00', 15 * HOUR],
+  ['05:00', DAY],
+  ['mon..fri *:00', 3 * DAY],
+])('the schedule %s pauses for at most %i seconds', (schedule, pause) => {
+  expect(longestPauseBetweenRuns(schedule)).toBe(pause);
+});
+
+test.each([
+  ['sat *-1..7 15:00', 35],
+  ['mon *-1 02:00', 427],
+  ['*-1 02:00', 31],
+  ['sun 02:00', 7],
+])('%s leaves at most %i days between two backups', (schedule, days) => {
+  expect(longestGapBetweenRuns(schedule) / DAY).toBe(days);
 });

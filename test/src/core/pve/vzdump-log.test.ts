@@ -94,3 +94,15 @@ describe('the log of a backup', () => {
     );
   });
 });
+
+test.each([
+  ['INFO: tar: ./srv/My Files/a.txt: Cannot open: Permission denied', '/srv/My Files/a.txt'],
+  ["INFO: cannot open '/mnt/nas/dump/x.dat': Read-only file system", '/mnt/nas/dump/x.dat'],
+  ['INFO: zstd: error 70 : Write error : No space left on device', undefined],
+])('“%s” is quoted, and its file is known where it matters', (above, path) => {
+  const noise = Array.from({ length: 30 }, (_, n) => `INFO: tar: ./log/${n}: file changed as we read it`);
+  const error = "ERROR: Backup of VM 110 failed - command 'set -o pipefail && tar cpf - | zstd' failed: exit code 2";
+  const [guest] = readVzdumpLog(bad(110, above, ...noise, error)).guests;
+  expect(guest?.error).toBe(above.replace('INFO: ', ''));
+  expect(guest?.cause?.file?.path).toBe(path);
+});

@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { DetectorDriver, gistOf } from '../detector-driver.ts';
+import { guestsWithoutBackupJob } from '../../../../src/monitoring/conditions/backup-coverage.ts';
+import { readMonitoredBackupJobs } from '../../../../src/monitoring/detectors/backups/jobs.ts';
+import { type Case, nightlyJobOf, PolledCluster } from '../alert-state.ts';
+import { answers, DetectorDriver, gistOf, recordings } from '../detector-driver.ts';
 import { NOW, RESOURCES, well } from '../sample-resources.ts';
 
 describe('backups', () => {
@@ -95,5 +98,73 @@ describe('backups', () => {
     expect(watch.waits(NOW + 12 * 3600)).toEqual([]);
     content(NOW + 13 * 3600, [103, 60]);
     expect(gistOf(watch.waits(NOW + 13 * 3600 + 60))).toEqual(['backup-recent info ends']);
+  });
+});
+
+test('the guests without a backup are those of the list, and jobs that are switched off do not count', () => {
+  const { expected, text } = recordings('api').find(({ name }) => name.startsWith('ap-05'))!;
+  const data = (endpoint: string) => answers(text).find((one) => one.endpoint === endpoint)!.data;
+  const jobs = readMonitoredBackupJobs(data('/cluster/backup'));
+  expect({ jobs: jobs.length, enabled: jobs.filter(({ enabled }) => enabled).length }).toMatchObject({
+    jobs: expected.backup.jobs,
+    enabled: expected.backup.enabled,
+  });
+  const none = data('/cluster/backup-info/not-backed-up').map(({ vmid }: { vmid: number }) => vmid);
+  expect(
+    guestsWithoutBackupJob(
+      jobs,
+      none,
+      [900, 130, 101].map((vmid) => ({ vmid, node: 'ovh1' })),
+    ).map(({ vmid }) => vmid),
+  ).toEqual(expected.backup.uncovered);
+});
+
+describe('201 and 202 have no backup job', () => {
+  const both = [{}, { vmid: 202 }];
+  const jobs = (cluster: PolledCluster, job: object, ...inNone: number[]) =>
+    cluster
+      .waits(1)
+      .sees('/cluster/backup', [job])
+      .sees(
+        '/cluster/backup-info/not-backed-up',
+        inNone.map((vmid) => ({ vmid })),
+      );
+
+  test.each<Case>([
+    ['both join one', (c) => jobs(c, nightlyJobOf('100,201,202')), 'resolved'],
+    [
+      'both join one, and a new guest has none',
+      (c) => jobs(c.lists([...both, { vmid: 203 }]), nightlyJobOf('100,201,202'), 203),
+      'resolved',
+    ],
+    [
+      'they join one of two',
+      (c) =>
+        jobs(c, nightlyJobOf('100')).sees('/cluster/backup', [
+          { ...nightlyJobOf('100'), id: 'weekly' },
+          nightlyJobOf('201,202'),
+        ]),
+      'resolved',
+    ],
+    [
+      'both lists of the same second agree',
+      (c) => c.lists(both).sees('/cluster/backup-info/not-backed-up', []),
+      'resolved',
+    ],
+    ['one joins', (c) => jobs(c, nightlyJobOf('100,201'), 202).lists(both), 'stays open'],
+    ['they join a disabled job', (c) => jobs(c, nightlyJobOf('100,201,202', 0)).lists(both), 'stays open'],
+    ['one joins, and the other is no longer called uncovered', (c) => jobs(c, nightlyJobOf('100,201')), 'stays open'],
+    ['a newer list of guests confirms that', (c) => jobs(c, nightlyJobOf('100,201')).lists(both), 'resolved'],
+    ['one joins, and the other is destroyed', (c) => jobs(c.lists([{}], 2), nightlyJobOf('100,201')), 'no longer seen'],
+    [
+      'one joins, and the other becomes a template',
+      (c) => jobs(c.lists([{}, { vmid: 202, template: 1 }]), nightlyJobOf('100,201')),
+      'no longer seen',
+    ],
+  ])('%s', (_, happens, alertState) => {
+    const cluster = jobs(new PolledCluster().lists(both), nightlyJobOf('100'), 201, 202).waits(60);
+    happens(cluster);
+    expect(cluster.waits(60).alertState('backup-coverage')).toBe(alertState);
+    if (alertState === 'no longer seen') expect(cluster.last('backup-coverage').text).toMatch(/^202.*Removed/s);
   });
 });

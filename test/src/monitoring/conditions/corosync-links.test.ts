@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { corosyncPollInterval, QUORUM_FACTS_ENDPOINT } from '../../../../src/monitoring/conditions/corosync-links.ts';
+import { type Case, hasMembers, PolledCluster } from '../alert-state.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
+import { NOW } from '../sample-resources.ts';
 
 /** Corosync links that are cut while another still holds: only the nodes themselves tell. */
 
-const NOW = 1_795_000_000;
 const names = ['ovh1', 'ovh2', 'ovh3'];
 const members = (count = 3) =>
   names.slice(0, count).map((name, n) => ({ type: 'node', name, nodeid: `${n + 1}`, online: 1 }));
@@ -106,5 +107,27 @@ describe('a corosync link', () => {
     asks(0, cable);
     asks(30, cable);
     expect(watch.sees(QUORUM_FACTS_ENDPOINT, data, NOW + 60, { via: 'ssh' })).toEqual([]);
+  });
+});
+
+describe('corosync link 1 is cut between ovh1 and ovh2', () => {
+  /** ovh1 says for each of its links whether it reaches ovh2 over it. */
+  const links = (cluster: PolledCluster, ...reaches: boolean[]) =>
+    cluster.waits(30).sees(QUORUM_FACTS_ENDPOINT, {
+      ovh1: { quorate: true, links: reaches.map((connected, link) => ({ link, peers: [{ nodeid: 2, connected }] })) },
+    });
+
+  test.each<Case>([
+    ['it is connected', (c) => links(c, true, true), 'resolved'],
+    ['it is connected, and link 0 is cut', (c) => links(c, false, true), 'resolved'],
+    ['ovh2 is reached over no link', (c) => links(c, false, false), 'stays open'],
+    ['no node answers', (c) => c.sees(QUORUM_FACTS_ENDPOINT, {}), 'stays open'],
+    ['the link is taken out of the config', (c) => links(c, true), 'no longer seen'],
+    ['ovh2 leaves the cluster', (c) => links(hasMembers(c, 'ovh1', 'ovh3'), true, false), 'no longer seen'],
+  ])('%s', (_, happens, alertState) => {
+    const cluster = links(links(hasMembers(new PolledCluster(), 'ovh1', 'ovh2', 'ovh3'), true, false), true, false);
+    happens(cluster);
+    expect(cluster.alertState('link/1')).toBe(alertState);
+    if (alertState === 'resolved') expect(cluster.last('link/1').text).toMatch(/after (1 min|\d+ s)/);
   });
 });

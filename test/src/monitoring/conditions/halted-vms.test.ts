@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { guestStatusFrom } from '../../../../src/core/pve/guest-status.ts';
+import { type Case, PolledCluster } from '../alert-state.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
 
 const NOW = 1_795_221_000;
@@ -87,3 +88,41 @@ test.each([{ status: 'dozing' }, { status: 'constructor' }, { type: 'microvm' },
     expect(news[5]).toContain('guest-up info ends');
   },
 );
+
+describe('a VM is halted', () => {
+  test.each<Case>([
+    ['it runs', (c) => c.lists([{}]), 'resolved'],
+    ['it is paused', (c) => c.lists([{ status: 'paused' }]), 'stays open'],
+    ['it was reset, and has not begun', (c) => c.lists([{ status: 'prelaunch' }]), 'stays open'],
+    ['its state is unknown', (c) => c.lists([{ status: 'unknown' }]), 'stays open'],
+    ['one list lacks it', (c) => c.lists([]), 'stays open'],
+    ['two lists lack it', (c) => c.lists([], 2), 'no longer seen'],
+    ['it is stopped', (c) => c.lists([{ status: 'stopped' }]), 'no longer seen'],
+  ])('%s', (_, happens, alertState) => {
+    const cluster = new PolledCluster().lists([{ status: 'io-error' }], 2);
+    happens(cluster);
+    expect(cluster.alertState('guest/201/halted')).toBe(alertState);
+    expect(cluster.last('guest/201/halted').guest?.vmid).toBe(201);
+  });
+
+  test('its end has no duration, and says whether it runs', () => {
+    const endAfter = (rows: object[]) =>
+      new PolledCluster()
+        .lists([{ status: 'io-error' }], 2)
+        .lists(rows, 2)
+        .last('guest/201/halted');
+    expect(endAfter([{}]).text).toMatch(/runs again on ovh1/);
+    expect(endAfter([{ status: 'stopped' }]).text).toMatch(/is stopped now/);
+    expect(endAfter([]).startedAt).toBeUndefined();
+  });
+});
+
+test.each([
+  [undefined, '201, which was removed'],
+  [{ status: 'stopped' }, 'halted VM 201 erp, which is stopped now'],
+])('a halted VM that becomes %o', (row, words) => {
+  const erp = new PolledCluster().lists([{ status: 'io-error' }], 4);
+  erp.lists([{ status: 'paused' }], 4);
+  erp.lists(row ? [row] : [], 4);
+  expect(erp.history('guest/201/halted')).toEqual(['opens', `unseen: ${words}`]);
+});

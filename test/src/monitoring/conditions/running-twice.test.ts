@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, test } from 'vitest';
 import { OPS, openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { type Case, PolledCluster } from '../alert-state.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
 
 /** A guest that runs on a node which was cut off, and on the one where it was started meanwhile. */
@@ -171,5 +172,63 @@ describe('the whole bot', () => {
     cluster.node('ovh2').strays.clear();
     for (let n = 0; n < 2; n += 1) await looks(10);
     await world.oscar.reads('Resolved: The second copy on ovh2 has stopped: 104 mongodb');
+  });
+});
+
+/** An alert about a guest is resolved only by an answer that shows this very guest well. */
+
+describe('201 and 202 run twice, on ovh1 and ovh2', () => {
+  const job = { id: '201-0', guest: 201, source: 'ovh1', target: 'ovh2' };
+  const cards = (cluster: PolledCluster, node: string, ...vmids: number[]) =>
+    cluster.waits(10).sees(
+      `/nodes/${node}/netstat`,
+      vmids.map((vmid) => ({ vmid: String(vmid), dev: 'net0', in: '1', out: '2' })),
+    );
+  function opened(): PolledCluster {
+    const cluster = new PolledCluster().sees('/cluster/replication', [job]);
+    for (let look = 0; look < 2; look += 1) cards(cluster.lists([{}, { vmid: 202 }]), 'ovh2', 201, 202);
+    return cluster;
+  }
+  const onOvh2 = { node: 'ovh2' };
+
+  test.each<Case>([
+    ['ovh2 runs neither any more', (c) => cards(c, 'ovh2'), 'resolved'],
+    [
+      'ovh2 runs only a guest of its own',
+      (c) => cards(c.lists([{}, { vmid: 300, ...onOvh2 }]), 'ovh2', 300),
+      'resolved',
+    ],
+    ['one copy stops', (c) => cards(c, 'ovh2', 202), 'stays open'],
+    ['another node runs neither', (c) => cards(c, 'ovh3'), 'stays open'],
+    ['ovh2 answers with an error', (c) => c.sees('/nodes/ovh2/netstat', [], 500), 'stays open'],
+    ['ovh2 answers with no list', (c) => c.sees('/nodes/ovh2/netstat', null), 'stays open'],
+    ['one stops and the other migrates', (c) => cards(c.lists([{ lock: 'migrate' }]), 'ovh2', 201), 'stays open'],
+    [
+      'one migrates and the other is listed on ovh2',
+      (c) => cards(c.lists([{ lock: 'migrate' }, { vmid: 202, ...onOvh2 }]), 'ovh2', 201, 202),
+      'stays open',
+    ],
+    ['one stops and the other is listed on ovh2', (c) => cards(c.lists([onOvh2]), 'ovh2', 201), 'no longer seen'],
+    ['both still run, and are listed nowhere', (c) => cards(c.lists([], 2), 'ovh2', 201, 202), 'no longer seen'],
+  ])('%s', (_, happens, alertState) => {
+    const cluster = opened();
+    happens(cluster);
+    expect(cluster.alertState('twice/ovh2')).toBe(alertState);
+  });
+
+  test('an end without proof names only the guest that still runs', () => {
+    const { guests, text } = cards(opened().lists([onOvh2]), 'ovh2', 201).last('twice/ovh2');
+    expect(text).toContain('still runs on ovh2');
+    expect(guests).toMatchObject([{ vmid: 201 }]);
+  });
+
+  const another = { ...job, id: '100-0', guest: 100 };
+  test.each([
+    ['is enabled', [job, another], undefined],
+    ['was disabled', [{ ...job, disable: 1 }, another], { id: 'enable-replication', needs: [] }],
+  ])('their end advises on a replication that %s', (_, jobs, advice) => {
+    const end = cards(opened().sees('/cluster/replication', jobs), 'ovh2').last('twice/ovh2');
+    expect(end.advice && { id: end.advice.id, needs: end.advice.needs }).toEqual(advice);
+    expect(end.lines ?? []).toEqual([]);
   });
 });

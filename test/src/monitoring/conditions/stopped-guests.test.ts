@@ -1,101 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { GIB } from '../../../../src/core/basics/byte-units.ts';
 import { DAY, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
-import { outcomesIn } from '../../../../src/monitoring/outcomes.ts';
-import { PlainDetectorDriver } from '../detector-driver.ts';
-
-const NOW = 1_795_000_000;
-
-interface Task {
-  readonly upid: string;
-  readonly id: string;
-  readonly log: string[];
-  status?: string;
-  endtime?: number;
-}
-
-/** One node with guest 101. It answers each follow-up question from its state, and is polled once a minute. */
-class Site {
-  readonly watch = new PlainDetectorDriver();
-  readonly guest: Record<string, unknown> = { type: 'lxc', vmid: 101, name: 'db', node: 'pve', status: 'running' };
-  readonly tasks: Task[] = [];
-  readonly asked: string[] = [];
-  config: object = { onboot: 1 };
-  bootedAt = NOW - 30 * DAY;
-  backupBytes = 0;
-  at = NOW;
-
-  /** A task with a status has ended. */
-  task(type: string, status?: string, { id = '101', ago = 0, who = 'alice@pve' } = {}): Task {
-    const start = this.at - ago;
-    const pstart = (this.tasks.length + 1).toString(16).padStart(8, '0');
-    const upid = `UPID:pve:00001A2B:${pstart}:${start.toString(16)}:${type}:${id}:${who}:`;
-    const task = { upid, id, log: [], ...(status && { status, endtime: start + 5 }) };
-    this.tasks.unshift(task);
-    return task;
-  }
-
-  ends(task: Task, status = 'OK'): void {
-    Object.assign(task, { status, endtime: this.at });
-  }
-
-  is(status: string, lock?: string): void {
-    Object.assign(this.guest, { status, lock });
-  }
-
-  /** Returns the minutes, counted from 1, in which an alert that a guest is down opened. */
-  passes(minutes: number, each?: (minute: number) => unknown, step = 1): number[] {
-    const opened: number[] = [];
-    for (let minute = step; minute <= minutes; minute += step) {
-      this.at += step * MINUTE;
-      each?.(minute);
-      const before = this.news.length;
-      this.#poll();
-      if (this.news.slice(before).some(({ phase }) => phase === 'opens')) opened.push(minute);
-    }
-    return opened;
-  }
-
-  get news() {
-    return this.watch.news.filter(({ incident }) => incident === 'guest/101');
-  }
-
-  get outcome() {
-    return outcomesIn(this.watch.memory, this.at).find(({ guest, question }) => guest && question === 'guest-runs');
-  }
-
-  #poll(): void {
-    const { watch, at, tasks } = this;
-    const node = { type: 'node', node: 'pve', status: 'online', uptime: at - this.bootedAt };
-    const nas = { type: 'storage', storage: 'nas', node: 'pve', content: 'backup', disk: this.backupBytes };
-    const recent = tasks.filter(({ endtime = at }) => at - endtime < DAY);
-    watch.sees('/cluster/tasks', recent, at);
-    watch.sees('/cluster/resources', [node, nas, this.guest], at);
-    for (let depth = 0; depth < 3; depth += 1)
-      for (const endpoint of followUpEndpoints(watch.memory.parts, at)) this.#answer(endpoint);
-    watch.waits(at);
-  }
-
-  #answer(endpoint: string): void {
-    const task = this.tasks.find(({ upid }) => endpoint.includes(encodeURIComponent(upid)));
-    const lines = task?.log.map((t, index) => ({ n: index + 1, t }));
-    let data: unknown = this.tasks.filter(({ id }) => id === '101');
-    if (endpoint.endsWith('/config')) data = this.config;
-    else if (endpoint.endsWith('/status')) data = { status: 'running' };
-    else if (lines) data = lines.slice(Number(/start=(\d+)/.exec(endpoint)?.[1]));
-    this.asked.push(endpoint);
-    this.watch.sees(endpoint, data, this.at);
-  }
-}
-
-function running(guest: object = {}, config: object = { onboot: 1 }): Site {
-  const site = new Site();
-  Object.assign(site.guest, guest);
-  site.config = config;
-  site.passes(2);
-  return site;
-}
+import { type Case, PolledCluster } from '../alert-state.ts';
+import { DetectorDriver, gistOf } from '../detector-driver.ts';
+import { newsOfCase, saidOf, worst } from '../recorded-cases.ts';
+import { NOW, RESOURCES, well } from '../sample-resources.ts';
+import { running, Site } from './one-guest-site.ts';
 
 const ROOT = { who: 'root@pam' };
 const OF_NODE = { ...ROOT, id: '' };
@@ -137,23 +47,6 @@ describe.each([
   });
 });
 
-test('a guest that a failed task has left locked must be unlocked before it starts', () => {
-  const site = running();
-  site.task('vzrollback', 'got timeout');
-  site.is('stopped', 'rollback');
-  site.passes(5);
-  expect(site.news[0]?.text).toContain('unlock and start it');
-});
-
-test('a start that fails after a reboot is quoted from its log', () => {
-  const site = running({ type: 'qemu' });
-  site.task('qmreboot', 'OK');
-  site.task('qmstart', 'start failed: QEMU exited with code 1').log.push('kvm: cannot set up guest memory');
-  site.is('stopped');
-  expect(site.passes(5)).toEqual([3]);
-  expect(site.news[0]?.text).toContain('cannot set up guest memory');
-});
-
 test.each([
   ['stopped', 'qmshutdown', 'down'],
   ['paused', 'qmpause', 'paused'],
@@ -175,56 +68,6 @@ test('a container that a hanging backup has frozen is posted although it is list
   log.push('INFO: resuming guest', 'INFO: guest is online again after 1800 seconds');
   site.passes(2);
   expect([site.news.at(-1)?.phase, site.outcome?.state]).toEqual(['ends', 'good']);
-});
-
-describe('a task that keeps a guest down', () => {
-  test.each([1, 30])('raises no alarm while it makes progress, with a poll every %i min', (step) => {
-    const site = running();
-    const { log } = site.task('vzmigrate');
-    site.is('stopped', 'migrate');
-    site.passes(step * 40, (minute) => minute % 15 || log.push(`12:00:00 ${minute}G rpool/subvol-101-disk-0`), step);
-    expect(site.watch.news.filter(({ guest }) => guest)).toEqual([]);
-    expect(site.passes(30, undefined, step)).toHaveLength(1);
-  });
-
-  test.each([
-    (minute: number) => `INFO: processed 2.4 GiB in ${minute}m 1s, uploaded 2.3 GiB`,
-    (minute: number) => `2027-01-12 09:${minute + 10}:00 09:${minute + 10}:00   1.20G   rpool/subvol-101-disk-0`,
-    (minute: number) => `1073741824 bytes (1.1 GB, 1.0 GiB) copied, ${minute * 60} s, ${99 - minute}.1 MB/s`,
-  ])('makes no progress if only the time changes in its lines (%#)', (line) => {
-    const site = running();
-    const { log } = site.task('vzdump');
-    site.is('stopped', 'backup');
-    expect(site.passes(25, (minute) => log.push(line(minute)))).toEqual([21]);
-  });
-
-  test.each([
-    ['alone', false, 0],
-    ['beside the backup of another node', true, 1],
-  ])('that is a silent tar fills its storage %s', (_, hasRival, alerts) => {
-    const site = running();
-    site.task('vzdump').log.push("INFO: creating vzdump archive '/mnt/pve/nas/dump/vzdump-lxc-101.tar.zst'");
-    if (hasRival) site.tasks.push({ upid: site.tasks[0]!.upid.replace(/pve(.*):101:/, 'pve2$1::'), id: '', log: [] });
-    site.is('stopped', 'backup');
-    expect(site.passes(40, () => (site.backupBytes += GIB))).toHaveLength(alerts);
-  });
-
-  test('is taken off the card when it has ended, and the alert ends only when the guest runs', () => {
-    const site = running();
-    const task = site.task('vzmigrate');
-    site.is('stopped', 'migrate');
-    site.passes(25);
-    site.ends(task, 'received interrupt');
-    site.is('stopped');
-    site.passes(1);
-    expect(site.news.at(-1)).toMatchObject({ phase: 'goes-on', advice: { id: 'start-guest' } });
-    site.task('vzstart');
-    site.passes(2);
-    expect([site.news.length, site.outcome?.state]).toEqual([2, 'bad']);
-    site.is('running');
-    site.passes(1);
-    expect([site.news.at(-1)?.phase, site.news.at(-1)?.unseen]).toEqual(['ends', undefined]);
-  });
 });
 
 test('HA that tries one start after the other excuses a guest only for a while', () => {
@@ -267,14 +110,6 @@ test.each([true, false])(
     expect([site.news, site.outcome]).toEqual([[], undefined]);
   },
 );
-
-test('a guest that stopped while nobody looked is not said to have stopped at the last look', () => {
-  const site = running();
-  site.at += 120 * MINUTE;
-  site.is('stopped');
-  site.passes(5);
-  expect(site.news[0]?.text).toMatch(/down since .*11:08 UTC or later/);
-});
 
 test('a crash right after a person stopped and started a guest is posted', () => {
   const site = running();
@@ -429,40 +264,133 @@ test('after a pause of monitoring, HA gets its usual time for a guest that it ha
   expect(site.passes(10)).toEqual([5]);
 });
 
-test.each<[string, number, object, (site: Site) => unknown, string?]>([
-  ['after a day', DAY, {}, () => {}, 'without a task'],
-  ['after a failed shutdown', DAY, {}, (site) => site.task('vzshutdown', 'timeout'), 'after a failed shutdown'],
-  [
-    'late, with “Start at boot”',
-    600,
-    { onboot: 1 },
-    (site) => site.task('vzstop', 'timeout'),
-    'after a failed shutdown',
-  ],
-  ['within a day', DAY - 1, {}, () => {}],
-  ['by a shutdown', DAY, {}, (site) => site.task('vzshutdown', 'OK')],
-  ['by a rollback', DAY, {}, (site) => site.task('vzrollback', 'OK')],
-  ['with its node', DAY, {}, (site) => Object.assign(site, { bootedAt: site.at + 30 })],
-])('a guest that stops %s leaves no problem, and a note only if nothing explains it', (_, uptime, config, act, how) => {
-  const site = running({ uptime }, config);
-  act(site);
-  site.is('stopped');
-  expect(site.passes(8)).toEqual([]);
-  const note = `101 db on pve stopped ${how}: it was shut down from inside or has crashed`;
-  expect(site.news.map(({ text }) => text)).toEqual(how ? [note] : []);
-  expect(site.outcome).toBeUndefined();
-});
-
-test('the alert about a guest that stopped without a task names both causes, and comes without a note', () => {
-  const site = running({ uptime: DAY });
-  site.is('stopped');
-  site.passes(5);
-  expect(site.news).toMatchObject([{ phase: 'opens', text: expect.stringContaining('from inside or has crashed') }]);
-});
-
 test('a halted VM was last seen running before it was halted', () => {
   const site = running({ type: 'qemu' });
   site.is('io-error');
   site.passes(5);
   expect(site.outcome).toMatchObject({ state: 'bad', lastSuccessAt: NOW + 120 });
+});
+
+test('of a recording the channel says that a VM which only ran for its backup is not down', () => {
+  expect(saidOf('10').filter((said) => !said.startsWith('info'))).toEqual([]);
+});
+
+test('a VM that Proxmox started only to back it up did not go down', () => {
+  expect(worst(newsOfCase('10'))).toEqual([]);
+});
+
+describe('a guest', () => {
+  const guest = (status: string, more = {}) => ({
+    type: 'lxc',
+    vmid: 117,
+    node: 'ovh1',
+    name: 'wiki',
+    status,
+    ...more,
+  });
+  const looks = (
+    watch: DetectorDriver,
+    row: object,
+    from: number,
+    to: number,
+    also: (at: number) => void = () => {},
+  ) => {
+    for (let at = from; at <= to; at += 30) {
+      watch.sees(RESOURCES, [...well, row], NOW + at);
+      also(NOW + at);
+    }
+    return gistOf(watch.news.filter(({ kind }) => kind.startsWith('guest-')));
+  };
+  const onboot = (watch: DetectorDriver) => (at: number) => watch.sees('/nodes/ovh1/lxc/117/config', { onboot: 1 }, at);
+
+  test('that seems down is asked for, once each: whether it should run, and who stopped it', () => {
+    const watch = new DetectorDriver();
+    looks(watch, guest('running'), 0, 60);
+    looks(watch, guest('stopped'), 90, 90);
+    const at = NOW + 91;
+    expect(followUpEndpoints(watch.memory.parts, at)).toEqual([
+      '/nodes/ovh1/lxc/117/config',
+      '/nodes/ovh1/tasks?vmid=117&source=all&limit=20',
+    ]);
+    watch.sees('/nodes/ovh1/lxc/117/config', null, at, { status: 403 });
+    watch.sees('/nodes/ovh1/tasks?vmid=117&source=all&limit=20', [], at);
+    expect(followUpEndpoints(watch.memory.parts, at)).toEqual([]);
+    expect(looks(watch, guest('stopped'), 120, 900)).toEqual([]);
+  });
+
+  test('that should run and does not is told, and when it runs again', () => {
+    const watch = new DetectorDriver();
+    looks(watch, guest('running'), 0, 60);
+    expect(looks(watch, guest('stopped'), 90, 300, onboot(watch))).toEqual(['guest-down warning opens']);
+    expect(looks(watch, guest('running'), 330, 360)).toEqual(['guest-down warning opens', 'guest-up info ends']);
+  });
+
+  const task = (type: string, status?: string) => ({
+    upid: `UPID:ovh1:0019BF7F:0D94BA38:${(NOW + 80).toString(16).toUpperCase()}:${type}:${type === 'vzdump' ? '' : 117}:alice@pve:`,
+    ...(status ? { status, endtime: NOW + 85 } : {}),
+  });
+
+  test.each([
+    [
+      'does not start with its node',
+      guest('stopped'),
+      (watch: DetectorDriver) => (at: number) => void watch.sees('/nodes/ovh1/lxc/117/config', {}, at),
+    ],
+    [
+      'was stopped by somebody',
+      guest('stopped'),
+      (watch: DetectorDriver) => (at: number) => {
+        watch.sees('/cluster/tasks', [task('vzshutdown', 'OK')], at);
+        onboot(watch)(at);
+      },
+    ],
+    [
+      'is down for its backup',
+      guest('stopped'),
+      (watch: DetectorDriver) => (at: number) => {
+        watch.sees('/cluster/tasks', [task('vzdump')], at);
+        onboot(watch)(at);
+      },
+    ],
+    ['is hibernated', guest('stopped', { lock: 'suspended' }), onboot],
+    ['is managed by HA', guest('stopped', { hastate: 'stopped' }), onboot],
+    ['is a template', guest('stopped', { template: 1 }), onboot],
+    ['nobody knows of', guest('unknown'), onboot],
+  ])('that %s is not missed', (_, row, also) => {
+    const watch = new DetectorDriver();
+    looks(watch, guest('running'), 0, 60);
+    also(watch)(NOW + 85);
+    expect(looks(watch, row, 90, 900, also(watch))).toEqual([]);
+  });
+});
+
+describe('a guest is down', () => {
+  const opened = () =>
+    new PolledCluster()
+      .lists([{}])
+      .lists([{ status: 'stopped' }])
+      .sees('/nodes/ovh1/qemu/201/config', { onboot: 1 })
+      .lists([{ status: 'stopped' }], 3);
+
+  test.each<Case>([
+    ['it runs', (c) => c.lists([{}]), 'resolved'],
+    ['it runs on another node', (c) => c.lists([{ node: 'ovh2' }]), 'resolved'],
+    ['it is paused', (c) => c.lists([{ status: 'paused' }], 4), 'stays open'],
+    ['its state is unknown', (c) => c.lists([{ status: 'unknown' }], 4), 'stays open'],
+    ['it runs only for its backup', (c) => c.lists([{ lock: 'backup' }]), 'stays open'],
+    ['two lists lack it', (c) => c.lists([], 2), 'stays open'],
+    ['three lists lack it', (c) => c.lists([], 3), 'no longer seen'],
+    ['it is a template', (c) => c.lists([{ status: 'stopped', template: 1 }], 3), 'no longer seen'],
+    ['it is a template that is said to run', (c) => c.lists([{ template: 1 }], 3), 'no longer seen'],
+  ])('%s', (_, happens, alertState) => {
+    const cluster = opened();
+    happens(cluster);
+    expect(cluster.alertState('guest/201')).toBe(alertState);
+  });
+
+  test('the end says where it runs, or that it was removed', () => {
+    const [running, removed] = [opened().lists([{ node: 'ovh2' }]), opened().lists([], 3)];
+    expect(running.last('guest/201')).toMatchObject({ guest: { vmid: 201, name: 'erp' }, node: 'ovh2' });
+    expect(removed.last('guest/201')).toMatchObject({ guest: { vmid: 201 }, node: 'ovh1', facts: { removed: true } });
+  });
 });

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { DAY } from '../../../../src/core/basics/time-units.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../../../../src/monitoring/conditions/corosync-links.ts';
+import { type Case, PolledCluster } from '../alert-state.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
-
-const NOW = 1_795_000_000;
+import { NOW } from '../sample-resources.ts';
 
 describe('votes', () => {
   const nodes = (votes: Readonly<Record<string, number>>) =>
@@ -45,5 +46,35 @@ describe('votes', () => {
     expect(watch.news.at(-1)!.text).toContain('Expected votes LOWERED: corosync expects 1 of 3');
     expect(see(watch, { ovh1: 1, ovh2: 1, ovh3: 1 }, NOW + 2 * 86_400)).toEqual([]);
     expect(counted(watch, NOW + 3 * 86_400, 3, 3, 3)).toEqual(['votes-expected info ends']);
+  });
+});
+
+describe('ovh1 and ovh2 were given a second vote', () => {
+  const votes = (cluster: PolledCluster, byNode: Record<string, number>) =>
+    cluster.sees(
+      '/cluster/config/nodes',
+      Object.entries(byNode).map(([name, count]) => ({ name, node: name, quorum_votes: String(count) })),
+    );
+  const [usual, changed] = [
+    { ovh1: 1, ovh2: 1, ovh3: 1 },
+    { ovh1: 2, ovh2: 2, ovh3: 1 },
+  ];
+
+  test.each<Case>([
+    ['both have one again', (c) => votes(c, usual), 'resolved'],
+    ['one has one again', (c) => votes(c, { ...usual, ovh2: 2 }), 'stays open'],
+    ['the list is empty', (c) => votes(c, {}), 'stays open'],
+    ['it stays so for almost a day', (c) => votes(c.waits(DAY - 1), changed), 'stays open'],
+    ['it stays so for a day', (c) => votes(c.waits(DAY), changed), 'no longer seen'],
+    ['one has one again, and the other has left', (c) => votes(c, { ovh1: 1, ovh3: 1 }), 'no longer seen'],
+  ])('%s', (_, happens, alertState) => {
+    const cluster = votes(votes(new PolledCluster(), usual), changed);
+    happens(cluster);
+    expect(cluster.alertState('quorum/votes')).toBe(alertState);
+  });
+
+  test('the end lists the votes', () => {
+    const end = votes(votes(votes(new PolledCluster(), usual), changed), usual).last('quorum/votes');
+    expect([end.facts, end.text]).toEqual([{ votes: usual, expected: usual }, expect.stringMatching(/ovh1 1.*ovh3 1/)]);
   });
 });

@@ -1,10 +1,11 @@
 import fc from 'fast-check';
-import { expect, test } from 'vitest';
-import { readUpid } from '../../../../src/core/pve/upid.ts';
+import { expect, expectTypeOf, test } from 'vitest';
+import type { Course, Detector } from '../../../../src/core/alerts/news.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../../../../src/monitoring/conditions/corosync-links.ts';
 import { allDetectors, followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
 import { isWebhookEndpoint } from '../../../../src/monitoring/detectors/notification-text.ts';
-import { PlainDetectorDriver } from '../detector-driver.ts';
+import { PlainDetectorDriver, recordings } from '../detector-driver.ts';
+import { newsOfCase } from '../recorded-cases.ts';
 
 const UPID = 'UPID:ovh1:0019BF7F:0D94BA38:6AF50F92:vzdump::root@pam:';
 const ENDPOINTS = [
@@ -141,28 +142,19 @@ test('every watcher has a name of its own, and hooks are for those that read the
   expect(isWebhookEndpoint('/nodes/ovh1/hooks')).toBe(false);
 });
 
-test.each([
-  [
-    'UPID:ovh2:0009F14E:0E124E79:6AFB1F2B:vzdump:103:bot@pve!chatops:',
-    {
-      node: 'ovh2',
-      start: 0x6afb1f2b,
-      type: 'vzdump',
-      id: '103',
-      who: 'bot@pve!chatops',
-      user: 'bot@pve',
-      token: 'chatops',
-    },
-  ],
-  [
-    'UPID:n-1:0009F14E:10E124E79:6AFB1F2B:vzdump::root@pam:',
-    { node: 'n-1', start: 0x6afb1f2b, type: 'vzdump', id: '', who: 'root@pam', user: 'root@pam' },
-  ],
-  [
-    'UPID:pbs:000003A1:0000B2F4:0000011D:6AF5D0F2:verificationjob:zpool\\x3av-1:root@pam:',
-    { node: 'pbs', start: 0x6af5d0f2, type: 'verificationjob', id: 'zpool:v-1', who: 'root@pam', user: 'root@pam' },
-  ],
-  ['UPID:ovh2:vzdump', undefined],
-])('%s is read', (text, read) => {
-  expect(readUpid(text)).toEqual(read);
+test('an end that does not say how does not compile', () => {
+  expectTypeOf({ phase: 'ends' } as const).not.toExtend<Course>();
+  expectTypeOf<ReturnType<Detector['readAnswer']>[number]>().toExtend<Course>();
+});
+
+test('an empty answer now and then is no news', () => {
+  expect(newsOfCase('31')).toEqual([]);
+});
+
+test.each(recordings('resources'))('$name is no news', ({ lines }) => {
+  expect(lines).toEqual([]);
+});
+
+test.each(recordings('ceph'))('$name is told as it was', ({ expected, lines }) => {
+  expect(lines).toMatchObject([expected.event]);
 });

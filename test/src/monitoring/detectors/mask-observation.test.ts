@@ -1,7 +1,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { readNodeResult } from '../../../../adapters/ssh/answer.ts';
 import { openStore } from '../../../../adapters/store/index.ts';
 import { configSchema } from '../../../../src/config/schema.ts';
@@ -12,6 +12,7 @@ import { maskObservation } from '../../../../src/monitoring/detectors/mask-obser
 import { readDetectorMemory } from '../../../../src/monitoring/stored-memory/index.ts';
 import { serveWebhooks } from '../../../../src/monitoring/webhooks.ts';
 import { DetectorDriver } from '../detector-driver.ts';
+import { frozen, ran } from './backups/backup-runs.ts';
 
 const NOW = 1_800_000_000;
 const SAID = 'cannot reach https://bob:hunter2@example.org/';
@@ -131,4 +132,27 @@ test('names, versions and causes that only look like secrets stay', () => {
   const data = ['secrets:vm-100-disk-0,size=8G', 'passwd: 1:4.13-1 -> 1:4.13-2', 'cat: /etc/passwd: Permission denied'];
   const seen = { cluster: 'off', at: NOW, via: 'ovh1', endpoint: '/any', status: 200, data };
   expect(runInOneGo(maskObservation(seen))).toBe(seen);
+});
+
+describe('the news of a backup holds no secret', () => {
+  const said = 'cannot reach https://bob:hunter2secret@example.org/';
+  const started = 'INFO: Starting Backup of VM 102 (lxc)';
+  const failed = "ERROR: Backup of VM 102 failed - command '/usr/bin/hook backup-start stop 102' failed: exit code 7";
+  const jobFailed = "command '/usr/bin/hook job-start' failed: exit code 7";
+  const key = ['-----BEGIN PRIVATE KEY-----', 'hunter2secret'].map((line) => `INFO: ${line}`);
+
+  test.each<[string, string, readonly string[]]>([
+    ['that the hook of a guest printed', 'job errors', [started, `INFO: ${said}`, failed]],
+    ['of a key that it printed', 'job errors', [started, ...key, failed]],
+    ['that the hook of the job printed', jobFailed, [`INFO: ${said}`, `ERROR: ${jobFailed}`]],
+    ['of a key that the hook of the job printed', jobFailed, [...key, `ERROR: ${jobFailed}`]],
+    ['of the error of a guest', 'job errors', [started, `ERROR: Backup of VM 102 failed - ${said}`]],
+    ['of the error of the job', 'job errors', [`ERROR: ${said}`]],
+    ['of a warning', 'WARNINGS: 1', frozen(102, `WARN: ${said}`)],
+  ])('%s', (_, exit, log) => {
+    const last = exit.startsWith('WARNINGS') ? `TASK ${exit}` : `TASK ERROR: ${exit}`;
+    const news = JSON.stringify(ran(new DetectorDriver(), NOW, exit, [...log, last]));
+    expect(news).toContain('***secret-1***');
+    expect(news).not.toContain('hunter2');
+  });
 });

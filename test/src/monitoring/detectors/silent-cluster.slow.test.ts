@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { replay } from '../../../../src/cli/replay.ts';
 import type { News, Observation } from '../../../../src/core/alerts/news.ts';
+import { MONITORING_STARTED } from '../../../../src/core/text/common-words.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
 import { openMonitoredWorld, runClusterFor } from '../monitored-world.ts';
 import { three } from '../node-timelines.ts';
+import { goesOn, watched } from '../polling/watched-world.ts';
 import { T0, Timeline } from '../timeline.ts';
 import { stories } from './ha/ha-stories.ts';
 
@@ -141,4 +143,41 @@ test('when a cluster answers again, its alert says from when to when it was not 
   for (const node of simulator.nodes) await simulator.plug(node);
   await runClusterFor(world, 1);
   await oscar.reads('Cluster off answers again', 'Not monitored from about', 'in those 4 min');
+});
+
+test('nobody answers: the poller backs off, says once that it is blind, and sees again', async () => {
+  const { world, news } = await watched();
+  await world.polls();
+  for (const node of world.simulator.nodes) await world.simulator.silence(node);
+  await goesOn(world, 200);
+  expect(world.bot.poller.counts().get('off')).toMatchObject({ missed: 20, broken: 0 });
+  expect(news.filter(({ kind }) => kind === 'cluster-blind')).toHaveLength(1);
+  for (const node of world.simulator.nodes) await world.simulator.unsilence(node);
+  await goesOn(world, 20);
+  expect(news.filter(({ kind }) => kind === 'cluster-seen')).toHaveLength(1);
+  expect(
+    news.filter(({ severity }) => severity === 'critical' || severity === 'error').map(({ kind }) => kind),
+  ).toEqual(news.filter(({ kind }) => kind === 'cluster-blind').map(({ kind }) => kind));
+});
+
+test('a cluster that stays silent is critical after five minutes, names its guests, and is reminded of', async () => {
+  const { world } = await watched({ automations: [] });
+  await world.polls();
+  for (const node of world.simulator.nodes) await world.simulator.silence(node);
+  await goesOn(world, 300);
+  await world.alice.reads('NO ANSWER from cluster off', 'Last seen there', '103 nutrition');
+  await world.alice.reads(MONITORING_STARTED).then((card) => expect(card).not.toContain('no problems'));
+  const alert = async () => (await world.store.incidents({ cluster: 'off' })).find(({ key }) => key === 'blind');
+  expect(await alert()).toMatchObject({ severity: 'critical', reminders: 0 });
+  await goesOn(world, 16 * 60);
+  await expect.poll(alert).toMatchObject({ reminders: 1 });
+});
+
+test('a token that may no longer look at the cluster makes the bot blind, and the card names the right', async () => {
+  const { world, news } = await watched();
+  await world.polls();
+  for (const { ugid } of [...world.simulator.world.state.acl]) world.simulator.revoke(ugid, '/');
+  await goesOn(world, 200);
+  expect(news.filter(({ kind }) => kind === 'cluster-blind')).toHaveLength(1);
+  await world.alice.reads('NO ANSWER from cluster off', 'Sys.Audit');
 });

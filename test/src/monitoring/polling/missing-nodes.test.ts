@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Observation } from '../../../../src/core/alerts/news.ts';
 import { MissingNodes } from '../../../../src/monitoring/polling/missing-nodes.ts';
+import { goesOn, watched } from './watched-world.ts';
 
 /** A node that the others miss is asked itself. */
 
@@ -47,4 +48,18 @@ test('a node that has no quorum itself has nobody asked: it misses all the other
     async () => undefined,
   );
   await expect(missing.askIfAnyMissing(status('ovh2', false))).resolves.toBeUndefined();
+});
+
+test('every address is asked before a node is called unreachable, and the first card says that it runs', async () => {
+  const { world } = await watched();
+  world.simulator.haRound();
+  await world.polls();
+  await goesOn(world, 200);
+  world.simulator.partition(['ovh1', 'ovh3', 'ovh4'], ['ovh2']);
+  await goesOn(world, 30);
+  await world.alice.reads('Node CUT OFF: ovh2 still runs, without quorum');
+  const [incident] = (await world.store.incidents({ cluster: 'off' })).filter(({ key }) => key === 'node/ovh2');
+  expect(incident!.news.map(({ text }) => text.split('\n')[0])).not.toContainEqual(
+    expect.stringMatching(/UNREACHABLE/),
+  );
 });

@@ -1,41 +1,21 @@
-import { expect, test } from 'vitest';
-import { TaskFindings } from '../../../../../src/core/pve/task-findings.ts';
-import { dailyReportCard } from '../../../../../src/incidents/daily-report/card.ts';
-import { addToDailyNotes, emptyDailyNotes } from '../../../../../src/incidents/daily-report/notes.ts';
-import { DetectorDriver } from '../../detector-driver.ts';
-import { bad, good, lines } from '../../vzdump-lines.ts';
-
-/** What a failed backup waits for, and what it is blamed on. */
-const NOW = 1_795_000_000;
-const HOUR = 3600;
-
-function cluster() {
-  const watch = new DetectorDriver();
-  const has = (vmids: number[], at: number) => {
-    const rows = vmids.map((vmid) => ({ type: 'lxc', vmid, node: 'ovh2', status: 'running', name: 'proxy' }));
-    watch.sees('/cluster/resources', rows, at);
-  };
-  has([101, 102, 103], NOW);
-  watch.sees('/cluster/backup', [{ id: 'night', storage: 'nas', vmid: '101,102', 'next-run': NOW + 24 * HOUR }], NOW);
-  function ran(start: number, status: string, log: readonly string[]) {
-    const upid = `UPID:ovh2:0019BF7F:0D94BA38:${start.toString(16).toUpperCase()}:vzdump::root@pam:`;
-    watch.sees('/cluster/tasks', [{ upid, type: 'vzdump', starttime: start, endtime: start + 60, status }], start + 70);
-    return watch.sees(`/nodes/ovh2/tasks/${encodeURIComponent(upid)}/log?limit=500`, lines(...log), start + 75);
-  }
-  const backsUp = (hours: number, vmid: number, where = '--storage nas') =>
-    ran(NOW + hours * HOUR, 'OK', [`INFO: starting new backup job: vzdump ${vmid} ${where}`, ...good(vmid), 'TASK OK']);
-  const fails = (error: string, ...above: string[]) =>
-    ran(NOW, 'job errors', [
-      'INFO: starting new backup job: vzdump 101 --storage nas',
-      ...bad(101, ...above, `ERROR: Backup of VM 101 failed - ${error}`),
-      'TASK ERROR: job errors',
-    ])[0]!;
-  return { watch, has, ran, backsUp, fails };
-}
+import { describe, expect, test } from 'vitest';
+import type { DetectorWorld } from '../../../../../src/core/alerts/news.ts';
+import { HOUR } from '../../../../../src/core/basics/time-units.ts';
+import {
+  giveUpOnRemovedGuests,
+  giveUpOnRemovedJobs,
+} from '../../../../../src/monitoring/detectors/backups/awaited-backups.ts';
+import { assignBackupNewsToAlerts } from '../../../../../src/monitoring/detectors/backups/open-and-end.ts';
+import { DetectorDriver, gistOf } from '../../detector-driver.ts';
+import { NOW } from '../../sample-resources.ts';
+import { good } from '../../vzdump-lines.ts';
+import { nightlyJob, ran } from './backup-runs.ts';
 
 test('a backup that waited in vain for the lock is over when the guests of its job are on its storage', () => {
-  const { ran, backsUp } = cluster();
-  const [failed] = ran(NOW, 'unexpected status', ["ERROR: can't acquire lock '/var/run/vzdump.lock' - got timeout"]);
+  const { watch, backsUp } = nightlyJob();
+  const [failed] = ran(watch, NOW, 'unexpected status', [
+    "ERROR: can't acquire lock '/var/run/vzdump.lock' - got timeout",
+  ]);
   expect(failed).toMatchObject({ kind: 'backup-failed', incident: 'backup/night', cause: 'vzdump/ovh2' });
   const others = [backsUp(1, 103), backsUp(2, 101), backsUp(3, 102, '--dumpdir /tmp'), backsUp(4, 102, '--storage b')];
   expect(others.flat().map(({ phase }) => phase)).toEqual(['note', 'note', 'note', 'note']);
@@ -43,69 +23,63 @@ test('a backup that waited in vain for the lock is over when the guests of its j
 });
 
 test('tasks that are seen out of their order neither end a later failure nor open an earlier one', () => {
-  const first = cluster();
+  const first = nightlyJob();
   first.fails('got timeout');
   expect(first.backsUp(-2, 101)).toMatchObject([{ phase: 'note' }]);
-  const second = cluster();
+  const second = nightlyJob();
   second.backsUp(2, 101);
   expect(second.fails('got timeout').phase).toBe('note');
 });
 
 test('the failed backup of a guest that is destroyed is no longer seen', () => {
-  const { watch, has, fails } = cluster();
+  const { watch, has, fails } = nightlyJob();
   fails('got timeout');
   for (const at of [NOW + 100, NOW + 130]) has([102], at);
   expect(watch.waits(NOW + 200)).toMatchObject([{ incident: 'backup/101', phase: 'ends', unseen: true }]);
 });
 
-const TAR = "command 'set -o pipefail && lxc-usernsexec -m u:0:100000:65536 -- tar cpf -' failed: exit code 2";
-// The lines of LXC are those of Telmate/terraform-provider-proxmox, issue 1286.
-const ID_MAP = [
-  'lxc 20250411210520.746 ERROR    idmap_utils - ../src/lxc/idmap_utils.c:lxc_map_ids:245 - newuidmap failed to write mapping "newuidmap: ' +
-    'uid range [0-65536) -> [100000-165536) not allowed": newuidmap 39984 0 100000 65536',
-  'lxc 20250411210520.746 ERROR    utils - ../src/lxc/utils.c:lxc_switch_uid_gid:1545 - Invalid argument - Failed to switch to gid 0',
-];
-const WRONG_MAP = 'Wrong id map: /etc/subuid of the node does not give root the uids 100000 to 165535';
-
-test.each([
-  [
-    'hook/ping.sh',
-    'Next: check the script ping.sh on ovh2',
-    "command '/root/ping.sh backup-start snapshot 101' failed: exit code 7",
-    ['curl: (7) Failed to connect to hc.example port 443: Connection refused'],
-  ],
-  ['idmap/ovh2', WRONG_MAP, TAR, ID_MAP],
-  [
-    'disks/ovh2/unreadable',
-    'zpool status -v',
-    TAR,
-    ['tar: ./db: Read error at byte 0, while reading 9216 bytes: Input/output error'],
-  ],
-  ['disks/ovh2/full', 'in the storage of its disks', "zfs error: cannot create snapshot 'a@vzdump': out of space", []],
-])('the cause %s is not laid to the backup storage', (cause, said, error, above) => {
-  const news = cluster().fails(error, ...above.map((line) => `INFO: ${line}`));
-  expect(news).toMatchObject({ cause, text: expect.stringContaining(said) });
-  expect(news.text).not.toContain('backup storage');
+test('a failed backup to one storage is not over by a good one to another', () => {
+  const watch = new DetectorDriver();
+  const guests = [101, 103].map((vmid) => ({ type: 'lxc', vmid, node: 'ovh2', status: 'running', name: `ct${vmid}` }));
+  watch.sees('/cluster/resources', guests, NOW);
+  const all = (storage: string) => `INFO: starting new backup job: vzdump --all 1 --storage ${storage} --mode snapshot`;
+  const away = "could not activate storage 'offsite': storage 'offsite' is not online";
+  expect(gistOf(ran(watch, NOW, away, [all('offsite'), `TASK ERROR: ${away}`]))).toEqual(['backup-failed error opens']);
+  const one = (vmid: number, storage: string) => [
+    `INFO: starting new backup job: vzdump ${vmid} --storage ${storage}`,
+    ...good(vmid),
+    'TASK OK',
+  ];
+  expect(gistOf(ran(watch, NOW + HOUR, 'OK', one(101, 'local')))).toEqual(['backup-succeeded info note']);
+  expect(gistOf(ran(watch, NOW + 2 * HOUR, 'OK', one(103, 'local')))).toEqual(['backup-succeeded info note']);
+  expect(gistOf(ran(watch, NOW + 3 * HOUR, 'OK', one(101, 'offsite')))).toEqual(['backup-succeeded info note']);
+  expect(gistOf(ran(watch, NOW + 4 * HOUR, 'OK', one(103, 'offsite')))).toEqual(['backup-succeeded info ends']);
 });
 
-test('a start or a restore that fails for its id map says so', () => {
-  const findings = new TaskFindings();
-  for (const line of ID_MAP) findings.readLine(line);
-  expect(findings.cause('unable to restore CT 101')).toEqual([
-    expect.stringMatching(/^newuidmap failed to write mapping/),
-    'Invalid argument - Failed to switch to gid 0',
-    WRONG_MAP,
-  ]);
-});
+describe('a backup of 103 to nas', () => {
+  const world = { guests: { 103: { vmid: 103, node: 'ovh1' } } } as unknown as DetectorWorld;
+  const FAILED = { kind: 'backup-failed', severity: 'error' };
+  const CANCELLED = { kind: 'backup-aborted', severity: 'warning' };
 
-test('the daily report has each warning of a backup in its own words', () => {
-  const warned = (vmid: number, words: string) => good(vmid).toSpliced(3, 0, `WARN: ${words}`);
-  const log = [...warned(101, 'old EFI disk'), ...warned(102, 'no notes'), 'TASK WARNINGS: 2'];
-  const notes = addToDailyNotes(emptyDailyNotes(0), cluster().ran(NOW, 'WARNINGS: 2', log));
-  const cardContext = { cluster: 'off', zone: 'UTC', now: NOW * 1000, incidents: [], silences: [], nameOf: String };
-  expect(dailyReportCard({ ...cardContext, notes }).lines).toEqual([
-    'Backups: 2 guests OK',
-    'Backup warning (101 proxy): old EFI disk',
-    'Backup warning (102 proxy): no notes',
-  ]);
+  test.each<[string, object, boolean, number, boolean]>([
+    ['that a person started and cancelled', CANCELLED, true, 0, false],
+    ['whose job was interrupted', { ...CANCELLED, jobId: 'nightly' }, true, 999, true],
+    ['whose job failed and is disabled', { ...FAILED, jobId: 'nightly' }, false, 0, false],
+    ['that may have been a job’s', FAILED, true, 24, true],
+    ['that failed by hand 19 hours ago', FAILED, false, 19, true],
+    ['that failed by hand 20 hours ago', FAILED, false, 20, false],
+  ])('%s is followed by one to another storage', (_, failure, enabled, hours, isAwaited) => {
+    const jobs = [{ id: 'nightly', enabled, storage: 'nas', all: true, vmids: [], exclude: [] }];
+    const memory = { jobs, waiting: {}, lost: {}, good: {} };
+    const ends = (run: object, result: string, storage: string, end: number) => {
+      const news = { node: 'ovh1', guests: [{ vmid: 103, result }], facts: { storage }, ...run };
+      assignBackupNewsToAlerts(memory, news as never, { log: { guests: [] }, end } as never, world);
+    };
+    ends(failure, 'failed', 'nas', NOW);
+    expect(Object.keys(memory.waiting)).toHaveLength(1);
+    ends({ severity: 'info' }, 'ok', 'far', NOW + 60);
+    giveUpOnRemovedJobs(memory, jobs);
+    giveUpOnRemovedGuests(memory, NOW + hours * 3600, world);
+    expect(Object.values(memory.waiting).flat().length > 0).toBe(isAwaited);
+  });
 });

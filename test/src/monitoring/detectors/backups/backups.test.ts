@@ -1,27 +1,24 @@
 import { describe, expect, test } from 'vitest';
-import { readVzdumpLog } from '../../../../../src/core/pve/vzdump-log.ts';
 import { BACKUP_FAILED } from '../../../../../src/core/text/common-words.ts';
-import { findBackupJobId, readMonitoredBackupJobs } from '../../../../../src/monitoring/detectors/backups/jobs.ts';
 import { followUpEndpoints } from '../../../../../src/monitoring/detectors/detector-list.ts';
-import { answers, DetectorDriver, gistOf, recordings } from '../../detector-driver.ts';
+import { DetectorDriver, recordings } from '../../detector-driver.ts';
 import { bad, command, good, lines } from '../../vzdump-lines.ts';
 
 const START = 1_794_445_202;
-const upid = (start = START, id = '', user = 'root@pam') =>
-  `UPID:ovh1:0019BF7F:0D94BA38:${start.toString(16).toUpperCase().padStart(8, '0')}:vzdump:${id}:${user}:`;
-const row = (status: string | undefined, start = START, id = '') => ({
-  upid: upid(start, id),
+const upid = (start = START) =>
+  `UPID:ovh1:0019BF7F:0D94BA38:${start.toString(16).toUpperCase().padStart(8, '0')}:vzdump::root@pam:`;
+const row = (status: string | undefined, start = START) => ({
+  upid: upid(start),
   node: 'ovh1',
   starttime: start,
   type: 'vzdump',
-  id,
+  id: '',
   user: 'root@pam',
   ...(status === undefined || status === 'RUNNING' ? {} : { endtime: start + 300 }),
   ...(status === undefined ? {} : { status }),
 });
 const LIST = '/nodes/ovh1/tasks?typefilter=vzdump&source=all&limit=50';
-const log = (start = START, id = '') =>
-  `/nodes/ovh1/tasks/${encodeURIComponent(upid(start, id))}/log?start=0&limit=500`;
+const log = (start = START) => `/nodes/ovh1/tasks/${encodeURIComponent(upid(start))}/log?start=0&limit=500`;
 
 describe('a backup run', () => {
   const partial = lines(
@@ -106,78 +103,6 @@ describe('a backup run', () => {
     expect(one!.facts).not.toHaveProperty('allGuestsMissed');
   });
 
-  test('that a person interrupts is aborted: the guest in work failed, the others were never tried', () => {
-    const watch = new DetectorDriver();
-    watch.sees(LIST, [row('interrupted by signal')], START + 310);
-    const [told] = watch.sees(
-      log(),
-      lines(
-        command,
-        ...good(101),
-        ...bad(110, 'ERROR: Backup of VM 110 failed - interrupted by signal'),
-        'ERROR: Backup job failed - interrupted by signal',
-        'TASK ERROR: interrupted by signal',
-      ),
-      START + 320,
-    );
-    expect(told).toMatchObject({ kind: 'backup-aborted', severity: 'warning' });
-    expect(told!.guests!.map(({ vmid, result }) => `${vmid} ${result}`)).toEqual(['101 ok', '110 failed', '120 todo']);
-  });
-
-  test('whose node lost its power is said to be cut off, not to be fine', () => {
-    const watch = new DetectorDriver();
-    watch.sees(LIST, [row('unexpected status')], START + 310);
-    const [told] = watch.sees(
-      log(),
-      lines(
-        command,
-        ...good(101),
-        'INFO: Starting Backup of VM 110 (lxc)',
-        'INFO: Backup started at 2026-11-12 02:00:43',
-      ),
-      START + 320,
-    );
-    expect(told).toMatchObject({
-      kind: 'backup-aborted',
-      severity: 'error',
-      facts: { nodeDied: true, okCount: 1, failedCount: 1 },
-    });
-  });
-
-  test('ends the incident of the one before when each guest has a good backup again, also one by one', () => {
-    const watch = new DetectorDriver();
-    watch.sees(LIST, [row('job errors')], START + 310);
-    watch.sees(
-      log(),
-      lines(
-        command,
-        ...good(101),
-        ...bad(110, 'ERROR: Backup of VM 110 failed - got timeout'),
-        ...bad(120, 'ERROR: Backup of VM 120 failed - got timeout'),
-        'TASK ERROR: job errors',
-      ),
-      START + 320,
-    );
-    const retry = (vmid: number, start: number) => {
-      watch.sees(LIST, [row('OK', start, String(vmid))], start + 310);
-      return gistOf(watch.sees(log(start, String(vmid)), lines(...good(vmid), 'TASK OK'), start + 320));
-    };
-    expect(retry(110, START + 1000)).toEqual(['backup-succeeded info note']);
-    expect(retry(120, START + 2000)).toEqual(['backup-succeeded info ends']);
-  });
-
-  test('of one guest that fails hides none that failed a moment before, and each ends by itself', () => {
-    const watch = new DetectorDriver();
-    const run = (vmid: number, start: number, end: 'OK' | 'job errors') => {
-      watch.sees(LIST, [row(end, start, String(vmid))], start + 310);
-      const said = end === 'OK' ? good(vmid) : bad(vmid, `ERROR: Backup of VM ${vmid} failed - got timeout`);
-      return watch.sees(log(start, String(vmid)), lines(...said, `TASK ${end}`), start + 320);
-    };
-    expect(run(101, START, 'job errors')).toMatchObject([{ incident: 'backup/101', phase: 'opens' }]);
-    expect(run(110, START + 5, 'job errors')).toMatchObject([{ incident: 'backup/110', phase: 'opens' }]);
-    expect(run(101, START + 900, 'OK')).toMatchObject([{ incident: 'backup/101', phase: 'ends' }]);
-  });
-
   test('is told from a webhook when that comes first, and not again from its task', () => {
     const watch = new DetectorDriver();
     const fields = { type: 'vzdump', hostname: 'ovh1', 'job-id': 'nightly' };
@@ -223,46 +148,6 @@ describe('a backup run', () => {
     expect(watch.news).toHaveLength(1);
   });
 
-  describe('in a mail', () => {
-    const mail = (severity: string, ended: string, table: readonly string[], fields: object) =>
-      new DetectorDriver().sees(
-        '/hooks/pve/off',
-        JSON.stringify({
-          severity,
-          timestamp: START + 300,
-          title: `vzdump backup status (ovh1.example.org): backup ${ended}`,
-          message: [
-            ...['Details', '=======', 'VMID  Name  Status  Time  Size  Filename', ...table, ''],
-            ...['Logs', '====', '', 'vzdump 101 110 300 --storage nas'],
-          ].join('\n'),
-          fields,
-        }),
-        START + 301,
-        { via: 'webhook' },
-      );
-    const fields = { type: 'vzdump', hostname: 'ovh1' };
-
-    test('whose title alone tells the cause has it, and misses no guests of other nodes', () => {
-      expect(mail('error', "failed: storage 'nas' is not online", [], fields)).toMatchObject([
-        { kind: 'backup-failed', guests: [], facts: { reason: "storage 'nas' is not online", allGuestsMissed: true } },
-      ]);
-    });
-
-    test('that was interrupted is aborted, not failed in part', () => {
-      const table = ['101  web  ok  41s  512 MiB  /b/x.tar.zst', '110  db  todo  0s  0 B  null'];
-      expect(gistOf(mail('error', 'failed: interrupted by signal', table, fields))).toEqual([
-        'backup-aborted warning opens',
-      ]);
-    });
-
-    test('of a template without fields names the node that its title names', () => {
-      const table = ['101  web  err  1min 20s  0 B  null'];
-      expect(mail('error', 'failed', table, {})).toMatchObject([
-        { kind: 'backup-failed', node: 'ovh1', guests: [{ vmid: 101, result: 'failed' }] },
-      ]);
-    });
-  });
-
   test('of long ago is no news when the watch begins', () => {
     const watch = new DetectorDriver();
     const rows = [row('OK'), row('job errors', START - 3 * 86_400)];
@@ -271,51 +156,15 @@ describe('a backup run', () => {
   });
 });
 
-describe('the job behind a run', () => {
-  const jobs = readMonitoredBackupJobs([
-    { id: 'nightly', storage: 'backups', all: '1', enabled: 1, schedule: '02:00', 'next-run': START - 2 + 86_400 },
-    { id: 'evening', storage: 'backups', all: 1, enabled: 1, schedule: '20:00', 'next-run': START + 18 * 3600 },
-    { id: 'some', storage: 'pbs', vmid: '104,201', node: 'ovh3', schedule: 'sun 04:15' },
-  ]);
-  const run = (text: string, more = {}) => {
-    const { command: read } = readVzdumpLog([`INFO: starting new backup job: vzdump ${text}`]);
-    return findBackupJobId(jobs, { node: 'ovh1', start: START, user: 'root@pam', command: read!, ...more });
-  };
-
-  test('is found by its command line, and among equal ones by the hour, also when the clocks were changed', () => {
-    expect(run('--all 1 --storage backups --quiet 1')).toBe('nightly');
-    expect(run('--all 1 --storage backups --quiet 1', { start: START + 3600 })).toBe('nightly');
-    expect(run('104 --storage pbs --quiet 1', { node: 'ovh3' })).toBe('some');
-  });
-
-  test('is not guessed', () => {
-    expect(run('--all 1 --storage backups')).toBeUndefined();
-    expect(run('--all 1 --storage backups --quiet 1', { start: START + 8 * 3600 })).toBeUndefined();
-    expect(run('104 --storage pbs --quiet 1')).toBeUndefined();
-    expect(run('--all 1 --storage backups --quiet 1', { user: 'bot@pve' })).toBeUndefined();
-  });
-});
-
-describe('recorded', () => {
-  test.each(recordings('vzdump'))('$name is told as it was', ({ expected, lines: printed }) => {
-    expect(printed).toHaveLength(1);
-    const { guests, jobId: _, ...rest } = expected.event;
-    expect(printed[0]).toMatchObject(rest);
-    // Logs round sizes to two digits; the job is in no log.
-    const told = printed[0].guests.map(({ bytes: __, ...one }: { bytes: number }) => one);
-    expect(told).toMatchObject(guests.map(({ bytes: __, ...one }: { bytes: number }) => one));
-    for (const [i, { bytes }] of guests.entries()) {
-      if (bytes === null) expect(printed[0].guests[i].bytes).toBeNull();
-      else expect(Math.abs(printed[0].guests[i].bytes / bytes - 1)).toBeLessThan(0.005);
-    }
-  });
-
-  test.each(recordings('vzdump'))('$name names its job when the jobs are known', ({ expected, text }) => {
-    const config = answers(recordings('api').find(({ name }) => name.startsWith('ap-05'))!.text);
-    const watch = new DetectorDriver();
-    watch.sees('/cluster/backup', config.find(({ endpoint }) => endpoint === '/cluster/backup')!.data, 0);
-    for (const { endpoint, data } of answers(text).filter(({ endpoint }) => endpoint.includes('/tasks')))
-      watch.sees(endpoint, data, 0);
-    expect(watch.news).toMatchObject([{ jobId: expected.event.jobId }]);
-  });
+test.each(recordings('vzdump'))('recorded $name is told as it was', ({ expected, lines: printed }) => {
+  expect(printed).toHaveLength(1);
+  const { guests, jobId: _, ...rest } = expected.event;
+  expect(printed[0]).toMatchObject(rest);
+  // Logs round sizes to two digits; the job is in no log.
+  const told = printed[0].guests.map(({ bytes: __, ...one }: { bytes: number }) => one);
+  expect(told).toMatchObject(guests.map(({ bytes: __, ...one }: { bytes: number }) => one));
+  for (const [i, { bytes }] of guests.entries()) {
+    if (bytes === null) expect(printed[0].guests[i].bytes).toBeNull();
+    else expect(Math.abs(printed[0].guests[i].bytes / bytes - 1)).toBeLessThan(0.005);
+  }
 });

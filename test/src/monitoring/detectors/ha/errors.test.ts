@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import { DAY, MINUTE } from '../../../../../src/core/basics/time-units.ts';
 import { seeServiceAfterError } from '../../../../../src/monitoring/detectors/ha/errors.ts';
-import { type AlertState, alertStateAfter, NOW, reportedBy } from '../../alert-state.ts';
+import { blankDetectorMemory, detectNews } from '../../../../../src/monitoring/detectors/index.ts';
+import { type AlertState, alertStateAfter, reportedBy } from '../../alert-state.ts';
+import { three } from '../../node-timelines.ts';
+import { NOW } from '../../sample-resources.ts';
+import { inError, lastOf } from './ha-timelines.ts';
 
 // biome-ignore format: this is a table
 test.each<[string, object, object, AlertState]>([
@@ -16,4 +20,34 @@ test.each<[string, object, object, AlertState]>([
   expect(alertStateAfter(news)).toBe(alertState);
   const serviceError = { kind: 'service-error', severity: 'critical', incident: 'ha/ct:103', startedAt: NOW - DAY, endedAt: NOW, facts: { needsManual: expect.anything() } };
   for (const end of news) expect(end).toMatchObject(serviceError);
+});
+
+test('an HA error is resolved only when the guest runs, and is no longer seen when it is removed from HA', () => {
+  const disabled = () =>
+    inError(three().until(60)).until(120).service('ct:103', { crm: 'stopped', state: 'disabled', request: 'disabled' });
+  expect(lastOf(disabled().until(300), 'ha/ct:103')?.phase).toBe('opens');
+  expect(lastOf(disabled().until(1200), 'ha/ct:103')).toMatchObject({ phase: 'ends', unseen: true });
+  const mended = disabled().until(300).service('ct:103', { crm: 'started', state: 'started', request: 'started' });
+  expect(lastOf(mended.until(330), 'ha/ct:103')).toMatchObject({ phase: 'ends' });
+  expect(lastOf(mended, 'ha/ct:103')?.unseen).toBeUndefined();
+  const removed = inError(three().until(60)).until(120);
+  delete removed.services['ct:103'];
+  expect(lastOf(removed.until(180), 'ha/ct:103')).toMatchObject({
+    unseen: true,
+    text: expect.stringMatching(/removed/),
+  });
+});
+
+test.each([
+  ['running', true],
+  ['stopped', false],
+])('the advice for a %s guest in HA error says whether it stops the guest', (status, warns) => {
+  const memory = blankDetectorMemory('off');
+  const news = inError(three().until(60))
+    .until(120)
+    .observations.flatMap((one) => {
+      Object.assign(memory.world.guests, { 103: { vmid: 103, node: 'ovh2', tags: [], status } });
+      return detectNews(memory, one).news;
+    });
+  expect(news.find(({ kind }) => kind === 'service-error')?.text.includes('disabled stops it')).toBe(warns);
 });

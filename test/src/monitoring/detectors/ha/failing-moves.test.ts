@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { endFailedMoves } from '../../../../../src/monitoring/detectors/ha/failing-moves.ts';
-import { type AlertState, alertStateAfter, NOW, reportedBy } from '../../alert-state.ts';
+import { type AlertState, alertStateAfter, reportedBy } from '../../alert-state.ts';
+import { newsOfCase, worst } from '../../recorded-cases.ts';
+import { NOW } from '../../sample-resources.ts';
 
 test.each<[string, object, string | undefined, AlertState, RegExp]>([
   ['has moved', {}, 'ovh2', 'resolved', /moved to ovh2, after 5 min/],
@@ -15,4 +17,20 @@ test.each<[string, object, string | undefined, AlertState, RegExp]>([
   expect(Object.keys(service)).not.toContain('tries');
   const end = { kind: 'ha-move-failing', severity: 'warning', incident: 'ha/ct:103/move', from: 'ovh1', to };
   for (const one of news) expect(one).toMatchObject(end);
+});
+
+test.each([
+  { names: {}, vmid: 140, from: 'pve2', to: 'pve1' },
+  {
+    names: { pve1: 'hv-north', pve2: 'hv-east', gateway: 'mailgate', '140': '7140' },
+    vmid: 7140,
+    from: 'hv-east',
+    to: 'hv-north',
+  },
+])('HA that fails to move $vmid to $to again and again says so once', ({ names, vmid, from, to }) => {
+  const [only, ...more] = worst(newsOfCase('15', names));
+  expect(more).toEqual([]);
+  expect(only).toMatchObject({ kind: 'ha-move-failing', from, to, guest: { vmid } });
+  expect(only!.text).toContain('does not stop by itself');
+  expect(only!.text).toContain(`stays on ${from}`);
 });

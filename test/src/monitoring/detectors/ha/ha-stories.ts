@@ -1,3 +1,5 @@
+import { finalNews } from '../../../../../src/cli/replay.ts';
+import type { News, Observation } from '../../../../../src/core/alerts/news.ts';
 import {
   backWhileFenced,
   blip,
@@ -23,7 +25,7 @@ import {
   three,
   twoAtOnce,
 } from '../../node-timelines.ts';
-import { T0, type Timeline } from '../../timeline.ts';
+import { T0, type Timeline, told } from '../../timeline.ts';
 
 /** What can happen to a node or a guest, as timelines, and what is true of each. */
 
@@ -300,3 +302,11 @@ export const stories: readonly HaStory[] = [
     truth: ['quorum-lost', 'quorum-restored'],
   },
 ];
+
+export function story(title: string): { news: News[]; final: News[]; observations: readonly Observation[] } {
+  const found = stories.find((one) => one.title === title);
+  if (!found) throw new Error(`no story: ${title}`);
+  const { observations } = found.timeline;
+  const news = told(observations);
+  return { news, final: finalNews(news), observations };
+}

@@ -1,6 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { reportNodeBack } from '../../../../../src/monitoring/detectors/nodes/back.ts';
-import { type AlertState, alertStateAfter, NOW, reportedBy } from '../../alert-state.ts';
+import { type AlertState, alertStateAfter, reportedBy } from '../../alert-state.ts';
+import { cutOff } from '../../node-timelines.ts';
+import { NOW } from '../../sample-resources.ts';
+import { told } from '../../timeline.ts';
 
 describe('a node is back', () => {
   const failedMove = (move: object = {}, request = 'started') => ({
@@ -84,4 +87,12 @@ describe('a node is back', () => {
     expect([alertStateAfter(news), news[0]?.at]).toEqual(['resolved', NOW - 300]);
     expect(node).toStrictEqual({ backAt: NOW - 300 });
   });
+});
+
+test('a node that was cut off and answered all the time was never down, nor were its guests', () => {
+  const line = cutOff(true);
+  line.node('ovh2', { quorate: true, state: 'online' }).until(300);
+  const back = told(line.observations).at(-1)!;
+  expect(back.text).toMatch(/^ovh2 has quorum again, after .*; it ran all the time$/);
+  expect(back.facts?.stillDown).toEqual([]);
 });

@@ -1,8 +1,13 @@
-import { expect, test } from 'vitest';
-import type { DetectedNews } from '../../../../../src/core/alerts/news.ts';
+import { describe, expect, test } from 'vitest';
+import type { DetectedNews, News } from '../../../../../src/core/alerts/news.ts';
 import type { HaContext } from '../../../../../src/monitoring/detectors/ha/memory.ts';
 import { updateNodeOutages } from '../../../../../src/monitoring/detectors/nodes/index.ts';
-import { alertStateOf, NOW } from '../../alert-state.ts';
+import { alertStateOf } from '../../alert-state.ts';
+import { die, powerLoss, three } from '../../node-timelines.ts';
+import { newsOfCase } from '../../recorded-cases.ts';
+import { NOW } from '../../sample-resources.ts';
+import { T0, type Timeline } from '../../timeline.ts';
+import { cluster, lastOf, replayed } from '../ha/ha-timelines.ts';
 
 /** When the outage of ovh2 is over. It began ten minutes ago, and unless a case says otherwise the node is online now. */
 
@@ -126,4 +131,43 @@ test.each([
     { kind: 'node-back-from-maintenance', incident: 'node/ovh2', at: NOW, facts: { movedBack: guests } },
   ]);
   expect([ends.map(alertStateOf), ends[0]?.text]).toEqual([['resolved'], expect.stringMatching(text)]);
+});
+
+describe('a node that has left the cluster, and that HA still lists,', () => {
+  function removedAt(line: Timeline, t: number): News[] {
+    die(line, 'ovh3');
+    const observations = line
+      .until(t)
+      .node('ovh3', { state: 'gone' })
+      .until(t + 240)
+      .observations.map((one) => {
+        if (one.endpoint !== '/cluster/status' || one.at < T0 + t) return one;
+        return { ...one, data: (one.data as { name: string }[]).filter(({ name }) => name !== 'ovh3') };
+      });
+    return replayed(observations).filter(({ phase }) => phase !== 'goes-on');
+  }
+
+  test('is not reported again', () => {
+    const news = removedAt(cluster().until(60), 180).filter(({ incident }) => incident === 'node/ovh3');
+    expect(news).toMatchObject([{ phase: 'opens' }, { phase: 'ends', facts: { removed: true } }]);
+  });
+
+  test('takes the alert about its second copy of a guest along', () => {
+    const line = cluster();
+    for (const t of [20, 60]) line.until(t).see('ovh1', '/nodes/ovh3/netstat', 200, [{ vmid: '103', dev: 'net0' }]);
+    const news = removedAt(line, 180).filter(({ incident }) => incident === 'twice/ovh3');
+    expect(news).toMatchObject([{ phase: 'opens' }, { phase: 'ends', unseen: true }]);
+  });
+});
+
+test('a failed node that is taken out of the cluster is no longer seen', () => {
+  const line = powerLoss(three());
+  delete line.nodes['ovh2'];
+  expect(lastOf(line.until(420), 'node/ovh2')).toMatchObject({ phase: 'ends', unseen: true });
+});
+
+test('a node that was taken out of the cluster is no longer missed', () => {
+  const news = newsOfCase('30');
+  expect(news.map(({ kind, phase }) => `${kind} ${phase}`)).toEqual(['node-lost goes-on', 'node-back ends']);
+  expect(news[1]!.text).toBe('old3 is no longer a member of the cluster');
 });

@@ -1,0 +1,75 @@
+import { describe, expect, test } from 'vitest';
+import { findReplicationCause, replicationAdvice } from '../../../../src/core/pve/replication-cause.ts';
+import { saidOf } from '../../monitoring/recorded-cases.ts';
+
+test.each([
+  ['cannot receive incremental stream: out of space', 'out of space on ovh3'],
+  ["cannot create snapshot 'rpool/x@__replicate__': out of space", 'out of space on ovh2'],
+  [
+    'No common base snapshot on volume(s) local-zfs:subvol-103-disk-0',
+    'no common snapshot with ovh3: the job must be created again',
+  ],
+  ['ssh: connect to host 10.0.0.3 port 22: No route to host', 'no connection to ovh3'],
+  ["volume 'rpool/data/vm-103-disk-0' already exists", 'volume rpool/data/vm-103-disk-0 already exists on ovh3'],
+  ['Host key verification failed.', 'Host key verification failed.'],
+  ['something nobody ever saw', 'something nobody ever saw'],
+])('of "%s" the cause is %s', (line, cause) => {
+  expect(findReplicationCause([`2026-11-13 09:45:05 103-0: ${line}`], { source: 'ovh2', target: 'ovh3' })?.says).toBe(
+    cause,
+  );
+});
+
+test('a slow pool is no lock that was taken', () => {
+  const error = "command 'zfs list -o name -Hp rpool/data' failed: got timeout";
+  expect(findReplicationCause([], { source: 'ovh2', target: 'ovh3', error })?.says).toBe(
+    'ZFS on ovh2 did not answer in time',
+  );
+});
+
+test.each([
+  ['out of space on ovh3', 'free space on ovh3, then run it again.'],
+  ['No route to host', 'check power and network of ovh3.'],
+  ["volume 'x' already exists", 'if nothing uses x on ovh3, rename or delete it there, then run it again.'],
+  [undefined, 'read its log in Proxmox, under Replication.'],
+])('with the error "%s" the advice is "%s", and needs its node', (error, says) => {
+  const advice = replicationAdvice(findReplicationCause([], { target: 'ovh3', error }), 'ovh3', 'ovh2');
+  expect(advice.says).toBe(says);
+  expect(advice.needs).toContain(error ? 'ovh3' : 'ovh2');
+});
+
+describe('of a recorded replication that fails the channel says', () => {
+  test('which old volume is in its way, and not that the other node cannot be reached', () => {
+    const said = saidOf('05');
+    expect(said.join('\n')).toContain("volume 'rpool/data/vm-140-disk-0' already exists");
+    expect(said.join('\n')).toContain('rpool/data/vm-140-disk-0 on pve2');
+    expect(said.join('\n')).not.toMatch(/reach|ssh|connection|I\/O/i);
+  });
+
+  test('that ZFS was too slow, and not that a lock was taken', () => {
+    const said = saidOf('06');
+    expect(said.join('\n')).toContain('ZFS on pve1 did not answer in time');
+    expect(said.join('\n')).not.toMatch(/lock/i);
+  });
+});
+
+test.each([
+  [
+    'volume rpool/data/vm-9-disk-0 already exists on Node-B',
+    "cannot receive new filesystem stream: destination 'rpool/data/vm-9-disk-0' exists",
+  ],
+  [undefined, 'cannot receive incremental stream: destination rpool/data/vm-9-disk-0 has been modified'],
+  [
+    'no common snapshot with Node-B: the job must be created again',
+    'cannot receive incremental stream: most recent snapshot of rpool/x does not match incremental source',
+  ],
+  [undefined, 'cannot receive: pool I/O is currently suspended, I/O error'],
+  [undefined, 'client_loop: send disconnect: Connection reset'],
+])('of a replication that ends in a broken pipe the known cause is %s, and the quote “%s”', (cause, said) => {
+  const log = ['start replication job', "warning: cannot send 'rpool/x@a': Broken pipe", said];
+  const lines = log.map((line) => `2026-12-10 14:05:00 9-0: ${line}`);
+  const error = "command 'set -o pipefail && pvesm export x | ssh root@b -- pvesm import x' failed: exit code 255";
+  expect(findReplicationCause(lines, { source: 'Node-A', target: 'Node-B', error })).toMatchObject({
+    says: cause ?? said,
+    quote: said,
+  });
+});

@@ -1,0 +1,77 @@
+import { describe, expect, test } from 'vitest';
+import { DAY, HOUR } from '../../../../src/core/basics/time-units.ts';
+import { type Case, nightlyJobOf, PolledCluster } from '../alert-state.ts';
+import { failed, monitoring } from '../detectors/backups/listed-archives.ts';
+import { saidOf } from '../recorded-cases.ts';
+import { NOW } from '../sample-resources.ts';
+
+test('a guest whose only backup is damaged is said to have no usable one', () => {
+  expect(monitoring().sees([failed])).toMatch(/^No USABLE backup: 102 shop\n.*damaged/);
+});
+
+describe('of recorded backups the channel says', () => {
+  test('that the guest of this cluster has none, though another cluster backs up the same number', () => {
+    const said = saidOf('11');
+    expect(said).toHaveLength(1);
+    expect(said[0]).toMatch(
+      /^warning opens backup-too-old: Backup TOO OLD: 500 dns\n500 dns: last successful backup \w{3} \d+ Dec \d\d:\d\d \w+\n/,
+    );
+  });
+
+  test('nothing of weekly ones that were made', () => expect(saidOf('20')).toEqual([]));
+
+  test('that a job never made any, or that the bot may not see them', () => {
+    const said = saidOf('21');
+    expect(said).toHaveLength(1);
+    expect(said[0]).toMatch(/^warning opens backup-too-old: No backup FOUND: 104 unifi, 105 wiki\n/);
+    expect(said[0]).toContain('Storage newnas lists no backup at all: none was made, or this bot may not see them.');
+  });
+});
+
+describe('the backups of 201 and 202 are too old', () => {
+  const archives = (cluster: PolledCluster, ...fresh: number[]) =>
+    cluster.sees(
+      '/nodes/ovh1/storage/nas/content?content=backup',
+      [100, 201, 202].map((vmid) => {
+        const ctime = vmid === 100 || fresh.includes(vmid) ? NOW - HOUR : NOW - 9 * DAY;
+        return { volid: `nas:backup/${vmid}/${ctime}`, vmid, ctime };
+      }),
+    );
+
+  test.each<Case>([
+    ['both are backed up', (c) => archives(c, 201, 202), 'resolved'],
+    ['one is backed up', (c) => archives(c, 201), 'stays open'],
+    ['one is backed up, and the other destroyed', (c) => archives(c, 201).lists([{}], 2), 'no longer seen'],
+    [
+      'one is backed up, and the other leaves its job',
+      (c) => archives(c, 201).sees('/cluster/backup', [nightlyJobOf('100,201')]),
+      'no longer seen',
+    ],
+  ])('%s', (_, happens, alertState) => {
+    const cluster = new PolledCluster()
+      .lists([{}, { vmid: 202 }])
+      .sees('/cluster/backup', [nightlyJobOf('100,201,202')]);
+    archives(cluster).waits(60);
+    happens(cluster);
+    expect(cluster.waits(60).alertState('backup-age')).toBe(alertState);
+    if (alertState !== 'stays open') expect(cluster.last('backup-age').kind).toBe('backup-recent');
+    if (alertState === 'no longer seen') expect(cluster.last('backup-age').text).toMatch(/of 202.*no new backup/s);
+  });
+});
+
+const job = { id: 'nightly', storage: 'nas', vmid: '100,201', enabled: 1, schedule: '02:00' };
+const archive = (vmid: number, ctime: number) => ({ volid: `nas:backup/${vmid}/${ctime}`, vmid, ctime });
+
+test.each([
+  ['is removed', undefined, job, '201'],
+  ['leaves its job', {}, { ...job, vmid: '100' }, '201 erp'],
+  ['has its job disabled', {}, { ...job, enabled: 0 }, '201 erp'],
+])('a backup that is too old of a guest that %s', (_, row, later, name) => {
+  const erp = new PolledCluster().lists([{}]);
+  erp.sees('/cluster/backup', [job]);
+  erp.sees('/nodes/ovh1/storage/nas/content?content=backup', [archive(100, NOW - HOUR), archive(201, NOW - 9 * DAY)]);
+  erp.lists([{}], 4);
+  erp.sees('/cluster/backup', [later]);
+  erp.lists(row ? [row] : [], 4);
+  expect(erp.history('backup-age')).toEqual(['opens', `unseen: old backups of ${name}`]);
+});

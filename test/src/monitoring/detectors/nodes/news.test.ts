@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import { lose, recover, run, three } from '../../node-timelines.ts';
+import { T0, told } from '../../timeline.ts';
+
+test('fencing that a bot saw begin before it went down is stuck only if HA still says so', () => {
+  const stuckAfterPause = (hasEnded: boolean) => {
+    const line = lose(three(), 110).until(140);
+    if (hasEnded) {
+      recover(line, 'ovh2', 'ovh3');
+      run(line, 'ovh3');
+    }
+    line.at = T0 + 1200;
+    return told(line.until(1210).observations).filter(({ kind }) => kind === 'fencing-stalled');
+  };
+  expect(stuckAfterPause(true)).toEqual([]);
+  expect(stuckAfterPause(false)).toHaveLength(1);
+});
