@@ -1,5 +1,4 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { templatesForMachine } from '../../../src/core/pve/processors.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 /** One container after the other has the number 100, on a cluster whose list of guests lags. */
@@ -61,13 +60,4 @@ test('a list that never catches up does not make a run fail', async () => {
 test('a template for another processor is refused as that, although the node has it', async () => {
   await world.oscar.says('ct create arm ovh1 template:debian-13-standard_13.1-2_arm64');
   await world.oscar.reads('is for arm64 processors', 'fit ovh1 are for amd64');
-});
-
-test.each([
-  ['x86_64', 'own a_amd64 a_i386'],
-  ['aarch64', 'a_arm64 b-aarch64-2 own'],
-  [undefined, 'own a_amd64 a_i386 a_arm64 b-aarch64-2'],
-])('a node whose machine is %s chooses among %s', (machine, names) => {
-  const templates = ['a_i386', 'a_arm64', 'b-aarch64-2', 'own', 'a_amd64'].map((name) => ({ name }));
-  expect(templatesForMachine(templates, machine).map(({ name }) => name)).toEqual(names.split(' '));
 });

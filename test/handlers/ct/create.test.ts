@@ -16,32 +16,17 @@ import {
   type RefusalRow,
   twoOff,
 } from '../../support/commands/refusal-cases.ts';
+import { around, node, ssh } from '../../support/commands/scenario.ts';
+import { config, createOnOvh1, expectDecision, having, planNewbie, type Row, text } from './create/scenario.ts';
+import { plain, simple } from './create/ssh-cases.ts';
 
 /** What Proxmox is told by the first step. */
 const paramsOf = ({ steps: [first] }: Plan) => (first && isApiCall(first.call) ? first.call.params : {});
 
 describe('ct create', () => {
-  const create = (options: Record<string, string>, world = fourNodes(), around = {}) =>
-    planOf('ct create', { hostname: 'newbie', ...options }, world, around);
-
-  test('without a node takes the one with most free memory where everything fits', async () => {
-    expect((await create({})).target.node).toBe('ovh1');
-    const world = fourNodes();
-    world.templates['ovh1'] = [];
-    expect((await create({}, world)).target.node).toBe('ovh2');
-  });
-
-  test('names the reason of every node when it fits none', async () => {
-    const world = fourNodes();
-    world.templates = {};
-    await expect(create({}, world)).rejects.toThrow(
-      /ovh1 has no template that begins with debian-13; the same on ovh2, ovh3, ovh4/,
-    );
-  });
-
   test('more memory than the node has is a risk', async () => {
-    expect((await create({ memory: '4G' })).risks).toEqual([]);
-    const { risks } = await create({ node: 'ovh1', memory: '900G' });
+    expect((await planNewbie({ memory: '4G' })).risks).toEqual([]);
+    const { risks } = await planNewbie({ node: 'ovh1', memory: '900G' });
     expect(risks).toEqual([
       {
         code: 'more-memory-than-node',
@@ -50,42 +35,9 @@ describe('ct create', () => {
     ]);
   });
 
-  test('the next free number skips taken addresses, reserved numbers and those of waiting requests', async () => {
-    const world = fourNodes();
-    world.guests[3] = { ...world.guests[3]!, networks: [{ name: 'net0', ip: '10.1.0.100/24' }] };
-    const reserved = ['vmid/off/101', 'address/off/10.1.0.102', 'vmid/other/104'];
-    expect((await create({}, world, { reserved })).target.vmid).toBe(104);
-  });
-
-  test('a number whose disks are still on the node that it is copied to is passed over, and refused by name', async () => {
-    const world = fourNodes();
-    const { vmid } = (await create({}, world)).target;
-    const [target] = defaults.ct.replicateTo;
-    const left = { volid: `local-zfs:subvol-${vmid}-disk-0`, vmid: vmid!, content: 'rootdir', size: GIB, at: 0 };
-    world.contents = { [`${target}/local-zfs`]: [{ ...left, protected: false }] };
-    expect((await create({}, world)).target.vmid).toBe(vmid! + 1);
-    const { next, why } = await refusalOf('ct create', { hostname: 'newbie', vmid: String(vmid) }, world);
-    expect(why).toContain(`${target} already has ${left.volid}. Replication would overwrite or delete it`);
-    expect(next).toContain(`storage space node:${target} storage:local-zfs`);
-    expect((await create({ vmid: String(vmid), replicate: 'no' }, world)).target.vmid).toBe(vmid);
-  });
-
-  test('without a range the numbers end where the octet does', async () => {
-    const { range: _range, ...ct } = defaults.ct;
-    const world = fourNodes();
-    for (let vmid = 100; vmid < 254; vmid += 1) {
-      if (!world.guests.some((guest) => guest.vmid === vmid)) {
-        world.guests.push({ vmid, name: `g${vmid}`, node: 'ovh4', networks: [] });
-      }
-    }
-    expect((await create({}, world, { defaults: { ...defaults, ct } })).intent['address']).toBe('10.1.0.254/24');
-    world.guests.push({ vmid: 254, name: 'last', node: 'ovh4', networks: [] });
-    await expect(create({}, world, { defaults: { ...defaults, ct } })).rejects.toThrow();
-  });
-
   test('planning again keeps number, node and template although better ones appeared', async () => {
     const world = fourNodes();
-    const before = await create({}, world);
+    const before = await planNewbie({}, world);
     world.nodes[3] = { ...world.nodes[3]!, memoryUsed: 1 * GIB };
     world.templates['ovh1']!.unshift({
       volid: 'local:vztmpl/debian-13-standard_13.9-1_amd64.tar.zst',
@@ -93,71 +45,35 @@ describe('ct create', () => {
       storage: 'local',
     });
     world.guests = world.guests.filter((guest) => guest.vmid !== 103);
-    const again = await create({}, world, { previous: before });
+    const again = await planNewbie({}, world, { previous: before });
     expect(planFingerprint(again)).toBe(planFingerprint(before));
-    expect(planFingerprint(await create({}, world))).not.toBe(planFingerprint(before));
+    expect(planFingerprint(await planNewbie({}, world))).not.toBe(planFingerprint(before));
   });
 
   test('planning again takes another number when somebody took it meanwhile', async () => {
     const world = fourNodes();
-    const before = await create({}, world);
+    const before = await planNewbie({}, world);
     world.guests.push({ vmid: before.target.vmid!, name: 'thief', node: 'ovh2', networks: [] });
-    const again = await create({}, world, { previous: before });
+    const again = await planNewbie({}, world, { previous: before });
     expect(again.target.vmid).toBe(101);
     expect(planFingerprint(again)).not.toBe(planFingerprint(before));
   });
 
   test('free space, memory and ages are shown and not hashed', async () => {
-    const before = await create({});
+    const before = await planNewbie({});
     const world = fourNodes();
     world.nodes[0] = { ...world.nodes[0]!, memoryUsed: 21 * GIB };
     world.storages['ovh1']![0] = { ...world.storages['ovh1']![0]!, free: 300 * GIB };
-    const again = await create({}, world, { previous: before });
+    const again = await planNewbie({}, world, { previous: before });
     expect(again.observations).not.toEqual(before.observations);
     expect(planFingerprint(again)).toBe(planFingerprint(before));
   });
 
-  test('a gateway outside the network is said on the card', async () => {
-    const plan = await create({}, fourNodes(), {
-      defaults: { ...defaults, ct: { ...defaults.ct, gateway: '10.0.0.1' } },
-    });
-    const card = (commandNamed('ct create') as ChangeCommand).preview(plan);
-    expect(card.details).toContain('10.1.0.100/24 on vmbr0, gateway 10.0.0.1');
-    expect(plan.risks).toContainEqual({
-      code: 'gateway-outside',
-      says: 'Gateway 10.0.0.1 is outside 10.1.0.100/24: it works only where the network routes it on-link.',
-    });
-  });
-
-  test('guests of a dead node may hold the address, which is a risk people see', async () => {
-    const world = fourNodes();
-    world.nodes[1] = { ...world.nodes[1]!, online: false };
-    const codes = (await create({}, world)).risks.map((risk) => risk.code);
-    expect(codes).toEqual(['addresses-unread:ovh2', 'quorum-margin-0']);
-  });
-
   test('replicate:no, start:no leave those steps out; no password is ever sent', async () => {
-    const plan = await create({ replicate: 'no', start: 'no' });
+    const plan = await planNewbie({ replicate: 'no', start: 'no' });
     expect(plan.steps.map((step) => step.name)).toEqual(['create']);
     expect(Object.keys(paramsOf(plan))).not.toContain('password');
-    expect((await create({})).steps.map((step) => step.name)).toEqual(['create', 'start', 'replicate']);
-  });
-
-  test('the house target that is the node itself is passed over for the next', async () => {
-    expect((await create({ node: 'ovh3' })).intent['replicateTo']).toBe('ovh4');
-  });
-
-  test('on shared storage it needs no replica, whatever the house targets are', async () => {
-    const world = fourNodes();
-    const ceph = { id: 'ceph', type: 'rbd', content: ['rootdir'], shared: true, active: true, free: 2 ** 40 };
-    for (const node of Object.keys(world.storages)) world.storages[node] = [...world.storages[node]!, ceph];
-    expect((await create({ storage: 'ceph' }, world)).steps.map((step) => step.name)).toEqual(['create', 'start']);
-  });
-
-  test('without house targets it is not replicated unless somebody asks', async () => {
-    const around = { defaults: { ...defaults, ct: { ...defaults.ct, replicateTo: [] } } };
-    expect((await create({}, fourNodes(), around)).intent['replicateTo']).toBeNull();
-    expect((await create({ replicate: 'ovh2' }, fourNodes(), around)).intent['replicateTo']).toBe('ovh2');
+    expect((await planNewbie({})).steps.map((step) => step.name)).toEqual(['create', 'start', 'replicate']);
   });
 });
 
@@ -376,3 +292,42 @@ test('what the asker may not see is refused without being named', async () => {
   expect(name.why).toBe('The name wiki is taken');
   expect(JSON.stringify([address, name])).not.toMatch(/117|ovh2/);
 });
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['options win, and tags add up', { cores: '4', protection: 'no', tags: 'web,chatops' }, { 'sent cores': 4, 'sent protection': 0, 'sent tags': 'chatops;web' }],
+  ['a privileged one gets no nesting', {}, { 'sent unprivileged': 0, 'sent features': undefined, 'sent onboot': 0, 'sent tags': undefined }, plain, ssh({})],
+  ['empty settings are not sent', {}, { 'sent nameserver': undefined, 'sent searchdomain': undefined, 'sent pool': undefined }, config({ nameserver: '', searchdomain: '', pool: '' })],
+  ['the start can be undone', {}, { 'step start': having({ undo: [having({ call: having({ path: '/nodes/ovh1/lxc/100/status/stop' }) })] }) }],
+  ['it may have all memory of its node', { memory: '64G' }, { risks: [] }],
+  ['more is a danger', { memory: '65G' }, { risks: [text('more-memory-than-node')] }],
+  ['unless the node does not tell its own', { memory: '65G' }, { risks: [] }, node('ovh1', { memoryTotal: undefined })],
+  ['with SSH the bot offers to clear a lock', {}, { 'step create': having({ byHand: expect.arrayContaining([text('{root}ct unlock 100'), text('pct destroy')]) }) }],
+  ['without it there are only shell commands', {}, { 'step create': having({ byHand: expect.not.arrayContaining([text(/^(?!ssh )/)]) }) }, around({ nodes: fakeNodes([]) })],
+])('the settings of a new container: %s', (_name, input, expected, ...given) =>
+  expectDecision(createOnOvh1, input, expected, simple, ...given),
+);
+
+test('the settings of a new container: the config gives them', () =>
+  expectDecision(
+    createOnOvh1,
+    {},
+    {
+      'sent cores': 2,
+      'sent memory': 2048,
+      'sent nameserver': '10.1.0.53',
+      'sent searchdomain': 'lan',
+      'sent unprivileged': 1,
+      'sent features': 'nesting=1',
+      'sent onboot': 1,
+      'sent protection': 1,
+      'sent pool': 'chatops',
+      pool: 'chatops',
+      docker: false,
+      mac: null,
+      locks: ['guest/off/100'],
+      target: having({ kind: 'guest', pool: 'chatops', protected: true }),
+    },
+    simple,
+    config({ searchdomain: 'lan' }),
+  ));

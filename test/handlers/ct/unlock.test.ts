@@ -1,35 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import { fail } from '../../../src/core/failure.ts';
-import { type Around, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { fakeNodes, nodesAllowing } from '../../support/commands/fake-nodes.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { createTask, killed } from '../../support/commands/killed-create.ts';
 import { endOfRun } from '../guest/end-of-run.ts';
 import { openWithScript } from './create/script-world.ts';
+import { locked, plan, refusal } from './locked-container.ts';
 
 describe('ct unlock', () => {
-  const locked = (lock?: string) => {
-    const world = fourNodes();
-    world.guests[1] = { ...world.guests[1]!, ...(lock ? { lock } : {}) };
-    world.tasks = [createTask(110)];
-    return world;
-  };
-  const refusal = (world: FakeWorld, around: Around) => refusalOf('ct unlock', { vmid: '110' }, world, around);
-
-  const plan = (world: FakeWorld, around = killed(110)) =>
-    planOf('ct unlock', { vmid: '110' }, world, { ...around, nodes: nodesAllowing('guest.unlock') });
-
-  test('says what the work behind a lock may have left, and leaves a lock that is meant to stay', async () => {
-    expect((await plan(locked('rollback'))).risks[0]?.says).toContain('Some disks may be rolled back and others not');
-    expect((await refusal(locked(), killed(110))).why).toBe('The guest is not locked');
-    expect((await refusal(locked('mounted'), killed(110))).next).toContain('pct unmount 110');
-  });
-
-  test('an older node program is told how to update and allow it', async () => {
-    const { next } = await refusal(locked('backup'), { nodes: nodesAllowing('ct.unlock') });
-    expect(next).toContain('bascule node update, then bascule setup node --verbs guest.unlock');
-  });
-
   test('a lock counts as the bot’s own only where its create ended badly', async () => {
     for (const around of [killed(111), killed(110, { cluster: 'other' })])
       expect((await plan(locked('create'), around)).intent).not.toHaveProperty('run');
@@ -69,9 +46,7 @@ describe('ct unlock', () => {
     });
     expect((await refusal(locked('create'), { ...killed(110), nodes })).why).toContain('still running');
   });
-});
 
-describe('ct unlock', () => {
   test('a create that was killed early is unlocked and then destroyed, with its volume', async () => {
     const world = await openWithScript();
     world.simulator.onTask({ type: 'vzcreate' }, { stage: 'locked', kill: true });

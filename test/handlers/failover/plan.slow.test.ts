@@ -1,37 +1,14 @@
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { defaults, goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-
-/** 104 mongodb is on ovh2, with a replica on ovh1, and HA does not manage it. */
-const SEEN = 'seen:"power is off in the panel"';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { disabled, nodesWithReplicas, openWithReplica, place, SEEN, withOvh3Off } from './replicated-guests.ts';
 
 describe('the plan', () => {
-  const volume = 'vm-200-disk-0';
-  const config = {
-    name: 'win',
-    scsi0: `local-zfs:${volume},size=32G`,
-    net0: 'virtio=BC:24:11:00:02:00',
-    usb0: 'host=1-2',
-  };
-  const nodes = (more: Readonly<Record<string, string>> = {}) =>
-    fakeNodes(['ovh1', 'ovh4'], {
-      lostGuest: async () => ({ quorate: true, member: false, config: { ...config, ...more } }),
-      zfsSnapshots: async (node) =>
-        zfsOf([zfsSnapshot('__replicate_200-0_1__', node === 'ovh4' ? 1 : 2, { volume })], 200),
-      dryRun: async () => ({ would: [] }),
-    });
-  const off = () => {
-    const world = fourNodes();
-    world.nodes[2] = { ...world.nodes[2]!, online: false };
-    world.jobs = [job('200-0', 'ovh3', 'ovh1'), job('200-1', 'ovh3', 'ovh4')];
-    return world;
-  };
-
   test('takes the newest copy, and HA’s fencing as proof', async () => {
     const outage = { fencedAt: NOW / 1000 - 600 };
-    const plan = await planOf('vm recover', { vmid: '200' }, off(), { nodes: nodes(), outage });
+    const plan = await planOf('vm recover', { vmid: '200' }, withOvh3Off(), { nodes: nodesWithReplicas(), outage });
     expect(plan.steps.map(({ name }) => name)).toEqual(['pause-200-0', 'pause-200-1', 'take', 'start']);
     const { text, file } = goldenPlan('vm recover', plan);
     await expect(text).toMatchFileSnapshot(file);
@@ -65,9 +42,9 @@ describe('the plan', () => {
     const seen = 'power is off in the panel';
     const said = async (planning: ReturnType<typeof planOf>) =>
       (await planning).risks.find(({ code }) => code === 'leaves-gateway')?.says;
-    expect(await said(planOf('vm recover', { vmid: '200', seen }, off(), { ...around, nodes: nodes() }))).toContain(
-      'Guests on ovh3 use the gateway 10.1.0.3, and those on ovh4 10.1.0.4',
-    );
+    expect(
+      await said(planOf('vm recover', { vmid: '200', seen }, withOvh3Off(), { ...around, nodes: nodesWithReplicas() })),
+    ).toContain('Guests on ovh3 use the gateway 10.1.0.3, and those on ovh4 10.1.0.4');
 
     const world = fourNodes();
     world.nodes[1] = { ...world.nodes[1]!, online: false };
@@ -88,52 +65,25 @@ describe('the plan', () => {
 
   test('is refused while the node answers the bot, or a lock says that its disks may be half changed', async () => {
     const given = { vmid: '200', seen: 'it is off in the panel' };
-    const world = off();
-    expect((await refusalOf('vm recover', given, world, { nodes: nodes({ lock: 'rollback' }) })).why).toContain(
-      'rollback',
-    );
+    const world = withOvh3Off();
+    expect(
+      (await refusalOf('vm recover', given, world, { nodes: nodesWithReplicas({ lock: 'rollback' }) })).why,
+    ).toContain('rollback');
     world.answering = ['ovh3'];
-    expect((await refusalOf('vm recover', given, world, { nodes: nodes() })).why).toContain('ovh3 is still running');
-    const { next } = await refusalOf('vm recover', given, { ...world, jobs: [] }, { nodes: nodes() });
+    expect((await refusalOf('vm recover', given, world, { nodes: nodesWithReplicas() })).why).toContain(
+      'ovh3 is still running',
+    );
+    const { next } = await refusalOf('vm recover', given, { ...world, jobs: [] }, { nodes: nodesWithReplicas() });
     expect(next).toContain('only if all its disks are on shared storage: switch ovh3 off');
     for (const seen of ['yes', '"  .    ,   .  "', 'off       !'])
       await expect(refusalOf('vm recover', { vmid: '200', seen }, world)).rejects.toThrow(/does not say what you saw/);
   });
 
-  test('where the bot reaches no node, the line to type stops replication before it moves the guest', async () => {
-    const given = { vmid: '200', seen: 'power is off in the panel' };
-    const { next } = await refusalOf('vm recover', given, off(), { nodes: fakeNodes([], {}) });
-    expect(next).toMatch(
-      /pvesh set \/cluster\/replication\/200-0 --disable 1 && pvesh set .*200-1 --disable 1 && mv .*200\.conf .* && qm start 200$/,
-    );
-  });
-
-  test('does not take the words of the example for what somebody saw', async () => {
-    const seen = 'The provider panel says it is powered off.';
-    const refusal = await refusalOf('vm recover', { vmid: '200', seen }, off(), { nodes: nodes() });
-    expect(refusal.why).toBe('These are the words of the example, not yours');
-    expect(refusal.next).toContain('check whether ovh3 is off');
-  });
-
-  test('made again before its run, it does not rely on what was seen of another node, or before this one was back', async () => {
-    const given = { vmid: '200', seen: 'its power light is dark' };
-    const previous = await planOf('vm recover', given, off(), { nodes: nodes() });
-    const later = { nodes: nodes(), now: NOW + 1_800_000 };
-    const same = await planOf('vm recover', given, off(), { ...later, previous, outage: { aliveAt: NOW / 1000 - 60 } });
-    expect(same.intent).toEqual(previous.intent);
-    const back = { ...later, previous, outage: { aliveAt: NOW / 1000 + 600 } };
-    expect((await refusalOf('vm recover', given, off(), back)).why).toMatch(/^ovh3 was there again at .* after Alice/);
-    const other = { ...previous, intent: { ...previous.intent, from: 'ovh2' } };
-    expect((await refusalOf('vm recover', given, off(), { ...later, previous: other })).why).toBe(
-      'The guest is on ovh3 now, but Alice checked ovh2',
-    );
-  });
-
   test('is refused while a replication is being removed, which would delete the newest data', async () => {
-    const world = off();
+    const world = withOvh3Off();
     world.jobs = [job('200-0', 'ovh3', 'ovh1'), job('200-1', 'ovh3', 'ovh4', { removing: true })];
     const given = { vmid: '200', seen: 'its power light is dark' };
-    const { why, next } = await refusalOf('vm recover', given, world, { nodes: nodes() });
+    const { why, next } = await refusalOf('vm recover', given, world, { nodes: nodesWithReplicas() });
     expect(why).toContain('Replication 200-1 is being removed');
     expect(why).toContain('deletes its newest data on ovh3');
     expect(next).toContain('pvesr delete 200-1 --force 1');
@@ -141,125 +91,139 @@ describe('the plan', () => {
 
   test('warns of a newer copy on a node that cannot be asked, or that was not chosen', async () => {
     const given = { vmid: '200', seen: 'its power light is dark' };
-    const says = async (more: Readonly<Record<string, string>>, reached = nodes()) =>
-      (await planOf('vm recover', { ...given, ...more }, off(), { nodes: reached })).risks.map((risk) => risk.says);
+    const says = async (more: Readonly<Record<string, string>>, reached = nodesWithReplicas()) =>
+      (await planOf('vm recover', { ...given, ...more }, withOvh3Off(), { nodes: reached })).risks.map(
+        (risk) => risk.says,
+      );
     expect(await says({})).not.toContainEqual(expect.stringContaining('ewer copy'));
     expect(await says({ target: 'ovh1' })).toContain('ovh4 has a newer copy.');
-    const half = { ...nodes(), has: (name: string) => name === 'ovh1' };
+    const half = { ...nodesWithReplicas(), has: (name: string) => name === 'ovh1' };
     expect(await says({}, half)).toContain('ovh4 may have a newer copy: it cannot be checked now.');
-  });
-
-  test('tells apart disks of one name on two storages, and copies of different times', async () => {
-    const given = { vmid: '200', seen: 'its power light is dark' };
-    const two = (...datasets: readonly (readonly [string, number])[]) => ({
-      ...nodes({ scsi1: `tank:${volume},size=32G` }),
-      zfsSnapshots: async () =>
-        zfsOf(
-          datasets.map(([pool, hours]) =>
-            zfsSnapshot(`__replicate_200-0_${hours}__`, hours, { volume, dataset: `${pool}/${volume}` }),
-          ),
-          200,
-        ),
-    });
-    const refusal = await refusalOf('vm recover', given, off(), { nodes: two(['rpool/data', 1]) });
-    expect(refusal.why).toContain('ovh1 lacks scsi0 or scsi1');
-    const plan = async (hours: number) =>
-      (await planOf('vm recover', given, off(), { nodes: two(['rpool/data', 1], ['tank', hours]) })).risks;
-    expect((await plan(1)).map(({ code }) => code)).not.toContain('uneven-copy');
-    expect((await plan(2)).find(({ code }) => code === 'uneven-copy')?.says).toContain('copied at different times');
   });
 });
 
-describe('ct recover', () => {
-  let world: World;
-  beforeEach(async () => {
-    // At a faster pace a busy machine would see the node fenced before the bot has answered.
-    world = await openWorld({ ssh: true, simulator: { speed: 1 } });
-    world.simulator.replicationRound();
-  });
-  afterEach(() => world.close());
+test('ct recover is refused while its node is online, for a guest under HA, and for one without a copy', async () => {
+  const world = await openWithReplica();
+  await world.oscar.says(`ct recover 104 ${SEEN}`);
+  await world.oscar.reads('The guest’s node ovh2 is online');
+  await world.simulator.unplug('ovh2');
+  await world.oscar.says(`ct recover 103 ${SEEN}`);
+  await world.oscar.reads('HA manages this guest, and starts it on another node once ovh2 is fenced');
+  await world.simulator.unplug('ovh4');
+  await world.oscar.says(`ct recover 104 ${SEEN}`);
+  expect(await world.oscar.reads('The cluster has no quorum')).toContain('pvecm expected 1');
+});
 
-  const place = () => ({ node: world.guest(104)!.node, running: world.guest(104)!.running });
-  const disabled = () => world.simulator.world.state.jobs.get('104-0')!.disable === true;
+test('ct recover is refused without a copy of its disks', async () => {
+  const world = await openWithReplica();
+  await world.simulator.unplug('ovh4');
+  await world.oscar.says(`ct recover 120 ${SEEN}`);
+  await world.oscar.reads('No other node has a copy of all its disks', 'lacks rootfs');
+});
 
-  test('the guest of a node that is off runs from its replica, and its replication waits for a person', async () => {
-    await world.simulator.unplug('ovh2');
-    await world.oscar.says(`ct recover 104 ${SEEN}`);
-    const plan = await world.nina.reads('start CT 104 mongodb on ovh1 instead of ovh2');
-    expect(plan).toContain('oscar saw: power is off in the panel');
-    expect(plan).toMatch(/Data written after .* is missing on ovh1\. Only ovh2 may still have it\./);
-    await world.nina.clicks('Approve', 'mongodb');
-    await world.becomes('done', 'ct recover');
-    const told = await world.oscar.reads('CT 104 mongodb runs on ovh1');
-    expect(told).toContain('replication enable job:104-0');
-    expect(place()).toEqual({ node: 'ovh1', running: true });
-    expect(disabled()).toBe(true);
-    expect(world.writes()).toEqual(['PUT /cluster/replication/104-0', 'POST /nodes/ovh1/lxc/104/status/start']);
+test('a start that fails gives the guest back to its node, and its replication stays disabled', async () => {
+  const world = await openWithReplica();
+  world.guest(104)!.startFails = 'no such device';
+  await world.simulator.unplug('ovh2');
+  await world.oscar.says(`ct recover 104 ${SEEN}`);
+  await world.nina.clicks('Approve', 'mongodb');
+  await world.becomes('failed', 'ct recover');
+  expect(await world.oscar.reads('Replication 104-0 stays disabled')).toContain('startup for container');
+  expect(place(world)).toEqual({ node: 'ovh2', running: false });
+  expect(disabled(world)).toBe(true);
+});
 
+async function openWithOvh2Off() {
+  const world = await openWithReplica();
+  await world.simulator.unplug('ovh2');
+  return world;
+}
+
+async function asked(world: World): Promise<void> {
+  await world.oscar.says('ct recover 104 seen:"power is off in the panel"');
+  await world.nina.clicks('Approve', 'mongodb');
+}
+const starts = (world: World) => world.simulator.effects.all.filter(({ kind, id }) => kind === 'start' && id === '104');
+const moves = (world: World) =>
+  world.simulator.effects.all.filter(({ kind, id }) => kind === 'guest.moved' && id === '104');
+
+test('an answer that is lost when the guest is moved: it moves once, and starts once', async () => {
+  const world = await openWithOvh2Off();
+  world.simulator.onSsh({ verb: 'guest.adopt', mode: 'run' }, { kind: 'lose-answer' });
+  await asked(world);
+  await world.becomes('done', 'ct recover');
+  expect([moves(world).length, starts(world).length]).toEqual([1, 1]);
+  expect(world.guest(104)).toMatchObject({ node: 'ovh1', running: true });
+});
+
+/** The bot dies once the guest belongs to ovh1, and before it starts there. */
+async function diesBeforeTheStart(world: World, meanwhile: () => Promise<void> | void): Promise<void> {
+  const { store } = world;
+  const write = store.writeStep.bind(store);
+  let died = false;
+  store.writeStep = async (step, entries) => {
+    if (died) throw new Error('the process is gone');
+    await write(step, entries);
+    died = step.name === 'take' && step.state === 'done';
+  };
+  await asked(world);
+  await expect.poll(() => died).toBe(true);
+  await world.restart(meanwhile);
+}
+
+test('its node, only cut off, is there again while the bot waits for a lost answer: the guest is not started twice', async () => {
+  const world = await openWithOvh2Off();
+  const { store } = world;
+  const write = store.writeStep.bind(store);
+  store.writeStep = async (step, entries) => {
+    await write(step, entries);
+    if (step.name !== 'take' || step.state !== 'done') return;
+    world.clock.passes(2 * 60_000);
+    world.simulator.partition(['ovh2'], ['ovh1', 'ovh3', 'ovh4']);
     await world.simulator.plug('ovh2');
-    world.simulator.replicationRound();
-    // Nothing runs twice, and what only ovh2 has is still there.
-    expect(place()).toEqual({ node: 'ovh1', running: true });
-    expect(world.simulator.world.node('ovh1').replication.get('104-0')?.lastTry ?? 0).toBe(0);
+  };
+  await asked(world);
+  await world.becomes('failed', 'ct recover');
+  await world.oscar.reads('not done, ovh2 still runs');
+  expect(starts(world)).toEqual([]);
+  expect(world.guest(104)!.node).toBe('ovh2');
+});
+
+test('its node is back before a restarted bot goes on: the guest is given back, with its newest data', async () => {
+  const world = await openWithOvh2Off();
+  await diesBeforeTheStart(world, () => world.simulator.plug('ovh2'));
+  await world.becomes('failed', 'ct recover');
+  await world.oscar.reads('not done, ovh2 is back', 'Replication 104-0 stays disabled');
+  expect(starts(world)).toEqual([]);
+  expect(world.guest(104)!.node).toBe('ovh2');
+});
+
+test('its node answers before a restarted bot goes on: nothing is started', async () => {
+  const world = await openWithOvh2Off();
+  await diesBeforeTheStart(world, async () => {
+    world.simulator.partition(['ovh2'], ['ovh1', 'ovh3', 'ovh4']);
+    await world.simulator.plug('ovh2');
   });
+  await world.becomes('failed', 'ct recover');
+  await world.oscar.reads('not done, ovh2 still runs');
+  expect(starts(world)).toEqual([]);
+});
 
-  describe('it is refused', () => {
-    test('without proof that the node is off', async () => {
-      await world.simulator.unplug('ovh2');
-      await world.oscar.says('ct recover 104');
-      const told = await world.oscar.reads('was not started on another node');
-      expect(told).toContain('Nothing proves that ovh2 is off');
-      expect(told).toContain('ct recover vmid:104 seen:');
-    });
+test('nobody knows what its node did while the bot was away: it is not started', async () => {
+  const world = await openWithOvh2Off();
+  await diesBeforeTheStart(world, () => world.clock.passes(10 * 60_000));
+  await world.becomes('failed', 'ct recover');
+  await world.oscar.reads('not done, the bot was away for 10 min', 'ovh2 may have been on meanwhile');
+  expect(starts(world)).toEqual([]);
+});
 
-    test('while the node is only cut off, whatever somebody saw', async () => {
-      world.simulator.partition(['ovh2'], ['ovh1', 'ovh3', 'ovh4']);
-      await world.oscar.says(`ct recover 104 ${SEEN}`);
-      expect(await world.oscar.reads('ovh2 is still running')).toContain('it is cut off from the cluster');
-      await world.simulator.silence('ovh2');
-      world.simulator.nodeProgram('ovh1').answering.add(world.simulator.world.node('ovh2').ip);
-      await world.oscar.says(`ct recover 104 ${SEEN}`);
-      await world.oscar.reads('ovh2 still answers at');
-      expect(place()).toEqual({ node: 'ovh2', running: true });
-      expect(world.writes()).toEqual([]);
-    });
-
-    test('while its node is online, for a guest under HA, and for one without a copy', async () => {
-      await world.oscar.says(`ct recover 104 ${SEEN}`);
-      await world.oscar.reads('The guest’s node ovh2 is online');
-      await world.simulator.unplug('ovh2');
-      await world.oscar.says(`ct recover 103 ${SEEN}`);
-      await world.oscar.reads('HA manages this guest, and starts it on another node once ovh2 is fenced');
-      await world.simulator.unplug('ovh4');
-      await world.oscar.says(`ct recover 104 ${SEEN}`);
-      expect(await world.oscar.reads('The cluster has no quorum')).toContain('pvecm expected 1');
-    });
-
-    test('without a copy of its disks', async () => {
-      await world.simulator.unplug('ovh4');
-      await world.oscar.says(`ct recover 120 ${SEEN}`);
-      await world.oscar.reads('No other node has a copy of all its disks', 'lacks rootfs');
-    });
-  });
-
-  test('a start that fails gives the guest back to its node, and its replication stays disabled', async () => {
-    world.guest(104)!.startFails = 'no such device';
-    await world.simulator.unplug('ovh2');
-    await world.oscar.says(`ct recover 104 ${SEEN}`);
-    await world.nina.clicks('Approve', 'mongodb');
-    await world.becomes('failed', 'ct recover');
-    expect(await world.oscar.reads('Replication 104-0 stays disabled')).toContain('startup for container');
-    expect(place()).toEqual({ node: 'ovh2', running: false });
-    expect(disabled()).toBe(true);
-  });
-
-  test('one that a backup held is moved, and its card says how to start it', async () => {
-    world.guest(104)!.lock = 'backup';
-    await world.simulator.unplug('ovh2');
-    await world.oscar.says(`ct recover 104 ${SEEN}`);
-    await world.nina.clicks('Approve', 'mongodb');
-    await world.becomes('done', 'ct recover');
-    expect(await world.oscar.reads('NOT started yet: CT 104 mongodb')).toContain('ct unlock vmid:104');
-    expect(place()).toEqual({ node: 'ovh1', running: false });
-  });
+test('a bot that ends while the guest starts: the next one goes on, and nothing is done twice', async () => {
+  const world = await openWithOvh2Off();
+  world.tasks.hold();
+  await asked(world);
+  await expect.poll(() => world.writes(), { timeout: 10_000 }).toContain('POST /nodes/ovh1/lxc/104/status/start');
+  await world.restart(() => world.tasks.release());
+  await world.becomes('done', 'ct recover');
+  expect([moves(world).length, starts(world).length]).toEqual([1, 1]);
+  expect(world.simulator.world.state.jobs.get('104-0')?.disable).toBe(true);
 });

@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { commandNamed, planOf } from '../../support/commands/call-command.ts';
+import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { createTask } from '../../support/commands/killed-create.ts';
 import { dangerCodes } from '../../support/commands/outcomes.ts';
 import {
   asIs,
@@ -12,6 +14,7 @@ import {
   type RefusalRow,
   twoOff,
 } from '../../support/commands/refusal-cases.ts';
+import { guest, underHa, world } from '../../support/commands/scenario.ts';
 
 /** What the plan says that happens to a guest which does not shut down in time. */
 async function atTheEnd(command: string, ha: 'started' | 'ignored' | undefined): Promise<string> {
@@ -91,3 +94,17 @@ test('a production tag and a cluster without a spare node are dangers of a stop'
   world.nodes[3] = { ...world.nodes[3]!, online: false };
   expect(dangerCodes(await planOf('ct stop', { vmid: '117' }, world))).toEqual(['prod-tag', 'quorum-margin-0']);
 });
+
+const runs = (type: string, vmid = 103) => world({ tasks: [{ ...createTask(vmid, type), exit: undefined }] });
+
+test.each<Row>([
+  ['with force stops and starts', { steps: [{ name: 'stop' }, { name: 'start' }], dangers: [] }],
+  ['with force takes no timeout', { refused: 'bad-input' }, typed({ timeout: '2m' })],
+  ['names the task of somebody else', { risks: [{ says: /root@pam.*task stop id:\w+$/ }] }, runs('vzshutdown')],
+  ['does not offer to end a shutdown by HA', { risks: [{ says: /^HA is/ }] }, runs('vzshutdown'), underHa(103)],
+  ['names the task behind a lock', { why: /root@pam.*locked/ }, runs('vzdump'), guest(103, { lock: 'backup' })],
+  ['ignores an open console', { dangers: [] }, runs('vncproxy')],
+  ['ignores the task of another guest', { dangers: [] }, runs('vzshutdown', 104)],
+])('ct reboot %s', (_name, expected, ...given) =>
+  expectPlan('ct reboot', expected, typed({ vmid: '103', force: 'yes' }), ...given),
+);

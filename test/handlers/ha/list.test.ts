@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import type { HaPlacement } from '../../../src/core/cluster/cluster.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { anywhere, type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { started } from './managed-guests.ts';
 
-const started = (sid: string, node: string) => ({ sid, node, crmState: 'started', state: 'started' });
 const home = (sid: string, nodes: readonly string[], strict = true): HaPlacement => ({
   ...anywhere(sid),
   rule: `home-${sid.slice(3)}`,

@@ -1,9 +1,13 @@
 import { afterEach, describe, expect, test } from 'vitest';
+import type { BackupJob } from '../../../../src/core/cluster/cluster.ts';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
 import { commandNamed, planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { backupJob, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { failure, world } from '../../../support/commands/scenario.ts';
 import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { answers, CRASHES, crash, createOnOvh1, expectDecision, having, type Row, refused, right } from './scenario.ts';
+import { program, refusing, simple } from './ssh-cases.ts';
 
 describe('a new container', () => {
   let world: World | undefined;
@@ -74,3 +78,51 @@ describe('a new container', () => {
     expect(backupIn(await create(fourNodes()))).toBeUndefined();
   });
 });
+
+const jobs = (...list: readonly Partial<BackupJob>[]) =>
+  world({ backupJobs: list.map((parts, index) => backupJob(`job${index + 1}`, [103], parts)) });
+const JOINS = { backupJobs: ['job1'], backupJob: 'job1', steps: 'create, start, backup-job' };
+const staysIn = (...backupJobs: readonly string[]) => ({ backupJobs, steps: 'create, start' });
+const NAMED = { backup: 'job1' };
+const jobsHidden = answers({ backupJobs: async () => failure('no-privilege') });
+const mayNotChangeJobs = world({ permissions: fourNodes().permissions });
+
+test.each<Row>([
+  ['a disabled one beside it does not count', {}, JOINS, jobs({ node: 'ovh1' }, { enabled: false, all: true })],
+  ['of two, none is chosen', {}, staysIn(), jobs({}, {})],
+  ['nor is that of another pool', {}, staysIn(), jobs({ pool: 'web' })],
+  ['nor that of another node', {}, staysIn(), jobs({ node: 'ovh2' })],
+  ['nor one that the bot cannot change', {}, staysIn(), mayNotChangeJobs, refusing('forbidden')],
+  ['a bug is not taken for that', {}, CRASHES, mayNotChangeJobs, program({ hello: crash, dryRun: crash })],
+  ['no means no', { backup: 'no' }, staysIn()],
+  ['a job for all guests has it already', {}, staysIn('job1'), jobs({ all: true })],
+  ['so has that of its pool', NAMED, staysIn('job1'), jobs({ pool: 'chatops', vmids: [] })],
+  ['a named one is joined', NAMED, JOINS, jobs({}, {})],
+  ['also that of its node', NAMED, JOINS, jobs({ node: 'ovh1' })],
+  ['but not a disabled one', NAMED, refused('conflict', 'disabled'), jobs({ enabled: false })],
+  ['nor one for another pool', NAMED, refused('conflict', 'pool web'), jobs({ pool: 'web' })],
+  ['nor one for another node', NAMED, refused('conflict', 'on ovh2'), jobs({ node: 'ovh2' })],
+  ['hidden jobs are unknown', {}, { backupJobs: undefined, steps: 'create, start' }, jobsHidden],
+  ['none of them can be named', NAMED, refused('no-privilege'), jobsHidden],
+])('the backup job: %s', (_name, input, expected, ...given) =>
+  expectDecision(createOnOvh1, input, expected, simple, jobs({}), right('Sys.Modify'), ...given),
+);
+
+test('the backup job: the only one is joined, and its failure undoes nothing', () =>
+  expectDecision(
+    createOnOvh1,
+    {},
+    {
+      ...JOINS,
+      through: null,
+      'step backup-job': having({
+        alone: true,
+        own: true,
+        goesWith: 'create',
+        call: having({ members: { change: 'join', vmids: [100] } }),
+      }),
+    },
+    simple,
+    jobs({}),
+    right('Sys.Modify'),
+  ));

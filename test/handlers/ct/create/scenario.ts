@@ -7,10 +7,11 @@ import { type Failed, type FailureKind, plainFailure } from '../../../../src/cor
 import { isApiCall, type Plan } from '../../../../src/core/plans/plan.ts';
 import type { CtRules, Defaults } from '../../../../src/core/site/house-rules.ts';
 import type { KeptRecord } from '../../../../src/core/store/kept-records.ts';
-import { defaults, parse } from '../../../support/commands/call-command.ts';
+import { defaults, parse, planOf } from '../../../support/commands/call-command.ts';
+import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 import { orRefusal } from '../../../support/commands/outcomes.ts';
-import { textWith } from '../../checks/findings.ts';
 import { around, contextOf, type Given, guest, planWith, scenarioWith } from '../../../support/commands/scenario.ts';
+import { textWith } from '../../checks/findings.ts';
 
 /**
  * A row asks one question on the nodes of `fourNodes`, with the config `defaults`. Where it expects an object, it names
@@ -126,3 +127,6 @@ export const records = (...all: readonly KeptRecord[]) =>
 /** People have approved this, and the plan is made again before its run. */
 export const approved = (intent: Plan['intent'], parts: Partial<Plan> = {}) =>
   around({ previous: planWith({ intent: { template: '', ...intent }, ...parts }) });
+
+export const planNewbie = (options: Record<string, string>, world = fourNodes(), around = {}) =>
+  planOf('ct create', { hostname: 'newbie', ...options }, world, around);

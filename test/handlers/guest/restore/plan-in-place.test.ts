@@ -1,34 +1,8 @@
 import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
-import { isApiCall, type Plan } from '../../../../src/core/plans/plan.ts';
-import { commandNamed, goldenPlan, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { commandNamed, planOf } from '../../../support/commands/call-command.ts';
 import { backup, card, fourNodes, GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
-
-/** Restoring a container in its place: what is refused, and what is saved first. */
-
-const VOLID = 'backups:backup/vzdump-lxc-110-2026_11_15-02_30_00.tar.zst';
-
-function backedUp() {
-  const world = fourNodes();
-  world.backups = [backup(110, 11, { volid: VOLID })];
-  return world;
-}
-const replacing = (world = backedUp(), more = {}) =>
-  planOf('ct restore', { vmid: '110', overwrite: 'yes', ...more }, world);
-const refusal = (world = backedUp(), more = {}) =>
-  refusalOf('ct restore', { vmid: '110', overwrite: 'yes', ...more }, world);
-const sent = ({ steps }: Plan) => steps.map(({ call }) => (isApiCall(call) ? call.params : {}));
-
-test('all its disks are backed up first, by a backup that no retention deletes', async () => {
-  const plan = await replacing();
-  expect(plan.steps.map(({ name }) => name)).toEqual(['backup', 'replace']);
-  expect(sent(plan)[0]).toMatchObject({ vmid: 110, protected: 1, remove: 0 });
-  expect(plan.steps[0]?.settle?.probe).toMatchObject({ kind: 'backup-made', holds: ['rootfs'] });
-  expect(sent(plan)[1]).toMatchObject({ ostemplate: VOLID, force: 1, rootfs: 'local-zfs:8' });
-  expect(sent(plan)[1]).not.toHaveProperty('net0');
-  const { text, file } = goldenPlan('ct restore', plan, 'replace');
-  await expect(text).toMatchFileSnapshot(file);
-});
+import { backedUp, refusal, replacing, VOLID } from './in-place-plans.ts';
 
 test('snapshots and replicas that go are named', async () => {
   const world = backedUp();
@@ -59,7 +33,7 @@ test('a VM keeps the names of its disks, so its replication stops, and the resul
   ]);
 });
 
-test('is refused while it runs, is protected, or HA could start it', async () => {
+test('a restore in place is refused while it runs, is protected, or HA could start it', async () => {
   const set = (more: object) => {
     const world = backedUp();
     world.guests[1] = { ...world.guests[1]!, ...more };
@@ -72,20 +46,7 @@ test('is refused while it runs, is protected, or HA could start it', async () =>
   expect((await refusal(managed)).next).toContain('ha set vmid:110 state:stopped');
 });
 
-test('is refused where something would be lost that no backup holds', async () => {
-  const world = backedUp();
-  const data = { key: 'mp0', storage: 'tank', volid: 'tank:subvol-110-disk-1', replicate: true, mountpoint: '/srv' };
-  const unused = { key: 'unused0', storage: 'tank', volid: 'tank:subvol-110-disk-2', replicate: true };
-  for (const [volume, named] of [
-    [{ ...data, notBackedUp: true as const }, 'mp0 /srv'],
-    [unused, 'unused0 tank:subvol-110-disk-2'],
-  ] as const) {
-    world.guests[1] = { ...world.guests[1]!, volumes: [volume] };
-    expect((await refusal(world)).why).toContain(`No backup holds ${named}`);
-  }
-});
-
-test('is refused for folders of the node, an address that another has now, and options of a copy', async () => {
+test('a restore in place is refused for folders of the node, an address that another has now, and options of a copy', async () => {
   const world = backedUp();
   const root = { key: 'rootfs', storage: 'local-zfs', mountpoint: '/', size: 8 * GIB, held: true, rest: '' };
   world.archived = { [VOLID]: { disks: [root, { ...root, key: 'mp1', storage: undefined, mountpoint: '/nas' }] } };

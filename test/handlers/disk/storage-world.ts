@@ -1,0 +1,28 @@
+import { onTestFinished } from 'vitest';
+import { demoWorld } from '../../../adapters/simulator/index.ts';
+import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+
+/** `tank` is on every node, `fast` cannot be replicated, and only ovh2 has `solo`. */
+export async function openWithStorages(pve: '8.4' | '9.2', options: WorldOptions = {}) {
+  const demo = demoWorld(pve);
+  const content = ['images', 'rootdir'];
+  const total = 500 * 1024 ** 3;
+  const storages = [
+    ...demo.storages,
+    { id: 'tank', type: 'zfspool', content, total } as const,
+    { id: 'fast', type: 'lvmthin', content, total } as const,
+    { id: 'solo', type: 'zfspool', content, total, nodes: ['ovh2'] } satisfies (typeof demo.storages)[number],
+  ];
+  const world = await openWorld({ ...options, simulator: { ...options.simulator, pve, world: { ...demo, storages } } });
+  onTestFinished(() => world.close());
+  return world;
+}
+
+export const configOf = (world: World, vmid: number) => world.guest(vmid)!.config;
+
+export async function approveDestruction(world: World, title: string, vmid: number) {
+  await world.oscar.clicks('Approve', title);
+  await world.nina.clicks('Approve', title);
+  await world.alice.reads(title, 'nina approved');
+  await world.alice.confirms(String(vmid));
+}

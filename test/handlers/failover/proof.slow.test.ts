@@ -1,0 +1,55 @@
+import { describe, expect, test } from 'vitest';
+import { planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { nodesWithReplicas, openWithReplica, place, SEEN, withOvh3Off } from './replicated-guests.ts';
+
+describe('the plan', () => {
+  test('does not take the words of the example for what somebody saw', async () => {
+    const seen = 'The provider panel says it is powered off.';
+    const refusal = await refusalOf('vm recover', { vmid: '200', seen }, withOvh3Off(), { nodes: nodesWithReplicas() });
+    expect(refusal.why).toBe('These are the words of the example, not yours');
+    expect(refusal.next).toContain('check whether ovh3 is off');
+  });
+
+  test('made again before its run, it does not rely on what was seen of another node, or before this one was back', async () => {
+    const given = { vmid: '200', seen: 'its power light is dark' };
+    const previous = await planOf('vm recover', given, withOvh3Off(), { nodes: nodesWithReplicas() });
+    const later = { nodes: nodesWithReplicas(), now: NOW + 1_800_000 };
+    const same = await planOf('vm recover', given, withOvh3Off(), {
+      ...later,
+      previous,
+      outage: { aliveAt: NOW / 1000 - 60 },
+    });
+    expect(same.intent).toEqual(previous.intent);
+    const back = { ...later, previous, outage: { aliveAt: NOW / 1000 + 600 } };
+    expect((await refusalOf('vm recover', given, withOvh3Off(), back)).why).toMatch(
+      /^ovh3 was there again at .* after Alice/,
+    );
+    const other = { ...previous, intent: { ...previous.intent, from: 'ovh2' } };
+    expect((await refusalOf('vm recover', given, withOvh3Off(), { ...later, previous: other })).why).toBe(
+      'The guest is on ovh3 now, but Alice checked ovh2',
+    );
+  });
+});
+
+test('ct recover is refused without proof that the node is off', async () => {
+  const world = await openWithReplica();
+  await world.simulator.unplug('ovh2');
+  await world.oscar.says('ct recover 104');
+  const told = await world.oscar.reads('was not started on another node');
+  expect(told).toContain('Nothing proves that ovh2 is off');
+  expect(told).toContain('ct recover vmid:104 seen:');
+});
+
+test('ct recover is refused while the node is only cut off, whatever somebody saw', async () => {
+  const world = await openWithReplica();
+  world.simulator.partition(['ovh2'], ['ovh1', 'ovh3', 'ovh4']);
+  await world.oscar.says(`ct recover 104 ${SEEN}`);
+  expect(await world.oscar.reads('ovh2 is still running')).toContain('it is cut off from the cluster');
+  await world.simulator.silence('ovh2');
+  world.simulator.nodeProgram('ovh1').answering.add(world.simulator.world.node('ovh2').ip);
+  await world.oscar.says(`ct recover 104 ${SEEN}`);
+  await world.oscar.reads('ovh2 still answers at');
+  expect(place(world)).toEqual({ node: 'ovh2', running: true });
+  expect(world.writes()).toEqual([]);
+});

@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest';
+import type { Storage, Volume } from '../../../../src/core/cluster/cluster.ts';
+import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import { places, possible, why } from './judged-targets.ts';
+
+const disk = (more: Partial<Volume> = {}): Volume => ({
+  ...{ key: 'scsi0', storage: 'local-zfs', volid: 'local-zfs:vm-200-disk-0', size: '80G', replicate: true },
+  ...more,
+});
+
+test('what replication leaves out is copied although there is a replica', async () => {
+  const data = { ...disk({ key: 'mp0', volid: 'local-zfs:subvol-103-disk-1', size: '100G' }), replicate: false };
+  expect((await places(103, { volumes: [data] }))[0]).toMatchObject({ node: 'ovh3', copies: 100 * GIB });
+});
+
+test('shared disks stay where they are', async () => {
+  const world = fourNodes();
+  const ceph: Storage = { ...world.storages['ovh1']![0]!, id: 'ceph', type: 'rbd', shared: true, free: 0 };
+  for (const all of Object.values(world.storages)) all.push(ceph);
+  const all = await places(110, { volumes: [disk({ storage: 'ceph', volid: 'ceph:vm-110-disk-0' })] }, world);
+  expect(all.map(({ copies }) => copies)).toEqual([0, 0, 0]);
+  expect(possible(all)).toHaveLength(3);
+});
+
+test.each([
+  [disk({ key: 'ide2', storage: 'local', volid: 'local:iso/debian.iso' }), 'local:iso/debian.iso is in its drive ide2'],
+  [disk({ key: 'ide2', storage: undefined, volid: 'cdrom' }), 'ide2 is the CD drive of ovh3'],
+  [
+    disk({ volid: 'local-zfs:base-9000-disk-0/vm-200-disk-0' }),
+    'local-zfs:base-9000-disk-0/vm-200-disk-0 is a linked clone, which needs the template on its node',
+  ],
+])('a VM with %o stays', async (volume, reason) => {
+  expect(why(await places(200, { volumes: [disk({ volid: 'local-zfs:vm-200-disk-9' }), volume] }), 'ovh1')).toEqual([
+    reason,
+  ]);
+});
+
+test('a running VM cannot take snapshots along; a container on ZFS can, on LVM it cannot', async () => {
+  const world = fourNodes();
+  const own = disk({ volid: 'local-zfs:vm-200-disk-0' });
+  world.snapshotVolumes = { 200: [own], 110: [disk({ storage: 'thin', volid: 'thin:vm-110-disk-0' })] };
+  expect(why(await places(200, { volumes: [own] }, world), 'ovh1')).toEqual([
+    'The guest has snapshots. While it runs, it can take them along only to a replica',
+  ]);
+  expect(possible(await places(200, { volumes: [own], status: 'stopped' }, world))).toHaveLength(3);
+  const thin: Storage = { ...world.storages['ovh1']![0]!, id: 'thin', type: 'lvmthin' };
+  for (const all of Object.values(world.storages)) all.push(thin);
+  expect(why(await places(110, { volumes: world.snapshotVolumes[110]! }, world), 'ovh2')).toEqual([
+    'The guest has snapshots on thin, which cannot be moved',
+  ]);
+});

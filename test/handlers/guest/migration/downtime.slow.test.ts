@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import type { RequestRecord, RunRecord } from '../../../../src/core/plans/request.ts';
+import { type Around, noRecords, planOf } from '../../../support/commands/call-command.ts';
+import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
+
+test('a plan to move tells the time by the last copy between the two nodes, once there was one', async () => {
+  const away = async (around: Around = {}) => {
+    const world = fourNodes();
+    world.guests[0] = { ...world.guests[0]!, disk: 6 * GIB };
+    const plan = await planOf('ct migrate', { vmid: '103', target: 'ovh2' }, world, around);
+    return { plan, text: plan.observations[0]!.value };
+  };
+  const { plan, text } = await away();
+  expect(text).toBe(
+    'robotoff will be offline for about 2 min while its disks are copied (6 GiB), if the nodes are linked with 1 Gbit/s.',
+  );
+  expect(plan.observations).toContainEqual({
+    label: 'Shorter',
+    stands: 'in-summary',
+    value: 'replicate it first, and it is down for seconds: {root}replication add vmid:103 target:ovh2',
+  });
+  const copied = { bytes: 10 * GIB, seconds: 1000 };
+  const records = {
+    ...noRecords,
+    requests: async () => [{ id: 'r-1', cluster: 'off', plan } as RequestRecord],
+    run: async () => ({ steps: [{ result: { away: 1010, copied } }] }) as unknown as RunRecord,
+  };
+  expect((await away({ records })).text).toBe(
+    'robotoff will be offline for about 11 min while its disks are copied (6 GiB), as fast as last time.',
+  );
+});

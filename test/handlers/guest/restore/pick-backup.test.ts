@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { backup } from '../../../support/commands/fake-cluster-reader.ts';
+import { backedUp, NEWEST, refusal, restoring, sent } from './sample-backups.ts';
+
+const OLDER = 'backups:backup/vzdump-lxc-103-35-hours-ago.tar.zst';
+
+test('a backup is named as people write it', async () => {
+  const chosen = async (from: string) => sent(await restoring({ from }))['ostemplate'];
+  expect(await chosen('latest')).toBe(NEWEST);
+  expect(await chosen('yesterday')).toBe(OLDER);
+  expect(await chosen('2026-11-14')).toBe(OLDER);
+  expect(await chosen('2026-11-15 03:02')).toBe(NEWEST);
+  expect(await chosen('2026-11-15 03:01')).toBe(OLDER);
+  expect(await chosen('20h ago')).toBe(OLDER);
+  expect(await chosen(OLDER)).toBe(OLDER);
+  expect((await refusal({ from: '2026-11-01' })).next).toContain('from:"2026-11-15 03:02"');
+});
+
+test('a backup that only another node can read is restored there', async () => {
+  const world = backedUp();
+  world.backups = [backup(103, 11, { volid: 'local:backup/vzdump-lxc-103-x.tar.zst' })].map((one) => ({
+    ...one,
+    storage: 'local',
+    node: 'ovh3',
+  }));
+  Object.assign(world.storages['ovh3']!.find(({ id }) => id === 'local')!, { content: ['backup'] });
+  expect((await restoring({}, world)).title).toContain('Restore a copy of CT 103 robotoff on ovh3');
+  expect((await refusal({ node: 'ovh1' }, world)).why).toContain('ovh1 has no backup of CT 103 robotoff');
+});

@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest';
+import { isApiCall, type Plan } from '../../../../src/core/plans/plan.ts';
+import { goldenPlan } from '../../../support/commands/call-command.ts';
+import { backedUp, refusal, replacing, VOLID } from './in-place-plans.ts';
+
+const sent = ({ steps }: Plan) => steps.map(({ call }) => (isApiCall(call) ? call.params : {}));
+
+test('all its disks are backed up first, by a backup that no retention deletes', async () => {
+  const plan = await replacing();
+  expect(plan.steps.map(({ name }) => name)).toEqual(['backup', 'replace']);
+  expect(sent(plan)[0]).toMatchObject({ vmid: 110, protected: 1, remove: 0 });
+  expect(plan.steps[0]?.settle?.probe).toMatchObject({ kind: 'backup-made', holds: ['rootfs'] });
+  expect(sent(plan)[1]).toMatchObject({ ostemplate: VOLID, force: 1, rootfs: 'local-zfs:8' });
+  expect(sent(plan)[1]).not.toHaveProperty('net0');
+  const { text, file } = goldenPlan('ct restore', plan, 'replace');
+  await expect(text).toMatchFileSnapshot(file);
+});
+
+test('a restore in place is refused where something would be lost that no backup holds', async () => {
+  const world = backedUp();
+  const data = { key: 'mp0', storage: 'tank', volid: 'tank:subvol-110-disk-1', replicate: true, mountpoint: '/srv' };
+  const unused = { key: 'unused0', storage: 'tank', volid: 'tank:subvol-110-disk-2', replicate: true };
+  for (const [volume, named] of [
+    [{ ...data, notBackedUp: true as const }, 'mp0 /srv'],
+    [unused, 'unused0 tank:subvol-110-disk-2'],
+  ] as const) {
+    world.guests[1] = { ...world.guests[1]!, volumes: [volume] };
+    expect((await refusal(world)).why).toContain(`No backup holds ${named}`);
+  }
+});

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { nodesAllowing } from '../../support/commands/fake-nodes.ts';
+import { killed } from '../../support/commands/killed-create.ts';
+import { locked, plan, refusal } from '../ct/locked-container.ts';
+
+test('ct unlock says what the work behind a lock may have left, and leaves a lock that is meant to stay', async () => {
+  expect((await plan(locked('rollback'))).risks[0]?.says).toContain('Some disks may be rolled back and others not');
+  expect((await refusal(locked(), killed(110))).why).toBe('The guest is not locked');
+  expect((await refusal(locked('mounted'), killed(110))).next).toContain('pct unmount 110');
+});
+
+test('an older node program is told how to update and allow it', async () => {
+  const { next } = await refusal(locked('backup'), { nodes: nodesAllowing('ct.unlock') });
+  expect(next).toContain('bascule node update, then bascule setup node --verbs guest.unlock');
+});

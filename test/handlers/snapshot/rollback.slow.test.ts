@@ -1,0 +1,118 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { openWorld } from '../../support/fakes/bot-world.ts';
+import { addSnapshot, approved, BACK, endOf, names, openWithRollback } from './snapshot-world.ts';
+
+test('what the schedule made since does not keep anybody from going back', async () => {
+  const house = { snapshots: [{ vmids: [120], keep: { hourly: '1d', daily: '7d' } }] };
+  const world = await openWithRollback({ cluster: { house } });
+  await world.oscar.says('snapshot create 120 before');
+  await world.oscar.reads('create snapshot before', 'a rollback to this one deletes them');
+  await world.oscar.runsIt('create snapshot');
+  await endOf(world, 'snapshot create');
+  await world.oscar.says('snapshot keep');
+  await world.oscar.runsIt('scheduled snapshots');
+  await endOf(world, 'snapshot keep');
+  expect(names(world, 120)).toHaveLength(3);
+  await world.alice.says('snapshot rollback 120 before');
+  await world.alice.reads('newer scheduled snapshots are deleted first', 'bascule-hourly-', 'bascule-daily-');
+  await world.oscar.clicks('Approve', 'roll CT 120');
+  await world.alice.confirms('120');
+  expect((await endOf(world, 'snapshot rollback')).state).toBe('done');
+  expect(names(world, 120)).toEqual(['before']);
+});
+
+test('a lost answer to a rollback is found out by its task alone', async () => {
+  const world = await openWithRollback();
+  addSnapshot(world, 120, 'before', 5);
+  world.simulator.loseAnswer({ method: 'POST', path: /rollback$/ });
+  await approved(world, 'snapshot rollback 120 before', 'roll CT 120');
+  expect((await endOf(world, 'snapshot rollback')).state).toBe('done');
+  expect(world.simulator.effects.count('rollback', '120/before')).toBe(1);
+  expect(world.guest(120)!.running).toBe(true);
+});
+
+test('a lost answer to a rollback that nobody can find is never asked again', async () => {
+  const world = await openWithRollback();
+  addSnapshot(world, 120, 'before', 5);
+  world.simulator.onRequest({ method: 'POST', path: /rollback$/ }, { kind: 'drop' });
+  await approved(world, 'snapshot rollback 120 before', 'roll CT 120');
+  const request = await endOf(world, 'snapshot rollback');
+  expect(request.state).toBe('in-doubt');
+  expect(world.writes()).toEqual([BACK]);
+  await world.alice.reads('roll CT 120', 'unknown whether', 'Not begun: Starting CT 120');
+  expect(world.guest(120)).toMatchObject({ running: true });
+});
+
+test('a rollback that stops half way says that the guest is stopped and locked', async () => {
+  const world = await openWithRollback();
+  addSnapshot(world, 120, 'before', 5);
+  world.simulator.onTask({ type: 'vzrollback' }, { stage: 'rolling back', fail: 'zfs error: dataset is busy' });
+  await approved(world, 'snapshot rollback 120 before', 'roll CT 120');
+  expect((await endOf(world, 'snapshot rollback')).state).toBe('failed');
+  await world.alice.reads('dataset is busy', 'Still there:', 'locked (rollback)', 'pct unlock 120');
+  expect(world.guest(120)).toMatchObject({ running: false, lock: 'rollback' });
+  expect(world.writes()).toEqual([BACK]);
+});
+
+test('a start that fails after the rollback says what was done and has no way back', async () => {
+  const world = await openWithRollback();
+  addSnapshot(world, 120, 'before', 5);
+  world.simulator.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'startup failed' });
+  await approved(world, 'snapshot rollback 120 before', 'roll CT 120');
+  expect((await endOf(world, 'snapshot rollback')).state).toBe('failed');
+  await world.alice.reads('startup failed', 'rollback was done and cannot be undone');
+});
+
+test('without the right to roll back the refusal names the line that gives it', async () => {
+  const world = await openWorld({ simulator: { speed: 0 } });
+  onTestFinished(() => world.close());
+  addSnapshot(world, 120, 'before', 5);
+  await world.alice.says('snapshot rollback 120 before');
+  await world.alice.reads(
+    'snapshot rollback NOT POSSIBLE here',
+    'VM.Snapshot.Rollback',
+    'pveum role add BasculeRollback',
+  );
+  expect(world.writes()).toEqual([]);
+});
+
+test('on ZFS only the newest can be gone back to, and the card says which are in the way', async () => {
+  const world = await openWithRollback();
+  for (const [name, hours] of [
+    ['first', 9],
+    ['second', 5],
+  ] as const)
+    addSnapshot(world, 120, name, hours);
+  await world.alice.says('snapshot rollback 120 first');
+  await world.alice.reads('CT 120 staging was not rolled back', 'only to the newest', 'second');
+  expect(world.writes()).toEqual([]);
+});
+
+test('a snapshot that only the node knows of stops it, and nothing has changed', async () => {
+  const world = await openWithRollback();
+  addSnapshot(world, 120, 'before', 5);
+  world.guest(120)!.onDisk = [{ name: 'by-hand', at: Math.floor(Date.now() / 1000 - 3600) }];
+  await approved(world, 'snapshot rollback 120 before', 'with zfs: the rollback fails and nothing changes');
+  expect(await endOf(world, 'snapshot rollback')).toMatchObject({ state: 'failed', left: [] });
+  await world.alice.reads("can't rollback, 'before' is not most recent snapshot", 'There is nothing to clean up');
+  expect(world.guest(120)).toMatchObject({ running: true });
+});
+
+test('a replicated, protected guest: what is lost is on the card, and afterwards replication needs the snapshot', async () => {
+  const world = await openWithRollback();
+  addSnapshot(world, 117, 'before', 5);
+  await world.alice.says('snapshot rollback 117 before');
+  await world.alice.reads(
+    '117-0 to ovh4',
+    'The next replication goes on from before and puts the replica back',
+    'does not prevent a rollback',
+  );
+  await world.oscar.clicks('Approve', 'roll CT 117');
+  await world.alice.confirms('117');
+  expect((await endOf(world, 'snapshot rollback')).state).toBe('done');
+  await world.alice.reads('Do not delete before yet, because the next replication');
+  await approved(world, 'snapshot delete 117 before', 'delete snapshot before');
+  expect(await endOf(world, 'snapshot delete')).toMatchObject({ state: 'failed', left: [] });
+  await world.alice.reads("needed by replication job '117-0' - run replication first");
+  expect(names(world, 117)).toEqual(['before']);
+});

@@ -1,0 +1,58 @@
+import { onTestFinished } from 'vitest';
+import type { Simulator } from '../../../adapters/simulator/index.ts';
+import type { RequestRecord } from '../../../src/core/plans/request.ts';
+import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+
+export const MAKE = 'POST /nodes/ovh4/lxc/120/snapshot';
+export const DELETE = 'DELETE /nodes/ovh4/lxc/120/snapshot/before';
+export const BACK = 'POST /nodes/ovh4/lxc/120/snapshot/before/rollback';
+
+/** The right to roll back is nobody's at first; here it is given, to the user and its token (privsep). */
+function mayRollBack(simulator: Simulator): void {
+  for (const ugid of ['bascule@pve', 'bascule@pve!operate']) simulator.grant(ugid, '/vms', 'BasculeRollback');
+}
+
+export async function openWithRollback(options: WorldOptions = {}): Promise<World> {
+  const world = await openWorld({ ...options, simulator: { speed: 0, ...options.simulator } });
+  onTestFinished(() => world.close());
+  mayRollBack(world.simulator);
+  return world;
+}
+
+/** Puts a snapshot there as somebody else would have made it, so many hours ago. */
+export function addSnapshot(world: World, vmid: number, name: string, hours: number, description = ''): void {
+  const guest = world.guest(vmid)!;
+  const snaptime = Math.floor(Date.now() / 1000 - hours * 3600);
+  guest.snapshots.push({
+    name,
+    description,
+    snaptime,
+    config: { ...guest.config },
+    ...(guest.parent === undefined ? {} : { parent: guest.parent }),
+  });
+  guest.parent = name;
+}
+
+export const names = (world: World, vmid: number) => world.guest(vmid)!.snapshots.map((each) => each.name);
+
+export async function makes(world: World, line = 'snapshot create 120 before'): Promise<void> {
+  await world.oscar.says(line);
+  await world.oscar.runsIt('create snapshot');
+}
+
+/** Alice asks for what takes another's approval, and Oscar gives it. */
+export async function approved(world: World, line: string, title: string): Promise<void> {
+  await world.alice.says(line);
+  if (line.startsWith('snapshot rollback')) await world.alice.confirms(/\d+/.exec(line)![0]);
+  await world.oscar.clicks('Approve', title);
+}
+
+export const endOf = async (world: World, command: string): Promise<RequestRecord> => {
+  const ends = ['done', 'failed', 'in-doubt'];
+  const request = await world.slack.waitFor(async () => {
+    const newest = await world.request(command).catch(() => undefined);
+    return newest && ends.includes(newest.state) ? newest : undefined;
+  }, `the end of ${command}`);
+  await world.settled();
+  return request;
+};
