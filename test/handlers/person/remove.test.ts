@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { isNodeCall, type NodeCall, type Plan } from '../../../src/core/plans/plan.ts';
 import { GITHUB_LINK_RECORDS } from '../../../src/core/store/kept-records.ts';
 import { planOf } from '../../support/commands/call-command.ts';
 import {
+  access,
   accessGranted,
   around,
   grantEntry,
@@ -13,12 +13,10 @@ import {
   user,
 } from '../../support/commands/fake-access.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-
-/** What each command of people's access plans, against people, books and containers as plain data. */
-const nodeCalls = (plan: Plan) =>
-  plan.steps.map(({ call }) => call).filter((call): call is NodeCall => isNodeCall(call));
-const verbs = (plan: Plan) => nodeCalls(plan).map(({ node, verb }) => `${node} ${verb}`);
-const codes = (plan: Plan) => plan.risks.map(({ code }) => code);
+import { dangerCodes } from '../../support/commands/outcomes.ts';
+import { cardsOf, leaver, nodeCalls, verbNames, verbs } from '../ssh/access-plans.ts';
+import { type AccessRefusal, expectAccessRefused, nothing } from '../ssh/access-refusals.ts';
+import { openGrantsWorld } from '../ssh/access-world.ts';
 
 describe('person remove', () => {
   test('takes everything away in one plan, what cannot be reached now is queued', async () => {
@@ -35,7 +33,7 @@ describe('person remove', () => {
       'ovh1 ct.user.remove',
       'ovh1 jump.keys.set',
     ]);
-    expect(codes(plan)).toEqual(['stopped']);
+    expect(dangerCodes(plan)).toEqual(['stopped']);
     expect(plan.steps.at(-1)).toMatchObject({
       name: 'links',
       alone: true,
@@ -104,3 +102,74 @@ describe('person remove', () => {
     });
   });
 });
+
+test('ending access of a leaver tells of grants on clusters that are out of sight', async () => {
+  const there = accessGranted();
+  there.kept.push(grantEntry(granted({ cluster: 'hidden', vmid: 200 })), linkEntry('alice', 'Alice-Hub', 7));
+  const plan = await leaver(there);
+  expect(cardsOf(plan).result).toContain('Not removed: access on other clusters');
+  expect(cardsOf(plan).title).toMatch(/NOT everywhere/);
+  expect(JSON.stringify(plan)).not.toContain('"hidden"');
+});
+
+test('ending access of a leaver takes the account that we made along, also when they wrote a key of their own into it', async () => {
+  const there = accessGranted();
+  there.people[0] = { id: 'alice', name: 'Alice' };
+  there.users[103] = [user('alice-hub', { keys: [key('alice', 'bascule:r-1'), key('back-door')] })];
+  const plan = await leaver(there);
+  expect(verbNames(plan)).toContain('ct.user.remove');
+  expect(plan.risks.map(({ says }) => says).join('\n')).toContain('removed with the account');
+  expect(cardsOf(plan).title).toBe('All access removed: Alice');
+});
+
+test('ending access of a leaver takes keys out that no grant has any more, since a container was rolled back, cloned or got another number', async () => {
+  const there = access();
+  there.kept = [linkEntry('alice', 'Alice-Hub', 7)];
+  there.users[103] = [user('alice-hub', { keys: [key('alice', 'bascule:r-old')] })];
+  const plan = await leaver(there);
+  const ended = { verb: 'ct.keys.set', args: { vmid: 103, user: 'alice-hub', marker: 'bascule:r-old', lines: [] } };
+  expect(nodeCalls(plan)).toMatchObject([ended, { verb: 'ct.user.remove' }]);
+  expect(plan.locks).toContain('guest/off/103');
+  expect(cardsOf(plan).result).toContain('old keys of alice-hub are removed, which came back');
+  there.kept.push(grantEntry(granted({ id: 'r-old', identity: 'BC:24:11:FF:FF:FF', jump: undefined })));
+  expect(nodeCalls(await leaver(there))).toMatchObject([ended, { verb: 'ct.user.remove' }]);
+});
+
+test('ending access of a leaver leaves an account that somebody else made, and says who may still get in', async () => {
+  const there = accessGranted({ adopted: true });
+  there.users[103] = [user('alice-hub', { ours: false, keys: [key('alice', 'bascule:r-1'), key('back-door')] })];
+  const plan = await leaver(there);
+  expect(verbNames(plan)).not.toContain('ct.user.remove');
+  const { title, result } = cardsOf(plan);
+  expect(title).toMatch(/NOT everywhere/);
+  expect(result).toContain('Not removed: ');
+  expect(result).toContain('1 other key of alice-hub in CT 103');
+});
+
+test('a link of a leaver goes with everything they had, as one plan', async () => {
+  const { world, passwd, wayIn, book, approved } = await openGrantsWorld();
+  await approved('person add person:@vera github:vera-hub', 'link vera');
+  await approved('ssh grant person:@vera vmid:103', 'give SSH access: vera');
+  await approved('ssh grant person:@vera vmid:104', 'give SSH access: vera');
+  expect(wayIn().match(/permitopen/g)).not.toBeNull();
+  await approved('person remove person:@vera', 'remove all access: vera, 2 containers and the GitHub link');
+  for (const vmid of [103, 104]) expect(passwd(vmid)).not.toContain('vera-hub');
+  expect(wayIn()).not.toContain('vera');
+  expect([...(await book()), ...(await book(GITHUB_LINK_RECORDS))]).toEqual([]);
+  await world.oscar.reads('All access removed', 'vera can do nothing in Bascule');
+  await world.oscar.says('ssh grant person:@vera vmid:103');
+  await world.oscar.reads('vera is not linked to a GitHub login', 'ssh grant person:vera vmid:103 github:…');
+});
+
+test('who leaves and is an operator by a group is locked out, and the card says so', async () => {
+  const { world, approved } = await openGrantsWorld({ config: { roles: { operator: { slackGroups: ['S000OPS'] } } } });
+  world.slack.group('S000OPS', ['U0MALLORY']);
+  await approved('person add person:slack:U0MALLORY github:mallory-hub', 'link mallory');
+  await approved('person remove person:slack:U0MALLORY', 'remove all access: mallory');
+  await world.oscar.reads('All access removed', 'mallory can do nothing in Bascule');
+});
+
+// biome-ignore format: this is a table
+test.each<AccessRefusal>([
+  ['removing somebody unknown who has nothing', 'person remove', { person: '@nobody' }, nothing, 'not-found', /neither SSH access nor a GitHub link/, /person list/],
+])('%s: %s is refused', expectAccessRefused);

@@ -1,17 +1,11 @@
+import { writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
-import {
-  fillPlaceholders,
-  isNodeCall,
-  isRecordWrite,
-  type NodeCall,
-  type Plan,
-  planFingerprint,
-  type RecordWrite,
-} from '../../../src/core/plans/plan.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { fillPlaceholders, type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
 import { grantSchema } from '../../../src/core/store/kept-records.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { type Around, commandNamed, defaults, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import {
   access,
   accessGranted,
@@ -21,31 +15,16 @@ import {
   granted,
   key,
   keyOf,
-  queueEntry,
+  linkEntry,
   seen,
   user,
 } from '../../support/commands/fake-access.ts';
 import { type FakeWorld, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
-import { argsOfCall } from '../../support/commands/node-run.ts';
+import { dangerCodes } from '../../support/commands/outcomes.ts';
 import { rsa } from '../../support/platforms/github-keys.ts';
-
-/** What each command of people's access plans, against people, books and containers as plain data. */
-const ask = { person: '@alice', vmid: '103' };
-const nodeCalls = (plan: Plan) =>
-  plan.steps.map(({ call }) => call).filter((call): call is NodeCall => isNodeCall(call));
-const verbs = (plan: Plan) => nodeCalls(plan).map(({ node, verb }) => `${node} ${verb}`);
-const recordCall = (plan: Plan, name: string) => plan.steps.find((step) => step.name === name)!.call as RecordWrite;
-const lines = (plan: Plan, verb: string) =>
-  argsOfCall(nodeCalls(plan).find((call) => call.verb === verb)!)['lines'] as string[];
-const codes = (plan: Plan) => plan.risks.map(({ code }) => code);
-const previewOf = (plan: Plan) => (commandNamed(plan.command) as ChangeCommand).preview(plan);
-const stopped = (): FakeWorld => {
-  const world = fourNodes();
-  world.guests[0] = { ...world.guests[0]!, status: 'stopped' };
-  return world;
-};
-const grant = (there: FakeAccess, options = {}, world = fourNodes(), more = {}) =>
-  planOf('ssh grant', { ...ask, ...options }, world, around(there, more));
+import { ask, grant, lines, nodeCalls, previewOf, recordCall, verbs } from './access-plans.ts';
+import { type AccessRefusal, bob, expectAccessRefused, github, nothing, users } from './access-refusals.ts';
+import { openGrantsWorld, stampOf } from './access-world.ts';
 
 describe('ssh grant', () => {
   test('makes the account, writes the keys with their end, opens the way in, and notes it', async () => {
@@ -57,7 +36,7 @@ describe('ssh grant', () => {
     expect(lines(plan, 'jump.keys.set')[0]).toBe(
       `restrict,port-forwarding,permitopen="10.1.0.103:22",expiry-time="{expiry:7200}" ${keyOf('alice').line} bascule:{run}:103:alice-hub`,
     );
-    expect(codes(plan)).toEqual(['sudo']);
+    expect(dangerCodes(plan)).toEqual(['sudo']);
     const { details, lines: said } = previewOf(plan);
     expect(said).toEqual([
       'Alice will log in as alice-hub, with sudo, using 2 keys of Alice-Hub on GitHub.',
@@ -136,7 +115,7 @@ describe('ssh grant', () => {
     const there = access();
     there.users[103] = [user('alice-hub', { keys: [key('stranger'), key('alice')] })];
     const plan = await grant(there);
-    expect(codes(plan)).toEqual(['foreign-lines', 'key-without-lease']);
+    expect(dangerCodes(plan)).toEqual(['foreign-lines', 'key-without-lease']);
     expect(plan.risks[1]!.says).toContain(keyOf('alice').fingerprint);
   });
 
@@ -157,7 +136,7 @@ describe('ssh grant', () => {
       keys: [weak],
     });
     const plan = await grant(there);
-    expect(codes(plan)).toEqual(['stale-keys', 'weak-keys']);
+    expect(dangerCodes(plan)).toEqual(['stale-keys', 'weak-keys']);
     expect(plan.risks[0]!.says).toContain('3 h ago');
   });
 
@@ -184,54 +163,161 @@ describe('ssh grant', () => {
   });
 });
 
-describe('a container that does not run', () => {
-  const schedule = {
-    asker: {
-      id: 'automation:queued-grants',
-      name: 'queued-grants',
-      roles: [],
-      accounts: {},
-      schedule: 'queued-grants',
-    },
-  };
-
-  test('is refused, or waited for: then nothing is done but a note that holds all that was approved', async () => {
-    const refusal = await refusalOf('ssh grant', ask, stopped(), around(access()));
-    expect(refusal).toMatchObject({ kind: 'conflict', next: expect.stringContaining('stopped:wait') });
-    const plan = await grant(access(), { stopped: 'wait', sudo: 'yes' }, stopped());
-    expect(plan.steps.map(({ call }) => isRecordWrite(call))).toEqual([true]);
-    expect(codes(plan)).toEqual(['sudo', 'stopped']);
-    const value = fillPlaceholders(recordCall(plan, 'queue').value, { run: 'r9', approvedAt: NOW });
-    expect(value).toMatchObject({ kind: 'grant', grant: { id: 'r9', sudo: true, until: '20261115T210211Z' } });
-  });
-
-  test('gets what was approved once it runs, and no more, for what is left of the lease', async () => {
-    const there = access();
-    there.github['alice-hub'] = seen('Alice-Hub', 7, ['alice', 'brand-new']);
-    there.kept = [queueEntry('grant', granted({ id: 'r9', sudo: true }))];
-    const plan = await grant(there, {}, fourNodes(), schedule);
-    expect(codes(plan)).toEqual(['queued']);
-    expect(verbs(plan)).toEqual(['ovh1 ct.user.ensure', 'ovh1 ct.keys.set', 'ovh1 jump.keys.set']);
-    expect(lines(plan, 'ct.keys.set')).toEqual([`expiry-time="20261115180211Z" ${keyOf('alice').line} bascule:r9`]);
-    expect(recordCall(plan, 'queue')).toMatchObject({ value: null });
-  });
-
-  test('is forgotten when the lease is over or the person is no longer that login', async () => {
-    const there = access();
-    there.kept = [queueEntry('grant', granted())];
-    there.people[0] = { id: 'alice', name: 'Alice', github: 'somebody-else' };
-    const moot = async (now = NOW) => (await grant(there, {}, fourNodes(), { ...schedule, now })).intent['moot'];
-    expect(await moot()).toContain('no longer linked to that login');
-    expect(await moot(NOW + 86_400_000)).toContain('the time ran out');
-  });
-
-  test('a person cannot carry out the queue under another name, nor the schedule anything that does not wait', async () => {
-    const there = access();
-    const refusal = await refusalOf('ssh grant', ask, fourNodes(), around(there, schedule));
-    expect(refusal.kind).toBe('not-found');
-    there.kept = [queueEntry('grant', granted({ sudo: true }))];
-    const own = await grant(there);
-    expect(codes(own)).not.toContain('queued');
-    expect(argsOfCall(nodeCalls(own)[0]!)['sudo']).toBe(false);
-  });
+test('letting in says that an account may become root by a group, when sudo was not asked for', async () => {
+  const there = access();
+  there.users[103] = [user('alice-hub', { sudo: true, groups: ['sudo'] })];
+  const plan = await planOf('ssh grant', ask, fourNodes(), around(there));
+  expect(dangerCodes(plan)).toEqual(['sudo']);
+  expect(plan.risks[0]!.says).toContain('group sudo');
 });
+
+test('letting in tells of lines with a mark of ours that no grant of this account has', async () => {
+  const there = accessGranted();
+  there.users[103] = [user('alice-hub', { keys: [key('alice', 'bascule:r-1'), key('back-door', 'bascule:forged')] })];
+  const plan = await planOf('ssh grant', ask, fourNodes(), around(there));
+  expect(dangerCodes(plan)).toEqual(['foreign-lines']);
+  expect(plan.risks[0]!.says).toContain(keyOf('back-door').fingerprint);
+});
+
+test('letting in and taking somebody out wait for each other, in containers nobody knew of too', async () => {
+  const there = access();
+  expect((await planOf('ssh grant', ask, fourNodes(), around(there))).locks).toContain('link/alice');
+  const made = await planOf('ct create', { hostname: 'newbie', person: '@alice' }, fourNodes(), around(there));
+  expect(made.locks).toContain('link/alice');
+});
+
+test('letting in into a new container ends the way in that was left of an older one of its number', async () => {
+  const there = access();
+  const old = {
+    ...granted({ vmid: 100, identity: 'BC:24:11:FF:FF:FF' }),
+    jump: { node: 'ovh1', account: 'bascule-jump', address: '10.1.0.100' },
+  };
+  there.kept = [grantEntry(old)];
+  const plan = await planOf('ct create', { hostname: 'newbie', person: '@alice' }, fourNodes(), around(there));
+  expect(plan.target.vmid).toBe(100);
+  const ended = nodeCalls(plan).filter(
+    ({ verb, args }) => verb === 'jump.keys.set' && (args['lines'] as string[]).length === 0,
+  );
+  expect(ended).toMatchObject([{ args: { marker: 'bascule:r-1:100:alice-hub' } }]);
+});
+
+/** People let in, kept in, shown and put out, with real files behind the simulator's sshd. */
+
+test('a grant lets in where sshd is too old to read an end in UTC, and is refused where it knows no end at all', async () => {
+  const { world, inside, keysOf, letIn } = await openGrantsWorld();
+  const sshd = (version: string) => writeFileSync(inside(103, 'usr/sbin/sshd'), `OpenSSH_${version}, OpenSSL 1.1.1w\n`);
+  writeFileSync(inside(103, 'etc/timezone'), 'Asia/Tokyo\n');
+  sshd('7.6p1 Ubuntu-4ubuntu0.7');
+  await world.oscar.says('ssh grant person:@alice vmid:103 for:2h');
+  await world.oscar.reads('older than OpenSSH 7.7, so no key in it would expire by itself', 'update openssh-server');
+  sshd('8.4p1 Debian-5+deb11u3');
+  const { approvedAt } = await letIn('for:2h');
+  expect(keysOf(103)).toMatch(`expiry-time="${stampOf(approvedAt! + (2 + 9) * 3_600_000)}" ssh-`);
+  await world.oscar.says('ssh who 103');
+  expect(await world.oscar.reads('1 account may log in', 'alice-hub')).not.toContain('something else was granted');
+  await world.runs('access-reconcile');
+  expect(world.oscar.sees().join('\n')).not.toContain('NOT as granted');
+});
+
+test('a grant cannot be approved by who asked, admin or not, and nobody else’s click lets anybody in', async () => {
+  const { world, passwd } = await openGrantsWorld();
+  await world.alice.says('ssh grant person:@alice vmid:103');
+  await world.alice.reads('give SSH access: alice');
+  await world.alice.clicks('Approve');
+  await world.alice.reads('You asked for this yourself');
+  await world.vera.clicks('Approve');
+  await world.settled();
+  expect((await world.request()).state).toBe('waiting');
+  expect(passwd(103)).not.toContain('alice-hub');
+});
+
+test('a grant whose connection is lost in the middle is found out about, and ends done once, or undone', async () => {
+  const { world, keysOf, passwd, book, letIn } = await openGrantsWorld();
+  world.simulator.onSsh({ verb: 'ct.keys.set', mode: 'run' }, { kind: 'lose-answer' });
+  const { id } = await letIn();
+  expect(
+    keysOf(103)
+      .split('\n')
+      .filter((line) => line.includes(id)),
+  ).toHaveLength(1);
+
+  world.simulator.onSsh(
+    { verb: 'jump.keys.set', mode: 'run' },
+    {
+      kind: 'fail',
+      failure: { kind: 'unavailable', what: 'nothing was done', why: 'the disk is full', next: 'clear it' },
+    },
+  );
+  await world.oscar.says('ssh grant person:@oscar vmid:104');
+  await world.nina.clicks('Approve', 'give SSH access: oscar');
+  await world.becomes('failed', 'ssh grant');
+  await world.settled();
+  await world.oscar.reads('failed', 'the disk is full');
+  expect(passwd(104)).not.toContain('oscar-hub');
+  expect(await book()).toMatchObject([{ person: 'alice' }]);
+});
+
+const ct103 = (change: object) => (_there: FakeAccess, world: FakeWorld) => {
+  world.guests[0] = { ...world.guests[0]!, ...change };
+};
+const down = (name: string) => (_there: FakeAccess, world: FakeWorld) => {
+  world.nodes = world.nodes.map((node) => (node.name === name ? { ...node, online: false } : node));
+};
+const nodes = (failure: Parameters<typeof fail>): Around => ({
+  nodes: { ...around(access()).nodes!, accounts: async () => fail(...failure) },
+});
+const ssh = (change: object): Around => ({ defaults: { ...defaults, ssh: { ...defaults.ssh, ...change } } });
+
+const OTHER_ACCOUNT = /another GitHub account now \(7\) than the one Alice was linked to \(6\)/;
+const linkedToOldAccount = (there: FakeAccess) => (there.kept = [linkEntry('alice', 'alice-hub', 6)]);
+const loginWithDigit = (there: FakeAccess) => {
+  there.people[0]!.github = '4lice';
+  there.github['4lice'] = seen('4lice', 7, ['alice']);
+};
+const grantedToCarol = (there: FakeAccess) => {
+  users(['alice-hub'])(there);
+  there.kept = [grantEntry(granted({ person: 'carol' }))];
+};
+const refusesSudo = (there: FakeAccess) =>
+  (there.refuses['ct.user.ensure'] = 'this node does not allow sudo for people');
+const hostKeyChanged = nodes([
+  'refused',
+  { what: 'ovh1 was not asked', why: 'the host key of ovh1 changed', next: 'compare it' },
+]);
+const notInstalled = nodes([
+  'unavailable',
+  { what: 'ovh1 was not asked', why: 'bascule-node is not installed', next: 'bascule setup node' },
+]);
+
+// biome-ignore format: this is a table
+test.each<AccessRefusal>([
+  ['nobody of that name', 'ssh grant', { ...ask, person: '@zoe' }, nothing, 'not-found', /Nobody here is called @zoe.*a space before the @/, /whoami/],
+  ['nobody linked', 'ssh grant', { ...ask, person: '@bob' }, nothing, 'not-found', /Bob is not linked to a GitHub login/, /One approval covers both.*ssh grant person:bob vmid:103 github:…$/],
+  ['nobody linked, with terms', 'ssh grant', { ...ask, person: '@bob', sudo: 'yes', for: '1h30min' }, nothing, 'not-found', /Bob is not linked/, /github:… for:1h30min sudo:yes$/],
+  ['another login than theirs', 'ssh grant', { ...ask, github: 'carol-hub' }, nothing, 'conflict', /Alice is linked to Alice-Hub on GitHub, not to carol-hub/, /leave github: out/],
+  ['a login that is somebody else’s', 'ssh grant', { ...ask, ...bob, github: 'carol-hub' }, nothing, 'conflict', /carol-hub is already linked to Carol/, /call both/],
+  ['an unknown login', 'ssh grant', ask, nothing, 'not-found', /no such login/, /as GitHub says/, github('not-found', 'there is no such login')],
+  ['a login without keys', 'ssh grant', ask, nothing, 'not-found', /has no SSH keys/, /as GitHub says/, github('not-found', 'Alice-Hub has no SSH keys on GitHub')],
+  ['GitHub down and nothing stored', 'ssh grant', ask, (there) => (there.github = {}), 'unavailable', /GitHub is down/, /try again/],
+  ['a login that changed hands', 'ssh grant', ask, linkedToOldAccount, 'conflict', OTHER_ACCOUNT, /check outside chat which GitHub account belongs to Alice/],
+  ['a login that is no Linux name', 'ssh grant', ask, loginWithDigit, 'bad-input', /begins with a letter/, /name:/],
+  ['a container that is not there', 'ssh grant', { ...ask, vmid: '999' }, nothing, 'not-found', /no such guest/, /./],
+  ['a stopped container', 'ssh grant', ask, ct103({ status: 'stopped' }), 'conflict', /is stopped, and its accounts can be changed only while it runs/, /stopped:wait/],
+  ['a paused container, also when one would wait', 'ssh grant', { ...ask, stopped: 'wait' }, ct103({ status: 'paused' }), 'conflict', /is paused/, /start it/],
+  ['a locked container', 'ssh grant', ask, ct103({ lock: 'backup' }), 'conflict', /locked \(backup\)/, /backup has ended/],
+  ['a container without network', 'ssh grant', ask, ct103({ mac: undefined }), 'conflict', /no network card net0/, /add one/],
+  ['a node that is down', 'ssh grant', ask, down('ovh1'), 'unavailable', /ovh1 is offline/, /./],
+  ['a node without SSH access', 'ssh grant', { ...ask, vmid: '117' }, (there) => (there.nodes = ['ovh1']), 'unavailable', /ovh2 has no SSH access/, /set it up/],
+  ['a jump node without SSH access', 'ssh grant', { ...ask, vmid: '117' }, (there) => (there.nodes = ['ovh2']), 'unavailable', /no SSH access to the jump host ovh1/, /house\.ssh\.jump/],
+  ['an account of somebody else', 'ssh grant', ask, users(['alice-hub', { ours: false, keys: [key('alice')] }]), 'conflict', /the bot did not make it \(1 key line\)/, /ssh import/],
+  ['an account granted to another person', 'ssh grant', ask, grantedToCarol, 'conflict', /belongs to carol/, /ssh revoke person:carol/],
+  ['an account that has expired', 'ssh grant', ask, users(['alice-hub', { expired: true }]), 'conflict', /has expired/, /usermod --expiredate/],
+  ['a lease of a year', 'ssh grant', { ...ask, for: '1y' }, nothing, 'bad-input', /config allows: 30 d/, /for:30d/],
+  ['a lease longer than the house allows', 'ssh grant', { ...ask, for: '31d' }, nothing, 'bad-input', /longer than the config allows/, /for:30d/],
+  ['sudo where the house has none', 'ssh grant', { ...ask, sudo: 'yes' }, nothing, 'forbidden', /allows no sudo/, /without sudo/, ssh({ sudo: false })],
+  ['sudo that the node refuses', 'ssh grant', { ...ask, sudo: 'yes' }, refusesSudo, 'forbidden', /does not allow sudo/, /./],
+  ['a jump account the node does not know', 'ssh grant', ask, (there) => (there.refuses['jump.keys.set'] = 'this node has no jump account'), 'forbidden', /no jump account/, /./],
+  ['a changed host key', 'ssh grant', ask, nothing, 'refused', /host key of ovh1 changed/, /compare/, hostKeyChanged],
+  ['a helper that is missing', 'ssh grant', ask, nothing, 'unavailable', /bascule-node is not installed/, /setup node/, notInstalled],
+  ['a connection that was lost', 'ssh grant', ask, (there) => delete there.users[103], 'unavailable', /connection was lost/, /try again/],
+])('%s: %s is refused', expectAccessRefused);

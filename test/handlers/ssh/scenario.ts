@@ -1,6 +1,9 @@
 import { expect } from 'vitest';
+import { toPlannedGrant } from '../../../handlers/ssh/grants/key-lines.ts';
+import type { Json } from '../../../src/core/basics/json.ts';
 import { makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
 import type { ChangeCommand, PlanContext } from '../../../src/core/commands/command.ts';
+import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import type { LoginFacts } from '../../../src/core/node-program/guest-logins.ts';
 import type { CtUser, NodeReader } from '../../../src/core/node-program/nodes.ts';
 import { formatStamp } from '../../../src/core/plans/plan.ts';
@@ -14,6 +17,8 @@ import {
   grantEntry,
   granted,
   key,
+  keyOf,
+  queueEntry,
   seen,
   user,
 } from '../../support/commands/fake-access.ts';
@@ -125,3 +130,31 @@ export const NO_LIMIT = { longest: Number.POSITIVE_INFINITY };
 export const onGithub = (id: number, ...seeds: string[]): Scenario => ({
   there: { github: { 'alice-hub': seen('Alice-Hub', id, seeds) } },
 });
+export const FINGERPRINT = keyOf('alice').fingerprint;
+
+export const GRANT_STEPS = ['account', 'keys', 'jump', 'book'];
+export const recorded = (value: unknown) => ({ step: { book: { call: { value } } } });
+export const listening = (address: string, port = 22) => ({ listens: [{ address, port }] });
+
+export const steps = (...names: string[]) => names.map((name) => `${name} 103 alice-hub`);
+export const WHOLE = steps('jump', 'keys', 'account', 'book');
+export const EVERYWHERE = { vmid: undefined };
+export const STOPPED = { guest: { status: 'stopped' } } satisfies Scenario;
+export const JUMP_OFFLINE = { grants: [{ jump: jumpVia('ovh4') }], offline: 'ovh4' };
+export const ends = (words: string) => ({ intent: { ends: [expect.stringMatching(`${words}$`)] } });
+export const queuedRemoval = (grant: Partial<Grant> = {}, more = {}) => ({
+  records: [queueEntry('revoke', granted(grant), more)],
+});
+
+export const GUEST = await contextOf({}).reader.findGuest('103');
+
+/** Only what the functions in grants/ ask of a schedule is there. */
+export function scheduleOf(scenario: Scenario, memory?: Json): ScheduleContext {
+  const { kept, clock, defaults, people, storeDoubt } = contextOf(scenario);
+  const recall = async (name?: string) => (name === 'access-reconcile' ? memory : undefined);
+  const context: Partial<ScheduleContext> = { cluster: 'off', kept, clock, defaults, people, storeDoubt, recall };
+  return context as ScheduleContext;
+}
+
+export const GRANT = granted();
+export const PLANNED = toPlannedGrant(GRANT, 'ovh1');

@@ -182,7 +182,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'If a node’s SSH host key changes, the bot sends it nothing and raises an alert',
-    file: 'test/handlers/ssh/grant-and-revoke.test.ts',
+    file: 'test/handlers/ssh/ssh.test.ts',
     test: 'another host key',
   },
   {

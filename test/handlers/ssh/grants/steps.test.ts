@@ -1,13 +1,4 @@
-import { expect, test } from 'vitest';
-import { linuxAccountName } from '../../../../handlers/ssh/accounts/names.ts';
-import { requireLinkedPerson } from '../../../../handlers/ssh/github/linked-people.ts';
-import {
-  containerKeyLines,
-  expiryInKeyOptions,
-  jumpKeyLines,
-  toPlannedGrant,
-} from '../../../../handlers/ssh/grants/key-lines.ts';
-import { canReachJumpHost } from '../../../../handlers/ssh/grants/plan-revoke.ts';
+import { describe, expect, test } from 'vitest';
 import {
   extendGrantSteps,
   type GrantStepOptions,
@@ -18,12 +9,11 @@ import {
 } from '../../../../handlers/ssh/grants/steps.ts';
 import type { Grant } from '../../../../src/core/store/kept-records.ts';
 import { granted, keyOf } from '../../../support/commands/fake-access.ts';
-import { among, has, refused, without } from '../../../support/commands/outcomes.ts';
-import { failureNow, failureOf } from '../../../support/fakes/failures.ts';
-import { contextOf, jumpVia } from '../scenario.ts';
+import { among, has, without } from '../../../support/commands/outcomes.ts';
+import { fingerprint } from '../../../support/platforms/github-keys.ts';
+import { grant, LEASE, NEW } from '../sample-keys.ts';
+import { GRANT, jumpVia, PLANNED } from '../scenario.ts';
 
-const GRANT = granted();
-const PLANNED = toPlannedGrant(GRANT, 'ovh1');
 const OLD_LINES = [has('expiry-time="20261115180211Z"')];
 const calls = (name: string, args: object, undo: object) => ({
   name,
@@ -113,49 +103,29 @@ test('other keys are written wherever the bot can reach', () => {
   });
 });
 
-test('access with no end has no option in the guest, and the last possible end on the jump host', () => {
-  const endless = { ...PLANNED, ends: undefined };
-  expect(containerKeyLines(endless)).toEqual([`${keyOf('alice').line} bascule:r-1`]);
-  expect(jumpKeyLines(endless)).toEqual([has('expiry-time="99991231235959Z"')]);
-  expect(jumpKeyLines({ ...endless, jump: undefined })).toEqual([]);
-});
+describe('other keys for a grant', () => {
+  const keys = { lines: [NEW], fingerprints: [fingerprint(NEW)] };
+  const jump = { node: 'ovh1', account: 'bascule-jump', address: '10.1.0.103' };
+  const lines = (step: { call: unknown }) => (step.call as { args: { lines: string[] } }).args.lines;
 
-test.each([
-  ['pty,expiry-time="20261115180211Z"', '20261115T180211Z'],
-  ['expiry-time="99991231235959Z"', undefined],
-  ['expiry-time="20261115180211"', undefined],
-  [undefined, undefined],
-])('the options %s end at %s', (options, stamp) => {
-  expect(expiryInKeyOptions(options)).toBe(stamp);
-});
-
-test.each(['a', '_a', 'a-1_b', 'a'.repeat(32), 'my-systemd'])('%s can name an account', (name) => {
-  expect(linuxAccountName(name.toUpperCase())).toBe(name);
-});
-
-test.each([
-  ['a'.repeat(33), '33 characters'],
-  ['1a', 'begins with 1,'],
-  ['-a', 'begins with -'],
-  ['a.b', 'lower-case'],
-  ['Ab', 'lower-case'],
-  ['_1', 'no letter'],
-  ['docker', 'of the system'],
-  ['systemd-x', 'of the system'],
-  ['bascule-former-1000', 'of the system'],
-])('%s cannot name an account: %s', (alias, why) => {
-  expect(failureNow(() => linuxAccountName('hub', alias))).toMatchObject({
-    ...refused('bad-input', why, 'person:… github:hub name:…'),
-    what: has(`${alias} cannot`),
+  test('keep its end, inside and on the jump node, and the book is written last', () => {
+    const steps = syncKeysSteps(grant({ jump }), 'ovh2', keys, { alone: true, suffix: '103' });
+    expect(steps.map(({ name }) => name)).toEqual(['keys 103', 'jump 103', 'book 103']);
+    expect(lines(steps[0]!)).toEqual([`${LEASE} ${NEW} bascule:r1`]);
+    expect(lines(steps[1]!)[0]).toContain(LEASE);
+    expect(steps[2]).toMatchObject({
+      needs: ['keys 103', 'jump 103'],
+      call: { value: { lines: [NEW], until: '20261122T080000Z', id: 'r1' } },
+    });
   });
-});
 
-test('somebody without a GitHub login is told how to link one', async () => {
-  expect(await failureOf(requireLinkedPerson('@bob', contextOf({}), 'Not done'))).toMatchObject(
-    refused('not-found', 'not linked', 'person add person:bob github:…'),
-  );
-});
+  test('of a container that cannot be asked change the way in and the book', () => {
+    const steps = syncKeysSteps(grant({ jump }), 'ovh2', keys, { reachable: false });
+    expect(steps.map(({ name }) => name)).toEqual(['jump', 'book']);
+  });
 
-test('a jump host is tried while the list of nodes cannot be read', async () => {
-  expect(await canReachJumpHost('ovh1', contextOf({ world: { broken: { nodes: 'timed out' } } }))).toBe(true);
+  test('none at all leave no line', () => {
+    const steps = syncKeysSteps(grant({ jump }), 'ovh2', { lines: [], fingerprints: [] });
+    expect(steps.slice(0, 2).map(lines)).toEqual([[], []]);
+  });
 });

@@ -1,30 +1,28 @@
 import { describe, expect, test } from 'vitest';
-import type { Grant } from '../../../src/core/store/kept-records.ts';
-import { granted, key, keyOf, queueEntry, user } from '../../support/commands/fake-access.ts';
-import { has, refused, silent, without } from '../../support/commands/outcomes.ts';
+import { canReachJumpHost, countAccessElsewhere } from '../../../../handlers/ssh/grants/plan-revoke.ts';
+import { granted, key, queueEntry, user } from '../../../support/commands/fake-access.ts';
+import { has, refused, silent, without } from '../../../support/commands/outcomes.ts';
 import {
   ALLOWED_VM,
   account,
+  contextOf,
+  EVERYWHERE,
+  ends,
   expectSshPlan,
   GRANTED_KEY,
   HAS_ACCESS,
+  JUMP_OFFLINE,
   jumpVia,
+  queuedRemoval,
   type Row,
-  type Scenario,
+  STOPPED,
   stampIn,
-} from './scenario.ts';
+  steps,
+  WHOLE,
+} from '../scenario.ts';
 
-const steps = (...names: string[]) => names.map((name) => `${name} 103 alice-hub`);
-const WHOLE = steps('jump', 'keys', 'account', 'book');
 const KEEPS_ACCOUNT = steps('jump', 'keys', 'book');
-const EVERYWHERE = { vmid: undefined };
-const STOPPED = { guest: { status: 'stopped' } } satisfies Scenario;
-const JUMP_OFFLINE = { grants: [{ jump: jumpVia('ovh4') }], offline: 'ovh4' };
-const ends = (words: string) => ({ intent: { ends: [expect.stringMatching(`${words}$`)] } });
 const warning = (title: string) => ({ tone: 'warning', title: has(title) });
-const queuedRemoval = (grant: Partial<Grant> = {}, more = {}) => ({
-  records: [queueEntry('revoke', granted(grant), more)],
-});
 
 describe('the account of a revoked grant', () => {
   const shared = { users: [account({ keys: [GRANTED_KEY, key('bob')] })] };
@@ -257,194 +255,12 @@ describe('what cannot be reached', () => {
   ])('%s', (_name, scenario, expected) => expectSshPlan('ssh revoke', scenario, expected, HAS_ACCESS));
 });
 
-describe('which access is revoked', () => {
-  const inGuests = (...vmids: number[]) => ({
-    typed: EVERYWHERE,
-    grants: vmids.map((vmid) => ({ vmid, guest: 'old' })),
-  });
-  const waiting = (grant: Partial<Grant> = {}) => ({ records: [queueEntry('grant', granted(grant))] });
-  test.each<Row>([
-    [
-      'not that of other people, clusters or guests',
-      { grants: [{ person: 'bob' }, { cluster: 'other' }, { vmid: 117 }], ...waiting({ person: 'bob' }) },
-      refused('not-found', 'no access to guest 103'),
-    ],
-    ['none in the whole cluster is refused', { typed: EVERYWHERE }, refused('not-found', 'on cluster off')],
-    [
-      'a key added by hand is only named',
-      { users: [account({ keys: [key('alice')] })] },
-      refused('conflict', 'by hand'),
-    ],
-    [
-      'it is named beside a grant too',
-      { grants: [{}], users: [user('root', { keys: [key('alice')] })] },
-      { intent: { left: [has('by hand to root')] } },
-    ],
-    [
-      'an incomplete search does not say that there is none',
-      { there: { github: {} } },
-      refused('unavailable', 'GitHub'),
-    ],
-    ['a stopped guest must be started for the search', STOPPED, refused('not-found', 'Not checked', 'ct start 103')],
-    [
-      'a silent one is to be asked again',
-      { nodes: { users: silent } },
-      refused('not-found', 'Not checked', 'ask again once'),
-    ],
-    [
-      'a guest may be named, also with digits',
-      { ...HAS_ACCESS, guest: { name: '1web2' }, typed: { vmid: '1web2' } },
-      { steps: WHOLE, title: has('1web2') },
-    ],
-    ['a hidden guest is not found', { ...HAS_ACCESS, guest: 'hidden' }, refused('not-found', 'no such guest')],
-    [
-      'what is queued for a hidden guest stays',
-      { ...waiting(), guest: 'hidden', typed: EVERYWHERE },
-      refused('not-found', 'that you may see'),
-    ],
-    [
-      'it is named as left',
-      { ...waiting(), ...inGuests(150), guest: 'hidden' },
-      { intent: { left: [has('may not see')] } },
-    ],
-    ['three guests are named in order', inGuests(152, 150, 151), { title: has('CT 150 old, CT 151 old, CT 152 old') }],
-    ['four are counted', inGuests(150, 151, 152, 153), { title: has('4 containers') }],
-    [
-      'with a VM among them, they are guests',
-      { typed: EVERYWHERE, grants: [...inGuests(150, 151, 152).grants, { vmid: 153, type: 'qemu' }] },
-      { title: has('4 guests') },
-    ],
-    [
-      'a queued grant is dropped, which takes access',
-      { ...waiting({ person: 'bob' }), typed: { person: '@bob' } },
-      {
-        title: has('CT 103 robotoff'),
-        risks: ['others-access'],
-        ...ends('is dropped'),
-        step: { 'queue 103 alice-hub': { alone: true } },
-      },
-    ],
-    [
-      'so is one for another account',
-      { ...HAS_ACCESS, ...waiting({ user: 'second' }) },
-      { steps: [...WHOLE, 'queue 103 second'] },
-    ],
-    [
-      'so is one for another guest',
-      { ...HAS_ACCESS, ...waiting({ vmid: 110 }), typed: EVERYWHERE },
-      { steps: [...WHOLE, 'queue 110 alice-hub'] },
-    ],
-    [
-      'somebody who has left is found by their id',
-      { ...HAS_ACCESS, there: { people: [] } },
-      { steps: WHOLE, intent: { name: 'alice' } },
-    ],
-  ])('%s', (_name, ...row) => expectSshPlan('ssh revoke', ...row));
+test('each account of a person on other clusters counts once, granted or queued', async () => {
+  const records = [{ cluster: 'a' }, { cluster: 'b' }, {}].map((grant) => queueEntry('grant', granted(grant)));
+  const { kept } = contextOf({ grants: [{}, { cluster: 'a' }, { cluster: 'c', person: 'bob' }], records });
+  expect(await countAccessElsewhere('alice', new Set(['off']), kept)).toBe(2);
 });
 
-describe('a schedule', () => {
-  const nothingPending = refused('conflict', 'No approved removal');
-  const ended = { until: stampIn(0) };
-  test.each<Row>([
-    ['reads a stored order to remove the account', queuedRemoval({}, { account: 'remove' }), { risks: ['queued'] }],
-    ['reads one to remove only its own', queuedRemoval({}, { account: 'ours' }), { risks: ['queued'] }],
-    ['carries out a queued removal', queuedRemoval({ jump: undefined }), { risks: ['queued'] }],
-    ['removes nothing else', STOPPED, nothingPending],
-    [
-      'does not take a queued grant for a removal',
-      { ...STOPPED, records: [queueEntry('grant', granted())] },
-      nothingPending,
-    ],
-    [
-      'does not remove a second account with the first',
-      { ...queuedRemoval(), grants: [{}, { user: 'second' }] },
-      nothingPending,
-    ],
-    ['has nothing to do without the grant', { ...queuedRemoval(), grants: [] }, nothingPending],
-    [
-      'closes the jump host while the guest is still stopped',
-      { ...STOPPED, ...queuedRemoval() },
-      { risks: ['queued', 'stopped'] },
-    ],
-    [
-      'then waits for the guest',
-      { ...STOPPED, ...queuedRemoval({ jump: undefined }) },
-      refused('unavailable', 'stopped'),
-    ],
-    [
-      'does nothing while the jump host is offline',
-      { ...JUMP_OFFLINE, ...queuedRemoval({ jump: jumpVia('ovh4') }) },
-      { kind: 'conflict' },
-    ],
-    ['cleans up access that has ended', { schedule: 'access-reconcile', grants: [ended] }, { risks: ['ended'] }],
-    [
-      'does not while any of it lasts',
-      { schedule: 'access-reconcile', grants: [ended, { user: 'second' }] },
-      refused('conflict', 'not ended'),
-    ],
-  ])('%s', (_name, scenario, expected) =>
-    expectSshPlan('ssh revoke', scenario, expected, { ...HAS_ACCESS, schedule: 'queued-grants' }),
-  );
-});
-
-describe('keys that came back with an old disk', () => {
-  const keysStep = 'stray off 103 alice-hub bascule:r-1';
-  const then = (name: string) => ({ steps: [keysStep, `${name} stray off 103 alice-hub`] });
-  const shared = { users: [account({ keys: [GRANTED_KEY, key('bob', 'bascule:r-9')] })] };
-  const settings = {
-    103: { ciuser: { now: 'alice-hub' }, sshkeys: { now: encodeURIComponent(`${keyOf('alice').line} bascule:r-1`) } },
-  };
-  test.each<Row>([
-    [
-      'go with their account',
-      {},
-      {
-        ...then('account'),
-        ...ends('account is removed'),
-        risks: [],
-        title: has('103'),
-        target: { identity: granted().identity },
-        locks: ['guest/off/103'],
-        step: { [keysStep]: { alone: true } },
-        result: { tone: 'good' },
-      },
-    ],
-    [
-      'are access that somebody loses',
-      { revoked: [{ person: 'bob' }], typed: { person: '@bob', ...EVERYWHERE } },
-      { risks: ['others-access'], target: { kind: 'person' } },
-    ],
-    [
-      'leave the account on request, without sudo',
-      { typed: { account: 'keep' }, users: [account({ sudo: true })] },
-      { ...then('sudo'), ...ends('stays, without sudo') },
-    ],
-    [
-      'leave an account made by hand, in its groups',
-      { users: [account({ ours: false, groups: ['wheel'] })] },
-      { steps: [keysStep], ...ends('in the group wheel') },
-    ],
-    [
-      'take such an account along on request',
-      { typed: { account: 'remove' }, users: [account({ ours: false })] },
-      { step: { 'account stray off 103 alice-hub': { call: { args: { adopt: true } } } } },
-    ],
-    [
-      'leave an account with other keys',
-      shared,
-      { steps: [keysStep], risks: ['foreign-lines'], intent: { left: [has('1 other key')] } },
-    ],
-    [
-      'take other keys along on request',
-      { ...shared, typed: { account: 'remove' } },
-      { ...then('account'), intent: { left: [] } },
-    ],
-    [
-      'can come back from the settings of a VM',
-      { ...ALLOWED_VM, ...shared, typed: { account: 'remove' }, world: { settings } },
-      { intent: { left: [has('Cloud-Init')] } },
-    ],
-  ])('%s', (_name, scenario, expected) =>
-    expectSshPlan('ssh revoke', scenario, expected, { revoked: [{}], users: [account()] }),
-  );
+test('a jump host is tried while the list of nodes cannot be read', async () => {
+  expect(await canReachJumpHost('ovh1', contextOf({ world: { broken: { nodes: 'timed out' } } }))).toBe(true);
 });

@@ -1,0 +1,40 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { GITHUB_LINK_RECORDS } from '../../../../src/core/store/kept-records.ts';
+import { ed25519 } from '../../../support/platforms/github-keys.ts';
+import { openGrantsWorld } from '../access-world.ts';
+
+test('a link comes with the first access: one request, one approval', async () => {
+  const { world, keysOf, book } = await openGrantsWorld();
+  await world.oscar.says('ssh grant person:@nina vmid:103');
+  await world.oscar.reads('nina is not linked to a GitHub login', '[Fill in…]');
+  expect(await world.oscar.fills('Fill in…', { github: 'nobody-hub' })).toEqual({
+    'field-github': expect.stringContaining('nobody-hub'),
+  });
+  expect(await world.oscar.fills('Fill in…', { github: 'https://github.com/nina-hub' })).toEqual({});
+  await world.alice.seesRequest(
+    'give SSH access: nina to CT 103',
+    'and link them to nina-hub on GitHub',
+    'Call nina to check that the GitHub account nina-hub is theirs',
+  );
+  expect(await book(GITHUB_LINK_RECORDS)).toEqual([]);
+  await world.alice.clicks('Approve');
+  await world.oscar.reads('SSH access granted: nina to CT 103', 'nina is linked to nina-hub on GitHub now');
+  await world.becomes('done', 'ssh grant');
+  expect(keysOf(103, 'nina-hub')).toContain(ed25519('nina'));
+  expect(await book(GITHUB_LINK_RECORDS)).toMatchObject([{ person: 'nina', login: 'nina-hub' }]);
+});
+
+test('a link within a grant is judged like one by itself', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'rules-'));
+  const rule = 'forbid (principal, action == Action::"person.add", resource) unless { principal in Role::"admin" };';
+  writeFileSync(join(directory, 'site.cedar'), `@id("site.links") @says("Only admins link people.") ${rule}`);
+  const { world } = await openGrantsWorld({ config: { policy: { directory } } });
+  await world.oscar.says('ssh grant person:@nina vmid:103 github:nina-hub');
+  await world.oscar.seesRefusalOf('ssh grant', 'Only admins link people.');
+  await world.oscar.says('ssh grant person:@alice vmid:103');
+  await world.oscar.seesRequest('give SSH access: alice to CT 103');
+  rmSync(directory, { recursive: true });
+});

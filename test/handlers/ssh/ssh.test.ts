@@ -1,0 +1,128 @@
+import { existsSync, writeFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
+import type { Plan } from '../../../src/core/plans/plan.ts';
+import { QUEUED_GRANT_RECORDS } from '../../../src/core/store/kept-records.ts';
+import { planOf } from '../../support/commands/call-command.ts';
+import { access, accessGranted, around } from '../../support/commands/fake-access.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { ed25519, fingerprint } from '../../support/platforms/github-keys.ts';
+import { ask } from './access-plans.ts';
+import { openGrantsWorld, stampOf } from './access-world.ts';
+
+/** People let in, kept in, shown and put out, with real files behind the simulator's sshd. */
+
+test('a grant is in the container, on the jump node and in the book, with the end that sshd keeps; then longer; then over', async () => {
+  const { world, inside, keysOf, passwd, wayIn, book, approved } = await openGrantsWorld();
+  await world.oscar.says('ssh grant person:@alice vmid:103 for:2h sudo:yes');
+  await world.oscar.seesRequest(
+    'give SSH access: alice to CT 103',
+    fingerprint(ed25519('alice')),
+    'alice-hub, with sudo',
+  );
+  expect(passwd(103)).not.toContain('alice-hub');
+  await world.nina.clicks('Approve');
+  const { id, approvedAt } = await world.becomes('done', 'ssh grant');
+  const end = (hours: number, from = approvedAt!) => stampOf(from + hours * 3_600_000);
+  expect(keysOf(103)).toBe(`expiry-time="${end(2)}Z" ${ed25519('alice')} bascule:${id}\n`);
+  expect(wayIn()).toContain(`expiry-time="${end(2)}Z" ${ed25519('alice')} bascule:${id}:103:alice-hub`);
+  expect(existsSync(inside(103, 'etc/sudoers.d/bascule-alice-hub'))).toBe(true);
+  expect(await book()).toMatchObject([{ id, person: 'alice', vmid: 103, sudo: true }]);
+  const card = await world.oscar.reads('SSH access granted: alice to CT 103', 'The access ends ');
+  expect(card).toContain('ssh -J bascule-jump@gate.example.org');
+  expect(card).toContain('ProxyJump bascule-jump@gate.example.org');
+
+  await world.oscar.says('ssh who 103');
+  await world.oscar.reads(
+    '1 account may log in',
+    'alice-hub: alice (github alice-hub), with sudo',
+    fingerprint(ed25519('alice')),
+  );
+  await world.vera.says('ssh who 103');
+  await world.vera.seesRefusalOf('ssh who');
+
+  const longer = await approved('ssh extend person:@alice vmid:103 for:1d', 'for 1 d');
+  expect(keysOf(103)).toBe(`expiry-time="${end(24, longer.approvedAt)}Z" ${ed25519('alice')} bascule:${id}\n`);
+  expect(wayIn().match(/expiry-time/g)).toHaveLength(1);
+
+  await world.oscar.says('ssh revoke person:@alice vmid:103');
+  await world.nina.clicks('Approve', 'remove SSH access: alice');
+  await world.becomes('done', 'ssh revoke');
+  expect(passwd(103)).not.toContain('alice-hub');
+  expect(wayIn()).not.toContain('alice');
+  expect(await book()).toEqual([]);
+});
+
+test('a grant for a stopped container waits, is carried out with what was approved, and its end waits too', async () => {
+  const { world, keysOf, passwd, wayIn, book, approved } = await openGrantsWorld();
+  const asked = await approved('ssh grant person:@alice vmid:115 stopped:wait', 'once it runs');
+  expect(passwd(115)).not.toContain('alice-hub');
+  // What GitHub shows by then was not approved.
+  world.github.change('alice-hub', ed25519('alice'), ed25519('another'));
+  await world.runs('queued-grants');
+  expect(await book()).toEqual([]);
+  world.guest(115)!.running = true;
+  await world.runs('queued-grants');
+  expect(await world.becomes('done', 'ssh grant')).toMatchObject({ requester: 'automation:queued-grants' });
+  const end = stampOf(asked.approvedAt! + 8 * 3_600_000);
+  expect(keysOf(115)).toBe(`expiry-time="${end}Z" ${ed25519('alice')} bascule:${asked.id}\n`);
+  expect(await book(QUEUED_GRANT_RECORDS)).toEqual([]);
+
+  world.guest(115)!.running = false;
+  await world.oscar.says('ssh revoke person:@alice');
+  await world.oscar.reads('it is stopped. Jump host access ends now');
+  await world.nina.clicks('Approve', 'remove SSH access: alice');
+  await world.becomes('done', 'ssh revoke');
+  expect(wayIn()).not.toContain('alice');
+  expect(keysOf(115)).toContain(ed25519('alice'));
+  world.guest(115)!.running = true;
+  await world.runs('queued-grants');
+  expect(await world.becomes('done', 'ssh revoke')).toMatchObject({ requester: 'automation:queued-grants' });
+  expect(passwd(115)).not.toContain('alice-hub');
+  expect([...(await book()), ...(await book(QUEUED_GRANT_RECORDS))]).toEqual([]);
+});
+
+test('a grant leaves lines of others alone, says that they are there, and shows them', async () => {
+  const { world, inside, keysOf, letIn } = await openGrantsWorld();
+  await letIn();
+  const foreign = `${ed25519('olga')} olga@home`;
+  writeFileSync(inside(103, 'home/alice-hub/.ssh/authorized_keys'), `${foreign}\n${keysOf(103)}`);
+  await world.oscar.says('ssh who 103');
+  await world.oscar.reads(`! ${fingerprint(ed25519('olga'))} ed25519 (olga@home): added by hand, no end`);
+  await world.oscar.says('ssh revoke person:@alice vmid:103');
+  await world.oscar.reads('1 other key of alice-hub in CT 103 stays');
+  await world.nina.clicks('Approve', 'remove SSH access: alice');
+  await world.becomes('done', 'ssh revoke');
+  expect(keysOf(103)).toBe(`${foreign}\n`);
+});
+
+test('another host key stops all work on that node and raises the alarm once, where alerts go', async () => {
+  const { world } = await openGrantsWorld();
+  const { simulator, oscar, alice } = world;
+  const { node } = world.guest(103)!;
+  simulator.sshd(node).changeHostKey();
+  simulator.sshd(node).cut();
+  await oscar.says('ssh grant person:@alice vmid:103');
+  await oscar.reads('another host key than the config expects');
+  await alice.reads(`SSH host key CHANGED: ${node}`, 'Nothing is sent to it until this is checked', 'ssh-keygen -lf');
+  await oscar.says('ssh grant person:@alice vmid:103 for:2h');
+  await world.settled();
+  expect(alice.sees().filter((text) => text.includes('host key CHANGED'))).toHaveLength(1);
+  expect(simulator.sshCalls.filter((call) => call.node === node)).toEqual([]);
+});
+
+const ways = (plan: Plan) => [
+  ...new Set(changesOfPlan(plan).flatMap((one) => (one.kind === 'access' ? [one.how] : []))),
+];
+
+test.each([
+  ['ssh grant', {}, 'running', access, 'give'],
+  ['ssh grant', { stopped: 'wait' }, 'stopped', access, 'give'],
+  ['ssh extend', { for: '2d' }, 'running', accessGranted, 'give'],
+  ['ssh revoke', { account: 'keep' }, 'running', accessGranted, 'end'],
+  ['ssh revoke', {}, 'stopped', accessGranted, 'end'],
+] as const)('every step of %s %j in a %s container goes the same way', async (name, more, status, there, how) => {
+  const world = fourNodes();
+  world.guests[0] = { ...world.guests[0]!, status };
+  expect(ways(await planOf(name, { ...ask, ...more }, world, around(there())))).toEqual([how]);
+});
