@@ -14,3 +14,6 @@ export function notifying(all: readonly News[]): string[] {
     return notifies ? [news.text.split('\n')[0]!] : [];
   });
 }
+
+export const headOf = ({ phase, severity, unseen, text }: News) =>
+  `${unseen ? 'unseen' : phase} ${severity}: ${text.split('\n')[0]}`;

@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_MONITORING_LIMITS } from '../../../../src/monitoring/detectors/index.ts';
 import { storageAvailabilityDetector } from '../../../../src/monitoring/systems/storage-availability.ts';
 import { alertStateOf } from '../alert-state.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
 import { saidOf } from '../recorded-cases.ts';
 import { NOW, node, RESOURCES, storage, well } from '../sample-resources.ts';
+import { SpaceDriver } from './space/space-driver.ts';
 
 describe('a storage', () => {
   const gone = (watch: DetectorDriver, rows: object[], from: number, to: number) => {
@@ -200,3 +202,57 @@ describe('an earlier release had posted nas as full', () => {
 });
 
 test('a recorded backup target without a size is no news', () => expect(saidOf('12')).toEqual([]));
+
+// RETITLE: below, storage must come from ./space/space-driver.ts
+// RETITLE: below, node must come from ./space/space-driver.ts
+
+describe('a storage', () => {
+  const nas = (on: string, used: number, status = 'available') =>
+    storage('nas', used, 100, { node: on, shared: 1, plugintype: 'nfs', content: 'backup', status });
+  const minutes = (watch: SpaceDriver, ...rows: object[]) =>
+    [1, 2, 3, 4, 5].flatMap(() => watch.lists(node(), ...rows));
+  const GONE = 'unseen info: storage nas, which was disabled, removed or hidden from the bot';
+
+  test.each([
+    ['full', [nas('pve1', 96)]],
+    ['away', [nas('pve1', 10, 'unknown')]],
+    ['full and away', [nas('pve1', 96), nas('pve2', 96, 'unknown')]],
+  ])('that is %s and then disabled is no longer seen', (_, rows) => {
+    const watch = new SpaceDriver();
+    minutes(watch, ...rows);
+    expect(minutes(watch)).toEqual([GONE]);
+  });
+
+  test('that one node misses is not back because that node has gone away too', () => {
+    const watch = new SpaceDriver();
+    const rows = [nas('pve1', 10), nas('pve2', 10, 'unknown')];
+    minutes(watch, ...rows);
+    expect(minutes(watch, node(10, { node: 'pve2', status: 'offline' }), ...rows)).toEqual([]);
+    expect(minutes(watch, nas('pve1', 10))).toEqual([
+      'unseen info: storage nas on pve2, where it is no longer enabled',
+    ]);
+  });
+
+  test('that is full and away ends only when it is neither', () => {
+    const watch = new SpaceDriver();
+    minutes(watch, nas('pve1', 96), nas('pve2', 96, 'unknown'));
+    expect(minutes(watch, nas('pve1', 96), nas('pve2', 96))).toEqual([
+      'goes-on error: Storage 96 % full: nas, 96 GiB of 100 GiB',
+    ]);
+    minutes(watch, nas('pve1', 96), nas('pve2', 96, 'unknown'));
+    expect(minutes(watch, nas('pve1', 10), nas('pve2', 96, 'unknown'))).toEqual([]);
+    expect(minutes(watch, nas('pve1', 10), nas('pve2', 10))).toEqual(['ends info: Storage nas is available again']);
+  });
+
+  test.each([96, 88])('whose alert was open at the upgrade, and which is %i %% full then, ends once', (used) => {
+    const watch = new SpaceDriver();
+    watch.memory.parts['storage'] = { full: { nas: 'error' }, away: {}, offline: {} };
+    expect(minutes(watch, nas('pve1', used)).filter((line) => !line.startsWith('opens'))).toEqual([]);
+    expect(minutes(watch, nas('pve1', 50))).toEqual([expect.stringMatching(/^ends info: Storage nas has space again/)]);
+  });
+
+  test('is still told where the config ignores the system storage, as it always was', () => {
+    const watch = new SpaceDriver({ systems: { ...DEFAULT_MONITORING_LIMITS.systems, ignore: ['storage'] } });
+    expect(watch.lists(nas('pve1', 96))).toHaveLength(1);
+  });
+});

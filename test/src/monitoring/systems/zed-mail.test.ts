@@ -1,9 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
+import { NOW } from '../sample-resources.ts';
+import { deliver } from './sample-mails.ts';
 
 /** Mail of ZED, with the titles and labels of its scripts, as Proxmox forwards it. */
-const NOW = 1_795_000_000;
 
 const mail = (title: string, message: string) =>
   JSON.stringify({
@@ -44,12 +45,10 @@ const status = (health: string, errors: string, sdb = 'ONLINE       0     0     
 ];
 const FINE = 'No known data errors';
 
-const say = (watch: DetectorDriver, text: string, at = NOW) => watch.sees('/hooks/pve/off', text, at);
-
 describe('a mail of ZED', () => {
   test('of damaged data is an alarm at once, and the pool is asked how much', () => {
     const watch = new DetectorDriver();
-    const [told, ...more] = say(watch, error('data', ' error: 52', ' objid: 54:12'));
+    const [told, ...more] = deliver(watch, error('data', ' error: 52', ' objid: 54:12'));
     expect(more).toEqual([]);
     expect(told).toMatchObject({
       severity: 'critical',
@@ -58,14 +57,14 @@ describe('a mail of ZED', () => {
       incident: 'zfs/PVE-3/tank/data',
     });
     expect(told!.text.split('\n')[0]).toBe('ZFS data DAMAGED: tank on PVE-3');
-    expect(say(watch, error('data', ' error: 52', ' objid: 54:13'), NOW + 3600)).toEqual([]);
+    expect(deliver(watch, error('data', ' error: 52', ' objid: 54:13'), NOW + 3600)).toEqual([]);
     const [endpoint] = followUpEndpoints(watch.memory.parts, NOW);
     const [counted] = watch.sees(endpoint!, { errors: "21 data errors, use '-v' for a list" }, NOW + 1);
     expect(counted!.text.split('\n')[0]).toBe('ZFS data DAMAGED: tank on PVE-3, 21 errors');
   });
 
   test.each(['checksum', 'io'])('of %s errors names pool, node and disk', (about) => {
-    const [told] = say(
+    const [told] = deliver(
       new DetectorDriver(),
       error(about, ' vtype: disk', ' vpath: /dev/disk/by-id/ata-ST4000_Z2-part1'),
     );
@@ -82,17 +81,17 @@ describe('a mail of ZED', () => {
   test('of a new copy that is complete ends the alarm of the pool, and is a line of the daily report', () => {
     const watch = new DetectorDriver();
     const fault = '  state: FAULTED\n  vpath: /dev/disk/by-id/ata-ST4000_Z2-part1\n   pool: tank';
-    expect(gistOf(say(watch, mail('ZFS device fault for pool tank on PVE-3', fault)))).toEqual([
+    expect(gistOf(deliver(watch, mail('ZFS device fault for pool tank on PVE-3', fault)))).toEqual([
       'zfs-degraded error opens',
     ]);
-    const told = say(watch, event('resilver_finish', status('ONLINE', FINE)), NOW + 600);
+    const told = deliver(watch, event('resilver_finish', status('ONLINE', FINE)), NOW + 600);
     expect(gistOf(told)).toEqual(['zfs-ok info ends', 'system-mail notice note']);
     expect(told[1]!.text).toBe('ZFS pool tank on PVE-3: resilver finished, no errors');
   });
 
   test('of a scrub says what it found', () => {
     const after = (...lines: readonly string[]) =>
-      say(new DetectorDriver(), event('scrub_finish', lines)).map(
+      deliver(new DetectorDriver(), event('scrub_finish', lines)).map(
         ({ severity, text }) => `${severity} ${text.split('\n')[0]}`,
       );
     expect(after(...status('ONLINE', FINE))).toEqual(['notice ZFS pool tank on PVE-3: scrub finished, no errors']);
@@ -113,7 +112,7 @@ describe('a mail of ZED', () => {
     ['probe_failure', 'warning opens', 'ZFS PROBLEM on PVE-3: probe failure, pool tank'],
     ['vdev.open_failed', 'warning opens', 'ZFS PROBLEM on PVE-3: vdev open failed, pool tank'],
   ])('of the class %s is an alarm only where something is wrong', (about, gist, title) => {
-    const [told] = say(new DetectorDriver(), event(about, status('ONLINE', FINE)));
+    const [told] = deliver(new DetectorDriver(), event(about, status('ONLINE', FINE)));
     expect(`${told!.severity} ${told!.phase}`).toBe(gist);
     expect(told!.text.split('\n')[0]).toBe(title);
   });

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { earlierCephIncidentDetector } from '../../../../../src/monitoring/systems/ceph/earlier-releases.ts';
 import { type AlertState, alertStateAfter, NOW, worldWith } from '../../alert-state.ts';
+import { CephDriver, DOWN, status } from './ceph-driver.ts';
 
 describe('the Ceph alert of an earlier release', () => {
   const ceph = (keys: string[], more = {}) => ({ system: 'ceph', troubles: keys.map((key) => ({ key })), ...more });
@@ -21,4 +22,15 @@ describe('the Ceph alert of an earlier release', () => {
     expect([alertStateAfter(news), memory]).toEqual([alertState, remembered]);
     for (const end of news) expect(end).toMatchObject({ kind: 'ceph-ok', incident: 'ceph' });
   });
+});
+
+test.each([
+  ['is well by now', status()],
+  ['goes on', status(DOWN)],
+  ['stops data', status({ OSD_FULL: {} })],
+])('an incident from before an upgrade that %s ends once', (_, first) => {
+  const watch = new CephDriver();
+  watch.memory.parts['ceph'] = { told: 'HEALTH_WARN true OSD_DOWN' };
+  const news = [first, status(), status()].flatMap((one) => watch.hears(one));
+  expect(news.filter((one) => one === 'ceph ends info')).toHaveLength(1);
 });

@@ -6,9 +6,8 @@ import {
   detectTimedNews,
   systemQuestionsToAsk,
 } from '../../../../../src/monitoring/detectors/index.ts';
-import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
-import { asRead } from '../../../../support/commands/fake-systems.ts';
 import { T0 } from '../../timeline.ts';
+import { readReport } from '../read-report.ts';
 
 /** Answers are made after pve-manager's API2Tools.pm and pvestatd.pm. The node has 100 GiB, so a GiB is a percent. */
 
@@ -46,10 +45,7 @@ function openNode(answers: Record<string, unknown> = {}, pools = [{ name: 'rpool
       .map(({ text, unseen }) => (unseen ? `unseen: ${text}` : text));
   return {
     runs,
-    report: () =>
-      systemReports(memory.parts)
-        .map(asRead)
-        .find(({ system }) => system === 'nodes'),
+    report: () => readReport(memory, 'nodes'),
   };
 }
 

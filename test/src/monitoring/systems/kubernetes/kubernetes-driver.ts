@@ -14,9 +14,8 @@ import {
   detectTimedNews,
   systemQuestionsToAsk,
 } from '../../../../../src/monitoring/detectors/index.ts';
-import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
-import { asRead } from '../../../../support/commands/fake-systems.ts';
 import { crashed, type FakeKubernetes, startKubernetes } from '../../../../support/fakes/kubernetes.ts';
+import { readReport } from '../read-report.ts';
 
 export async function openKubernetes(): Promise<FakeKubernetes> {
   const api = await startKubernetes();
@@ -49,10 +48,7 @@ export function watched(api: FakeKubernetes, start = Math.floor(Date.now() / 100
     sees: (endpoint: string, data: unknown) =>
       detectNews(memory, { cluster: 'off', via: 'ovh1', endpoint, at, status: 200, data }, limits),
     titles: () => news.map(({ text }) => text.split('\n')[0]),
-    report: () =>
-      systemReports(memory.parts)
-        .map(asRead)
-        .find(({ system }) => system === 'kubernetes')!,
+    report: () => readReport(memory, 'kubernetes')!,
     async minutes(many: number) {
       for (const end = at + many * 60; at < end; at += 60) {
         for (const { endpoint } of systemQuestionsToAsk(memory, at, limits).filter((ask) =>

@@ -10,10 +10,9 @@ import {
   detectTimedNews,
   systemQuestionsToAsk,
 } from '../../../../../src/monitoring/detectors/index.ts';
-import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
 import { parseNodeQuestion } from '../../../../../src/monitoring/systems/readings.ts';
 import { openNode } from '../../../../adapters/ssh/agent/world.ts';
-import { asRead } from '../../../../support/commands/fake-systems.ts';
+import { readReport } from '../read-report.ts';
 
 /** Facts, a status, or undefined where the node has no such thing. */
 // biome-ignore lint/suspicious/noExplicitAny: each question has fields of its own
@@ -67,10 +66,8 @@ export class NetworkDriver {
     return this.news.at(-1)!.text;
   }
 
-  report(name: string) {
-    return systemReports(this.#memory.parts)
-      .map(asRead)
-      .find(({ system }) => system === name);
+  report(name: 'network' | 'vpn') {
+    return readReport(this.#memory, name);
   }
 
   /** The rows of `bascule replay` for all that was answered. */

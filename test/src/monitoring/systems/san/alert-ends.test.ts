@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { sanAlertEnds } from '../../../../../src/monitoring/systems/san/alert-ends.ts';
 import { NOW } from '../../alert-state.ts';
+import { at2, BOTH, driver, map } from './sample-answers.ts';
 
 /** What proves that a trouble of a system was fixed. Each case has only the fields that its rule reads. */
 
@@ -52,3 +53,26 @@ describe('a SAN', () => {
     expect(ended).toEqual(end instanceof RegExp ? { [key]: expect.stringMatching(end) } : {});
   });
 });
+
+test('a volume that vanished is not resolved by another one that is mended later', () => {
+  const san = driver(at2(map(BOTH), map(BOTH, 'logs')));
+  san.minutes(1, at2(map(['faulty', 'faulty']), map(['faulty', 'faulty'], 'logs')));
+  san.minutes(1, at2(map(['faulty', 'faulty'])));
+  expect(san.titles(1, at2(map(BOTH)))).toEqual(['info: logs on ovh2: removed, or cut off from the SAN']);
+  expect(san.last?.unseen).toBe(true);
+});
+
+test('a SAN that is removed takes its alert along', () => {
+  const san = driver(at2(map([])));
+  expect(san.titles(1, { 'ssh:ovh2/multipath': 404 })).toEqual(['info: SAN at ovh2']);
+  expect(san.report).toBeUndefined();
+});
+
+test.each([[['faulty', 'faulty']], [['ready', 'faulty']]])(
+  'a volume that vanishes at %j is not called back',
+  (paths) => {
+    const san = driver();
+    san.minutes(6, at2(map(paths)));
+    expect(san.titles(1, at2())).toEqual(['info: san-vms on ovh2: removed, or cut off from the SAN']);
+  },
+);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { DetectorDriver, gistOf } from '../../detector-driver.ts';
 import { NOW, RESOURCES, storage, well } from '../../sample-resources.ts';
+import { container, SpaceDriver } from './space-driver.ts';
 
 describe('a storage', () => {
   test('that fills up is told once per level, shared ones once in all, and over only well below the limit', () => {
@@ -15,5 +16,16 @@ describe('a storage', () => {
     expect(at(995, 50)).toEqual(['storage-full critical goes-on']);
     expect(at(880, 60)).toEqual([]);
     expect(at(860, 70)).toEqual(['storage-ok info ends']);
+  });
+});
+
+describe('by pace', () => {
+  test('a night that looks like a runaway log, or passes the limit, is told the first time only', () => {
+    const opened = (peak: number) =>
+      new SpaceDriver()
+        .hours(75, (hour) => container(101, hour % 24 <= 5 ? 50 + ((peak - 50) * (hour % 24)) / 5 : 50))
+        .filter((line) => line.startsWith('opens'));
+    expect(opened(80)).toHaveLength(1);
+    expect(opened(93)).toHaveLength(1);
   });
 });

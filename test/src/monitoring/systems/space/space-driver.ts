@@ -6,8 +6,8 @@ import {
   detectTimedNews,
   systemQuestionsToAsk,
 } from '../../../../../src/monitoring/detectors/index.ts';
-import { systemReports } from '../../../../../src/monitoring/systems/index.ts';
-import { asRead } from '../../../../support/commands/fake-systems.ts';
+import { headOf } from '../notifying-titles.ts';
+import { readReport } from '../read-report.ts';
 
 export const GIB = 1024 ** 3;
 
@@ -48,9 +48,7 @@ export class SpaceDriver {
     ];
     const ours = news.filter(isOfSpace);
     this.news.push(...ours);
-    return ours.map(
-      ({ phase, severity, unseen, text }) => `${unseen ? 'unseen' : phase} ${severity}: ${text.split('\n')[0]}`,
-    );
+    return ours.map(headOf);
   }
 
   /** The list of the cluster, a minute later and after a restart of the bot. */
@@ -77,8 +75,14 @@ export class SpaceDriver {
   }
 
   get report() {
-    return systemReports(this.memory.parts)
-      .map(asRead)
-      .find(({ system }) => system === 'space');
+    return readReport(this.memory, 'space');
   }
 }
+
+export const pool = (name: string, used: number, total: number) => ({
+  name,
+  health: 'ONLINE',
+  alloc: used * GIB,
+  size: total * GIB,
+});
+export const POOLS = '/nodes/pve1/disks/zfs';

@@ -6,6 +6,7 @@ import type { SystemContext } from '../../../../../src/monitoring/systems/system
 import { webAlertEnds } from '../../../../../src/monitoring/systems/web/alert-ends.ts';
 import type { ProxyStatus, SiteStatus } from '../../../../../src/monitoring/systems/web/due-or-excused.ts';
 import { NOW } from '../../alert-state.ts';
+import { SitesDriver } from './sites-driver.ts';
 
 describe('the web sites a and b', () => {
   const context = { at: NOW, world: { limits: DEFAULT_MONITORING_LIMITS } } as SystemContext;
@@ -56,5 +57,24 @@ describe('the web sites a and b', () => {
       ['it has answered, and its node is away', { memory: { at: NOW }, excuse: { sort: 'away' } }, true],
       ['there is no proxy any more', undefined, undefined],
     ])('%s', (_, proxy, end) => expect(endOf(key, [site('a', failing())], proxy)).toBe(end));
+  });
+});
+
+describe('a site of the proxy', () => {
+  test('that is down stays so through a reboot, and is no longer seen once it is stopped, removed or ignored', () => {
+    const ends = (change: (web: SitesDriver) => void) => {
+      const web = new SitesDriver().fails('shop', 'refused');
+      web.minutes(3);
+      change(web);
+      return web.minutes(6);
+    };
+    const stop = (web: SitesDriver) => {
+      web.task('vzstop', 102);
+      web.guests[102] = { status: 'stopped' };
+    };
+    expect(ends((web) => web.task('vzreboot', 102))).toEqual([]);
+    expect(ends(stop)).toEqual(['unseen: 102 shop was stopped']);
+    expect(ends((web) => delete web.sites['shop'])).toEqual(['unseen: shop was removed']);
+    expect(ends((web) => web.ignore.push('web/site/shop'))).toEqual(['unseen: shop is ignored in the config']);
   });
 });

@@ -2,7 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { DetectorDriver, gistOf } from '../../../detector-driver.ts';
 import { saidOf } from '../../../recorded-cases.ts';
 import { NOW } from '../../../sample-resources.ts';
+import { headOf } from '../../notifying-titles.ts';
 import { diskFaultMail } from '../../sample-mails.ts';
+import { RecordedPool, story } from '../recorded-pool.ts';
 
 describe('of a recorded disk the channel says', () => {
   test('once that it failed, of twenty mails', () => {
@@ -40,4 +42,41 @@ describe('a ZFS pool', () => {
     watch.sees('/hooks/pve/off', diskFaultMail('data', 'ata-ST4000'), NOW + 20);
     expect(listsPool(watch, 'ONLINE', NOW + 900)).toEqual(['zfs-ok info ends']);
   });
+});
+
+describe('in the order in which it happened', () => {
+  test('a failed cache disk is one card of mail and polls, and open for as long as it is failed', () => {
+    const hours = Array(8).fill('cache-faulted-2');
+    expect(story('healthy-scrubbed', 'zed-cache-faulted', ...hours, 'healthy-scrubbed')).toMatchInlineSnapshot(`
+      [
+        "opens warning: ZFS cache disk FAULTED: disk7 in pool pl on ovh2",
+        "ends info: ZFS pool pl on ovh2 has no failed disk and counts no disk errors any more",
+      ]
+    `);
+  });
+
+  test('checksum errors and then damage are posted once each, by mail or poll, and end one by one', () => {
+    const errors = ['healthy-scrubbed', 'zed-checksum', 'checksum-errors-2', 'zed-data', 'data-errors'];
+    expect(story(...errors, 'zed-scrub-after-damaged-file-deleted', 'data-errors-gone')).toMatchInlineSnapshot(`
+      [
+        "opens warning: Disk ERRORS on ovh2: disk8 in ZFS pool pl",
+        "goes-on warning: Disk ERRORS on ovh2: disk4, disk8 in ZFS pool pl",
+        "opens critical: ZFS data DAMAGED: pl on ovh2, 4 errors",
+        "ends info: ZFS pool pl on ovh2 has no known data errors any more",
+        "ends info: ZFS pool pl on ovh2 has no failed disk and counts no disk errors any more",
+      ]
+    `);
+  });
+});
+
+test('damage that only a mail told of is taken back when the pool turns out to be suspended', () => {
+  const node = new RecordedPool();
+  const mail = { title: 'ZFS data error for pl on ovh2', message: ' error: 5', fields: { type: 'system-mail' } };
+  expect(node.watch.sees('/hooks/pve/off', mail, node.at)).toMatchObject([{ phase: 'opens' }]);
+  expect(node.shows('suspended').map(headOf)).toEqual([
+    'opens critical: ZFS pool SUSPENDED: pl on ovh2',
+    'unseen info: data errors of ZFS pool pl on ovh2, which mean nothing while it is suspended',
+  ]);
+  expect(node.watch.sees('/hooks/pve/off', mail, node.at)).toEqual([]);
+  expect(node.report.state).toBe('1 of 1 SUSPENDED');
 });

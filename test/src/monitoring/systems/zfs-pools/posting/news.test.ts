@@ -4,6 +4,8 @@ import {
   updateDamageAlert,
 } from '../../../../../../src/monitoring/systems/zfs-pools/posting/news.ts';
 import { alertStateOf, NOW } from '../../../alert-state.ts';
+import { headOf } from '../../notifying-titles.ts';
+import { RecordedPool } from '../recorded-pool.ts';
 
 describe('a ZFS pool', () => {
   const POOL = 'ovh1/tank';
@@ -47,4 +49,54 @@ describe('a ZFS pool', () => {
       incidents.map((key) => [key, 'no longer seen']),
     );
   });
+});
+
+describe('in the order in which it happened', () => {
+  test('a pool that never gets quite well keeps one alert, to which each further disk is a new part', () => {
+    const node = new RecordedPool();
+    const names = ['cache-faulted', 'log-faulted', 'cache-faulted', 'disk-pulled-spare-resilvering', 'spare-in-use'];
+    const news = [...names, 'after-resilver', 'healthy-scrubbed'].flatMap((name) => node.shows(name));
+    expect(news.map(headOf)).toMatchInlineSnapshot(`
+      [
+        "opens warning: ZFS cache disk FAULTED: disk7 in pool pl on ovh2",
+        "goes-on error: ZFS pool DEGRADED: pl on ovh2",
+        "goes-on warning: ZFS log disk FAULTED: disk6 in pool pl on ovh2",
+        "goes-on warning: ZFS cache disk FAULTED: disk7 in pool pl on ovh2",
+        "goes-on error: ZFS pool DEGRADED: pl on ovh2",
+        "goes-on error: ZFS pool DEGRADED: pl on ovh2, disk5 failed",
+        "goes-on warning: ZFS spare has taken over from disk5 in pool pl on ovh2",
+        "goes-on warning: ZFS cache disk FAULTED: disk7 in pool pl on ovh2",
+        "ends info: ZFS pool pl on ovh2 is ONLINE again",
+      ]
+    `);
+    expect(new Set(news.map(({ incident }) => incident)).size).toBe(1);
+    const second = node
+      .shows('spare-in-use')
+      .concat(
+        node.shows('spare-in-use', (text) =>
+          text.replace('disk4-part1","read":0,"state":"ONLINE', 'disk4","state":"FAULTED'),
+        ),
+      );
+    expect(second.at(-1)).toMatchObject({ severity: 'error', parts: ['disk4'] });
+  });
+});
+
+test('the disk behind a pool that was posted as DEGRADED a moment ago is no new part', () => {
+  expect(new RecordedPool().shows('disk-pulled').map(({ parts }) => parts)).toEqual([['disk 1'], []]);
+});
+
+test('a mirror whose failed disk was only detached is not called what it was', () => {
+  const node = new RecordedPool();
+  node.shows('disk-pulled');
+  const detached = (text: string) => text.replace(/,\{[^{]*disk6[^}]*\}/, '');
+  expect(node.shows('replaced', detached).map(headOf)).toEqual([
+    'ends info: ZFS pool pl on ovh2 is ONLINE again, but has fewer disks than before',
+  ]);
+});
+
+test('a pool that stays degraded after its failed disk has left the tree has no new part', () => {
+  const node = new RecordedPool();
+  node.shows('disk-pulled');
+  const news = node.shows('disk-pulled', (text) => text.replace('REMOVED', 'ONLINE'));
+  expect(news.map(({ parts }) => parts)).toEqual([[]]);
 });
