@@ -1,8 +1,6 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
-import { close, lost, MINUTE, news, open, take, world } from '../../src/incidents/news-world.ts';
-
-afterEach(close);
+import { lost, MINUTE, news, open, take, world } from '../../src/incidents/news-world.ts';
 
 test('alert list begins with the worst and points to it, also behind more than fifty newer ones', async () => {
   await open();

@@ -1,8 +1,6 @@
-import { afterEach, test } from 'vitest';
-import { close, open, world } from '../../src/incidents/news-world.ts';
+import { test } from 'vitest';
+import { open, world } from '../../src/incidents/news-world.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
-
-afterEach(close);
 
 test('a test alert goes where a real one would', async () => {
   await open({ alerts: [{ slack: OPS, severity: 'error' }] });

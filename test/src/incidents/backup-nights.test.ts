@@ -1,4 +1,4 @@
-import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { openStore } from '../../../adapters/store/index.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
 import { lastBackupNights } from '../../../src/core/backups/backup-calendar.ts';
@@ -10,11 +10,9 @@ import type { IncidentParts } from '../../../src/incidents/parts.ts';
 import { openWorld } from '../../support/fakes/bot-world.ts';
 import { cards } from '../../support/fakes/sample-cards.ts';
 import { news } from './failover/failover-samples.ts';
-import { close, open, take, world } from './news-world.ts';
+import { open, take, world } from './news-world.ts';
 
 /** How the backups of each night are remembered, and shown. */
-
-afterEach(close);
 
 const run = (startedAt: number, guests: News['guests'], kind: News['kind'] = 'backup-partial') =>
   news({ kind, incident: 'backup/nightly', startedAt, endedAt: startedAt + 60, guests, text: BACKUP_FAILED });

@@ -1,7 +1,8 @@
 import type { News } from '../../../src/core/alerts/news.ts';
 import { BACKUP_FAILED, MONITORING_STARTED, NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
-import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { OPS, type World } from '../../support/fakes/bot-world.ts';
 import { withWording } from '../../support/fakes/wording.ts';
+import { openMonitoredWorld } from '../monitoring/monitored-world.ts';
 
 /** A whole bot that is given news by the test, instead of polling a cluster. */
 
@@ -11,7 +12,7 @@ export const HOUR = 60 * MINUTE;
 
 /** A bot whose monitoring has just started. */
 export const openNewsWorld = async (cluster: Record<string, unknown> = {}, config = {}) => {
-  world = await openWorld({
+  world = await openMonitoredWorld({
     config,
     automations: [],
     simulator: { speed: 0 },
@@ -24,7 +25,6 @@ export const open = async (cluster: Record<string, unknown> = {}, config = {}) =
   await world.bot.incidents.take('off', []);
   world.clock.passes(3 * MINUTE);
 };
-export const close = () => world?.close();
 
 const seconds = () => Math.floor(world.clock.now() / 1000);
 export const take = async (...news: News[]) => {
@@ -78,3 +78,13 @@ export const back = (more: Partial<News> = {}): News =>
   lost({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back', endedAt: seconds(), ...more });
 export const cards = () => world.oscar.sees().filter((text) => !text.includes(MONITORING_STARTED));
 export const firstOpenAlert = async () => (await world.store.incidents({ states: ['open'] }))[0]!;
+
+/** Quiet since an hour, or from `from` on, for two hours more. */
+export const openQuiet = (more: Record<string, unknown> = {}, from = -HOUR) => {
+  const now = Date.now() + 3 * MINUTE;
+  const time = (ms: number) =>
+    new Intl.DateTimeFormat('en-GB', { timeZone: 'Europe/Paris', hour: '2-digit', minute: '2-digit' }).format(ms);
+  const quiet = { from: time(now + from), to: time(now + 2 * HOUR) };
+  // No daily report: its hour may come while time passes.
+  return open({ alerts: [{ slack: OPS, quiet, digest: false, ...more }] });
+};

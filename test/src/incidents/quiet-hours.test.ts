@@ -1,14 +1,16 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
 import { quietHoursEnd } from '../../../src/incidents/quiet-hours.ts';
+import { OPS } from '../../support/fakes/bot-world.ts';
+import { cards, HOUR, lost, MINUTE, news, open, openQuiet, take, tick, world } from './news-world.ts';
 
 /** Quiet hours in the cluster's zone, through both changes of the clocks. */
 
 const PARIS = 'Europe/Paris';
-const at = (iso: string) => Date.parse(iso);
 const night = { from: '22:00', to: '07:00', breakThrough: false };
 const until = (hours: Parameters<typeof quietHoursEnd>[0], iso: string) => {
-  const end = quietHoursEnd(hours, PARIS, at(iso));
+  const end = quietHoursEnd(hours, PARIS, Date.parse(iso));
   return end === undefined ? undefined : new Date(end).toISOString();
 };
 
@@ -61,7 +63,7 @@ describe('quiet hours', () => {
         time,
         time,
         zone,
-        fc.integer({ min: at('2026-01-01'), max: at('2027-12-31') }),
+        fc.integer({ min: Date.parse('2026-01-01'), max: Date.parse('2027-12-31') }),
         (from, to, where, now) => {
           const end = quietHoursEnd({ from, to, breakThrough: false }, where, now);
           if (end !== undefined) {
@@ -73,4 +75,57 @@ describe('quiet hours', () => {
       { numRuns: 300 },
     );
   });
+});
+
+test('quiet hours hold back all but what may break through, and tell at their end what is still open', async () => {
+  await openQuiet();
+  await take(lost(), news({}));
+  world.clock.passes(20 * MINUTE);
+  await tick();
+  expect(cards()).toEqual([]);
+  await take(news({ phase: 'ends', kind: 'backup-recent', severity: 'info', text: 'Backup OK again: 117 wiki' }));
+  world.clock.passes(2 * HOUR);
+  await tick();
+  await world.oscar.seesAlert('node-lost', 'ovh2');
+  expect(cards().join()).not.toContain('Backup');
+});
+
+test('a critical is not reminded of in the moment it is told, be it after quiet hours or after Slack was away', async () => {
+  await openQuiet();
+  await take(lost());
+  world.clock.passes(2 * HOUR);
+  for (let n = 0; n < 3; n += 1) await tick();
+  expect(cards()).toEqual([expect.stringContaining(`${NODE_UNREACHABLE}: ovh2`)]);
+  world.clock.passes(16 * MINUTE);
+  await tick();
+  await world.oscar.reads('STILL OPEN', `${NODE_UNREACHABLE}: ovh2`);
+  await world.close();
+
+  await open({ alerts: [{ slack: OPS, digest: false }] });
+  world.slack.failNext(
+    '*',
+    ...Array.from({ length: 5000 }, () => ({ kind: 'http', status: 503, stored: false }) as const),
+  );
+  await world.bot.incidents.take('off', [lost()]);
+  world.clock.passes(16 * MINUTE);
+  await world.bot.incidents.tick();
+  world.slack.heals();
+  await world.oscar.seesAlert('node-lost', 'ovh2');
+  await tick();
+  expect(cards()).toHaveLength(1);
+  world.clock.passes(16 * MINUTE);
+  await tick();
+  await world.oscar.reads('STILL OPEN after 32 min', `${NODE_UNREACHABLE}: ovh2`);
+});
+
+test('where only criticals go, a node that is lost a minute after it fell silent is called again with the others', async () => {
+  await open({ alerts: [{ slack: OPS }, { slack: 'C000CRIT', severity: 'critical' }] });
+  world.slack.channel('C000CRIT');
+  await take(lost({ severity: 'warning' }));
+  world.clock.passes(MINUTE);
+  await take(lost({ phase: 'goes-on', text: `${NODE_UNREACHABLE}: ovh2, for 1 min` }));
+  world.clock.passes(15 * MINUTE);
+  await tick();
+  const calls = world.slack.messages('C000CRIT').map((one) => world.slack.visibleText(one));
+  expect(calls.filter((text) => text.includes('STILL OPEN'))).toHaveLength(1);
 });

@@ -1,9 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { Incident } from '../../../src/core/alerts/incident.ts';
 import { expectedReason } from '../../../src/incidents/muting/stages.ts';
-import { isReminderDue } from '../../../src/incidents/notifying/reminders.ts';
 import { type AlertRoute, routesForIncident } from '../../../src/incidents/routes.ts';
-import { failover, news, of, T } from './failover/failover-samples.ts';
+import { news, of } from './failover/failover-samples.ts';
 
 /** Where an incident is posted, and when somebody is reminded of it. */
 
@@ -49,13 +47,4 @@ describe('routes', () => {
   test('a guest nobody can look up just now is told to all who ask for tags', () => {
     expect(routesForIncident([route({ ...at('dev'), tags: ['dev'] })], backup, () => undefined)).toHaveLength(1);
   });
-});
-
-test('reminders wait for 15 minutes, an hour and four, and end there', () => {
-  const due = (incident: Incident, minutes: number) => isReminderDue(incident, T * 1000 + minutes * 60_000);
-  expect([14, 15].map((minutes) => due(failover, minutes))).toEqual([false, true]);
-  expect(due({ ...failover, heldFor: 'silenced' }, 60)).toBe(false);
-  expect(due({ ...failover, acknowledged: { by: 'x', at: 0 } }, 60)).toBe(false);
-  expect(due({ ...failover, severity: 'error' }, 60)).toBe(false);
-  expect(due({ ...failover, reminders: 3, remindedAt: T * 1000 }, 6000)).toBe(false);
 });

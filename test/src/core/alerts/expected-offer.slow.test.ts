@@ -7,19 +7,7 @@ import type { News } from '../../../../src/core/alerts/news.ts';
 import { RUN_IT } from '../../../../src/core/text/common-words.ts';
 import { openFleetWorld } from '../../../support/fakes/fleet-world.ts';
 import { openPlatformWorld, PLATFORMS } from '../../../support/fakes/platform-world.ts';
-import {
-  at,
-  cards,
-  close,
-  firstOpenAlert,
-  HOUR,
-  MINUTE,
-  news,
-  open,
-  take,
-  tick,
-  world,
-} from '../../incidents/news-world.ts';
+import { at, cards, firstOpenAlert, HOUR, MINUTE, news, open, take, tick, world } from '../../incidents/news-world.ts';
 
 const full = (percent: number, more: Partial<News> = {}) =>
   news({
@@ -50,10 +38,6 @@ test.each(Object.keys(PLATFORMS))(
 );
 
 describe('on the card', () => {
-  async function start(config = {}) {
-    await open({}, config);
-    onTestFinished(close);
-  }
   async function ask(reason: string) {
     await world.oscar.fills(EXPECTED_LABEL, { reason });
     return (await world.becomes('waiting', 'alert silence')).id;
@@ -66,7 +50,7 @@ describe('on the card', () => {
   }
 
   test('one declaration lasts when the state comes back, is renewed when it is worse, and can be undone', async () => {
-    await start();
+    await open();
     await take(full(92, { at: at() + 200 }));
     await confirm(await ask('archive'));
     const posts = cards().length;
@@ -93,7 +77,7 @@ describe('on the card', () => {
   });
 
   test('a failed backup is closed, but neither the next failure nor one that came after the plan', async () => {
-    await start();
+    await open();
     const fails = (phase: News['phase']) => {
       world.clock.passes(4 * MINUTE);
       return take(news({ phase, startedAt: at(), endedAt: at() + 190 }));
@@ -121,7 +105,7 @@ describe('on the card', () => {
       `@id("site.hidden") forbid (principal == Person::"oscar", action == Action::"guest.see", resource is Guest) when { resource.vmid == 104 };
        @id("site.loud") @says("The wiki stays monitored") forbid (principal, action == Action::"alert.silence", resource is Guest) when { resource.vmid == 117 };`,
     );
-    await start({ policy: { directory } });
+    await open({}, { policy: { directory } });
     await take(news({ guests: [{ vmid: 104 }, { vmid: 117 }] }));
     await world.oscar.fills(EXPECTED_LABEL, { reason: 'scratch' });
     await world.oscar.reads('not only about your guests');

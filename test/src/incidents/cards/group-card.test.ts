@@ -1,14 +1,18 @@
 import { expect, test } from 'vitest';
 import { worded } from '../../../../src/core/alerts/advice.ts';
-import type { Incident } from '../../../../src/core/alerts/incident.ts';
+import { alertSince, type Incident } from '../../../../src/core/alerts/incident.ts';
 import { NO_ORDERS, type NodeOrders } from '../../../../src/core/alerts/keep-off.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
+import { HOUR } from '../../../../src/core/basics/time-units.ts';
 import type { Advice } from '../../../../src/core/chat/card.ts';
 import { incidentCard } from '../../../../src/incidents/cards/card.ts';
+import { groupCard } from '../../../../src/incidents/cards/group-card.ts';
 import { buildPagerMessage } from '../../../../src/incidents/pagers/message.ts';
 import { fitMessage } from '../../../../src/incidents/pagers/services/text.ts';
 import { drawnCard } from '../../../support/fakes/wording.ts';
 import { cardContext, news, of } from '../failover/failover-samples.ts';
+import { guest, guestDown, openWithOutcomes, T } from '../outcomes/sample-outcomes.ts';
+import { openMultiClusterAlerting } from '../several-clusters.ts';
 
 /** What a card of several problems tells people to do. */
 
@@ -69,4 +73,45 @@ test('an order to keep a node off replaces only the steps that need it, comes fi
   const order = expect.stringMatching(/^Next for 502: do not start or reconnect backup\./);
   expect(paged(card)).toEqual([order, 'Next for 404: start it.']);
   expect(paged(crowded)).toContainEqual(order);
+});
+
+/** What the cards of incidents say, and how they look on each platform. */
+
+test('a shared card names ended alerts about all backups in words, not by their keys', () => {
+  const { table } = groupCard({ state: 'resolved' }, [
+    news({ kind: 'backup-recent', incident: 'backup-age', phase: 'ends' }),
+    news({ kind: 'backup-covered', incident: 'backup-coverage', phase: 'ends' }),
+  ]);
+  expect(table?.rows.map(([name]) => name)).toEqual(['age of backups', 'backup coverage']);
+});
+
+test('nodes that crashed together are named as nodes, and not by the keys of their alerts', async () => {
+  const site = await openMultiClusterAlerting();
+  for (const node of ['pve1', 'pve3'])
+    await site.report(['a'], () => ({ kind: 'node-crashed', incident: `crash/${node}/1799832006`, node, text: node }));
+  expect(site.titles()[0]).toContain('Node CRASHED: pve1, pve3');
+});
+
+test.each(['guest-down', 'guest-locked'] as const)(
+  'a shared alert of %s counts from its oldest problem',
+  async (kind) => {
+    const { alerting } = await openWithOutcomes([]);
+    const late = (vmid: number, startedAt: number) =>
+      guestDown({ kind, incident: `guest/${vmid}`, guest: guest(vmid), startedAt });
+    await alerting.hears(late(101, T - HOUR), late(102, T - 2 * HOUR));
+    expect((await alerting.open()).map(alertSince)).toEqual([(T - 2 * HOUR) * 1000]);
+  },
+);
+
+test('alerts on one card end with the names that they began with, and not with their keys', async () => {
+  const { alerting, lastCard } = await openWithOutcomes([]);
+  const [main, second] = ['main', 'second'].map((storage) => ({
+    incident: `pbs/vault/${storage}/maintenance/offline`,
+    guest: undefined,
+    facts: { storage },
+  }));
+  await alerting.hears(...[main, second].map((store) => guestDown({ ...store, kind: 'storage-offline' })));
+  const end = { kind: 'storage-ok', phase: 'ends', facts: undefined } as const;
+  await alerting.hears(...[main, second].map((store) => guestDown({ ...store, ...end })));
+  expect((await lastCard()).title).toBe('Resolved: main on vault, second on vault are OK again');
 });

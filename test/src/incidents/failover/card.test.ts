@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { News } from '../../../../src/core/alerts/news.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { bold } from '../../../../src/core/text/parts.ts';
 import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
@@ -85,24 +86,6 @@ test('what is not known, what failed and what was not lost is said as it is', ()
   ]);
 });
 
-test('a replica that may be newer than the one that was seen is called so', () => {
-  const dataLoss = {
-    basis: 'replication job 103-0 -> ovh3',
-    lastSync: T - 307,
-    orNewer: true,
-    seconds: [0, 317],
-  } as const;
-  const { lines, details } = drawnCard(of(unreachable, moved(103, 'robotoff', T - 307, { dataLoss })), cardContext);
-  expect(lines).toContain('103 robotoff lost up to 5 min 17 s of changes.');
-  expect(details).toContain('Started from replica: 103 as of 13:36:14 CET or newer');
-});
-
-test('a replica from another day is named with its date', () => {
-  const dataLoss = { basis: 'job', lastSync: T - 3 * 86_400, lastAlive: T, seconds: [0, 3 * 86_400] } as const;
-  const { details } = drawnCard(of(moved(103, 'robotoff', T, { dataLoss })), cardContext);
-  expect(details).toContainEqual(expect.stringMatching(/^Started from replica: 103 as of Mon 9 Nov 13:41/));
-});
-
 test('a guest for which HA finds no node counts as down until it has one, and no age of that stays on the card', () => {
   const waits = news({
     kind: 'recovery-stalled',
@@ -115,13 +98,6 @@ test('a guest for which HA finds no node counts as down until it has one, and no
   expect(cardAfter().title).toBe('Failover from ovh2: 110 db DOWN, 103 robotoff runs on ovh3');
   expect(cardAfter().lines?.[0]).toBe('HA cannot start 110 db until a node is up that its rules allow.');
   expect(JSON.stringify(cardAfter({ ...waits, endedAt: T + 300 }))).not.toMatch(/110 db|for 40 s/);
-});
-
-test('the title follows a guest that has moved on, but not a list that still shows it on the failed node', () => {
-  const titleWith = (node: string) =>
-    drawnCard(of(moved(103, 'robotoff', T - 60)), { ...cardContext, nodeOfGuest: () => node }).title;
-  expect(titleWith('ovh4')).toBe('Failover from ovh2: 103 robotoff is now on ovh4');
-  expect(titleWith('ovh2')).toBe('Failover from ovh2: 103 robotoff runs on ovh3');
 });
 
 test('sixty guests are a table and one line', () => {
@@ -148,26 +124,15 @@ test('of a node that somebody shut down it says what that cost, and calls nobody
   expect(details?.join()).toContain('ovh2: off since');
 });
 
-test('a guest that was restarted says since when it was down in the zone of the reader, or names the zone', () => {
-  const text = '103 robotoff was restarted';
-  const restarted = of(news({ kind: 'guest-restarted', phase: 'opens', startedAt: T, endedAt: T + 60, text }));
-  const line = drawnCard(restarted, cardContext).lines?.find((one) =>
-    cardTextAsString(one).startsWith('Down from about'),
-  );
-  expect(line).toMatchObject(['Down from about ', { at: T * 1000 }, ' to ', { at: (T + 60) * 1000 }, '.']);
-  expect(cardTextAsString(line!)).toMatch(/\d\d:\d\d CET to .*\d\d:\d\d CET\.$/);
-});
-
-test.each([
-  ['shared storage ceph', [0, 0], 'Each guest lost only what was not yet written to shared storage.'],
-  ['its own disks', [0, 0], 'Each guest lost no changes.'],
-  ['no replica on ovh3', null, 'How much data was lost is unknown.'],
-] as const)('many guests with %s are not said to have lost up to 0 s', (basis, seconds, line) => {
-  const moves = Array.from({ length: 9 }, (_, n) => moved(100 + n, `g${n}`, T, { dataLoss: { basis, seconds } }));
-  expect(drawnCard(of(...moves), cardContext).lines?.[0]).toBe(line);
-});
-
 test('a card that quotes only some errors of starts says how many there are', () => {
   const failed = [...'abcdef'].map((name, n) => moved(103 + n, name, T - 60, { facts: { error: `no ${name}` } }));
   expect(JSON.stringify(drawnCard(of(unreachable, ...failed), cardContext))).toContain('6 starts failed');
+});
+
+test('the guests of a node that was only unreachable are not said to have been down', () => {
+  const stillDown = { stillDown: [{ vmid: 117, name: 'wiki' }] };
+  const back = news({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back, after 5 min' });
+  const linesAfter = (facts: News['facts']) => drawnCard(of(news({ phase: 'opens', facts }), back), cardContext).lines;
+  expect(linesAfter(stillDown)).toContain('Was unreachable, but may have kept running, not managed by HA: 117 wiki');
+  expect(linesAfter({ ...stillDown, fencedAt: T })).toContain('Was down, not managed by HA: 117 wiki');
 });

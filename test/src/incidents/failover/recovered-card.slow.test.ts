@@ -1,12 +1,11 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/index.ts';
-import { OPS, openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { OPS, type World } from '../../../support/fakes/bot-world.ts';
+import { openMonitoredWorld } from '../../monitoring/monitored-world.ts';
 
 /** A node without HA fails: its card starts a guest elsewhere, and says after its return how the lost changes are kept. */
-let world: World;
-afterEach(() => world?.close());
 
-async function goesOn(seconds: number): Promise<void> {
+async function goesOn(world: World, seconds: number): Promise<void> {
   for (let passed = 0; passed < seconds; passed += 10) {
     world.clock.passes(10_000);
     world.tasks.passes(10_000);
@@ -17,24 +16,24 @@ async function goesOn(seconds: number): Promise<void> {
 }
 
 test('the card of a failed node starts a guest elsewhere, and tells after its return what is where', async () => {
-  world = await openWorld({
+  const world = await openMonitoredWorld({
     ssh: true,
     simulator: { speed: 1, world: { ...demoWorld('9.2'), ha: [], haRules: [] } },
     cluster: { alerts: [{ slack: OPS }] },
   });
-  await goesOn(20);
+  await goesOn(world, 20);
   await world.simulator.unplug('ovh2');
-  await goesOn(240);
+  await goesOn(world, 240);
   await world.oscar.seesAlert('node-lost', 'ovh2', 'Start 104 elsewhere…');
   await world.oscar.fills('Start 104 elsewhere…', { seen: 'power is off in the panel' });
   await world.nina.clicks('Approve', 'start CT 104');
   await world.becomes('done', 'ct recover');
-  await goesOn(60);
+  await goesOn(world, 60);
   const open = await world.oscar.reads('started elsewhere: 104 mongodb on ovh1');
   expect(open).toContain('The lost changes of 104 mongodb are kept on ovh2, if its disks are intact.');
   expect(open).not.toContain('Start 104 elsewhere');
   await world.simulator.plug('ovh2');
-  await goesOn(60);
+  await goesOn(world, 60);
   const back = await world.oscar.reads('ovh2 is back, replication of 104 mongodb is DISABLED', 'Open from');
   expect(back).toMatch(
     /104 mongodb was started on ovh1 from its copy of .*: lost up to .* of changes \(.* cut off\)\./,
@@ -48,19 +47,19 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
   await world.oscar.clicks('Enable replication 104-0');
   await world.nina.clicks('Approve', 'enable replication 104-0');
   await world.becomes('done', 'replication enable');
-  await goesOn(10);
+  await goesOn(world, 10);
   const over = await world.oscar.reads('ovh2 is back, replication of 104 mongodb has not run yet');
   expect(over).not.toMatch(/Enable replication 104-0|Restore a file|no longer be recovered/);
 
   // The move is refused until the job has run from the new node, so there is no button before that.
   expect(world.oscar.sees().join()).not.toContain('Move 104 home');
   await world.simulator.replicationRound();
-  await goesOn(140);
+  await goesOn(world, 140);
   await world.oscar.reads('Resolved: ovh2 is back', 'The lost changes of 104 mongodb can no longer be recovered');
   await world.oscar.clicks('Move 104 home to ovh2', 'nothing is left to do');
   await world.nina.clicks('Approve', 'CT 104');
   await world.becomes('done', 'ct migrate');
   expect(world.guest(104)?.node).toBe('ovh2');
-  await goesOn(40);
+  await goesOn(world, 40);
   expect(await world.oscar.reads('nothing is left to do', 'Open from')).not.toContain('Move 104 home');
 });

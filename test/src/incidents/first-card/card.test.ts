@@ -1,9 +1,8 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { worded } from '../../../../src/core/alerts/advice.ts';
 import { NO_ORDERS } from '../../../../src/core/alerts/keep-off.ts';
 import { summarizeOutcomes } from '../../../../src/core/alerts/outcome-text.ts';
 import { startCard } from '../../../../src/incidents/first-card/card.ts';
-import { openAlerting } from '../alerts-without-chat.ts';
 
 test('failed jobs are listed on the first card although their alert ends with an old backup', () => {
   const titles = {
@@ -34,21 +33,4 @@ test('failed jobs are listed on the first card although their alert ends with an
     orders: NO_ORDERS,
   });
   expect(card.table?.rows).toEqual(Object.values(titles).map((title) => ['abcde', 'error', title]));
-});
-
-test.each([
-  ['store-outdated', 'at', 1, 1],
-  ['bot-trouble', 'at', 1, 1],
-  ['not-monitored', 'at', 1, 1],
-  ['cluster-blind', 'at', 40, 1],
-  ['quorum-lost', 'at', 1, 1],
-  ['service-error', 'at', 600, 0],
-  ['backup-failed', 'endedAt', 1, 0],
-] as const)('the very first news, %s with %s %i s ago, gets %i cards of its own', async (kind, time, ago, cards) => {
-  const alerting = await openAlerting({ isNew: true });
-  onTestFinished(alerting.close);
-  const news = { kind, cluster: 'off', incident: kind, phase: 'opens', severity: 'critical' } as const;
-  await alerting.hears({ ...news, [time]: alerting.seconds() - ago, ...worded('Trouble') });
-  await alerting.passes(1);
-  expect(alerting.told().chat).toHaveLength(cards);
 });

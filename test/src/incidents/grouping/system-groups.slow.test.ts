@@ -1,39 +1,16 @@
-import { afterEach, describe, expect, test } from 'vitest';
-import { worded } from '../../../../src/core/alerts/advice.ts';
+import { describe, expect, test } from 'vitest';
 import type { Incident } from '../../../../src/core/alerts/incident.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
-import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
 import { dailyReportCard } from '../../../../src/incidents/daily-report/card.ts';
 import { emptyDailyNotes } from '../../../../src/incidents/daily-report/notes.ts';
-import { groupNews } from '../../../../src/incidents/grouping/grouping.ts';
 import { expectedReason } from '../../../../src/incidents/muting/stages.ts';
 import { judgeNews } from '../../../../src/incidents/notifying/escalation.ts';
-import { drawnCard, withWording } from '../../../support/fakes/wording.ts';
+import { withWording } from '../../../support/fakes/wording.ts';
 import { cardContext, T } from '../failover/failover-samples.ts';
-import { cards, close, MINUTE, open, openNewsWorld, take, world } from '../news-world.ts';
+import { cards, MINUTE, open, openNewsWorld, take, world } from '../news-world.ts';
+import { after, critical, deadSwitch, leg, trouble } from './system-news.ts';
 
-/** Troubles of the systems under the guests, as their detectors word them, become cards. */
-
-function trouble(system: string, thing: string, node: string, facts: News['facts'] = { nature: 'wire' }): News {
-  const subject = `${thing} on ${node}`;
-  return withWording({
-    kind: (system === 'ceph' ? 'ceph-health' : `${system}-trouble`) as News['kind'],
-    severity: 'warning',
-    cluster: 'off',
-    incident: `${system}/${node}/${thing}`,
-    phase: 'opens',
-    node,
-    startedAt: T,
-    text: `${subject} is DOWN\nNo spare for ${thing}.\nNext: repair ${thing}.`,
-    facts: { system, subject, ...facts },
-  });
-}
-function leg(node: string): News {
-  const bond = trouble('network', 'bond0', node);
-  return { ...bond, facts: { ...bond.facts, local: false } };
-}
-const critical = (news: News): News => withWording({ ...news, severity: 'critical', text: `ALL of ${news.text}` });
 const worse = (news: News): News => withWording({ ...critical(news), phase: 'goes-on' });
 const ended = ({ facts, ...news }: News): News =>
   withWording({
@@ -46,89 +23,7 @@ const ended = ({ facts, ...news }: News): News =>
     text: `${facts!.subject} is up`,
     facts: { system: facts!.system!, subject: facts!.subject! },
   });
-const deadSwitch = ['ovh1', 'ovh2', 'ovh3'].flatMap((node) => [
-  trouble('ceph', 'osd', node),
-  trouble('san', 'path', node),
-  trouble('vpn', 'wg0', node),
-  trouble('kubernetes', 'kubelet', node),
-  leg(node),
-]);
 const stillData = critical(trouble('ceph', 'data', 'ovh1', { nature: 'data' }));
-
-/** A second apart. */
-function after(news: readonly News[], known: readonly Incident[] = []): Incident[] {
-  const all = new Map(known.map((one) => [one.id, one]));
-  const from = Math.max(T * 1000, ...known.map(({ changedAt }) => changedAt));
-  for (const [n, one] of news.entries())
-    for (const next of groupNews([...all.values()], [one], from + (n + 1) * 1000).changed) all.set(next.id, next);
-  return [...all.values()];
-}
-const titles = (all: readonly Incident[]) => all.map((one) => drawnCard(one, cardContext).title);
-
-test('a dead switch is one card: the cause, a line for each system, one step, and a button to the network', () => {
-  const link: News = { ...leg('ovh1'), kind: 'link-down', incident: 'link/1', ...worded('Link 1 DOWN'), facts: {} };
-  const all = after([link, ...deadSwitch]);
-  expect(titles(all)).toEqual(['Likely the network: bond0 on ovh1 is DOWN, and 15 more problems']);
-  const { lines, table } = drawnCard(all[0]!, cardContext);
-  expect(lines).toEqual([
-    'These began together. Likely cause: a switch or line that ovh1, ovh2, ovh3 share.',
-    'bond0 on ovh1 is DOWN (and 2 more). No spare for bond0.',
-    'wg0 on ovh1 is DOWN (and 2 more). No spare for wg0.',
-    'Link 1 DOWN.',
-    'osd on ovh1 is DOWN (and 2 more). No spare for osd.',
-    'path on ovh1 is DOWN (and 2 more). No spare for path.',
-    'kubelet on ovh1 is DOWN (and 2 more). No spare for kubelet.',
-    'Next: check that switch or line first. Do not reboot nodes or replace disks for this.',
-  ]);
-  expect(table?.rows).toHaveLength(16);
-  expect(incidentOffers(all[0]!, cardContext, () => true)[0]).toMatchObject({
-    command: 'system show',
-    options: { system: 'network' },
-  });
-});
-
-test('a cut tunnel is the cause of what lies behind it', () => {
-  const all = after([trouble('ceph', 'osd', 'ovh3'), trouble('vpn', 'wg0', 'ovh3')]);
-  expect(titles(all)).toEqual(['Likely the VPN: wg0 on ovh3 is DOWN, and 1 more problem']);
-});
-
-test('a cut site link is the cause, also of a disk on one node', () => {
-  const link = withWording({
-    ...critical(leg('')),
-    node: undefined,
-    incident: 'network/sites',
-    text: 'Site link CUT\nNext: call.',
-  });
-  const all = after([link, trouble('ceph', 'osd', 'ovh3')]);
-  expect(titles(all)).toEqual(['Site link CUT, and 1 more problem']);
-  expect(drawnCard(all[0]!, cardContext).lines?.at(-1)).toContain('Next: check the line between the sites');
-});
-
-describe('a share that hangs on every node', () => {
-  const share = { ...trouble('share', 'nas', 'all', { nature: 'wire', everywhere: true }), node: undefined };
-  const onlyLeg = trouble('network', 'bond0', 'ovh1', { nature: 'wire', local: true });
-
-  test('is not blamed on the leg of one node', () => {
-    expect(after([share, onlyLeg])).toHaveLength(2);
-    expect(after([onlyLeg, share])).toHaveLength(2);
-    expect(titles(after([onlyLeg, trouble('san', 'path', 'ovh1'), share])).join()).not.toContain('Likely');
-  });
-
-  test('keeps its step on the card of a dead switch', () => {
-    const all = after([share, ...deadSwitch]);
-    expect(all.map((one) => drawnCard(one, cardContext).lines?.at(-1))).toEqual(['Then: repair nas.']);
-  });
-});
-
-test('two disks blame no network, and each says what it means and needs', () => {
-  const [both] = after([trouble('ceph', 'osd.1', 'ovh1'), trouble('ceph', 'osd.2', 'ovh1')]);
-  expect(drawnCard(both!, cardContext).lines).toEqual([
-    'osd.1 on ovh1 is DOWN. No spare for osd.1.',
-    'osd.2 on ovh1 is DOWN. No spare for osd.2.',
-    'Next: repair osd.1.',
-    'Next: repair osd.2.',
-  ]);
-});
 
 test('what begins much later, or is no matter of a wire, has its own card', () => {
   const later = { ...leg('ovh2'), startedAt: T + 600 };
@@ -189,8 +84,6 @@ test('only the report of Monday has a line of advice', () => {
 });
 
 describe('in the channel', () => {
-  afterEach(close);
-
   test('a dead switch is one message; its first member turns critical in a new one; both end', async () => {
     await open();
     for (const one of deadSwitch) await take(one);

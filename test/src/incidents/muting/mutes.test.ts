@@ -1,11 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { type Incident, SILENCE_RECORDS } from '../../../../src/core/alerts/incident.ts';
+import type { Incident } from '../../../../src/core/alerts/incident.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { readStoredAlert } from '../../../../src/core/alerts/stored-news.ts';
 import { makeLog } from '../../../../src/core/log.ts';
-import { followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
-import { blankDetectorMemory, detectNews } from '../../../../src/monitoring/detectors/index.ts';
-import { lastSeenIn } from '../../../../src/monitoring/last-seen.ts';
+import { answers, silent } from '../across-clusters/sample-news.ts';
 import { ALL, CLUSTERS, openMultiClusterAlerting } from '../several-clusters.ts';
 
 type Site = Awaited<ReturnType<typeof openMultiClusterAlerting>>;
@@ -18,11 +16,6 @@ const recover = (site: Site, news: Partial<News>, clusters = ['a']) =>
   site.report(clusters, () => ({ ...news, severity: 'info', phase: 'ends', endedAt: site.seconds(), text: 'OK' }));
 const heard = (site: Site) => site.notified.splice(0).map(({ by, text }) => `${by}: ${text.split('\n')[0] ?? ''}`);
 const everywhere = (title: string) => [`chat: ${title}`, `pager: ${title}`];
-
-function taskRow(type: string, starttime: number, status = 'OK') {
-  const upid = `UPID:n1:00000001:00000001:${starttime.toString(16).toUpperCase()}:${type}:102:root@pam:`;
-  return { upid, node: 'n1', type, starttime, status };
-}
 
 async function expectOnceAfter(site: Site, minutes: number, title: string) {
   await site.pass(0);
@@ -200,38 +193,50 @@ describe('an alert that an earlier release stored', () => {
   });
 });
 
-test.each([
-  { when: 'is no longer listed', isListed: false, left: 0 },
-  { when: 'is replaced between two polls', task: { after: 30, status: 'OK' }, left: 0 },
-  { when: 'is replaced between two ticks', isListed: false, hasHeir: true, left: 0 },
-  { when: 'is replaced while the bot is down', task: { after: 90, status: 'OK' }, isBuried: true, left: 0 },
-  { when: 'is still there', left: 1 },
-  { when: 'is out of the token’s sight', isListed: false, rights: { pve: { table: {} } }, left: 1 },
-  { when: 'could not be destroyed', task: { after: 30, status: 'it is protected' }, left: 1 },
-  { when: 'had replaced another before', task: { after: -30, status: 'OK' }, left: 1 },
-])('a silenced guest that $when leaves $left silences', async (row) => {
-  const { isListed = true, hasHeir, isBuried, task, rights, left } = row;
-  let memory = blankDetectorMemory('a');
-  const site = await openMultiClusterAlerting({
-    parts: { lastSeen: () => lastSeenIn(memory), marks: (_, vmid) => memory.world.guests[vmid] },
-  });
-  const start = site.seconds();
-  function see(endpoint: string, data: unknown, at = start + 60) {
-    memory = detectNews(memory, { cluster: 'a', at, via: 'n1', endpoint, status: 200, data }).memory;
+describe('a line that drops every three hours', () => {
+  async function afterDrops(count: number, more: Partial<News> = {}) {
+    const site = await openMultiClusterAlerting();
+    for (let drop = 0; drop < count; drop += 1) {
+      const since = site.seconds() - 120;
+      await site.report(['a'], silent(since, more));
+      await site.pass(2);
+      await site.report(['a'], answers(since));
+      await site.pass(178);
+      await site.restart();
+    }
+    return { site, before: site.titles().length };
   }
-  const rows = [101, 102].map((vmid) => ({ id: `lxc/${vmid}`, type: 'lxc', vmid, node: 'n1', status: 'running' }));
-  const value = { id: 's', cluster: 'a', vmid: 102, reason: 'retired', by: 'oscar' };
-  await site.store.writeRecord({ shelf: SILENCE_RECORDS, key: 's', value, run: 'r', at: start * 1000 }, []);
-  memory.world.rights = rights;
-  for (const isThere of [true, isListed, isListed]) see('/cluster/resources', isThere ? rows : rows.slice(0, 1));
-  const later = start + 30 * 86_400;
-  see('/cluster/tasks', []);
-  if (isBuried) see('/cluster/tasks', Array(25).fill(taskRow('vncproxy', later)), later);
-  const [asked = 'nothing'] = followUpEndpoints(memory.parts, later).filter((path) => path.includes('vzdestroy'));
-  expect(asked !== 'nothing').toBe(isBuried === true);
-  if (task) see(isBuried ? asked : '/cluster/tasks', [taskRow('vzdestroy', start + task.after, task.status)]);
-  expect(followUpEndpoints(memory.parts, later)).not.toContain(asked);
-  if (hasHeir) see('/cluster/resources', rows);
-  await site.pass(1);
-  expect(await site.store.keptRecords(SILENCE_RECORDS)).toHaveLength(left);
+
+  test('is posted twice a day', async () => {
+    // The first alert has a line in its thread.
+    expect((await afterDrops(8)).before).toBe(3);
+    expect((await afterDrops(16)).before).toBe(5);
+  });
+
+  test('is posted when it stays down for longer than before', async () => {
+    const { site, before } = await afterDrops(3);
+    await site.report(['a'], silent(site.seconds()));
+    await site.pass(4);
+    expect(site.titles().slice(before)).toEqual([]);
+    await site.pass(1);
+    expect(site.titles().slice(before)).toEqual(['NO ANSWER from a']);
+  });
+
+  test('pages as soon as it is worse than before', async () => {
+    const { site, before } = await afterDrops(3);
+    const since = site.seconds() - 120;
+    await site.report(['a'], silent(since));
+    await site.pass(3);
+    await site.report(['a'], silent(since, { severity: 'critical', phase: 'goes-on' }));
+    expect(site.titles().slice(before)).toEqual(['NO ANSWER from a']);
+    expect(site.pages).toEqual(['phone alerting: NO ANSWER from a']);
+  });
+
+  test('pages as soon as it is critical, also if those before were', async () => {
+    const { site } = await afterDrops(3, { severity: 'critical' });
+    site.pages.length = 0;
+    await site.report(['a'], silent(site.seconds(), { severity: 'critical' }));
+    expect(site.pages).toEqual(['phone alerting: NO ANSWER from a']);
+    expect(site.cards().at(-1)?.lines).toContain('Comes and goes: 4 drops within a day. Each critical one is posted.');
+  });
 });

@@ -5,7 +5,7 @@ import { alertStateOf } from '../alert-state.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
 import { saidOf } from '../recorded-cases.ts';
 import { NOW, node, RESOURCES, storage, well } from '../sample-resources.ts';
-import { SpaceDriver } from './space/space-driver.ts';
+import { node as nodeInGib, SpaceDriver, storage as storageInGib } from './space/space-driver.ts';
 
 describe('a storage', () => {
   const gone = (watch: DetectorDriver, rows: object[], from: number, to: number) => {
@@ -203,14 +203,11 @@ describe('an earlier release had posted nas as full', () => {
 
 test('a recorded backup target without a size is no news', () => expect(saidOf('12')).toEqual([]));
 
-// RETITLE: below, storage must come from ./space/space-driver.ts
-// RETITLE: below, node must come from ./space/space-driver.ts
-
-describe('a storage', () => {
+describe('a shared storage', () => {
   const nas = (on: string, used: number, status = 'available') =>
-    storage('nas', used, 100, { node: on, shared: 1, plugintype: 'nfs', content: 'backup', status });
+    storageInGib('nas', used, 100, { node: on, shared: 1, plugintype: 'nfs', content: 'backup', status });
   const minutes = (watch: SpaceDriver, ...rows: object[]) =>
-    [1, 2, 3, 4, 5].flatMap(() => watch.lists(node(), ...rows));
+    [1, 2, 3, 4, 5].flatMap(() => watch.lists(nodeInGib(), ...rows));
   const GONE = 'unseen info: storage nas, which was disabled, removed or hidden from the bot';
 
   test.each([
@@ -227,7 +224,7 @@ describe('a storage', () => {
     const watch = new SpaceDriver();
     const rows = [nas('pve1', 10), nas('pve2', 10, 'unknown')];
     minutes(watch, ...rows);
-    expect(minutes(watch, node(10, { node: 'pve2', status: 'offline' }), ...rows)).toEqual([]);
+    expect(minutes(watch, nodeInGib(10, { node: 'pve2', status: 'offline' }), ...rows)).toEqual([]);
     expect(minutes(watch, nas('pve1', 10))).toEqual([
       'unseen info: storage nas on pve2, where it is no longer enabled',
     ]);

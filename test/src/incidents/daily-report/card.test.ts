@@ -1,0 +1,89 @@
+import { expect, test } from 'vitest';
+import { worded } from '../../../../src/core/alerts/advice.ts';
+import { cardText, cardTextAsString, untyped } from '../../../../src/core/text/card-text.ts';
+import { agePart } from '../../../../src/core/text/parts.ts';
+import { dailyReportCard, isWeeklyReportDay } from '../../../../src/incidents/daily-report/card.ts';
+import { addToDailyNotes, emptyDailyNotes, notesAfterReport } from '../../../../src/incidents/daily-report/notes.ts';
+import { sharedReportCard } from '../../../../src/incidents/daily-report/several-clusters.ts';
+import { textOf } from '../alerts-without-chat.ts';
+import { news, of, T } from '../failover/failover-samples.ts';
+import { backup, HEALTHY, NOW } from '../outcomes/sample-outcomes.ts';
+
+/** The daily report. */
+
+test('updates are posted on Mondays alone, and kept until then', () => {
+  const updates = news({ kind: 'updates-available', severity: 'info', node: 'ovh1', text: 'ovh1: 12 updates' });
+  const notes = addToDailyNotes(emptyDailyNotes(0), [updates, { ...updates, ...worded('ovh1: 14 updates') }]);
+  const on = (day: number) => ({
+    cluster: 'off',
+    zone: 'UTC',
+    now: Date.UTC(2026, 10, day, 8),
+    notes,
+    incidents: [],
+    nameOf: String,
+  });
+  expect(dailyReportCard(on(22)).lines).not.toContain('ovh1: 14 updates');
+  const left = ({ now, zone }: ReturnType<typeof on>) =>
+    notesAfterReport(notes, now, isWeeklyReportDay(now, zone)).updates;
+  expect(left(on(22))).toEqual({ ovh1: 'ovh1: 14 updates' });
+  expect(dailyReportCard(on(23)).lines).toContain('ovh1: 14 updates');
+  expect(left(on(23))).toEqual({});
+  const installed = addToDailyNotes(notes, [{ ...updates, ...worded('ovh1: 0 updates'), facts: { count: 0 } }]);
+  expect(dailyReportCard({ ...on(23), notes: installed }).lines?.join()).not.toContain('ovh1');
+});
+
+test('the report names the oldest copies: what would be lost if everything failed now', () => {
+  const now = Date.UTC(2026, 10, 24, 8);
+  const vitals = {
+    replication: { job: '104-0', lastSync: now / 1000 - 15 * 60 },
+    backup: { vmid: 117, name: 'wiki', at: now / 1000 - 30 * 3600 },
+  };
+  const cardContext = {
+    cluster: 'off',
+    zone: 'UTC',
+    now,
+    notes: emptyDailyNotes(0),
+    incidents: [],
+    nameOf: String,
+  };
+  expect(dailyReportCard({ ...cardContext, vitals })).toMatchObject({
+    title: 'Daily report, cluster off: no open problems',
+    lines: ['Backups: no finished run seen'],
+    details: ['Oldest replica: 104-0, from Tue 07:45', 'Oldest backup: 117 wiki, from Mon 02:00'],
+  });
+});
+
+test('open problems stand first, each with its title, and one next step', () => {
+  const open = of({ ...news({}), title: cardText`Node UNREACHABLE: ovh2${agePart(63)}` });
+  const now = (T + 3600) * 1000;
+  const cardContext = { cluster: 'off', zone: 'UTC', now, notes: emptyDailyNotes(0), nameOf: String };
+  const { title, lines } = dailyReportCard({ ...cardContext, incidents: [open] });
+  expect(title).toBe('Daily report, cluster off: 1 open problem');
+  expect(lines?.map(cardTextAsString)).toEqual([
+    'Node UNREACHABLE: ovh2, since Thu 12:41',
+    'Backups: no finished run seen',
+    'Next: {root}alert list',
+  ]);
+});
+
+test('a missing backup of etcd stands in the report itself, however busy the day was', () => {
+  const missing = news({ kind: 'system-backup-missing', text: 'No backup found: etcd' });
+  const moves = Array.from({ length: 20 }, (_, n) => news({ kind: 'planned-migration', incident: `ha/${n}` }));
+  const cardContext = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], nameOf: String };
+  expect(
+    dailyReportCard({ ...cardContext, notes: addToDailyNotes(emptyDailyNotes(0), [missing, ...moves]) }).lines,
+  ).toContainEqual(untyped(missing.text));
+});
+
+test('a daily report is not green, and counts no backup as OK, that has vanished since the night', () => {
+  const notes = { ...emptyDailyNotes(0), backedUp: [101, 102] };
+  const calm = { cluster: 'a', zone: 'UTC', now: NOW, notes, incidents: [], silences: [], nameOf: String };
+  const healthy = { ...calm, outcomes: HEALTHY };
+  const emptied = { ...calm, cluster: 'b', outcomes: [backup(101), backup(102, { state: 'bad', why: 'it is gone' })] };
+  expect(dailyReportCard(healthy).tone).toBe('good');
+  expect(dailyReportCard(emptied).tone).not.toBe('good');
+  expect(textOf(dailyReportCard(emptied))).toMatch(/1 backup MISSING\n.*Backups: 1 guest OK, 1 missing \(102\)/s);
+  const shared = sharedReportCard([healthy, emptied]);
+  expect(shared.tone).not.toBe('good');
+  expect(textOf(shared)).toMatch(/\nb: Backup of 102 g102 on pbs: it is gone\..*\nNo open problems: a\n/s);
+});

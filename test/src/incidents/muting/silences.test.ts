@@ -1,0 +1,47 @@
+import { expect, test } from 'vitest';
+import { SILENCE_RECORDS } from '../../../../src/core/alerts/incident.ts';
+import { followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
+import { blankDetectorMemory, detectNews } from '../../../../src/monitoring/detectors/index.ts';
+import { lastSeenIn } from '../../../../src/monitoring/last-seen.ts';
+import { openMultiClusterAlerting } from '../several-clusters.ts';
+
+function taskRow(type: string, starttime: number, status = 'OK') {
+  const upid = `UPID:n1:00000001:00000001:${starttime.toString(16).toUpperCase()}:${type}:102:root@pam:`;
+  return { upid, node: 'n1', type, starttime, status };
+}
+
+test.each([
+  { when: 'is no longer listed', isListed: false, left: 0 },
+  { when: 'is replaced between two polls', task: { after: 30, status: 'OK' }, left: 0 },
+  { when: 'is replaced between two ticks', isListed: false, hasHeir: true, left: 0 },
+  { when: 'is replaced while the bot is down', task: { after: 90, status: 'OK' }, isBuried: true, left: 0 },
+  { when: 'is still there', left: 1 },
+  { when: 'is out of the token’s sight', isListed: false, rights: { pve: { table: {} } }, left: 1 },
+  { when: 'could not be destroyed', task: { after: 30, status: 'it is protected' }, left: 1 },
+  { when: 'had replaced another before', task: { after: -30, status: 'OK' }, left: 1 },
+])('a silenced guest that $when leaves $left silences', async (row) => {
+  const { isListed = true, hasHeir, isBuried, task, rights, left } = row;
+  let memory = blankDetectorMemory('a');
+  const site = await openMultiClusterAlerting({
+    parts: { lastSeen: () => lastSeenIn(memory), marks: (_, vmid) => memory.world.guests[vmid] },
+  });
+  const start = site.seconds();
+  function see(endpoint: string, data: unknown, at = start + 60) {
+    memory = detectNews(memory, { cluster: 'a', at, via: 'n1', endpoint, status: 200, data }).memory;
+  }
+  const rows = [101, 102].map((vmid) => ({ id: `lxc/${vmid}`, type: 'lxc', vmid, node: 'n1', status: 'running' }));
+  const value = { id: 's', cluster: 'a', vmid: 102, reason: 'retired', by: 'oscar' };
+  await site.store.writeRecord({ shelf: SILENCE_RECORDS, key: 's', value, run: 'r', at: start * 1000 }, []);
+  memory.world.rights = rights;
+  for (const isThere of [true, isListed, isListed]) see('/cluster/resources', isThere ? rows : rows.slice(0, 1));
+  const later = start + 30 * 86_400;
+  see('/cluster/tasks', []);
+  if (isBuried) see('/cluster/tasks', Array(25).fill(taskRow('vncproxy', later)), later);
+  const [asked = 'nothing'] = followUpEndpoints(memory.parts, later).filter((path) => path.includes('vzdestroy'));
+  expect(asked !== 'nothing').toBe(isBuried === true);
+  if (task) see(isBuried ? asked : '/cluster/tasks', [taskRow('vzdestroy', start + task.after, task.status)]);
+  expect(followUpEndpoints(memory.parts, later)).not.toContain(asked);
+  if (hasHeir) see('/cluster/resources', rows);
+  await site.pass(1);
+  expect(await site.store.keptRecords(SILENCE_RECORDS)).toHaveLength(left);
+});

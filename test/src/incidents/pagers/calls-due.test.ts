@@ -1,0 +1,48 @@
+import { expect, test } from 'vitest';
+import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
+import { world } from '../news-world.ts';
+import { lost, openWithPhone, take } from './pager-world.ts';
+
+test('a critical alert calls once, and the service hears that somebody took it up and that it is over', async () => {
+  const phone = await openWithPhone({ fields: { topic: 'night', priority: 5 } });
+  await take(lost());
+  await world.bot.pagers.pass();
+  expect(phone.got).toEqual([
+    expect.objectContaining({
+      state: 'alerting',
+      title: expect.stringContaining(`${NODE_UNREACHABLE}: ovh2`),
+      message: expect.stringContaining('do not start them elsewhere'),
+      severity: 'critical',
+      cluster: 'off',
+      topic: 'night',
+      priority: 5,
+    }),
+  ]);
+  const [incident] = await world.store.incidents({ states: ['open'] });
+  await world.bot.incidents.acknowledge(incident!.id, 'oscar');
+  await take();
+  await take(lost({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back' }));
+  expect(phone.got.map(({ state, id }) => [state, id])).toEqual(
+    ['alerting', 'acknowledged', 'ok'].map((state) => [state, incident!.id]),
+  );
+  // The end of it must not ring.
+  expect(phone.got.map(({ priority }) => priority)).toEqual([5, undefined, undefined]);
+});
+
+test('what is only an error, silenced or snoozed wakes nobody', async () => {
+  const phone = await openWithPhone();
+  await take(
+    lost({ kind: 'backup-failed', severity: 'error', incident: 'backup/nightly', text: `${BACKUP_FAILED}: 117` }),
+  );
+  phone.status = 500;
+  await take(lost());
+  const critical = (await world.store.incidents({ states: ['open'] })).find(({ severity }) => severity === 'critical');
+  await world.bot.incidents.snooze(critical!.id, 'oscar', world.clock.now() + 3_600_000, 'known');
+  phone.status = 200;
+  world.clock.passes(60_000);
+  await world.bot.pagers.pass();
+  expect(phone.got).toEqual([]);
+  world.clock.passes(3_600_000);
+  await world.bot.pagers.pass();
+  expect(phone.got.map(({ state }) => state)).toEqual(['alerting']);
+});

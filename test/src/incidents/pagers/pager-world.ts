@@ -1,0 +1,48 @@
+import { onTestFinished } from 'vitest';
+import type { News } from '../../../../src/core/alerts/news.ts';
+import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
+import { withWording } from '../../../support/fakes/wording.ts';
+import { listen } from '../../../support/platforms/loopback.ts';
+import { open, world } from '../news-world.ts';
+
+/** Chat wakes nobody: services that do are called for critical alerts. */
+
+/** Opens a bot with one pager. The test sets how it answers, and reads what it got. */
+export async function openWithPhone(settings: Record<string, unknown> = {}) {
+  const phone = { got: [] as Record<string, unknown>[], status: 200, headers: {} };
+  const { port, close } = await listen(({ body }) => {
+    if (String(body).includes('unwelcome')) return { status: 400 };
+    if (phone.status < 300) phone.got.push(JSON.parse(String(body)));
+    return { status: phone.status, headers: phone.headers };
+  });
+  onTestFinished(close);
+  await openWithPagers({ phone: { url: `http://127.0.0.1:${port}/a-marked-key`, ...settings } });
+  return phone;
+}
+
+export const openWithPagers = (pagers: Record<string, object>) => open({}, { pagers });
+
+export const lost = (more: Partial<News> = {}): News =>
+  withWording({
+    kind: 'node-lost',
+    severity: 'critical',
+    cluster: 'off',
+    incident: 'node/ovh2',
+    phase: 'opens',
+    node: 'ovh2',
+    at: world.clock.now() / 1000,
+    text: `${NODE_UNREACHABLE}: ovh2\nIts guests may still run: do not start them elsewhere.`,
+    ...more,
+  });
+export async function take(...news: News[]) {
+  await world.bot.incidents.take('off', news);
+  await world.bot.pagers.pass();
+}
+
+export const back = () => lost({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back' });
+export const failedBackup = (text = `${BACKUP_FAILED}: 117`) =>
+  lost({ kind: 'backup-failed', severity: 'error', incident: 'backup/nightly', node: undefined, text });
+export async function waitFor(ms: number) {
+  world.clock.passes(ms);
+  await world.bot.pagers.pass();
+}
