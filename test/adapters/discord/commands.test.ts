@@ -1,11 +1,10 @@
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import {
   countCommandCharacters,
   createCommandFinder,
   discordCommands,
   splitOffOptions,
 } from '../../../adapters/discord/commands.ts';
-import { describeCommandChanges, type RegisterOptions, registerCommands } from '../../../adapters/discord/index.ts';
 import { commands } from '../../../handlers/index.ts';
 import { sharedOptions } from '../../../handlers/options/index.ts';
 import { makeRegistry } from '../../../src/commands/registry.ts';
@@ -14,7 +13,6 @@ import { menu } from '../../contract/scripted-receiver.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { discordApiPresent } from '../../support/oracles/discord-api.ts';
 import { commandCharacters, commandProblems, commandSchemaProblems } from '../../support/oracles/discord-commands.ts';
-import { type FakeDiscord, startDiscord } from '../../support/platforms/discord.ts';
 import { full } from './command-picker.ts';
 
 const option = (name: string, more: Partial<MenuOption> = {}): MenuOption => ({
@@ -35,239 +33,168 @@ const entry = (name: string, options: MenuOption[] = [], summary = `What ${name}
 type Json = Record<string, unknown>;
 const asJson = (entries: readonly MenuEntry[]) => discordCommands(entries) as unknown as Json[];
 
-describe('commands on Discord', () => {
-  test('a noun is a root command, its verbs are subcommands, a noun alone is a command', async () => {
-    const commands = asJson(menu);
-    expect(commands.flatMap(commandProblems)).toEqual([]);
-    await expect(`${JSON.stringify(commands, null, 2)}\n`).toMatchFileSnapshot(
-      '../../fixtures/golden/discord/commands.json',
-    );
-  });
-
-  test('every command is shown to every member and exists in servers only', () => {
-    for (const command of asJson(menu))
-      expect(command).toMatchObject({ default_member_permissions: null, contexts: [0] });
-  });
-
-  test('required options come first, whatever the order in the menu', () => {
-    const [made] = discordCommands([entry('ct move', [option('why'), option('to', { required: true })])]);
-    expect(commandProblems(made as unknown as Json)).toEqual([]);
-    expect(JSON.stringify(made)).toMatch(/"to".*"why"/);
-  });
-
-  test('a short closed list becomes choices, a long one is completed while typing', () => {
-    const many = Array.from({ length: 26 }, (_, at) => `v${at}`);
-    const [made] = asJson([
-      entry('x', [option('few', { choices: ['yes', 'no'], completes: true }), option('many', { choices: many })]),
-    ]);
-    const [few, more] = made!.options as Json[];
-    expect(few).toMatchObject({
-      choices: [
-        { name: 'yes', value: 'yes' },
-        { name: 'no', value: 'no' },
-      ],
-    });
-    expect(few).not.toHaveProperty('autocomplete');
-    expect(more).toMatchObject({ autocomplete: true });
-    expect(commandProblems(made!)).toEqual([]);
-  });
-
-  test('a noun that is also a command keeps its answer under a verb of its own', () => {
-    const both = [entry('cluster'), entry('cluster status'), entry('cluster show')];
-    const find = createCommandFinder(both);
-    expect(asJson(both).flatMap(commandProblems)).toEqual([]);
-    expect(find('cluster', 'status')?.name).toBe('cluster status');
-    expect(find('cluster', 'all')?.name).toBe('cluster');
-    expect(find('cluster')).toBeUndefined();
-  });
-
-  test('every command of the menu is found again by what Discord calls it', () => {
-    const find = createCommandFinder(menu);
-    for (const one of discordCommands(menu)) {
-      const verbs = (one.options ?? []).filter((part) => part.type === 1);
-      const found = verbs.length > 0 ? verbs.map((verb) => find(one.name, verb.name)) : [find(one.name)];
-      expect(found.every(Boolean)).toBe(true);
-    }
-  });
-
-  test('long and hidden words in a summary are cut and spelled out', () => {
-    const [made] = asJson([entry('x', [], `a\u202Eb ${'long '.repeat(40)}`)]);
-    expect(commandProblems(made!)).toEqual([]);
-    expect(made!.description).toContain('\\u{202E}');
-  });
-
-  test('the weight of a command is counted as Discord counts it', () => {
-    for (const command of discordCommands(menu)) {
-      expect(countCommandCharacters(command)).toBe(commandCharacters(command as unknown as Json));
-      expect(countCommandCharacters(command)).toBeLessThanOrEqual(8000);
-    }
-  });
-
-  test.each([
-    [['a'], ['ct create for', 'ct create until', 'ct create mount']],
-    [
-      ['a', 'b'],
-      ['ct create for', 'ct create until', 'ct create gateway6', 'ct create mount'],
-    ],
-  ])(
-    'with the clusters %j, Discord has room for every option but the last settings of guests and %j',
-    (clusters, expected) => {
-      const entries = makeRegistry(commands, clusters, sharedOptions).menu;
-      const surplus = entries.flatMap(({ name, options }) =>
-        options
-          .filter(({ mayLackField }) => !mayLackField)
-          .slice(25)
-          .map(() => name),
-      );
-      const advice =
-        'Discord takes 25 options, cluster: included, and ct create has used them up. Put the new one into the config or ' +
-        'into another option; or leave one more out in adapters/discord/commands.ts, and say so here and in docs/reference/commands.md';
-      expect(surplus.length, `${surplus.join(', ')}: ${advice}`).toBeLessThanOrEqual(expected.length);
-      const missing = entries.flatMap((one) => {
-        const registered = JSON.stringify(discordCommands([one]));
-        const left = one.options.filter(
-          ({ name, mayLackField }) => !mayLackField && !registered.includes(`"name":"${name}","description"`),
-        );
-        return left.map(({ name }) => `${one.name} ${name}`);
-      });
-      expect(missing).toEqual(expected);
-    },
+test('a noun is a root command, its verbs are subcommands, a noun alone is a command', async () => {
+  const commands = asJson(menu);
+  expect(commands.flatMap(commandProblems)).toEqual([]);
+  await expect(`${JSON.stringify(commands, null, 2)}\n`).toMatchFileSnapshot(
+    '../../fixtures/golden/discord/commands.json',
   );
+});
 
-  test.each(['set', 'vm create'])('%s takes every setting, and keeps the fields of its other options', (command) => {
-    const entry = makeRegistry(commands, ['a', 'b'], sharedOptions).menu.find(({ name }) => name === command)!;
-    const registered = JSON.stringify(discordCommands([entry]));
-    const without = entry.options.filter(({ name }) => !registered.includes(`"name":"${name}","description"`));
-    const options = Object.fromEntries(without.map(({ name }) => [name, '1']));
-    const typed = ['web', ...without.map(({ name }) => `${name}:1`)].join(' ');
-    expect(splitOffOptions(entry, { vmid: typed })).toEqual({ vmid: 'web', hotplug: '1', ...options });
-    expect(registered).toContain('and more may follow');
-    expect(registered).toContain(command === 'set' ? '"name":"onboot"' : '"name":"member"');
+test('every command is shown to every member and exists in servers only', () => {
+  for (const command of asJson(menu))
+    expect(command).toMatchObject({ default_member_permissions: null, contexts: [0] });
+});
+
+test('required options come first, whatever the order in the menu', () => {
+  const [made] = discordCommands([entry('ct move', [option('why'), option('to', { required: true })])]);
+  expect(commandProblems(made as unknown as Json)).toEqual([]);
+  expect(JSON.stringify(made)).toMatch(/"to".*"why"/);
+});
+
+test('a short closed list becomes choices, a long one is completed while typing', () => {
+  const many = Array.from({ length: 26 }, (_, at) => `v${at}`);
+  const [made] = asJson([
+    entry('x', [option('few', { choices: ['yes', 'no'], completes: true }), option('many', { choices: many })]),
+  ]);
+  const [few, more] = made!.options as Json[];
+  expect(few).toMatchObject({
+    choices: [
+      { name: 'yes', value: 'yes' },
+      { name: 'no', value: 'no' },
+    ],
   });
+  expect(few).not.toHaveProperty('autocomplete');
+  expect(more).toMatchObject({ autocomplete: true });
+  expect(commandProblems(made!)).toEqual([]);
+});
 
-  test('an option without a field is named at the first one, and can be typed into any', () => {
-    const create = makeRegistry(commands, ['a', 'b'], sharedOptions).menu.find(({ name }) => name === 'ct create')!;
-    expect(JSON.stringify(discordCommands([create]))).toContain('gateway6:… and more may follow');
-    const reason = 'it needs a mount: photos';
-    expect(splitOffOptions(create, { reason, hostname: 'web mount:photos', node: 'ovh1 gateway6:fe80::1' })).toEqual({
-      reason,
-      hostname: 'web',
-      mount: 'photos',
-      node: 'ovh1',
-      gateway6: 'fe80::1',
+test('a noun that is also a command keeps its answer under a verb of its own', () => {
+  const both = [entry('cluster'), entry('cluster status'), entry('cluster show')];
+  const find = createCommandFinder(both);
+  expect(asJson(both).flatMap(commandProblems)).toEqual([]);
+  expect(find('cluster', 'status')?.name).toBe('cluster status');
+  expect(find('cluster', 'all')?.name).toBe('cluster');
+  expect(find('cluster')).toBeUndefined();
+});
+
+test('every command of the menu is found again by what Discord calls it', () => {
+  const find = createCommandFinder(menu);
+  for (const one of discordCommands(menu)) {
+    const verbs = (one.options ?? []).filter((part) => part.type === 1);
+    const found = verbs.length > 0 ? verbs.map((verb) => find(one.name, verb.name)) : [find(one.name)];
+    expect(found.every(Boolean)).toBe(true);
+  }
+});
+
+test('long and hidden words in a summary are cut and spelled out', () => {
+  const [made] = asJson([entry('x', [], `a\u202Eb ${'long '.repeat(40)}`)]);
+  expect(commandProblems(made!)).toEqual([]);
+  expect(made!.description).toContain('\\u{202E}');
+});
+
+test('the weight of a command is counted as Discord counts it', () => {
+  for (const command of discordCommands(menu)) {
+    expect(countCommandCharacters(command)).toBe(commandCharacters(command as unknown as Json));
+    expect(countCommandCharacters(command)).toBeLessThanOrEqual(8000);
+  }
+});
+
+test.each([
+  [['a'], ['ct create for', 'ct create until', 'ct create mount']],
+  [
+    ['a', 'b'],
+    ['ct create for', 'ct create until', 'ct create gateway6', 'ct create mount'],
+  ],
+])(
+  'with the clusters %j, Discord has room for every option but the last settings of guests and %j',
+  (clusters, expected) => {
+    const entries = makeRegistry(commands, clusters, sharedOptions).menu;
+    const surplus = entries.flatMap(({ name, options }) =>
+      options
+        .filter(({ mayLackField }) => !mayLackField)
+        .slice(25)
+        .map(() => name),
+    );
+    const advice =
+      'Discord takes 25 options, cluster: included, and ct create has used them up. Put the new one into the config or ' +
+      'into another option; or leave one more out in adapters/discord/commands.ts, and say so here and in docs/reference/commands.md';
+    expect(surplus.length, `${surplus.join(', ')}: ${advice}`).toBeLessThanOrEqual(expected.length);
+    const missing = entries.flatMap((one) => {
+      const registered = JSON.stringify(discordCommands([one]));
+      const left = one.options.filter(
+        ({ name, mayLackField }) => !mayLackField && !registered.includes(`"name":"${name}","description"`),
+      );
+      return left.map(({ name }) => `${one.name} ${name}`);
     });
-  });
+    expect(missing).toEqual(expected);
+  },
+);
 
-  test('everything the bot can do fits into what Discord can hold', () => {
-    const all = asJson(makeRegistry(commands, ['a', 'b'], sharedOptions).menu);
-    expect(all.flatMap(commandProblems)).toEqual([]);
-    for (const one of all) expect(commandCharacters(one)).toBeLessThanOrEqual(8000);
-  });
+test.each(['set', 'vm create'])('%s takes every setting, and keeps the fields of its other options', (command) => {
+  const entry = makeRegistry(commands, ['a', 'b'], sharedOptions).menu.find(({ name }) => name === command)!;
+  const registered = JSON.stringify(discordCommands([entry]));
+  const without = entry.options.filter(({ name }) => !registered.includes(`"name":"${name}","description"`));
+  const options = Object.fromEntries(without.map(({ name }) => [name, '1']));
+  const typed = ['web', ...without.map(({ name }) => `${name}:1`)].join(' ');
+  expect(splitOffOptions(entry, { vmid: typed })).toEqual({ vmid: 'web', hotplug: '1', ...options });
+  expect(registered).toContain('and more may follow');
+  expect(registered).toContain(command === 'set' ? '"name":"onboot"' : '"name":"member"');
+});
 
-  test.skipIf(!discordApiPresent)('Discord’s own description of its API takes every command', () => {
-    const whole = makeRegistry(commands, ['a', 'b'], sharedOptions).menu;
-    const short = discordCommands(whole, { shortMenu: true }) as unknown as Json[];
-    expect([...asJson(whole), ...short, ...asJson(menu)].flatMap(commandSchemaProblems)).toEqual([]);
-  });
-
-  test.each([
-    [
-      'a noun with more than 8,000 characters',
-      Array.from({ length: 25 }, (_, at) =>
-        entry(
-          `ct v${at}`,
-          Array.from({ length: 5 }, (_, o) => option(`o${o}`, { summary: 'y'.repeat(100) })),
-          'z'.repeat(100),
-        ),
-      ),
-    ],
-    ['a noun with more than 25 verbs', Array.from({ length: 26 }, (_, at) => entry(`ct v${at}`))],
-    [
-      'more than 25 options',
-      [
-        entry(
-          'x',
-          Array.from({ length: 26 }, (_, at) => option(`o${at}`)),
-        ),
-      ],
-    ],
-    ['a name in capitals', [entry('CT list')]],
-    ['a name with a dot', [entry('ct.list')]],
-    ['an option with a blank', [entry('x', [option('a b')])]],
-    ['more than 100 nouns', Array.from({ length: 101 }, (_, at) => entry(`n${at}`))],
-  ])('%s is an error before Discord sees it', async (_, entries) => {
-    const failed = await failureOf(Promise.resolve().then(() => discordCommands(entries)));
-    expect(failed).toMatchObject({ kind: 'internal', what: 'Slash commands do not fit on Discord' });
+test('an option without a field is named at the first one, and can be typed into any', () => {
+  const create = makeRegistry(commands, ['a', 'b'], sharedOptions).menu.find(({ name }) => name === 'ct create')!;
+  expect(JSON.stringify(discordCommands([create]))).toContain('gateway6:… and more may follow');
+  const reason = 'it needs a mount: photos';
+  expect(splitOffOptions(create, { reason, hostname: 'web mount:photos', node: 'ovh1 gateway6:fe80::1' })).toEqual({
+    reason,
+    hostname: 'web',
+    mount: 'photos',
+    node: 'ovh1',
+    gateway6: 'fe80::1',
   });
 });
 
-describe('bascule setup discord', () => {
-  let discord: FakeDiscord;
-  let options: RegisterOptions;
-  beforeEach(async () => {
-    discord = await startDiscord();
-    options = { botToken: discord.token, guildId: discord.guildId, apiUrl: discord.apiUrl };
-  });
-  afterEach(() => discord.stop());
-  const puts = () => discord.calls('put-commands').length;
+test('everything the bot can do fits into what Discord can hold', () => {
+  const all = asJson(makeRegistry(commands, ['a', 'b'], sharedOptions).menu);
+  expect(all.flatMap(commandProblems)).toEqual([]);
+  for (const one of all) expect(commandCharacters(one)).toBeLessThanOrEqual(8000);
+});
 
-  test('registers all commands at once, and says so', async () => {
-    const outcome = await registerCommands(options, menu);
-    expect(outcome).toMatchObject({ changed: true, added: ['ct', 'quorum', 'whoami'], altered: [], removed: [] });
-    expect(describeCommandChanges(outcome)).toEqual(['added: /ct /quorum /whoami']);
-    expect(discord.world.commands.guild.map((one) => one.name).sort()).toEqual(['ct', 'quorum', 'whoami']);
-  });
+test.skipIf(!discordApiPresent)('Discord’s own description of its API takes every command', () => {
+  const whole = makeRegistry(commands, ['a', 'b'], sharedOptions).menu;
+  const short = discordCommands(whole, { shortMenu: true }) as unknown as Json[];
+  expect([...asJson(whole), ...short, ...asJson(menu)].flatMap(commandSchemaProblems)).toEqual([]);
+});
 
-  test('leaves Discord alone when nothing changed', async () => {
-    await registerCommands(options, menu);
-    const outcome = await registerCommands({ ...options, applicationId: discord.applicationId }, [...menu]);
-    expect(outcome.changed).toBe(false);
-    expect(describeCommandChanges(outcome)).toEqual(['Discord already has these commands. Nothing was changed.']);
-    expect(puts()).toBe(1);
-  });
-
-  test('does not mistake what Discord adds to a command for a change', async () => {
-    await registerCommands(options, menu);
-    const filledIn = (part: Json): Json => ({
-      ...part,
-      name_localizations: null,
-      ...(part.type === 3 && { required: part.required ?? false, autocomplete: part.autocomplete ?? false }),
-      ...(part.options ? { options: (part.options as Json[]).map(filledIn) } : {}),
-    });
-    discord.world.commands.guild = discord.world.commands.guild.map((one) => ({
-      ...filledIn(one),
-      default_member_permissions: null,
-      contexts: null,
-    }));
-    expect((await registerCommands(options, menu)).changed).toBe(false);
-  });
-
-  test('says which commands came, changed and went', async () => {
-    await registerCommands(options, menu);
-    const changed = [
-      entry('ct list'),
-      entry('quorum', menu[1]!.options as MenuOption[], menu[1]!.summary),
-      entry('node list'),
-    ];
-    const outcome = await registerCommands(options, changed);
-    expect(outcome).toMatchObject({ changed: true, added: ['node'], altered: ['ct'], removed: ['whoami'] });
-    expect(describeCommandChanges(outcome)).toEqual(['added: /node', 'changed: /ct', 'removed: /whoami']);
-  });
-
-  test('a wrong token, server or id is told without the token', async () => {
-    const wrong = { ...options, botToken: 'MTIzNDU2Nzg5MDEyMzQ1Njc4.secret.secret' };
-    const failed = await failureOf(registerCommands(wrong, menu));
-    expect(failed).toMatchObject({ next: expect.stringContaining('bot token'), status: 401 });
-    expect(JSON.stringify(failed)).not.toContain('secret');
-    expect(await failureOf(registerCommands({ ...options, guildId: '100000000000000001' }, menu))).toMatchObject({
-      status: 403,
-      next: expect.stringContaining('invite it again'),
-    });
-    expect(await failureOf(registerCommands({ ...options, guildId: '../../users' }, menu))).toMatchObject({
-      kind: 'bad-input',
-    });
-    expect(puts()).toBe(0);
-  });
+test.each([
+  [
+    'a noun with more than 8,000 characters',
+    Array.from({ length: 25 }, (_, at) =>
+      entry(
+        `ct v${at}`,
+        Array.from({ length: 5 }, (_, o) => option(`o${o}`, { summary: 'y'.repeat(100) })),
+        'z'.repeat(100),
+      ),
+    ),
+  ],
+  ['a noun with more than 25 verbs', Array.from({ length: 26 }, (_, at) => entry(`ct v${at}`))],
+  [
+    'more than 25 options',
+    [
+      entry(
+        'x',
+        Array.from({ length: 26 }, (_, at) => option(`o${at}`)),
+      ),
+    ],
+  ],
+  ['a name in capitals', [entry('CT list')]],
+  ['a name with a dot', [entry('ct.list')]],
+  ['an option with a blank', [entry('x', [option('a b')])]],
+  ['more than 100 nouns', Array.from({ length: 101 }, (_, at) => entry(`n${at}`))],
+])('%s is an error before Discord sees it', async (_, entries) => {
+  const failed = await failureOf(Promise.resolve().then(() => discordCommands(entries)));
+  expect(failed).toMatchObject({ kind: 'internal', what: 'Slash commands do not fit on Discord' });
 });
 
 test.each([

@@ -1,38 +1,9 @@
-import { DiscordAPIError } from 'discord.js';
 import { describe, expect, test } from 'vitest';
-import type { DiscordApi } from '../../../adapters/discord/api.ts';
 import { createEditQueue, EDIT_EVERY_MS } from '../../../adapters/discord/edit-queue.ts';
-import { createIdentifyThrottler } from '../../../adapters/discord/identify-throttler.ts';
-import { createRoleLookup } from '../../../adapters/discord/members.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
-import type { Clock } from '../../../src/core/clock.ts';
 import { Failed, failure } from '../../../src/core/failure.ts';
+import { cut, handClock, settled } from './hand-clock.ts';
 
-/** A clock turned by hand; `turn` lets everything that was due run. */
-function handClock(): Clock & { turn(ms: number): Promise<void>; waiting(): number } {
-  let now = 0;
-  const due: { at: number; wake: () => void }[] = [];
-  return {
-    now: () => now,
-    wait: (ms, signal) =>
-      new Promise((resolve) => {
-        if (signal?.aborted) return resolve();
-        due.push({ at: now + ms, wake: resolve });
-        signal?.addEventListener('abort', () => resolve());
-      }),
-    async turn(ms) {
-      now += ms;
-      for (const one of due.splice(0)) one.at <= now ? one.wake() : due.push(one);
-      await settled();
-    },
-    waiting: () => due.length,
-  };
-}
-
-/** All promises that can settle without time passing have settled. */
-const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
-
-const cut = () => Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' });
 const card = (title: string): Card => ({ title, tone: 'busy' });
 const posted = (message: string) => ({ platform: 'discord' as const, channel: '1', message });
 
@@ -113,83 +84,4 @@ describe('edits of one message', () => {
     expect(await last).toBe('told');
     expect(sent.map((one) => one.title)).toEqual(['1', '2']);
   });
-});
-
-test('new sessions that end at once are begun more and more rarely, so that Discord never takes the token away', async () => {
-  const begun: number[] = [];
-  let now = 0;
-  const clock: Clock = {
-    now: () => now,
-    wait: async (ms) => {
-      now += ms;
-    },
-  };
-  const pauses = createIdentifyThrottler(clock);
-  while (now < 86_400_000) {
-    await pauses.waitForIdentify(0, new AbortController().signal);
-    begun.push(now);
-  }
-  expect(begun.slice(0, 6)).toEqual([0, 5000, 10_000, 15_000, 20_000, 25_000]);
-  expect(begun.length).toBeLessThan(400);
-  now += 3_600_000;
-  const later = now;
-  await pauses.waitForIdentify(0, new AbortController().signal);
-  expect(now).toBe(later);
-});
-
-test('a session whose connection ended while it waited is not begun', async () => {
-  const pauses = createIdentifyThrottler(handClock());
-  const gone = new AbortController();
-  await pauses.waitForIdentify(0, gone.signal);
-  const waiting = pauses.waitForIdentify(0, gone.signal);
-  gone.abort();
-  await expect(waiting).rejects.toThrow('aborted');
-});
-
-test('a membership is asked for again once it is ten seconds old, counted from the question', async () => {
-  const clock = handClock();
-  let asked = 0;
-  const calls = {
-    member: async () => {
-      asked++;
-      return { roles: [`${asked}`] };
-    },
-  } as unknown as DiscordApi;
-  const { groupsOf } = createRoleLookup(calls, '100000000000000001', clock);
-  const ask = () => groupsOf('100000000000000002', ['1', '2']);
-  expect(await ask()).toEqual(['1']);
-  await clock.turn(10_000);
-  expect(await ask()).toEqual(['1']);
-  await clock.turn(1);
-  expect(await ask()).toEqual(['2']);
-});
-
-test('the roles Discord told last are remembered for a week, and until it says that somebody has left', async () => {
-  const clock = handClock();
-  const gone = { code: 10007, message: 'Unknown Member' };
-  const left = new DiscordAPIError(gone, gone.code, 404, 'GET', '/', { files: [], body: undefined });
-  const answers = [{ roles: ['1'] }, cut(), { roles: ['1'] }, left];
-  const member = async () => {
-    const next = answers.shift();
-    if (next instanceof Error) throw next;
-    return next;
-  };
-  const { groupsOf, lastKnownGroupsOf } = createRoleLookup(
-    { member } as unknown as DiscordApi,
-    '100000000000000001',
-    clock,
-  );
-  const who = '100000000000000002';
-  expect(lastKnownGroupsOf(who, ['1'])).toEqual([]);
-  await groupsOf(who, ['1']);
-  await clock.turn(7 * 86_400_000);
-  await expect(groupsOf(who, ['1'])).rejects.toThrow();
-  expect(lastKnownGroupsOf(who, ['1', '2'])).toEqual(['1']);
-  await clock.turn(1);
-  expect(lastKnownGroupsOf(who, ['1'])).toEqual([]);
-  await groupsOf(who, ['1']);
-  expect(lastKnownGroupsOf(who, ['1'])).toEqual(['1']);
-  await clock.turn(11_000);
-  await groupsOf(who, ['1']);
-  expect(lastKnownGroupsOf(who, ['1'])).toEqual([]);
 });

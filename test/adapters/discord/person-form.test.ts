@@ -1,20 +1,15 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { CommandForm } from '../../../src/core/chat/chat.ts';
 import { menu } from '../../contract/scripted-receiver.ts';
-import { openRoom, type Room, registered } from './server-with-bot.ts';
+import { openRoom, registered } from './server-with-bot.ts';
 
 const option = (name: string, required: boolean) => ({ name, summary: `The ${name}`, required, completes: false });
 const options = [option('person', true), option('vmid', true), option('expires', false)];
 const grant = { name: 'ssh grant', summary: 'x', examples: [], private: false, risk: 'disruptive', options };
 
-let room: Room;
-beforeEach(async () => {
-  room = await openRoom();
-  registered(room.discord, [...menu, grant]);
-});
-afterEach(() => room.close());
-
 test('"SSH access…" on a person asks for the rest, and is sent as ssh grant for them', async () => {
+  const room = await openRoom();
+  registered(room.discord, [...menu, grant]);
   const { desk, discord } = room;
   const asked: string[] = [];
   desk.form = async (text): Promise<CommandForm> => {

@@ -16,26 +16,22 @@ test('where a picture cannot be drawn, the card has its words and nothing is att
 });
 
 test('a card whose picture Discord refuses arrives as text: in a post, an edit and both kinds of answer', async () => {
-  const { chat, close, desk, discord, place } = await openRoom();
+  const { chat, desk, discord, place } = await openRoom();
   const titled = (title: string) => ({ ...cards.calendar, title });
   const shown = async (title: string) =>
     discord.visibleText(await discord.shows('ops', title, { as: discord.user('alice').id }));
   const words = '103 robotoff: FAILED 22 Dec to 23 Dec';
-  try {
-    const alice = discord.user('alice');
-    discord.world.refusesPictures = true;
-    const files = [{ name: 'nights.csv', type: 'text/csv', text: '103' }];
-    const posted = await chat.post(place, { ...titled('Posted'), files }, 'nights', false);
-    expect(await shown('Posted')).toContain(words);
-    expect(discord.world.messages.at(-1)?.attachments.map(({ name }) => name)).toEqual(['nights.csv']);
-    await chat.update(posted, titled('Edited'));
-    expect(await shown('Edited')).toContain(words);
-    for (const card of [titled('For all'), { ...titled('For one'), private: true }]) {
-      desk.answers.set('ct list', card);
-      alice.uses('ct list');
-      expect(await shown(card.title)).toContain(words);
-    }
-  } finally {
-    await close();
+  const alice = discord.user('alice');
+  discord.world.refusesPictures = true;
+  const files = [{ name: 'nights.csv', type: 'text/csv', text: '103' }];
+  const posted = await chat.post(place, { ...titled('Posted'), files }, 'nights', false);
+  expect(await shown('Posted')).toContain(words);
+  expect(discord.world.messages.at(-1)?.attachments.map(({ name }) => name)).toEqual(['nights.csv']);
+  await chat.update(posted, titled('Edited'));
+  expect(await shown('Edited')).toContain(words);
+  for (const card of [titled('For all'), { ...titled('For one'), private: true }]) {
+    desk.answers.set('ct list', card);
+    alice.uses('ct list');
+    expect(await shown(card.title)).toContain(words);
   }
 });

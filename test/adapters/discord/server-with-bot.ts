@@ -1,9 +1,13 @@
+import { expect, onTestFinished } from 'vitest';
 import { createDiscord, discordCommands } from '../../../adapters/discord/index.ts';
-import type { Chat, ChatPlace, MenuEntry } from '../../../src/core/chat/chat.ts';
+import type { Card } from '../../../src/core/chat/card.ts';
+import type { Chat, ChatPlace, MenuEntry, PostedMessage } from '../../../src/core/chat/chat.ts';
 import type { AdapterEvent } from '../../../src/core/log.ts';
 import { type ScriptedDesk, menu as samples, scriptedDesk } from '../../contract/scripted-receiver.ts';
 import { tinyPng } from '../../support/fakes/sample-cards.ts';
 import { type FakeDiscord, startDiscord } from '../../support/platforms/discord.ts';
+
+export const plain = (title: string): Card => ({ title, tone: 'plain' });
 
 export interface Room {
   readonly discord: FakeDiscord;
@@ -13,10 +17,10 @@ export interface Room {
   readonly events: AdapterEvent[];
   /** A second bot with the same token, as after a restart; not started. */
   again(): Chat;
-  close(): Promise<void>;
+  titles(channel?: string): (string | undefined)[];
 }
 
-/** A server with registered commands and a started bot in the channel `ops`. */
+/** A server with registered commands and a started bot in the channel `ops`. The test fails if the bot breaks a rule of Discord. */
 export async function openRoom(): Promise<Room> {
   const discord = await startDiscord();
   registered(discord, samples);
@@ -35,6 +39,12 @@ export async function openRoom(): Promise<Room> {
     made.push(chat);
     return chat;
   };
+  onTestFinished(async () => {
+    const violations = [...discord.violations];
+    for (const one of made) await one.stop();
+    await discord.stop();
+    expect(violations).toEqual([]);
+  });
   const chat = again();
   await chat.start(desk);
   return {
@@ -44,10 +54,7 @@ export async function openRoom(): Promise<Room> {
     place: { platform: 'discord', channel: discord.channel('ops') },
     events,
     again,
-    async close() {
-      for (const one of made) await one.stop();
-      await discord.stop();
-    },
+    titles: (channel = 'ops') => discord.messages(channel).map((message) => message.embeds[0]?.title),
   };
 }
 
@@ -62,3 +69,19 @@ export function registered(discord: FakeDiscord, menu: readonly MenuEntry[]): vo
     version: discord.world.newId(),
   }));
 }
+
+export const busy = (title: string): Card => ({ title, tone: 'busy', actions: [{ ref: 'r1', label: 'Stop' }] });
+export const lastText = (room: Room) => room.discord.visibleText(room.discord.messages('ops').at(-1)!);
+
+/** Asks for a command, and returns the message that answers it. */
+export async function answered(room: Room, command: string, card: Card, key?: string): Promise<PostedMessage> {
+  let posted: PostedMessage | undefined;
+  room.desk.command = async (ask) => {
+    posted = await ask.reply(card, key);
+  };
+  room.discord.user('alice').uses(command);
+  return await room.discord.waitFor(() => posted, 'an answer');
+}
+
+export const shownTo = (room: Room, as?: string) =>
+  room.discord.messages('ops', { as }).map((message) => room.discord.visibleText(message).split('\n')[0]);

@@ -2,26 +2,9 @@ import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
 import { zstdDecompressSync } from 'node:zlib';
-import { packTar, type TarEntry } from 'modern-tar';
 import { expect, test } from 'vitest';
-import { findOwnerInParentFolder } from '../../../adapters/proxmox/archive-owner.ts';
 import { weighBackupOnce } from '../../../adapters/proxmox/archive-size.ts';
-
-/** For each path below the folder, the size of a file, or Proxmox's letter for another type. */
-type Tree = Readonly<Record<string, number | 'd' | 'h' | 'l' | 'p' | 's'>>;
-
-const sourceOf = (path: string) =>
-  ({ kind: 'backup', node: 'ovh1', storage: 'pbs', volid: 'v', pathBase64: btoa(path) }) as const;
-
-function tarOf(tree: Tree, ...more: TarEntry[]): Promise<Uint8Array> {
-  const types = { d: 'directory', h: 'link', l: 'symlink', p: 'fifo', s: 'file' } as const;
-  const entries = Object.entries<Tree[string]>({ '': 'd', ...tree }).map(([path, size]): TarEntry => {
-    const name = `x/${path}`;
-    if (typeof size === 'number') return { header: { name, size }, body: new Uint8Array(size) };
-    return { header: { name, size: 0, type: types[size], linkname: 'x/a' } };
-  });
-  return packTar([...entries, ...more]);
-}
+import { sourceOf, type Tree, tarOf } from './sample-archives.ts';
 
 async function gapOf(tar: Uint8Array, listed: Tree): Promise<string> {
   // A split archive lists its names in no order.
@@ -77,17 +60,4 @@ test('a folder of zeros is never whole, wherever it is cut', async () => {
   const tree = { a: 2048, d: 'd', [`d/${LONG}`]: 1500, e: 0 } as const;
   const tar = await tarOf(tree);
   for (let end = 0; end < tar.length; end += 256) expect(await gapOf(tar.subarray(0, end), tree)).toMatch(/^cut/);
-});
-
-test('the owner of a file comes from its own entry in its folder, unless the tar stops before that', async () => {
-  const owner = { uid: 33, gid: 34, mode: 0o2750 };
-  const tar = await tarOf({ d: 'd', 'd/f': 0 }, { header: { name: 'x/f', size: 0, ...owner } });
-  const find = (sent: Uint8Array) =>
-    findOwnerInParentFolder(sourceOf('/srv/x/f'), (folder) => {
-      expect(atob(folder.pathBase64)).toBe('/srv/x');
-      return Readable.from([sent]);
-    });
-  expect(await find(tar)).toEqual(owner);
-  expect(await find(tar.subarray(0, -1024))).toEqual(owner);
-  expect(await find(tar.subarray(0, -1536))).toBeUndefined();
 });

@@ -1,52 +1,14 @@
-import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { buffer } from 'node:stream/consumers';
-import { zstdCompressSync } from 'node:zlib';
-import { packTar, unpackTar } from 'modern-tar';
 import { describe, expect, test } from 'vitest';
-import { ProxmoxReader } from '../../../adapters/proxmox/reader.ts';
 import { visibleClusterOf } from '../../../src/access/visible-cluster.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { connect, pinned, replay } from '../../support/fakes/proxmox-connection.ts';
-import { type Behaviour, json, refusal } from '../../support/fakes/proxmox-recordings.ts';
-
-/** Files in backups on PBS: asked for as the API wants it, read byte for byte, never more than was allowed. */
+import { json, refusal } from '../../support/fakes/proxmox-recordings.ts';
+import { archives, entry, VOLID, viewOf } from './backup-on-server.ts';
 
 const recording = new URL(
   '../../fixtures/recordings/events/api/ap-04-snapshots-and-file-restore.json',
   import.meta.url,
 );
-const VOLID = 'pbs:backup/ct/103/2026-11-12T01:00:01Z';
-const clock = { now: () => 0, wait: async () => {} };
-const entry = (path: string, type: string, more = {}) => ({
-  filepath: Buffer.from(path).toString('base64'),
-  type,
-  text: path,
-  leaf: type === 'd' ? 0 : 1,
-  ...more,
-});
-const archives = (...names: string[]) => json({ data: names.map((name) => entry(`/${name}`, 'v')) });
-const resources = json({
-  data: [
-    { type: 'node', node: 'ovh2', status: 'online' },
-    { type: 'lxc', vmid: 103, node: 'ovh2', name: 'robotoff', status: 'running' },
-  ],
-});
-
-/** A view of a server that answers file-restore calls by the path they ask for, decoded. */
-async function viewOf(answer: (path: string, tool: string) => Behaviour) {
-  const server = await replay(({ path }) => {
-    const url = new URL(path, 'https://x');
-    if (url.pathname.endsWith('/resources')) return resources;
-    if (url.pathname.endsWith('/permissions')) return refusal(500, 'not recorded');
-    const filepath = url.searchParams.get('filepath')!;
-    expect(url.searchParams.get('volume')).toBe(VOLID);
-    expect(url.pathname).toMatch(/^\/api2\/json\/nodes\/ovh2\/storage\/pbs\/file-restore\/(list|download)$/);
-    const asked = filepath === '/' ? '/' : Buffer.from(filepath, 'base64').toString();
-    return answer(asked, url.pathname.split('/').at(-1)!);
-  });
-  return { server, view: new ProxmoxReader(connect([server], pinned(server)), clock) };
-}
 
 describe('a folder in a backup', () => {
   test('is read as the recorded answers have it', async () => {
@@ -143,65 +105,4 @@ test('backups of guests that are hidden from somebody are not there for them', a
     ])
       expect(await failureOf(look)).toMatchObject({ kind: 'not-found' });
   expect(server.heard.filter(({ path }) => path.includes('file-restore'))).toEqual([]);
-});
-
-describe('an archive out of a backup', () => {
-  const bytes = (body: Buffer | string): Behaviour => ({
-    ...json(''),
-    headers: { 'content-type': 'application/octet-stream' },
-    body,
-  });
-  const source = { kind: 'backup', node: 'ovh2', storage: 'pbs', volid: VOLID } as const;
-  const pathBase64 = Buffer.from('/etc/été').toString('base64');
-  const file = { size: 6, mtime: 1_700_000_000, mode: 0o640, uid: 33, gid: 34 };
-  const read = async (answer: Behaviour, more: object = {}) => {
-    const { view } = await viewOf((_, tool) => (tool === 'list' ? archives('root.pxar.didx') : answer));
-    return buffer(view.backupArchive({ ...source, pathBase64, ...more }));
-  };
-
-  test('is a folder as Proxmox packs it', async () => {
-    const tar = await packTar([{ header: { name: 'été/a', size: 1 }, body: 'x' }]);
-    expect(await read(bytes(zstdCompressSync(tar)))).toEqual(Buffer.from(tar));
-  });
-
-  test('is a single file with what we know of it', async () => {
-    const [entry, ...others] = await unpackTar(await read(bytes('abcdef'), { file }));
-    expect(others).toEqual([]);
-    expect(entry!.header).toMatchObject({ name: 'été', size: 6, mode: 0o640, uid: 33, gid: 34, type: 'file' });
-    expect(Buffer.from(entry!.data!).toString()).toBe('abcdef');
-  });
-
-  test('is weighed once; one that Proxmox broke off without a word is not whole, and is tried again', async () => {
-    const tar = Buffer.from(
-      await packTar([
-        { header: { name: 'x/', type: 'directory', size: 0 } },
-        { header: { name: 'x/a', size: 1 }, body: 'x' },
-        { header: { name: 'x/b', size: 0 }, body: '' },
-      ]),
-    );
-    for (const [sent, whole] of [
-      [tar, true],
-      [tar.subarray(0, -1024), false],
-    ] as const) {
-      const { server, view } = await viewOf((path, tool) => {
-        if (tool === 'download') return bytes(zstdCompressSync(sent));
-        if (path === '/') return archives('root.pxar.didx');
-        return json({ data: [entry(`${path}/a`, 'f', { size: 1 }), entry(`${path}/b`, 'f', { size: 0 })] });
-      });
-      const found = await view.summarizeBackupArchive({ ...source, pathBase64 });
-      expect(found).toMatchObject({ bytes: sent.length, entries: 3 });
-      expect(found.gap).toEqual(whole ? undefined : { kind: 'cut', path: '' });
-      expect(found.sha256).toBe(createHash('sha256').update(sent).digest('hex'));
-      expect(await view.summarizeBackupArchive({ ...source, pathBase64 })).toEqual(found);
-      expect(server.heard.filter(({ path }) => path.includes('/download'))).toHaveLength(whole ? 1 : 2);
-    }
-  });
-
-  test.each([
-    ['a folder cut in the middle', bytes(zstdCompressSync(Buffer.alloc(9000, 'abc')).subarray(0, 20)), {}, 'broke off'],
-    ['a file of another length', bytes('abc'), { file }, 'broke off'],
-    ['no right to it', refusal(403, 'Permission check failed (/vms/103, VM.Backup)'), { file }, 'VM.Backup'],
-  ])('that is %s says so', async (_, answer, more, why) => {
-    expect((await failureOf(read(answer, more))).why).toContain(why);
-  });
 });

@@ -1,7 +1,9 @@
+import { createServer as createHttpsServer } from 'node:https';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { describe, expect, test } from 'vitest';
-import { ProxmoxClient, type ProxmoxEvent } from '../../../adapters/proxmox/client.ts';
-import { Failed } from '../../../src/core/failure.ts';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { ProxmoxClient } from '../../../adapters/proxmox/client.ts';
+import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
+import { apiReads } from '../../../src/core/pve/api-reads.ts';
 import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { connect, nobody, open, pinned, read, replay, token, write } from '../../support/fakes/proxmox-connection.ts';
@@ -33,80 +35,6 @@ test('each write has a connection of its own, reads share theirs', async () => {
   expect(forReads).toBeLessThan(9);
   for (let count = 0; count < 9; count++) await client.send(write);
   expect(server.connections - forReads).toBe(9);
-});
-
-test('a path that could climb out is never sent', async () => {
-  const server = await replay();
-  const client = connect([server], pinned(server));
-  for (const path of ['/nodes/../access', '/a?b', '/a#b', 'nodes', '/a b', '/a\r\nx: y', '//evil'])
-    expect(await failureOf(client.send({ ...write, path }))).toMatchObject({ kind: 'internal', sent: 'no' });
-  expect(server.received).toBe('');
-});
-
-test.for([
-  ['http://ovh1:8006', 'only https://'],
-  ['https://root:pw@ovh1:8006', 'it holds a login'],
-  ['https://ovh1:8006/api2/json', 'it must end after the port'],
-  ['ovh1', 'not an URL'],
-])('the address %s is refused', ([url, why]) => {
-  const make = () => new ProxmoxClient({ name: 'off', urls: [url!], token, tls: {} });
-  expect(make).toThrow(Failed);
-  expect(make).toThrow(why!);
-  expect(make).not.toThrow('pw@');
-});
-
-test('a malformed token is refused without repeating it', () => {
-  const make = () => new ProxmoxClient({ name: 'off', urls: ['https://ovh1:8006'], token: 'hunter22secret', tls: {} });
-  expect(make).toThrow(Failed);
-  expect(make).not.toThrow('hunter22secret');
-});
-
-describe('certificates', () => {
-  test('with another fingerprint end the connection before a byte of the request is sent', async () => {
-    const server = await replay();
-    const events: ProxmoxEvent[] = [];
-    const client = connect([server], { fingerprints: ['ab'.repeat(32)] }, (event) => events.push(event));
-    for (const failure of [await failureOf(client.get(read)), await failureOf(client.send(write))]) {
-      expect(failure).toMatchObject({ kind: 'unavailable', sent: 'no' });
-      expect(failure.why).toContain(server.certificate.fingerprint);
-      expect(failure.why).toContain(Array(32).fill('AB').join(':'));
-    }
-    await expect.poll(() => server.connections).toBe(2);
-    expect(server.received).toBe('');
-    expect(events).toContainEqual({ kind: 'pin-mismatch', url: server.url, seen: server.certificate.fingerprint });
-  });
-
-  test('may be pinned in any spelling, one of several', async () => {
-    const server = await replay(() => json({ data: 'yes' }));
-    const hex = server.certificate.fingerprint.replaceAll(':', '').toLowerCase();
-    for (const spelling of [hex, `SHA256:${hex}`, server.certificate.fingerprint])
-      expect((await connect([server], { fingerprints: ['00'.repeat(32), spelling] }).get(read)).data).toBe('yes');
-  });
-
-  test('of an unknown authority are refused, also without a pin', async () => {
-    const server = await replay();
-    const failure = await failureOf(connect([server], {}).send(write));
-    expect(failure).toMatchObject({ kind: 'unavailable', sent: 'no' });
-    // So the certificates of every new cluster are.
-    expect(failure.why).toContain('an unknown authority');
-    expect(failure.next).toContain('set fingerprints: or ca: of the cluster in the config');
-    expect(server.received).toBe('');
-  });
-
-  test('are accepted under the given authority', async () => {
-    const server = await replay(() => json({ data: 'yes' }));
-    expect((await connect([server], { ca: server.certificate.cert }).get(read)).data).toBe('yes');
-  });
-
-  test('of another server are refused under the given authority', async () => {
-    const [server, other] = [await replay(), await replay()];
-    expect(await failureOf(connect([server], { ca: other.certificate.cert }).get(read))).toMatchObject({ sent: 'no' });
-    expect(server.received).toBe('');
-  });
-
-  test('a text that is no fingerprint is refused at once', () => {
-    expect(() => connect([{ url: 'https://ovh1:8006' }], { fingerprints: ['AA:BB'] })).toThrow(Failed);
-  });
 });
 
 describe('fail-over', () => {
@@ -228,4 +156,41 @@ test('a read after an error finds a fresh connection', async () => {
   const client = connect([server], pinned(server));
   await failureOf(client.get(read));
   expect((await client.get(read)).data).toBe('yes');
+});
+
+test('questions to an address that never answers do not wait for each other’s timeouts', async () => {
+  const sockets: Socket[] = [];
+  const server = createServer((socket) => sockets.push(socket));
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const client = new ProxmoxClient({
+    name: 'lab',
+    urls: [`https://127.0.0.1:${(server.address() as AddressInfo).port}`],
+    token: 'bascule@pve!watch=00000000-0000-0000-0000-000000000000',
+    tls: {},
+    timings: { connect: 600_000 },
+  });
+  const asked = Promise.allSettled([1, 2, 3].map(() => client.get(apiReads.version())));
+  onTestFinished(async () => {
+    for (const socket of sockets) socket.destroy();
+    server.close();
+    await client.close();
+    await asked;
+  });
+  await expect.poll(() => sockets.length).toBe(3);
+});
+
+test('a late answer does not lead back to an address that was left meanwhile', async () => {
+  const { key, cert, fingerprint } = makeCertificate(['localhost'], ['127.0.0.1']);
+  const server = createHttpsServer({ key, cert }, (_, response) => {
+    client.prefer(other);
+    response.writeHead(200).end('{"data":1}');
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const { port } = server.address() as AddressInfo;
+  const urls = [`https://127.0.0.1:${port}`, `https://localhost:${port}`];
+  const client = new ProxmoxClient({ name: 'lab', urls, token, tls: { fingerprints: [fingerprint] } });
+  const other = client.urls[1]!;
+  onTestFinished(() => client.close().then(() => void server.close()));
+  await client.get(apiReads.version());
+  expect(client.urls[0]).toBe(other);
 });

@@ -1,14 +1,13 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { configuredContent } from '../../../src/core/pve/content-types.ts';
-import { setUp } from '../../support/fakes/proxmox-client.ts';
+import { openCluster } from './simulated-cluster.ts';
 
 test.each([
   ['ct-vol', true],
   ['vm-vol,ct-vol', true],
   ['ct-layer', false],
 ])('the disks of a container are found on a storage for %s', async (content, takesNewDisks) => {
-  const world = await setUp('9.3');
-  onTestFinished(() => world.close());
+  const world = await openCluster('9.3');
   const disk = world.sim.world.volumes.find(({ vmid, content }) => vmid === 103 && content === 'rootdir')!;
   const { node } = world.sim.world.guest(103)!;
   world.sim.world.state.storages.get(disk.storage)!.content = content.split(',');

@@ -1,6 +1,7 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { type Setting, setUp } from '../../support/fakes/proxmox-client.ts';
+import type { Setting } from '../../support/fakes/proxmox-client.ts';
+import { openCluster } from './simulated-cluster.ts';
 
 const NONE = new Set<number>();
 const refusesVmid = (world: Setting, said: string) =>
@@ -12,8 +13,7 @@ const refusesVmid = (world: Setting, said: string) =>
 test.each(['bascule@pve!operate', 'nobody@pve!none'])(
   '%s tells a free number from one that may be given',
   async (token) => {
-    const world = await setUp('9.3');
-    onTestFinished(() => world.close());
+    const world = await openCluster('9.3');
     world.sim.world.state.options['next-id'] = { lower: 103, upper: 2000, enforce: 1, unique: 1 };
     for (let vmid = 105; vmid < 1000; vmid++) world.sim.world.reports.formerVmids.add(vmid);
     const view = world.connect({ token }).reader();
@@ -35,8 +35,7 @@ test.each([
   ['an unknown refusal', 105, 'guest ID 105 is on loan'],
   ['a rule that refuses the number of a listed guest', 101, 'guest ID 101 was used before'],
 ])('%s does not prove that a guest is gone', async (_, vmid, said) => {
-  const world = await setUp('9.3');
-  onTestFinished(() => world.close());
+  const world = await openCluster('9.3');
   refusesVmid(world, said);
   expect(await world.connect().reader().vmidFree(vmid)).toBe(false);
 });

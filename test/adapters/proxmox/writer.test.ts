@@ -1,7 +1,4 @@
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { TaskMatch } from '../../../adapters/simulator/index.ts';
-import type { ClusterConnection, ProbeAnswer, StepTrace } from '../../../src/core/cluster/cluster.ts';
-import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
+import { describe, expect, test } from 'vitest';
 import { destroyStep } from '../../../src/core/operations/guest/destroy.ts';
 import { rebootStep, shutdownStep, startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
 import {
@@ -9,55 +6,15 @@ import {
   removeReplicationStep,
   switchReplicationStep,
 } from '../../../src/core/operations/replication.ts';
-import type { Effect, PlannedStep, Probe } from '../../../src/core/plans/plan.ts';
+import type { PlannedStep, Probe } from '../../../src/core/plans/plan.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { type Setting, setUp } from '../../support/fakes/proxmox-client.ts';
+import { create, created, ofCreate, openWriter, params, run } from './writer-on-cluster.ts';
 
-const run = '01JD3VABCD';
-const params = {
-  ostemplate: 'local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst',
-  features: 'nesting=1',
-  rootfs: 'local-zfs:8',
-  hostname: 'robo2',
-  memory: 512,
-  swap: 256,
-  net0: 'name=eth0,bridge=vmbr0,ip=10.1.0.130/24,gw=10.1.0.254',
-  unprivileged: true,
-  protection: true,
-  description: `made by bascule:${run}`,
-};
-const create = createCtStep('ovh1', 130, 'robo2', params);
-const created: Probe = create.probe;
-const ofCreate: TaskMatch = { type: 'vzcreate', id: '130' };
 const postLxc = { method: 'POST', path: '/nodes/ovh1/lxc' } as const;
 
 describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
-  let world: Setting;
-  let cluster: ClusterConnection;
-  let trace: StepTrace;
-  beforeEach(async () => {
-    world = await setUp(pve);
-    cluster = world.connect();
-    trace = { run, intentAt: Date.now() };
-  });
-  afterEach(() => world.close());
-
-  const probe = (wanted: Probe, more: Partial<StepTrace> = {}): Promise<ProbeAnswer> =>
-    cluster.writer.probe(wanted, { ...trace, ...more });
-
-  async function done(call: Effect) {
-    const { upid } = await cluster.writer.send(call);
-    if (upid === undefined) throw new Error('no task was started');
-    return { upid, end: await cluster.writer.followTask(upid) };
-  }
-
-  /** Asks until the answer is another one: right after a call nothing may be visible yet. */
-  async function probeUntil(wanted: Probe, not: readonly ProbeAnswer['state'][]): Promise<ProbeAnswer> {
-    await expect.poll(async () => not.includes((await probe(wanted)).state)).toBe(false);
-    return probe(wanted);
-  }
-
   test('create a container, follow the task and read its log', async () => {
+    const { cluster, probe } = await openWriter(pve);
     const lines: string[] = [];
     const { upid } = await cluster.writer.send(create.call);
     const end = await cluster.writer.followTask(upid!, (line) => lines.push(line));
@@ -68,21 +25,8 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
     expect(await probe(created)).toMatchObject({ state: 'done', upid });
   });
 
-  test('a task with warnings has succeeded', async () => {
-    world.sim.onTask(ofCreate, { warnings: ['one', 'two'] });
-    expect((await done(create.call)).end).toMatchObject({ ok: true, warnings: 2, exit: 'WARNINGS: 2' });
-    expect((await probe(created)).state).toBe('done');
-  });
-
-  test('a task that fails says why, and leaves nothing', async () => {
-    world.sim.dropTemplate(params.ostemplate);
-    const { end } = await done(create.call);
-    expect(end).toMatchObject({ ok: false, killed: false });
-    expect(end.exit).toContain('does not exist');
-    expect(await probe(created)).toMatchObject({ state: 'absent' });
-  });
-
   test('nothing was sent, so nothing is there', async () => {
+    const { probe } = await openWriter(pve);
     expect(await probe(created)).toMatchObject({
       state: 'absent',
       evidence: 'there is no CT 130 on ovh1 and no task of ours made one',
@@ -90,6 +34,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a create that lost its answer is found running, then done', async () => {
+    const { world, cluster, probe, probeUntil } = await openWriter(pve);
     world.sim.onTask(ofCreate, { delayMs: 1000 });
     world.sim.loseAnswer(postLxc);
     expect(await failureOf(cluster.writer.send(create.call))).toMatchObject({ kind: 'in-doubt', sent: 'unknown' });
@@ -101,6 +46,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a create killed under its lock is half made', async () => {
+    const { world, probe, done } = await openWriter(pve);
     world.sim.onTask(ofCreate, { kill: true, stage: 'locked' });
     const { end } = await done(create.call);
     expect(end).toMatchObject({ ok: false, killed: true });
@@ -111,24 +57,28 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a create killed when all looks finished is half made as well', async () => {
+    const { world, probe, done } = await openWriter(pve);
     world.sim.onTask(ofCreate, { kill: true, stage: 'complete' });
     expect((await done(create.call)).end.killed).toBe(true);
     expect(await probe(created)).toMatchObject({ state: 'partial' });
   });
 
   test('a guest that another run made is not taken for ours', async () => {
+    const { probe, done } = await openWriter(pve);
     await done({ ...create.call, params: { vmid: 130, ...params, description: `bascule:${run}X` } });
     expect(await probe(created)).toMatchObject({ state: 'already' });
     expect(await probe(create.undo![1]!.probe)).toMatchObject({ state: 'already' });
   });
 
   test('a second create under the same vmid is refused', async () => {
+    const { world, cluster, done } = await openWriter(pve);
     await done(create.call);
     expect(await failureOf(cluster.writer.send(create.call))).toMatchObject({ kind: 'conflict', sent: 'refused' });
     expect(world.sim.effects.count('create')).toBe(1);
   });
 
   test('an undo clears the protection first and then destroys', async () => {
+    const { cluster, probe, done } = await openWriter(pve);
     await done(create.call);
     const [unprotect, destroy] = create.undo!;
     expect(await failureOf(cluster.writer.send(destroy!.call))).toMatchObject({ kind: 'conflict' });
@@ -141,6 +91,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('gone is told by MAC: a namesake is somebody else', async () => {
+    const { cluster, probe } = await openWriter(pve);
     const { mac } = await cluster.reader().guestDetail({ vmid: 120, node: 'ovh4', type: 'lxc' });
     const gone = (identity: string): Probe => ({ kind: 'guest-gone', node: 'ovh4', type: 'lxc', vmid: 120, identity });
     expect(await probe(gone(mac!.toLowerCase()))).toMatchObject({ state: 'absent' });
@@ -150,6 +101,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a guest that was there before is started by us or was already so', async () => {
+    const { cluster, probe, done } = await openWriter(pve);
     const step = startStep({ node: 'ovh3', type: 'lxc', vmid: 115, name: 'matomo' });
     expect(await probe(step.probe)).toMatchObject({ state: 'absent', evidence: 'CT 115 on ovh3 is stopped' });
     const { upid } = await done(step.call);
@@ -163,6 +115,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
     ['lxc', 'ovh4', 120, 'vzreboot'],
     ['qemu', 'ovh4', 200, 'qmreboot'],
   ] as const)('a reboot of a %s is known by its task alone', async (type, node, vmid, task) => {
+    const { probe, done } = await openWriter(pve);
     const step = rebootStep({ node, type, vmid, name: '' }, 30);
     expect(await probe(step.probe)).toMatchObject({ state: 'absent' });
     const { upid, end } = await done(step.call);
@@ -173,6 +126,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a reboot long before ours is not ours', async () => {
+    const { probe, done } = await openWriter(pve);
     const step = rebootStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: '' }, 30);
     await done(step.call);
     expect(await probe(step.probe, { intentAt: Date.now() + 600_000 })).toMatchObject({ state: 'absent' });
@@ -182,6 +136,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
     ['stop', stopStep],
     ['shutdown', shutdownStep],
   ] as const)('a %s is done when the guest is down', async (_, stepFor) => {
+    const { probe, done } = await openWriter(pve);
     const step = stepFor({ node: 'ovh4', type: 'lxc', vmid: 120, name: 'staging' }, 20);
     expect(await probe(step.probe)).toMatchObject({ state: 'absent' });
     const { upid } = await done(step.call);
@@ -189,6 +144,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('with HA the task is over at once and the guest decides', async () => {
+    const { probe, done } = await openWriter(pve);
     const step = stopStep({ node: 'ovh2', type: 'lxc', vmid: 103, name: 'robotoff' });
     const { upid, end } = await done(step.call);
     expect(upid).toContain(':hastop:');
@@ -198,17 +154,20 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('another node may have the guest by now', async () => {
+    const { probe } = await openWriter(pve);
     const wanted: Probe = { kind: 'guest-running', node: 'ovh1', type: 'lxc', vmid: 120, want: true };
     expect(await probe(wanted)).toMatchObject({ state: 'already', evidence: 'CT 120 on ovh4 is running' });
   });
 
   test('a guest that nobody has is not running', async () => {
+    const { probe } = await openWriter(pve);
     const wanted = (want: boolean): Probe => ({ kind: 'guest-running', node: 'ovh1', type: 'lxc', vmid: 999, want });
     expect(await probe(wanted(true))).toMatchObject({ state: 'absent', evidence: 'there is no guest 999' });
     expect(await probe(wanted(false))).toMatchObject({ state: 'already' });
   });
 
   test('on a dead node nothing can be told', async () => {
+    const { world, probe } = await openWriter(pve);
     await world.sim.unplug('ovh4');
     for (const step of [
       startStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: '' }),
@@ -219,6 +178,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a replication job is known by its mark', async () => {
+    const { cluster, probe } = await openWriter(pve);
     const step = addReplicationStep('101-0', 'ovh2', '*/5', '');
     const marked: PlannedStep['call'] = { ...step.call, params: { ...step.call.params, comment: `bascule:${run}` } };
     expect(await probe(step.probe)).toMatchObject({ state: 'absent' });
@@ -230,6 +190,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a replication job marked for removal counts as gone', async () => {
+    const { cluster, probe } = await openWriter(pve);
     const step = removeReplicationStep('117-0');
     expect(await probe(step.probe)).toMatchObject({ state: 'absent' });
     await cluster.writer.send(step.call);
@@ -238,6 +199,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a replication job is switched off and on', async () => {
+    const { cluster, probe } = await openWriter(pve);
     for (const disable of [true, false]) {
       const step = switchReplicationStep('117-0', disable);
       expect(await probe(step.probe)).toMatchObject({ state: 'absent' });
@@ -247,7 +209,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a job hidden from the token is not called absent', async () => {
-    cluster = world.connect({ token: 'nobody@pve!none' });
+    const { probe } = await openWriter(pve, { token: 'nobody@pve!none' });
     const hidden = await probe({ kind: 'replication-exists', id: '117-0', target: 'ovh4' });
     expect(hidden).toMatchObject({ state: 'unknown' });
     expect(hidden.evidence).toContain('Permission check failed');
@@ -255,6 +217,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('what has no right to change is told the right that it lacks', async () => {
+    const { world } = await openWriter(pve);
     const failure = await failureOf(
       world.connect({ token: 'bascule@pve!watch' }).writer.send(removeReplicationStep('117-0').call),
     );
@@ -263,65 +226,15 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
   });
 
   test('a node without quorum changes nothing and says so', async () => {
+    const { world, cluster } = await openWriter(pve, { nodes: ['ovh1'] });
     world.sim.partition(['ovh1'], ['ovh2', 'ovh3', 'ovh4']);
-    cluster = world.connect({ nodes: ['ovh1'] });
     const stop = stopStep({ node: 'ovh1', type: 'lxc', vmid: 101, name: '' });
     for (const call of [create.call, stop.call, switchReplicationStep('117-0', true).call])
       expect(await failureOf(cluster.writer.send(call))).toMatchObject({ kind: 'no-quorum', sent: 'refused' });
   });
 
-  test('a task survives that its node cannot be asked for a while', async () => {
-    const { upid } = await cluster.writer.send(create.call);
-    world.sim.failNext({ path: '/nodes/ovh1/tasks', times: 3 }, { status: 595, reason: 'No route to host', body: '' });
-    world.sim.failNext(
-      { path: '/nodes/ovh1/tasks' },
-      { status: 400, reason: 'Parameter verification failed.', body: { data: null, errors: { upid: 'no such task' } } },
-    );
-    expect((await cluster.writer.followTask(upid!)).ok).toBe(true);
-  });
-
-  test('a task whose node stays away is in doubt after two minutes', async () => {
-    const { upid } = await done(create.call);
-    await world.sim.unplug('ovh1');
-    const before = world.clock.waited;
-    expect(await failureOf(cluster.writer.followTask(upid))).toMatchObject({ kind: 'in-doubt', sent: 'unknown' });
-    expect(world.clock.waited - before).toBeGreaterThanOrEqual(115_000);
-    expect(world.clock.waited - before).toBeLessThan(130_000);
-  });
-
-  test('a task of another token is not ours to follow', async () => {
-    const { upid } = await done(create.call);
-    const stranger = world.connect({ token: 'nobody@pve!none' });
-    expect(await failureOf(stranger.writer.followTask(upid))).toMatchObject({ kind: 'in-doubt', status: 403 });
-    expect(await failureOf(stranger.writer.followTask('UPID:no'))).toMatchObject({ kind: 'internal', sent: 'unknown' });
-  });
-
-  test('a long log is kept at its end', async () => {
-    const warnings = Array.from({ length: 700 }, (_, index) => `line ${index}`);
-    world.sim.onTask(ofCreate, { warnings });
-    const { upid, end } = await done(create.call);
-    expect(end.log).toHaveLength(40);
-    expect(end.log.at(-1)).toMatch(/^TASK WARNINGS/);
-    const lines: string[] = [];
-    await cluster.writer.followTask(upid, (line) => lines.push(line));
-    expect(lines.length).toBeGreaterThan(700);
-  });
-
-  test('what a hook script prints into the log is masked', async () => {
-    world.sim.onTask(ofCreate, { warnings: ['hook: DB_PASSWORD=hunter2secret'] });
-    const { end } = await done(create.call);
-    expect(end.warned).toEqual(['hook: DB_PASSWORD=***secret-1***']);
-    expect(JSON.stringify(end)).not.toContain('hunter2');
-  });
-
-  test('the status of a failed task is masked as its log is', async () => {
-    world.sim.onTask(ofCreate, { fail: "command 'hook.sh --password hunter2secret' failed: exit code 1" });
-    const { end } = await done(create.call);
-    expect(end.exit).toContain("command 'hook.sh --password ***secret-1***' failed: exit code 1");
-    expect(JSON.stringify(end)).not.toContain('hunter2');
-  });
-
   test('no failure ever holds the secret of the token', async () => {
+    const { world, cluster } = await openWriter(pve);
     const secret = world.sim.token('bascule@pve!operate').split('=')[1]!;
     world.sim.failNext(postLxc, { status: 500, reason: `bad ${secret}` });
     expect(JSON.stringify(await failureOf(cluster.writer.send(create.call)))).not.toContain(secret);

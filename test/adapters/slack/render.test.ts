@@ -1,9 +1,7 @@
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { homeBlocks, renderCard } from '../../../adapters/slack/render.ts';
-import { escapeEntitiesWithin, typedText } from '../../../adapters/slack/text.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
-import { truncate, visibleLine } from '../../../src/core/text/untrusted.ts';
 import { cards, foreign, hostile, hostileTexts } from '../../support/fakes/sample-cards.ts';
 import { checkBlocks, checkView } from '../../support/oracles/slack-blocks.ts';
 import { liveMarkup, visibleText } from '../../support/platforms/slack-text.ts';
@@ -38,114 +36,76 @@ function budget(value: unknown): number {
   );
 }
 
-describe('cards on Slack', () => {
-  test.each(Object.entries(cards))('the card %s looks as it did', async (name, card) => {
-    expectSound(card);
-    const json = `${JSON.stringify(renderCard(card), null, 2)}\n`;
-    await expect(json).toMatchFileSnapshot(`../../fixtures/golden/slack/${name}.json`);
-  });
+test.each(Object.entries(cards))('the card %s looks as it did', async (name, card) => {
+  expectSound(card);
+  const json = `${JSON.stringify(renderCard(card), null, 2)}\n`;
+  await expect(json).toMatchFileSnapshot(`../../fixtures/golden/slack/${name}.json`);
+});
 
-  test.each(Object.entries(hostile))('hostile text stays text: %s', (_, card) => expectSound(card));
+test.each(Object.entries(hostile))('hostile text stays text: %s', (_, card) => expectSound(card));
 
-  test('the text of a card is shown as it is, not interpreted', () => {
-    const lines = [hostileTexts.slackLinks, hostileTexts.slackMentions];
-    const shown = seen(renderCard({ title: 'x', tone: 'plain', lines }));
-    expect(shown).toContain(lines[0]);
-    expect(shown).toContain(lines[1]);
-  });
+test('the text of a card is shown as it is, not interpreted', () => {
+  const lines = [hostileTexts.slackLinks, hostileTexts.slackMentions];
+  const shown = seen(renderCard({ title: 'x', tone: 'plain', lines }));
+  expect(shown).toContain(lines[0]);
+  expect(shown).toContain(lines[1]);
+});
 
-  test('a table says how many rows are left out', () => {
-    const rows = Array.from({ length: 400 }, (_, row) => [`guest-${row}`, 'running', 'ovh1', '1 GiB']);
-    const table = { columns: ['Guest', 'Status', 'Node', 'Memory'], rows };
-    const shown = seen(renderCard({ title: 'x', tone: 'plain', table }));
-    const left = Number(/… (\d+) more rows/.exec(shown)?.[1]);
-    expect(left + [...shown.matchAll(/guest-\d+/g)].length).toBe(400);
-  });
+test('a table says how many rows are left out', () => {
+  const rows = Array.from({ length: 400 }, (_, row) => [`guest-${row}`, 'running', 'ovh1', '1 GiB']);
+  const table = { columns: ['Guest', 'Status', 'Node', 'Memory'], rows };
+  const shown = seen(renderCard({ title: 'x', tone: 'plain', table }));
+  const left = Number(/… (\d+) more rows/.exec(shown)?.[1]);
+  expect(left + [...shown.matchAll(/guest-\d+/g)].length).toBe(400);
+});
 
-  test('a row is one line in a message, in its notification and on the home tab', () => {
-    const message = renderCard(cards.table);
-    for (const shown of [seen(message), message.text, seen({ text: '', blocks: homeBlocks([cards.table]) })])
-      expect(shown).toContain('\n100 guest-0.example.org · stopped · ovh1 · Memory 0.5/16 GiB · Disk 0/200 GiB\n');
-  });
+test('a row is one line in a message, in its notification and on the home tab', () => {
+  const message = renderCard(cards.table);
+  for (const shown of [seen(message), message.text, seen({ text: '', blocks: homeBlocks([cards.table]) })])
+    expect(shown).toContain('\n100 guest-0.example.org · stopped · ovh1 · Memory 0.5/16 GiB · Disk 0/200 GiB\n');
+});
 
-  const text = fc.oneof(
-    fc.constantFrom(...Object.values(hostileTexts)),
-    fc.string({ unit: 'binary', maxLength: 200 }),
-    fc.string({ unit: 'grapheme', maxLength: 4000 }),
+const text = fc.oneof(
+  fc.constantFrom(...Object.values(hostileTexts)),
+  fc.string({ unit: 'binary', maxLength: 200 }),
+  fc.string({ unit: 'grapheme', maxLength: 4000 }),
+);
+const some = <T>(of: fc.Arbitrary<T>, maxLength: number) => fc.option(fc.array(of, { maxLength }), { nil: undefined });
+const anyCard: fc.Arbitrary<Card> = fc.record({
+  title: text,
+  tone: fc.constantFrom('plain', 'good', 'warning', 'bad', 'busy'),
+  lines: some(text, 80),
+  facts: some(fc.record({ label: text, value: text }), 40),
+  table: fc.option(
+    fc.record({
+      columns: fc.array(text, { maxLength: 15 }),
+      rows: fc.array(fc.array(text, { maxLength: 15 }), { maxLength: 60 }),
+    }),
+    { nil: undefined },
+  ),
+  code: some(text, 30),
+  progress: fc.option(fc.record({ done: fc.double(), total: fc.double(), says: text }), { nil: undefined }),
+  actions: some(
+    fc.record({
+      ref: fc.string({ minLength: 1, maxLength: 40 }),
+      label: text,
+      style: fc.constantFrom(undefined, 'primary', 'danger'),
+    }),
+    40,
+  ),
+  footer: fc.option(text, { nil: undefined }),
+});
+
+test('any card is within every limit of Slack and never becomes markup', () => {
+  fc.assert(fc.property(anyCard, expectSound), { numRuns: 150 });
+});
+
+test('any set of cards makes a home tab that Slack takes', () => {
+  const home = fc.array(anyCard, { maxLength: 40 });
+  fc.assert(
+    fc.property(home, (all) => {
+      expect(checkView({ type: 'home', blocks: homeBlocks(all) }).problems).toEqual([]);
+    }),
+    { numRuns: 20 },
   );
-  const some = <T>(of: fc.Arbitrary<T>, maxLength: number) =>
-    fc.option(fc.array(of, { maxLength }), { nil: undefined });
-  const anyCard: fc.Arbitrary<Card> = fc.record({
-    title: text,
-    tone: fc.constantFrom('plain', 'good', 'warning', 'bad', 'busy'),
-    lines: some(text, 80),
-    facts: some(fc.record({ label: text, value: text }), 40),
-    table: fc.option(
-      fc.record({
-        columns: fc.array(text, { maxLength: 15 }),
-        rows: fc.array(fc.array(text, { maxLength: 15 }), { maxLength: 60 }),
-      }),
-      { nil: undefined },
-    ),
-    code: some(text, 30),
-    progress: fc.option(fc.record({ done: fc.double(), total: fc.double(), says: text }), { nil: undefined }),
-    actions: some(
-      fc.record({
-        ref: fc.string({ minLength: 1, maxLength: 40 }),
-        label: text,
-        style: fc.constantFrom(undefined, 'primary', 'danger'),
-      }),
-      40,
-    ),
-    footer: fc.option(text, { nil: undefined }),
-  });
-
-  test('any card is within every limit of Slack and never becomes markup', () => {
-    fc.assert(fc.property(anyCard, expectSound), { numRuns: 150 });
-  });
-
-  test('any set of cards makes a home tab that Slack takes', () => {
-    const home = fc.array(anyCard, { maxLength: 40 });
-    fc.assert(
-      fc.property(home, (all) => {
-        expect(checkView({ type: 'home', blocks: homeBlocks(all) }).problems).toEqual([]);
-      }),
-      { numRuns: 20 },
-    );
-  });
-
-  test('escaping never cuts an entity and never exceeds its room', () => {
-    fc.assert(
-      fc.property(
-        fc.string({ unit: fc.constantFrom('<', '&', 'a', '😀'), maxLength: 300 }),
-        fc.integer({ min: 5, max: 200 }),
-        (all, max) => {
-          const out = escapeEntitiesWithin(all, max);
-          expect(Buffer.byteLength(out)).toBeLessThanOrEqual(max);
-          expect(out).toMatch(/^(?:[^<>&]|&(?:amp|lt|gt);)*$/);
-        },
-      ),
-    );
-  });
-
-  test('a cut text fits, is the beginning of the whole and tears no character apart', () => {
-    const all = fc
-      .oneof(fc.constantFrom(...Object.values(hostileTexts)), fc.string({ unit: 'grapheme' }))
-      .map(visibleLine);
-    fc.assert(
-      fc.property(all, fc.integer({ min: 1, max: 300 }), (text, max) => {
-        const shown = truncate(text, max);
-        expect(shown.length).toBeLessThanOrEqual(max);
-        expect(shown.isWellFormed()).toBe(true);
-        if (shown !== text) expect(text.startsWith(shown.slice(0, -1))).toBe(true);
-      }),
-    );
-  });
-
-  test('what people type arrives as they typed it, names by their id', () => {
-    expect(typedText('ct list &lt;b&gt; &amp;lt;')).toBe('ct list <b> &lt;');
-    expect(typedText('person:<@U1|alice> <#C2|ops> <!subteam^S1|sre>')).toBe('person:<@U1> <#C2> <!subteam^S1>');
-    expect(typedText('hostname:<http://ovh1.example.org|ovh1.example.org>')).toBe('hostname:ovh1.example.org');
-    expect(typedText('<https://x.example/a?b&amp;c>')).toBe('https://x.example/a?b&c');
-  });
 });

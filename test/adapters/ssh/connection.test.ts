@@ -1,14 +1,11 @@
-import { createServer, type Server, type Socket } from 'node:net';
 import { describe, expect, test } from 'vitest';
 import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { botKey, nodesAndShells, type Opened, probe, run } from '../../support/fakes/ssh-client.ts';
-import { answer, type Call, newKey, startSshServer } from '../../support/fakes/ssh-server.ts';
+import { nodesAndShells, type Opened, probe, run } from '../../support/fakes/ssh-client.ts';
+import { answer, type Call, type ShellServerOptions } from '../../support/fakes/ssh-server.ts';
+import { doubt, notSent } from './failure-kinds.ts';
 
-const { open, node, to } = nodesAndShells();
-
-const doubt = { kind: 'in-doubt', sent: 'unknown' };
-const notSent = { kind: 'unavailable', sent: 'no' };
+const { node, to } = nodesAndShells();
 
 describe('a connection that dies', () => {
   test('under a command leaves a doubt, and the next request gets a new connection', async () => {
@@ -207,119 +204,63 @@ describe('refused channels', () => {
   });
 });
 
-describe('a host key that is not the pinned one', () => {
-  test('stops everything before anything of ours is shown, with both fingerprints', async () => {
-    const server = await node();
-    const pinned = `SHA256:${'A'.repeat(43)}`;
-    const { shell, logged } = to({ port: server.port, hostKey: pinned });
-    const failure = await failureOf(shell.ask('ovh1', run()));
-    expect(failure).toMatchObject(notSent);
-    expect(failure.why).toContain(pinned);
-    expect(failure.why).toContain(server.hostKey);
-    expect(failure.next).toContain('ssh-keygen -lf');
-    expect(logged.filter(({ level }) => level === 'error')).toHaveLength(1);
-    expect([server.knocks, server.logins]).toEqual([1, 0]);
-  });
-
-  test('is noticed when the connection is made anew, and trusted again when the old key is back', async () => {
-    const hostKey = newKey().private;
-    const first = await node({ hostKey });
-    const { port } = first;
-    const { shell } = to(first);
-    await shell.ask('ovh1', run());
-    await first.close();
-    const stranger = await node({ port });
-    const failure = await failureOf(shell.ask('ovh1', run()));
-    expect(failure).toMatchObject(notSent);
-    expect(failure.why).toContain(stranger.hostKey);
-    expect(stranger.logins).toBe(0);
-    await stranger.close();
-    await node({ port, hostKey });
-    expect(await shell.ask('ovh1', run({ n: 3 }))).toEqual({ n: 3 });
-  });
-
-  test('one of several pinned keys is enough', async () => {
-    const server = await node();
-    const hostKeys = [`SHA256:${'A'.repeat(43)}`, server.hostKey];
-    const { shell } = to(server, { nodes: { ovh1: { host: '127.0.0.1', port: server.port, hostKeys } } });
-    expect(await shell.ask('ovh1', run({ n: 1 }))).toEqual({ n: 1 });
-  });
-});
-
-describe('no SSH there', () => {
-  async function listener(onSocket: (socket: Socket) => void): Promise<number> {
-    const sockets = new Set<Socket>();
-    const server: Server = createServer((socket) => {
-      sockets.add(socket);
-      socket.on('error', () => {});
-      onSocket(socket);
-    });
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    open.push(() => {
-      for (const socket of sockets) socket.destroy();
-      server.close();
-    });
-    return (server.address() as { port: number }).port;
+describe('through a jump host', () => {
+  async function behind(more: Partial<ShellServerOptions> = {}, gateMore: Partial<ShellServerOptions> = {}) {
+    const gate = await node({ user: 'jump', forwards: true, ...gateMore });
+    const target = await node(more);
+    const jump = { host: '127.0.0.1', port: gate.port, user: 'jump', hostKeys: [gate.hostKey] };
+    return { gate, target, ...to(target, { jump }) };
   }
-  const at = (port: number) => to({ port, hostKey: `SHA256:${'A'.repeat(43)}` });
 
-  test('a failed login also answers the requests that wait for a channel', async () => {
-    let logins = 0;
-    const port = await listener((socket) => {
-      logins += 1;
-      socket.destroy();
-    });
-    const { shell } = at(port);
-    const failures = await Promise.all(Array.from({ length: 9 }, () => failureOf(shell.ask('ovh1', probe()))));
-    for (const failure of failures) expect(failure).toMatchObject(notSent);
-    expect(logins).toBe(1);
+  test('one connection to it serves, and the node’s own key is still checked', async () => {
+    const { shell, gate, target } = await behind();
+    expect(await Promise.all([1, 2, 3].map((n) => shell.ask('ovh1', run({ n }, `r${n}`))))).toEqual([
+      { n: 1 },
+      { n: 2 },
+      { n: 3 },
+    ]);
+    expect([gate.logins, target.logins, gate.calls.length]).toEqual([1, 1, 0]);
   });
 
-  test('nothing listens', async () => {
-    const server = await startSshServer({ authorized: botKey.public });
-    await server.close();
-    const failure = await failureOf(to(server).shell.ask('ovh1', run()));
+  test('another host key of the jump host stops before it', async () => {
+    const gate = await node({ user: 'jump', forwards: true });
+    const target = await node();
+    const hostKeys = [`SHA256:${'A'.repeat(43)}`];
+    const { shell } = to(target, { jump: { host: '127.0.0.1', port: gate.port, user: 'jump', hostKeys } });
+    const failure = await failureOf(shell.ask('ovh1', run()));
     expect(failure).toMatchObject(notSent);
-    expect(failure.why).toContain('connection refused');
+    expect(failure.why).toContain(gate.hostKey);
+    expect([gate.logins, target.knocks]).toEqual([0, 0]);
   });
 
-  test('something silent is given up in time, once for all who wait', async () => {
-    let knocks = 0;
-    const { shell, clock } = at(
-      await listener(() => {
-        knocks += 1;
-      }),
-    );
-    const failures = awaitedLater(
-      Promise.all(['r1', 'r2', 'r3'].map((id) => failureOf(shell.ask('ovh1', run({}, id))))),
-    );
-    await expect.poll(() => knocks).toBe(1);
-    clock.pass(10_000);
-    for (const failure of await failures) expect(failure).toMatchObject(notSent);
-    expect(knocks).toBe(1);
+  test('another host key behind it stops there', async () => {
+    const gate = await node({ user: 'jump', forwards: true });
+    const target = await node();
+    const jump = { host: '127.0.0.1', port: gate.port, user: 'jump', hostKeys: [gate.hostKey] };
+    const { shell } = to({ port: target.port, hostKey: gate.hostKey }, { jump });
+    const failure = await failureOf(shell.ask('ovh1', run()));
+    expect(failure.why).toContain(target.hostKey);
+    expect(target.logins).toBe(0);
   });
 
-  test('a web server', async () => {
-    const { shell } = at(await listener((socket) => socket.end('HTTP/1.1 400 Bad Request\r\n\r\n')));
-    expect(await failureOf(shell.ask('ovh1', run()))).toMatchObject(notSent);
+  test('one that forwards nothing is told as such', async () => {
+    const { shell, target } = await behind({}, { forwards: false });
+    const failure = await failureOf(shell.ask('ovh1', run()));
+    expect(failure).toMatchObject(notSent);
+    expect(failure.why).toContain('jump host');
+    expect(target.knocks).toBe(0);
   });
 
-  test('garbage, and too much of it', async () => {
-    const { shell } = at(await listener((socket) => socket.write(Buffer.alloc(1 << 20, 0xff))));
-    const failure = failureOf(shell.ask('ovh1', run()));
-    expect(await failure).toMatchObject(notSent);
-  });
-
-  test('giving up on close waits for nobody', async () => {
-    let knocks = 0;
-    const { shell } = at(
-      await listener(() => {
-        knocks += 1;
-      }),
-    );
+  test('that dies under a command leaves a doubt, and is dialled again', async () => {
+    const held: Call[] = [];
+    const { shell, gate } = await behind({
+      behaviour: (call) => (held.length === 0 ? held.push(call) : answer(call, 'ok')),
+    });
     const failure = awaitedLater(failureOf(shell.ask('ovh1', run())));
-    await expect.poll(() => knocks).toBe(1);
-    await shell.close();
-    expect(await failure).toMatchObject({ sent: 'no' });
+    await expect.poll(() => held).toHaveLength(1);
+    gate.cut();
+    expect(await failure).toMatchObject(doubt);
+    expect(await shell.ask('ovh1', run())).toBe('ok');
+    expect(gate.logins).toBe(2);
   });
 });

@@ -1,11 +1,6 @@
 import { expect, test } from 'vitest';
 import { checkAllowances, checkMounts } from '../../../adapters/ssh/doctor-allowances.ts';
-import { nodeWriter } from '../../../adapters/ssh/writer.ts';
-import { systemClock } from '../../../src/core/clock.ts';
 import type { ReportedAllowances } from '../../../src/core/node-program/node-allowances.ts';
-import type { NodeProgramTransport } from '../../../src/core/node-program/nodes.ts';
-import type { Json } from '../../../src/core/plans/plan.ts';
-import { looseCall } from '../../support/commands/node-run.ts';
 import { EVERY_KIND_OF_ARGUMENT, listedScript } from './agent/listed-scripts.ts';
 
 const { entry } = listedScript('purge', 'true', { args: EVERY_KIND_OF_ARGUMENT });
@@ -39,23 +34,6 @@ test('doctor names each entry that is missing, stale, faulty or left over', () =
 
 test('doctor says nothing of them where there are none', () => {
   expect(checkAllowances('ovh1', { ...program, verbs: [] }, { siteScripts: [], units: [] })).toEqual([]);
-});
-
-test('a probe tells what the lost answer would have told', async () => {
-  const call = looseCall({ cluster: 'off', node: 'ovh1', verb: 'script.run', args: { name: 'purge', seconds: 5 } });
-  const probe = (told: Json) => {
-    const ssh = { ask: async () => told } as unknown as NodeProgramTransport;
-    return nodeWriter(ssh, 'off', systemClock).probe(call, 'run-1');
-  };
-  const output = { text: 'password=hunter2hunter2\nfreed\n', bytes: 30, cut: false };
-  const answer = { sha256: 'ab', end: 'exit', exit: 0, seconds: 1, output };
-  const done = await probe({ state: 'done', evidence: '', answer });
-  expect(done).toMatchObject({ state: 'done', log: [expect.stringContaining('password='), 'freed'] });
-  expect(JSON.stringify(done)).not.toContain('hunter2');
-  const late = await probe({ state: 'partial', evidence: '', answer: { ...answer, end: 'late', exit: null } });
-  expect(late).toMatchObject({ state: 'partial', evidence: expect.stringContaining('it still ran after 5 s') });
-  expect((await probe({ state: 'running', evidence: 'it still runs' })).state).toBe('unknown');
-  expect((await probe({ state: 'done', evidence: '', answer: {} })).state).toBe('unknown');
 });
 
 test('doctor names the mounts of a node and their faults, and misses the verb only where there are some', () => {

@@ -1,141 +1,59 @@
 import { execFileSync } from 'node:child_process';
-import { afterEach, describe, expect, test, vi } from 'vitest';
-import { FORCED_COMMAND, openSsh, type SshAccessOptions } from '../../../adapters/ssh/index.ts';
-import { awaitedLater } from '../../support/awaited-later.ts';
+import { describe, expect, test, vi } from 'vitest';
+import { FORCED_COMMAND, openSsh } from '../../../adapters/ssh/index.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { botKey, type Opened, openTo, probe, run, turnedClock } from '../../support/fakes/ssh-client.ts';
-import {
-  answer,
-  type Behaviour,
-  type Call,
-  newKey,
-  type ShellServer,
-  type ShellServerOptions,
-  startSshServer,
-} from '../../support/fakes/ssh-server.ts';
+import { botKey, nodesAndShells, run, turnedClock } from '../../support/fakes/ssh-client.ts';
+import { answer, type Behaviour, newKey } from '../../support/fakes/ssh-server.ts';
 
-const open: { close(): Promise<void> }[] = [];
-afterEach(async () => {
-  for (const one of open.splice(0).reverse()) await one.close();
+const { node, to } = nodesAndShells();
+
+test('the debug log names each call with its duration and its failure, but not its arguments', async () => {
+  const log = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  const request = run({ key: 'secret' });
+  await to(await node(), { log }).shell.ask('ovh1', request);
+  const refusing = to(await node({ authorized: newKey().public }), { log });
+  const { kind } = await failureOf(refusing.shell.ask('ovh1', request));
+  const call = { node: 'ovh1', verb: request.verb, id: request.id, changes: true, ms: expect.any(Number) };
+  expect(log.debug.mock.calls).toEqual([
+    [call, 'node call'],
+    [{ ...call, error: kind }, 'node call'],
+  ]);
 });
 
-async function node(more: Partial<ShellServerOptions> = {}): Promise<ShellServer> {
-  const server = await startSshServer({ authorized: botKey.public, ...more });
-  open.push(server);
-  return server;
-}
+test('a request travels as one line of JSON, and the command line is the same whatever is asked', async () => {
+  const server = await node();
+  const { shell } = to(server);
+  const hostile = { path: `'; touch /tmp/x; $(id) \`id\`\n"\\ \u202e\u0000 ünï`, list: ['--', '-rf', ''] };
+  expect(await shell.ask('ovh1', run(hostile))).toEqual(hostile);
+  const [call] = server.calls;
+  expect(call!.original).toBe(FORCED_COMMAND);
+  expect(call!.original).toBe('env LC_ALL=C timeout -k 10 3600 sudo -n /usr/local/sbin/bascule-node');
+  expect(call!.stdin.indexOf('\n')).toBe(call!.stdin.length - 1);
+  expect(call!.request).toEqual({ v: 1, id: 'r1', verb: 'user.create', mode: 'run', args: hostile });
+});
 
-function to(server: ShellServer, more: Partial<SshAccessOptions> = {}): Opened {
-  const opened = openTo(server, more);
-  open.push(opened.shell);
-  return opened;
-}
+test('a long answer arrives whole, wherever it was cut into packets', async () => {
+  const text = 'aé中😀'.repeat(60_000);
+  const server = await node({ behaviour: (call) => answer(call, { text }) });
+  expect(await to(server).shell.ask('ovh1', run())).toEqual({ text });
+});
 
-/** Calls wait until the test answers them. */
-function holding(): { behaviour: Behaviour; held: Call[] } {
-  const held: Call[] = [];
-  return { held, behaviour: (call) => held.push(call) };
-}
-
-describe('requests and answers', () => {
-  test('the debug log names each call with its duration and its failure, but not its arguments', async () => {
-    const log = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
-    const request = run({ key: 'secret' });
-    await to(await node(), { log }).shell.ask('ovh1', request);
-    const refusing = to(await node({ authorized: newKey().public }), { log });
-    const { kind } = await failureOf(refusing.shell.ask('ovh1', request));
-    const call = { node: 'ovh1', verb: request.verb, id: request.id, changes: true, ms: expect.any(Number) };
-    expect(log.debug.mock.calls).toEqual([
-      [call, 'node call'],
-      [{ ...call, error: kind }, 'node call'],
-    ]);
-  });
-
-  test('a request travels as one line of JSON, and the command line is the same whatever is asked', async () => {
-    const server = await node();
-    const { shell } = to(server);
-    const hostile = { path: `'; touch /tmp/x; $(id) \`id\`\n"\\ \u202e\u0000 ünï`, list: ['--', '-rf', ''] };
-    expect(await shell.ask('ovh1', run(hostile))).toEqual(hostile);
-    const [call] = server.calls;
-    expect(call!.original).toBe(FORCED_COMMAND);
-    expect(call!.original).toBe('env LC_ALL=C timeout -k 10 3600 sudo -n /usr/local/sbin/bascule-node');
-    expect(call!.stdin.indexOf('\n')).toBe(call!.stdin.length - 1);
-    expect(call!.request).toEqual({ v: 1, id: 'r1', verb: 'user.create', mode: 'run', args: hostile });
-  });
-
-  test('a long answer arrives whole, wherever it was cut into packets', async () => {
-    const text = 'aé中😀'.repeat(60_000);
-    const server = await node({ behaviour: (call) => answer(call, { text }) });
-    expect(await to(server).shell.ask('ovh1', run())).toEqual({ text });
-  });
-
-  test('one connection serves all, at most four at once, and nobody is forgotten', async () => {
-    const { behaviour, held } = holding();
-    const server = await node({ behaviour });
-    const { shell } = to(server);
-    const answers = awaitedLater(
-      Promise.all(Array.from({ length: 40 }, (_, n) => shell.ask('ovh1', probe({ n }, `p${n}`)))),
-    );
-    for (let done = 0; done < 40; done += 1) {
-      await expect.poll(() => held.length).toBeGreaterThan(0);
-      const call = held.shift()!;
-      answer(call, call.request.args);
-    }
-    expect(await answers).toEqual(Array.from({ length: 40 }, (_, n) => ({ n })));
-    expect(server.peak).toBe(4);
-    expect(server.logins).toBe(1);
-  });
-
-  test('long work leaves one channel free for looking', async () => {
-    const { behaviour, held } = holding();
-    const server = await node({ behaviour });
-    const { shell } = to(server);
-    const work = awaitedLater(Promise.all([1, 2, 3, 4, 5].map((n) => shell.ask('ovh1', run({}, `r${n}`)))));
-    await expect.poll(() => held.length).toBe(3);
-    const look = awaitedLater(shell.ask('ovh1', probe({}, 'look')));
-    await expect.poll(() => held.length).toBe(4);
-    expect(held.map((call) => call.request.id)).toEqual(['r1', 'r2', 'r3', 'look']);
-    answer(held[3]!, 'seen');
-    expect(await look).toBe('seen');
-    for (let n = 0; n < 6; n += 1) {
-      if (n === 3) continue;
-      await expect.poll(() => held.length).toBeGreaterThan(n);
-      answer(held[n]!, n);
-    }
-    expect(await work).toHaveLength(5);
-  });
-
-  test('waiting for a channel has an end, and then nothing was sent', async () => {
-    const { behaviour, held } = holding();
-    const server = await node({ behaviour });
-    const { shell, clock } = to(server);
-    const work = [1, 2, 3].map((n) => awaitedLater(shell.ask('ovh1', run({}, `r${n}`), { seconds: 600 })));
-    await expect.poll(() => held.length).toBe(3);
-    const fourth = shell.ask('ovh1', run({}, 'r4'));
-    clock.pass(60_000);
-    expect(await failureOf(fourth)).toMatchObject({ kind: 'unavailable', sent: 'no' });
-    for (const call of held) answer(call, 'done');
-    expect(await Promise.all(work)).toEqual(['done', 'done', 'done']);
-    expect(server.calls).toHaveLength(3);
-  });
-
-  test('what cannot be asked is refused before anything is sent', async () => {
-    const server = await node();
-    const { shell } = to(server);
-    const refusals = await Promise.all([
-      failureOf(shell.ask('ovh1', { ...run(), verb: 'rm -rf /' })),
-      failureOf(shell.ask('ovh1', { ...run(), id: 'a\nb' })),
-      failureOf(shell.ask('ovh1', run({ text: 'x'.repeat(256 * 1024) }))),
-      failureOf(shell.ask('ovh1', run(), { seconds: 4000 })),
-      failureOf(shell.ask('ovh1', run(), { seconds: Number.NaN })),
-      failureOf(shell.ask('ovh1', run(), { bytes: 0 })),
-    ]);
-    for (const refusal of refusals) expect(refusal).toMatchObject({ kind: 'bad-input', sent: 'no' });
-    expect(await failureOf(shell.ask('ovh9', run()))).toMatchObject({ kind: 'not-found', sent: 'no' });
-    expect(await failureOf(shell.ask('constructor', run()))).toMatchObject({ kind: 'not-found' });
-    expect([shell.has('ovh1'), shell.has('constructor'), shell.has('')]).toEqual([true, false, false]);
-    expect(server.knocks).toBe(0);
-  });
+test('what cannot be asked is refused before anything is sent', async () => {
+  const server = await node();
+  const { shell } = to(server);
+  const refusals = await Promise.all([
+    failureOf(shell.ask('ovh1', { ...run(), verb: 'rm -rf /' })),
+    failureOf(shell.ask('ovh1', { ...run(), id: 'a\nb' })),
+    failureOf(shell.ask('ovh1', run({ text: 'x'.repeat(256 * 1024) }))),
+    failureOf(shell.ask('ovh1', run(), { seconds: 4000 })),
+    failureOf(shell.ask('ovh1', run(), { seconds: Number.NaN })),
+    failureOf(shell.ask('ovh1', run(), { bytes: 0 })),
+  ]);
+  for (const refusal of refusals) expect(refusal).toMatchObject({ kind: 'bad-input', sent: 'no' });
+  expect(await failureOf(shell.ask('ovh9', run()))).toMatchObject({ kind: 'not-found', sent: 'no' });
+  expect(await failureOf(shell.ask('constructor', run()))).toMatchObject({ kind: 'not-found' });
+  expect([shell.has('ovh1'), shell.has('constructor'), shell.has('')]).toEqual([true, false, false]);
+  expect(server.knocks).toBe(0);
 });
 
 describe('options that cannot be right', () => {
@@ -242,13 +160,4 @@ test('all of it works without the native parts of ssh2', () => {
   const args = ['--import', noNative, '--input-type=module', '-e', script];
   const root = new URL('../../..', import.meta.url).pathname;
   expect(execFileSync(process.execPath, args, { cwd: root, encoding: 'utf8' }).trim()).toBe('{"n":1}');
-});
-
-describe('who we are', () => {
-  test('a key the node does not know is told as such, and that the reason is in its log', async () => {
-    const server = await node({ authorized: newKey().public });
-    const failure = await failureOf(to(server).shell.ask('ovh1', run()));
-    expect(failure).toMatchObject({ kind: 'no-privilege', sent: 'no' });
-    expect(failure.next).toContain('journalctl');
-  });
 });

@@ -1,43 +1,20 @@
 import { once } from 'node:events';
 import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { examineStore } from '../../../adapters/store/doctor.ts';
 import { openStore } from '../../../adapters/store/index.ts';
 import { connectPostgresClient } from '../../../adapters/store/postgres.ts';
-import { type Failed, plainFailure } from '../../../src/core/failure.ts';
+import { Failed } from '../../../src/core/failure.ts';
+import { LostLead } from '../../../src/core/store/store.ts';
 import { openWorld } from '../../support/fakes/bot-world.ts';
+import { closedPort } from '../../support/fakes/closed-port.ts';
 import { startPostgres } from '../../support/fakes/postgres.ts';
-import {
-  hasHaproxy,
-  hasPgbouncer,
-  startBreakingLine,
-  startHaproxy,
-  startPgbouncer,
-} from '../../support/fakes/postgres-proxies.ts';
+import { hasHaproxy, startBreakingLine, startHaproxy } from '../../support/fakes/postgres-proxies.ts';
+import { useStore } from './postgres-store.ts';
+import { record, said } from './sample-records.ts';
 
-/** PostgreSQL as sites run it: behind HAProxy or PgBouncer, with time limits, and set up by somebody else. */
+/** PostgreSQL as sites run it: behind HAProxy, with time limits, and shared by several bots. */
 
 const started = await startPostgres();
 afterAll(() => started?.stop());
-
-async function useStore(url: string) {
-  const store = await openStore({ url });
-  onTestFinished(() => store.close());
-  return store;
-}
-
-/** Returns the cause, which `doctor` and the start must both name. */
-async function problemOf(url: string): Promise<string> {
-  const [finding] = await examineStore({ url });
-  const { failure } = (await useStore(url).catch((error: unknown) => error)) as Failed;
-  expect(finding).toMatchObject({ state: 'wrong', says: failure.why, remedy: failure.next });
-  const { why, next } = plainFailure(failure);
-  return `${why}. Next: ${next}`;
-}
-
-async function runIn(url: string, statement: string): Promise<void> {
-  const client = await connectPostgresClient(url);
-  await client.query(statement).finally(() => client.end());
-}
 
 describe.skipIf(!started)('PostgreSQL', () => {
   const postgres = started!;
@@ -144,52 +121,60 @@ describe.skipIf(!started)('PostgreSQL', () => {
     expect(await store.lead(() => undefined)).toBe(true);
   });
 
-  test
-    .skipIf(!hasPgbouncer)
-    .each(['pool_mode = transaction', 'pool_mode = transaction\nserver_round_robin = 1', 'pool_mode = statement'])(
-    'PgBouncer with %j is named',
-    async (settings) => {
-      const { url } = await startPgbouncer(await postgres.fresh(), settings);
-      // Other clients have left several connections to the server in its pool.
-      await Promise.all([1, 2, 3].map(() => runIn(url, 'select pg_sleep(0.2)')));
-      expect(await problemOf(url)).toMatch(/^a pooler in transaction mode .* pool_mode = session/);
-    },
-  );
+  const leaders = "from pg_locks where locktype = 'advisory' and objid = $1";
+  const LOCK = [0x6261_7363];
 
-  test.skipIf(!hasPgbouncer)('PgBouncer in session mode works', async () => {
-    const { url } = await startPgbouncer(await postgres.fresh(), 'pool_mode = session');
-    expect(await examineStore({ url })).toMatchObject([{ state: 'ok' }]);
-    expect(await (await useStore(url)).lead(() => undefined)).toBe(true);
-    expect(await (await useStore(url)).lead(() => undefined)).toBe(false);
+  test('many that start at once on an empty database all find it ready', async () => {
+    const url = await postgres.fresh();
+    const stores = await Promise.all(Array.from({ length: 5 }, () => openStore({ url })));
+    const lead = await Promise.all(stores.map((store) => store.lead(() => undefined)));
+    expect(lead.filter(Boolean)).toHaveLength(1);
+    for (const store of stores) await store.close();
   });
 
-  test('LATIN1 is named, and SQL_ASCII works', async () => {
-    for (const encoding of ['latin1', 'sql_ascii'])
-      await postgres.ask(`create database ${encoding} encoding '${encoding}' locale 'C' template template0`);
-    const urlOf = (name: string) => postgres.url.replace(/[^/]+$/, name);
-    expect(await problemOf(urlOf('latin1'))).toContain('the database latin1 has the encoding LATIN1');
-    await useStore(urlOf('sql_ascii'));
+  test('when the session of the leader ends, it is told, writes nothing more, and the next one leads', async () => {
+    const url = await postgres.fresh();
+    const [first, second] = [await openStore({ url }), await openStore({ url })];
+    const lost = Promise.withResolvers<string>();
+    expect(await first.lead(lost.resolve)).toBe(true);
+    expect(await second.lead(() => undefined)).toBe(false);
+    await first.createRequest({ record: record('r1'), buttons: [], audit: [said('r1')] });
+    await expect(second.changeRequestState('r1', ['waiting'], 'approved', {}, [])).rejects.toThrow(LostLead);
+
+    await postgres.ask(`select pg_terminate_backend(pid) ${leaders}`, LOCK);
+    expect(await lost.promise).not.toBe('');
+    expect(await second.lead(() => undefined)).toBe(true);
+    await expect(first.changeRequestState('r1', ['waiting'], 'approved', {}, [])).rejects.toThrow(LostLead);
+    expect(await second.changeRequestState('r1', ['waiting'], 'approved', {}, [said('r1', 'approved')])).toBe(true);
+    // Who does not lead may still tell what it saw.
+    await Promise.all(
+      [first, second].flatMap((store) => Array.from({ length: 20 }, () => store.audit([said('x', 'read')]))),
+    );
+    expect(await second.brokenLink()).toBeUndefined();
+    await first.close();
+    await second.close();
+    expect(await postgres.ask(`select pid ${leaders}`, LOCK)).toEqual([]);
   });
 
-  test('missing rights are named with the statement that gives them', async () => {
-    const own = await postgres.fresh();
-    await runIn(own, "create role guest login password 'guests-word'; revoke create on schema public from public");
-    const url = own.replace(/\/\/.*@/, '//guest:guests-word@');
-    const problem = await problemOf(url);
-    expect(problem).toContain('the user guest may not create tables in the schema public');
-    await runIn(own, problem.slice(problem.indexOf('GRANT')));
-    expect(await examineStore({ url })).toMatchObject([{ state: 'ok' }]);
-    await useStore(own);
-    expect(await problemOf(url)).toContain("the bot's tables belong to postgres");
-    await postgres.ask('alter role guest set default_transaction_read_only = on');
-    expect(await problemOf(url)).toContain('is read-only for guest');
+  test('a leader that stops hands over at once', async () => {
+    const url = await postgres.fresh();
+    const [first, second] = [await openStore({ url }), await openStore({ url })];
+    const told: string[] = [];
+    await first.lead((why) => told.push(why));
+    await first.close();
+    expect(await second.lead(() => undefined)).toBe(true);
+    await second.close();
+    expect(told).toEqual([]);
   });
 
-  test('a wrong password, a missing database and missing TLS are named, without the password', async () => {
-    const wrong = await problemOf(postgres.url.replace(postgres.password, 'wrong-word'));
-    expect(wrong).toContain('password authentication failed');
-    expect(wrong).not.toContain('wrong-word');
-    expect(await problemOf(`${postgres.url}_typo`)).toMatch(/does not exist.*CREATE DATABASE/);
-    expect(await problemOf(`${postgres.url}?sslmode=verify-full`)).toContain('does not offer TLS');
+  test('an address that does not answer is said in a line, without the password', async () => {
+    const { port, free } = await closedPort();
+    const failed = await openStore({ url: `postgres://postgres:${postgres.password}@127.0.0.1:${port}/x` }).then(
+      () => undefined,
+      (error: unknown) => error,
+    );
+    await free();
+    expect(failed).toBeInstanceOf(Failed);
+    expect(JSON.stringify([String(failed), (failed as Error).stack])).not.toContain(postgres.password);
   });
 });

@@ -1,14 +1,9 @@
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { SqlStore } from '../../../adapters/store/index.ts';
 import type { RequestState } from '../../../src/core/plans/request.ts';
-import type { StoredOffer } from '../../../src/core/store/store.ts';
-import { startPostgres } from '../../support/fakes/postgres.ts';
-import { create, onEachEngine, place, record, reopen, said, step, store, vote } from './sample-records.ts';
+import { create, onEachEngine, place, record, said, step, store, vote } from './sample-records.ts';
 
-const postgres = await startPostgres();
-afterAll(() => postgres?.stop());
-
-onEachEngine(postgres, () => {
+await onEachEngine(() => {
   test('a name is reserved once, and the request that came second leaves nothing', async () => {
     expect(await create('r1', ['vmid/off/112', 'address/off/10.1.0.112'])).toEqual({});
     expect(await create('r2', ['hostname/off/b', 'vmid/off/112'])).toEqual({
@@ -98,26 +93,6 @@ onEachEngine(postgres, () => {
     expect(await ids({ states: ['waiting'] })).toEqual(['b', 'a']);
   });
 
-  test('a person votes once per plan, however often they click', async () => {
-    await create('r1');
-    const clicks = await Promise.all(
-      Array.from({ length: 5 }, () => store.vote('r1', vote('alice'), [said('r1', 'vote')])),
-    );
-    expect(clicks.filter(Boolean)).toHaveLength(1);
-    expect(await store.vote('r1', vote('alice', { kind: 'deny' }), [])).toBe(true);
-    expect(await store.vote('r1', vote('alice', { fingerprint: 'f2' }), [])).toBe(true);
-    expect(await store.vote('r1', vote('nina'), [])).toBe(true);
-    expect(await store.vote('nope', vote('nina'), [])).toBe(false);
-    expect((await store.auditOf('r1')).map((entry) => entry.kind)).toEqual(['request', 'vote']);
-    await store.changeRequestState('r1', ['waiting'], 'waiting', { dropVotes: ['alice'] }, [
-      said('r1', 'votes-dropped'),
-    ]);
-    expect((await store.request('r1'))?.votes.map((one) => one.person)).toEqual(['nina']);
-    await store.changeRequestState('r1', ['waiting'], 'approved', {}, []);
-    expect(await store.vote('r1', vote('vera'), [said('r1', 'vote')])).toBe(false);
-    expect((await store.auditOf('r1')).map((entry) => entry.kind)).toEqual(['request', 'vote', 'votes-dropped']);
-  });
-
   const over: readonly RequestState[] = ['done', 'failed', 'denied', 'withdrawn', 'expired', 'superseded'];
   const held: readonly RequestState[] = ['approved', 'running', 'undoing', 'in-doubt'];
   test.each([...over, ...held])('what a request holds when it becomes %s', async (state) => {
@@ -143,15 +118,6 @@ onEachEngine(postgres, () => {
     expect(await store.lock('r1', ['guest/off/112'])).toBe('r2');
   });
 
-  test('a denial ends the request with the vote itself, so no approval comes in between', async () => {
-    await create('r1', ['vmid/off/112']);
-    const denied = { endedAt: 1500, note: 'denied by alice' };
-    expect(await store.vote('r1', vote('alice', { kind: 'deny' }), [said('r1', 'vote')], { denied })).toBe(true);
-    expect(await store.request('r1')).toMatchObject({ state: 'denied', ...denied });
-    expect(await store.vote('r1', vote('nina'), [])).toBe(false);
-    expect(await store.reserved('off')).toEqual(new Set());
-  });
-
   test('locks are taken all or none, and again by the one who holds them', async () => {
     for (const id of ['r1', 'r2', 'r3']) await create(id, [], undefined, 'approved');
     await store.lock('r1', ['b']);
@@ -169,75 +135,5 @@ onEachEngine(postgres, () => {
     const holders = [[], ['a'], ['a', 'b']].map((locks) => store.lockHolder(locks, 'r2'));
     expect(await Promise.all(holders)).toEqual([undefined, undefined, 'r1']);
     expect(await store.lockHolder(['b'], 'r1')).toBeUndefined();
-  });
-
-  test('a step of the journal is written whole, over its earlier self', async () => {
-    await create('r1');
-    await store.writeStep(step(1, { name: 'start' }), []);
-    await store.writeStep(step(0, { startedAt: 5 }), [said('r1', 'intent')]);
-    const done = step(0, {
-      state: 'done',
-      startedAt: 5,
-      endedAt: 9,
-      upid: 'UPID:ovh1:1',
-      sent: 1,
-      ours: true,
-      note: 'OK',
-      result: { restored: '/etc/a.conf\u0000\ud800', kept: null, list: [1, 'é'] },
-    });
-    await store.writeStep(done, [said('r1', 'result')]);
-    await store.writeStep(step(1000, { name: 'undo:create:0' }), []);
-    await reopen();
-    expect(await store.steps('r1')).toEqual([done, step(1, { name: 'start' }), step(1000, { name: 'undo:create:0' })]);
-    expect(await store.steps('nope')).toEqual([]);
-    expect((await store.auditOf('r1')).map((entry) => entry.kind)).toEqual(['request', 'intent', 'result']);
-  });
-
-  test('what Proxmox said is kept even when it is no text a database would take', async () => {
-    await create('r1');
-    await store.writeStep(step(0, { note: 'a\u0000b\ud800c', says: 'x\u0000' }), [
-      said('r\u00001', 'k', { a: '\u0000\ud800' }),
-    ]);
-    await store.changeRequestState('r1', ['waiting'], 'failed', { note: 'n\u0000\udfff' }, []);
-    expect((await store.steps('r1'))[0]?.note).toBe('a\ufffdb\ufffdc');
-    expect((await store.request('r1'))?.note).toBe('n\ufffd\ufffd');
-    expect((await store.auditFrom(1, 1))[0]?.body).toEqual({ a: '\u0000\ud800' });
-    expect(await store.firstSeen('web:\u0000', 1)).toBe(true);
-    expect(await store.firstSeen('web:\u0000', 1)).toBe(false);
-    expect(await store.brokenLink()).toBeUndefined();
-  });
-
-  test('a run is asked to stop once and stays asked', async () => {
-    await create('r1', [], undefined, 'running');
-    expect(await store.stopAsked('r1')).toBe(false);
-    expect(await store.askToStop('r1', [said('r1', 'stop')])).toBe(true);
-    await reopen();
-    expect(await store.stopAsked('r1')).toBe(true);
-  });
-
-  test('what has just ended cannot be asked to stop, and the audit does not say it was', async () => {
-    await create('r1', [], undefined, 'running');
-    await store.changeRequestState('r1', ['running'], 'done', {}, []);
-    expect(await store.askToStop('r1', [said('r1', 'stop')])).toBe(false);
-    expect(await store.stopAsked('r1')).toBe(false);
-    expect((await store.auditOf('r1')).map((entry) => entry.kind)).toEqual(['request']);
-  });
-
-  test('the command behind a button stays what it was when the button was made', async () => {
-    const offer = (command: string): StoredOffer => ({
-      ref: 'o1',
-      notice: 'key-drift/alice/1',
-      cluster: 'off',
-      command,
-      options: { person: 'alice', note: 'é \u0000' },
-      at: 5,
-    });
-    await store.saveOffers([]);
-    await store.saveOffers([offer('ssh sync'), { ...offer('ssh keep'), ref: 'o2' }]);
-    await store.saveOffers([offer('ct destroy')]);
-    await reopen();
-    expect(await store.offer('o1')).toEqual(offer('ssh sync'));
-    expect((await store.offer('o2'))?.command).toBe('ssh keep');
-    expect(await store.offer('o3')).toBeUndefined();
   });
 });

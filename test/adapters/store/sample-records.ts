@@ -1,10 +1,12 @@
 import type { Kysely } from 'kysely';
-import { afterEach, beforeEach, describe, expect } from 'vitest';
+import { afterAll, afterEach, beforeEach, describe, expect } from 'vitest';
 import type { SqlStore } from '../../../adapters/store/index.ts';
 import type { Tables } from '../../../adapters/store/schema.ts';
+import { worded } from '../../../src/core/alerts/advice.ts';
+import type { News } from '../../../src/core/alerts/news.ts';
 import type { RequestRecord, RequestState, Vote } from '../../../src/core/plans/request.ts';
 import type { NewAuditEntry, StoredStep } from '../../../src/core/store/store.ts';
-import type { startPostgres } from '../../support/fakes/postgres.ts';
+import { startPostgres } from '../../support/fakes/postgres.ts';
 import { type TestDatabase, testDatabasesOn } from '../../support/fakes/test-databases.ts';
 
 /** The things a store holds, and one of each engine to hold them. */
@@ -89,10 +91,9 @@ export const lost: string[] = [];
  * SQLite in `npm test`, and PostgreSQL in the slow tests. Each test begins with an empty store, which leads. `another`
  * makes one more.
  */
-export function onEachEngine(
-  postgres: Awaited<ReturnType<typeof startPostgres>>,
-  tests: (another: () => Promise<TestDatabase>) => void,
-): void {
+export async function onEachEngine(tests: (another: () => Promise<TestDatabase>) => void): Promise<void> {
+  const postgres = await startPostgres();
+  afterAll(() => postgres?.stop());
   const testDatabases = testDatabasesOn(postgres);
   describe.each(Object.keys(testDatabases))('the store on %s', (name) => {
     describe.skipIf(name !== (postgres ? 'PostgreSQL' : 'SQLite'))('', () => {
@@ -143,3 +144,13 @@ export const create = (
     ...(replaces ? { replaces } : {}),
     audit: [said(id)],
   });
+
+export const nodeLost: News = {
+  kind: 'node-lost',
+  severity: 'critical',
+  cluster: 'off',
+  incident: 'node/ovh2',
+  phase: 'opens',
+  node: 'ovh2',
+  ...worded('ovh2 lost \u0000 \ud800 "é"'),
+};

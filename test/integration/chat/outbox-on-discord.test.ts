@@ -19,13 +19,11 @@ beforeEach(async () => {
 afterEach(async () => {
   outbox.stop();
   await outbox.settled();
-  await room.close();
   await store.close();
 });
 
 const waiting = (title: string): Card => ({ title, tone: 'warning', actions: [{ ref: 'r1', label: 'Approve' }] });
 const over = (title: string): Card => ({ title, tone: 'good' });
-const titles = (channel = 'ops') => room.discord.messages(channel).map((message) => message.embeds[0]?.title);
 
 async function show(key: string, card: Card, thread?: string): Promise<void> {
   await outbox.show(key, { ...room.place, ...(thread && { thread }) }, card);
@@ -41,10 +39,10 @@ test('a deleted card comes back once while somebody is needed, and not when it i
   await show('card/1', waiting('Approval needed'));
   removeLast();
   await show('card/1', waiting('1 of 2 approvals'));
-  expect(titles()).toEqual(['1 of 2 approvals']);
+  expect(room.titles()).toEqual(['1 of 2 approvals']);
   removeLast();
   await show('card/1', over('Stopped: 120'));
-  expect(titles()).toEqual([]);
+  expect(room.titles()).toEqual([]);
   expect(await outbox.status()).toEqual(['undelivered messages: 0', 'dead letters: 0']);
 });
 
@@ -53,15 +51,15 @@ test('a card in a thread that was locked goes on in the channel', async () => {
   await show('card/1', waiting('Approval needed'), thread);
   Object.assign(room.discord.world.channels.get(thread)!, { archived: true, locked: true });
   await show('card/1', waiting('1 of 2 approvals'), thread);
-  expect(titles(thread)).toEqual(['Approval needed']);
-  expect(titles()).toEqual(['1 of 2 approvals']);
+  expect(room.titles(thread)).toEqual(['Approval needed']);
+  expect(room.titles()).toEqual(['1 of 2 approvals']);
 });
 
 test('details that no thread takes are given up, and nothing waits for them', async () => {
   await show('card/1', waiting('Running'));
   room.discord.deny('ops', 'CreatePublicThreads');
   await show('step/1', over('Step 1'), room.discord.messages('ops')[0]!.id);
-  expect(titles()).toEqual(['Running']);
+  expect(room.titles()).toEqual(['Running']);
   expect(await outbox.status()).toEqual(['undelivered messages: 0', 'dead letters: 0']);
 });
 

@@ -1,0 +1,92 @@
+import { describe, expect, test } from 'vitest';
+import type { Card } from '../../../src/core/chat/card.ts';
+import { failureOf } from '../../support/fakes/failures.ts';
+import { cards } from '../../support/fakes/sample-cards.ts';
+import { lastText, openRoom, plain } from './server-with-bot.ts';
+
+test('a thread that closed by itself is opened for an edit', async () => {
+  const room = await openRoom();
+  const thread = room.discord.thread('night shift');
+  const posted = await room.chat.post({ ...room.place, thread }, plain('Waiting'), 'card/1', false);
+  room.discord.world.channels.get(thread)!.archived = true;
+  await room.chat.update(posted, plain('Approved'));
+  expect(room.titles(thread)).toEqual(['Approved']);
+});
+
+test('a thread that a moderator locked takes no edit: the message stands, and cannot change', async () => {
+  const room = await openRoom();
+  const thread = room.discord.thread('night shift');
+  const posted = await room.chat.post({ ...room.place, thread }, plain('Waiting'), 'card/1', false);
+  Object.assign(room.discord.world.channels.get(thread)!, { archived: true, locked: true });
+  const why = 'the thread is closed (Discord: Thread is archived, 50083)';
+  expect(await failureOf(room.chat.update(posted, plain('Approved')))).toMatchObject({ kind: 'conflict', why });
+});
+
+describe('without Embed Links, where Discord leaves out cards without a word', () => {
+  const alarm: Card = {
+    title: 'Node UNREACHABLE: ovh2',
+    tone: 'bad',
+    lines: ['Its guests may still run.'],
+    actions: [{ ref: 'a1', label: 'Acknowledge' }],
+  };
+
+  test('a card comes as text, with its buttons, and changes as text', async () => {
+    const room = await openRoom();
+    room.discord.deny('ops', 'EmbedLinks');
+    const posted = await room.chat.post(room.place, alarm, 'incident/1', false);
+    expect(lastText(room)).toMatch(/^Node UNREACHABLE: ovh2\nIts guests may still run\.\n.*ref \w+\n\[Acknowledge\]$/);
+    await room.chat.update(posted, { ...alarm, title: 'Resolved: ovh2 is back', lines: [], actions: [] });
+    expect(lastText(room)).toBe('Resolved: ovh2 is back');
+    expect(room.discord.messages('ops')).toHaveLength(1);
+  });
+
+  test('a card that calls somebody does not end as their name alone', async () => {
+    const room = await openRoom();
+    room.discord.deny('ops', 'EmbedLinks');
+    const nina = room.discord.user('nina').id;
+    await room.chat.post(room.place, { ...alarm, mentions: [nina] }, 'incident/1', false);
+    expect(lastText(room)).toContain(`<@${nina}>`);
+    expect(lastText(room)).toContain('Its guests may still run.');
+    expect(room.discord.messages('ops')[0]!.pings).toEqual([nina]);
+  });
+
+  test('a card is found again by its text after a lost answer, and is a card again once the bot may', async () => {
+    const room = await openRoom();
+    room.discord.deny('ops', 'EmbedLinks');
+    const posted = await room.chat.post(room.place, alarm, 'incident/1', false);
+    room.discord.clock.advance(60 * 60_000);
+    expect(await room.again().post(room.place, alarm, 'incident/1', true)).toEqual(posted);
+    room.discord.deny('ops');
+    await room.chat.update(posted, alarm);
+    expect(room.discord.messages('ops')).toMatchObject([{ content: '', embeds: [{ title: alarm.title }] }]);
+  });
+});
+
+describe('without Attach Files, where Discord refuses the whole message', () => {
+  const plan: Card = {
+    title: 'Recovery plan',
+    tone: 'plain',
+    files: [{ name: 'plan.md', type: 'text/markdown', text: '# ovh2' }],
+  };
+
+  test('a card with a picture comes with the words of it, and changes', async () => {
+    const room = await openRoom();
+    room.discord.deny('ops', 'AttachFiles');
+    const posted = await room.chat.post(room.place, cards.calendar, 'calendar', false);
+    expect(lastText(room)).toContain('103 robotoff: FAILED 22 Dec to 23 Dec');
+    await room.chat.update(posted, { ...cards.calendar, title: 'Newer' });
+    expect(lastText(room)).toContain('103 robotoff: FAILED 22 Dec to 23 Dec');
+    expect(lastText(room)).toMatch(/^Newer/);
+  });
+
+  test('a card with a file says what is missing, and has it once the bot may', async () => {
+    const room = await openRoom();
+    room.discord.deny('ops', 'AttachFiles');
+    const posted = await room.chat.post(room.place, plan, 'plan', false);
+    expect(lastText(room)).toContain('plan.md is missing: the bot lacks Attach Files in this channel.');
+    room.discord.deny('ops');
+    await room.chat.update(posted, plan);
+    expect(lastText(room)).not.toContain('missing');
+    expect(room.discord.messages('ops')).toMatchObject([{ attachments: [{ name: 'plan.md' }] }]);
+  });
+});

@@ -1,0 +1,150 @@
+import { describe, expect, test } from 'vitest';
+import { asked, openCluster } from './simulated-cluster.ts';
+
+describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
+  test('tells votes and members for three calls to one node, and asks the others whether there is a QDevice', async () => {
+    const world = await openCluster(pve);
+    const told = await world.connect().reader().membership();
+    expect(told).toMatchObject({
+      clusterName: 'off',
+      asked: 'ovh1',
+      quorate: true,
+      expected: 4,
+      present: 4,
+      needed: 3,
+    });
+    expect(told).toMatchObject({ votesKnown: true, cutOff: [] });
+    expect(told.members.map(({ name, online, votes }) => [name, online, votes])).toEqual([
+      ['ovh1', true, 1],
+      ['ovh2', true, 1],
+      ['ovh3', true, 1],
+      ['ovh4', true, 1],
+    ]);
+    expect(told).not.toHaveProperty('qdeviceUnconfirmed');
+    expect(asked(world).filter((call) => call !== 'GET /cluster/config/qdevice')).toHaveLength(2);
+  });
+
+  test('has a QDevice although the node that was asked knows of none, since its service there has stopped', async () => {
+    const world = await openCluster(pve);
+    world.sim.world.qdevice = { host: '10.0.9.9:5403', connected: true };
+    world.sim.failNext({ path: '/cluster/config/qdevice' }, { status: 200, reason: 'OK', body: { data: {} } });
+    const told = await world.connect().reader().membership();
+    expect(told.qdevice).toEqual({ state: 'Connected', votes: 1, connected: true, stoppedOn: 'ovh1' });
+    expect(told).toMatchObject({ expected: 5, present: 5 });
+  });
+
+  test('asks the second node about a QDevice anew at each look, and does without it once it is dead', async () => {
+    const world = await openCluster(pve);
+    const connection = world.connect({ nodes: ['ovh1', 'ovh2'] });
+    const look = () => connection.reader().membership();
+    expect(await look()).not.toHaveProperty('qdevice');
+    world.sim.world.qdevice = { host: '10.0.9.9:5403', connected: true };
+    world.sim.failNext(
+      { path: '/cluster/config/qdevice', node: 'ovh1' },
+      { status: 200, reason: 'OK', body: { data: {} } },
+    );
+    expect((await look()).qdevice).toMatchObject({ connected: true, stoppedOn: 'ovh1' });
+    world.sim.world.qdevice = undefined;
+    await world.sim.unplug('ovh2');
+    expect(await look()).toMatchObject({ qdeviceUnconfirmed: true });
+  });
+
+  test('of which only one node can be asked may have a QDevice that this node does not know', async () => {
+    const world = await openCluster(pve);
+    const told = await world
+      .connect({ nodes: ['ovh1'] })
+      .reader()
+      .membership();
+    expect(told).toMatchObject({ asked: 'ovh1', qdeviceUnconfirmed: true });
+  });
+
+  test('is asked elsewhere when the first node is dead', async () => {
+    const world = await openCluster(pve);
+    await world.sim.unplug('ovh1');
+    const told = await world.connect().reader().membership();
+    expect(told).toMatchObject({ asked: 'ovh2', quorate: true, expected: 4, present: 3, needed: 3 });
+    expect(told.members.filter(({ online }) => !online).map(({ name }) => name)).toEqual(['ovh1']);
+    expect(world.events).toContainEqual({ kind: 'switched', from: world.sim.url('ovh1'), to: world.sim.url('ovh2') });
+  });
+
+  test('a cut-off node answers, but a quorate one is believed, now and later', async () => {
+    const world = await openCluster(pve);
+    world.sim.partition(['ovh1'], ['ovh2', 'ovh3', 'ovh4']);
+    const connection = world.connect();
+    const told = await connection.reader().membership();
+    expect(told).toMatchObject({ asked: 'ovh2', quorate: true, present: 3, cutOff: ['ovh1'] });
+    expect(await connection.reader().membership()).toMatchObject({ asked: 'ovh2', quorate: true });
+  });
+
+  test('cut in two halves has no quorum, and the node that was asked says so', async () => {
+    const world = await openCluster(pve);
+    world.sim.partition(['ovh1', 'ovh2'], ['ovh3', 'ovh4']);
+    const told = await world.connect().reader().membership();
+    expect(told).toMatchObject({ asked: 'ovh1', quorate: false, expected: 4, present: 2, needed: 3, cutOff: [] });
+  });
+
+  test('whose vote list cannot be read is told with one vote each, and says that it is a guess', async () => {
+    const world = await openCluster(pve);
+    world.sim.failNext(
+      { path: '/cluster/config/nodes' },
+      { status: 403, reason: 'Permission check failed (/, Sys.Audit)' },
+    );
+    expect(await world.connect().reader().membership()).toMatchObject({ votesKnown: false, expected: 4, present: 4 });
+  });
+
+  test('whose QDevice cannot be asked about is not told to have none', async () => {
+    const world = await openCluster(pve);
+    world.sim.failNext({ path: '/cluster/config/qdevice' }, { status: 500, reason: "Can't use an undefined value" });
+    const told = await world.connect().reader().membership();
+    expect(told).toMatchObject({ qdeviceUnknown: true, quorate: true });
+    expect(await world.connect().reader().membership()).not.toHaveProperty('qdeviceUnknown');
+  });
+
+  test('with uneven votes counts votes, not nodes', async () => {
+    const world = await openCluster(pve, (spec) => ({
+      ...spec,
+      nodes: spec.nodes.map((node) => ({ ...node, votes: node.name === 'ovh1' ? 3 : 1 })),
+    }));
+    await world.sim.unplug('ovh4');
+    expect(await world.connect().reader().membership()).toMatchObject({ expected: 6, present: 5, needed: 4 });
+  });
+
+  test('of two nodes lives on with its QDevice', async () => {
+    const world = await openCluster(pve, (spec) => ({
+      ...spec,
+      nodes: spec.nodes.slice(0, 2),
+      guests: [],
+      replication: [],
+      ha: [],
+      haRules: [],
+      backupJobs: [],
+      qdevice: { host: '10.0.9.9:5403' },
+    }));
+    expect(await world.connect().reader().membership()).toMatchObject({ expected: 3, present: 3, needed: 2 });
+    await world.sim.unplug('ovh2');
+    const told = await world.connect().reader().membership();
+    expect(told).toMatchObject({ quorate: true, expected: 3, present: 2, qdevice: { votes: 1, connected: true } });
+    world.sim.setQdevice(false);
+    expect(await world.connect().reader().membership()).toMatchObject({
+      quorate: false,
+      present: 1,
+      qdevice: { connected: false },
+    });
+  });
+
+  test('of one host without a cluster is quorate by itself', async () => {
+    const world = await openCluster(pve, (spec) => ({
+      ...spec,
+      cluster: undefined,
+      nodes: spec.nodes.slice(0, 1),
+      guests: [],
+      replication: [],
+      ha: [],
+      haRules: [],
+      backupJobs: [],
+    }));
+    const told = await world.connect().reader().membership();
+    expect(told).toMatchObject({ asked: 'ovh1', quorate: true, expected: 1, present: 1, needed: 1, votesKnown: true });
+    expect(told).not.toHaveProperty('clusterName');
+  });
+});
