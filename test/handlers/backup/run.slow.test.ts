@@ -1,44 +1,18 @@
-import { afterEach, describe, expect, test } from 'vitest';
-import { maxBackupAge } from '../../../src/core/backups/backup-verdict.ts';
-import type { RequestRecord } from '../../../src/core/plans/request.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { describe, expect, test } from 'vitest';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { endOf } from '../../support/fakes/request-end.ts';
 import { PVE_VERSIONS } from '../../support/setup/extent.ts';
-
-/** Backups and replication by hand: from the first word to what lies on the storage. */
-
-let world: World;
-afterEach(() => world?.close());
+import { asks, open } from './backups-world.ts';
 
 const VZDUMP = 'POST /nodes/ovh1/vzdump';
-const SCHEDULE = 'POST /nodes/ovh2/replication/103-0/schedule_now';
 
-async function open(options: WorldOptions = {}): Promise<World> {
-  world = await openWorld({ ...options, simulator: { speed: 0, ...options.simulator } });
-  return world;
-}
+const backUp = (world: World) => asks(world, 'backup run 102', 'back up CT 102');
 
-async function asks(line: string, title: string): Promise<void> {
-  await world.oscar.says(line);
-  await world.oscar.runsIt(title);
-}
-
-const backUp = () => asks('backup run 102', 'back up CT 102');
-
-const over = async (command: string): Promise<RequestRecord> => {
-  const ends = ['done', 'failed', 'in-doubt'];
-  const request = await world.slack.waitFor(async () => {
-    const newest = await world.request(command).catch(() => undefined);
-    return newest && ends.includes(newest.state) ? newest : undefined;
-  }, `the end of ${command}`);
-  await world.settled();
-  return request;
-};
-
-const made = (vmid: number) =>
+const made = (world: World, vmid: number) =>
   world.simulator.world.volumes.filter((volume) => volume.content === 'backup' && volume.vmid === vmid);
 
 /** Puts a backup on the storage `backups`, so many hours old. */
-function there(vmid: number, hours: number, more: object = {}): void {
+function there(world: World, vmid: number, hours: number, more: object = {}): void {
   const ctime = Math.floor(Date.now() / 1000 - hours * 3600);
   world.simulator.world.volumes.push({
     volid: `backups:backup/vzdump-lxc-${vmid}-${ctime}.tar.zst`,
@@ -55,8 +29,8 @@ function there(vmid: number, hours: number, more: object = {}): void {
 
 describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
   test('a guest is backed up to the storage of its job, and the list knows it at once', async () => {
-    await open({ pve });
-    there(103, 40, { protected: true });
+    const world = await open({ pve });
+    there(world, 103, 40, { protected: true });
     await world.vera.says('backup list');
     await world.vera.reads(
       'no backup job: cluster off',
@@ -66,11 +40,11 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
       'protected',
       'no backup job',
     );
-    await backUp();
-    const run = await over('backup run');
+    await backUp(world);
+    const run = await endOf(world, 'backup run');
     expect(run.state).toBe('done');
     await world.oscar.reads('CT 102 off-query is backed up to backups');
-    const [volume] = made(102);
+    const [volume] = made(world, 102);
     expect(volume).toMatchObject({ storage: 'backups', notes: `off-query bascule:${run.id} by oscar` });
     expect(world.guest(102)!.lock).toBeUndefined();
     expect(world.writes()).toEqual([VZDUMP]);
@@ -79,77 +53,58 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
     await world.vera.says('backup list 110');
     await world.vera.reads('no backup job', 'Next: ask an operator to run /pve backup run vmid:110 storage:backups');
   });
-
-  test('a replica is brought up to date by hand, once', async () => {
-    await open({ pve });
-    await asks('replication run 103', 'run replication 103-0');
-    await world.slack.waitFor(() => world.writes().length === 1, 'the call');
-    world.simulator.replicationRound();
-    expect((await over('replication run')).state).toBe('done');
-    await world.oscar.reads('Replication job 103-0 has run');
-    expect(world.writes()).toEqual([SCHEDULE]);
-  });
 });
 
 describe('a lost answer', () => {
   test('to a backup is found out by its task, and no second one is made', async () => {
-    await open();
+    const world = await open();
     world.simulator.loseAnswer({ method: 'POST', path: /vzdump$/ });
-    await backUp();
-    expect((await over('backup run')).state).toBe('done');
-    expect([world.writes(), made(102).length]).toEqual([[VZDUMP], 1]);
+    await backUp(world);
+    expect((await endOf(world, 'backup run')).state).toBe('done');
+    expect([world.writes(), made(world, 102).length]).toEqual([[VZDUMP], 1]);
   });
 
   test('to a backup that never began is told as in doubt: asking again could make two', async () => {
-    await open();
+    const world = await open();
     world.simulator.onRequest({ method: 'POST', path: /vzdump$/ }, { kind: 'drop' });
-    await backUp();
-    expect(await over('backup run')).toMatchObject({ state: 'in-doubt' });
-    expect([world.writes(), made(102)]).toEqual([[VZDUMP], []]);
-  });
-
-  test('to a replication run is found out by the copy', async () => {
-    await open();
-    world.simulator.loseAnswer({ method: 'POST', path: /schedule_now$/ });
-    await asks('replication run 103', 'run replication 103-0');
-    await world.slack.waitFor(() => world.writes().length === 1, 'the call');
-    world.simulator.replicationRound();
-    expect((await over('replication run')).state).toBe('done');
+    await backUp(world);
+    expect(await endOf(world, 'backup run')).toMatchObject({ state: 'in-doubt' });
+    expect([world.writes(), made(world, 102)]).toEqual([[VZDUMP], []]);
   });
 });
 
 describe('a backup that fails says why, and leaves nothing', () => {
-  const failed = async (...words: string[]) => {
-    const request = await over('backup run');
+  const failed = async (world: World, ...words: string[]) => {
+    const request = await endOf(world, 'backup run');
     expect(request.state).toBe('failed');
     await world.oscar.reads(...words);
-    expect(made(102)).toEqual([]);
+    expect(made(world, 102)).toEqual([]);
     expect(world.guest(102)!.lock).toBeUndefined();
   };
 
   test('on a storage that fills up meanwhile', async () => {
-    await open();
+    const world = await open();
     world.tasks.hold();
-    await backUp();
+    await backUp(world);
     await world.slack.waitFor(() => world.writes().length === 1, 'the call');
     world.simulator.world.fill('ovh1', 'backups', 0);
     world.tasks.release();
-    await failed('job errors');
+    await failed(world, 'job errors');
     expect(world.simulator.tasks.of('ovh1')[0]?.log.join('\n')).toMatch(/No space left on device/);
   });
 
   test('on a storage that goes away meanwhile', async () => {
-    await open();
+    const world = await open();
     world.tasks.hold();
-    await backUp();
+    await backUp(world);
     await world.slack.waitFor(() => world.writes().length === 1, 'the call');
     world.simulator.world.state.storages.get('backups')!.offline = true;
     world.tasks.release();
-    await failed('job errors');
+    await failed(world, 'job errors');
   });
 
   test('and is refused beforehand when the storage is down, the guest is locked or another one runs', async () => {
-    await open();
+    const world = await open();
     world.simulator.world.state.storages.get('backups')!.offline = true;
     await world.oscar.says('backup run 102');
     await world.oscar.reads('CT 102 off-query was not backed up', 'does not answer');
@@ -159,49 +114,41 @@ describe('a backup that fails says why, and leaves nothing', () => {
     await world.oscar.reads('locked (snapshot)');
     world.guest(102)!.lock = undefined;
     world.tasks.hold();
-    await backUp();
+    await backUp(world);
     await world.slack.waitFor(() => world.writes().length === 1, 'the call');
     await world.nina.says('backup run 101');
     await world.nina.reads('A backup of 102 runs on ovh1');
     world.tasks.release();
-    expect((await over('backup run')).state).toBe('done');
+    expect((await endOf(world, 'backup run')).state).toBe('done');
   });
 
   test('when its node dies, and the guest then stays locked until somebody unlocks it', async () => {
-    await open();
+    const world = await open();
     world.simulator.onTask({ type: 'vzdump' }, { kill: true, stage: 'writing' });
-    await backUp();
-    expect(await over('backup run')).toMatchObject({ state: 'failed' });
+    await backUp(world);
+    expect(await endOf(world, 'backup run')).toMatchObject({ state: 'failed' });
     await world.oscar.reads('pct unlock 102');
-    expect([world.guest(102)!.lock, made(102)]).toEqual(['backup', []]);
+    expect([world.guest(102)!.lock, made(world, 102)]).toEqual(['backup', []]);
   });
 });
 
 test('a guest that moved away since is not backed up, and that is said', async () => {
-  await open();
+  const world = await open();
   world.simulator.onRequest(
     { method: 'POST', path: /vzdump$/ },
     { kind: 'answer', status: 200, reason: 'OK', body: { data: 'OK' } },
   );
-  await backUp();
-  expect(await over('backup run')).toMatchObject({ state: 'failed' });
+  await backUp(world);
+  expect(await endOf(world, 'backup run')).toMatchObject({ state: 'failed' });
   await world.oscar.reads('guest 102 is not on ovh1 any more');
 });
 
 test('viewers look and make no backups', async () => {
-  await open();
+  const world = await open();
   const before = await world.asItStands();
   await world.vera.says('backup run 102');
   await world.vera.seesRefusal();
   await world.vera.says('replication run 103');
   await world.vera.seesRefusalOf('replication run');
   expect(await world.asItStands()).toEqual(before);
-});
-
-test('overdue goes by the enabled job that runs most often', () => {
-  const job = { all: true, vmids: [], exclude: [] };
-  const weekly = { ...job, id: 'w', enabled: true, schedule: 'sat 01:00' };
-  const nightly = { ...job, id: 'n', enabled: false, schedule: '02:30' };
-  expect(maxBackupAge([weekly, nightly])).toBe(7 * 86_400 + 7200);
-  expect(maxBackupAge([nightly])).toBe(86_400 + 7200);
 });

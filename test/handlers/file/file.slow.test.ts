@@ -1,295 +1,15 @@
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
-import type { RequestRecord } from '../../../src/core/plans/request.ts';
-import { WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
-
-/**
- * Files of a container from the first word to what stands on its disk: found, shown, brought back, taken back, through
- * a lost connection and against everything that is wrong. CT 103 runs on ovh2 and is replicated to ovh3.
- */
-
-let world: World;
-afterEach(() => world?.close());
-
-const CONF = '/etc/nginx/nginx.conf';
-const OLD = 'manual-by-admin';
-const BESIDE = /^nginx\.conf\.restored-\d{8}T\d{6}Z$/;
-const KEPT = /^nginx\.conf\.before-restore-\d{8}T\d{6}Z$/;
-const UNDONE = /^nginx\.conf\.undone-\d{8}T\d{6}Z$/;
-
-async function open(options: WorldOptions = {}): Promise<World> {
-  world = await openWorld({
-    ssh: true,
-    ...options,
-    simulator: { speed: 0, pbs: true, past: true, ...options.simulator },
-  });
-  return world;
-}
-const place = (path: string): string => join(world.simulator.files(103), path);
-const text = (path: string): string => readFileSync(place(path), 'utf8');
-/** The names beside nginx.conf that are like this. */
-const beside = (like: RegExp): string[] => readdirSync(place(dirname(CONF))).filter((name) => like.test(name));
-const now = (): string => text(CONF);
-/** It waited one hour and more for an answer in the version before the mistake. */
-const was = (): string => readFileSync(join(world.simulator.snapshotFiles(103, OLD), CONF), 'utf8');
-
-/** Everything below a folder with its text, so that nothing can change unseen. */
-function everything(folder: string): Record<string, string> {
-  const files: Record<string, string> = {};
-  for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true }))
-    if (entry.isFile())
-      files[join(entry.parentPath, entry.name)] = readFileSync(join(entry.parentPath, entry.name), 'latin1');
-  return files;
-}
-
-async function over(command: string): Promise<RequestRecord> {
-  const request = await world.slack.waitFor(async () => {
-    const newest = await world.request(command).catch(() => undefined);
-    return newest && ['done', 'failed', 'in-doubt'].includes(newest.state) ? newest : undefined;
-  }, `the end of ${command}`);
-  await world.settled();
-  return request;
-}
-
-async function restores(line = `file restore vmid:103 path:${CONF} from:${OLD}`): Promise<RequestRecord> {
-  await world.oscar.says(line);
-  await world.oscar.runsIt('restore');
-  return over('file restore');
-}
-
-/** In place, which takes somebody else's word. */
-async function overwrites(): Promise<RequestRecord> {
-  await world.oscar.says(`file restore vmid:103 path:${CONF} from:${OLD} overwrite:yes`);
-  await world.nina.clicks('Approve', 'restore');
-  return over('file restore');
-}
-
-test('versions come from snapshots, replicas and backups, each node asked once', async () => {
-  await open();
-  await world.oscar.says(`file versions vmid:103 path:${CONF}`);
-  const card = await world.oscar.reads(`3 versions of ${CONF}`, 'CT 103 nutrition');
-  for (const line of [
-    /^current changed /m,
-    /^ovh3:__replicate_103-0_\d+__ current, .* replication/m,
-    /^manual-by-admin older 2, .* zfs, not in the GUI/m,
-    // Which text it holds depends on the hour: the simulated mistakes are so many hours old, backups are made at one in the night.
-    /^pbs:\S+Z (current|older \d)\?, /m,
-  ])
-    expect(card).toMatch(line);
-  const asked = world.simulator.sshCalls.filter(({ request }) => request?.verb === 'file.versions');
-  expect(asked.map(({ node }) => node).sort()).toEqual(['ovh2', 'ovh3']);
-});
-
-test('what it was is shown with its secrets masked, and its difference to now', async () => {
-  await open();
-  const old = 'DATABASE_PASSWORD=not-a-real-secret';
-  expect(
-    [text('/srv/app/.env'), readFileSync(join(world.simulator.snapshotFiles(103, OLD), 'srv/app/.env'), 'utf8')].every(
-      (each) => each.includes(old),
-    ),
-  ).toBe(true);
-  await world.oscar.says(`file show vmid:103 path:/srv/app/.env from:${OLD}`);
-  const card = await world.oscar.reads('/srv/app/.env in CT 103', '2 secrets hidden');
-  expect(card).toContain('-DATABASE_PASSWORD=***secret-1***');
-  expect(card).toContain('+DATABASE_PASSWORD=***secret-2***');
-  await world.oscar.says('file show vmid:103 path:/etc/shadow');
-  expect(await world.oscar.reads('/etc/shadow in CT 103', 'passwords or keys', 'Mode: 0640')).not.toContain('99999');
-  await world.oscar.says(`file versions 103 ${CONF}`);
-  const backup = /^(pbs:\S+) /m.exec(await world.oscar.reads('3 versions of'))![1]!;
-  await world.oscar.says(`file show 103 ${CONF} from:${backup}`);
-  await world.oscar.reads(`${CONF} in CT 103 nutrition, ${backup}`, 'worker_connections');
-  await world.settled();
-  expect(
-    world.logged.join('') + world.oscar.sees().join('') + JSON.stringify(await world.store.auditFrom(0, 1000)),
-  ).not.toContain('not-a-real-secret');
-});
-
-test('who may only look is told what a file is and not what is in it', async () => {
-  await open();
-  await world.vera.says(`file show vmid:103 path:${CONF}`);
-  const card = await world.vera.reads(`${CONF} in CT 103`, 'Size: 352 B', 'You may not see the contents of files');
-  expect(card).not.toContain('worker_connections');
-  expect(world.simulator.sshCalls.map(({ request }) => request?.verb)).not.toContain('file.show');
-  await world.vera.says(`file restore vmid:103 path:${CONF} from:${OLD}`);
-  await world.vera.seesRefusal('file restore');
-  await world.mallory.says(`file show vmid:103 path:${CONF}`);
-  await world.mallory.seesRefusal();
-});
-
-test('a file comes back beside the one there now, and goes aside again', async () => {
-  await open();
-  const [before, old] = [now(), was()];
-  const run = await restores();
-  expect(run.state).toBe('done');
-  const [name] = beside(BESIDE);
-  expect([now(), text(join(dirname(CONF), name!))]).toEqual([before, old]);
-  await world.oscar.reads(
-    'from manual-by-admin',
-    `The restored version is at ${dirname(CONF)}/${name}`,
-    `file undo id:${run.id}`,
-  );
-  await world.oscar.clicks('Undo', 'Copy saved');
-  await world.oscar.runsIt('undo the restore');
-  expect((await over('file undo')).state).toBe('done');
-  expect([beside(BESIDE), beside(UNDONE).map((each) => text(join(dirname(CONF), each))), now()]).toEqual([
-    [],
-    [old],
-    before,
-  ]);
-  await world.oscar.reads('The restore of /etc/nginx/nginx.conf', 'is undone', '.undone-');
-  await world.oscar.says(`file undo id:${run.id}`);
-  await world.oscar.reads(`The restore ${run.id} was not undone`, 'That restore was undone already');
-});
-
-test('overwriting takes somebody else’s word, keeps the old one, and is taken back whole', async () => {
-  await open();
-  const [before, old] = [now(), was()];
-  await world.oscar.says(`file restore vmid:103 path:${CONF} from:${OLD} overwrite:yes`);
-  await world.oscar.seesRequest('This replaces the current', 'You can undo this for 24 hours.', 'Restart any service');
-  expect(now()).toBe(before);
-  await world.nina.clicks('Approve', 'restore');
-  const run = await over('file restore');
-  const [kept] = beside(KEPT);
-  expect([now(), text(join(dirname(CONF), kept!))]).toEqual([old, before]);
-  await world.oscar.reads(`The previous version is at ${dirname(CONF)}/${kept}`);
-  await world.oscar.says(`file undo id:${run.id}`);
-  await world.oscar.runsIt('undo the restore');
-  await over('file undo');
-  expect([now(), beside(KEPT)]).toEqual([before, []]);
-  await world.oscar.reads(`${CONF} is the previous version again`);
-});
-
-test('a restore that somebody has changed since, or of yesterday, is not taken back', async () => {
-  await open();
-  const run = await overwrites();
-  writeFileSync(place(CONF), 'changed by somebody\n');
-  const files = everything(world.simulator.files(103));
-  await world.oscar.says(`file undo id:${run.id}`);
-  await world.oscar.reads(`The restore ${run.id} was not undone`, 'was changed or moved since');
-  world.clock.passes(25 * 3_600_000);
-  await world.oscar.says(`file undo ${run.id}`);
-  await world.oscar.reads(
-    `The restore ${run.id} was not undone`,
-    'That restore could be undone until',
-    'move the files by hand',
-  );
-  expect(everything(world.simulator.files(103))).toEqual(files);
-});
-
-test('a deleted file comes back under its own name, a folder with all that is in it', async () => {
-  await open();
-  expect(existsSync(place('/srv/app/routes.json'))).toBe(false);
-  await restores(`file restore vmid:103 path:/srv/app/routes.json from:${OLD}`);
-  expect(text('/srv/app/routes.json')).toContain('/healthz');
-  rmSync(place('/etc/nginx'), { recursive: true });
-  await world.oscar.says(`file restore vmid:103 path:${CONF} from:${OLD}`);
-  await world.oscar.reads('was not restored', 'if its folder is gone too, restore that: path:/etc/nginx');
-  await restores(`file restore vmid:103 path:/etc/nginx from:${OLD}`);
-  expect([now(), existsSync(place('/etc/nginx/sites-available/default'))]).toEqual([was(), true]);
-});
-
-test('a stopped container’s file comes back on its node', async () => {
-  await open();
-  world.guest(103)!.running = false;
-  const run = await restores();
-  expect([run.state, beside(BESIDE).length]).toEqual(['done', 1]);
-  await world.oscar.reads('Copy saved, ');
-});
-
-describe('a connection that is lost in the middle', () => {
-  test('after it was done: it is found done, once, and told with its names', async () => {
-    await open();
-    world.simulator.onSsh({ verb: 'file.restore', mode: 'run' }, { kind: 'lose-answer' });
-    const run = await restores();
-    expect([run.state, beside(BESIDE).length, beside(/^\.restore-/)]).toEqual(['done', 1, []]);
-    expect(world.simulator.effects.all.filter(({ kind }) => kind === 'file.restore')).toHaveLength(1);
-    await world.oscar.reads(
-      'Copy saved, ',
-      `The restored version is at ${dirname(CONF)}/${beside(BESIDE)[0]}`,
-      `file undo id:${run.id}`,
-    );
-    await world.oscar.says(`file undo id:${run.id}`);
-    await world.oscar.runsIt('undo the restore');
-    expect((await over('file undo')).state).toBe('done');
-    expect(beside(BESIDE)).toEqual([]);
-  });
-
-  test('before anything was done: it is found out, and done then', async () => {
-    await open();
-    world.simulator.onSsh({ verb: 'file.restore', mode: 'run' }, { kind: 'drop' });
-    expect([(await overwrites()).state, now(), beside(KEPT).length]).toEqual(['done', was(), 1]);
-    expect(world.simulator.effects.all.filter(({ kind }) => kind === 'file.restore')).toHaveLength(1);
-  });
-
-  test('for good: nobody claims to know, and the guest waits for somebody to look', async () => {
-    await open();
-    const before = now();
-    world.simulator.onSsh({ verb: 'file.restore', mode: 'run' }, { kind: 'drop' });
-    world.simulator.onSsh(
-      { verb: 'file.restore', mode: 'probe', times: 100 },
-      {
-        kind: 'fail',
-        failure: { kind: 'unavailable', what: 'nothing was read', why: 'the pool is busy', next: 'wait' },
-      },
-    );
-    const run = await restores();
-    expect([run.state, now()]).toEqual(['in-doubt', before]);
-    await world.oscar.reads(
-      'Result UNKNOWN',
-      'the pool is busy',
-      `ssh root@ovh2 cat /var/lib/bascule-node/restores/103-${run.id}.json`,
-      'ssh root@ovh2 pct exec 103 -- ls -la /etc/nginx',
-      `then close this: /pve run cancel id:${run.id}`,
-    );
-  });
-
-  test('for good although it was done: closed by somebody who looked, it can be taken back', async () => {
-    await open();
-    world.simulator.onSsh({ verb: 'file.restore', mode: 'run' }, { kind: 'lose-answer' });
-    world.simulator.onSsh(
-      { verb: 'file.restore', mode: 'probe', times: 100 },
-      {
-        kind: 'fail',
-        failure: { kind: 'unavailable', what: 'nothing was read', why: 'the pool is busy', next: 'wait' },
-      },
-    );
-    const run = await restores();
-    expect([run.state, beside(BESIDE).length]).toEqual(['in-doubt', 1]);
-    await world.oscar.says(`file undo id:${run.id}`);
-    await world.oscar.reads('was not undone', 'The result of that restore is unknown', `run cancel id:${run.id}`);
-    await world.oscar.says(`run cancel id:${run.id}`);
-    await world.becomes('failed', 'file restore');
-    await world.oscar.says(`file undo id:${run.id}`);
-    await world.oscar.runsIt('undo the restore');
-    expect((await over('file undo')).state).toBe('done');
-    expect([beside(BESIDE).length, beside(UNDONE).length]).toEqual([0, 1]);
-  });
-
-  test('in the undo: it is found done', async () => {
-    await open();
-    const before = now();
-    const run = await overwrites();
-    world.simulator.onSsh({ verb: 'file.undo', mode: 'run' }, { kind: 'lose-answer' });
-    await world.oscar.says(`file undo id:${run.id}`);
-    await world.oscar.runsIt('undo the restore');
-    expect([(await over('file undo')).state, now(), beside(UNDONE).length]).toEqual(['done', before, 1]);
-  });
-});
-
-test('what changed between plan and approval asks again', async () => {
-  await open();
-  await world.oscar.says(`file restore vmid:103 path:${CONF} from:${OLD}`);
-  await world.oscar.reads('The restored one is saved beside it');
-  renameSync(place(CONF), place('/etc/nginx/elsewhere'));
-  await world.oscar.runsIt('restore');
-  await world.oscar.reads('does not exist now, and will be put back');
-  await world.settled();
-  expect([existsSync(place(CONF)), beside(BESIDE)]).toEqual([false, []]);
-});
+import { APPROVAL_NEEDED, WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
+import { installReleased } from '../../compatibility/node-programs/install.ts';
+import { hasHistory } from '../../compatibility/node-programs/programs.ts';
+import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { CONF, everything, OLD, openFilesWorld } from './files-world.ts';
 
 describe('bad input', () => {
+  let world: World;
+  let place: (path: string) => string;
   const restore = `file restore vmid:103 path:${CONF} from:${OLD}`;
   const writer = () => world.simulator.nodeProgram('ovh2');
 
@@ -323,7 +43,7 @@ describe('bad input', () => {
   ];
 
   test('of what is typed is answered with what is meant, and changes nothing', async () => {
-    await open();
+    ({ world, place } = await openFilesWorld());
     for (const [what, line, ...says] of typed) await refused(what, line, says);
   });
 
@@ -394,7 +114,7 @@ describe('bad input', () => {
   };
 
   test('of the world is told before anybody is asked, and changes nothing', async () => {
-    await open();
+    ({ world, place } = await openFilesWorld());
     for (const [what, { line = restore, spoil, mend, says }] of Object.entries(troubles)) {
       await spoil();
       await refused(what, line, says);
@@ -403,7 +123,7 @@ describe('bad input', () => {
   });
 
   test('without any node access, backups still tell and show, and the rest says what is missing', async () => {
-    await open({ ssh: false });
+    ({ world, place } = await openFilesWorld({ ssh: false }));
     await world.oscar.says(`file versions vmid:103 path:${CONF}`);
     const card = await world.oscar.reads(`${CONF} in CT 103`, 'the bot has no SSH access to it');
     const backup = /^(pbs:\S+) /m.exec(card)![1]!;
@@ -419,4 +139,170 @@ describe('bad input', () => {
       'pct push 103',
     ]);
   });
+});
+
+/** CT 104 on ovh2, replicated to ovh1, with its root on rpool and its data on tank: both are subvol-104-disk-0. */
+describe('with two volumes of one name', () => {
+  let world: World;
+  afterEach(() => world.close());
+
+  const MIB = 1024 ** 2;
+  const NAME = 'subvol-104-disk-0';
+  const OLD = 'before upgrade';
+  const REPLICATED = '__replicate_104-0_1__';
+
+  async function open(version?: string): Promise<void> {
+    world = await openWorld({ ssh: true, simulator: { speed: 0 } });
+    if (version === '1.2.0')
+      installReleased(version, world.simulator.nodeProgram('ovh1'), world.simulator.nodeProgram('ovh2'));
+    const at = Math.floor(world.clock.now() / 1000);
+    world.guest(104)!.onDisk = ['nightly', OLD].map((name, index) => ({ name, at: at - 100 + index }));
+  }
+
+  const diskOn = (node: string, storage: string) =>
+    world.simulator.disks.on(node, 104).find(({ volume }) => volume.storage === storage)!;
+
+  function addSecondPool(): void {
+    const { state, volumes } = world.simulator.world;
+    state.storages.set('tank', { ...state.storages.get('local-zfs')!, id: 'tank' });
+    const root = diskOn('ovh2', 'local-zfs').volume;
+    for (const node of ['ovh1', 'ovh2']) volumes.push({ ...root, node, storage: 'tank', volid: `tank:${NAME}` });
+    world.guest(104)!.config['mp0'] = `tank:${NAME},mp=/srv/data,size=1G`;
+  }
+
+  function put(root: string, path: string, text: string): void {
+    mkdirSync(dirname(join(root, path)), { recursive: true });
+    writeFileSync(join(root, path), text);
+  }
+
+  /** Both disks have an etc/x.conf of their own, now and in each snapshot. */
+  function putNamesakes(): void {
+    for (const storage of ['local-zfs', 'tank']) {
+      const disk = diskOn('ovh2', storage);
+      put(disk.change(), 'etc/x.conf', `${storage} now`);
+      for (const snapshot of disk.snapshots) {
+        snapshot.folder = disk.scratch();
+        put(snapshot.folder, 'etc/x.conf', `${storage} then`);
+      }
+    }
+  }
+
+  const namesakes = () =>
+    ['local-zfs', 'tank'].map((storage) => readFileSync(join(diskOn('ovh2', storage).live(), 'etc/x.conf'), 'utf8'));
+
+  async function answer(line: string, ...parts: string[]): Promise<string> {
+    await world.oscar.says(line);
+    return world.oscar.reads(...parts);
+  }
+
+  const restore = (from: string) => `file restore vmid:104 path:/srv/data/etc/x.conf from:"${from}" overwrite:yes`;
+
+  test('of two volumes of one name, the one that holds the path is read and restored, also on the replica', async () => {
+    await open();
+    addSecondPool();
+    putNamesakes();
+    await answer('snapshot list 104', OLD, 'hidden; rootfs, mp0');
+    await answer('file versions 104 /srv/data/etc/x.conf', 'versions of /srv/data/etc/x.conf', OLD, 'from:"older 1"');
+    await answer(restore(OLD), APPROVAL_NEEDED);
+    await world.nina.clicks('Approve');
+    await world.becomes('done', 'file restore');
+    expect(namesakes()).toEqual(['local-zfs now', 'tank then']);
+
+    const replica = diskOn('ovh1', 'tank');
+    put(replica.change(), 'orders.csv', 'only on the replica');
+    replica.add(REPLICATED, 1, 'job');
+    await answer(`file show vmid:104 path:/srv/data/orders.csv from:ovh1:${REPLICATED}`, 'only on the replica');
+    await answer(`file show vmid:104 path:/srv/data/etc/shadow from:ovh1:${REPLICATED}`, 'shadow was not shown');
+  });
+
+  test.runIf(hasHistory)('a program before 1.5.0 takes the one for the other, so the bot does not let it', async () => {
+    await open('1.2.0');
+    addSecondPool();
+    putNamesakes();
+    const args = { vmid: 104, path: '/srv/data/etc/x.conf', from: 'live' };
+    const told = await world.simulator
+      .nodeProgram('ovh2')
+      .answer(Buffer.from(JSON.stringify({ v: 1, id: 'a', verb: 'file.show', args })));
+    expect(told.stdout).toContain('local-zfs now');
+
+    const why = [`local-zfs:${NAME} and tank:${NAME} have the same name`, 'bascule node update'];
+    await answer('file show 104 /srv/data/etc/shadow', 'shadow was not shown', 'program on ovh2', ...why);
+    await answer(
+      'file show vmid:104 path:/srv/data/a from:ovh1:nightly',
+      '/a was not shown',
+      'program on ovh1',
+      ...why,
+    );
+    await answer(restore('nightly'), 'x.conf was not restored', ...why);
+    await answer('snapshot list 104', 'hidden; rootfs, mp0', 'does not see snapshots with a blank');
+    await answer('file show 103 /etc/hostname', '/etc/hostname in CT 103', 'nutrition');
+    expect(namesakes()).toEqual(['local-zfs now', 'tank now']);
+  });
+
+  test.runIf(hasHistory)('a copy that sorts before the disk is no disk of the guest', async () => {
+    await open();
+    put(
+      world.simulator.disks.copy(diskOn('ovh2', 'local-zfs'), 'ovh2', 'rpool/backup').change(),
+      'etc/motd',
+      'the copy',
+    );
+    put(world.simulator.files(104), 'etc/motd', 'the disk');
+    await answer('file show 104 /etc/motd', 'the disk');
+    installReleased('1.2.0', world.simulator.nodeProgram('ovh2'));
+    world.clock.passes(60_000);
+    await answer('file show 104 /etc/motd', `rpool/backup/${NAME} and rpool/data/${NAME} have the same name`);
+    expect(await answer('snapshot list 104', 'nightly', 'hidden; rootfs')).not.toContain('rootfs, ');
+  });
+
+  test.runIf(hasHistory)(
+    'an old program that may not list snapshots still shows files, but none of a copy',
+    async () => {
+      await open('1.2.0');
+      const agent = world.simulator.nodeProgram('ovh2');
+      agent.config = { ...agent.config!, verbs: agent.known.filter((verb) => verb !== 'zfs.snapshots') };
+      put(world.simulator.files(104), 'etc/motd', 'the disk');
+      await answer('file show 104 /etc/motd', 'the disk');
+      put(
+        world.simulator.disks.copy(diskOn('ovh2', 'local-zfs'), 'ovh2', 'rpool/backup').change(),
+        'etc/motd',
+        'the copy',
+      );
+      await answer('file show 104 /etc/motd', `rpool/backup/${NAME} only has the name of local-zfs:${NAME}`);
+    },
+  );
+
+  test.runIf(hasHistory).for(['the program of today', '1.2.0'])(
+    'what is on a suspended pool is unknown, and not absent, with %s',
+    async (version) => {
+      await open(version);
+      world.simulator.world.node('ovh2').pools = new Map([['local-zfs', 'SUSPENDED']]);
+      await answer('file show 104 /etc/hostname', 'was not shown', 'suspended');
+      await answer('snapshot list 104', 'cannot be read', 'suspended');
+    },
+  );
+
+  test('a snapshot with a blank in its name blocks a rollback, and the line that deletes it can be pasted', async () => {
+    await open();
+    const guest = world.guest(104)!;
+    guest.snapshots = [{ name: 'good', description: '', snaptime: guest.onDisk![0]!.at - 1, config: guest.config }];
+    guest.onDisk = guest.onDisk!.slice(1);
+    for (const ugid of ['bascule@pve', 'bascule@pve!operate']) world.simulator.grant(ugid, '/vms', 'BasculeRollback');
+    await world.alice.says('snapshot rollback 104 good');
+    await world.alice.reads(`${OLD} on rootfs`, `zfs destroy 'rpool/data/${NAME}@${OLD}'`);
+  });
+
+  test.runIf(hasHistory)(
+    'space that snapshots share is theirs, and is not called the disk’s where that is unknown',
+    async () => {
+      await open();
+      diskOn('ovh2', 'local-zfs').volume.sharedBySnapshots = 1500 * MIB;
+      const card = await answer('storage space ovh2 local-zfs', 'free only when all that hold it are deleted');
+      expect(card).toMatch(/1\.[56] GiB\W+3 snapshots of 104/);
+      expect(await answer('snapshot list 104', 'made with zfs (at least')).toMatch(/All together\W+1\.[56] GiB/);
+      installReleased('1.2.0', world.simulator.nodeProgram('ovh2'));
+      world.clock.passes(60_000);
+      const unsure = await answer('storage space ovh2 local-zfs', 'Disks of 104 mongodb, and what its snapshots share');
+      expect(unsure).toMatch(/at least \d+ MiB\W+2 snapshots of 104/);
+    },
+  );
 });

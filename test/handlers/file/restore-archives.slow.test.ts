@@ -14,6 +14,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { answerTo } from '../../support/fakes/file-requests.ts';
+import { endOf } from '../../support/fakes/request-end.ts';
 
 /**
  * Files of CT 103 that its own node, ovh2, does not have any more: from the replica on ovh3 and from a backup on PBS, from
@@ -44,19 +45,10 @@ const text = (path: string): string => readFileSync(place(path), 'utf8');
 const restored = (folder: string): string => readdirSync(place(folder)).find((name) => name.includes('.restored-'))!;
 const leftovers = (): string[] => readdirSync(place('/etc')).filter((name) => name.startsWith('.restore-'));
 
-async function over(): Promise<RequestRecord> {
-  const request = await world.slack.waitFor(async () => {
-    const newest = await world.request('file restore').catch(() => undefined);
-    return newest && ['done', 'failed', 'in-doubt'].includes(newest.state) ? newest : undefined;
-  }, 'the end of file restore');
-  await world.settled();
-  return request;
-}
-
 async function restores(line: string): Promise<RequestRecord> {
   await world.oscar.says(`file restore vmid:103 ${line}`);
   await world.oscar.runsIt('restore');
-  return over();
+  return endOf(world, 'file restore');
 }
 
 test('a file that only a replica has is sent from its node, and taken back as any other', async () => {
@@ -68,7 +60,7 @@ test('a file that only a replica has is sent from its node, and taken back as an
     'Only root can read the copy. Before it is used, give it mode 0644',
   );
   await world.oscar.runsIt('restore');
-  const run = await over();
+  const run = await endOf(world, 'file restore');
   expect(run.state).toBe('done');
   const name = restored(NGINX);
   expect([text(CONF), text(join(NGINX, name))]).toEqual([before, was]);
@@ -91,7 +83,7 @@ test('a folder comes out of a backup whole, and the plan says what Proxmox does 
     'unpacked on its node',
   );
   await world.oscar.runsIt(`restore ${NGINX}`);
-  expect((await over()).state).toBe('done');
+  expect((await endOf(world, 'file restore')).state).toBe('done');
   expect(text(CONF)).toContain('worker_connections');
   expect(readlinkSync(place(`${NGINX}/sites-enabled/default`))).toBe('/etc/nginx/sites-available/default');
   expect(statSync(place(CONF)).mode & 0o777).toBe(0o644);
@@ -101,7 +93,7 @@ test('a file out of a backup is closed to others beside the current one, and tha
   await world.oscar.says(`file restore vmid:103 path:/srv/app/.env from:${backup}`);
   await world.oscar.reads('save a copy of /srv/app/.env', 'Only root can read the copy');
   await world.oscar.runsIt('save a copy of /srv/app/.env');
-  expect((await over()).state).toBe('done');
+  expect((await endOf(world, 'file restore')).state).toBe('done');
   expect(statSync(place(join('/srv/app', restored('/srv/app')))).mode & 0o777).toBe(0o600);
 });
 
@@ -127,7 +119,7 @@ test('a source that fails after it was approved changes nothing, and its reason 
   const reason = 'proxmox-file-restore failed: Error: datastore is in maintenance mode';
   world.simulator.onRequest({ path: /file-restore\/download/ }, { kind: 'answer', status: 500, reason });
   await world.oscar.runsIt('restore /etc/hostname');
-  const run = await over();
+  const run = await endOf(world, 'file restore');
   expect([run.state, existsSync(place('/etc/hostname'))]).toEqual(['failed', false]);
   await world.oscar.reads('what was to be sent broke off', 'maintenance mode');
   expect(leftovers()).toEqual([]);

@@ -8,6 +8,23 @@ import { filesOn, fileVersion } from '../../support/commands/fake-files.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { CONF, daily, files, now, replicate, VOLID, withBackups } from '../../support/commands/nginx-conf.ts';
 import { argsOfCall } from '../../support/commands/node-run.ts';
+import { among, failing, has, lacks, refused, without } from '../../support/commands/outcomes.ts';
+import {
+  BOUND,
+  expectFileOutcome,
+  FOLDER,
+  LIVE,
+  listingOf,
+  mounted,
+  ON_LVM,
+  old,
+  PATH,
+  pbsName,
+  REPLACE,
+  type Row,
+  restore,
+  unopened,
+} from './scenario.ts';
 
 describe('file restore', () => {
   const { preview, result } = commandNamed('file restore') as ChangeCommand;
@@ -317,4 +334,263 @@ describe('file restore', () => {
     expect((await refused({}, { nodes: fakeNodes([]) })).why).toContain('no SSH access');
     expect((await refused({ vmid: '200' })).why).toContain('only from a Backup Server');
   });
+});
+
+const STAMP = '20261115T130211Z';
+
+describe('a restore from a snapshot', () => {
+  const folders = { versions: [{ ...LIVE, ...FOLDER, links: 3 }, old({ ...FOLDER, identity: LIVE.identity })] };
+  const staysReadable = {
+    intent: { rootOnly: false, keeps: has('Owner, mode') },
+    preview: { details: expect.not.arrayContaining([has('Only root')]) },
+  };
+  const checksRecordOnly = { step: { restore: { byHand: [has('/restores/')] } } };
+  const troubles = (real?: string) => ({
+    versions: [LIVE],
+    listing: {
+      troubles: [
+        { from: 'other', why: 'unread' },
+        { from: 'old', why: 'a link', real },
+      ],
+    },
+  });
+  test.each<Row>([
+    [
+      'saves a copy that only root can read',
+      {},
+      {
+        title: has('Save a copy'),
+        guards: [`snapshot:old@${old().guid}`, 'target-as-seen'],
+        target: { identity: 'BC:24:11:00:01:03' },
+        intent: { guid: old().guid, rootOnly: true, owner: 'mode 0644' },
+        call: { verb: 'file.restore', node: 'ovh1' },
+        step: { restore: { byHand: [has('/restores/'), expect.stringMatching(/pct exec 103 -- ls -la \/srv\/app$/)] } },
+        observations: [
+          { label: 'Version', value: has('09:02 CET, 5 h old') },
+          { label: 'Type', value: has('file, 5') },
+          { label: 'Owner', value: 'uid 0, gid 0, mode 0644' },
+          { value: has('file, 3') },
+          { label: 'Container', value: 'running' },
+        ],
+        preview: {
+          lines: [has('saved beside'), has('overwrite:yes'), has('Version')],
+          details: [has('give it mode 0644'), has('24 hours'), has('content and time')],
+          dangers: undefined,
+        },
+        result: {
+          title: has('Copy saved'),
+          tone: 'good',
+          offers: [{ label: 'Undo', command: 'file undo', options: { id: 'r-2' } }],
+          lines: [
+            has(`${PATH}.restored-${STAMP}`),
+            has('Only root'),
+            expect.stringMatching(/2026-11-16 13:02 UTC.*id:r-2/),
+            has('overwrite:yes'),
+          ],
+        },
+      },
+    ],
+    [
+      'replaces on request, and keeps the current version',
+      { typed: REPLACE },
+      {
+        title: has('Replace '),
+        warns: [lacks('folder')],
+        guards: among('target-as-seen'),
+        intent: without('owner'),
+        preview: {
+          lines: [has('undo'), has('Version')],
+          details: [
+            has('is kept as'),
+            has('Restart'),
+            has('version that is kept'),
+            has('24 hours'),
+            has('Owner, mode'),
+          ],
+        },
+        result: {
+          title: has('Replaced'),
+          lines: [lacks('.restored'), has(`.before-restore-${STAMP}`), has('Only root'), has('undo'), has('Restart')],
+        },
+      },
+    ],
+    [
+      'puts a deleted file back while its place is free',
+      { versions: [old()] },
+      {
+        title: has('Restore '),
+        guards: among('target-free'),
+        fact: { 'Current version': 'none' },
+        result: { title: has('Restored'), lines: [has(PATH), has('undo')] },
+      },
+    ],
+    [
+      'needs no free place for a copy',
+      { versions: [old()], typed: { overwrite: 'no' } },
+      { guards: among('target-as-seen') },
+    ],
+    [
+      'suggests the folder of a deleted file',
+      { versions: [old()], nodes: { dryRun: failing('not-found') } },
+      refused('not-found', 'no answer', 'path:/srv/app'),
+    ],
+    [
+      'does not replace a file by itself',
+      { versions: [LIVE, old({ identity: LIVE.identity })], typed: REPLACE },
+      refused('conflict', 'not changed'),
+    ],
+    [
+      'replaces a folder, whose contents may have changed',
+      { ...folders, typed: REPLACE },
+      {
+        warns: [has('whole folder')],
+        intent: { rootOnly: true },
+        fact: { Type: has('folder, 12 names, 4'), 'Current version': has('folder, changed') },
+      },
+    ],
+    ['keeps the owners inside the copy of a folder', folders, { intent: { keeps: has('Owner, mode') } }],
+    [
+      'says when a folder is too large to count',
+      { ...folders, nodes: { stat: async () => ({ ...old(), path: PATH, links: 1, entries: 9, complete: false }) } },
+      { fact: { Type: has('more than 9') } },
+    ],
+    ['names the user that a copy loses', { versions: [LIVE, old({ uid: 33 })] }, { intent: { owner: has('uid 33') } }],
+    ['names the group that it loses', { versions: [LIVE, old({ gid: 33 })] }, { intent: { owner: has('gid 33') } }],
+    [
+      'cannot close a link',
+      { versions: [LIVE, old({ type: 'symlink' })] },
+      { ...staysReadable, fact: { Type: 'symlink' } },
+    ],
+    [
+      'does not close a file with other names',
+      { versions: [{ ...LIVE, links: 2 }, old()], typed: REPLACE },
+      staysReadable,
+    ],
+    ['closes nothing under an old program', { nodes: { restrictsCopiesToRoot: async () => false } }, staysReadable],
+    ['warns of old passwords', { typed: { path: '/etc/shadow' } }, { risks: ['protected-data'] }],
+    [
+      'warns that a bind mount belongs to the node',
+      { listing: { bind: { key: 'mp0', dataset: 'tank', path: '/tank/conf' } } },
+      { preview: { dangers: [{ code: 'changes-node', says: has('/tank/conf') }] } },
+    ],
+    [
+      'works in a stopped container on ZFS',
+      { guest: { status: 'stopped' } },
+      { ...checksRecordOnly, fact: { Container: has('stopped: copied') } },
+    ],
+    [
+      'needs a running one elsewhere',
+      { listing: { stopped: true } },
+      { ...refused('conflict', 'stopped', 'ct start vmid:103'), offers: [{ options: { vmid: '103' } }] },
+    ],
+    ['is refused under a lock', { guest: { lock: 'backup' } }, refused('conflict', 'locked')],
+    [
+      'needs a newer program for LVM',
+      { ...mounted(ON_LVM), nodes: { opensAnyStorage: async () => false } },
+      refused('conflict', 'files on lvm'),
+    ],
+    ['suggests no command that a shell would misread', { typed: { path: '/a;b/c' } }, checksRecordOnly],
+    [
+      'offers no undo for a run that has not ended',
+      { run: { endedAt: undefined } },
+      { result: { offers: [], lines: [has('overwrite:yes')] } },
+    ],
+    ['nor for one that was not approved', { run: { approvedAt: undefined } }, { result: { offers: [] } }],
+    [
+      'gives the end of the undo in the zone of the cluster',
+      { run: { zone: 'Asia/Tokyo' } },
+      { result: { lines: among(has('2026-11-16 22:02')) } },
+    ],
+    ['needs a version', { typed: { from: undefined } }, refused('bad-input', 'No version')],
+    ...['current', 'live', 'NOW'].map(
+      (from): Row => [
+        `takes ${from} for the current version`,
+        { typed: { from } },
+        refused('bad-input', 'current version'),
+      ],
+    ),
+    [
+      'takes the own node before the name, in any case',
+      { typed: { from: 'OVH1:old' } },
+      { call: { args: { from: 'old' } }, intent: without('chosen') },
+    ],
+    [
+      'takes a colon that follows no node for part of the name',
+      { typed: { from: 'at:ovh3:00' }, versions: [old({ from: 'at:ovh3:00' })] },
+      { call: { args: { from: 'at:ovh3:00' } } },
+    ],
+    [
+      'opens a snapshot that must be mounted',
+      { versions: [LIVE], listing: { unopened: [unopened('other', 1), unopened('old', 5)] } },
+      { intent: { from: 'old' } },
+    ],
+    ['names where a link leads', troubles('/real'), refused('bad-input', 'a link', 'path:/real')],
+    ['says so where that is unknown', troubles(), refused('bad-input', 'a link', 'inside the container')],
+    [
+      'suggests three names that begin alike',
+      {
+        typed: { from: 'LIVx' },
+        versions: [LIVE, old(), old({ from: 'Liv1' })],
+        listing: { unopened: ['liv2', 'liv3', 'liv4'].map((name) => unopened(name, 1)) },
+      },
+      refused('not-found', 'LIVx', 'mean from:Liv1 or from:liv2 or from:liv3?'),
+    ],
+    [
+      'does not suggest the snapshot that lacks the file',
+      {
+        versions: [LIVE],
+        listing: { unopened: [unopened('old', 5)] },
+        nodes: { openVersion: async () => listingOf([LIVE], { unopened: [unopened('old', 5)] }) },
+      },
+      refused('not-found', 'old', 'lists what there is'),
+    ],
+    ['notices a version that came after the list', { listing: { versions: [LIVE] } }, refused('changed', 'just now')],
+    [
+      'keeps the version that latest meant at the approval',
+      {
+        typed: { from: 'latest' },
+        versions: [LIVE, fileVersion('newer', 1, 'x'), old()],
+        approvedIn: { versions: [LIVE, old()] },
+      },
+      { intent: { from: 'old', chosen: 'old' }, fact: without('Not checked for a newer version') },
+    ],
+    [
+      'says where a newer version may be',
+      { typed: { from: 'latest' }, noSsh: ['ovh3'] },
+      { preview: { lines: among(has('newer version: ovh3')) } },
+    ],
+  ])('%s', (_name, ...row) => expectFileOutcome(restore, ...row));
+});
+
+describe('a restore into a bind mount', () => {
+  const oldProgram = { nodes: { opensBindMounts: async () => false } };
+  const accepted = { steps: ['restore'] };
+  test.each<Row>([
+    ['takes a snapshot', {}, accepted],
+    ['takes one that is named with its node', { typed: { from: 'ovh1:old' } }, accepted],
+    ['takes no replica', { typed: { from: 'ovh3:old' } }, refused('unavailable', 'No replica or backup')],
+    ['takes no backup', { typed: { from: pbsName(24) } }, refused('unavailable', 'No replica or backup')],
+    ['needs SSH', { noSsh: ['ovh1'] }, refused('unavailable', 'no SSH')],
+    ['needs a newer program', oldProgram, refused('unavailable', 'too old')],
+    [
+      'cannot look into a raw mount',
+      { guest: { rawLines: [{ key: 'lxc.mount.entry', value: '/tank srv none bind' }] } },
+      refused('unavailable', 'raw mounts'),
+    ],
+    [
+      'does not take a device for one',
+      { ...oldProgram, ...mounted({ ...BOUND, volid: '/dev/sdb' }, { mountpoint: undefined }) },
+      accepted,
+    ],
+    [
+      'ignores one that a later mount covers',
+      { ...oldProgram, ...mounted({ ...BOUND, mountpoint: '/srv/app' }, {}, { mountpoint: '/opt' }) },
+      accepted,
+    ],
+    [
+      'sees one inside an earlier mount',
+      { ...oldProgram, ...mounted({}, { ...BOUND, mountpoint: '/srv/app' }, { mountpoint: '/sr' }) },
+      refused('unavailable', '(mp1)'),
+    ],
+  ])('%s', (_name, scenario, expected) => expectFileOutcome(restore, scenario, expected, mounted(BOUND)));
 });

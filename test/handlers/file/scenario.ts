@@ -187,3 +187,9 @@ export const saved = (name: string, more: Partial<SourcedVersion> = {}): Sourced
 });
 export const inBackup = (more: Partial<SourcedVersion> = {}) =>
   saved('backup', { source: 'backup', sha256: undefined, identity: undefined, ...more });
+
+export const REPLACE = { overwrite: 'yes' };
+export const FOLDER = { type: 'directory' };
+
+export const NINE_BACKUPS = [18, 10, 11, 12, 13, 14, 15, 16, 17].map((hours) => onServer(hours));
+export const OLD_PROGRAM = { opensAnyStorage: async () => false };

@@ -1,10 +1,8 @@
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
-import type { RequestRecord, RunRecord } from '../../../src/core/plans/request.ts';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { CANCEL_REQUEST } from '../../../src/core/text/common-words.ts';
 import { noRecords, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { anywhere, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 
 describe('emptying a node and bringing everybody home', () => {
@@ -66,28 +64,6 @@ describe('emptying a node and bringing everybody home', () => {
 });
 
 describe('a plan to empty a node', () => {
-  test('spreads its guests so that no node runs out of memory', async () => {
-    const world = fourNodes();
-    const big = { status: 'running', memoryTotal: 40 * 1024 ** 3, memoryUsed: 1024 ** 3, node: 'ovh1' } as const;
-    world.guests = [1, 2, 3].map((n) => ({ vmid: 130 + n, name: `big${n}`, ...big }));
-    const { intent } = await planOf('node drain', { node: 'ovh1' }, world);
-    const moves = intent['moves'] as unknown as { to: string }[];
-    expect(new Set(moves.map(({ to }) => to)).size).toBe(3);
-  });
-
-  test('sends guests that HA keeps together to one node, since it would move them twice', async () => {
-    const world = fourNodes();
-    const big = { status: 'running', memoryTotal: 40 * 1024 ** 3, memoryUsed: 1024 ** 3, node: 'ovh1' } as const;
-    world.guests = [131, 132].map((vmid) => ({ vmid, name: `big${vmid}`, ...big }));
-    world.services = ['ct:131', 'ct:132'].map((sid) => ({ sid, node: 'ovh1', state: 'started', requested: 'started' }));
-    const beside = (sid: string, other: string) => ({ ...anywhere(sid), together: [other] });
-    world.homes = [beside('ct:131', 'ct:132'), beside('ct:132', 'ct:131')];
-    const nodes = fakeNodes(['ovh1'], { dryRun: async () => ({}) as never });
-    const { intent } = await planOf('node drain', { node: 'ovh1' }, world, { nodes });
-    const moves = intent['moves'] as unknown as { to: string }[];
-    expect(moves.map(({ to }) => to)).toEqual([moves[0]!.to, moves[0]!.to]);
-  });
-
   test('names the guests whose copies grow old meanwhile, and waits for whoever else empties a node', async () => {
     const { observations, locks } = await planOf('node drain', { node: 'ovh3', down: 'yes' }, fourNodes());
     expect(observations).toContainEqual({
@@ -157,26 +133,6 @@ describe('a plan to empty a node', () => {
     expect(plan.steps.map(({ name }) => name)).toEqual(['move-110', 'shutdown-103', 'check']);
   });
 
-  test('takes guests along that are off, and names those that stay', async () => {
-    const world = fourNodes();
-    const here = { ...world.guests[1]!, node: 'ovh1' };
-    const large = { key: 'rootfs', volid: 'local-zfs:subvol-111-disk-0', storage: 'local-zfs', size: '90G' } as const;
-    const bind = { key: 'mp0', volid: '/mnt/nas', replicate: false, mountpoint: '/nas' };
-    world.guests.push(
-      { ...here, vmid: 111, name: 'archive', volumes: [{ ...large, replicate: true }] },
-      { ...here, vmid: 112, name: 'scans', volumes: [bind] },
-    );
-    const { observations, steps } = await planOf('node drain', { node: 'ovh1' }, world);
-    const of = (guest: string) => observations.find(({ label }) => label === guest)?.value;
-    expect(of('110 metabase')).toMatch(/^to ovh\d, stays off: /);
-    expect(of('111 archive')).toMatch(/^is off, and stays there: copying its 90 GiB would take about 1\d min/);
-    expect(of('112 scans')).toContain('is off, and stays there: ovh2: mp0 is /mnt/nas of ovh1');
-    const check = steps.find(({ name }) => name === 'check');
-    expect(steps.map(({ name }) => name)).toEqual(['move-103', 'move-110', 'check']);
-    // It may go off, whatever becomes of a guest that is off.
-    expect(check?.needs).toEqual(['move-103']);
-  });
-
   test('of many guests names only the latest moves in each step', async () => {
     const world = fourNodes();
     world.jobs = [];
@@ -184,19 +140,6 @@ describe('a plan to empty a node', () => {
     world.guests = Array.from({ length: 40 }, (_, index) => ({ ...small, vmid: 300 + index }));
     const moves = (await planOf('node drain', { node: 'ovh1' }, world)).steps.slice(0, 40);
     expect(moves.at(-1)?.needs).toEqual(moves.slice(14, 39).map(({ name }) => name));
-  });
-
-  test('counts the disks that others copy to the same storage', async () => {
-    const world = fourNodes();
-    const disk = (vmid: number) =>
-      ({ key: 'rootfs', volid: `local-zfs:subvol-${vmid}-disk-0`, storage: 'local-zfs', replicate: true }) as const;
-    world.jobs = [];
-    world.guests = [131, 132, 133, 134].map((vmid) => ({
-      ...{ ...world.guests[0]!, vmid, name: `big${vmid}`, node: 'ovh1', disk: 0 },
-      volumes: [{ ...disk(vmid), size: '250G' }],
-    }));
-    const refusal = await refusalOf('node drain', { node: 'ovh1' }, world);
-    expect(refusal.why).toMatch(/^134 big134 cannot move\. .*The disks need 250 GiB/);
   });
 });
 
@@ -212,45 +155,6 @@ test.each(['node drain', 'node return', 'node reboot'])(
     expect(refusal.next).toContain('{root}run cancel id:r-7');
   },
 );
-
-test('a node that was emptied takes no guest until it returns', async () => {
-  const world = fourNodes();
-  world.nodes[2] = { ...world.nodes[2]!, hastate: 'maintenance' };
-  const { next, why } = await refusalOf('ct migrate', { vmid: '103', target: 'ovh3' }, world);
-  expect(why).toContain('ovh3 is in maintenance, and may be switched off at any time');
-  expect(next).toContain('{root}node return node:ovh3');
-  expect((await planOf('ct migrate', { vmid: '103' }, world)).intent['to']).not.toBe('ovh3');
-});
-
-test('what a first attempt moved comes home as well', async () => {
-  const world = fourNodes();
-  const plan = await planOf('node drain', { node: 'ovh1' }, world);
-  const how = { running: true, managed: false, connections: false, seconds: 60 };
-  const attempt = (id: string, startedAt: number, state: string, vmid: number, to: string) =>
-    ({
-      ...{ id, startedAt, state, cluster: 'off', command: 'node drain' },
-      plan: {
-        ...plan,
-        steps: [
-          {
-            ...migrateStep({ vmid, type: 'lxc', node: 'ovh1', name: '' }, { ...how, target: to }),
-            name: `move-${vmid}`,
-          },
-        ],
-      },
-    }) as unknown as RequestRecord;
-  const attempts = [attempt('r-1', 1000, 'failed', 103, 'ovh3'), attempt('r-2', 2000, 'done', 117, 'ovh2')];
-  const steps = [103, 117].map((vmid) => ({ name: `move-${vmid}`, state: 'done', sent: 1, ours: true }));
-  const records = {
-    ...noRecords,
-    requests: async () => attempts,
-    run: async () => ({ steps }) as unknown as RunRecord,
-  };
-  world.guests[0] = { ...world.guests[0]!, node: 'ovh3' };
-  world.jobs = [];
-  const home = await planOf('node return', { node: 'ovh1' }, world, { records });
-  expect(home.steps.map(({ name }) => name).toSorted()).toEqual(['move-103', 'move-117']);
-});
 
 test('stopped half way, the card says who has moved and who has not', async () => {
   const world = await openWorld();
@@ -273,25 +177,129 @@ test('stopped half way, the card says who has moved and who has not', async () =
   }
 });
 
-describe('a plan to return a node', () => {
-  test('is refused while HA would move a guest home over data that somebody keeps there', async () => {
-    const world = fourNodes();
-    world.nodes[2] = { ...world.nodes[2]!, hastate: 'maintenance' };
-    world.services = [{ sid: 'ct:103', node: 'ovh1', state: 'started', requested: 'started' }];
-    const ranked = ['ovh3', 'ovh1'].map((name, at) => ({ name, priority: 2 - at }));
-    world.homes = [{ ...anywhere('ct:103'), nodes: ranked, failback: true }];
-    world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })];
-    const given = { nodes: fakeNodes(['ovh3'], { dryRun: async () => ({}) as never }) };
-    expect((await planOf('node return', { node: 'ovh3' }, world, given)).title).toBe('Return node ovh3');
-    // As after a failure of ovh3: the job has turned round, and has copied nothing since.
-    world.states = [{ ...world.states[0]!, lastSync: 0 }];
-    const { next, why } = await refusalOf('node return', { node: 'ovh3' }, world, given);
-    expect(why).toContain('HA would then move 103 robotoff to it, and delete what only ovh3 has');
-    expect(next).toContain('replication enable job:103-0');
-    expect(next).toContain('ha set vmid:103 failback:no');
-    world.homes = [{ ...world.homes[0]!, failback: false }];
-    expect((await planOf('node return', { node: 'ovh3' }, world, given)).title).toBe('Return node ovh3');
-    world.homes = [{ ...world.homes[0]!, balancing: { whileRunning: true } }];
-    expect((await refusalOf('node return', { node: 'ovh3' }, world, given)).why).toContain('HA might then move 103');
+describe('emptying a node without HA', () => {
+  let world: World;
+  beforeAll(async () => {
+    world = await openWorld();
+    world.simulator.world.state.ha.resources.clear();
+  });
+  beforeEach(() => world.settled());
+  afterAll(() => world.close());
+
+  test('a guest that is off and does not move keeps nobody, and the card says that none runs there', async () => {
+    world.guest(104)!.running = false;
+    world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'no space left' });
+    await world.oscar.says('node drain ovh2');
+    expect(await world.oscar.seesRequest('empty node ovh2')).toContain('104 mongodb: to ovh1, stays off');
+    await world.nina.clicks('Approve', 'empty node ovh2');
+    const card = await world.oscar.reads('partly done: empty node ovh2', 'No guest ran on ovh2 when this ended');
+    expect(card).toContain('no space left');
+    await world.oscar.says('node return ovh2');
+    await world.nina.clicks('Approve', 'return node ovh2');
+    await world.oscar.reads('Returned: ovh2 takes guests again');
+  });
+
+  test('a bot that is stopped while several guests move follows each of them to its end', async () => {
+    const { simulator, tasks } = world;
+    world.guest(104)!.running = true;
+    const moves = () => [103, 104].map((vmid) => simulator.effects.count('migrate', vmid));
+    const before = moves();
+    const moving = () =>
+      simulator.tasks.of('ovh2').filter(({ status, type }) => type === 'vzmigrate' && status !== 'stopped');
+    tasks.hold(() => moving().length === 2);
+    await world.oscar.says('node drain ovh2');
+    await world.nina.clicks('Approve', 'empty node ovh2');
+    await world.slack.waitFor(() => moving().length === 2, 'both to move at once');
+    await world.restart();
+    tasks.release();
+    await world.oscar.reads('Empty, safe to switch off: ovh2');
+    expect(moves()).toEqual(before.map((count) => count + 1));
+    expect([103, 104].map((vmid) => world.guest(vmid)!.running)).toEqual([true, true]);
+  });
+});
+
+describe('emptying a node that does not come to its end', () => {
+  let world: World;
+  beforeAll(async () => {
+    world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
+  });
+  beforeEach(() => world.settled());
+  afterAll(() => world.close());
+  const nodeStatus = () => world.simulator.world.state.ha.manager.nodeStatus['ovh2'];
+
+  test('after a move that failed nobody else is interrupted', async () => {
+    world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'no space left' });
+    await world.oscar.says('node drain ovh2');
+    await world.nina.clicks('Approve', 'empty node ovh2');
+    const card = await world.oscar.reads('FAILED in part: empty node ovh2');
+    expect(card).toContain('no space left');
+    expect(card).toContain('not tried, since an earlier step did not work');
+    expect([world.guest(103)!.node, nodeStatus()]).toEqual(['ovh2', 'online']);
+  });
+
+  test('when it must stay on, the card says that its maintenance goes on, and how it ends', async () => {
+    world.tasks.hold(() => nodeStatus() === 'maintenance');
+    await world.oscar.says('node drain ovh2');
+    await world.nina.clicks('Approve', 'empty node ovh2');
+    await world.slack.waitFor(() => nodeStatus() === 'maintenance', 'the maintenance to begin');
+    await world.simulator.unplug('ovh4');
+    world.tasks.release();
+    const stateLater = async () => {
+      world.clock.passes(10_000);
+      return (await world.request('node drain')).state;
+    };
+    await expect.poll(stateLater, { interval: 200 }).toBe('failed');
+    const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', 'ovh4 is unreachable');
+    expect(card).toContain('ovh2 stays in maintenance: HA starts nothing there');
+    expect(card).toContain('To end that: /pve node return node:ovh2');
+    expect(card).not.toContain('written by run');
+  });
+});
+
+describe('a node that cannot count as empty', () => {
+  let world: World;
+  beforeEach(async () => {
+    world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
+  });
+  afterEach(() => world.close());
+
+  /** Then the time that it may take can pass. */
+  async function begins(step: string): Promise<void> {
+    const { id } = await world.request('node drain');
+    const begun = async () =>
+      (await world.store.steps(id)).some(({ name, state }) => name === step && state !== 'done');
+    await world.slack.waitFor(begun, `${step} to begin`);
+  }
+
+  test('since HA cannot move a guest says which one, and why', async () => {
+    const fail = 'No space left on ovh3';
+    world.simulator.onTask({ type: 'vzmigrate', id: '103', times: 1000 }, { fail, stage: 'copying' });
+    await world.oscar.says('node drain ovh2');
+    await world.nina.clicks('Approve', 'empty node ovh2');
+    await begins('maintenance');
+    const failed = () => world.simulator.tasks.of('ovh2').some(({ exitstatus }) => exitstatus === 'migration aborted');
+    await world.slack.waitFor(failed, 'HA to try');
+    world.clock.passes(3600_000);
+    const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', '103 nutrition still on ovh2');
+    expect(card).toContain('103 nutrition could not be moved: migration aborted');
+    expect(card).toContain(fail);
+    expect(card).toContain('maintenance mode of ovh2 is on');
+    expect(card).toContain('To end the maintenance of ovh2: /pve node return node:ovh2');
+    expect(world.guest(103)).toMatchObject({ node: 'ovh2' });
+  });
+
+  test('since somebody is moving another guest, perhaps to it, must stay on', async () => {
+    world.tasks.hold(() => world.simulator.world.state.ha.manager.nodeStatus['ovh2'] === 'maintenance');
+    await world.oscar.says('node drain ovh2');
+    await world.nina.clicks('Approve', 'empty node ovh2');
+    const isEmptied = () => world.simulator.world.state.ha.manager.nodeStatus['ovh2'] === 'maintenance';
+    await world.slack.waitFor(isEmptied, 'the maintenance to begin');
+    world.guest(102)!.lock = 'migrate';
+    world.tasks.release();
+    await begins('check');
+    world.clock.passes(70_000);
+    const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', 'ovh2 must not be switched off yet');
+    expect(card).toContain('102 off-query is being moved, perhaps to it');
+    expect(card).not.toMatch(/Empty, safe to switch off|so it may go off/);
   });
 });

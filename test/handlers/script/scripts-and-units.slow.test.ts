@@ -1,26 +1,22 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { simulatedScriptsOf } from '../../../adapters/simulator/node-program/site-scripts.ts';
-import { unitJournalsOf } from '../../../adapters/simulator/node-program/units.ts';
-import { containerServicesOf } from '../../../adapters/simulator/systems/services.ts';
-import { addSites } from '../../../adapters/simulator/systems/web.ts';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
 import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
 import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
-import { type Name, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { WorldOptions } from '../../support/fakes/bot-world.ts';
 import { atDiscord } from '../../support/fakes/discord-people.ts';
 import { startDiscord } from '../../support/platforms/discord.ts';
+import { openScriptsWorld, SECRET, sitePolicy } from './scripts-world.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bascule-scripts-'));
 afterAll(() => rmSync(folder, { recursive: true }));
-let world: World;
-afterEach(() => world?.close());
 
 const file = join(folder, 'tidy.sh');
 const TEXT = '#!/bin/sh\n# ${run} belongs to the script\necho "tidied $1 of $2"\n';
-const SECRET = 'hunter2hunter2';
+
 const options = {
   what: { choices: ['pages', 'images'], default: 'pages' },
   site: { summary: 'Which site', pattern: '.+' },
@@ -29,54 +25,15 @@ const SCRIPTS = {
   tidy: { summary: 'Tidy the cache', file, guests: [102, 103, 200], options, output: 'card', alerts: ['disk-full'] },
   report: { summary: 'Report on the node', file, nodes: ['ovh1'], risk: 'routine' },
 };
-const UNITS = [
-  { guests: [104], restart: ['mongod'], log: ['mongod', 'cron', 'cron.service'] },
-  { guests: [102, 200], restart: ['query'] },
-];
 
-async function open({ config, cluster, ...more }: WorldOptions = {}): Promise<World> {
+function open({ config, ...more }: WorldOptions = {}) {
   writeFileSync(file, TEXT);
-  world = await openWorld({
-    ssh: true,
-    automations: [],
-    ...more,
-    config: { scripts: SCRIPTS, ...config },
-    cluster: { house: { units: UNITS }, ...cluster },
-  });
-  allowOnNodes();
-  return world;
-}
-
-const allowOnNodes = () => world.simulator.allowOnNodes(wantedAllowances(world.config, 'off'));
-const runs = () => world.simulator.effects.all.filter(({ kind }) => /^(script\.run|unit\.restart)$/.test(kind));
-const everythingPosted = () => JSON.stringify([world.vera.sees(), world.slack.world.calls]);
-
-async function minutesPass(count: number): Promise<void> {
-  for (let passed = 0; passed < count; passed += 1) {
-    world.clock.passes(60_000);
-    world.tasks.passes(60_000);
-    world.simulator.haRound();
-    await world.polls();
-  }
-}
-
-async function suggest(name: Name, command: string, option: string, given = {}): Promise<string[]> {
-  const actor = { platform: 'slack', id: PEOPLE[name].slack, name } as const;
-  const place = { platform: 'slack', channel: OPS } as const;
-  const query = { actor, place, command, option, options: given, typed: '', limit: 25 };
-  return (await world.bot.receiver.complete(query)).map(({ value }) => value);
-}
-
-function sitePolicy(text: string) {
-  const directory = join(folder, 'policies');
-  mkdirSync(directory, { recursive: true });
-  writeFileSync(join(directory, 'site.cedar'), text);
-  return { policy: { directory } };
+  return openScriptsWorld({ ...more, config: { scripts: SCRIPTS, ...config } });
 }
 
 describe('a script of the site', () => {
   test.each(['8.4', '9.2'] as const)('shows what will run, and runs once somebody approves, on %s', async (pve) => {
-    const { oscar, nina } = await open({ pve });
+    const { oscar, nina, world, runs } = await open({ pve });
     await oscar.says(`script tidy 103 what:Images site:"it's; $(id)"`);
     const [tidy] = wantedAllowances(world.config, 'off').siteScripts;
     await oscar.reads('run script tidy in CT 103', 'as root', 'images', ...TEXT.split('\n'), tidy!.sha256);
@@ -87,7 +44,7 @@ describe('a script of the site', () => {
   });
 
   test('offers the whole of a line that is too long for its card', async () => {
-    const { oscar, nina } = await open();
+    const { oscar, nina, world } = await open();
     simulatedScriptsOf(world.simulator.world).set('tidy', () => ({ output: `${'x '.repeat(750)}the end\n` }));
     await oscar.says('script tidy 103 site:a');
     await nina.clicks('Approve');
@@ -97,7 +54,7 @@ describe('a script of the site', () => {
   });
 
   test('runs in a VM', async () => {
-    const { oscar, nina } = await open();
+    const { oscar, nina, world } = await open();
     world.guest(200)!.config.agent = '1';
     await oscar.says('script tidy 200 site:a');
     await nina.clicks('Approve');
@@ -108,7 +65,7 @@ describe('a script of the site', () => {
     const discord = await startDiscord();
     onTestFinished(() => discord.stop());
     const more = { ...options, days: { max: 9, default: 1 }, dry: { choices: [true, false], default: true } };
-    await open({ discord, config: { scripts: { tidy: { ...SCRIPTS.tidy, options: more } } } });
+    const { world } = await open({ discord, config: { scripts: { tidy: { ...SCRIPTS.tidy, options: more } } } });
     const on = atDiscord(discord, world);
     const suggested = await discord.user('oscar').types('script tidy', { vmid: 'nutr' });
     expect(suggested.map(({ value }) => value)).toEqual(['103', 'nutr']);
@@ -123,7 +80,7 @@ describe('a script of the site', () => {
   test('shows its output when the guest is gone, but not to whoever gets its number', async () => {
     const rule =
       'permit (principal == Person::"vera", action == Action::"file.contents", resource) when { context.early || (resource is Guest && resource.tags.contains("vera")) };';
-    const { oscar, nina, vera } = await open({ config: sitePolicy(`@id("site.vera") ${rule}`) });
+    const { oscar, nina, vera, world, suggest } = await open({ config: sitePolicy(`@id("site.vera") ${rule}`) });
     await oscar.says('script tidy 102 site:a');
     await nina.clicks('Approve');
     const { id } = await world.becomes('done');
@@ -143,7 +100,7 @@ describe('a script of the site', () => {
   });
 
   test('is in help, can, the list and the suggestions, and asks for what is missing', async () => {
-    const { oscar, vera } = await open();
+    const { oscar, vera, suggest } = await open();
     await oscar.says('help script tidy');
     await oscar.reads('Tidy the cache', 'Disruptive', 'Which site (required)');
     await oscar.says('can script.tidy 103');
@@ -164,7 +121,7 @@ describe('a script of the site', () => {
   });
 
   test('is refused before any approval for a bad value, another guest, or a node that does not list it', async () => {
-    const { oscar } = await open();
+    const { oscar, world } = await open();
     for (const [typed, why] of [
       ['103 site:-rf', 'begins with a dash'],
       ['103 site:—force', 'begins with a dash'],
@@ -184,7 +141,7 @@ describe('a script of the site', () => {
   });
 
   test('keeps its output from the channel and the audit, also when it fails', async () => {
-    const { oscar, vera } = await open();
+    const { oscar, vera, world, everythingPosted } = await open();
     const output = `${'filler\n'.repeat(400)}customer Dupont\npassword=${SECRET}\n`;
     simulatedScriptsOf(world.simulator.world).set('report', () => ({ output, exit: 3 }));
     await oscar.says('script report');
@@ -210,7 +167,7 @@ describe('a script of the site', () => {
     ['late', 'ended at its time limit, after 5 min'],
     ['flood', 'printed too much'],
   ] as const)('that ends as %s has failed, and its last lines are shown', async (end, why) => {
-    const { oscar, nina } = await open();
+    const { oscar, nina, world } = await open();
     const output = `${`${'x '.repeat(200)}\n`.repeat(100)}the end\n`;
     simulatedScriptsOf(world.simulator.world).set('tidy', () => ({ output, end }));
     await oscar.says('script tidy 103 site:a');
@@ -222,7 +179,7 @@ describe('a script of the site', () => {
     [0, 'Script OK: tidy'],
     [4, 'Script FAILED: tidy'],
   ])('that ends with %i while the bot is gone runs once, and the next bot shows its output', async (exit, title) => {
-    const { oscar, nina } = await open();
+    const { oscar, nina, world, runs } = await open();
     simulatedScriptsOf(world.simulator.world).set('tidy', () => ({ output: 'last words\n', exit }));
     world.simulator.onSsh({ verb: 'script.run', mode: 'run' }, { kind: 'hang', execute: true });
     await oscar.says('script tidy 103 site:a');
@@ -234,7 +191,7 @@ describe('a script of the site', () => {
   });
 
   test('does not run once its text has changed, even where root has allowed the new one', async () => {
-    const { oscar, nina } = await open();
+    const { oscar, nina, world, allowOnNodes, runs } = await open();
     await oscar.says('script tidy 103 site:a');
     const { id } = await world.becomes('waiting');
     await world.restart(() => writeFileSync(file, '#!/bin/sh\necho something else\n'));
@@ -246,7 +203,7 @@ describe('a script of the site', () => {
   });
 
   test('that has left the config leaves requests that still open, and none that runs', async () => {
-    const { oscar, nina } = await open();
+    const { oscar, nina, world, runs } = await open();
     await oscar.says('script tidy 103 site:a');
     await nina.clicks('Approve');
     const done = await world.becomes('done');
@@ -269,7 +226,7 @@ describe('a script of the site', () => {
 
   test('obeys a policy that names it alone', async () => {
     const rule = 'forbid (principal, action == Action::"script.tidy", resource) unless { principal in Role::"admin" };';
-    const { oscar } = await open({ config: sitePolicy(`@id("site.tidy") ${rule}`) });
+    const { oscar, world } = await open({ config: sitePolicy(`@id("site.tidy") ${rule}`) });
     await oscar.says('script tidy 103 site:a');
     await oscar.seesRefusalOf('script tidy');
     await oscar.says('script report');
@@ -277,85 +234,12 @@ describe('a script of the site', () => {
   });
 
   test('is a button on the alert of its guest, and asks for its required option', async () => {
-    const { oscar, nina } = await open({ simulator: { speed: 1 } });
+    const { oscar, nina, world, minutesPass } = await open({ simulator: { speed: 1 } });
     await minutesPass(4);
     demoTroubles.find(({ id }) => id === 'container-disk')!.begin(world.simulator);
     await minutesPass(6);
     await oscar.fills('Run tidy in 102…', { site: 'shop' });
     await nina.clicks('Approve');
     await oscar.reads('Script OK: tidy in CT 102', 'tidied pages of shop');
-  });
-});
-
-describe('a unit that root has listed', () => {
-  test('is restarted from the alert that it has failed', async () => {
-    const systems = { services: [{ guests: [104], units: ['mongod.service'] }] };
-    const { oscar, nina } = await open({ simulator: { speed: 1 }, cluster: { systems } });
-    await minutesPass(4);
-    containerServicesOf(world.guest(104)!).units.set('mongod', 'failed');
-    await minutesPass(3);
-    await oscar.clicks('Log of mongod in 104');
-    await oscar.reads('Log of mongod in CT 104', "Failed with result 'exit-code'");
-    await oscar.clicks('Restart mongod in 104');
-    await nina.clicks('Approve');
-    await oscar.reads('Service restarted: mongod in CT 104 mongodb');
-    await minutesPass(2);
-    await oscar.reads('Resolved: mongod in 104 mongodb runs again');
-  });
-
-  test('is restarted from the alert of a dead site', async () => {
-    const template = join(import.meta.dirname, '../../../adapters/simulator/demo-site.conf');
-    const { oscar, nina } = await open({ cluster: { house: { units: UNITS, proxy: { vmid: 101, template } } } });
-    addSites(world.simulator.world);
-    await minutesPass(2);
-    demoTroubles.find(({ id }) => id === 'site-hangs')!.begin(world.simulator);
-    await minutesPass(4);
-    await oscar.clicks('Restart query in 102', 'Site DOWN');
-    await nina.clicks('Approve');
-    await world.becomes('done');
-    await minutesPass(2);
-    await oscar.reads('Resolved: query.example.org answers again');
-  });
-
-  test('that does not come up has failed, and one that is listed only for its log is not restarted', async () => {
-    const { oscar, nina } = await open({ pve: '8.4' });
-    containerServicesOf(world.guest(104)!).units.set('mongod', 'looping');
-    await oscar.says('service restart mongodb Mongod.service');
-    await nina.clicks('Approve');
-    await oscar.reads('Restart FAILED: mongod in CT 104', 'auto-restart');
-    await oscar.says('service restart 104 cron');
-    await oscar.reads('does not list the unit cron under restart', 'choose mongod; or', 'house.units');
-    expect(runs()).toHaveLength(1);
-  });
-
-  test('shows its log privately and masked, to those who may read the files of that guest', async () => {
-    const rule =
-      'permit (principal == Person::"vera", action == Action::"file.contents", resource) when { context.early || (resource is Guest && resource.vmid == 102) };';
-    const units = [{ guests: [102, 104], log: ['cron'] }];
-    const { oscar, nina, vera } = await open({
-      config: sitePolicy(`@id("site.vera") ${rule}`),
-      cluster: { house: { units } },
-    });
-    unitJournalsOf(world.guest(104)!).set('cron', ['first', `connecting with password=${SECRET}`]);
-    await oscar.says('service log 104 cron lines:1');
-    expect(await oscar.reads('connecting with password=')).not.toContain('first');
-    expect(everythingPosted()).not.toContain(SECRET);
-    expect(nina.sees().join()).not.toContain('connecting');
-    unitJournalsOf(world.guest(104)!).set('cron', ['the cause', ...Array<string>(29).fill('retry '.repeat(16))]);
-    await oscar.says('service log 104 cron lines:30');
-    expect(await oscar.reads('of its last 30 lines')).not.toContain('the cause');
-    await oscar.clicks('Earlier lines');
-    await oscar.reads('the cause');
-    unitJournalsOf(world.guest(104)!).set('cron', [...Array<string>(199).fill('retry '.repeat(30)), 'gave up']);
-    await oscar.says('service log 104 cron lines:200');
-    await oscar.reads('You asked for 200 lines, but the node sends only the end', 'gave up');
-    await vera.says('service log 104 cron');
-    await vera.reads('You may not read files there');
-    await vera.says('service log 102 cron');
-    await vera.reads('Log of cron in CT 102');
-    expect(await suggest('vera', 'service log', 'vmid')).toEqual(['102']);
-    world.guest(102)!.running = false;
-    await world.restart();
-    expect(await suggest('oscar', 'service log', 'vmid')).toEqual(['104']);
   });
 });

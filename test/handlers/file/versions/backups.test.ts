@@ -1,8 +1,25 @@
-import { expect, test } from 'vitest';
-import { decodeIfText, isVzdumpFile, meansBackup, readBackupFile } from '../../../../handlers/file/versions/backups.ts';
+import { describe, expect, test } from 'vitest';
+import {
+  decodeIfText,
+  isVzdumpFile,
+  meansBackup,
+  nodeForBackupQueries,
+  readBackupFile,
+} from '../../../../handlers/file/versions/backups.ts';
 import { refused } from '../../../support/commands/outcomes.ts';
 import { failureOf } from '../../../support/fakes/failures.ts';
-import { contextOf, FILE, inBackup, onServer, pbsName, VZDUMP, VZDUMP_NAME } from '../scenario.ts';
+import {
+  asking,
+  contextOf,
+  expectFileOutcome,
+  FILE,
+  inBackup,
+  onServer,
+  pbsName,
+  type Row,
+  VZDUMP,
+  VZDUMP_NAME,
+} from '../scenario.ts';
 
 test('bytes out of a backup are text or not, and a letter cut in two is no sign of binary', () => {
   expect(decodeIfText(Buffer.from('grüße'), true)).toBe('grüße');
@@ -40,4 +57,18 @@ test.each([pbsName(1), VZDUMP_NAME])('%s names a backup', (name) => {
 
 test('a snapshot whose name only contains that of a backup is no backup', () => {
   expect([`x${pbsName(1)}`, `${pbsName(1)}x`].filter(meansBackup)).toEqual([]);
+});
+
+describe('backups are read through', () => {
+  test.each<Row>([
+    ['the node of the guest', {}, 'ovh2'],
+    ['another one while that is offline', { offline: ['ovh1', 'ovh2'] }, 'ovh3'],
+  ])('%s', (_name, scenario, expected) =>
+    expectFileOutcome(
+      asking((guest, _path, context) => nodeForBackupQueries(guest, context)),
+      scenario,
+      expected,
+      { guest: { node: 'ovh2' } },
+    ),
+  );
 });

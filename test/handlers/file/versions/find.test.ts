@@ -1,19 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import {
-  findStorageObstacle,
-  findWriteObstacle,
-  obstacleLines,
-  withoutRefusedRestores,
-} from '../../../../handlers/file/restore/obstacles.ts';
-import { restoreOffers, versionOptions } from '../../../../handlers/file/restore/offers.ts';
-import { findVersionsInBackups, nodeForBackupQueries } from '../../../../handlers/file/versions/backups.ts';
-import { nameVersionByTime, searchVersions } from '../../../../handlers/file/versions/by-time.ts';
+import { findVersionsInBackups } from '../../../../handlers/file/versions/backups.ts';
+import { searchVersions } from '../../../../handlers/file/versions/by-time.ts';
 import { locateOnReplica, refuseWithoutVersions } from '../../../../handlers/file/versions/find.ts';
 import type { ZfsVolume } from '../../../../src/core/node-program/nodes.ts';
 import { backup, job, prunable, snapshot } from '../../../support/commands/fake-cluster-reader.ts';
 import { fileVersion } from '../../../support/commands/fake-files.ts';
 import { zfsOf } from '../../../support/commands/fake-nodes.ts';
-import { among, asStrings, failing, has, refused, silent } from '../../../support/commands/outcomes.ts';
+import { among, failing, has, refused, silent } from '../../../support/commands/outcomes.ts';
 import {
   asking,
   BOUND,
@@ -22,10 +15,11 @@ import {
   hoursAgo,
   LIVE,
   mounted,
+  NINE_BACKUPS,
+  OLD_PROGRAM,
   ON_LVM,
   old,
   onServer,
-  PATH,
   pbsName,
   type Row,
   type Scenario,
@@ -36,9 +30,7 @@ import {
   VZDUMP_NAME,
 } from '../scenario.ts';
 
-const NINE_BACKUPS = [18, 10, 11, 12, 13, 14, 15, 16, 17].map((hours) => onServer(hours));
 const NO_RIGHTS = { permissions: { '/': ['VM.Audit'] } };
-const OLD_PROGRAM = { opensAnyStorage: async () => false };
 const BIND = { key: 'mp0', dataset: 'tank', path: '/tank/srv/app/conf' };
 
 describe('the search for versions', () => {
@@ -261,20 +253,6 @@ describe('the search for versions', () => {
   });
 });
 
-describe('backups are read through', () => {
-  test.each<Row>([
-    ['the node of the guest', {}, 'ovh2'],
-    ['another one while that is offline', { offline: ['ovh1', 'ovh2'] }, 'ovh3'],
-  ])('%s', (_name, scenario, expected) =>
-    expectFileOutcome(
-      asking((guest, _path, context) => nodeForBackupQueries(guest, context)),
-      scenario,
-      expected,
-      { guest: { node: 'ovh2' } },
-    ),
-  );
-});
-
 describe('without the settings of the guest, a replica', () => {
   const volume = { dataset: 'rpool/a', volume: 'a', role: 'rootfs', used: 1 };
   const holding = (...volumes: ZfsVolume[]): Scenario => ({
@@ -331,148 +309,4 @@ describe('a path without versions', () => {
   ])('%s', (_name, scenario, expected) =>
     expectFileOutcome(refuse, scenario, expected, { versions: [], path: { path: '/none' } }),
   );
-});
-
-describe('a time in from:', () => {
-  const choose = (scenario: Scenario) =>
-    asking((guest, path, context) =>
-      nameVersionByTime(guest, path, scenario.typed?.['from'] ?? 'latest', 'Not found', context),
-    )(scenario);
-  const typed = { from: '2026-11-14' };
-  const [first, last] = [
-    Date.parse('2026-11-14T00:00:00+01:00') / 1000,
-    Date.parse('2026-11-14T23:59:59+01:00') / 1000,
-  ];
-  const none = refused('not-found', 'No saved version');
-  const replicated = fileVersion('__replicate_1', 1, 'x');
-  const damaged = (hours: number) => onServer(hours, { verified: 'failed' });
-  test.each<Row>([
-    ['means the newest saved version', {}, { name: 'old', unchecked: [] }],
-    ['includes the first second of a day', { typed, versions: [old({ taken: first })] }, { name: 'old' }],
-    ['includes its last second', { typed, backups: [onServer(2, { at: last })] }, { name: pbsName(2) }],
-    ['includes no other day', { typed, versions: [old({ taken: last + 1 }), old({ taken: first - 1 })] }, none],
-    [
-      'spends no opening on later backups',
-      { typed, backups: [...NINE_BACKUPS.map((one) => ({ ...one, at: last + 1 })), onServer(24)] },
-      { name: pbsName(24) },
-    ],
-    ['avoids a snapshot that replication soon deletes', { versions: [replicated, old()] }, { name: 'old' }],
-    ['does not call a version damaged that it only passed over', { versions: [replicated, old()] }, { unchecked: [] }],
-    ['takes it if there is no other', { versions: [replicated] }, { name: replicated.from }],
-    ['avoids a backup whose owner is unknown', { backups: [onServer(2, { owner: 'unknown' })] }, { name: 'old' }],
-    [
-      'names the newer backups that are damaged',
-      { backups: [damaged(2), damaged(3), damaged(5)] },
-      { name: 'old', unchecked: [has('same goes for 1 older')] },
-    ],
-    [
-      'never means a damaged backup',
-      { versions: [], backups: [damaged(2)] },
-      { why: expect.stringMatching(/Not checked: .* verification failed$/) },
-    ],
-    ['never means an unread snapshot', { noSsh: ['ovh1'], world: { snapshots: { 103: [snapshot('gui', 1)] } } }, none],
-    [
-      'does not mind unopened backups that are no newer',
-      { backups: NINE_BACKUPS, path: { path: '/none' }, versions: [old({ taken: hoursAgo(18) })] },
-      { unchecked: [] },
-    ],
-    [
-      'names those that are newer',
-      { backups: NINE_BACKUPS, path: { path: '/none' }, versions: [old({ taken: hoursAgo(19) })] },
-      { unchecked: [has('not opened')] },
-    ],
-    ['gives way to a version of that name', { versions: [old(), fileVersion('latest', 9, 'x')] }, { name: 'latest' }],
-    [
-      'gives way to such a snapshot without the file',
-      { world: { snapshots: { 103: [snapshot('latest', 9)] } } },
-      { name: 'latest' },
-    ],
-    ['works without the list of snapshots', { reader: { snapshots: silent } }, { name: 'old' }],
-    [
-      'does not give way to the snapshot of a VM',
-      {
-        guest: { type: 'qemu' },
-        versions: [],
-        backups: [onServer(2, {}, 'vm')],
-        world: { snapshots: { 103: [snapshot('latest', 9)] } },
-      },
-      { name: pbsName(2) },
-    ],
-    ['finds nothing where nothing is', { versions: [] }, none],
-    ['names a silent node as the cause', { nodes: { versions: silent } }, refused('unavailable', 'may well exist')],
-    ['names an obstacle as the cause', { versions: [], listing: { stopped: true } }, refused('conflict', 'stopped')],
-    [
-      'names a link as the cause',
-      { versions: [], listing: { troubles: [{ from: 'a', why: 'a link' }] } },
-      refused('bad-input', 'a link'),
-    ],
-    ['names no such cause if only the time is wrong', { typed, listing: { stopped: true } }, none],
-  ])('%s', (_name, ...row) => expectFileOutcome(choose, ...row));
-});
-
-describe('writing a file', () => {
-  test.each<Row>([
-    ['works on ZFS whatever its id map', mounted({ hasIdMap: true }), []],
-    ['works on LVM without one', mounted(ON_LVM), []],
-    ['does not work there with one', mounted({ ...ON_LVM, hasIdMap: true }), [has('idmap'), has('by hand')]],
-    ['does not work on a read-only mount', mounted({ readOnly: true }), [has('read-only'), has('mp0')]],
-    ['waits for a lock', { guest: { lock: 'backup' } }, [has('locked'), has('Next')]],
-    ['is left to the node where the settings are unread', { reader: { guestDetail: silent } }, []],
-  ])('%s', (_name, ...row) =>
-    expectFileOutcome(
-      asking(async (...given) => asStrings(obstacleLines(await findWriteObstacle(...given)))),
-      ...row,
-    ),
-  );
-});
-
-describe('an old program is not blamed', () => {
-  test.each<Row>([
-    ['on ZFS', {}, undefined],
-    ['for a bind mount', mounted(BOUND), undefined],
-    ['for a VM', { guest: { ...mounted(ON_LVM).guest, type: 'qemu' } }, undefined],
-    ['for an unknown volume', { reader: { guestDetail: silent } }, undefined],
-    ['while its version is unknown', { ...mounted(ON_LVM), nodes: { opensAnyStorage: silent } }, undefined],
-  ])('%s', (_name, scenario, expected) =>
-    expectFileOutcome(asking(findStorageObstacle), scenario, expected, { nodes: OLD_PROGRAM }),
-  );
-});
-
-describe('the buttons of a version', () => {
-  const show = { label: 'Show', command: 'file show', options: {} };
-  const replace = { label: 'Replace', options: { vmid: '103', from: 'old', overwrite: 'yes' } };
-  const copy = { options: { overwrite: 'no' } };
-  test.each<Row>([
-    [
-      'replace it or save a copy',
-      mounted({ mountpoint: undefined }, { mountpoint: `${PATH}2` }),
-      [show, replace, copy],
-    ],
-    [
-      'carry a name that is not UTF-8',
-      { path: { pathBase64: 'L/8=' } },
-      [show, replace, { options: { path: 'base64:L/8=' } }],
-    ],
-    ['restore no whole volume', mounted({ mountpoint: PATH }), [show]],
-    ['never restore the root folder', { path: { path: '/' }, reader: { guestDetail: silent } }, [show]],
-    ['replace no folder with a mount below it', mounted({ mountpoint: `${PATH}/data` }), [show, copy]],
-  ])('%s', (_name, ...row) =>
-    expectFileOutcome(
-      asking((guest, path, context) =>
-        withoutRefusedRestores(
-          [show, ...restoreOffers(versionOptions(guest, path, 'old'), false)],
-          guest,
-          path,
-          context,
-        ),
-      ),
-      ...row,
-    ),
-  );
-
-  test('only put a deleted file back', () => {
-    expect(restoreOffers({ from: 'old' }, true)).toEqual([
-      { label: 'Put back', command: 'file restore', options: { from: 'old' } },
-    ]);
-  });
 });

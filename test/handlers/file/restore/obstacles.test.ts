@@ -1,0 +1,32 @@
+import { describe, test } from 'vitest';
+import { findStorageObstacle, findWriteObstacle, obstacleLines } from '../../../../handlers/file/restore/obstacles.ts';
+import { asStrings, has, silent } from '../../../support/commands/outcomes.ts';
+import { asking, BOUND, expectFileOutcome, mounted, OLD_PROGRAM, ON_LVM, type Row } from '../scenario.ts';
+
+describe('writing a file', () => {
+  test.each<Row>([
+    ['works on ZFS whatever its id map', mounted({ hasIdMap: true }), []],
+    ['works on LVM without one', mounted(ON_LVM), []],
+    ['does not work there with one', mounted({ ...ON_LVM, hasIdMap: true }), [has('idmap'), has('by hand')]],
+    ['does not work on a read-only mount', mounted({ readOnly: true }), [has('read-only'), has('mp0')]],
+    ['waits for a lock', { guest: { lock: 'backup' } }, [has('locked'), has('Next')]],
+    ['is left to the node where the settings are unread', { reader: { guestDetail: silent } }, []],
+  ])('%s', (_name, ...row) =>
+    expectFileOutcome(
+      asking(async (...given) => asStrings(obstacleLines(await findWriteObstacle(...given)))),
+      ...row,
+    ),
+  );
+});
+
+describe('an old program is not blamed', () => {
+  test.each<Row>([
+    ['on ZFS', {}, undefined],
+    ['for a bind mount', mounted(BOUND), undefined],
+    ['for a VM', { guest: { ...mounted(ON_LVM).guest, type: 'qemu' } }, undefined],
+    ['for an unknown volume', { reader: { guestDetail: silent } }, undefined],
+    ['while its version is unknown', { ...mounted(ON_LVM), nodes: { opensAnyStorage: silent } }, undefined],
+  ])('%s', (_name, scenario, expected) =>
+    expectFileOutcome(asking(findStorageObstacle), scenario, expected, { nodes: OLD_PROGRAM }),
+  );
+});

@@ -1,0 +1,38 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { ALL_RULES, OPS, openWorld } from '../../support/fakes/bot-world.ts';
+
+test('the weekly list names all, with buttons, and is not posted where nothing is wrong', async () => {
+  const world = await openWorld({ cluster: { alerts: [{ slack: OPS }] } });
+  onTestFinished(() => world.close());
+  world.guest(103)!.config.protection = 0;
+  await world.runs('rules-weekly');
+  await world.oscar.reads('House rules, weekly list', 'protection is off', 'Fix protection');
+  expect(world.oscar.sees().join()).not.toContain('10.1.0.');
+  await world.close();
+  const guests = { onboot: false, protection: false, swap: false, address: false, replication: false, backup: false };
+  const rules = { ...guests, rootLogin: false, sudo: false };
+  const lax = await openWorld({ cluster: { alerts: [{ slack: OPS }], house: { rules: { ...ALL_RULES, ...rules } } } });
+  onTestFinished(() => lax.close());
+  await lax.runs('rules-weekly');
+  expect(lax.oscar.sees()).toEqual([]);
+});
+
+test('a forgotten snapshot is on the weekly list, costs a round nothing, and the line on the card plans to delete it', async () => {
+  const world = await openWorld({
+    cluster: { alerts: [{ slack: OPS }], house: { rules: { snapshots: true, onboot: true } } },
+  });
+  onTestFinished(() => world.close());
+  const snaptime = Math.floor(world.clock.now() / 1000) - 45 * 86_400;
+  world
+    .guest(120)!
+    .snapshots.push({ name: 'before-v2', description: '', snaptime, config: { ...world.guest(120)!.config } });
+  const before = world.simulator.requests.length;
+  await world.runs('rules-new');
+  expect(world.simulator.requests.slice(before).filter(({ path }) => path.endsWith('/snapshot'))).toEqual([]);
+  await world.runs('rules-weekly');
+  await world.oscar.reads('House rules, weekly list', '1 old snapshot, 45 d');
+  await world.alice.says('rules check');
+  const [line = ''] = /snapshot delete \S+ snapshot:[\w-]+/.exec(await world.alice.reads('To delete the oldest')) ?? [];
+  await world.alice.says(line);
+  await world.alice.reads('snapshot before-v2 of CT 120');
+});

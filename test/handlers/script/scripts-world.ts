@@ -1,0 +1,50 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
+import { type Name, OPS, openWorld, PEOPLE, type WorldOptions } from '../../support/fakes/bot-world.ts';
+
+export const SECRET = 'hunter2hunter2';
+export const UNITS = [
+  { guests: [104], restart: ['mongod'], log: ['mongod', 'cron', 'cron.service'] },
+  { guests: [102, 200], restart: ['query'] },
+];
+
+/** A bot whose nodes allow the scripts and units of its config. */
+export async function openScriptsWorld({ cluster, ...more }: WorldOptions = {}) {
+  const world = await openWorld({
+    ssh: true,
+    automations: [],
+    ...more,
+    cluster: { house: { units: UNITS }, ...cluster },
+  });
+  onTestFinished(() => world.close());
+  const allowOnNodes = () => world.simulator.allowOnNodes(wantedAllowances(world.config, 'off'));
+  const runs = () => world.simulator.effects.all.filter(({ kind }) => /^(script\.run|unit\.restart)$/.test(kind));
+  const everythingPosted = () => JSON.stringify([world.vera.sees(), world.slack.world.calls]);
+  async function minutesPass(count: number): Promise<void> {
+    for (let passed = 0; passed < count; passed += 1) {
+      world.clock.passes(60_000);
+      world.tasks.passes(60_000);
+      world.simulator.haRound();
+      await world.polls();
+    }
+  }
+  async function suggest(name: Name, command: string, option: string, given = {}): Promise<string[]> {
+    const actor = { platform: 'slack', id: PEOPLE[name].slack, name } as const;
+    const place = { platform: 'slack', channel: OPS } as const;
+    const query = { actor, place, command, option, options: given, typed: '', limit: 25 };
+    return (await world.bot.receiver.complete(query)).map(({ value }) => value);
+  }
+  allowOnNodes();
+  const { oscar, nina, vera } = world;
+  return { world, oscar, nina, vera, allowOnNodes, runs, everythingPosted, minutesPass, suggest };
+}
+
+export function sitePolicy(text: string) {
+  const directory = mkdtempSync(join(tmpdir(), 'bascule-policy-'));
+  onTestFinished(() => rmSync(directory, { recursive: true }));
+  writeFileSync(join(directory, 'site.cedar'), text);
+  return { policy: { directory } };
+}
