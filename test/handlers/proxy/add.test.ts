@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { isNodeCall, type Plan } from '../../../src/core/plans/plan.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { around, proxy, type Seen, site } from './given.ts';
+import { around, proxy, type Seen, site } from './fake-sites.ts';
 
 const wanted = { domain: 'wiki.example.org', vmid: '103', port: '8080' };
 const add = (seen: Seen = {}, world = fourNodes()) => planOf('proxy add', wanted, world, around(seen));

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { type Around, goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { around, type Seen, site } from './given.ts';
+import { around, type Seen, site } from './fake-sites.ts';
 
 describe('proxy remove', () => {
   const remove = (seen: Seen, world = fourNodes()) =>

@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { around, disks, off, storage, world } from '../../support/commands/scenario.ts';
-import { conflict, gone, otherJob, ROOT } from './given.ts';
+import { conflict, gone, otherJob, ROOT } from './job-scenario.ts';
 
 const beside = (more: Record<string, string>) => disks(103, { rootfs: ROOT, ...more });
 const copies = (...storages: string[]) => ({ intent: { storages } });

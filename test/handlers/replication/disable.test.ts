@@ -4,7 +4,7 @@ import { expectPlan, type Row, typed } from '../../support/commands/command-case
 import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { disabledJob, expectRefusedWithAdvice, type RefusalRow, twoOff } from '../../support/commands/refusal-cases.ts';
 import { off, underHa } from '../../support/commands/scenario.ts';
-import { conflict, disabled, theJob } from './given.ts';
+import { conflict, disabled, theJob } from './job-scenario.ts';
 
 const looksAt = (node: string) => ({ steps: [{ probe: { want: true }, observes: { nodes: [node], vmids: [103] } }] });
 

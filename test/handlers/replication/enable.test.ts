@@ -4,7 +4,7 @@ import { expectPlan } from '../../support/commands/command-cases.ts';
 import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { dangerCodes } from '../../support/commands/outcomes.ts';
 import { asIs, expectRefusedWithAdvice, type RefusalRow } from '../../support/commands/refusal-cases.ts';
-import { conflict, disabled, LAST_COPY, theJob } from './given.ts';
+import { conflict, disabled, LAST_COPY, theJob } from './job-scenario.ts';
 
 test('replication enable refuses an enabled job', () => expectPlan('replication enable', conflict(/already/), theJob));
 

@@ -30,7 +30,7 @@ import {
   unanswered,
   underHa,
 } from '../../support/commands/scenario.ts';
-import { state } from './given.ts';
+import { state } from './job-scenario.ts';
 
 const program = { dryRun: async () => ({ would: [] }), switchesRebalancing: async () => true };
 const prefersOld = ruled(103, { ovh3: 2, ovh1: 1 });

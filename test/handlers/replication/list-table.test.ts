@@ -12,7 +12,7 @@ import {
   typed,
 } from '../../support/commands/command-cases.ts';
 import { answering, disks, guest, itsJob, off, world } from '../../support/commands/scenario.ts';
-import { ago, answerTo, broken, HANGING, noJob, noState, otherJob, REQUESTED, state } from './given.ts';
+import { ago, answerTo, broken, HANGING, noJob, noState, otherJob, REQUESTED, state } from './job-scenario.ts';
 
 const fine = (text: string) => ({ tone: 'good', states: [text] });
 const row = (...cells: (string | RegExp)[]) => ({ table: { rows: [[...cells, /5 min/, '103-0']] } });

@@ -5,8 +5,18 @@ import { type CopiedDisk, type DiskCopy, findZfsCopyReport } from '../../../src/
 import { defaults } from '../../support/commands/call-command.ts';
 import { type CommandScenario, contextOf, expectOutcome, type Row } from '../../support/commands/command-cases.ts';
 import { alertsWith, sentDisk } from '../../support/commands/fake-copies.ts';
-import { around, disks, type Given, guest, hidden, itsJob, off, underHa, world } from '../../support/commands/scenario.ts';
-import { ago, answerTo, broken, HANGING, noJob, noState, otherJob, REQUESTED, state } from './given.ts';
+import {
+  around,
+  disks,
+  type Given,
+  guest,
+  hidden,
+  itsJob,
+  off,
+  underHa,
+  world,
+} from '../../support/commands/scenario.ts';
+import { ago, answerTo, broken, HANGING, noJob, noState, otherJob, REQUESTED, state } from './job-scenario.ts';
 
 function sent(copy: Partial<DiskCopy> = {}, more: Partial<CopiedDisk> = {}): CopiedDisk {
   const disk = sentDisk(103, 'vault');

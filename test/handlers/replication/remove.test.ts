@@ -5,7 +5,7 @@ import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { dangerCodes } from '../../support/commands/outcomes.ts';
 import { asIs, expectRefusedWithAdvice, jobInRemoval, type RefusalRow } from '../../support/commands/refusal-cases.ts';
 import { guest, off, underHa, world } from '../../support/commands/scenario.ts';
-import { gone, LAST_COPY, needs, otherJob, theJob } from './given.ts';
+import { gone, LAST_COPY, needs, otherJob, theJob } from './job-scenario.ts';
 
 for (const [verb, title, refusal] of [
   ['remove', /^Remove/, /removed$/],

@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 import { expectPlan, type Row } from '../../support/commands/command-cases.ts';
 import { itsJob, off } from '../../support/commands/scenario.ts';
-import { gone, LAST_COPY, needs, state, theJob } from './given.ts';
+import { gone, LAST_COPY, needs, state, theJob } from './job-scenario.ts';
 
 // biome-ignore format: this is a table
 test.each<Row>([

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { disabledJob, expectRefusedWithAdvice, isOff, type RefusalRow } from '../../support/commands/refusal-cases.ts';
 import { guest, hidden, itsJob, off, world } from '../../support/commands/scenario.ts';
-import { ago, conflict, disabled, gone, LAST_COPY, needs, otherJob, state, theJob } from './given.ts';
+import { ago, conflict, disabled, gone, LAST_COPY, needs, otherJob, state, theJob } from './job-scenario.ts';
 
 const FOUND = { intent: { job: '103-0', target: 'ovh3', guest: 103 } };
 const waits = (seconds: number) => ({ steps: [{ settle: { seconds } }] });

@@ -3,7 +3,7 @@ import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { type Around, answerOf } from '../../support/commands/call-command.ts';
 import { fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { report, seeing, trouble } from '../../support/commands/fake-systems.ts';
-import { show, vpn } from './given.ts';
+import { show, vpn } from './sample-reports.ts';
 
 const list = (around: Around) => answerOf('system list', {}, fourNodes(), around);
 

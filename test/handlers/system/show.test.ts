@@ -4,7 +4,7 @@ import type { Card } from '../../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { commandNamed, parse } from '../../support/commands/call-command.ts';
 import { report, seeing, trouble } from '../../support/commands/fake-systems.ts';
-import { show } from './given.ts';
+import { show } from './sample-reports.ts';
 
 const linesOf = ({ lines = [] }: Card) => lines.map(cardTextAsString);
 

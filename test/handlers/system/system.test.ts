@@ -6,7 +6,7 @@ import { answerOf, defaults } from '../../support/commands/call-command.ts';
 import { fakeView, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { report, seeing } from '../../support/commands/fake-systems.ts';
-import { vpn } from './given.ts';
+import { vpn } from './sample-reports.ts';
 
 describe('elsewhere', () => {
   const advice = [{ key: 'vpn/keepalive', says: '10.8.0.2 has no keepalive', next: 'set one.' }];

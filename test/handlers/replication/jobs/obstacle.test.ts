@@ -8,7 +8,7 @@ import {
   typed,
 } from '../../../support/commands/command-cases.ts';
 import { storage, world } from '../../../support/commands/scenario.ts';
-import { oldDisks } from '../given.ts';
+import { oldDisks } from '../job-scenario.ts';
 
 async function obstacle(scenario: CommandScenario) {
   const { reader } = contextOf(scenario);

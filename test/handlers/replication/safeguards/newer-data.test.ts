@@ -2,7 +2,7 @@ import { test } from 'vitest';
 import { assertNoOldDisks, findNewerData } from '../../../../handlers/replication/safeguards/newer-data.ts';
 import { type CommandScenario, contextOf, expectOutcome, type Row } from '../../../support/commands/command-cases.ts';
 import { all, answering, off, storage, unanswered, world } from '../../../support/commands/scenario.ts';
-import { conflict, disabled, oldDisks, otherJob, ROOT, state } from '../given.ts';
+import { conflict, disabled, oldDisks, otherJob, ROOT, state } from '../job-scenario.ts';
 
 const checkTarget = (scenario: CommandScenario) =>
   assertNoOldDisks({ vmid: 103, node: 'ovh4' }, ['local-zfs', 'local'], contextOf(scenario).reader, 'No job');

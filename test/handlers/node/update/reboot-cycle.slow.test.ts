@@ -1,9 +1,9 @@
 import { afterEach, expect, test } from 'vitest';
-import { addCeph, cephOf, setCephDisk } from '../../../adapters/simulator/systems/ceph.ts';
-import { packagesOf } from '../../../adapters/simulator/systems/packages.ts';
-import { installReleased } from '../../compatibility/node-programs/install.ts';
-import { hasHistory } from '../../compatibility/node-programs/programs.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { addCeph, cephOf, setCephDisk } from '../../../../adapters/simulator/systems/ceph.ts';
+import { packagesOf } from '../../../../adapters/simulator/systems/packages.ts';
+import { installReleased } from '../../../compatibility/node-programs/install.ts';
+import { hasHistory } from '../../../compatibility/node-programs/programs.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 
 /** What `node update` and `node reboot` do around a reboot, in a cluster with Ceph. */
 

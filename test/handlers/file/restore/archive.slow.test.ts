@@ -11,10 +11,10 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import type { RequestRecord } from '../../../src/core/plans/request.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-import { answerTo } from '../../support/fakes/file-requests.ts';
-import { endOf } from '../../support/fakes/request-end.ts';
+import type { RequestRecord } from '../../../../src/core/plans/request.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { answerTo } from '../../../support/fakes/file-requests.ts';
+import { endOf } from '../../../support/fakes/request-end.ts';
 
 /**
  * Files of CT 103 that its own node, ovh2, does not have any more: from the replica on ovh3 and from a backup on PBS, from

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
-import { openWorld } from '../../support/fakes/bot-world.ts';
-import { answerTo } from '../../support/fakes/file-requests.ts';
+import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { answerTo } from '../../../support/fakes/file-requests.ts';
 
 test('a backup that skipped a folder is marked, and the parent of that folder replaces nothing', async () => {
   const world = await openWorld({ ssh: true, watch: true, simulator: { pbs: true } });

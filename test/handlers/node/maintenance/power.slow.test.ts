@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts';
+import { openWorld } from '../../../support/fakes/bot-world.ts';
 
 test('a guest that is started in the last moment goes down with its node, and the card says so', async () => {
   const world = await openWorld();

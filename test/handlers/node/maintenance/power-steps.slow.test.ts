@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
-import { replicationStateOn } from '../../../adapters/simulator/cluster/replication.ts';
-import { packagesOf } from '../../../adapters/simulator/systems/packages.ts';
-import { MINUTE, toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { replicationStateOn } from '../../../../adapters/simulator/cluster/replication.ts';
+import { packagesOf } from '../../../../adapters/simulator/systems/packages.ts';
+import { MINUTE, toMs, toSeconds } from '../../../../src/core/basics/time-units.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 
 /** The journal says that the order was about to be sent, and no answer is known, as after a kill of the bot. */
 

@@ -1,8 +1,8 @@
 import { afterEach, expect, test } from 'vitest';
-import { companyWorld } from '../../../adapters/simulator/cluster/site-worlds.ts';
-import { offerPackage, packagesOf } from '../../../adapters/simulator/systems/packages.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-import { type FakeDiscord, startDiscord } from '../../support/platforms/discord.ts';
+import { companyWorld } from '../../../../adapters/simulator/cluster/site-worlds.ts';
+import { offerPackage, packagesOf } from '../../../../adapters/simulator/systems/packages.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { type FakeDiscord, startDiscord } from '../../../support/platforms/discord.ts';
 
 let world: World;
 let discord: FakeDiscord;

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 
 describe('rebooting and switching off a node', () => {
   let world: World;

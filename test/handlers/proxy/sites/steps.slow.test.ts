@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-import { PROXY, SITE } from './sample-proxy.ts';
+import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { PROXY, SITE } from '../sample-proxy.ts';
 
 /** What lost answers and a bot that ends in the middle leave of `proxy add` and `proxy remove`. */
 let world: World;
