@@ -1,38 +1,36 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { firstOpenAlert, HOUR, lost, MINUTE, open, take, tick, world } from '../../src/incidents/news-world.ts';
 
-describe('acknowledge, snooze, silence', () => {
-  test('a snooze holds reminders back until it is over', async () => {
-    await open();
-    await take(lost());
-    const { id } = await firstOpenAlert();
-    await world.oscar.says(`alert snooze ${id} for:2h reason:"disk ordered"`);
-    await world.oscar.reads('Snoozed by oscar until', 'disk ordered');
-    world.clock.passes(HOUR);
-    await tick();
-    expect((await firstOpenAlert()).reminders).toBe(0);
-    world.clock.passes(90 * MINUTE);
-    await tick();
-    expect((await firstOpenAlert()).reminders).toBe(1);
-  });
+test('a snooze holds reminders back until it is over', async () => {
+  await open();
+  await take(lost());
+  const { id } = await firstOpenAlert();
+  await world.oscar.says(`alert snooze ${id} for:2h reason:"disk ordered"`);
+  await world.oscar.reads('Snoozed by oscar until', 'disk ordered');
+  world.clock.passes(HOUR);
+  await tick();
+  expect((await firstOpenAlert()).reminders).toBe(0);
+  world.clock.passes(90 * MINUTE);
+  await tick();
+  expect((await firstOpenAlert()).reminders).toBe(1);
+});
 
-  test('its buttons ask why, and the answer stands on the card, in alert show and in the audit', async () => {
-    await open();
-    await take(lost());
-    const { id } = await firstOpenAlert();
-    await world.oscar.types('Snooze until morning…', ' disk ordered ', 'reason');
-    await world.oscar.reads('Snoozed until', '08:00');
-    await world.nina.seesAlert('node-lost', 'ovh2', 'Snoozed by oscar until', ': disk ordered');
-    await world.vera.says(`alert show ${id}`);
-    await world.vera.reads('Snoozed by oscar until', 'disk ordered', 'Kind: node-lost');
-    expect((await world.store.auditOf(id)).at(-1)).toMatchObject({
-      who: 'oscar',
-      body: { command: 'alert snooze', options: { for: 'morning', reason: 'disk ordered' } },
-    });
-    world.clock.passes(24 * HOUR);
-    await tick();
-    // Whoever has no words at night leaves it empty.
-    await world.nina.types('Snooze 1 h…', '', 'reason');
-    await world.oscar.seesAlert('node-lost', 'ovh2', 'Snoozed by nina until');
+test('the buttons of a snooze ask why, and the answer stands on the card, in alert show and in the audit', async () => {
+  await open();
+  await take(lost());
+  const { id } = await firstOpenAlert();
+  await world.oscar.types('Snooze until morning…', ' disk ordered ', 'reason');
+  await world.oscar.reads('Snoozed until', '08:00');
+  await world.nina.seesAlert('node-lost', 'ovh2', 'Snoozed by oscar until', ': disk ordered');
+  await world.vera.says(`alert show ${id}`);
+  await world.vera.reads('Snoozed by oscar until', 'disk ordered', 'Kind: node-lost');
+  expect((await world.store.auditOf(id)).at(-1)).toMatchObject({
+    who: 'oscar',
+    body: { command: 'alert snooze', options: { for: 'morning', reason: 'disk ordered' } },
   });
+  world.clock.passes(24 * HOUR);
+  await tick();
+  // Whoever has no words at night leaves it empty.
+  await world.nina.types('Snooze 1 h…', '', 'reason');
+  await world.oscar.seesAlert('node-lost', 'ovh2', 'Snoozed by nina until');
 });

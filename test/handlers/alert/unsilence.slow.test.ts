@@ -1,25 +1,23 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { HOUR, open, tick, world } from '../../src/incidents/news-world.ts';
 
-describe('acknowledge, snooze, silence', () => {
-  test('with no end it needs a reason, stays in the daily report, and can be ended', async () => {
-    await open();
-    await world.oscar.says('alert silence kind:backup-not-covered');
-    await world.oscar.reads('Nothing was silenced', 'Without an end, a reason is needed');
-    await world.oscar.says('alert silence kind:backup-not-covered reason:scratch');
-    await world.oscar.runsIt();
-    await world.becomes('done', 'alert silence');
-    await tick();
-    world.clock.passes(25 * HOUR);
-    await tick();
-    const digest = await world.oscar.reads(
-      'Daily report, cluster off',
-      'Silenced with no end: backup-not-covered by oscar: scratch',
-    );
-    const id = /\((s[a-z0-9]+)\)/.exec(digest)![1]!;
-    await world.oscar.says(`alert unsilence ${id}`);
-    await world.oscar.runsIt('end the silence');
-    await world.becomes('done', 'alert unsilence');
-    expect(await world.bot.incidents.silences('off')).toEqual([]);
-  });
+test('a silence with no end needs a reason, stays in the daily report, and can be ended', async () => {
+  await open();
+  await world.oscar.says('alert silence kind:backup-not-covered');
+  await world.oscar.reads('Nothing was silenced', 'Without an end, a reason is needed');
+  await world.oscar.says('alert silence kind:backup-not-covered reason:scratch');
+  await world.oscar.runsIt();
+  await world.becomes('done', 'alert silence');
+  await tick();
+  world.clock.passes(25 * HOUR);
+  await tick();
+  const digest = await world.oscar.reads(
+    'Daily report, cluster off',
+    'Silenced with no end: backup-not-covered by oscar: scratch',
+  );
+  const id = /\((s[a-z0-9]+)\)/.exec(digest)![1]!;
+  await world.oscar.says(`alert unsilence ${id}`);
+  await world.oscar.runsIt('end the silence');
+  await world.becomes('done', 'alert unsilence');
+  expect(await world.bot.incidents.silences('off')).toEqual([]);
 });

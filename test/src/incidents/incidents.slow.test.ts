@@ -1,47 +1,43 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { OPS } from '../../support/fakes/bot-world.ts';
 import { back, cards, lost, news, open, take, tick, world } from './news-world.ts';
 
-/** Incidents as people live through them: news in, one thread out, over Slack's own wire. */
+test('an alert is edited as it goes on, and over in place', async () => {
+  await open();
+  await take(lost());
+  await world.oscar.seesAlert('node-lost', 'ovh2', 'critical');
+  await take(lost({ phase: 'goes-on', kind: 'node-fenced', text: 'Node FENCED: ovh2' }));
+  await world.oscar.reads('Node FENCED: ovh2');
+  await take(back());
+  await world.oscar.reads('Resolved: ovh2 is back');
+  expect(world.slack.messages(OPS).filter(({ threadTs }) => threadTs === undefined)).toHaveLength(2);
+  expect((await world.store.incidents({}))[0]).toMatchObject({ state: 'resolved', severity: 'critical' });
+});
 
-describe('one incident is one message', () => {
-  test('it is edited as it goes on, and over in place', async () => {
-    await open();
-    await take(lost());
-    await world.oscar.seesAlert('node-lost', 'ovh2', 'critical');
-    await take(lost({ phase: 'goes-on', kind: 'node-fenced', text: 'Node FENCED: ovh2' }));
-    await world.oscar.reads('Node FENCED: ovh2');
-    await take(back());
-    await world.oscar.reads('Resolved: ovh2 is back');
-    expect(world.slack.messages(OPS).filter(({ threadTs }) => threadTs === undefined)).toHaveLength(2);
-    expect((await world.store.incidents({}))[0]).toMatchObject({ state: 'resolved', severity: 'critical' });
-  });
+test('the same news again say nothing, neither at once nor after a restart', async () => {
+  await open();
+  const one = lost();
+  await take(one, one);
+  await take(one);
+  const before = JSON.stringify(world.slack.messages(OPS));
+  await world.restart();
+  await take(one);
+  await tick();
+  expect(JSON.stringify(world.slack.messages(OPS))).toBe(before);
+});
 
-  test('the same news again say nothing, neither at once nor after a restart', async () => {
-    await open();
-    const one = lost();
-    await take(one, one);
-    await take(one);
-    const before = JSON.stringify(world.slack.messages(OPS));
-    await world.restart();
-    await take(one);
-    await tick();
-    expect(JSON.stringify(world.slack.messages(OPS))).toBe(before);
-  });
-
-  test('what is fine stays out of the channel', async () => {
-    await open();
-    await take(
-      news({ kind: 'backup-succeeded', severity: 'info', phase: 'note', text: 'Backup OK: 11 guests on ovh1' }),
-      news({
-        kind: 'planned-migration',
-        severity: 'info',
-        phase: 'note',
-        incident: 'ha/ct:103',
-        text: '103 robotoff moved from ovh2 to ovh3',
-      }),
-      news({ kind: 'node-maintenance', severity: 'notice', incident: 'node/ovh1', text: 'Node in maintenance: ovh1' }),
-    );
-    expect(cards()).toEqual([]);
-  });
+test('what is fine stays out of the channel', async () => {
+  await open();
+  await take(
+    news({ kind: 'backup-succeeded', severity: 'info', phase: 'note', text: 'Backup OK: 11 guests on ovh1' }),
+    news({
+      kind: 'planned-migration',
+      severity: 'info',
+      phase: 'note',
+      incident: 'ha/ct:103',
+      text: '103 robotoff moved from ovh2 to ovh3',
+    }),
+    news({ kind: 'node-maintenance', severity: 'notice', incident: 'node/ovh1', text: 'Node in maintenance: ovh1' }),
+  );
+  expect(cards()).toEqual([]);
 });

@@ -5,8 +5,6 @@ import { quietHoursEnd } from '../../../src/incidents/quiet-hours.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
 import { cards, HOUR, lost, MINUTE, news, open, openQuiet, take, tick, world } from './news-world.ts';
 
-/** Quiet hours in the cluster's zone, through both changes of the clocks. */
-
 const PARIS = 'Europe/Paris';
 const night = { from: '22:00', to: '07:00', breakThrough: false };
 const until = (hours: Parameters<typeof quietHoursEnd>[0], iso: string) => {

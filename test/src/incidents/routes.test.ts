@@ -3,8 +3,6 @@ import { expectedReason } from '../../../src/incidents/muting/stages.ts';
 import { type AlertRoute, routesForIncident } from '../../../src/incidents/routes.ts';
 import { news, of } from './failover/failover-samples.ts';
 
-/** Where an incident is posted, and when somebody is reminded of it. */
-
 describe('routes', () => {
   const route = (more: Partial<AlertRoute>): AlertRoute => ({
     place: { platform: 'slack', channel: 'C1' },

@@ -3,8 +3,6 @@ import type { News } from '../../../src/core/alerts/news.ts';
 import { withWording } from '../../support/fakes/wording.ts';
 import { openAlerting } from './alerts-without-chat.ts';
 
-/** When a change of an open alert notifies again. test/integration/alerts/every-kind.slow.test.ts holds the rules against all kinds. */
-
 /** Opens alerts that are closed with the test, and makes news of storages at their time. */
 export async function openStorageAlerting(settings?: Parameters<typeof openAlerting>[0]) {
   const alerting = await openAlerting(settings);

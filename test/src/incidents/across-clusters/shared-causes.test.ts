@@ -2,14 +2,12 @@ import { describe, expect, test } from 'vitest';
 import { CLUSTERS, openMultiClusterAlerting } from '../several-clusters.ts';
 import { offline, silent } from './sample-news.ts';
 
-describe('one cause in several clusters', () => {
-  test('is known by the address of the server where only some clusters have its fingerprint', async () => {
-    const site = await openMultiClusterAlerting({
-      storage: (cluster) => ({ server: 'pbs', ...(cluster === 'a' && { fingerprint: 'AB' }) }),
-    });
-    await site.report(CLUSTERS, offline);
-    expect(site.titles()).toEqual(['Storage NOT AVAILABLE (3 clusters)']);
+test('one cause in several clusters is known by the address of the server where only some clusters have its fingerprint', async () => {
+  const site = await openMultiClusterAlerting({
+    storage: (cluster) => ({ server: 'pbs', ...(cluster === 'a' && { fingerprint: 'AB' }) }),
   });
+  await site.report(CLUSTERS, offline);
+  expect(site.titles()).toEqual(['Storage NOT AVAILABLE (3 clusters)']);
 });
 
 describe('problems that only look alike are posted each', () => {

@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { renderEmbedMessage } from '../../../../adapters/discord/render.ts';
 import { renderCard } from '../../../../adapters/slack/render.ts';
 import { render } from '../../../../adapters/web/render.ts';
@@ -42,41 +42,39 @@ test('a backup run keeps its own words and shows the errors they leave out', () 
   ]);
 });
 
-describe('on every platform', () => {
-  const cards: Readonly<Record<string, Card>> = {
-    failover: drawnCard(failover, cardContext),
-    storm: drawnCard(
-      of(
-        ...Array.from({ length: 50 }, (_, n) =>
-          news({
-            kind: 'backup-failed',
-            incident: `backup/${n}`,
-            guest: { vmid: 100 + n },
-            text: `Backup FAILED: ${100 + n} on ovh1\nNext: free space on the backup storage, then retry.`,
-            facts: { error: 'No space left on device' },
-          }),
-        ),
+const cards: Readonly<Record<string, Card>> = {
+  failover: drawnCard(failover, cardContext),
+  storm: drawnCard(
+    of(
+      ...Array.from({ length: 50 }, (_, n) =>
+        news({
+          kind: 'backup-failed',
+          incident: `backup/${n}`,
+          guest: { vmid: 100 + n },
+          text: `Backup FAILED: ${100 + n} on ovh1\nNext: free space on the backup storage, then retry.`,
+          facts: { error: 'No space left on device' },
+        }),
       ),
-      cardContext,
     ),
-  };
+    cardContext,
+  ),
+};
 
-  test.each(Object.entries(cards))('the card %s looks as it did', async (name, card) => {
-    const called = {
-      ...card,
-      mentions: ['U0ONCALL1', 'S0ONCALL', 'here', '100000000000000001', 'role:100000000000000009', '<!channel>'],
-    };
-    const all = { slack: renderCard(called), discord: renderEmbedMessage(called), web: render(called) };
-    await expect(`${JSON.stringify(all, null, 2)}\n`).toMatchFileSnapshot(
-      `../../../fixtures/golden/incidents/${name}.json`,
-    );
-    expect(all.discord.allowed_mentions).toEqual({
-      parse: [],
-      users: ['100000000000000001'],
-      roles: ['100000000000000009'],
-    });
-    expect(JSON.stringify(all.slack)).not.toContain('!channel');
+test.each(Object.entries(cards))('on every platform the card %s looks as it did', async (name, card) => {
+  const called = {
+    ...card,
+    mentions: ['U0ONCALL1', 'S0ONCALL', 'here', '100000000000000001', 'role:100000000000000009', '<!channel>'],
+  };
+  const all = { slack: renderCard(called), discord: renderEmbedMessage(called), web: render(called) };
+  await expect(`${JSON.stringify(all, null, 2)}\n`).toMatchFileSnapshot(
+    `../../../fixtures/golden/incidents/${name}.json`,
+  );
+  expect(all.discord.allowed_mentions).toEqual({
+    parse: [],
+    users: ['100000000000000001'],
+    roles: ['100000000000000009'],
   });
+  expect(JSON.stringify(all.slack)).not.toContain('!channel');
 });
 
 test('a lost node is the headline of its card, whatever waits for it', () => {

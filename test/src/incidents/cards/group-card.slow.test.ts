@@ -1,23 +1,19 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { BACKUP_FAILED } from '../../../../src/core/text/common-words.ts';
 import { cards, news, open, take, world } from '../news-world.ts';
 
-/** Incidents as people live through them: news in, one thread out, over Slack's own wire. */
-
-describe('one incident is one message', () => {
-  test('fifty failed backups are one card with a table', async () => {
-    await open();
-    await take(
-      ...Array.from({ length: 50 }, (_, n) =>
-        news({
-          incident: `backup/${100 + n}`,
-          guest: { vmid: 100 + n },
-          text: `${BACKUP_FAILED}: ${100 + n}`,
-          facts: { error: 'No space left on device' },
-        }),
-      ),
-    );
-    await world.oscar.seesAlert('backup-failed', '100, 101 and 48 more', 'No space left on device', '… 10 more');
-    expect(cards()).toHaveLength(1);
-  });
+test('fifty failed backups are one card with a table', async () => {
+  await open();
+  await take(
+    ...Array.from({ length: 50 }, (_, n) =>
+      news({
+        incident: `backup/${100 + n}`,
+        guest: { vmid: 100 + n },
+        text: `${BACKUP_FAILED}: ${100 + n}`,
+        facts: { error: 'No space left on device' },
+      }),
+    ),
+  );
+  await world.oscar.seesAlert('backup-failed', '100, 101 and 48 more', 'No space left on device', '… 10 more');
+  expect(cards()).toHaveLength(1);
 });

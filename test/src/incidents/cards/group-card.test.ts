@@ -14,8 +14,6 @@ import { cardContext, news, of } from '../failover/failover-samples.ts';
 import { guest, guestDown, openWithOutcomes, T } from '../outcomes/sample-outcomes.ts';
 import { openMultiClusterAlerting } from '../several-clusters.ts';
 
-/** What a card of several problems tells people to do. */
-
 const down = (vmid: number, node: string, advice?: Partial<Advice>): News => ({
   ...news({ kind: 'guest-down', phase: 'opens', incident: `guest/${vmid}`, guest: { vmid }, node }),
   ...worded(`Guest DOWN: ${vmid}`, [], advice && { id: 'start-guest', says: 'start it.', needs: [node], ...advice }),
@@ -74,8 +72,6 @@ test('an order to keep a node off replaces only the steps that need it, comes fi
   expect(paged(card)).toEqual([order, 'Next for 404: start it.']);
   expect(paged(crowded)).toContainEqual(order);
 });
-
-/** What the cards of incidents say, and how they look on each platform. */
 
 test('a shared card names ended alerts about all backups in words, not by their keys', () => {
   const { table } = groupCard({ state: 'resolved' }, [

@@ -9,8 +9,6 @@ import { textOf } from '../alerts-without-chat.ts';
 import { news, of, T } from '../failover/failover-samples.ts';
 import { backup, HEALTHY, NOW } from '../outcomes/sample-outcomes.ts';
 
-/** The daily report. */
-
 test('updates are posted on Mondays alone, and kept until then', () => {
   const updates = news({ kind: 'updates-available', severity: 'info', node: 'ovh1', text: 'ovh1: 12 updates' });
   const notes = addToDailyNotes(emptyDailyNotes(0), [updates, { ...updates, ...worded('ovh1: 14 updates') }]);

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { demoWorld, type WorldSpec } from '../../../../adapters/simulator/index.ts';
 import { readRecording } from '../../../../src/cli/replay.ts';
 import type { Incident } from '../../../../src/core/alerts/incident.ts';
@@ -11,8 +11,6 @@ import { blankDetectorMemory, detectNews } from '../../../../src/monitoring/dete
 import { OPS, type World } from '../../../support/fakes/bot-world.ts';
 import { drawnCard } from '../../../support/fakes/wording.ts';
 import { openMonitoredWorld } from '../../monitoring/monitored-world.ts';
-
-/** A node's plug is pulled: poller, watch, incident, thread and the button that rescues what it still holds. */
 
 /** Two more guests on ovh2: one all on shared storage, one with its data there and its root replicated. */
 function withShared(): WorldSpec {
@@ -120,7 +118,6 @@ test('the thread unfolds in one message, tells who moved where and what was lost
 });
 
 /** Recorded answers of real HA code through the watch and into incidents: what the channel would show. */
-
 const events = fileURLToPath(new URL('../../../fixtures/recordings/events/ha', import.meta.url));
 
 function lived(file: string) {
@@ -153,47 +150,41 @@ function lived(file: string) {
   return { incidents: [...all.values()], cards, titles, memory };
 }
 
-describe('recorded', () => {
-  test('a power loss is one thread that ends with who moved where and how much was lost', () => {
-    const { incidents, cards, titles, memory } = lived('ha-01-node-power-loss');
-    expect(incidents.map(({ key }) => key)).toEqual(['node/ovh2']);
-    expect(cards[0]!.title).toBe('Failover from ovh2: 103 robotoff and 110 metabase run on ovh3');
-    const text = cards[0]!.lines!.join('\n');
-    expect(text).toMatch(
-      /103 robotoff lost up to 3 min 4\d s of changes \(4 min 5\d s if its node was only cut off\)\./,
-    );
-    expect(text).toMatch(
-      /110 metabase lost up to 3 min 4\d s of changes \(4 min 5\d s if its node was only cut off\)\./,
-    );
-    expect(text).toContain('To keep them: {root}replication keep node:ovh2');
-    expect(titles.length).toBeGreaterThan(1);
-    expect(oldestBackup(memory)).toEqual({});
-    const coverage = { ...backupCoverageDetector.initialMemory, good: { 110: 50, 103: 100, 999: 1 } };
-    expect(oldestBackup({ ...memory, parts: { ...memory.parts, [backupCoverageDetector.name]: coverage } })).toEqual({
-      backup: { vmid: 110, at: 50, name: 'metabase' },
-    });
+test('a power loss is one thread that ends with who moved where and how much was lost', () => {
+  const { incidents, cards, titles, memory } = lived('ha-01-node-power-loss');
+  expect(incidents.map(({ key }) => key)).toEqual(['node/ovh2']);
+  expect(cards[0]!.title).toBe('Failover from ovh2: 103 robotoff and 110 metabase run on ovh3');
+  const text = cards[0]!.lines!.join('\n');
+  expect(text).toMatch(/103 robotoff lost up to 3 min 4\d s of changes \(4 min 5\d s if its node was only cut off\)\./);
+  expect(text).toMatch(/110 metabase lost up to 3 min 4\d s of changes \(4 min 5\d s if its node was only cut off\)\./);
+  expect(text).toContain('To keep them: {root}replication keep node:ovh2');
+  expect(titles.length).toBeGreaterThan(1);
+  expect(oldestBackup(memory)).toEqual({});
+  const coverage = { ...backupCoverageDetector.initialMemory, good: { 110: 50, 103: 100, 999: 1 } };
+  expect(oldestBackup({ ...memory, parts: { ...memory.parts, [backupCoverageDetector.name]: coverage } })).toEqual({
+    backup: { vmid: 110, at: 50, name: 'metabase' },
   });
+});
 
-  test.each([
-    'ha-02-planned-migration',
-    'ha-03-reboot-frozen',
-    'ha-06-shutdown-policy-migrate',
-    'ha-07-node-maintenance',
-  ])('%s alarms nobody', (file) => {
-    const { incidents } = lived(file);
-    expect(incidents.filter(({ severity }) => severity !== 'notice').map(({ kind }) => kind)).toEqual([]);
-  });
+test.each([
+  'ha-02-planned-migration',
+  'ha-03-reboot-frozen',
+  'ha-06-shutdown-policy-migrate',
+  'ha-07-node-maintenance',
+])('the recording %s alarms nobody', (file) => {
+  const { incidents } = lived(file);
+  expect(incidents.filter(({ severity }) => severity !== 'notice').map(({ kind }) => kind)).toEqual([]);
+});
 
-  test('no recording makes a card that contradicts itself, or two threads of one node', () => {
-    for (const file of readdirSync(events).filter((name) => /^ha-\d+-[^.]+\.json$/.test(name))) {
-      const { incidents, cards } = lived(file.replace(/\.json$/, ''));
-      const keys = incidents.map(({ key }) => key);
-      expect(keys, file).toEqual([...new Set(keys)]);
-      for (const { title, lines = [] } of cards) {
-        expect(title, file).not.toMatch(/undefined|NaN|Infinity/);
-        expect(lines.join('\n'), file).not.toMatch(/undefined|NaN|Infinity/);
-        expect(lines, file).toEqual([...new Set(lines)]);
-      }
+test('no recording makes a card that contradicts itself, or two threads of one node', () => {
+  for (const file of readdirSync(events).filter((name) => /^ha-\d+-[^.]+\.json$/.test(name))) {
+    const { incidents, cards } = lived(file.replace(/\.json$/, ''));
+    const keys = incidents.map(({ key }) => key);
+    expect(keys, file).toEqual([...new Set(keys)]);
+    for (const { title, lines = [] } of cards) {
+      expect(title, file).not.toMatch(/undefined|NaN|Infinity/);
+      expect(lines.join('\n'), file).not.toMatch(/undefined|NaN|Infinity/);
+      expect(lines, file).toEqual([...new Set(lines)]);
     }
-  });
+  }
 });

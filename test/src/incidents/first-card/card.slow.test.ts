@@ -1,27 +1,23 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { MONITORING_STARTED } from '../../../../src/core/text/common-words.ts';
 import { cards, open, openNewsWorld, tick, world } from '../news-world.ts';
 
-/** Incidents as people live through them: news in, one thread out, over Slack's own wire. */
+test('the first look is one card, and nothing on it is told again', async () => {
+  await open();
+  await world.oscar.reads(`${MONITORING_STARTED}: state UNKNOWN on cluster off`, 'only changes are posted');
+  expect(cards()).toEqual([]);
+});
 
-describe('one incident is one message', () => {
-  test('the first look is one card, and nothing on it is told again', async () => {
-    await open();
-    await world.oscar.reads(`${MONITORING_STARTED}: state UNKNOWN on cluster off`, 'only changes are posted');
-    expect(cards()).toEqual([]);
-  });
-
-  test('the first message of the bot says what it sees and what to try, and is edited once it knows', async () => {
-    await openNewsWorld();
-    await world.bot.poller.poll('off');
-    await tick();
-    const { simulator, oscar } = world;
-    const guests = simulator.world.state.guests.size;
-    await oscar.reads(
-      MONITORING_STARTED,
-      `The bot sees ${simulator.nodes.length} nodes and ${guests} guests.`,
-      'Try: /pve quorum, /pve backup list, /pve help',
-    );
-    expect(oscar.sees().filter((text) => text.includes(MONITORING_STARTED))).toHaveLength(1);
-  });
+test('the first message of the bot says what it sees and what to try, and is edited once it knows', async () => {
+  await openNewsWorld();
+  await world.bot.poller.poll('off');
+  await tick();
+  const { simulator, oscar } = world;
+  const guests = simulator.world.state.guests.size;
+  await oscar.reads(
+    MONITORING_STARTED,
+    `The bot sees ${simulator.nodes.length} nodes and ${guests} guests.`,
+    'Try: /pve quorum, /pve backup list, /pve help',
+  );
+  expect(oscar.sees().filter((text) => text.includes(MONITORING_STARTED))).toHaveLength(1);
 });

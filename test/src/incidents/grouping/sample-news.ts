@@ -3,8 +3,6 @@ import type { News } from '../../../../src/core/alerts/news.ts';
 import { groupNews } from '../../../../src/incidents/grouping/grouping.ts';
 import { withWording } from '../../../support/fakes/wording.ts';
 
-/** News become incidents. Times: epoch milliseconds; a fake cluster `off`. */
-
 export const MINUTE = 60_000;
 export const T0 = Date.UTC(2026, 10, 21, 1);
 export const backup = (n: number, more: Partial<News> = {}): News =>

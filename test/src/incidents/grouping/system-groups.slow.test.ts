@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { Incident } from '../../../../src/core/alerts/incident.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
@@ -83,26 +83,24 @@ test('only the report of Monday has a line of advice', () => {
   expect(on(16)).toEqual([...on(17)!, 'Advice on Ceph (1): {root}rules check']);
 });
 
-describe('in the channel', () => {
-  test('a dead switch is one message; its first member turns critical in a new one; both end', async () => {
-    await open();
-    for (const one of deadSwitch) await take(one);
-    expect(cards()).toHaveLength(1);
-    world.clock.passes(MINUTE);
-    await take(worse(deadSwitch[0]!));
-    await world.oscar.reads('Likely the network', 'and 14 more problems');
-    await world.oscar.reads('WORSE: ALL of osd on ovh1 is DOWN', 'critical');
-    await take(...deadSwitch.map(ended));
-    await world.oscar.reads('Resolved: bond0 on ovh1, bond0 on ovh2 and 13 more');
-    expect(await world.store.incidents({ states: ['open'] })).toEqual([]);
-  });
+test('a dead switch is one message; its first member turns critical in a new one; both end', async () => {
+  await open();
+  for (const one of deadSwitch) await take(one);
+  expect(cards()).toHaveLength(1);
+  world.clock.passes(MINUTE);
+  await take(worse(deadSwitch[0]!));
+  await world.oscar.reads('Likely the network', 'and 14 more problems');
+  await world.oscar.reads('WORSE: ALL of osd on ovh1 is DOWN', 'critical');
+  await take(...deadSwitch.map(ended));
+  await world.oscar.reads('Resolved: bond0 on ovh1, bond0 on ovh2 and 13 more');
+  expect(await world.store.incidents({ states: ['open'] })).toEqual([]);
+});
 
-  test('the first card lists each that stood before, and only data that stand still alarm', async () => {
-    await openNewsWorld();
-    await take(leg('ovh1'), leg('ovh2'), stillData);
-    await world.oscar.reads('2 existing problems', 'bond0 on ovh1', 'bond0 on ovh2');
-    world.clock.passes(10 * MINUTE);
-    await take(ended(leg('ovh1')));
-    expect(cards()).toEqual([expect.stringContaining('ALL of data')]);
-  });
+test('the first card lists each that stood before, and only data that stand still alarm', async () => {
+  await openNewsWorld();
+  await take(leg('ovh1'), leg('ovh2'), stillData);
+  await world.oscar.reads('2 existing problems', 'bond0 on ovh1', 'bond0 on ovh2');
+  world.clock.passes(10 * MINUTE);
+  await take(ended(leg('ovh1')));
+  expect(cards()).toEqual([expect.stringContaining('ALL of data')]);
 });

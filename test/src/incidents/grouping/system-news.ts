@@ -4,7 +4,7 @@ import { groupNews } from '../../../../src/incidents/grouping/grouping.ts';
 import { withWording } from '../../../support/fakes/wording.ts';
 import { T } from '../failover/failover-samples.ts';
 
-/** Troubles of the systems under the guests, as their detectors word them, become cards. */
+/** Troubles of the systems under the guests, as their detectors word them. */
 
 export function trouble(system: string, thing: string, node: string, facts: News['facts'] = { nature: 'wire' }): News {
   const subject = `${thing} on ${node}`;

@@ -2,6 +2,8 @@ import { expect, test } from 'vitest';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { openStorageAlerting } from '../storage-alerting.ts';
 
+/** test/integration/alerts/every-kind.slow.test.ts holds these rules against all kinds. */
+
 test('a snooze covers only what was on the card, and the reminders begin anew', async () => {
   const { alerting, disks } = await openStorageAlerting();
   await alerting.hears(disks(1));

@@ -1,17 +1,13 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { cards, HOUR, lost, news, open, take, tick, world } from '../news-world.ts';
 
-describe('acknowledge, snooze, silence', () => {
-  test('three reminders and no more, for criticals only', async () => {
-    await open();
-    await take(lost(), news({}));
-    for (let n = 0; n < 8; n += 1) {
-      world.clock.passes(3 * HOUR);
-      await tick();
-    }
-    expect((await world.store.incidents({ states: ['open'] })).map(({ reminders }) => reminders).sort()).toEqual([
-      0, 3,
-    ]);
-    expect(cards().filter((text) => text.includes('STILL OPEN'))).toHaveLength(3);
-  });
+test('there are three reminders and no more, for criticals only', async () => {
+  await open();
+  await take(lost(), news({}));
+  for (let n = 0; n < 8; n += 1) {
+    world.clock.passes(3 * HOUR);
+    await tick();
+  }
+  expect((await world.store.incidents({ states: ['open'] })).map(({ reminders }) => reminders).sort()).toEqual([0, 3]);
+  expect(cards().filter((text) => text.includes('STILL OPEN'))).toHaveLength(3);
 });

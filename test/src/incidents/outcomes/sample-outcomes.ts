@@ -5,8 +5,6 @@ import { HOUR } from '../../../../src/core/basics/time-units.ts';
 import { withWording } from '../../../support/fakes/wording.ts';
 import { type Alerting, openAlerting } from '../alerts-without-chat.ts';
 
-/** What may be green, and what becomes of a bad outcome that no alert tells. */
-
 export const NOW = Date.UTC(2026, 10, 21, 1);
 export const T = NOW / 1000;
 const GOOD = { state: 'good' } as const;

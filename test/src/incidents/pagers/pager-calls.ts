@@ -5,8 +5,6 @@ import type { PagerMessage } from '../../../../src/incidents/pagers/services/for
 import { type Answer, listen, type Received } from '../../../support/platforms/loopback.ts';
 import { type StandInName, startPagerService } from '../../../support/platforms/pager-services.ts';
 
-/** One call to each service: what it takes, how it is logged in to, and how its answer is read. */
-
 export const PAGE: PagerMessage = {
   id: 'k3f9',
   callId: 'first',

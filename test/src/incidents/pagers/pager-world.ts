@@ -5,8 +5,6 @@ import { withWording } from '../../../support/fakes/wording.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
 import { open, world } from '../news-world.ts';
 
-/** Chat wakes nobody: services that do are called for critical alerts. */
-
 /** Opens a bot with one pager. The test sets how it answers, and reads what it got. */
 export async function openWithPhone(settings: Record<string, unknown> = {}) {
   const phone = { got: [] as Record<string, unknown>[], status: 200, headers: {} };

@@ -4,12 +4,10 @@ import { saidOf } from '../recorded-cases.ts';
 import { NOW } from '../sample-resources.ts';
 import { deliver, forwardedMail, smartdMail } from './sample-mails.ts';
 
-describe('of a recorded disk the channel says', () => {
-  test('that it begins to die, where, and which one to replace', () => {
-    expect(saidOf('08')).toEqual([
-      'error opens system-mail: Disk ERRORS on pve3: /dev/sdb, 8 unreadable sectors\nThe disk may fail soon.\nNext: check its backups, then replace it (HGST HUS726T4, serial K4X00000).',
-    ]);
-  });
+test('of a recorded disk the channel says that it begins to die, where, and which one to replace', () => {
+  expect(saidOf('08')).toEqual([
+    'error opens system-mail: Disk ERRORS on pve3: /dev/sdb, 8 unreadable sectors\nThe disk may fail soon.\nNext: check its backups, then replace it (HGST HUS726T4, serial K4X00000).',
+  ]);
 });
 
 describe('a forwarded mail', () => {

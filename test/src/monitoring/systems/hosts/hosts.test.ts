@@ -1,14 +1,12 @@
 import { readFileSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { HostsDriver, SERVICES, system, VERSIONS } from './hosts-driver.ts';
 
-describe('services and clocks', () => {
-  test('the API is not asked about a calm node each minute', () => {
-    const cluster = new HostsDriver();
-    cluster.withAgent = [];
-    cluster.lives(2);
-    expect(Math.min(...system.queries(cluster.memory.own, cluster).map(({ every }) => every))).toBe(900);
-  });
+test('the API is not asked about a calm node each minute', () => {
+  const cluster = new HostsDriver();
+  cluster.withAgent = [];
+  cluster.lives(2);
+  expect(Math.min(...system.queries(cluster.memory.own, cluster).map(({ every }) => every))).toBe(900);
 });
 
 const recordings = new URL('../../../../fixtures/recordings/pve/', import.meta.url);

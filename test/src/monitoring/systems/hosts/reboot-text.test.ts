@@ -1,62 +1,60 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { guest, HostsDriver, nasAway, one, UNITS } from './hosts-driver.ts';
 
-describe('after a reboot', () => {
-  test('one message lists what is missing in the order in which it matters, and ends with the last of it', () => {
-    const cluster = new HostsDriver().reboots();
-    cluster.has('ceph', 'osd.1 DOWN');
-    cluster.has('network', 'Link 1 DOWN');
-    cluster.rows = [
-      nasAway,
-      guest(101),
-      guest(102),
-      guest(103, { hastate: 'error' }),
-      guest(104, { hastate: 'stopped' }),
-      guest(105, { template: 1 }),
-    ];
-    cluster.answers['/nodes/a/lxc/101/config'] = { onboot: 1 };
-    cluster.answers['/nodes/a/lxc/102/config'] = {};
-    cluster.answers[UNITS] = { failed: ['cron.service'] };
-    expect(cluster.lives(20).flatMap((text) => text.split('\n'))).toEqual([
-      'NOT back after the reboot of a: network, storage, Ceph, 2 guests, 1 service',
-      '1. Link 1 DOWN',
-      '2. Storage nas is NOT AVAILABLE',
-      '3. osd.1 DOWN',
-      '4. Guests that should run are DOWN',
-      '5. Service FAILED: cron on a',
-      'Not started: 101, 103',
-      'Next: fix the network.',
-    ]);
-    const rows = [{ ...nasAway, status: 'available' }, ...[101, 103].map((vmid) => guest(vmid, { status: 'running' }))];
-    Object.assign(cluster, { rows, others: [] });
-    expect(cluster.lives(1)).toEqual(one('of a: 1 service'));
-    cluster.answers[UNITS] = { failed: [] };
-    expect(cluster.lives(9)).toEqual(['What was missing after the reboot of a is back']);
-  });
+test('after a reboot, one message lists what is missing in the order in which it matters, and ends with the last of it', () => {
+  const cluster = new HostsDriver().reboots();
+  cluster.has('ceph', 'osd.1 DOWN');
+  cluster.has('network', 'Link 1 DOWN');
+  cluster.rows = [
+    nasAway,
+    guest(101),
+    guest(102),
+    guest(103, { hastate: 'error' }),
+    guest(104, { hastate: 'stopped' }),
+    guest(105, { template: 1 }),
+  ];
+  cluster.answers['/nodes/a/lxc/101/config'] = { onboot: 1 };
+  cluster.answers['/nodes/a/lxc/102/config'] = {};
+  cluster.answers[UNITS] = { failed: ['cron.service'] };
+  expect(cluster.lives(20).flatMap((text) => text.split('\n'))).toEqual([
+    'NOT back after the reboot of a: network, storage, Ceph, 2 guests, 1 service',
+    '1. Link 1 DOWN',
+    '2. Storage nas is NOT AVAILABLE',
+    '3. osd.1 DOWN',
+    '4. Guests that should run are DOWN',
+    '5. Service FAILED: cron on a',
+    'Not started: 101, 103',
+    'Next: fix the network.',
+  ]);
+  const rows = [{ ...nasAway, status: 'available' }, ...[101, 103].map((vmid) => guest(vmid, { status: 'running' }))];
+  Object.assign(cluster, { rows, others: [] });
+  expect(cluster.lives(1)).toEqual(one('of a: 1 service'));
+  cluster.answers[UNITS] = { failed: [] };
+  expect(cluster.lives(9)).toEqual(['What was missing after the reboot of a is back']);
+});
 
-  test('a Ceph that is not well since is missing, also where it names no node', () => {
-    const cluster = new HostsDriver().reboots();
-    cluster.has('ceph', 'Ceph is SLOW');
-    Object.assign(cluster.others[0]!.troubles[0]!, { nodes: [] });
-    expect(cluster.lives(9)).toEqual(one('^NOT back after the reboot of a: Ceph'));
-  });
+test('after a reboot, a Ceph that is not well since is missing, also where it names no node', () => {
+  const cluster = new HostsDriver().reboots();
+  cluster.has('ceph', 'Ceph is SLOW');
+  Object.assign(cluster.others[0]!.troubles[0]!, { nodes: [] });
+  expect(cluster.lives(9)).toEqual(one('^NOT back after the reboot of a: Ceph'));
+});
 
-  test('its disks of Ceph are missing, however long Ceph has had a warning', () => {
-    const cluster = new HostsDriver();
-    cluster.has('ceph', 'osd.1 DOWN');
-    expect(cluster.reboots().lives(9)).toEqual(one('^NOT back after the reboot of a: Ceph'));
-  });
+test('after a reboot, its disks of Ceph are missing, however long Ceph has had a warning', () => {
+  const cluster = new HostsDriver();
+  cluster.has('ceph', 'osd.1 DOWN');
+  expect(cluster.reboots().lives(9)).toEqual(one('^NOT back after the reboot of a: Ceph'));
+});
 
-  test('a service that had failed long before gets no second alert', () => {
-    const cluster = new HostsDriver();
-    cluster.answers[UNITS] = { failed: ['openipmi.service'] };
-    expect(cluster.lives(9)).toHaveLength(1);
-    expect(cluster.reboots().lives(9)).toEqual(one(/^All back.*As before the reboot: Service FAILED: openipmi/s));
-  });
+test('after a reboot, a service that had failed long before gets no second alert', () => {
+  const cluster = new HostsDriver();
+  cluster.answers[UNITS] = { failed: ['openipmi.service'] };
+  expect(cluster.lives(9)).toHaveLength(1);
+  expect(cluster.reboots().lives(9)).toEqual(one(/^All back.*As before the reboot: Service FAILED: openipmi/s));
+});
 
-  test('maintenance mode goes on, and the message says how it ends', () => {
-    const cluster = new HostsDriver().reboots();
-    cluster.nodes = { a: { online: true, state: 'node-maintenance' } };
-    expect(cluster.lives(9)).toEqual(one(/still in maintenance mode.*node return node:a/s));
-  });
+test('after a reboot, maintenance mode goes on, and the message says how it ends', () => {
+  const cluster = new HostsDriver().reboots();
+  cluster.nodes = { a: { online: true, state: 'node-maintenance' } };
+  expect(cluster.lives(9)).toEqual(one(/still in maintenance mode.*node return node:a/s));
 });

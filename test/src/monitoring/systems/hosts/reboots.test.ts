@@ -1,88 +1,86 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { finalNews, newsAsJsonLine, readRecording, replay } from '../../../../../src/cli/replay.ts';
 import { CLOCK, guest, HostsDriver, nasAway, nodeRow, one, T, UNITS } from './hosts-driver.ts';
 
-describe('after a reboot', () => {
-  test('nothing is said for five minutes, then once that all is back', () => {
-    const cluster = new HostsDriver().reboots();
-    expect(cluster.lives(5)).toEqual([]);
-    expect(cluster.lives(1)).toEqual(one(/^All back after the reboot of a\n/));
-    expect(cluster.lives(20)).toEqual([]);
-  });
+test('after a reboot, nothing is said for five minutes, then once that all is back', () => {
+  const cluster = new HostsDriver().reboots();
+  expect(cluster.lives(5)).toEqual([]);
+  expect(cluster.lives(1)).toEqual(one(/^All back after the reboot of a\n/));
+  expect(cluster.lives(20)).toEqual([]);
+});
 
-  test('a node whose pvestatd hangs is neither all back nor without its storages', () => {
-    const cluster = new HostsDriver().reboots();
-    cluster.lives(2);
-    Object.assign(cluster, { status: 'unknown', rows: [nasAway] });
-    expect(cluster.lives(20)).toEqual([]);
-    Object.assign(cluster, { status: 'online', rows: [] });
-    expect(cluster.lives(9)).toEqual(one('^All back'));
-  });
+test('after a reboot, a node whose pvestatd hangs is neither all back nor without its storages', () => {
+  const cluster = new HostsDriver().reboots();
+  cluster.lives(2);
+  Object.assign(cluster, { status: 'unknown', rows: [nasAway] });
+  expect(cluster.lives(20)).toEqual([]);
+  Object.assign(cluster, { status: 'online', rows: [] });
+  expect(cluster.lives(9)).toEqual(one('^All back'));
+});
 
-  test.each([
-    ['node-lost', 'outage'],
-    ['', 'restart'],
-  ])('a node that did not say goodbye (%s) had no reboot', (state, word) => {
-    expect(new HostsDriver().reboots(state).lives(9)).toEqual(one(`^All back after the ${word} of a\n`));
-  });
+test.each([
+  ['node-lost', 'outage'],
+  ['', 'restart'],
+])('after a reboot, a node that did not say goodbye (%s) had no reboot', (state, word) => {
+  expect(new HostsDriver().reboots(state).lives(9)).toEqual(one(`^All back after the ${word} of a\n`));
+});
 
-  test('not all is back while a guest is off that ran until its node failed, even without “Start at boot”', () => {
-    const cluster = new HostsDriver();
-    cluster.guests = { 101: { vmid: 101, type: 'lxc', node: 'a', status: 'unknown', lastStatus: 'running', tags: [] } };
-    cluster.reboots('node-lost').rows = [guest(101), guest(102)];
-    for (const vmid of [101, 102]) cluster.answers[`/nodes/a/lxc/${vmid}/config`] = {};
-    expect(cluster.lives(9)).toEqual(one(/^a is up after its outage, with 1 guest still DOWN\n.*at boot: 101\n/));
-  });
+test('after a reboot, not all is back while a guest is off that ran until its node failed, even without “Start at boot”', () => {
+  const cluster = new HostsDriver();
+  cluster.guests = { 101: { vmid: 101, type: 'lxc', node: 'a', status: 'unknown', lastStatus: 'running', tags: [] } };
+  cluster.reboots('node-lost').rows = [guest(101), guest(102)];
+  for (const vmid of [101, 102]) cluster.answers[`/nodes/a/lxc/${vmid}/config`] = {};
+  expect(cluster.lives(9)).toEqual(one(/^a is up after its outage, with 1 guest still DOWN\n.*at boot: 101\n/));
+});
 
-  test.each([nasAway, guest(103, { hastate: 'error' })])('%o is not back when it is removed', (row) => {
-    const cluster = new HostsDriver().reboots();
-    cluster.rows = [row];
-    expect(cluster.lives(9)).toEqual(one('^NOT back'));
-    cluster.rows = [];
-    expect(cluster.lives(1)).toEqual(one('^unseen: what was missing on a: some of it was removed'));
-  });
+test.each([nasAway, guest(103, { hastate: 'error' })])('after a reboot, %o is not back when it is removed', (row) => {
+  const cluster = new HostsDriver().reboots();
+  cluster.rows = [row];
+  expect(cluster.lives(9)).toEqual(one('^NOT back'));
+  cluster.rows = [];
+  expect(cluster.lives(1)).toEqual(one('^unseen: what was missing on a: some of it was removed'));
+});
 
-  test.each<[string, (cluster: HostsDriver) => unknown]>([
-    ['Services: status 504', ({ answers }) => Object.assign(answers, { [UNITS]: 504 })],
-    ['Clock: no answer since', ({ answers }) => delete answers[CLOCK]],
-    ['whether 1 stopped guest should run', ({ rows }) => rows.push(guest(101))],
-    ['Paths of a: it hangs', (cluster) => cluster.has('san', '', ['Paths of a: it hangs'])],
-  ])('unknown is not back: %s', (what, happens) => {
-    const cluster = new HostsDriver().reboots();
-    happens(cluster);
-    expect(cluster.lives(12)).toEqual(one(`^a is up after its reboot, but NOT all could be checked\nUnknown: ${what}`));
-  });
+test.each<[string, (cluster: HostsDriver) => unknown]>([
+  ['Services: status 504', ({ answers }) => Object.assign(answers, { [UNITS]: 504 })],
+  ['Clock: no answer since', ({ answers }) => delete answers[CLOCK]],
+  ['whether 1 stopped guest should run', ({ rows }) => rows.push(guest(101))],
+  ['Paths of a: it hangs', (cluster) => cluster.has('san', '', ['Paths of a: it hangs'])],
+])('after a reboot, unknown is not back: %s', (what, happens) => {
+  const cluster = new HostsDriver().reboots();
+  happens(cluster);
+  expect(cluster.lives(12)).toEqual(one(`^a is up after its reboot, but NOT all could be checked\nUnknown: ${what}`));
+});
 
-  test('a storage that was off before, and a guest that ran and was stopped, are not missing', () => {
-    const cluster = new HostsDriver();
-    cluster.rows = [nasAway, guest(101, { status: 'running' })];
-    cluster.answers['/nodes/a/lxc/101/config'] = { onboot: 1 };
-    cluster.reboots().lives(3);
-    cluster.rows = [nasAway, guest(101)];
-    expect(cluster.lives(5)).toEqual(one(/^All back.*As before the reboot: Storage nas/s));
-  });
+test('after a reboot, a storage that was off before, and a guest that ran and was stopped, are not missing', () => {
+  const cluster = new HostsDriver();
+  cluster.rows = [nasAway, guest(101, { status: 'running' })];
+  cluster.answers['/nodes/a/lxc/101/config'] = { onboot: 1 };
+  cluster.reboots().lives(3);
+  cluster.rows = [nasAway, guest(101)];
+  expect(cluster.lives(5)).toEqual(one(/^All back.*As before the reboot: Storage nas/s));
+});
 
-  test('an uptime that is only a little older than the last is no reboot', () => {
-    const cluster = new HostsDriver();
-    cluster.bootedAt = T - 1000;
-    cluster.lives(1);
-    cluster.bootedAt += 70;
-    expect(cluster.lives(10)).toEqual([]);
-  });
+test('after a reboot, an uptime that is only a little older than the last is no reboot', () => {
+  const cluster = new HostsDriver();
+  cluster.bootedAt = T - 1000;
+  cluster.lives(1);
+  cluster.bootedAt += 70;
+  expect(cluster.lives(10)).toEqual([]);
+});
 
-  test('a replay has its row', () => {
-    const timeline = [9000, 30, 150, 270, 390].flatMap((uptime, n) =>
-      Object.entries({
-        '/cluster/status': [
-          { type: 'cluster', quorate: 1 },
-          { type: 'node', name: 'a', online: 1 },
-        ],
-        [UNITS]: { failed: n > 0 ? ['pvescheduler.service'] : [] },
-        '/cluster/resources': [nodeRow(uptime)],
-      }).map(([endpoint, data]) => ({ t: n * 120, via: 'a', endpoint, status: 200, body: { data } })),
-    );
-    const news = finalNews(replay(readRecording(JSON.stringify({ meta: { t0: T }, timeline }), 'reboot')));
-    const rows = news.filter(({ kind }) => kind.startsWith('host-')).map((row) => JSON.parse(newsAsJsonLine(row)));
-    expect(rows).toMatchObject([{ kind: 'host-trouble', incident: 'nodes/a/reboot', missing: ['1 service'] }]);
-  });
+test('after a reboot, a replay has its row', () => {
+  const timeline = [9000, 30, 150, 270, 390].flatMap((uptime, n) =>
+    Object.entries({
+      '/cluster/status': [
+        { type: 'cluster', quorate: 1 },
+        { type: 'node', name: 'a', online: 1 },
+      ],
+      [UNITS]: { failed: n > 0 ? ['pvescheduler.service'] : [] },
+      '/cluster/resources': [nodeRow(uptime)],
+    }).map(([endpoint, data]) => ({ t: n * 120, via: 'a', endpoint, status: 200, body: { data } })),
+  );
+  const news = finalNews(replay(readRecording(JSON.stringify({ meta: { t0: T }, timeline }), 'reboot')));
+  const rows = news.filter(({ kind }) => kind.startsWith('host-')).map((row) => JSON.parse(newsAsJsonLine(row)));
+  expect(rows).toMatchObject([{ kind: 'host-trouble', incident: 'nodes/a/reboot', missing: ['1 service'] }]);
 });

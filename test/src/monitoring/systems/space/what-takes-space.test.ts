@@ -29,26 +29,24 @@ describe('what takes the space of a mount point', () => {
   });
 });
 
-describe('one cause is one alert', () => {
-  test('and its card says so if the node could not measure it', () => {
-    const watch = new SpaceDriver({ withAgent: ['pve1'] });
-    watch.sees(POOLS, [pool('tank', 10, 100)]);
-    watch.lists(node(), storage('tank', 95, 100), container(101, 1));
-    watch.sees('ssh:pve1/holders', { pools: null, root: null, containers: [{ vmid: 101, folders: null }] });
-    expect(watch.last.text).toContain('The node could not measure what takes the space in the pool.');
-  });
+test('the card says so if the node could not measure what takes the space', () => {
+  const watch = new SpaceDriver({ withAgent: ['pve1'] });
+  watch.sees(POOLS, [pool('tank', 10, 100)]);
+  watch.lists(node(), storage('tank', 95, 100), container(101, 1));
+  watch.sees('ssh:pve1/holders', { pools: null, root: null, containers: [{ vmid: 101, folders: null }] });
+  expect(watch.last.text).toContain('The node could not measure what takes the space in the pool.');
+});
 
-  test('and its card waits for the node to say what takes the space', () => {
-    const watch = new SpaceDriver({ withAgent: ['pve1'] });
-    watch.sees(POOLS, [pool('tank', 10, 100)]);
-    expect(watch.lists(node(), storage('tank', 95, 100), container(101, 1))).toEqual([]);
-    expect(watch.asked).toContain('ssh:pve1/holders');
-    const guests = [{ vmid: 101, bytes: 30 * GIB }];
-    const tank = { name: 'tank', snapshots: 20 * GIB, guests, sets: [{ name: 'tank/media', bytes: 65 * GIB }] };
-    watch.sees('ssh:pve1/holders', { pools: [tank], root: [], containers: [] });
-    expect(watch.last.text).toContain(
-      'Largest guests: 101 ct101 (30 GiB).\nLargest data sets that belong to no guest: tank/media (65 GiB).\nSnapshots hold 20 GiB.',
-    );
-    expect(watch.asked).not.toContain('ssh:pve1/holders');
-  });
+test('the card waits for the node to say what takes the space', () => {
+  const watch = new SpaceDriver({ withAgent: ['pve1'] });
+  watch.sees(POOLS, [pool('tank', 10, 100)]);
+  expect(watch.lists(node(), storage('tank', 95, 100), container(101, 1))).toEqual([]);
+  expect(watch.asked).toContain('ssh:pve1/holders');
+  const guests = [{ vmid: 101, bytes: 30 * GIB }];
+  const tank = { name: 'tank', snapshots: 20 * GIB, guests, sets: [{ name: 'tank/media', bytes: 65 * GIB }] };
+  watch.sees('ssh:pve1/holders', { pools: [tank], root: [], containers: [] });
+  expect(watch.last.text).toContain(
+    'Largest guests: 101 ct101 (30 GiB).\nLargest data sets that belong to no guest: tank/media (65 GiB).\nSnapshots hold 20 GiB.',
+  );
+  expect(watch.asked).not.toContain('ssh:pve1/holders');
 });

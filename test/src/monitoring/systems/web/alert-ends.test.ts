@@ -60,21 +60,19 @@ describe('the web sites a and b', () => {
   });
 });
 
-describe('a site of the proxy', () => {
-  test('that is down stays so through a reboot, and is no longer seen once it is stopped, removed or ignored', () => {
-    const ends = (change: (web: SitesDriver) => void) => {
-      const web = new SitesDriver().fails('shop', 'refused');
-      web.minutes(3);
-      change(web);
-      return web.minutes(6);
-    };
-    const stop = (web: SitesDriver) => {
-      web.task('vzstop', 102);
-      web.guests[102] = { status: 'stopped' };
-    };
-    expect(ends((web) => web.task('vzreboot', 102))).toEqual([]);
-    expect(ends(stop)).toEqual(['unseen: 102 shop was stopped']);
-    expect(ends((web) => delete web.sites['shop'])).toEqual(['unseen: shop was removed']);
-    expect(ends((web) => web.ignore.push('web/site/shop'))).toEqual(['unseen: shop is ignored in the config']);
-  });
+test('a site of the proxy that is down stays so through a reboot, and is no longer seen once it is stopped, removed or ignored', () => {
+  const ends = (change: (web: SitesDriver) => void) => {
+    const web = new SitesDriver().fails('shop', 'refused');
+    web.minutes(3);
+    change(web);
+    return web.minutes(6);
+  };
+  const stop = (web: SitesDriver) => {
+    web.task('vzstop', 102);
+    web.guests[102] = { status: 'stopped' };
+  };
+  expect(ends((web) => web.task('vzreboot', 102))).toEqual([]);
+  expect(ends(stop)).toEqual(['unseen: 102 shop was stopped']);
+  expect(ends((web) => delete web.sites['shop'])).toEqual(['unseen: shop was removed']);
+  expect(ends((web) => web.ignore.push('web/site/shop'))).toEqual(['unseen: shop is ignored in the config']);
 });

@@ -89,18 +89,16 @@ describe('a site of the proxy', () => {
   });
 });
 
-describe('an address of the config', () => {
-  test('is posted with its guest, and a port as a port', () => {
-    const web = new SitesDriver();
-    web.addresses['db'] = { address: '10.1.0.102:5432', guest: 102, failure: 'refused' };
-    expect(web.minutes(4)).toEqual(['Port DOWN: db']);
-    expect(web.card).toMatchInlineSnapshot(`
+test('an address of the config is posted with its guest, and a port as a port', () => {
+  const web = new SitesDriver();
+  web.addresses['db'] = { address: '10.1.0.102:5432', guest: 102, failure: 'refused' };
+  expect(web.minutes(4)).toEqual(['Port DOWN: db']);
+  expect(web.card).toMatchInlineSnapshot(`
       "Port DOWN: db
       10.1.0.102:5432 refuses the connection.
       Behind it is 102 shop, which runs on ovh1.
       Next: check the service in 102 shop, then the way to it."
     `);
-    delete web.addresses['db'];
-    expect(web.minutes(1)).toEqual(['unseen: db was removed']);
-  });
+  delete web.addresses['db'];
+  expect(web.minutes(1)).toEqual(['unseen: db was removed']);
 });

@@ -1,5 +1,5 @@
 import { readdirSync } from 'node:fs';
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { headOf } from '../notifying-titles.ts';
 import { folder, RecordedPool, story } from './recorded-pool.ts';
 
@@ -16,17 +16,15 @@ test('each recording alone gives a true card, or none', async () => {
   );
 });
 
-describe('in the order in which it happened', () => {
-  test('a suspended pool is one alert with no verdict on its data, until it is cleared', () => {
-    const names = ['replaced', 'suspended', 'suspended', 'zed-resilver-after-suspension', 'after-suspension-cleared'];
-    expect(story(...names, 'after-suspension-scrubbed')).toMatchInlineSnapshot(`
+test('a suspended pool is one alert with no verdict on its data, until it is cleared', () => {
+  const names = ['replaced', 'suspended', 'suspended', 'zed-resilver-after-suspension', 'after-suspension-cleared'];
+  expect(story(...names, 'after-suspension-scrubbed')).toMatchInlineSnapshot(`
       [
         "opens critical: ZFS pool SUSPENDED: pl on ovh2",
         "ends info: ZFS pool pl on ovh2 is ONLINE again",
         "note notice: ZFS pool pl on ovh2: resilver finished, no errors",
       ]
     `);
-  });
 });
 
 test('counters that grow make the alert graver; counters that stand do not', () => {

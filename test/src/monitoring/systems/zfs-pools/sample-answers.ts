@@ -1,3 +1,4 @@
+import { type DetectorDriver, gistOf } from '../../detector-driver.ts';
 import { StorageDriver } from '../storage-driver.ts';
 
 export const SCRUBBED = 'scrub repaired 0B in 1 days 00:41:07 with 0 errors on Mon Nov  9 01:05:07 2026';
@@ -17,3 +18,5 @@ export const disks = (id: string, serial: string) => ({
 export const driver = (labels: object = disks('wwn-0x5000b', 'ZC11')) =>
   new StorageDriver('ZFS', { ...labels, ...pool('ONLINE') });
 export const FAULTED = { state: 'FAULTED' };
+export const listsPool = (watch: DetectorDriver, health: string, at: number) =>
+  gistOf(watch.sees('/nodes/ovh2/disks/zfs', [{ name: 'data', health }], at));

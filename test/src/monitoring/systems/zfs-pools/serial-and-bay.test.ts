@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { headOf } from '../notifying-titles.ts';
 import { RecordedPool } from './recorded-pool.ts';
 import { BY_ID, disks, driver, FAULTED, pool, resilver } from './sample-answers.ts';
@@ -48,20 +48,18 @@ test('without SSH Proxmox gives the serial number: daily, and sooner while a poo
   expect(zfs.asked([])).toMatchObject({ [list]: 300, '/nodes/ovh1/disks/zfs/tank': 300 });
 });
 
-describe('in the order in which it happened', () => {
-  test('a pulled disk is named by its serial number, and its alert ends when the new one has its place', () => {
-    const node = new RecordedPool();
-    const names = ['disks.answer', 'data-errors-gone', 'zed-pulled', 'disks-after-pull.answer', 'disk-pulled'];
-    const news = [...names, 'zed-replace', 'replaced'].flatMap((name) => node.shows(name));
-    expect(news.map(headOf)).toMatchInlineSnapshot(`
+test('a pulled disk is named by its serial number, and its alert ends when the new one has its place', () => {
+  const node = new RecordedPool();
+  const names = ['disks.answer', 'data-errors-gone', 'zed-pulled', 'disks-after-pull.answer', 'disk-pulled'];
+  const news = [...names, 'zed-replace', 'replaced'].flatMap((name) => node.shows(name));
+  expect(news.map(headOf)).toMatchInlineSnapshot(`
       [
         "opens error: ZFS disk REMOVED: disk8 in pool pl on ovh2",
         "goes-on error: ZFS pool DEGRADED: pl on ovh2, disk8 failed",
         "ends info: ZFS pool pl on ovh2 is ONLINE again",
       ]
     `);
-    expect(news[0]!.text).toContain('serial LAB0008');
-    expect(news[1]!.parts).toEqual(news[0]!.parts);
-    expect(news[1]!.text.split('\n').at(-1)).toBe(news[0]!.text.split('\n').at(-1));
-  });
+  expect(news[0]!.text).toContain('serial LAB0008');
+  expect(news[1]!.parts).toEqual(news[0]!.parts);
+  expect(news[1]!.text.split('\n').at(-1)).toBe(news[0]!.text.split('\n').at(-1));
 });

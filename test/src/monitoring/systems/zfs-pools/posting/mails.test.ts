@@ -5,20 +5,16 @@ import { NOW } from '../../../sample-resources.ts';
 import { headOf } from '../../notifying-titles.ts';
 import { diskFaultMail } from '../../sample-mails.ts';
 import { RecordedPool, story } from '../recorded-pool.ts';
+import { listsPool } from '../sample-answers.ts';
 
-describe('of a recorded disk the channel says', () => {
-  test('once that it failed, of twenty mails', () => {
-    expect(saidOf('09')).toEqual([
-      'error opens zfs-degraded: ZFS disk FAULTED: ata-WDC_WD4003 in pool tank on pve3\nUnless it is a cache, ' +
-        'log or spare disk, the pool is less protected now.\nNext: check cable and SMART values, and replace what is broken.',
-    ]);
-  });
+test('of a recorded disk the channel says once that it failed, of twenty mails', () => {
+  expect(saidOf('09')).toEqual([
+    'error opens zfs-degraded: ZFS disk FAULTED: ata-WDC_WD4003 in pool tank on pve3\nUnless it is a cache, ' +
+      'log or spare disk, the pool is less protected now.\nNext: check cable and SMART values, and replace what is broken.',
+  ]);
 });
 
 describe('a ZFS pool', () => {
-  const listsPool = (watch: DetectorDriver, health: string, at: number) =>
-    gistOf(watch.sees('/nodes/ovh2/disks/zfs', [{ name: 'data', health }], at));
-
   test('whose disk failed by mail is over when polls find it well again, not when they are behind', () => {
     const watch = new DetectorDriver();
     listsPool(watch, 'ONLINE', NOW - 60);
@@ -44,20 +40,19 @@ describe('a ZFS pool', () => {
   });
 });
 
-describe('in the order in which it happened', () => {
-  test('a failed cache disk is one card of mail and polls, and open for as long as it is failed', () => {
-    const hours = Array(8).fill('cache-faulted-2');
-    expect(story('healthy-scrubbed', 'zed-cache-faulted', ...hours, 'healthy-scrubbed')).toMatchInlineSnapshot(`
+test('a failed cache disk is one card of mail and polls, and open for as long as it is failed', () => {
+  const hours = Array(8).fill('cache-faulted-2');
+  expect(story('healthy-scrubbed', 'zed-cache-faulted', ...hours, 'healthy-scrubbed')).toMatchInlineSnapshot(`
       [
         "opens warning: ZFS cache disk FAULTED: disk7 in pool pl on ovh2",
         "ends info: ZFS pool pl on ovh2 has no failed disk and counts no disk errors any more",
       ]
     `);
-  });
+});
 
-  test('checksum errors and then damage are posted once each, by mail or poll, and end one by one', () => {
-    const errors = ['healthy-scrubbed', 'zed-checksum', 'checksum-errors-2', 'zed-data', 'data-errors'];
-    expect(story(...errors, 'zed-scrub-after-damaged-file-deleted', 'data-errors-gone')).toMatchInlineSnapshot(`
+test('checksum errors and then damage are posted once each, by mail or poll, and end one by one', () => {
+  const errors = ['healthy-scrubbed', 'zed-checksum', 'checksum-errors-2', 'zed-data', 'data-errors'];
+  expect(story(...errors, 'zed-scrub-after-damaged-file-deleted', 'data-errors-gone')).toMatchInlineSnapshot(`
       [
         "opens warning: Disk ERRORS on ovh2: disk8 in ZFS pool pl",
         "goes-on warning: Disk ERRORS on ovh2: disk4, disk8 in ZFS pool pl",
@@ -66,7 +61,6 @@ describe('in the order in which it happened', () => {
         "ends info: ZFS pool pl on ovh2 has no failed disk and counts no disk errors any more",
       ]
     `);
-  });
 });
 
 test('damage that only a mail told of is taken back when the pool turns out to be suspended', () => {

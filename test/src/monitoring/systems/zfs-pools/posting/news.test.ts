@@ -51,12 +51,11 @@ describe('a ZFS pool', () => {
   });
 });
 
-describe('in the order in which it happened', () => {
-  test('a pool that never gets quite well keeps one alert, to which each further disk is a new part', () => {
-    const node = new RecordedPool();
-    const names = ['cache-faulted', 'log-faulted', 'cache-faulted', 'disk-pulled-spare-resilvering', 'spare-in-use'];
-    const news = [...names, 'after-resilver', 'healthy-scrubbed'].flatMap((name) => node.shows(name));
-    expect(news.map(headOf)).toMatchInlineSnapshot(`
+test('a pool that never gets quite well keeps one alert, to which each further disk is a new part', () => {
+  const node = new RecordedPool();
+  const names = ['cache-faulted', 'log-faulted', 'cache-faulted', 'disk-pulled-spare-resilvering', 'spare-in-use'];
+  const news = [...names, 'after-resilver', 'healthy-scrubbed'].flatMap((name) => node.shows(name));
+  expect(news.map(headOf)).toMatchInlineSnapshot(`
       [
         "opens warning: ZFS cache disk FAULTED: disk7 in pool pl on ovh2",
         "goes-on error: ZFS pool DEGRADED: pl on ovh2",
@@ -69,16 +68,15 @@ describe('in the order in which it happened', () => {
         "ends info: ZFS pool pl on ovh2 is ONLINE again",
       ]
     `);
-    expect(new Set(news.map(({ incident }) => incident)).size).toBe(1);
-    const second = node
-      .shows('spare-in-use')
-      .concat(
-        node.shows('spare-in-use', (text) =>
-          text.replace('disk4-part1","read":0,"state":"ONLINE', 'disk4","state":"FAULTED'),
-        ),
-      );
-    expect(second.at(-1)).toMatchObject({ severity: 'error', parts: ['disk4'] });
-  });
+  expect(new Set(news.map(({ incident }) => incident)).size).toBe(1);
+  const second = node
+    .shows('spare-in-use')
+    .concat(
+      node.shows('spare-in-use', (text) =>
+        text.replace('disk4-part1","read":0,"state":"ONLINE', 'disk4","state":"FAULTED'),
+      ),
+    );
+  expect(second.at(-1)).toMatchObject({ severity: 'error', parts: ['disk4'] });
 });
 
 test('the disk behind a pool that was posted as DEGRADED a moment ago is no new part', () => {

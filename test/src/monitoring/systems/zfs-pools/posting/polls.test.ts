@@ -7,20 +7,15 @@ import { saidOf } from '../../../recorded-cases.ts';
 import { NOW } from '../../../sample-resources.ts';
 import { headOf } from '../../notifying-titles.ts';
 import { RECORDED, RecordedPool } from '../recorded-pool.ts';
-import { driver, FAULTED, pool, SCRUBBED } from '../sample-answers.ts';
+import { driver, FAULTED, listsPool, pool, SCRUBBED } from '../sample-answers.ts';
 
-describe('of a recorded disk the channel says', () => {
-  test('that data is damaged in a pool that is ONLINE', () => {
-    const [said, ...more] = saidOf('22');
-    expect(more).toEqual([]);
-    expect(said).toMatch(/^critical opens zfs-degraded: ZFS data DAMAGED: tank on pve1, 21 errors\n/);
-  });
+test('of a recorded disk the channel says that data is damaged in a pool that is ONLINE', () => {
+  const [said, ...more] = saidOf('22');
+  expect(more).toEqual([]);
+  expect(said).toMatch(/^critical opens zfs-degraded: ZFS data DAMAGED: tank on pve1, 21 errors\n/);
 });
 
 describe('a ZFS pool', () => {
-  const listsPool = (watch: DetectorDriver, health: string, at: number) =>
-    gistOf(watch.sees('/nodes/ovh2/disks/zfs', [{ name: 'data', health }], at));
-
   test('names the disk that failed, once its state is read in full', () => {
     const watch = new DetectorDriver();
     listsPool(watch, 'DEGRADED', NOW);
