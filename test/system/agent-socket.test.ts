@@ -9,7 +9,7 @@ import { useRealTime } from '../support/setup/time.ts';
 import { addVm, startBoxedAgent } from './node/boxed-agent.ts';
 import { reasonToSkip } from './node/real-node.ts';
 
-/** The real program on the socket of a guest agent. test/adapters/ssh/agent/guests/vms.slow.test.ts has the way through qm. */
+/** The real program on the socket of a guest agent. test/adapters/ssh/agent/guests/agent.slow.test.ts has the way through qm. */
 
 useRealTime();
 

@@ -212,7 +212,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'the node accepts only an exit code and 16 KiB of text',
-    file: 'test/adapters/ssh/agent/scripts/site.slow.test.ts',
+    file: 'test/adapters/ssh/agent/scripts/targets.slow.test.ts',
     test: 'has made too large',
   },
   {
@@ -222,7 +222,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'A lost or garbled answer never counts as a result',
-    file: 'test/adapters/ssh/agent/guests/vms.slow.test.ts',
+    file: 'test/adapters/ssh/agent/guests/agent.slow.test.ts',
     test: 'lost or garbled',
   },
   {
@@ -237,12 +237,12 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'A VM must also be in `vmids`',
-    file: 'test/adapters/ssh/agent/guests/vms.slow.test.ts',
+    file: 'test/adapters/ssh/agent/guests/vm-commands.slow.test.ts',
     test: 'no VM is entered',
   },
   {
     claim: 'stays closed to the scripts, ports and web sites meant for containers',
-    file: 'test/adapters/ssh/agent/guests/vms.slow.test.ts',
+    file: 'test/adapters/ssh/agent/guests/vm-commands.slow.test.ts',
     test: 'stays closed',
   },
   {
@@ -268,7 +268,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'It accepts no package names, and installs sudo only where the node allows it',
-    file: 'test/adapters/ssh/agent/access/ssh-readiness.slow.test.ts',
+    file: 'test/adapters/ssh/agent/access/prepare.slow.test.ts',
     test: 'no name of a package',
   },
   {

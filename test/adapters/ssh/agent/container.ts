@@ -59,3 +59,5 @@ export const result = async (verb: string, args: object, mode = 'run') => {
 };
 export const MARKER = 'bascule:run-1';
 export const LEASE = 'expiry-time="20261121T0000Z"'.replace('T', '');
+
+export const hello = { v: 1, id: 'run-1', verb: 'hello', mode: 'run', args: {} };

@@ -2,7 +2,9 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { GUEST_IN_CLUSTER, marker, NO_QUORUM } from '../guest-in-cluster.ts';
+import { type Call, eachTestHasNode, expectRefusal, type Given, type Row } from '../scenario.ts';
 import { type NodeWorld, openNode } from '../world.ts';
 
 /** The real program, over files as Proxmox VE 9.2 leaves them when the worker of a create or clone is killed. */
@@ -145,4 +147,22 @@ test('nothing is removed while another guest uses a disk with that number, be it
 test('a rehearsal finds the disks that an earlier guest has left under the free number', async () => {
   expect((await discard('dry-run')).error.why).toContain('tank:vm-150-cloudinit, tank:vm-150-disk-0');
   expect(node.read('changes')).toBe('');
+});
+
+describe('guards', () => {
+  eachTestHasNode(GUEST_IN_CLUSTER);
+
+  /** A create of the bot that was killed after it had written its lock. No process has that id. */
+  const KILLED_CREATE: Given = {
+    'nodes/ovh1/qemu-server/150.conf': 'lock: create\n',
+    'tasks/active': 'UPID:ovh1:0FFFFFFF:00000001:00000001:qmcreate:150:bascule@pve!operate: 0\n',
+  };
+  const DISCARD: Call = ['vm.discard', { vmid: 150, marker, storage: 'tank' }];
+
+  // biome-ignore format: this is a table
+  test.each<Row>([
+    ['a VM that qm keeps is not reported as removed', { ...KILLED_CREATE, 'tools/pvesh': 'echo []', 'tools/qm': NO_QUORUM }, DISCARD, 'refused: qm said: no quorum'],
+    ['no VM is removed that has been started', { ...KILLED_CREATE, 'tools/pvesh': 'echo []', 'vmpids/150.pid': '4711\n' }, DISCARD, 'forbidden: has been started'],
+    ['no VM is removed while its disks are unknown', { ...KILLED_CREATE, 'tools/pvesh': 'echo {}' }, DISCARD, 'unavailable: printed no list of disks'],
+  ])('%s', (_name, given, call, refusal) => expectRefusal(call, refusal, given));
 });

@@ -1,7 +1,9 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { nodeVerbs } from '../../../../../adapters/ssh/agent/program.ts';
+import { GUEST_IN_CLUSTER, HERE, NO_QUORUM, type, vmid, withOvh2 } from '../guest-in-cluster.ts';
+import { type Call, CT_CONFIG, eachTestHasNode, expectRefusal, type Row } from '../scenario.ts';
 import { type NodeWorld, OPEN_CONFIG, openNode } from '../world.ts';
 
 /** The real program, over files as Proxmox writes them. */
@@ -92,4 +94,28 @@ test('a config is given away only if a disk is known to be missing, and HA has l
   expect(await rehome()).toBe(true);
   expect(existsSync(join(node.folder, 'nodes/ovh2/qemu-server/150.conf'))).toBe(true);
   expect(await rehome()).toBe(false);
+});
+
+describe('guards', () => {
+  eachTestHasNode(GUEST_IN_CLUSTER);
+
+  // biome-ignore format: this is a table
+  test.each<Row>([
+    ['a task of another node is not stopped', {}, ['task.stop', { vmid, upid: 'UPID:ovh2:00001000:00002000:6AFD88C0:vzstart:103:root@pam:' }], 'forbidden: it is a task of ovh2'],
+  ])('%s', (_name, given, call, refusal) => expectRefusal(call, refusal, given));
+
+  test('the lock of a task that pct keeps is not reported as removed', () =>
+    expectRefusal(['guest.unlock', { vmid, type, lock: 'backup' }], 'refused: pct said: no quorum', {
+      [HERE]: 'lock: backup\n',
+      'tools/pct': NO_QUORUM,
+    }));
+  const REHOME: Call = ['guest.rehome', { vmid, type, to: 'ovh2' }];
+  const ONLINE = withOvh2({ online: 1 });
+
+  // biome-ignore format: this is a table
+  test.each<Row>([
+    ['no guest is moved to a node that is off', {}, REHOME, 'conflict: ovh2 is not online'],
+    ['no locked guest is moved', { ...ONLINE, [HERE]: `${CT_CONFIG}lock: migrate\n` }, REHOME, 'conflict: it is locked (migrate)'],
+    ['a storage that gives no list is not taken for one without the disk', { ...ONLINE, 'tools/pvesh': 'echo {}' }, REHOME, 'unavailable: printed no list of disks'],
+  ])('%s', (_name, given, call, refusal) => expectRefusal(call, refusal, given));
 });

@@ -1,7 +1,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { eachTestHasNode, expectRefusal, failing, type Row } from '../scenario.ts';
 import { openNode } from '../world.ts';
+import { PENDING_UPGRADE } from './pending-upgrade.ts';
 
 /** The real program on a node made of files. The lines of `dkms status` with a slash are as DKMS 3.0.10 prints them. */
 
@@ -106,4 +108,18 @@ test('a kernel that the last boot has passed over is warned of', async () => {
   expect(await warningCodes()).toEqual([]);
   put('proc/uptime', '0.00 0.00');
   await expect.poll(warningCodes, { interval: 500 }).toEqual(['passed-over']);
+});
+
+describe('guards', () => {
+  eachTestHasNode(PENDING_UPGRADE);
+
+  // biome-ignore format: this is a table
+  test.each<Row>([
+    ['no module counts as built while the next kernel is unknown', { 'tools/dkms': 'echo "zfs/2.2.7: added"' }, ['update.list', { boot: true }], 'unavailable: no kernel was found'],
+  ])('%s', (_name, given, call, refusal) => expectRefusal(call, refusal, given));
+
+  test('the next boot is not told from an upgrade that apt cannot work out', () =>
+    expectRefusal(['update.list', { boot: true, upgraded: true }], 'unavailable: broken packages', {
+      'tools/apt-get': failing('E: broken packages'),
+    }));
 });

@@ -1,6 +1,6 @@
 import { NODES, ofNodes, StorageDriver } from '../storage-driver.ts';
 
-/** Made from pve-storage's NFSPlugin.pm and the answers of the node's program in test/adapters/ssh/agent/questions/storage.slow.test.ts. */
+/** Made from pve-storage's NFSPlugin.pm and the answers of the node's program in test/adapters/ssh/agent/questions/shares.slow.test.ts. */
 
 const mount = {
   path: '/mnt/pve/nas',

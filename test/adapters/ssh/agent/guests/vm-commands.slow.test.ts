@@ -1,29 +1,11 @@
-import { copyFileSync, mkdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { nodeVerbs } from '../../../../../adapters/ssh/agent/program.ts';
-import { ADD_VERBS_SCRIPT, ADD_VMS_SCRIPT } from '../../../../../adapters/ssh/setup-vms.ts';
-import { type NodeWorld, OPEN_CONFIG, openNode, run } from '../world.ts';
+import { readFileSync } from 'node:fs';
+import { beforeEach, expect, test } from 'vitest';
+import { eachTestHasContainer, node } from '../container.ts';
+import { run } from '../world.ts';
+import { addVm, allow, ensure, path, refusal, vmid } from './vm-with-agent.ts';
 
-/** The real program's way into VM 102. test/system/emulated-node has a real guest agent. */
-
-let node: NodeWorld;
-const vmid = 102;
-const ensure = { vmid, user: 'alice', marker: 'bascule:run-1', sudo: false };
-const path = (name: string) => join(node.folder, name);
-const allow = (more: object) => node.allow({ ...OPEN_CONFIG, verbs: nodeVerbs(), ...more });
-const refusal = async (verb: string, args: object, mode = 'run') => (await node.ask(verb, args, mode)).answer.error;
-
-beforeEach(() => {
-  node = openNode({ node: 'ovh1' });
-  for (const folder of ['tools', 'nodes/ovh1/qemu-server']) mkdirSync(path(folder), { recursive: true });
-  copyFileSync(join(import.meta.dirname, '../qm-agent'), path('tools/qm'));
-  node.write('nodes/ovh1/qemu-server/102.conf', 'agent: 1\nnet0: virtio=BC:24:11:00:01:02,bridge=vmbr0\n');
-  // The make-believe VM is this machine. With a forged answer it runs nothing.
-  node.write('tools/agent-forged', 'nonsense');
-  allow({ vms: [vmid] });
-});
-afterEach(() => node.remove());
+eachTestHasContainer();
+beforeEach(addVm);
 
 test('no VM is entered unless root lists it in vms and in vmids', async () => {
   for (const config of [{}, { vms: ['103-199'] }]) {
@@ -67,13 +49,6 @@ test('an agent counts as confined in SELinux’s domain for it, unless SELinux i
   expect(await isConfined('unconfined_service_t', '1')).toBe(false);
 });
 
-test('a lost or garbled answer of an agent is never taken for a result', async () => {
-  expect((await refusal('ct.users', { vmid })).kind).toBe('unavailable');
-  expect((await refusal('ct.user.ensure', ensure, 'probe')).kind).toBe('unavailable');
-  node.write('tools/agent-says-exec-status', "Agent error: Invalid parameter 'pid'\n");
-  expect((await refusal('ct.user.ensure', ensure)).kind).toBe('in-doubt');
-});
-
 // An agent that is not root is refused.
 test.runIf(process.getuid?.() === 0)('words, input and output pass byte for byte, and limits hold', async () => {
   const script = String.raw`
@@ -90,33 +65,4 @@ test.runIf(process.getuid?.() === 0)('words, input and output pass byte for byte
     });`;
   const { stdout } = await run(['perl', '-', node.folder], script, '/usr/bin/env');
   expect(JSON.parse(stdout)).toEqual({ code: 3, err: 'no\n', isWhole: true, missing: 127, cut: true, late: true });
-});
-
-test('the script of setup node --verbs adds only verbs that the installed program has', async () => {
-  const add = (...verbs: string[]) =>
-    run(['perl', '-', path('bascule-node'), path('bascule-node.json'), ...verbs], ADD_VERBS_SCRIPT, '/usr/bin/env');
-  allow({ verbs: ['hello'] });
-  expect(await add('ct.ssh.prepare', 'hello')).toMatchObject({ code: 0, stderr: '' });
-  expect((await add('ct.users', 'ct.newer')).stderr).toContain('has no ct.newer. First run: bascule node update');
-  expect((await node.ask('hello', {})).answer.result.verbs).toEqual(['ct.ssh.prepare', 'hello']);
-});
-
-test('the script of setup node --vms only adds, and leaves the config of an older program alone', async () => {
-  const add = (...vms: string[]) =>
-    run(['perl', '-', path('bascule-node'), path('bascule-node.json'), ...vms], ADD_VMS_SCRIPT, '/usr/bin/env');
-  allow({ verbs: ['hello'], vms: [vmid] });
-  expect(await add('102', '150-160')).toMatchObject({ code: 0, stderr: '' });
-  expect(await add('150-160')).toEqual({ code: 0, stdout: '', stderr: '' });
-  expect((await add('110', '300')).stderr).toContain('300 is not in its vmids');
-  expect((await node.ask('hello', {})).answer.result).toMatchObject({
-    vms: ['102', '150-160'],
-    verbs: ['hello'],
-    jump: OPEN_CONFIG.jump,
-  });
-  node.write(
-    'bascule-node',
-    "our $VERSION = '1.8.0'; sub node_config { {} } sub trusted_text { '{}' } use JSON::PP; 1;\n",
-  );
-  expect((await add('110')).stderr).toContain('the program is 1.8.0, and VMs need 1.9.0');
-  expect(node.read('bascule-node.json')).not.toContain('110');
 });

@@ -1,0 +1,35 @@
+import { describe, expect, test } from 'vitest';
+import { all, allow, eachTestHasBoth, request } from '../both.ts';
+import { type Call, eachTestHasNode, expectRefusal, type Given, type Row } from '../scenario.ts';
+import { SCRIPT_AND_UNIT, vmid } from './script-and-unit.ts';
+
+describe('the program and its twin refuse', () => {
+  /** Units need systemd, and are tried in test/system/emulated-node. */
+  eachTestHasBoth();
+  test('the log of a unit that may only be restarted, and a unit of another guest', async () => {
+    allow({ units: [{ guests: ['103'], restart: ['nginx'], log: [] }] });
+    const restart = (vmid: number, unit: string) => request('unit.restart', { vmid, run: 'r', unit }, 'dry-run');
+    const said = await all([
+      restart(103, 'nginx.service'),
+      restart(103, 'nginx.socket'),
+      restart(102, 'nginx'),
+      restart(103, 'nginx*'),
+      request('unit.log', { vmid: 103, unit: 'nginx', lines: 5 }),
+    ]);
+    expect(said.map(({ kind }) => kind)).toEqual([undefined, 'forbidden', 'forbidden', 'bad-input', 'forbidden']);
+  });
+});
+
+describe('guards', () => {
+  const exitingWith = (code: number): Given => ({ 'tools/lxc-attach': `echo 'bascule exit ${code} 0'` });
+
+  eachTestHasNode(SCRIPT_AND_UNIT);
+  const LOG: Call = ['unit.log', { vmid, unit: 'nginx', lines: 10 }];
+
+  // biome-ignore format: this is a table
+  test.each<Row>([
+    ['a guest without systemd has no log of a unit', exitingWith(90), LOG, 'unavailable: has no systemd that answers'],
+    ['a unit that does not exist has no empty log', exitingWith(91), LOG, 'not-found: has no unit nginx'],
+    ['a journalctl that fails gives no empty log', exitingWith(1), LOG, 'refused: journalctl in CT 103 failed'],
+  ])('%s', (_name, given, call, refusal) => expectRefusal(call, refusal, given));
+});

@@ -1,0 +1,37 @@
+import { beforeEach, expect, test } from 'vitest';
+import { ADD_VERBS_SCRIPT, ADD_VMS_SCRIPT } from '../../../adapters/ssh/setup-vms.ts';
+import { eachTestHasContainer, node } from './agent/container.ts';
+import { addVm, allow, path, vmid } from './agent/guests/vm-with-agent.ts';
+import { OPEN_CONFIG, run } from './agent/world.ts';
+
+eachTestHasContainer();
+beforeEach(addVm);
+
+test('the script of setup node --verbs adds only verbs that the installed program has', async () => {
+  const add = (...verbs: string[]) =>
+    run(['perl', '-', path('bascule-node'), path('bascule-node.json'), ...verbs], ADD_VERBS_SCRIPT, '/usr/bin/env');
+  allow({ verbs: ['hello'] });
+  expect(await add('ct.ssh.prepare', 'hello')).toMatchObject({ code: 0, stderr: '' });
+  expect((await add('ct.users', 'ct.newer')).stderr).toContain('has no ct.newer. First run: bascule node update');
+  expect((await node.ask('hello', {})).answer.result.verbs).toEqual(['ct.ssh.prepare', 'hello']);
+});
+
+test('the script of setup node --vms only adds, and leaves the config of an older program alone', async () => {
+  const add = (...vms: string[]) =>
+    run(['perl', '-', path('bascule-node'), path('bascule-node.json'), ...vms], ADD_VMS_SCRIPT, '/usr/bin/env');
+  allow({ verbs: ['hello'], vms: [vmid] });
+  expect(await add('102', '150-160')).toMatchObject({ code: 0, stderr: '' });
+  expect(await add('150-160')).toEqual({ code: 0, stdout: '', stderr: '' });
+  expect((await add('110', '300')).stderr).toContain('300 is not in its vmids');
+  expect((await node.ask('hello', {})).answer.result).toMatchObject({
+    vms: ['102', '150-160'],
+    verbs: ['hello'],
+    jump: OPEN_CONFIG.jump,
+  });
+  node.write(
+    'bascule-node',
+    "our $VERSION = '1.8.0'; sub node_config { {} } sub trusted_text { '{}' } use JSON::PP; 1;\n",
+  );
+  expect((await add('110')).stderr).toContain('the program is 1.8.0, and VMs need 1.9.0');
+  expect(node.read('bascule-node.json')).not.toContain('110');
+});
