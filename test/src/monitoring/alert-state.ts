@@ -73,8 +73,7 @@ export class PolledCluster {
 /** What happens, how, and what becomes of the alert. */
 export type Case = readonly [string, (cluster: PolledCluster) => unknown, AlertState];
 
-/** How the alerts end that follow events, not lasting conditions. Each case has only the fields that its rule reads. */
-
+/** A case gives only the fields that its rule reads. */
 export const worldWith = (more: object = {}) =>
   ({ guests: {}, nodes: {}, trouble: {}, syncs: {}, limits: DEFAULT_MONITORING_LIMITS, ...more }) as DetectorWorld;
 
@@ -90,8 +89,6 @@ export function reportedBy(rule: (context: HaContext) => void, memory: object = 
   rule({ at: NOW, world: worldWith(), memory: { nodes: {}, services: {}, ...memory }, report } as unknown as HaContext);
   return news;
 }
-
-/** How the alerts about certificates, corosync links, votes and the QDevice end. */
 
 export const hasMembers = (cluster: PolledCluster, ...names: string[]) =>
   cluster.sees('/cluster/status', [

@@ -1,20 +1,14 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { News } from '../../../../src/core/alerts/news.ts';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { openMonitoredWorld, runClusterFor } from '../monitored-world.ts';
 
 /** The token of a cluster loses its sight of things that have alerts. */
 async function monitored() {
-  const world = await openWorld({ watch: true, automations: [], simulator: { speed: 1 } });
-  onTestFinished(() => world.close());
+  const world = await openMonitoredWorld();
   const news: News[] = [];
   world.bot.incidents.take = async (_, some) => void news.push(...some);
   async function minutes(count: number) {
-    for (let round = 0; round < 2 * count; round += 1) {
-      world.clock.passes(30_000);
-      world.tasks.passes(30_000);
-      world.simulator.haRound();
-      await world.polls();
-    }
+    await runClusterFor(world, count);
     // Nothing runs the replication jobs here, so they really become late.
     return news
       .splice(0)

@@ -175,8 +175,6 @@ describe('the whole bot', () => {
   });
 });
 
-/** An alert about a guest is resolved only by an answer that shows this very guest well. */
-
 describe('201 and 202 run twice, on ovh1 and ovh2', () => {
   const job = { id: '201-0', guest: 201, source: 'ovh1', target: 'ovh2' };
   const cards = (cluster: PolledCluster, node: string, ...vmids: number[]) =>

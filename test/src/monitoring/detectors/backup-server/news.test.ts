@@ -45,8 +45,6 @@ test('of a recording the channel says each failed job of a backup server with it
   ]);
 });
 
-/** How the alerts about failed backups and about the jobs of a backup server end. */
-
 describe('a job of a backup server', () => {
   const run = { server: 'pbs', datastore: 'main', work: 'verify', id: 'v1', at: NOW, facts: {} } as PbsRun;
 
