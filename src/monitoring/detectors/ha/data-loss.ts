@@ -1,12 +1,87 @@
 import type { DataLoss, DetectorWorld } from '../../../core/alerts/news.ts';
+import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { CardText } from '../../../core/chat/card.ts';
 import type { LossClaim } from '../../../core/chat/claims.ts';
 import { GuestConfigAnswer } from '../../../core/pve/answers/guest-config.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { joinText } from '../../../core/text/parts.ts';
 import { stated } from '../../../core/text/stated.ts';
+import { toBotClock } from '../nodes/evidence.ts';
+import { findStopOfGuests, HA_ROUND } from '../nodes/outage-bounds.ts';
+import { type HaMemory, type HaMove, sidOfVmid } from './memory.ts';
+import { findJobOfOldDisks } from './old-disks.ts';
 
 /** Works out which data of a guest did not come along in a failover. It goes disk by disk, since each may lie elsewhere. */
+
+/** Replication is read every minute. What was known longer than this before a failure says little about the replica. */
+const REPLICA_KNOWN_FOR = 2 * MINUTE;
+
+/** Compares when the guest last wrote with when its replica on `to` was last synced. `seconds` is null where that is unknown. */
+export function estimateDataLoss(memory: HaMemory, vmid: number, from: string, to: string, aliveAt: number): DataLoss {
+  const stored = memory.nodes[from];
+  // The outage still counts when its node is back and a guest has yet to start.
+  const node = { ...stored, open: stored?.open ?? stored?.unsolved };
+  const { quorateAt = aliveAt, pausedAt = aliveAt, resumedAt = 0 } = memory;
+  const { ranUntil: lastAlive, stoppedBy, stoppedByIfCutOff } = findStopOfGuests(node, aliveAt, quorateAt);
+  const job = findJobOfMove(memory, vmid, { from, to });
+  if (!job) {
+    const hasOtherJobs = Object.values(memory.jobs).some(({ guest }) => guest === vmid);
+    const basis = hasOtherJobs ? noReplicaBasis(to) : 'no replication job, and its disks are not known';
+    return { basis, lastAlive, seconds: null };
+  }
+  const basis = `replication job ${job} -> ${to}`;
+  const replica = memory.replicas[job];
+  if (node.open?.isFoundLate) return { basis, lastAlive, seconds: null };
+  if (replica?.target !== to) {
+    const leftAt = whenGuestLeftKeptDisks(memory, job, to);
+    if (leftAt === undefined) return { basis, lastAlive, seconds: null };
+    const ifCutOff = stoppedByIfCutOff === undefined ? undefined : stoppedByIfCutOff - leftAt;
+    return { basis: `its old disks on ${to}`, lastAlive, ifCutOff, seconds: [0, Math.max(0, stoppedBy - leftAt)] };
+  }
+
+  const lastSync = toBotClock(memory, from, replica.lastSync);
+  const atMost = Math.max(0, stoppedBy - lastSync);
+  // A replication that began after the node was lost began after its return, and has all that the guest wrote.
+  const mayBeMore = stoppedByIfCutOff !== undefined && atMost > 0;
+  const known = { basis, lastSync, lastAlive, ...(mayBeMore && { ifCutOff: stoppedByIfCutOff - lastSync }) };
+  // A node that is up again before HA takes the guest replicates the guest's last writes.
+  const replicatedUntil = node.open?.diedAt === undefined ? aliveAt + HA_ROUND : quorateAt;
+  const nextRunAt = replica.due === undefined ? undefined : toBotClock(memory, from, replica.due);
+  if (nextRunAt !== undefined && nextRunAt <= replicatedUntil) {
+    if (aliveAt - pausedAt > REPLICA_KNOWN_FOR && aliveAt < resumedAt) return { basis, lastAlive, seconds: null };
+    // It was not seen whether that run came to its end. It may have begun late, as the jobs of a node wait for each other.
+    return { ...known, orNewer: true, seconds: [0, atMost] };
+  }
+  const earliestStop = node.open?.kind === 'node-shutdown' ? Math.min(node.open.startedAt, aliveAt) : aliveAt;
+  return { ...known, seconds: [Math.max(0, earliestStop - lastSync), atMost] };
+}
+
+/** A guest that returns to the disks of an earlier outage lacks all that it wrote since it left them, at this time or later. */
+function whenGuestLeftKeptDisks(memory: HaMemory, job: string, node: string): number | undefined {
+  const kept = memory.aftermath?.[node]?.jobs[job];
+  const replica = memory.replicas[job];
+  if (!kept || (kept.fate && kept.fate !== 'in-use') || kept.wasWrittenTo || replica?.source !== node) return undefined;
+  // A person may have moved the guest before its node was missed, which HA never does.
+  const isByHa = memory.services[sidOfVmid(memory, kept.vmid)] !== undefined;
+  return (isByHa ? kept.lostAt : undefined) ?? toBotClock(memory, node, replica.lastSync);
+}
+
+/** Finds the job whose replica lies on the guest's new node. A guest may have several, one for each target. */
+export function findJobOfMove(
+  memory: HaMemory,
+  vmid: number,
+  { from, to }: Pick<HaMove, 'from' | 'to'>,
+): string | undefined {
+  const findIn = (jobs: HaMemory['jobs'], node: string) =>
+    Object.entries(jobs).find(([, { guest, target }]) => guest === vmid && target === node)?.[0];
+  // A job that has turned round already leads to the node that the guest left.
+  return (
+    findIn(memory.replicas, to) ??
+    findIn(memory.jobs, to) ??
+    findIn(memory.jobs, from) ??
+    findJobOfOldDisks(memory, vmid, to)
+  );
+}
 
 export interface FailoverDisk {
   /** Its key in the config, such as `rootfs`, `mp0` or `scsi0`. */
@@ -41,7 +116,7 @@ export function readFailoverDisks(data: unknown, storages: DetectorWorld['storag
   return disks.length > 0 ? disks : undefined;
 }
 
-export const noReplicaBasis = (to: string): string => `no replica on ${to}`;
+const noReplicaBasis = (to: string): string => `no replica on ${to}`;
 
 /** A basis is stored and printed by `replay --json`, so this first word of it must stay. */
 const SHARED = 'shared';

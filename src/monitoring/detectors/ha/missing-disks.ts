@@ -6,6 +6,7 @@ import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { guestPart, nodePart } from '../../../core/text/parts.ts';
 import { describeDataLoss } from './data-loss.ts';
 import type { HaMemory, HaServiceMemory } from './memory.ts';
+import { findJobOfOldDisks } from './old-disks.ts';
 
 /**
  * Detects a guest that HA has put on a node without its disks, and says where its data is. HA does not check where the
@@ -99,10 +100,6 @@ function wasTakenFromItsDisks(memory: HaMemory, jobs: readonly JobEntry[], { mov
   );
   return hasLocalDisks && !hasCopy && !jobs.some(([, { guest }]) => findJobOfOldDisks(memory, guest, move.to));
 }
-
-/** A node still has the disks that a guest left there in an earlier outage, even if its job now leads elsewhere. */
-export const findJobOfOldDisks = ({ aftermath }: HaMemory, vmid: number, node: string): string | undefined =>
-  Object.entries(aftermath?.[node]?.jobs ?? {}).find(([, job]) => job.vmid === vmid && job.fate !== 'gone')?.[0];
 
 export function describeWhereDisksAre(guest: GuestName, missing: MissingDisks): CardText {
   const { on, only, from, copies } = missing;

@@ -46,3 +46,7 @@ export function findLossOfOldDisks({ diskLists = {} }: HaMemory, node: string, {
   if (lists.length === 0 || lists.some((list) => !list?.askedAt || list.vmids?.includes(vmid))) return undefined;
   return lists.every((list) => list?.vmids) ? 'gone' : 'unlisted';
 }
+
+/** A node still has the disks that a guest left there in an earlier outage, even if its job now leads elsewhere. */
+export const findJobOfOldDisks = ({ aftermath }: HaMemory, vmid: number, node: string): string | undefined =>
+  Object.entries(aftermath?.[node]?.jobs ?? {}).find(([, job]) => job.vmid === vmid && job.fate !== 'gone')?.[0];

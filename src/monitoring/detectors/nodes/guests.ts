@@ -1,5 +1,5 @@
 import type { GuestName } from '../../../core/alerts/news.ts';
-import { estimateDataLoss } from '../ha/failover.ts';
+import { estimateDataLoss } from '../ha/data-loss.ts';
 import { guestOfSid, type HaContext, isRequestedToRun, type NodeOutageMemory, sidOfVmid } from '../ha/memory.ts';
 
 /** Returns the running guests of a node, and then its services that should run. A guest may be among both. */
