@@ -1,6 +1,10 @@
 import { test } from 'vitest';
+import { disksThereCheck } from '../../../handlers/checks/disks-there.ts';
 import { type FakeWorld, job } from '../../support/commands/fake-cluster-reader.ts';
 import { expectRefusedWithAdvice, type RefusalRow } from '../../support/commands/refusal-cases.ts';
+import { off, world } from '../../support/commands/scenario.ts';
+import { expectFindings, NOTHING, type Row, refused } from './findings.ts';
+import { destroy, recover, replace, start } from './sample-changes.ts';
 
 /** HA took 110 to ovh1; its replica is on ovh3. */
 const withoutDisks = (world: FakeWorld) => {
@@ -23,3 +27,20 @@ test.each<RefusalRow>([
   withoutDisksRow('replication add', { target: 'ovh4' }),
   withoutDisksRow('backup run', { storage: 'backups' }),
 ])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
+
+const onlyOn = (...nodes: string[]) => world({ disksOn: { 110: nodes } });
+const start110 = start({ vmid: 110 });
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['lets a guest start that has its disks', start110, NOTHING],
+  ['refuses where only another node has them', start110, refused('conflict', 'not on ovh1', 'ovh4 has a copy'), onlyOn('ovh4')],
+  ['refuses to start a guest whose disks are gone', start110, refused('conflict', 'on no other node'), onlyOn()],
+  ['lets such a guest be destroyed', destroy({ vmid: 110 }), NOTHING, onlyOn()],
+  ['lets such a guest be restored in place', [replace(), start110], NOTHING, onlyOn()],
+  ['does not start it because another guest is destroyed', [start110, destroy()], refused('conflict', 'on no other node'), onlyOn()],
+  ['does not destroy it while a copy exists', destroy({ vmid: 110 }), refused('conflict', 'ovh4 has a copy'), onlyOn('ovh4')],
+  ['does not destroy it while a node that may have them is off', destroy({ vmid: 110 }), refused('conflict', 'Only ovh4'), onlyOn(), off('ovh4')],
+  ['leaves a guest to its recovery', [recover({ vmid: 110 }), start110], NOTHING, onlyOn('ovh3')],
+  ['leaves a guest on a node that is off to another check', start110, NOTHING, onlyOn('ovh3'), off('ovh1')],
+])('the check disks-there %s', (_name, ...row) => expectFindings(disksThereCheck, ...row));

@@ -1,7 +1,21 @@
 import { expect, test } from 'vitest';
+import { newerDataCheck } from '../../../handlers/checks/newer-data.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import { planOf } from '../../support/commands/call-command.ts';
-import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
+import {
+  aboutCluster,
+  all,
+  itsJob,
+  node,
+  off,
+  ruled,
+  unanswered,
+  underHa,
+  world,
+} from '../../support/commands/scenario.ts';
+import { action, expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
+import { move, recover, replace, replication, rollback } from './sample-changes.ts';
 
 function neverRun() {
   const world = fourNodes();
@@ -41,3 +55,42 @@ test('a paused job is not enabled as routine once only its target has the disks'
   expect(actionsOf(plan)).toContain('replication.remove');
   expect(plan.risks[0]?.says).toContain('ovh3 has a disk of it that ovh1 lacks');
 });
+
+const run = replication();
+const remove = replication({ how: 'remove', does: ['deletes', 'ends-failover'] });
+
+const [state] = fourNodes().states;
+const lastSync = (at: number) => world({ states: [{ ...state!, lastSync: at }] });
+const paused = all(lastSync(1), itsJob({ disabled: true }), world({ disksOn: { 103: ['ovh3'] } }));
+const byHa = move({ target: undefined });
+const inPlace = replace({ vmid: 103 });
+const loses = (code: string, ...words: string[]) => [
+  risk(code, 103, ...words),
+  action('replication.remove', 'disruptive', 103),
+];
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['trusts a job that has run', run, NOTHING, lastSync(1)],
+  ['warns before the first run after a failover', run, loses('overwrites-target', 'ovh3 may have', 'replication 103-0 has not run from ovh1', 'This deletes')],
+  ['warns before that job is enabled', replication({ how: 'enable' }), loses('overwrites-target')],
+  ['warns before it is removed', remove, loses('deletes-lost-changes')],
+  ['does not take an unread state for a run', run, loses('overwrites-target', 'ovh1 does not tell'), unanswered('replicationState')],
+  ['does not take a target that is off for an empty one', run, loses('overwrites-target'), world({ disksOn: { 103: ['ovh1'] } }), off('ovh3')],
+  ['warns of a paused job whose target alone has a disk', run, loses('overwrites-target', 'is paused'), paused],
+  ['does not warn for another job of the guest', replication({ job: '103-1' }), NOTHING],
+  ['names no job where the plan has other guests too', run, loses('overwrites-target', 'its replication has not run'), aboutCluster],
+  ['refuses a move to that node', move({ target: 'ovh3' }), refused('conflict', 'A move there deletes', 'from ovh3')],
+  ['lets it move elsewhere', move(), NOTHING],
+  ['warns where HA may choose that node', byHa, loses('overwrites-target', 'If HA moves the guest there'), underHa(103)],
+  ['refuses where HA prefers it', byHa, refused('conflict', 'A move there'), ruled(103, { ovh1: 3, ovh3: 2, ovh2: 1 })],
+  ['lets HA move it where that prefers another', byHa, NOTHING, ruled(103, { ovh2: 2, ovh3: 1 })],
+  ['refuses where the preferred node is in maintenance', byHa, refused('conflict', 'A move there'), ruled(103, { ovh2: 2, ovh3: 1 }), node('ovh2', { hastate: 'maintenance' })],
+  ['warns before a rollback', rollback(), loses('deletes-lost-changes', 'The next replication')],
+  ['warns before a restore in place', inPlace, loses('deletes-lost-changes', 'The next replication')],
+  ['lets a guest be restored whose job was paused for a lost disk', inPlace, NOTHING, paused],
+  ['names two targets in one danger', rollback(), loses('deletes-lost-changes', 'ovh3 may have', 'ovh4 may have'), world({ jobs: [job('103-0', 'ovh1', 'ovh3'), job('103-1', 'ovh1', 'ovh4')] })],
+  ['leaves a guest to its recovery', [recover(), run], NOTHING],
+])('the check newer-data %s', (_name, changes, finds, ...given) =>
+  expectFindings(newerDataCheck, changes, finds, lastSync(0), ...given),
+);

@@ -1,11 +1,18 @@
 import { describe, expect, test } from 'vitest';
+import { prunedBackupsCheck } from '../../../handlers/checks/pruned-backups.ts';
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { BackupJob } from '../../../src/core/cluster/cluster.ts';
+import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
+import { startStep } from '../../../src/core/operations/guest/power.ts';
+import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
 import { dangerKeys, type Plan } from '../../../src/core/plans/plan.ts';
 import { planOf } from '../../support/commands/call-command.ts';
 import { backupJob, fourNodes, job, NOW, prunable } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
-import { cases } from './cases.ts';
+import { around, guest, hidden, manyGuests, planWith, unanswered, world } from '../../support/commands/scenario.ts';
+import { aged, forAll, jobs, keepsOne, kept, strictOnOvh2 } from './backup-scenarios.ts';
+import { action, expectFindings, fact, NOTHING, type Row, refused, risk } from './findings.ts';
+import { create, destroy, joinJob, move, recover, restore, setRetention, setSchedule } from './sample-changes.ts';
 
 /** 110 metabase on ovh1 has no job, and backups of so many days ago. */
 function withBackups(days: readonly number[], ...jobs: readonly BackupJob[]) {
@@ -213,10 +220,370 @@ describe('the number of a destroyed guest', () => {
   });
 });
 
-test('ha set nodes:any names a job that would prune on a node which the rule had kept the guest from', async () => {
-  const world = cases.find(({ title }) => title === 'ha set')!.world();
-  world.backupJobs = [backupJob('strict', [], { all: true, node: 'ovh2', keep: { last: 1 } })];
-  world.backups = [prunable(103, 400 * 24)];
-  const { risks } = await planOf('ha set', { vmid: '103', nodes: 'any' }, world);
-  expect(risks.find(({ code }) => code === 'failover-prunes')?.says).toMatch(/to ovh2, backup job strict .* deletes 1/);
+const approval = (vmid: number) => action('backup.retention', 'destructive', vmid);
+const deletes = (vmid: number, ...words: (string | RegExp)[]) => [
+  risk('deletes-backups', vmid, ...words),
+  approval(vmid),
+];
+const pruning = jobs(backupJob('nightly', [103], keepsOne));
+const keepingAll = jobs(backupJob('nightly', [103]));
+const forNewGuests = jobs(forAll('all', keepsOne));
+const unreadable = unanswered('storedBackups');
+const onlyDamagedStay = (vmid: number) =>
+  world({ backups: [aged(vmid, 400), aged(vmid, 300, { verified: 'failed' })] });
+const approvedWith = (...codes: PlanDangerCode[]) =>
+  around({
+    previous: planWith({
+      steps: [createCtStep('ovh1', 150, 'new', {})],
+      risks: codes.map((code) => ({ code, vmid: 150, says: '' })),
+    }),
+  });
+const ownBackup = { vmid: 150, backup: aged(150, 400).volid };
+const newJob = (keep: string) => joinJob({ job: 'new', newJob: { schedule: '02:30', storage: 'backups', keep } });
+const onServer = world({ serverPruneJobs: [], backups: [] });
+const days = (from: number, count: number) => Array.from({ length: count }, (_, day) => from + day);
+const keeping = (last: number, parts: Partial<BackupJob> = {}) =>
+  jobs(backupJob('nightly', [103], { keep: { last }, ...parts }));
+const SERVER_JOB = {
+  id: 'p',
+  enabled: true,
+  namespace: '',
+  reachesStorage: true,
+  schedule: 'daily',
+  keep: { last: 5 },
+};
+const MANY = [1000, 1001, 1002, 1003];
+const joinMany = MANY.map((vmid) => joinJob({ vmid }));
+const manyKept = (ages: number[]) => world({ backups: MANY.flatMap((vmid) => ages.map((age) => aged(vmid, age))) });
+const manyLose = (words: RegExp) => MANY.map((vmid) => risk('deletes-backups', vmid, words));
+const itemOf = (age: number) => `backups@${NOW / 1000 - age * 86_400}`;
+const approvedLoss = (vmid: number, age: number) =>
+  around({ previous: planWith({ risks: [{ code: 'deletes-backups', vmid, says: '', items: [itemOf(age)] }] }) });
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['warns of what a job deletes of a guest that joins it', joinJob(), deletes(110, 'will delete 2 backups of CT 110'), kept(110, 400, 401)],
+  ['does not count a disabled job', joinJob(), NOTHING, kept(110, 400), jobs(backupJob('nightly', [], { ...keepsOne, enabled: false }))],
+  ['does not count a protected backup', joinJob(), NOTHING, world({ backups: [aged(110, 400, { protected: true })] })],
+  ['counts a job that the plan creates', newJob('keep-last=1'), deletes(110, 'job new'), kept(110, 400)],
+  ['counts the job of the pool that a guest joins', joinJob({ job: 'none', pool: 'web' }), deletes(110, 'job pooled'), kept(110, 400), jobs(backupJob('pooled', [], { pool: 'web', ...keepsOne }))],
+  ['shows nothing of the backups of a hidden guest', joinJob(), deletes(110, /^\D*may not see\. \[/), kept(110, 400), hidden(110)],
+  ['asks for an admin where the storage cannot be read', joinJob(), [risk('may-delete-backups', 110, 'timeout'), approval(110)], unreadable],
+  ['does not count hidden guests for a second job that prunes', joinJob(), NOTHING, kept(110), hidden(110), jobs(backupJob('nightly', [], keepsOne), forAll('all', keepsOne))],
+  ['leaves unread jobs to another check', move(), NOTHING, unanswered('backupJobs')],
+  ['warns of what a new rule deletes', setRetention(), [...deletes(103, 'will delete 2 backups'), approval(103)], keepingAll, kept(103, 400, 401)],
+  ['asks about each guest of the job, also where none loses a backup', setRetention(), [approval(103)], keepingAll],
+  ['sets no rule whose effect cannot be read', setRetention(), refused('unavailable', 'backups cannot be read'), keepingAll, unreadable],
+  ['passes on which right is missing for that', setRetention(), refused('no-privilege', 'its own advice'), keepingAll, unanswered('storedBackups', undefined, 'no-privilege')],
+  ['never deletes the last intact backup', setRetention(), refused('conflict', 'last intact backup of CT 103'), keepingAll, onlyDamagedStay(103)],
+  ['asks about each guest of a job with a new schedule', setSchedule(), [action('backup.schedule', 'disruptive', 103)]],
+  ['says that a rule needs the right to prune on a Backup Server', setRetention(), [fact(), fact('Datastore.Prune'), approval(103)], onServer],
+  ['says so for a new job too', newJob('keep-last=1'), [fact(), fact('Datastore.Prune')], onServer],
+  ['does not for a job that keeps all', newJob('keep-all=1'), [fact()], onServer],
+  ['warns of the job of the node that a guest moves to', move(), deletes(103, 'job strict'), strictOnOvh2, kept(103, 400)],
+  ['says nothing of a Backup Server for a move that loses nothing', move(), NOTHING, strictOnOvh2, onServer],
+  ['says nothing of a job that the guest has already', move(), NOTHING, kept(103, 400)],
+  ['lets a recovery go on at the cost of the last intact backup', recover(), deletes(103), jobs(forAll('strict', { node: 'ovh3', keep: { last: 2 } })), onlyDamagedStay(103)],
+  ['lets a recovery go on without an admin where the storage cannot be read', recover({ target: 'ovh2' }), [risk('may-delete-backups', 103)], strictOnOvh2, unreadable],
+  ['warns of the backups of an earlier guest with the number', create(), deletes(150, 'of the earlier guest 150'), forNewGuests, kept(150, 400)],
+  ['goes by the pool of a new guest', create({ given: { pool: 'web' } }), deletes(150), jobs(backupJob('pooled', [], { pool: 'web', ...keepsOne })), kept(150, 400)],
+  ['says nothing of a guest that the plan destroys again', [create(), destroy({ vmid: 150 })], NOTHING, forNewGuests, kept(150, 400)],
+  ['lets one backup of a guest that comes back expire as usual', restore(ownBackup), [fact('Expire as usual')], forNewGuests, kept(150, 400)],
+  ['warns where two of them go at once', restore(ownBackup), deletes(150, '2 backups of CT 150'), forNewGuests, kept(150, 400, 401)],
+  ['says how many may be of another cluster', create(), deletes(150, 'Of these, 1 may be'), forNewGuests, world({ backups: [aged(150, 400, { owner: 'unknown' }), aged(150, 401)] })],
+  ['lets a guest be made without an admin where the storage cannot be read', create(), [risk('may-delete-backups', 150)], forNewGuests, unreadable],
+  ['trusts what was read for its approval', create(), NOTHING, forNewGuests, unreadable, approvedWith('sudo')],
+  ['does not where nothing was read then', create(), [risk('may-delete-backups', 150)], forNewGuests, unreadable, approvedWith('sudo', 'may-delete-backups')],
+  ['does not for another number', create({ vmid: 151 }), [risk('may-delete-backups', 151)], forNewGuests, unreadable, approvedWith()],
+  ['lists ten backups one by one', joinJob(), deletes(110, /next run: (?:[^,]+\(2 GiB\), ){9}[^,]+\(2 GiB\)\./), kept(110, ...days(400, 10))],
+  ['tells eleven as a stretch', joinJob(), deletes(110, 'all 11 from', '(22 GiB)'), kept(110, ...days(400, 11))],
+  ['says when each goes, and nothing of other clusters', joinJob(), deletes(110, /on backups\. With its next run: [^:]+ Over the following runs: /), keeping(2), kept(110, 400, 401)],
+  ['says that none goes with the next run', joinJob(), deletes(110, /on backups\. Not with its next run/), keeping(2), kept(110, 400)],
+  ['only mentions a young backup that rotates out', joinJob(), [risk('deletes-backups', 110, 'will eventually delete 1 backup')], keeping(7), kept(110, 0.4)],
+  ['counts only the job that is joined', joinJob({ job: 'mild' }), NOTHING, kept(110, 400), jobs(backupJob('nightly', [103], keepsOne), backupJob('mild', []))],
+  ['counts each of two jobs that are joined', [joinJob({ job: 'mild' }), joinJob()], deletes(110), kept(110, 400), jobs(backupJob('nightly', [103], keepsOne), backupJob('mild', []))],
+  ['changes the rule of the job that is meant', setRetention(), [approval(103)], jobs(backupJob('other', [117], { storage: 'local' }), backupJob('nightly', [103]))],
+  ['needs one for a guest that joins', joinJob(), deletes(110, `[${itemOf(401)},${itemOf(400)}]`), keeping(3), kept(110, 401, 400), approvedLoss(110, 401)],
+  ['says what a Backup Server does where a move loses backups', move(), [risk('deletes-backups', 103), fact(), approval(103)], strictOnOvh2, onServer, kept(103, 400)],
+  ['says nothing of it for a recovery that loses none', recover({ target: 'ovh2' }), NOTHING, strictOnOvh2, onServer],
+  ['says nothing of a Backup Server for a recovery that loses nothing', recover({ target: 'ovh2' }), NOTHING, strictOnOvh2, onServer],
+  ['says nothing of a guest that is not listed', joinJob({ vmid: 999 }), NOTHING, kept(999, 400)],
+  ['says nothing of the rule of a job that is not listed', setRetention({ job: 'none' }), NOTHING, kept(103, 400)],
+  ['does not count a job that the guest does not join', joinJob({ job: 'other' }), NOTHING, kept(110, 400), jobs(backupJob('nightly', [], keepsOne), backupJob('other', []))],
+  ['goes by the last of two moves', [move(), move({ target: 'ovh3' })], NOTHING, strictOnOvh2, kept(103, 400)],
+  ['warns although another guest is destroyed', [joinJob(), destroy()], deletes(110), kept(110, 400)],
+  ['asks for an admin for an unread guest although another one is new', [joinJob(), create()], [risk('may-delete-backups', 110), approval(110)], unreadable],
+  ['does not let a backup expire as usual because another guest comes back', [joinJob(), restore(ownBackup)], deletes(110), kept(110, 400)],
+])('the check pruned-backups %s', (_name, changes, finds, ...given) =>
+  expectFindings(prunedBackupsCheck, changes, finds, pruning, ...given),
+);
+
+test('the check pruned-backups names a second job that prunes them', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    [joinJob(), joinJob({ vmid: 117 })],
+    [risk('other-job-prunes:all', null, 'for 2 guests')],
+    pruning,
+    kept(110),
+    jobs(backupJob('nightly', [], keepsOne), forAll('all', keepsOne)),
+  ));
+
+test('the check pruned-backups warns where that one is of another cluster', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    restore(ownBackup),
+    deletes(150, '1 belongs to a guest of another cluster'),
+    pruning,
+    forNewGuests,
+    world({ backups: [aged(150, 400, { owner: 'another-cluster' })] }),
+  ));
+
+test('the check pruned-backups ends a stretch at a backup that stays, and has none of three', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    joinJob(),
+    deletes(110, /run: all 4 from [^,]+, all 5 from [^,]+, (?:[^,]+\(2 GiB\),? ?){3}\./),
+    pruning,
+    world({ backups: days(400, 14).map((age) => aged(110, age, { protected: age === 403 || age === 409 })) }),
+  ));
+
+test('the check pruned-backups sums up where the lists of several guests are too long', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    joinMany,
+    [
+      ...manyLose(/will delete 40 backups of 4 guests, 40 of them with its next run\. The oldest is from .*2025/),
+      ...MANY.map((vmid) => fact(`Deleted of CT ${vmid}`, 'With its next run')),
+      ...MANY.map(approval),
+    ],
+    pruning,
+    manyGuests(4),
+    manyKept(days(400, 10)),
+  ));
+
+test('the check pruned-backups sums up young backups in milder words', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    joinMany,
+    [
+      ...manyLose(/will eventually delete 20 backups of 4 guests, none of them/),
+      ...MANY.map(() => fact('Not with its next run')),
+    ],
+    pruning,
+    manyGuests(4),
+    keeping(7),
+    manyKept(days(0.4, 5)),
+  ));
+
+test('the check pruned-backups names no hidden guest beside another', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    [joinJob(), joinJob({ vmid: 117 })],
+    [risk('deletes-backups', 110, /^(?!.*may not see)/), risk('deletes-backups', 117), approval(110), approval(117)],
+    pruning,
+    hidden(117),
+    world({ backups: [aged(110, 400), aged(117, 400)] }),
+  ));
+
+test('the check pruned-backups warns of what more frequent runs delete sooner', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    setSchedule(),
+    [...deletes(103, 'job nightly (keeps the last 2)'), action('backup.schedule', 'disruptive', 103)],
+    pruning,
+    kept(103, 1),
+    jobs(backupJob('nightly', [103], { keep: { last: 2 }, schedule: 'yearly' })),
+  ));
+
+test('the check pruned-backups needs no new approval for a backup that its job has made since', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    setRetention({ keep: 'keep-last=3' }),
+    [...deletes(103, `[${itemOf(401)}]`), approval(103)],
+    pruning,
+    keepingAll,
+    kept(103, 401, 400),
+    approvedLoss(103, 401),
+  ));
+
+test('the check pruned-backups does not go by what was approved for another guest', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    setRetention({ keep: 'keep-last=3' }),
+    [...deletes(103, `[${itemOf(401)},${itemOf(400)}]`), approval(103)],
+    pruning,
+    keepingAll,
+    kept(103, 401, 400),
+    approvedLoss(117, 401),
+  ));
+
+test('the check pruned-backups lets a recovery with further steps go on at that cost too', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    [recover(), joinJob({ vmid: 103, job: 'strict' })],
+    deletes(103),
+    pruning,
+    jobs(forAll('strict', { node: 'ovh3', keep: { last: 2 } })),
+    onlyDamagedStay(103),
+  ));
+
+test('the check pruned-backups judges a new guest and another each by itself', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    [create(), joinJob(), destroy()],
+    [
+      risk('may-delete-backups', 150, 'the earlier guest 150'),
+      risk('may-delete-backups', 110, 'CT 110'),
+      approval(110),
+    ],
+    pruning,
+    jobs(backupJob('nightly', [150], keepsOne)),
+    unreadable,
+  ));
+
+test('the check pruned-backups lets no backup of another expire as usual beside a guest that comes back', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    [restore(ownBackup), joinJob()],
+    [risk('deletes-backups', 110), fact('Expire as usual'), approval(110)],
+    pruning,
+    jobs(backupJob('nightly', [150], keepsOne)),
+    world({ backups: [aged(150, 400), aged(110, 400)] }),
+  ));
+
+test('the check pruned-backups names one guest whose list is too long, and spreads that list', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    joinJob(),
+    [
+      risk('deletes-backups', 110, 'will delete 30 backups of CT 110'),
+      ...Array.from({ length: 5 }, () => fact(/run: (?:[^,]+, ){5}[^,]+$/)),
+      approval(110),
+    ],
+    pruning,
+    world({ backups: days(400, 60).map((age) => aged(110, age, { protected: age % 2 === 0 })) }),
+  ));
+
+test('the check pruned-backups names a prune job of the Backup Server as such', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    joinJob(),
+    [risk('deletes-backups', 110, 'Backup job nightly', "with the Backup Server's job p"), fact(), approval(110)],
+    pruning,
+    kept(110, 400),
+    world({ serverPruneJobs: [SERVER_JOB] }),
+  ));
+
+test('the check pruned-backups speaks of the right to prune only for the storage of that job', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    setRetention(),
+    [fact(), fact('Datastore.Prune'), approval(103)],
+    pruning,
+    onServer,
+    jobs(backupJob('other', [], { storage: 'local' }), backupJob('nightly', [103])),
+  ));
+
+test('the check pruned-backups trusts its approval although another guest had that danger', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    create(),
+    NOTHING,
+    pruning,
+    forNewGuests,
+    unreadable,
+    around({
+      previous: planWith({
+        steps: [createCtStep('ovh1', 150, 'new', {})],
+        risks: [{ code: 'may-delete-backups', vmid: 151, says: '' }],
+      }),
+    }),
+  ));
+
+const RESCHEDULED = action('backup.schedule', 'disruptive', 103);
+const itemsOf = (...days: number[]) => days.map((age) => `backups@${NOW / 1000 - age * 86_400}`);
+const approved = (code: PlanDangerCode, ...days: number[]) =>
+  around({ previous: planWith({ risks: [{ code, vmid: 103, says: '', items: itemsOf(...days) }] }) });
+const toApprove = (...days: number[]) => risk('deletes-backups', 103, `[${itemsOf(...days).join()}]`);
+const keepFour = setRetention({ keep: 'keep-last=4' });
+const threeOld = kept(103, 402, 401, 400);
+const pooled = (parts: Partial<BackupJob> = {}) =>
+  jobs(backupJob('pooled', [], { pool: 'web', ...keepsOne, ...parts }));
+const comesBack = (given: Record<string, string>) => restore({ backup: aged(150, 400).volid, given });
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['goes by the newest of the backups that were approved', keepFour, [toApprove(402, 401), approval(103), approval(103)], threeOld, approved('deletes-backups', 402, 401)],
+  ['goes by the approved backups for a new schedule', setSchedule(), [toApprove(2), approval(103), RESCHEDULED], keeping(3, { schedule: 'yearly' }), kept(103, 2, 1), approved('deletes-backups', 2)],
+  ['does not go by the items of another danger', keepFour, [toApprove(402, 401, 400), approval(103), approval(103)], threeOld, approved('sudo', 402)],
+  ['takes a young backup that a new rule rotates out for a loss', setRetention({ keep: 'keep-last=7' }), [toApprove(0.5), approval(103), approval(103)], kept(103, 0.5)],
+  ['only warns of a new schedule where the storage cannot be read', setSchedule(), [risk('may-delete-backups', 103), approval(103), RESCHEDULED], keeping(3, { schedule: 'yearly' }), unreadable],
+  ['finds the pool in the second of two changes', [joinJob({ job: 'a' }), joinJob({ job: 'b', pool: 'web' })], [risk('deletes-backups', 110), approval(110)], pooled(), kept(110, 400)],
+  ['goes by the pool that a moved guest is in', move(), [risk('deletes-backups', 103), approval(103)], pooled({ node: 'ovh2' }), guest(103, { pool: 'web' }), kept(103, 400)],
+  ['says nothing of a Backup Server for a move beside another change', [move(), joinJob({ job: 'none' })], NOTHING, strictOnOvh2, onServer],
+  ['says what a Backup Server does where a move may lose backups', move(), [risk('may-delete-backups', 103), fact(), approval(103)], strictOnOvh2, onServer, unreadable],
+  ['does not speak of the right to prune for a rule that keeps all', setRetention({ keep: 'keep-all=1' }), [fact('prunes nothing'), approval(103)], onServer],
+])('the check pruned-backups %s', (_name, changes, finds, ...given) =>
+  expectFindings(prunedBackupsCheck, changes, finds, jobs(backupJob('nightly', [103])), ...given),
+);
+
+test('the check pruned-backups goes by the approved backups where the plan does more than set the rule', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    [keepFour, move({ vmid: 117, target: 'ovh4' })],
+    [toApprove(402), approval(103), approval(103)],
+    jobs(backupJob('nightly', [103])),
+    threeOld,
+    approved('deletes-backups', 402),
+  ));
+
+test('the check pruned-backups asks for an admin only for the one of two guests that loses an old backup', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    [joinJob(), joinJob({ vmid: 117 })],
+    [
+      risk('deletes-backups', 117, 'will delete 1 backup of CT 117'),
+      risk('deletes-backups', 110, 'will eventually delete 1 backup of CT 110'),
+      approval(117),
+    ],
+    jobs(backupJob('nightly', [103])),
+    keeping(7),
+    world({ backups: [aged(110, 0.4), aged(117, 400)] }),
+  ));
+
+test('the check pruned-backups does not trust what was read for the approval of a guest that exists', () =>
+  expectFindings(
+    prunedBackupsCheck,
+    joinJob(),
+    [risk('may-delete-backups', 110), approval(110)],
+    jobs(backupJob('nightly', [103])),
+    keeping(1),
+    unreadable,
+    around({ previous: planWith({ steps: [startStep({ node: 'ovh1', type: 'lxc', vmid: 110, name: '' })] }) }),
+  ));
+
+test.each<Row>(
+  ['hostname', 'name'].map(
+    (key): Row => [
+      `calls a guest that comes back by its ${key}`,
+      comesBack({ [key]: 'shop' }),
+      [risk('deletes-backups', 150, 'CT 150 shop'), approval(150)],
+      jobs(forAll('all', keepsOne)),
+      kept(150, 400, 401),
+    ],
+  ),
+)('the check pruned-backups %s', (_name, changes, finds, ...given) =>
+  expectFindings(prunedBackupsCheck, changes, finds, jobs(backupJob('nightly', [103])), ...given),
+);
+
+test('the short form of a loss of backups counts those of its own guest', async () => {
+  const cluster = fourNodes();
+  cluster.permissions['/']!.push('Sys.Modify');
+  cluster.backups = [aged(110, 400), aged(110, 401), aged(117, 400)];
+  cluster.backupJobs = [backupJob('nightly', [103], keepsOne)];
+  const { risks } = await planOf('backup cover', { vmid: '110,117' }, cluster);
+  expect(risks.map(({ brief }) => brief)).toEqual([
+    expect.stringMatching(/will delete 2 backups of CT 110 metabase on backups\.$/),
+    expect.stringMatching(/will delete 1 backup of CT 117 wiki on backups\.$/),
+  ]);
 });

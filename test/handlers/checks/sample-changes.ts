@@ -3,7 +3,7 @@ import { GIB } from '../../support/commands/fake-cluster-reader.ts';
 
 /**
  * These changes are written out here, so that no table takes them from the code. Unless it says otherwise, each is one
- * of CT 103, which runs on ovh1. That commands have the right effects is tested in ../effects.test.ts.
+ * of CT 103, which runs on ovh1. change-effects.test.ts tests that commands have the right effects.
  */
 
 const changeOf =
@@ -61,3 +61,13 @@ export const empty = changeOf('node-emptied', { node: 'ovh1', does: ['interrupts
 export const giveBack = changeOf('node-returned', { node: 'ovh1' });
 export const maintenance = changeOf('maintenance', { node: 'ovh1', enable: true });
 export const download = changeOf('download-template', { node: 'ovh1' });
+export const goesDown = stop({ how: 'with-node' });
+
+export const resize = (vmid: number, values: Record<string, number>) =>
+  configure({ vmid, values: Object.fromEntries(Object.entries(values).map(([key, value]) => [key, String(value)])) });
+
+/** Each node has 16 cores and 64 GiB, of which ovh1 has 44 GiB free. CT 103 uses 1 GiB. */
+export const memory = (mib: number) => resize(103, { memory: mib });
+
+/** VM 200 has 2 cores and 2 GiB. */
+export const vmMemory = (mib: number) => resize(200, { memory: mib });

@@ -1,6 +1,10 @@
-import { test } from 'vitest';
-import { type FakeWorld, job } from '../../support/commands/fake-cluster-reader.ts';
+import { expect, test } from 'vitest';
+import { secondCopyCheck } from '../../../handlers/checks/second-copy.ts';
+import { type FakeWorld, fakeView, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { expectRefusedWithAdvice, isOff, ofGuest, type RefusalRow } from '../../support/commands/refusal-cases.ts';
+import { guest, itsJob, node, off, unanswered, world } from '../../support/commands/scenario.ts';
+import { expectFindings, guard, NOTHING, type Row, refused } from './findings.ts';
+import { replication } from './sample-changes.ts';
 
 /** ovh3 was cut off while 103 was started on ovh1, and has never stopped it. */
 const twice = (verb: string) => (world: FakeWorld) => {
@@ -48,3 +52,42 @@ test.each<RefusalRow>([
   ['replication run', 'running a job without the right to see what runs', { job: '103-0' }, mayNotAudit, 'unavailable', COPY_UNCHECKED],
   ['replication run', 'running a job while its guest moves there', { job: '103-0' }, movesToTarget, 'conflict', /CT 103 robotoff is being moved/],
 ])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
+
+const run = replication();
+const remove = replication({ how: 'remove', does: ['deletes', 'ends-failover'] });
+const add = replication({ how: 'add', job: '103-1', target: 'ovh2' });
+const runsOn = (name: string, vmid = 103) => world({ copies: { [name]: [vmid] } });
+const NO_COPY = [guard('no-second-copy:ovh3')];
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['records that the target has no card of the guest', run, NO_COPY],
+  ['refuses where the guest runs on the target too', run, refused('conflict', 'second copy of CT 103', 'runs on ovh3'), runsOn('ovh3')],
+  ['refuses to delete the disks of that copy', remove, refused('conflict', 'runs on ovh3'), runsOn('ovh3')],
+  ['looks at the other end of a job that has not turned round', run, refused('conflict', 'runs on ovh4'), itsJob({ source: 'ovh4', target: 'ovh1' }), runsOn('ovh4')],
+  ['does not mind another guest there', run, NO_COPY, runsOn('ovh3', 110)],
+  ['calls a guest that is being moved no second copy', run, refused('conflict', 'is being moved'), runsOn('ovh3'), guest(103, { lock: 'migrate' })],
+  ['refuses while the target is off', run, refused('unavailable', 'ovh3 is unreachable', '"nodes":["ovh3"]'), off('ovh3')],
+  ['lets a job be removed whose target is off', remove, NOTHING, off('ovh3')],
+  ['refuses where the target does not answer', remove, refused('unavailable', /^Not done/, 'cannot be checked: timeout'), unanswered('vmidsWithInterfacesOn')],
+  ['refuses a container without a card', run, refused('conflict', 'no network card', 'lxc-info -n 103'), guest(103, { networks: [] })],
+  ['needs no card where the target has booted since the guest started here', run, NO_COPY, guest(103, { networks: [], uptime: 61 }), node('ovh3', { uptime: 60 })],
+  ['needs one where the target has been up as long', run, refused('conflict', 'no network card'), guest(103, { networks: [], uptime: 60 }), node('ovh3', { uptime: 60 })],
+  ['refuses a VM without a card', run, refused('conflict', 'qemu-server/103.pid'), guest(103, { networks: [], type: 'qemu' })],
+  ['does not take unread cards for some', run, refused('unavailable', 'No route'), off('ovh1')],
+  ['leaves a new job to the check of old disks', add, NOTHING, runsOn('ovh2')],
+])('the check second-copy %s', (_name, ...row) => expectFindings(secondCopyCheck, ...row));
+
+test('the check second-copy says nothing of a guest that is not listed', () =>
+  expectFindings(secondCopyCheck, replication({ vmid: 999 }), NOTHING));
+
+const mistake = new RangeError('a mistake in the bot');
+
+test('a mistake in the bot is not taken for a node that cannot tell of a second copy', async () => {
+  const everything = {
+    ...fakeView({ ...fourNodes(), jobs: [job('103-0', 'ovh1', 'ovh3')] }),
+    vmidsWithInterfacesOn: () => Promise.reject(mistake),
+  };
+  const context = { everything, guest: () => ({ vmid: 103, node: 'ovh1' }), label: () => 'CT 103' };
+  await expect(secondCopyCheck.inspect([replication()] as never, context as never)).rejects.toBe(mistake);
+});

@@ -1,9 +1,21 @@
 import { expect, test } from 'vitest';
+import { usedNumberCheck } from '../../../handlers/checks/used-number.ts';
 import { readVmidTraces } from '../../../handlers/guest/used-vmids.ts';
 import type { Storage } from '../../../src/core/cluster/cluster.ts';
 import { planContext, planOf } from '../../support/commands/call-command.ts';
-import { backupJob, type FakeWorld, fourNodes, ROUTINE_RIGHTS } from '../../support/commands/fake-cluster-reader.ts';
+import {
+  backupJob,
+  type FakeWorld,
+  fourNodes,
+  job,
+  prunable,
+  ROUTINE_RIGHTS,
+} from '../../support/commands/fake-cluster-reader.ts';
+import { answering, unanswered, world } from '../../support/commands/scenario.ts';
+import { aged, forAll, jobs, kept } from './backup-scenarios.ts';
 import { switchOff } from './danger.ts';
+import { expectFindings, fact, NOTHING, type Row, risk } from './findings.ts';
+import { create, replication, restore } from './sample-changes.ts';
 
 const CREATE = { hostname: 'shop', node: 'ovh1' };
 
@@ -54,3 +66,55 @@ test('a storage that a job prunes is no new danger if it stops answering after t
   expect((await planOf('ct create', CREATE, world)).risks.map(({ code }) => code)).toContain('may-delete-backups');
   expect((await planOf('ct create', CREATE, world, { previous })).risks).toEqual(previous.risks);
 });
+
+const ownBackup = { vmid: 150, backup: aged(150, 400).volid };
+
+const inherits = (...words: string[]) => [risk('used-number', 150, ...words)];
+const leftDisk = (n: number) => ({
+  volid: `local-zfs:subvol-150-disk-${n}`,
+  content: 'rootdir',
+  vmid: 150,
+  size: 1,
+  at: 0,
+  protected: false,
+});
+const ofOtherCluster = world({ vmidsOfOtherClusters: [150] });
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['says nothing of a number without traces', create(), NOTHING],
+  ['counts its backups, and dates the last', create(), inherits('2 backups on backups, the last of', '14', '2026'), kept(150, 400, 1)],
+  ['counts its disks', create(), inherits('2 disks on local-zfs of ovh1'), world({ contents: { 'ovh1/local-zfs': [leftDisk(0), leftDisk(1)] } })],
+  ['names its places in backup jobs', create(), inherits('its place in backup job a; backup job b leaves it out'), jobs(backupJob('a', [150]), forAll('b', { exclude: [150] }))],
+  ['says nothing to a guest that gets its own number back', restore(ownBackup), NOTHING, kept(150, 400)],
+  ['leaves the backups of another cluster to another check', create(), NOTHING, kept(150, 1), ofOtherCluster],
+  ['speaks where there are other traces too', create(), inherits('1 backup', 'job a'), kept(150, 1), ofOtherCluster, jobs(backupJob('a', [150]))],
+  ['says what it could not read', create(), [fact('Not readable: HA.', 'number 150')], unanswered('haServices')],
+])('the check used-number %s', (_name, ...row) => expectFindings(usedNumberCheck, ...row));
+
+test('the check used-number names its replication and its entry in HA', () =>
+  expectFindings(
+    usedNumberCheck,
+    create(),
+    inherits('replication job 150-0; HA manages ct:150'),
+    world({ jobs: [job('150-0', 'ovh1', 'ovh2')], services: [{ sid: 'ct:150', node: 'ovh1' }] }),
+  ));
+
+test('the check used-number looks on the target of its replication too', () =>
+  expectFindings(
+    usedNumberCheck,
+    [create(), replication({ vmid: 150, how: 'add', target: 'ovh2' })],
+    inherits('1 disk on local-zfs of ovh2'),
+    world({ contents: { 'ovh2/local-zfs': [leftDisk(0)] } }),
+  ));
+
+const onlyCluster = answering({ sharedVmids: undefined as never });
+
+test('the check used-number counts backups where there is no other cluster', () =>
+  expectFindings(
+    usedNumberCheck,
+    create(),
+    [risk('used-number', 150, '1 backup')],
+    onlyCluster,
+    world({ backups: [prunable(150, 1)] }),
+  ));

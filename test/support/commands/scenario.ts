@@ -6,20 +6,16 @@ import type {
   Storage,
   VisibleCluster,
 } from '../../../src/core/cluster/cluster.ts';
+import type { GuestSetting } from '../../../src/core/cluster/guest-settings.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { type FailureKind, fail } from '../../../src/core/failure.ts';
 import type { NodeReader } from '../../../src/core/node-program/nodes.ts';
 import type { Plan, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { DRAIN_RECORDS } from '../../../src/core/store/kept-records.ts';
+import type { CephSummary } from '../../../src/core/systems/ceph.ts';
 import { type Around, planContext } from './call-command.ts';
-import {
-  anywhere,
-  type FakeGuest,
-  type FakeWorld,
-  fourNodes,
-  GIB,
-} from './fake-cluster-reader.ts';
+import { anywhere, type FakeGuest, type FakeWorld, fourNodes, GIB } from './fake-cluster-reader.ts';
 import { fakeNodes } from './fake-nodes.ts';
 
 /** These functions say how the world of a row differs from `fourNodes`. */
@@ -189,3 +185,30 @@ export function drained(name: string, cluster = 'off'): Given {
 
 /** The plan is not about the guest of its first change alone. */
 export const aboutCluster: Given = plan({ target: { kind: 'cluster', id: 'off', name: 'off' } });
+
+export const mayUseNetworks: Given = ({ world }) => world.permissions['/']!.push('SDN.Audit', 'SDN.Use');
+
+export const gatewayOn = (...nodes: string[]) =>
+  world({ addresses: Object.fromEntries(nodes.map((name) => [name, ['10.1.0.1/24']])) });
+
+export const ceph = (parts: Partial<CephSummary>) =>
+  world({ ceph: { whole: true, agreeing: ['ovh1', 'ovh2', 'ovh3'], monitors: 3, disksOn: [], pools: [], ...parts } });
+
+export const vmHas = (settings: Record<string, string | GuestSetting>) => {
+  const entries = Object.entries(settings).map(([key, value]) => [
+    key,
+    typeof value === 'string' ? { now: value } : value,
+  ]);
+  return world({ settings: { 200: Object.fromEntries(entries) } });
+};
+
+export const inSnapshots = (vmid: number, volid: string, ...names: string[]) =>
+  world({
+    snapshotVolumes: { [vmid]: names.map((name) => ({ key: 'mp0', snapshot: name, volid, replicate: true })) },
+  });
+
+export const noBridge =
+  (...nodes: string[]): Given =>
+  ({ world }) => {
+    for (const name of nodes) world.bridges[name] = ['vmbr9'];
+  };

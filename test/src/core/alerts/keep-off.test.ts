@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { nextStep, worded } from '../../../../src/core/alerts/advice.ts';
 import {
   applyOrdersToCard,
@@ -8,10 +8,12 @@ import {
 } from '../../../../src/core/alerts/keep-off.ts';
 import { readStoredNews } from '../../../../src/core/alerts/stored-news.ts';
 import type { Advice, Card } from '../../../../src/core/chat/card.ts';
+import { defineSchedule } from '../../../../src/core/commands/schedule.ts';
 import { type FailureText, failure } from '../../../../src/core/failure.ts';
 import { cardText, cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { nodePart } from '../../../../src/core/text/parts.ts';
 import { failureCard } from '../../../../src/requests/refusal-cards.ts';
+import { OPS, openWorld } from '../../../support/fakes/bot-world.ts';
 
 /** Advice of kinds that do not exist yet, while the node `backup` must stay off. */
 
@@ -90,4 +92,42 @@ test('a refusal gives way to the order by the nodes that it needs, whatever it s
   expect(refusal({ needs: ['proxmox'], otherwise: 'Restore it.' })).toEqual([
     expect.stringMatching(/^Next: do not start or reconnect proxmox.*\)\. Restore it\.$/),
   ]);
+});
+
+test('what a schedule posts does not ask to start a node that must stay off', async () => {
+  const reminder = defineSchedule({
+    name: 'reminder',
+    summary: 'Asks to switch a node on',
+    schedule: '0 0 1 1 *',
+    budget: 0,
+    run: (context) =>
+      context.postNotice({
+        key: 'on',
+        card: {
+          title: 'ovh2 is off',
+          tone: 'warning',
+          lines: [nextStep({ id: 'start', says: 'switch ovh2 on again', needs: ['ovh2'] })],
+        },
+      }),
+  });
+  const world = await openWorld({
+    automations: [reminder],
+    simulator: { speed: 0 },
+    cluster: { alerts: [{ slack: OPS }] },
+  });
+  onTestFinished(() => world.close());
+  const lost = {
+    severity: 'critical',
+    cluster: 'off',
+    incident: 'node/ovh2',
+    node: 'ovh2',
+    ...worded('ovh2'),
+  } as const;
+  const facts = { rescue: [{ job: '103-0', returns: 'ovh2' }] };
+  await world.bot.incidents.take('off', [
+    { ...lost, kind: 'node-lost', phase: 'opens' },
+    { ...lost, kind: 'ha-failover', phase: 'goes-on', guest: { vmid: 103 }, from: 'ovh2', to: 'ovh3', facts },
+  ]);
+  await world.runs('reminder');
+  expect(await world.oscar.reads('ovh2 is off', 'Next: do not start or reconnect ovh2')).not.toContain('on again');
 });

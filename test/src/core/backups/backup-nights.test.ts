@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
-import { backupCalendarPicture, lastBackupNights } from '../../../../src/core/backups/backup-calendar.ts';
+import { lastBackupNights } from '../../../../src/core/backups/backup-calendar.ts';
 import { advanceToNight, backupNightOf, withNightResults } from '../../../../src/core/backups/backup-nights.ts';
-
-/** Nights of backups, as the calendar shows them. */
 
 const last = '2026-12-23';
 const nothing = { last, guests: {} };
@@ -39,41 +37,35 @@ test('a night moves to the left each day and is forgotten after a month', () => 
   expect(withNightResults(nothing, [{ vmid: 103, night: '2026-11-01', result: 'f' }]).guests).toEqual({});
 });
 
-test('in the afternoon the picture ends with last night, and not with the one that begins', () => {
-  const one = withNightResults(nothing, [{ vmid: 103, night: last, result: 'f' }]);
-  expect(lastBackupNights(advanceToNight(one, '2026-12-24'), [{ vmid: 103 }]).last).toBe(last);
+const YEAR_END = '2026-12-31';
+
+test.each([
+  ['11:59', '2026-12-01'],
+  ['12:00', '2026-12-02'],
+])('%s on 1 December is in the night of %s', (time, night) => {
+  expect(backupNightOf(Date.parse(`2026-12-01T${time}+09:00`), 'Asia/Tokyo')).toBe(night);
 });
 
-test('the worst come first, and the words tell the same as the picture', () => {
-  const days = (result: 'f' | 'w' | 'x' | '-', vmid: number, ...nights: number[]) =>
-    nights.map((day) => ({ vmid, night: `2026-12-${String(day).padStart(2, '0')}`, result }));
-  const all = withNightResults(nothing, [
-    ...days('f', 101, 21, 22, 23),
-    ...days('w', 102, 2),
-    ...days('f', 102, 21, 22, 23),
-    ...days('x', 103, 2, 21, 22, 23),
-    ...days('-', 104, 22, 23),
+test.each([
+  ['a success after a failure is a warning', 'x', YEAR_END, 'f', 'w'],
+  ['two failures stay a failure', 'x', YEAR_END, 'x', 'x'],
+  ['a late backup fills a gap', '-', YEAR_END, 'f', 'f'],
+  ['a gap does not hide a failure', 'x', YEAR_END, '-', 'x'],
+  ['the 31st night back is kept', 'f', '2026-12-01', 'x', `x${' '.repeat(29)}f`],
+  ['the 32nd night back is left out', 'f', '2026-11-30', 'x', 'f'],
+  ['a coming night is left out', 'f', '2027-01-01', 'x', 'f'],
+] as const)('%s', (_, before, night, result, after) => {
+  const { guests } = withNightResults({ last: YEAR_END, guests: { 100: before.padStart(31) } }, [
+    { vmid: 100, night, result },
   ]);
-  const guests = [101, 102, 103, 104, 105].map((vmid) => ({ vmid, name: `ct${vmid}` }));
-  const { alt, left, rows } = backupCalendarPicture(lastBackupNights(all, guests));
-  expect(rows.map(({ name }) => name)).toEqual(['103 ct103', '104 ct104', '102 ct102', '101 ct101', '105 ct105']);
-  expect(left).toBe(0);
-  expect(alt).toBe(
-    'Backups of 5 guests, 24 Nov to 23 Dec. 103 ct103: FAILED 2 Dec, 21 Dec to 23 Dec. ' +
-      '104 ct104: no backup 22 Dec to 23 Dec. 102 ct102: warnings 2 Dec. Fine as far as known: 1 guest. Not known: 1 guest.',
-  );
+  expect(guests[100]).toBe(after.padStart(31));
 });
 
-test('of 2,500 guests the picture shows the worst and says how many it leaves out, in words that platforms take', () => {
-  const guests = Array.from({ length: 2500 }, (_, n) => ({ vmid: 100 + n, name: `guest-${n}.openfoodfacts.org` }));
-  const nights = Array.from({ length: 15 }, (_, n) => `2026-12-${String(23 - n).padStart(2, '0')}`);
-  const results = guests.flatMap(({ vmid }) =>
-    nights.map((night, n) => ({ vmid, night, result: vmid >= 2580 && n % 2 === 0 ? ('x' as const) : ('f' as const) })),
-  );
-  const { alt, left, rows } = backupCalendarPicture(lastBackupNights(withNightResults(nothing, results), guests));
-  expect(rows).toHaveLength(20);
-  expect(rows.every(({ nights: shown }) => shown.includes('x'))).toBe(true);
-  expect(left).toBe(2480);
-  expect(alt.length).toBeLessThan(1024);
-  expect(alt).toContain('12 more guests not fine every night.');
+test('an empty record begins with the present night', () => {
+  expect(advanceToNight({ last: '', guests: {} }, YEAR_END)).toEqual({ last: YEAR_END, guests: {} });
+});
+
+test('a clock that is set back shifts no night', () => {
+  const nights = { last: YEAR_END, guests: { 100: 'fx' } };
+  expect(advanceToNight(nights, '2026-12-30')).toEqual(nights);
 });

@@ -1,15 +1,5 @@
 import { expect, test } from 'vitest';
-import {
-  type HaService,
-  haGaveUp,
-  haIsMoving,
-  haIsStarting,
-  haServiceFor,
-  parseRankedNodes,
-} from '../../../../src/core/ha/ha.ts';
 import { type HaConfig, haArmingFrom, haPlacementsFrom, haSetupFrom } from '../../../../src/core/ha/ha-config.ts';
-import { ReplicationJobRow, ReplicationStateRow } from '../../../../src/core/pve/answers/replication.ts';
-import { replicationJobFrom, replicationStateFrom } from '../../../../src/core/pve/replication-jobs.ts';
 import { anywhere } from '../../../support/commands/fake-cluster-reader.ts';
 import { has } from '../../../support/commands/outcomes.ts';
 
@@ -51,50 +41,4 @@ test.each([
   ['paused', 'ignore', 'unknown'],
 ])('fencing in the state %s and the mode %s counts as %s', (state, mode, arming) => {
   expect(haArmingFrom(state, mode)).toBe(arming);
-});
-
-test.each([
-  ['', []],
-  ['a:1, c;b:2', ['b:2', 'a:1', 'c:0']],
-  ['pve10,pve9', ['pve9:0', 'pve10:0']],
-])('the nodes "%s" are ranked by priority and then by name', (text, ranked) => {
-  expect(parseRankedNodes(text).map(({ name, priority }) => `${name}:${priority}`)).toEqual(ranked);
-});
-
-test.each<[Partial<HaService>, string[]]>([
-  [{ requested: 'started' }, ['starting']],
-  [{ requested: 'stopped' }, []],
-  [{ requested: 'started', state: 'error' }, ['abandoned']],
-  [{ requested: 'ignored', state: 'error' }, []],
-  [{ sid: 'vm:1', requested: 'started' }, []],
-  [{ crmState: 'migrate' }, ['moving']],
-  [{ state: 'relocate' }, ['moving']],
-  [{ crmState: 'request_start_balance' }, ['moving']],
-])('with the HA service %j, container 1 counts as %j', (row, expected) => {
-  const service = haServiceFor({ type: 'lxc', vmid: 1 }, [{ sid: 'ct:1', node: 'a', ...row }]);
-  const states = [
-    haIsStarting(service) && 'starting',
-    haGaveUp(service) && 'abandoned',
-    haIsMoving(service) && 'moving',
-  ];
-  expect(states.filter(Boolean)).toEqual(expected);
-});
-
-test.each<[string, object, object]>([
-  ['only an id', {}, { guest: 103, target: '', schedule: '*/15', comment: '', disabled: false, removing: false }],
-  [
-    'its own settings',
-    { target: 'b', schedule: '02:00', comment: 'nightly\n', remove_job: 'full' },
-    { target: 'b', schedule: '02:00', comment: 'nightly', removing: true },
-  ],
-])('a replication job with %s is read', (_, row, job) => {
-  expect(replicationJobFrom(ReplicationJobRow.parse({ id: '103-0', ...row }))).toMatchObject(job);
-});
-
-test.each([
-  [4711, true],
-  [undefined, false],
-])('whether a replication with the process id %s is running: %s', (pid, running) => {
-  const row = ReplicationStateRow.parse({ id: '103-0', target: 'b', pid });
-  expect(replicationStateFrom(row)).toMatchObject({ guest: 103, target: 'b', running });
 });

@@ -1,19 +1,19 @@
 import { expect } from 'vitest';
 import type { ClusterReader, ProbeAnswer, TaskResult } from '../../../../src/core/cluster/cluster.ts';
-import type { GuestLocation } from '../../../../src/core/cluster/guest-lookup.ts';
+import type { CurrentGuest, GuestLocation } from '../../../../src/core/cluster/guest-lookup.ts';
 import { Failed, type FailureKind } from '../../../../src/core/failure.ts';
-import { definitionOf } from '../../../../src/core/operations/index.ts';
+import { definitionOf, operationOf } from '../../../../src/core/operations/index.ts';
 import type { ProbedCluster } from '../../../../src/core/operations/operation.ts';
 import type { Probe, TimedTrace } from '../../../../src/core/plans/probe.ts';
 import type { ApiRead } from '../../../../src/core/pve/api-reads.ts';
 import { textWith } from '../../../handlers/checks/findings.ts';
-import { failure, type Scenario, scenarioWith } from '../../../support/commands/scenario.ts';
 import { planContext } from '../../../support/commands/call-command.ts';
 import { NOW } from '../../../support/commands/fake-cluster-reader.ts';
+import { failure, type Scenario, scenarioWith } from '../../../support/commands/scenario.ts';
 
 /**
  * A row calls one probe on the four nodes of `fourNodes`, a minute after its step began. The answers are worked out from
- * the rule: none is copied from a run. ../../adapters/proxmox/probes.test.ts asks some of them over HTTP.
+ * the rule: none is copied from a run. test/adapters/proxmox/probe.test.ts asks some of them over HTTP.
  */
 export type Row = [name: string, probe: Probe, answer: object, ...given: readonly Given[]];
 
@@ -211,3 +211,14 @@ async function ask(probe: Probe, given: readonly Given[]): Promise<object> {
 export async function expectProbeAnswer(probe: Probe, answer: object, ...given: readonly Given[]): Promise<void> {
   expect(await ask(probe, given)).toEqual(answer);
 }
+export const gaveUp = { gaveUp: true } as const;
+export const underWay = { underWay: true };
+
+/** Right before its call, the guard of an operation looks at the guest, which an earlier step may have seen too. */
+export type GuardRow = [name: string, probe: Probe, objects: boolean, now: CurrentGuest, before?: CurrentGuest];
+
+export const seen = (state: string, settings: object = {}) =>
+  ({ status: state, settings: new Map(Object.entries(settings)) }) as unknown as CurrentGuest;
+
+export const expectGuard = (...[, probe, objects, now, before]: GuardRow): void =>
+  expect(operationOf(probe).guard!(probe, now, before) !== undefined).toBe(objects);

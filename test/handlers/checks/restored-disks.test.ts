@@ -1,0 +1,57 @@
+import { test } from 'vitest';
+import { restoredDisksCheck } from '../../../handlers/checks/restored-disks.ts';
+import type { ArchivedDisk } from '../../../src/core/backups/backups.ts';
+import { GIB } from '../../support/commands/fake-cluster-reader.ts';
+import { disks, storage } from '../../support/commands/scenario.ts';
+import { holds } from './backup-scenarios.ts';
+import { expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
+import { replace, restore } from './sample-changes.ts';
+
+const description = 'CT 110 metabase as of today, restored for Alice by Bascule';
+
+const disk = (parts: Partial<ArchivedDisk>) =>
+  holds({ disks: [{ key: 'mp0', storage: 'local-zfs', size: GIB, held: true, rest: '', ...parts }] });
+const bindMount = disk({ storage: undefined, held: false, size: 0 });
+const onTank = restore({ given: { storage: 'tank' } });
+const unsized = disk({ size: 0 });
+const tank = (type: string) => storage('tank', { type });
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['says nothing of a whole backup', replace(), NOTHING],
+  ['names a disk whose data is not in it', restore(), [risk('not-in-backup', 150, 'empty', 'mp0')], disk({ held: false })],
+  ['refuses a backup with a bind mount', restore(), refused('no-privilege', 'bind mounts (mp0)'), bindMount],
+  ['refuses a VM with a disk of its node', restore({ type: 'qemu' }), refused('no-privilege', 'disks of its node (mp0)'), bindMount],
+  ['refuses to replace a guest that has one now', replace(), refused('no-privilege', '(mp1 /a)'), disks(110, { mp1: '/tank,mp=/a' })],
+  ['makes a copy without it', restore({ given: { description, storage: 'tank' } }), [risk('bind-mounts', 150, 'mp0')], bindMount],
+  ['refuses a disk without a size on LVM', onTank, refused('conflict', 'no size for mp0', 'tank (lvmthin)'), unsized],
+  ['takes one with a size there', onTank, NOTHING, disk({ size: 1 })],
+  ['goes by the storage that the disk itself is given', restore({ given: { storage: 'tank', mp0: 'local-zfs:0' } }), NOTHING, unsized],
+  ['leaves the sizes of a VM to its archive', restore({ type: 'qemu', given: { storage: 'tank' } }), NOTHING, unsized],
+])('the check restored-disks %s', (_name, changes, finds, ...given) =>
+  expectFindings(restoredDisksCheck, changes, finds, tank('lvmthin'), ...given),
+);
+
+test.each<Row>(
+  ['zfspool', 'btrfs', 'dir', 'nfs', 'cifs', 'glusterfs'].map(
+    (type): Row => [`takes a disk without a size on ${type}`, onTank, NOTHING, unsized, tank(type)],
+  ),
+)('the check restored-disks %s', (_name, changes, finds, ...given) =>
+  expectFindings(restoredDisksCheck, changes, finds, tank('lvmthin'), ...given),
+);
+
+test('the check restored-disks refuses a disk without a size that is itself given to LVM', () =>
+  expectFindings(
+    restoredDisksCheck,
+    restore({ given: { storage: 'local-zfs', mp0: 'tank:0' } }),
+    refused('conflict', 'tank (lvm)'),
+    storage('tank', { type: 'lvm' }),
+    holds({ disks: [{ key: 'mp0', storage: 'local-zfs', size: 0, held: true, rest: '' }] }),
+  ));
+
+test.each<Row>([
+  ['does not judge a disk without a size where no storage is given', restore(), NOTHING],
+  ['leaves a storage that is not listed to another check', restore({ given: { storage: 'gone' } }), NOTHING],
+])('the check restored-disks %s', (_name, changes, finds, ...given) =>
+  expectFindings(restoredDisksCheck, changes, finds, unsized, ...given),
+);
