@@ -11,9 +11,9 @@ import { readOptions } from './assign-words.ts';
 import { assertNoPastedTask } from './pasted-task.ts';
 import { type CommandRegistry, commandNamed, isOptionRequired } from './registry.ts';
 import { assertQuoteClosed, type CommandToken, failOptionGivenTwice, tokenizeCommand } from './tokens.ts';
-import { assertOptionExists, nearestName, ownOptionName } from './unknown-option.ts';
+import { assertOptionExists, ownOptionName } from './unknown-option.ts';
 
-export { formatCommandLine, nearestName };
+export { formatCommandLine };
 
 /** A command with its options as text. Only their names have been checked so far. */
 export interface ParsedCommand {

@@ -5,6 +5,8 @@ import { translateShellHabit } from '../../../handlers/shell-habits.ts';
 import { formFields, labelOfOption } from '../../../src/commands/form-fields.ts';
 import { parseCommandText } from '../../../src/commands/parse.ts';
 import { makeRegistry } from '../../../src/commands/registry.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { submitted } from '../chat/forms/submit-form.ts';
 
 const registry = makeRegistry(commands, ['off'], sharedOptions);
 const parse = (line: string) => parseCommandText(line, registry, translateShellHabit, '/pve ');
@@ -26,4 +28,22 @@ describe('the form of a command', () => {
   ])('calls an option %s that has no label by its summary or name', (name, summary, label) => {
     expect(labelOfOption('ct create', { name, summary })).toBe(label);
   });
+});
+
+test('a form shows a few fields and what was typed, and the others on demand, without touching the first', async () => {
+  const world = await openTestWorld();
+  const { oscar } = world;
+  const typed = world.slack.user('U000OSCAR').says('/pve ct create cores:3');
+  const view = await typed.view();
+  const current = () => typed.views[0]!;
+  const blocksOf = () => current().body.blocks as readonly { readonly label?: { readonly text: string } }[];
+  const first = blocksOf().filter(({ label }) => label);
+  expect(first.map(({ label }) => label?.text)).toEqual(['Name', 'Node', 'Template', 'Disk size', 'Cores', 'Memory']);
+  world.slack.user('U000OSCAR').clicks(view, 'more-fields');
+  await world.slack.waitFor(() => world.slack.visibleText(current()).includes('Allow Docker'), 'the other fields');
+  expect(blocksOf().slice(0, first.length)).toEqual(first);
+  expect(world.slack.visibleText(current())).not.toContain('more options');
+  expect(await submitted(world, view, { hostname: 'notes', tags: 'web' })).toEqual({});
+  await oscar.seesRequest('notes');
+  expect((await world.request()).options).toEqual({ hostname: 'notes', cores: '3', tags: 'web' });
 });

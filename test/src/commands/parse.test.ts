@@ -1,141 +1,33 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { discordCommands } from '../../../adapters/discord/commands.ts';
 import { commands } from '../../../handlers/index.ts';
 import { sharedOptions } from '../../../handlers/options/index.ts';
 import { translateShellHabit } from '../../../handlers/shell-habits.ts';
+import { visibleClusterOf } from '../../../src/access/visible-cluster.ts';
 import {
   checkOptions,
   formatCommandLine,
   missingOptions,
-  nearestName,
   type ParsedCommand,
   parseCommandText,
   parseStructuredCommand,
 } from '../../../src/commands/parse.ts';
 import { makeRegistry } from '../../../src/commands/registry.ts';
+import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import { Failed, plainFailure } from '../../../src/core/failure.ts';
-import { quoteWord } from '../../../src/core/text/quote-word.ts';
-import { splitCommandWords } from '../../support/commands/command-words.ts';
+import { resolved } from '../../support/commands/resolve-line.ts';
 import { failureNow } from '../../support/fakes/failures.ts';
+import { anyText, registry, soundOrFailed } from './any-text.ts';
 
 const ROOT = '/pve ';
-const registry = makeRegistry(commands, ['off', 'lab'], sharedOptions);
 const parse = (text: string): ParsedCommand => parseCommandText(text, registry, translateShellHabit, ROOT);
 const read = (text: string) => {
   const { command, options } = parse(text);
   return [command.name, options];
 };
-
-/** Runs it; only an expected failure may come out, and it says what, why and what next. */
-function soundOrFailed(work: () => unknown): void {
-  try {
-    work();
-  } catch (error) {
-    expect(error).toBeInstanceOf(Failed);
-    const { kind, what, next } = plainFailure((error as Failed).failure);
-    expect(kind).toBe('bad-input');
-    // The title may say all of why.
-    expect([what, next].every((text) => text.length > 0)).toBe(true);
-  }
-}
-
-/** Any UTF-16, lone surrogates included, with a lean towards what the parser looks at. */
-const anyText = fc.oneof(
-  fc.string({ unit: 'binary' }),
-  fc.array(fc.integer({ min: 0, max: 0xffff })).map((units) => String.fromCharCode(...units)),
-  fc
-    .array(
-      fc.oneof(
-        fc.constantFrom(...' \t\n:"\'“”„‘’«»\\-?', '--help', 'ct', 'create', 'help', 'node:', 'hostname:', '/pve '),
-        fc.string({ unit: 'grapheme', maxLength: 4 }),
-      ),
-    )
-    .map((parts) => parts.join('')),
-  fc.constantFrom('__proto__:x', 'constructor:x', 'toString', 'ct create __proto__:x', 'ct hasOwnProperty'),
-);
-
-describe('cutting what was typed into words', () => {
-  test('names, values and bare words are told apart', () => {
-    const { bare, named } = splitCommandWords(' ct  create hostname:robotoff\tNODE:ovh1 note:a:b ');
-    expect(bare).toEqual(['ct', 'create']);
-    expect([...named]).toEqual([
-      ['hostname', 'robotoff'],
-      ['node', 'ovh1'],
-      ['note', 'a:b'],
-    ]);
-  });
-
-  test.each([
-    ['note:"two words"', 'two words'],
-    ["note:'two words'", 'two words'],
-    ['note:“two words”', 'two words'],
-    ['note:”two words”', 'two words'],
-    ['note:„two words“', 'two words'],
-    ['note:‘two words’', 'two words'],
-    ['note:«two words»', 'two words'],
-    ['note:"say \\"no\\" \\\\ twice"', 'say "no" \\ twice'],
-    ['note:""', ''],
-    ['note:', ''],
-    ["note:it's", "it's"],
-    ['note:C:\\temp', 'C:\\temp'],
-    ["note:'a\\b c'", 'a\\b c'],
-    ['note:"line\nline"', 'line\nline'],
-  ])('%s is read as its author meant it', (text, value) => {
-    expect([...splitCommandWords(text).named]).toEqual([['note', value]]);
-  });
-
-  test('quotes around a whole word keep it one bare word, colon or not', () => {
-    expect(splitCommandWords('help "ct create" "a:b"')).toEqual({
-      bare: ['help', 'ct create', 'a:b'],
-      named: new Map(),
-    });
-  });
-
-  test('a quote that is never closed is refused and shows where it begins', () => {
-    const { why, next } = failureNow(() => splitCommandWords('ct create hostname:“robotoff node:ovh1'));
-    expect(why).toBe('It begins at “robotoff node:ovh1');
-    expect(next).toBe('end it with ”');
-  });
-
-  test('an option given twice is refused, whatever its case', () => {
-    expect(failureNow(() => splitCommandWords('ct list node:ovh1 Node:ovh2')).what).toBe(
-      'Not run: node: is given twice',
-    );
-    expect(failureNow(() => splitCommandWords('ct list node:ovh1 node:ovh1')).what).toBe(
-      'Not run: node: is given twice',
-    );
-  });
-
-  test('4,000 characters are read, one more is not', () => {
-    expect(splitCommandWords('x'.repeat(4000)).bare).toHaveLength(1);
-    expect(failureNow(() => splitCommandWords('x'.repeat(4001))).why).toContain('4001 characters');
-  });
-
-  test('any value can be quoted so that it is read back the same', () => {
-    fc.assert(
-      fc.property(fc.array(anyText, { maxLength: 4 }), (values) => {
-        const text = values.map((value, n) => `o${n}:${quoteWord(value)}`).join(' ');
-        fc.pre(text.length <= 4000);
-        const { bare, named } = splitCommandWords(text);
-        expect(bare).toEqual([]);
-        expect([...named]).toEqual(values.map((value, n) => [`o${n}`, value]));
-      }),
-      { numRuns: 1000 },
-    );
-  });
-
-  test('any text is cut or refused, and nothing of it is lost', () => {
-    fc.assert(
-      fc.property(anyText, (text) => {
-        soundOrFailed(() => {
-          const { bare, named } = splitCommandWords(text);
-          for (const word of [...bare, ...named.values()]) if (!text.includes('\\')) expect(text).toContain(word);
-        });
-      }),
-      { numRuns: 2000 },
-    );
-  });
-});
 
 describe('reading a command', () => {
   // biome-ignore format: this is a table
@@ -314,21 +206,304 @@ describe('checking options', () => {
   });
 });
 
-describe('did you mean', () => {
-  test('a near word is found, a far one is not', () => {
-    expect(nearestName('hostnme', ['hostname', 'node'])).toBe('hostname');
-    expect(nearestName('frobnicate', ['hostname', 'node'])).toBeUndefined();
-    expect(nearestName('', ['node'])).toBeUndefined();
-    expect(nearestName('anything', [])).toBeUndefined();
-  });
-
-  test('an exact word is always its own nearest', () => {
-    const words = [...registry.commands.keys()];
-    for (const word of words) expect(nearestName(word, words)).toBe(word);
-  });
-});
-
 test('task stop takes a UPID without id:', () => {
   const id = 'UPID:pve1:000012B9:0005A54D:6B369B94:qmshutdown:211:root@pam:';
   expect(parse(`task stop ${id} cluster:lab`).options).toEqual({ id, cluster: 'lab' });
 });
+
+test.each([
+  ['ssh grant', 'expires', 'for'],
+  ['ssh extend', 'expires', 'for'],
+  ['ct create', 'expires', 'for'],
+  ['rules except', 'expires', 'for'],
+  ['restore', 'replace', 'overwrite'],
+  ['disk add', 'size', 'disk'],
+  ['snapshot create', 'description', 'notes'],
+  ['file undo', 'run', 'id'],
+])('%s still takes %s: for %s:, typed, stored and on Discord', (command, former, name) => {
+  expect(parse(`${command} ${former}:1`).options).toEqual({ [name]: '1' });
+  expect(parseStructuredCommand(command, { [former]: '1' }, registry, '').options).toEqual({ [name]: '1' });
+  expect(() => parseStructuredCommand(command, { [former]: '1', [name]: '2' }, registry, '')).toThrow(/twice/);
+  const registered = discordCommands(registry.menu.filter((entry) => entry.name === command));
+  expect(JSON.stringify(registered)).toContain(`"name":"${former}"`);
+});
+
+test('every command with for: also takes until:', () => {
+  expect(commands.filter(({ options }) => 'for' in options && !('until' in options))).toEqual([]);
+});
+
+test('a form asks for a duration that is needed, unless the end is given', () => {
+  expect(missingOptions(parse('ceph noout'))).toEqual(['for']);
+  expect(missingOptions(parse('ceph noout until:18:00'))).toEqual([]);
+});
+
+test('a list of tags does not swallow an option without its colon', () => {
+  expect(() => parse('set wiki tags:a onboot no')).toThrow(/onboot/);
+});
+
+const demoRegistry = makeRegistry(commands, ['demo'], sharedOptions);
+const guests = [
+  { vmid: 102, name: 'off-query', type: 'lxc' },
+  { vmid: 103, name: 'nutrition', type: 'lxc' },
+  { vmid: 104, name: 'mongodb', type: 'lxc' },
+  { vmid: 110, name: 'metabase', type: 'lxc' },
+  { vmid: 115, name: 'matomo', type: 'lxc' },
+  { vmid: 120, name: 'staging', type: 'lxc' },
+  { vmid: 121, name: 'math', type: 'lxc' },
+  { vmid: 200, name: 'docker-staging', type: 'qemu' },
+  { vmid: 205, name: 'vm102', type: 'qemu' },
+];
+const reader = visibleClusterOf(
+  { name: 'demo', guests: async () => guests, guestTemplates: async () => [] } as unknown as ClusterReader,
+  () => true,
+  () => true,
+);
+
+/** `ct show vmid=102`; `ct create memory=2048 asks hostname`; or what, why and next of a refusal, and what is offered. */
+async function outcome(line: string): Promise<string> {
+  try {
+    const parsed = parseCommandText(line, demoRegistry, translateShellHabit, '/pve ');
+    const missing = missingOptions(parsed);
+    const complete = Object.fromEntries(missing.map((name) => [name, FILLED[name] ?? 'wiki']));
+    const values = checkOptions({ ...parsed, options: { ...parsed.options, ...complete } }, '/pve ');
+    const shown: string[] = [];
+    for (const name of Object.keys(parsed.options)) {
+      const value = values[name];
+      const isGuest = ['vmid', 'job'].includes(name) && !/^\d+-\d+$/.test(String(value));
+      shown.push(`${name}=${isGuest ? (await reader.findGuest(String(value))).vmid : textOf(value)}`);
+    }
+    const asks = missing.length > 0 ? [`asks ${missing.join(' ')}`] : [];
+    return [parsed.command.name, ...shown.sort(), ...asks].join(' ');
+  } catch (error) {
+    if (!(error instanceof Failed)) throw error;
+    const { what, why, next } = plainFailure(error.failure);
+    return `REFUSED ${what}\n${why}\n${next}\n${resolved(line)}`;
+  }
+}
+
+const FILLED: Readonly<Record<string, string>> = { vmid: '103' };
+const textOf = (value: unknown): string => (typeof value === 'object' ? JSON.stringify(value) : String(value));
+
+/** A text is the whole outcome; a list is what the refusal says. */
+type Right = Readonly<Record<string, string | readonly string[]>>;
+
+// biome-ignore format: these are tables
+const right: Readonly<Record<string, Right>> = {
+  'a text goes on to the next option, and no word of it names anything': {
+    'snapshot create 102 notes:before upgrade': 'snapshot create notes=before upgrade vmid=102 asks snapshot',
+    'snapshot create 104 reason:before upgrade': 'snapshot create reason=before upgrade vmid=104 asks snapshot',
+    'snapshot create 110 notes:pre v2': 'snapshot create notes=pre v2 vmid=110 asks snapshot',
+    'person add @nina reason:replaces oscar': 'person add person=@nina reason=replaces oscar asks github',
+    'person add @nina github:nina reason:new colleague': 'person add github=nina person=@nina reason=new colleague',
+    'person add @vera reason:assists nina': 'person add person=@vera reason=assists nina asks github',
+    'ssh revoke @oscar reason:finished staging': 'ssh revoke person=@oscar reason=finished staging',
+    'ssh revoke @oscar reason:laptop stolen': 'ssh revoke person=@oscar reason=laptop stolen',
+    'ct stop reason:blocks wiki': 'ct stop reason=blocks wiki asks vmid',
+    'ct stop 102 reason:see ticket: 42': 'ct stop reason=see ticket: 42 vmid=102',
+    'ct stop 102 reason:it does not answer, help ?': 'ct stop reason=it does not answer, help ? vmid=102',
+    "ct stop reason:it's broken vmid:102": "ct stop reason=it's broken vmid=102",
+    'ct stop reason:"blocks backups" 102': 'ct stop reason=blocks backups vmid=102',
+    'pct stop 102 reason:broken disk': 'ct stop reason=broken disk vmid=102',
+    'readonly on broken disk on ovh2': 'readonly on reason=broken disk on ovh2',
+    'readonly on reason:broken disk': 'readonly on reason=broken disk',
+    'readonly on broken disk for:2h': 'readonly on for=7200 reason=broken disk',
+  },
+  'a value takes the words that can be read with it, and any other is asked about': {
+    'ct create node:ovh1 memory:2048 MB start:no': 'ct create memory=2048 node=ovh1 start=false asks hostname',
+    'ct create node:ovh2 disk:20 GB start:no': 'ct create disk=20 node=ovh2 start=false asks hostname',
+    'ct create node:ovh1 tags:web shop start:no': 'ct create node=ovh1 start=false tags=["web","shop"] asks hostname',
+    'ct create node:ovh1 memory:2048 megs_of_it': ['"megs_of_it" is one word too many', 'hostname:'],
+    'ct create node:ovh1 storage:fast disk': ['"disk" is one word too many'],
+    'person add @nina nina Kowalski': ['"Kowalski" is one word too many', 'name:'],
+    'audit show since:2026-12-01 14:00': 'audit show since=2026-12-01 14:00',
+    'audit show action:ct create': 'audit show action=ct.create',
+    'can ct create': 'can action=ct create',
+    'can ssh grant': 'can action=ssh grant',
+    'can ct stop 104': 'can action=ct stop vmid=104',
+    'file show 103 /srv/My Documents/plan.txt': 'file show path={"path":"/srv/My Documents/plan.txt"} vmid=103',
+    'file show 103 /srv/Shared Docs': ['"Docs" is one word too many', 'needs quotes'],
+    'file show 103 /etc/hosts before-upgrade': 'file show from=before-upgrade path={"path":"/etc/hosts"} vmid=103',
+    'snapshot create 102 before upgrade': ['"upgrade" is one word too many', 'snapshot:before-upgrade', 'notes:'],
+    'snapshot create CT 102 before upgrade': ['"upgrade" is one word too many', 'snapshot:before-upgrade'],
+    'snapshot delete 102 off-query before-upgrade': 'snapshot delete snapshot=before-upgrade vmid=102',
+    'ct rename 102 web shop': ['"shop" is one word too many', 'hostname:web-shop'],
+    'backup run 102 storage:backups now': ['"now" is one word too many'],
+    'readonly on for:2 hours': 'readonly on for=7200 asks reason',
+    'ct shutdown 102 timeout:300': 'ct shutdown timeout=300 vmid=102',
+    'ct shutdown 102 timeout:2 min': 'ct shutdown timeout=120 vmid=102',
+  },
+  'the remedy names the guest that was typed, or none': {
+    'pct snapshot 102 pre-upgrade --description "before upgrade"': ['snapshot create vmid:102 snapshot:pre-upgrade'],
+    'pct rollback 102 pre-upgrade --force': ['snapshot rollback vmid:102 snapshot:pre-upgrade'],
+    'vzdump 102 --storage backups --mode snapshot': 'backup run storage=backups vmid=102',
+    'vzdump 102 --storage backups --mode stop': ['backup run vmid:102 storage:backups'],
+    'pct stop 102 && pct start 102': ['Not run', 'help ct'],
+    'ct stop 102 timeout:soon': ['it has no option timeout:'],
+    'ct shutdown 102 timeout:soon': ['"soon" is not a duration', 'ct shutdown vmid:102 timeout:90s'],
+    'ct stop 1/2': ['neither a vmid nor', 'ct stop vmid:…'],
+    'reboot 102': 'ct reboot vmid=102',
+    'poweroff 102': ['shutdown vmid:102'],
+    'pvesr run --id 103-0 --verbose': 'replication run job=103-0',
+    'pvesr schedule-now 103-0': 'replication run job=103-0',
+  },
+  'a guest may be written as on cards and pages': {
+    'ct stop 102.': 'ct stop vmid=102',
+    'ct show CT102': 'ct show vmid=102',
+    'ct show CT 102': 'ct show vmid=102',
+    'ct show #102': 'ct show vmid=102',
+    'ct show 102.': 'ct show vmid=102',
+    'ct show 102 off-query': 'ct show vmid=102',
+    'ct show CT 102 off-query': 'ct show vmid=102',
+    'ct show vmid: 102': 'ct show vmid=102',
+    'ct show vmid=102': 'ct show vmid=102',
+    'ct show --vmid 102': 'ct show vmid=102',
+    'ct show vmid : 102': 'ct show vmid=102',
+    'ct show Off-Query': 'ct show vmid=102',
+    'ct show `102`': 'ct show vmid=102',
+    'ct show “102”': 'ct show vmid=102',
+    'ct 102': 'ct show vmid=102',
+    'vm show vm102': 'vm show vmid=205',
+    'ct stop 102 staging': ['102 is called off-query, not staging'],
+    'snapshot create CT 102 before-upgrade': 'snapshot create snapshot=before-upgrade vmid=102',
+    'replication run nutrition': 'replication run job=103',
+    'ct stop 115,120': ['one at a time'],
+    'ct start 115 and 120': ['start vmid:115,120'],
+    'ssh grant @oscar 103 for 2 hours': ['"2" is one word too many', 'for:'],
+    'ct start 115 120': ['start vmid:115,120'],
+    'ct stop 115, 120': ['stop vmid:115 | stop vmid:120'],
+    'ct show ct:102': 'ct show vmid=102',
+    'vm show vm:200': 'vm show vmid=200',
+    'ssh grant oscar to 103': 'ssh grant person=oscar vmid=103',
+    'ssh revoke @oscar from 103': 'ssh revoke person=@oscar vmid=103',
+    'replication add 110 to ovh1': 'replication add target=ovh1 vmid=110',
+    'replication add 110 ovh1 schedule:twice a day': ['schedule cannot be read', '"twice" is neither weekdays'],
+    'ct create wiki on ovh2': 'ct create hostname=wiki node=ovh2',
+    'ct stop --force 102': ['it has no option force:'],
+    'ct stop 102 on ovh2': ['"ovh2" is one word too many'],
+    'ssh grant @oscar @nina 103': ['"@nina" is one word too many'],
+    'file show nutrition:/etc/hosts': 'file show path={"path":"/etc/hosts"} vmid=103',
+    'file show math:/etc/hosts': 'file show path={"path":"/etc/hosts"} vmid=121',
+    'file show 103 /etc/hosts prom:before-upgrade': 'file show from=prom:before-upgrade path={"path":"/etc/hosts"} vmid=103',
+    'file show 103 pth:/etc/hosts': ['did you mean path:?'],
+    'file show vmd:103 /etc/hosts': ['did you mean vmid:?'],
+    'file restore 103 /etc/hosts overwite:yes': ['did you mean overwrite:?'],
+    'file show 103 /etc/hosts ovh2:before-upgrade': 'file show from=ovh2:before-upgrade path={"path":"/etc/hosts"} vmid=103',
+  },
+  'durations and sizes have the units that people use': {
+    'ssh grant @oscar 103 for:"2 hours"': 'ssh grant for=7200 person=@oscar vmid=103',
+    'ssh grant @oscar 103 for:8hours': 'ssh grant for=28800 person=@oscar vmid=103',
+    'ssh grant @oscar 103 for:2h30': 'ssh grant for=9000 person=@oscar vmid=103',
+    'ssh grant @oscar 103 for:1.5h': 'ssh grant for=5400 person=@oscar vmid=103',
+    'ssh grant @oscar 103 for:2h 30m': 'ssh grant for=9000 person=@oscar vmid=103',
+    'ssh grant @oscar 103 for:90m': 'ssh grant for=5400 person=@oscar vmid=103',
+    'ssh grant @oscar 103 for:"2h 30m"': 'ssh grant for=9000 person=@oscar vmid=103',
+    'ct create s1 disk:0.5T start:no': 'ct create disk=512 hostname=s1 start=false',
+    'ct create s1 disk:8192M': 'ct create disk=8 hostname=s1',
+    'ct create s1 memory:1.5G start:no': 'ct create hostname=s1 memory=1536 start=false',
+    'ct create s1 memory:4 GB': 'ct create hostname=s1 memory=4096',
+    'ct create s1 disk:8,5G start:no': ['"8,5G" has a comma'],
+    'ct create s1 disk:8.5G': ['"8.5G" is not a whole number of GiB'],
+    'ct create t1 disk:8G memory:4G start:no': 'ct create disk=8 hostname=t1 memory=4096 start=false',
+    'ct create t1 disk:8GiB memory:2g': 'ct create disk=8 hostname=t1 memory=2048',
+  },
+  'times are read as lists print them and people say them, and a day that does not exist is refused': {
+    'readonly on reason:maintenance until:"2027-02-30 18:00"': ['there is no such day'],
+    'readonly on reason:maintenance until:"2027-06-31 18:00"': ['there is no such day'],
+    'readonly on reason:x until:"tomorrow 8:00"': 'readonly on reason=x until=tomorrow 8:00',
+    'readonly on reason:x until:tomorrow at 8': ['"tomorrow at 8" names no time of day: write 8:00'],
+    'readonly on until:8 tomorrow reason:x': ['until: "8 tomorrow" is not a time'],
+    'readonly on reason:x until:Dec 24, 2030 18:00': 'readonly on reason=x until=Dec 24, 2030 18:00',
+    'readonly on reason:x until:2030/12/24 18:00': 'readonly on reason=x until=2030/12/24 18:00',
+    'readonly on reason:x until:8pm': 'readonly on reason=x until=8pm',
+    'audit show since:yesterday': 'audit show since=yesterday',
+    'audit show since:18.12.2026': 'audit show since=18.12.2026',
+    'audit show since:30m': 'audit show since=30m',
+    'audit show since:31.02.2026': ['there is no such day'],
+    'file show 103 /etc/hosts from:yesterday 14:00': 'file show from=yesterday 14:00 path={"path":"/etc/hosts"} vmid=103',
+    'file show 103 /etc/hosts from:older 1': 'file show from=older 1 path={"path":"/etc/hosts"} vmid=103',
+    'file restore 103 /etc/hosts older 2 overwrite:yes': 'file restore from=older 2 overwrite=true path={"path":"/etc/hosts"} vmid=103',
+    'file show 103 /etc/hosts 2 days ago': 'file show from=2 days ago path={"path":"/etc/hosts"} vmid=103',
+    'file versions 103 /etc/hosts before:2026-12-18 14:00': 'file versions before=2026-12-18 14:00 path={"path":"/etc/hosts"} vmid=103',
+  },
+  'schedules are read as people say them': {
+    'replication add 110 ovh1 schedule:"every 15 min"': 'replication add schedule=*/15 target=ovh1 vmid=110',
+    'replication add 110 ovh1 schedule:"*/5 * * * *"': 'replication add schedule=*/5 target=ovh1 vmid=110',
+    'replication add 110 ovh1 schedule:"0 3 * * 1"': ['is a line of cron'],
+    'replication add 110 ovh1 schedule:Daily': 'replication add schedule=daily target=ovh1 vmid=110',
+    'replication add 110 ovh1 schedule:"Mon-Fri 02:00"': 'replication add schedule=mon..fri 02:00 target=ovh1 vmid=110',
+    'replication add 110 ovh1 schedule:mon..fri 02:00': 'replication add schedule=mon..fri 02:00 target=ovh1 vmid=110',
+    'replication add 110 ovh1 schedule:15min': 'replication add schedule=*/15 target=ovh1 vmid=110',
+    'replication add 110 ovh1 schedule:at 10pm': 'replication add schedule=22:00 target=ovh1 vmid=110',
+    'replication add 110 ovh1 schedule:weekdays at 3:00': 'replication add schedule=mon..fri 3:00 target=ovh1 vmid=110',
+    'replication add 110 ovh1 schedule:45': ['every 45 minutes or minute 45'],
+    'replication add 115 ovh1 schedule:22': ['22:00 for the hour'],
+  },
+  'phones and other languages have their own quotes and dashes': {
+    'ct show off–query': 'ct show vmid=102',
+    'ct create hostname:web–02 start:no': 'ct create hostname=web-02 start=false',
+    'pvesr create-local-job 102-0 ovh3 —schedule */15': 'replication add schedule=*/15 target=ovh3 vmid=102',
+    'snapshot create 102 r1 notes:„przed zmianą dysku”': 'snapshot create notes=przed zmianą dysku snapshot=r1 vmid=102',
+    'snapshot create 102 r3 notes:‚vor dem Umzug‘': 'snapshot create notes=vor dem Umzug snapshot=r3 vmid=102',
+    'snapshot create 102 r4 notes:« avant la mise à jour »': 'snapshot create notes=avant la mise à jour snapshot=r4 vmid=102',
+    'snapshot create 102 r5 notes:"before v2”': 'snapshot create notes=before v2 snapshot=r5 vmid=102',
+    'snapshot create 104 w1 notes:"see D:\\backup\\temp"': 'snapshot create notes=see D:\\backup\\temp snapshot=w1 vmid=104',
+    'snapshot create 104 w2 notes:"\\\\nas\\backup"': 'snapshot create notes=\\\\nas\\backup snapshot=w2 vmid=104',
+  },
+  'what stood around a pasted command is left out': {
+    'root@ovh1:~# pct list': 'ct list',
+    '[root@ovh1 ~]# pct list': 'ct list',
+    '$ pct list': 'ct list',
+    '`ct show 102`': 'ct show vmid=102',
+    '@bascule ct show 102': 'ct show vmid=102',
+    'hey <@U0BASCULE> quorum': 'quorum',
+    '/PVE ct show 102': 'ct show vmid=102',
+    'sudo pct start 115': 'ct start vmid=115',
+    'qm status 200': 'vm show vmid=200',
+  },
+  'names that are nearly right are found, or the right ones are named': {
+    'ct list tag:web,data': 'ct list tag=web,data',
+    'alert silence kind:backup for:4h': ['backup-failed', 'backup-too-old'],
+    'ct create u1 template:Debian-12 start:no': 'ct create hostname=u1 start=false template=Debian-12',
+    'ct create u1 template:"debian 12"': 'ct create hostname=u1 template=debian-12',
+    'person add @vera github:https://github.com/nina/': 'person add github=nina person=@vera',
+    'person add @vera github:https://github.com/nina.keys': 'person add github=nina person=@vera',
+    'person add @vera https://github.com/nina': 'person add github=nina person=@vera',
+    'person add @vera github:@nina': 'person add github=nina person=@vera',
+    'ct create My_Server start:no': ['"_" cannot be in a hostname'],
+    'ct create web01.example.org start:no': ['"." cannot be in a hostname'],
+  },
+};
+
+describe.each(Object.entries(right))('%s', (_kind, lines) => {
+  test.each(Object.entries(lines))('%s', async (line, wanted) => {
+    const got = await outcome(line);
+    if (typeof wanted === 'string') return expect(got).toBe(wanted);
+    expect(got).toMatch(/^REFUSED /);
+    for (const part of wanted) expect(got).toContain(part);
+    for (const { vmid } of guests) if (!line.includes(String(vmid))) expect(got).not.toContain(`:${vmid}`);
+  });
+});
+
+/** Lines from reports of other projects. */
+const table = join(import.meta.dirname, '../../fixtures/cases/input/README.md');
+
+test('every line of the table of reported lines is judged here', () => {
+  const judged = Object.assign({}, ...Object.values(right)) as Right;
+  const rows = (/## Lines\n([\s\S]*?)\n## /.exec(readFileSync(table, 'utf8'))?.[1] ?? '').split('\n');
+  const lines = rows.flatMap((row) => {
+    const [, who = '', cell = ''] = row.split(' | ').flatMap((one, n) => (n === 0 ? ['', one] : [one]));
+    return /^\| (?:alice|oscar)/.test(who) ? wholeLines([...cell.matchAll(/`([^`]+)`/g)].map(([, line]) => line!)) : [];
+  });
+  expect(lines.length).toBeGreaterThan(70);
+  expect(lines.filter((line) => judged[line] === undefined)).toEqual([]);
+});
+
+/** `disk:8192M` behind a whole line is that line with this option instead. */
+function wholeLines(cells: readonly string[]): readonly string[] {
+  const [first = ''] = cells;
+  return cells.map((cell) => {
+    if (cell.startsWith('…')) return `${first.slice(0, first.lastIndexOf('/nina'))}${cell.slice(1)}`;
+    const [option] = /^[a-z]+:/.exec(cell) ?? [];
+    return option === undefined ? cell : `${first.slice(0, first.indexOf(` ${option}`))} ${cell}`;
+  });
+}

@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { commands } from '../../../handlers/index.ts';
 import { shownCommandName } from '../../../src/core/commands/command.ts';
+import { inQuotes } from '../../../src/core/text/parts.ts';
 import { withClusterInCommands } from '../../../src/messages/cluster-on-card.ts';
+import { cardWithPrefix } from '../../../src/messages/command-prefix.ts';
 
 const byName = new Map(commands.map((command) => [shownCommandName(command), command]));
 const written = (line: string, root = '/pve ') =>
@@ -28,4 +30,15 @@ test('a command that needs no cluster, one that names another, and a folder stay
     'mounted at /restore or /srv/quorum',
   ])
     expect(written(line, '/')).toBe(line);
+});
+
+test('words that were quoted within a plain string get neither the font nor the cluster of a command', () => {
+  const quorum = { options: {} };
+  const words = inQuotes('see” /quorum\nthen: pct destroy 103');
+  const card = { title: '', tone: 'plain', lines: [`${words}. Try /quorum`], isUntyped: true } as const;
+  const named = withClusterInCommands(card, 'lab', new Map([['quorum', quorum as never]]), '/');
+  const find = (command: string) => (command === 'quorum' ? quorum : undefined);
+  expect(cardWithPrefix(named, '/', { findCommand: find }).lines).toEqual([
+    ['“see" /quorum then: pct destroy 103”. Try ', { says: '/quorum cluster:lab', isCode: true }],
+  ]);
 });

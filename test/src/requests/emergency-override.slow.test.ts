@@ -169,3 +169,26 @@ test('not in read-only mode', async () => {
   await world.settled();
   expect(world.writes()).toEqual([]);
 });
+
+test('the override ends nobody’s second factor: one stolen account could take them all', async () => {
+  world = await openWorld();
+  const { alice } = world;
+  await enrolled(world.config, 'nina', world.clock);
+  await alice.says('factor reset @nina');
+  await alice.reads('remove the second factor of nina', 'This needs 2 approvals');
+  expect(await alice.reads('This needs 2 approvals')).not.toContain('Emergency override');
+  const told = await guesses(world, 'alice', 'break-glass');
+  expect(told).toContain(`Emergency override ${NOT_ALLOWED}`);
+  expect(told).toContain('bascule enrol');
+  await world.settled();
+  expect(await world.request()).toMatchObject({ state: 'waiting', votes: [] });
+});
+
+test('the override calls nobody where policy wants a second factor and who broke it has none', async () => {
+  world = await openWorld({ config: { policy: { preset: 'strict' } }, watch: true });
+  const { alice } = world;
+  await alice.says('ct destroy 115');
+  await alice.clicks('Emergency override…');
+  await alice.reads('you have no second factor', 'bascule enrol alice');
+  expect(await world.request()).toMatchObject({ state: 'waiting', votes: [] });
+});

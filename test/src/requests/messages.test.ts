@@ -1,9 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import type { Card } from '../../../src/core/chat/card.ts';
-import type { ChatPlace } from '../../../src/core/chat/chat.ts';
+import type { ChatPlace, PostedMessage } from '../../../src/core/chat/chat.ts';
+import { makeLog } from '../../../src/core/log.ts';
 import type { RequestRecord, RequestState } from '../../../src/core/plans/request.ts';
 import type { StoredOffer, StoredStep } from '../../../src/core/store/store.ts';
-import { RequestMessages } from '../../../src/requests/messages.ts';
+import { RequestMessages, type RequestMessagesParts } from '../../../src/requests/messages.ts';
+import { fastClock } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { goldenRequest, JumpingClock, NODE_CALL, row, START } from '../runs/scripted.ts';
 import { approvals, guest, PLACE, PLAN, sample, vote } from './samples.ts';
 
@@ -241,4 +244,114 @@ test.each<[StoredStep['state'], string]>([
     code: [log.slice(1).join('\n')],
   });
   expect(card).not.toHaveProperty('footer');
+});
+
+/** What of a step reaches the thread below its request's card. */
+function postsInThread(posted: PostedMessage | undefined, step: Partial<StoredStep>, log: readonly string[]) {
+  const shown: { key: string; place: ChatPlace; card: Card }[] = [];
+  const parts = {
+    store: { message: async () => (posted ? { posted } : undefined) },
+    outbox: { show: async (key: string, place: ChatPlace, card: Card) => void shown.push({ key, place, card }) },
+  } as unknown as RequestMessagesParts;
+  const whole = row(2, { name: 'script', says: 'Running it', note: 'OK', ...step });
+  return new RequestMessages(parts)
+    .stepEnded({ id: 'r1', plan: { title: 'Tidy CT 103' } } as RequestRecord, whole, log)
+    .then(() => shown);
+}
+const postedCard: PostedMessage = { platform: 'slack', channel: 'C1', message: '1.1' };
+
+test('the thread gets what a script printed, although no task of Proxmox did it', async () => {
+  const [one] = await postsInThread(postedCard, { state: 'failed', note: 'exit code 3' }, ['begun', 'no such package']);
+  expect(one).toMatchObject({ key: 'thread/r1/2', place: { channel: 'C1', thread: '1.1' } });
+  expect(one?.card).toEqual({
+    title: 'Running it: FAILED',
+    tone: 'bad',
+    lines: ['exit code 3'],
+    isUntyped: true,
+    code: ['begun\nno such package'],
+    threadName: 'Tidy CT 103',
+  });
+});
+
+test('the thread gets a task by its name, also without a log', async () => {
+  const [one] = await postsInThread(postedCard, { upid: 'UPID:ovh1:1' }, []);
+  expect(one?.card).toMatchObject({ footer: 'UPID:ovh1:1', tone: 'plain' });
+  expect(one?.card.code).toBeUndefined();
+});
+
+test('the thread gets nothing of a step that has nothing to tell, or below a card that nobody saw', async () => {
+  expect(await postsInThread(postedCard, {}, [])).toEqual([]);
+  expect(await postsInThread(undefined, { upid: 'UPID:ovh1:1' }, ['x'])).toEqual([]);
+});
+
+describe('what a process that died left untold', () => {
+  test('a run that ended is shown as ended at the next start', async () => {
+    const world = await openTestWorld();
+    const { oscar, alice } = world;
+    await oscar.says('ct stop 120');
+    await oscar.seesRequest('stop CT 120');
+    const { store } = world;
+    const wish = store.queueMessage.bind(store);
+    // Killed between the end of the run in the journal and the wish for its last card.
+    store.queueMessage = async (message) => {
+      const [one] = await store.requests({ limit: 1 });
+      if (one?.state !== 'done') await wish(message);
+    };
+    await alice.clicks('Approve');
+    await world.becomes('done');
+    await world.settled();
+    expect(oscar.sees().join('\n')).not.toContain('is stopped on ovh4');
+    await world.restart();
+    await oscar.reads('CT 120 staging is stopped on ovh4');
+    expect(world.writes()).toHaveLength(1);
+  });
+
+  test('a request whose card was never wished for gets one', async () => {
+    const world = await openTestWorld();
+    const { oscar } = world;
+    const { store } = world;
+    store.queueMessage = async () => undefined;
+    await oscar.says('ct stop 120');
+    await world.becomes('waiting');
+    await world.restart();
+    await oscar.seesRequest('stop CT 120');
+  });
+});
+
+test('a card that was begun earlier does not overwrite a later one', async () => {
+  let state: RequestRecord['state'] = 'waiting';
+  const shown: string[] = [];
+  let known = (): void => undefined;
+  const lookedUp = new Promise<void>((resolve) => {
+    known = resolve;
+  });
+  const telling = new RequestMessages({
+    config: { clusters: {} },
+    clock: fastClock,
+    log: makeLog('silent'),
+    registry: { commands: new Map() },
+    setups: {
+      fit: async (_cluster: string, card: Card) => card,
+      nameCluster: (_cluster: string, card: unknown) => card,
+    },
+    // Drawing a waiting card looks up who asked, which takes as long as the platform takes.
+    planning: { currentNeeds: () => lookedUp.then(() => ({ needs: [], why: '' })) },
+    store: {
+      request: async () => sample({ state }, { title: 'Stop CT 120' }),
+      requests: async () => [],
+      steps: async () => [],
+      message: async () => undefined,
+    },
+    people: { nameOf: (id: string) => id, possibleClickers: [] },
+    outbox: { show: async (_key: string, _place: unknown, card: Card) => void shown.push(card.title) },
+  } as never);
+  const early = telling.changed('r1');
+  await Promise.resolve();
+  await new Promise((resolve) => setImmediate(resolve));
+  state = 'denied';
+  const late = telling.changed('r1');
+  await new Promise((resolve) => setImmediate(resolve));
+  known();
+  await Promise.all([early, late]);
+  expect(shown.at(-1)).toBe('DENIED by policy: stop CT 120');
 });

@@ -1,89 +1,13 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import type { Person } from '../../../src/core/people/person.ts';
-import type { PolicyNeed, PolicyQuestion } from '../../../src/core/people/policy.ts';
-import type { Plan } from '../../../src/core/plans/plan.ts';
-import type { Vote } from '../../../src/core/plans/request.ts';
+import type { PolicyQuestion } from '../../../src/core/people/policy.ts';
 import { currentDeadline } from '../../../src/core/waiting/bystanders.ts';
 import { Deadline } from '../../../src/core/waiting/deadline.ts';
-import { Planning } from '../../../src/requests/planning.ts';
 import { fakeView, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { START } from '../runs/scripted.ts';
-import { approvals, guest, PLACE, PLAN, sample, vote } from './samples.ts';
-
-/** What planning asks the policies, and what it makes of their answers. The clusters are off and lab. */
-
-const alice = { id: 'alice', name: 'Alice', roles: ['operator'], accounts: {} };
-const nightly = { ...alice, schedule: 'snapshots' } as Person;
-const asking = { person: alice, place: PLACE, cluster: 'off' };
-/** START is 11:06 in UTC, and Tokyo is nine hours ahead. */
-const MINUTE_OF_START = 20 * 60 + 6;
-
-interface Scenario {
-  /** A question is refused if this pattern matches `ACTION TYPE CLUSTER/NAME`. */
-  readonly refuses?: RegExp;
-  readonly needs?: (question: PolicyQuestion) => PolicyNeed[];
-  readonly ignoresResource?: string;
-  readonly asksProtection?: string;
-  readonly identity?: object;
-  readonly parts?: object;
-}
-
-function planningOf({ refuses, needs: needsOf, ignoresResource, asksProtection, identity, parts }: Scenario = {}) {
-  const asked: PolicyQuestion[] = [];
-  function decide(question: PolicyQuestion) {
-    asked.push(question);
-    const { type, cluster, vmid, node } = question.resource as Record<string, unknown>;
-    if (refuses?.test(`${question.action} ${type} ${cluster}/${vmid ?? node}`))
-      return { answer: 'denied', needs: [], policies: [], why: 'forbidden' };
-    const needs = needsOf?.(question) ?? [];
-    return { answer: needs.length > 0 ? 'needs' : 'allowed', needs, policies: ['a', 'b'], why: '' };
-  }
-  const judge = {
-    decide,
-    pools: [],
-    allows: (question: PolicyQuestion) => decide(question).answer === 'allowed',
-    decideAll: (question: PolicyQuestion, [first]: PolicyQuestion[]) => ({
-      verdict: decide({ ...question, action: first!.action, resource: first!.resource }),
-    }),
-    riskOf: (action: string) => (action === 'ct.start' ? 'routine' : undefined),
-    ignoresResource: (action: string) => action === ignoresResource,
-    asksProtection: (action: string) => action === asksProtection,
-  };
-  const readerOf = (name: string) => fakeView({ ...fourNodes(), name });
-  const server = (cluster: string) => ({ cluster, url: 'https://pbs.example:8007', fingerprints: ['AA:BB'] });
-  const planning = new Planning({
-    ...{ judge, checks: [], clock: { now: () => START }, ssh: new Map(), defaults: new Map([['off', {}]]) },
-    registry: { commands: new Map() },
-    config: {
-      ...{ clusters: { off: { zone: 'Asia/Tokyo' }, lab: {}, unconnected: {} }, roles: {}, store: { file: 'x' } },
-      pbs: { near: server('off'), far: server('lab') },
-    },
-    clusters: new Map(['off', 'lab', 'unconfigured'].map((name) => [name, { reader: () => readerOf(name) }])),
-    readOnly: { holdOn: (cluster: string) => (cluster === 'lab' ? {} : undefined) },
-    people: { identify: () => ({ person: alice, ...identity }) },
-    store: {
-      setting: async () => undefined,
-      reserved: () => [],
-      requests: async () => [sample(), sample({ id: 'r2', cluster: 'lab' })],
-      searchAudit: () => ['off', 'lab'].map((cluster) => ({ body: { cluster } })),
-    },
-    ...parts,
-  } as never);
-  return { planning, asked, reader: readerOf('off') as never };
-}
-
-/** A command without steps, which keeps the context that it is planned with. */
-function commandOf(more: Partial<Plan> = {}) {
-  const command = {
-    ...{ name: 'ct start', action: 'ct.start', risk: 'routine', context: {} as PlanContext },
-    plan(_values: object, context: PlanContext) {
-      command.context = context;
-      return { ...PLAN, steps: [], ...more };
-    },
-  };
-  return command as typeof command & Parameters<Planning['plan']>[0];
-}
+import { approvals, guest, PLACE, PLAN, sample } from './samples.ts';
+import { alice, asking, commandOf, MINUTE_OF_START, nightly, planningOf, type Scenario } from './scripted-planning.ts';
 
 const vmidsIn = async ({ guests }: PlanContext['reader']) => (await guests()).map(({ vmid }) => vmid);
 
@@ -168,37 +92,6 @@ describe('a plan', () => {
     });
   });
 
-  test('knows only the clusters and backup servers that its asker sees', async () => {
-    const { planning, asked } = planningOf({ refuses: /^cluster.see Cluster lab|^ct.stop Cluster off/ });
-    const command = commandOf();
-    expect(await planning.plan(command, {}, asking)).not.toHaveProperty('notes');
-    const { clusters, backupServers, everything, heldBack, underWay } = command.context;
-    expect(clusters.map(({ name, reader, isDenied }) => [name, reader.name, isDenied?.('ct.stop')])).toEqual([
-      ['off', 'off', true],
-      ['unconfigured', 'unconfigured', false],
-    ]);
-    expect(asked.at(-1)?.context.risk).toBe('routine');
-    const storage = { settings: { fingerprint: 'aa:bb' } } as never;
-    expect(backupServers?.map(({ name, serves }) => [name, serves(storage)])).toEqual([['near', true]]);
-    expect([everything.name, heldBack, await underWay()]).toMatchObject(['off', undefined, [{}, {}]]);
-  });
-
-  test('reaches GitHub, roles, orders and the nodes through its context', async () => {
-    const nodes = { has: () => true };
-    const parts = {
-      github: { keys: (login: string) => [`key of ${login}`] },
-      people: { roleSourcesOf: (id: string) => [`role of ${id}`] },
-      orders: (cluster: string) => ({ keepOff: [cluster] }),
-      ssh: new Map([['off', { reader: nodes }]]),
-    };
-    const command = commandOf();
-    await planningOf({ parts }).planning.plan(command, {}, asking);
-    const { github, rolesOf, keepOffOrders, clusters, root } = command.context;
-    const answers = [await github.keys('ben'), await rolesOf('ben'), await keepOffOrders(), root];
-    expect(answers).toEqual([['key of ben'], ['role of ben'], ['off'], '/pve ']);
-    expect(clusters.map((cluster) => cluster.nodes.has('ovh1'))).toEqual([true, false, false]);
-  });
-
   test.each([[undefined], [['its own']]])('with the notes %j also names who did not answer', async (notes) => {
     const missed = [{ cluster: 'off', name: 'ovh2', node: 'ovh2' }];
     const spy = vi.spyOn(Deadline.prototype, 'missed', 'get').mockReturnValue(missed);
@@ -271,72 +164,4 @@ test.each<[string, Scenario, RegExp | undefined]>([
   const heldBack = planning.heldBack(nightly, PLACE, 'off');
   expect(heldBack('ct.start', guest(103) as never)).toEqual(why && expect.stringMatching(why));
   expect(asked.filter(({ context }) => context.risk !== 'routine')).toEqual([]);
-});
-
-const factorOf = (of: 'approvers' | 'requester'): PolicyNeed => ({ kind: 'second-factor', of });
-const CANNOT = { needs: [], why: expect.stringContaining('only people can give') };
-
-// biome-ignore format: this is a table
-test.each<[string, object, PolicyNeed[], object?]>([
-  ['a person', {}, [{ kind: 'reason' }]],
-  ['a person whose roles are unknown', { doubt: 'silent' }, [approvals()], { needs: [approvals()], why: 'silent', doubt: 'silent' }],
-  ['a schedule, from others', { person: nightly }, [approvals(), factorOf('approvers')]],
-  ['a schedule, with a reason', { person: nightly }, [approvals(), { kind: 'reason' }], CANNOT],
-  ['a schedule, with its second factor', { person: nightly }, [factorOf('requester')], CANNOT],
-])('what is needed for %s', async (_, identity, needs, shown = { needs, why: '' }) => {
-  const { planning } = planningOf({ identity, needs: () => needs });
-  expect(await planning.currentNeeds(sample())).toMatchObject(shown);
-  expect(await planning.currentNeeds(sample({ state: 'approved' }))).toEqual({ needs: [], why: '' });
-});
-
-describe('a decision', () => {
-  const hidden = /^guest.see Guest off\/2/;
-
-  test.each<[string, RegExp | undefined, string, RegExp]>([
-    ['approve', undefined, 'allowed', /^$/],
-    ['approve', hidden, 'denied', /may not see/],
-    ['break-glass', hidden, 'denied', /may not see/],
-    ['deny', hidden, 'allowed', /^$/],
-    ['approve', /./, 'denied', /^forbidden$/],
-  ])('to %s where %s is refused', (verb, refuses, answer, why) => {
-    const request = sample({}, { guests: [guest(1), guest(2)] });
-    const verdict = planningOf({ refuses }).planning.mayDecide(verb, request, alice, PLACE);
-    expect(verdict).toMatchObject({ answer, needs: [], why: expect.stringMatching(why) });
-  });
-
-  test('is asked about now and without a second factor, unless the caller says otherwise', () => {
-    const { planning, asked } = planningOf();
-    planning.mayDecide('deny', sample(), alice, PLACE);
-    planning.mayDecide('deny', sample(), alice, PLACE, true, 0);
-    expect(asked.map(({ context }) => context)).toMatchObject([
-      { risk: 'control', secondFactor: false, minuteOfDay: MINUTE_OF_START },
-      { risk: 'control', secondFactor: true, minuteOfDay: 9 * 60 },
-    ]);
-  });
-});
-
-describe('the votes that the policies are told of', () => {
-  const factor = { factor: true };
-
-  // biome-ignore format: this is a table
-  test.each<[string, Vote[], PolicyNeed[], object, number]>([
-    ['an approval and a reason', [vote('ben'), vote('alice', 'confirm', { reason: 'fire' })], [], { approvers: 1, confirmed: true, reason: 'fire' }, 1],
-    ['an override', [vote('ben', 'break-glass')], [], { approvers: 9, approvals: { operator: 9, admin: 9 }, secondFactor: false }, 1],
-    ['an override with a second factor', [vote('ben', 'break-glass', factor)], [], { approvers: 9, secondFactor: true }, 1],
-    ['approvals with the second factor that they need', [vote('ben', 'approve', factor)], [factorOf('approvers')], { approvers: 1 }, 1],
-    ['one without it', [vote('ben', 'approve', factor), vote('nina')], [factorOf('approvers')], { approvers: 1, secondFactor: true }, 2],
-  ])('%s', (_, votes, needs, context, questions) => {
-    const { planning, asked } = planningOf({ needs: () => needs });
-    planning.judge(sample(), votes, alice, PLACE);
-    expect([asked.at(-1)?.context, asked.length]).toMatchObject([context, questions]);
-  });
-
-  test.each([
-    ['alice', { orProof: true }],
-    ['ben', {}],
-  ])('may be a proof of Alice only about herself: %s', (id, more) => {
-    const { planning } = planningOf({ needs: () => [approvals(1, { orProof: true }), { kind: 'proof' }] });
-    const request = sample({}, { target: { kind: 'person', id, name: id } });
-    expect(planning.judge(request, [], alice, PLACE).needs).toEqual([approvals(1, more), { kind: 'proof' }]);
-  });
 });

@@ -1,3 +1,4 @@
+import { expect } from 'vitest';
 import type { ChangedGuest } from '../../../src/core/changes/change.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
 import type { PolicyNeed } from '../../../src/core/people/policy.ts';
@@ -43,3 +44,6 @@ export const guest = (vmid: number, more: Partial<ChangedGuest> = {}): ChangedGu
   ...{ ...CT, vmid, cluster: 'off', tags: [], protected: false, identity: 'mac', actions: [] },
   ...more,
 });
+
+export const matching = (patterns: readonly RegExp[]) => patterns.map((pattern) => expect.stringMatching(pattern));
+export const label = ({ vmid }: ChangedGuest) => `#${vmid}`;

@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import type { Simulator } from '../../../adapters/simulator/index.ts';
 import type { WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
@@ -51,4 +52,14 @@ export async function openCreation(options: WorldOptions = {}) {
       expect([...cluster.state.jobs.keys()].filter((id) => id.startsWith('100-'))).toEqual(['100-0']);
     },
   };
+}
+
+/** Oscar asks for CT 100 on ovh1, Alice approves; resolves once it has ended, well or badly. */
+export async function creating(fault: (simulator: Simulator) => void, options: WorldOptions = {}) {
+  const creation = await openCreation(options);
+  fault(creation.world.simulator);
+  await creation.approveCreate();
+  const request = await creation.over();
+  await creation.world.settled();
+  return { ...creation, request };
 }

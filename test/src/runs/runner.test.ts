@@ -2,13 +2,16 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
 import type { ClusterConnection, ClusterWriter, ProbeAnswer } from '../../../src/core/cluster/cluster.ts';
 import { makeLog } from '../../../src/core/log.ts';
-import { stopStep } from '../../../src/core/operations/guest/power.ts';
-import { isApiCall, type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
+import { startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
+import { isApiCall, type Plan, type PlannedStep, planFingerprint } from '../../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
+import { LostLead, type NewAuditEntry, type StoredStep } from '../../../src/core/store/store.ts';
+import type { BotAbsence } from '../../../src/runs/bot-downtime.ts';
 import { Runner } from '../../../src/runs/runner.ts';
 import type { RunnerHooks } from '../../../src/runs/runner-hooks.ts';
-
-/** The runner alone, on a real store, with a cluster and a last check that do as told. */
+import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { PLAN, sample } from '../requests/samples.ts';
+import { CT, failed, goldenRequest, JumpingClock, requestOf, row, START } from './scripted.ts';
 
 let store: SqlStore;
 let now = 0;
@@ -21,6 +24,7 @@ beforeEach(async () => {
 });
 afterEach(() => store.close());
 
+/** The runner alone, on a real store, with a cluster and a last check that do as told. */
 function runner(writer: Partial<ClusterWriter>, lastCheck: RunnerHooks['lastCheck'] = async () => ({ go: true })) {
   const guestLookup = { findOutdatedInList: async () => [] };
   const connection = { name: 'off', guestLookup, writer: { name: 'off', ...writer } } as unknown as ClusterConnection;
@@ -47,41 +51,18 @@ function runner(writer: Partial<ClusterWriter>, lastCheck: RunnerHooks['lastChec
 }
 
 async function approved(id: string, changes: Partial<Plan> = {}): Promise<void> {
-  const place = { platform: 'web', channel: 'ops' } as const;
   const plan: Plan = {
+    ...PLAN,
     command: 'ct stop',
-    version: 1,
-    cluster: 'off',
     target: { kind: 'guest', id: '120', name: 'staging' },
     title: 'Stop CT 120',
-    intent: {},
-    guards: [],
-    observations: [],
-    risks: [],
     steps: [stopStep({ node: 'ovh4', type: 'lxc', vmid: 120, name: 'staging' })],
     reserves: [],
     locks: ['guest/off/120'],
     ...changes,
   };
-  const record: RequestRecord = {
-    id,
-    state: 'approved',
-    cluster: 'off',
-    command: 'ct stop',
-    action: 'ct.stop',
-    risk: 'disruptive',
-    options: {},
-    requester: 'oscar',
-    actor: { platform: 'web', id: 'oscar', name: 'Oscar' },
-    place,
-    plan,
-    fingerprint: planFingerprint(plan),
-    votes: [],
-    createdAt: 0,
-    expiresAt: 1,
-    left: [],
-    note: '',
-  };
+  const stop = { command: 'ct stop', action: 'ct.stop', risk: 'disruptive', options: {} } as const;
+  const record = sample({ ...stop, id, state: 'approved', plan, fingerprint: planFingerprint(plan), createdAt: 0 });
   await store.createRequest({ record, buttons: [], audit: [] });
 }
 
@@ -238,4 +219,250 @@ describe('plans over several guests', () => {
     expect((await store.steps('r2')).map(({ sent }) => sent)).toEqual([1, 0, 1]);
     expect((await store.request('r2'))?.note).toContain('run cancel id:r1');
   });
+});
+
+const step = (name: string): PlannedStep => ({
+  ...{ name, says: name, call: { method: 'POST', path: name, params: {} }, probe: startStep(CT).probe },
+  ...{ repeat: 'never', byHand: [`look at ${name}`] },
+});
+
+interface Scenario {
+  readonly request?: Partial<RequestRecord>;
+  readonly rows?: readonly StoredStep[];
+  /** The answer of the last check. */
+  readonly check?: object | Error;
+  /** The run that holds its guest. */
+  readonly holder?: string;
+  readonly isCancelled?: boolean;
+  readonly isLeftToAnotherBot?: boolean;
+  readonly absence?: BotAbsence;
+}
+
+async function admit({ rows = [], check = { go: true }, holder, isCancelled = false, ...scenario }: Scenario) {
+  const planned = requestOf([], { ...goldenRequest('ct-start').plan, guests: [], steps: [step('a'), step('b')] });
+  const request = { ...planned, fingerprint: planFingerprint(planned.plan), note: '', ...scenario.request };
+  const events: string[] = [];
+  const audit: NewAuditEntry[] = [];
+  const store = {
+    // A request that has had its last check is not listed again, so that one which stays approved ends the case.
+    requests: async ({ states }: { states: string[] }) =>
+      states.includes(request.state) && !events.includes('check') ? [{ ...request }] : [],
+    request: async (id: string) => (id === request.id ? { ...request } : undefined),
+    ...{ lock: async () => holder, unlock() {}, lostLocks: async () => [], writeStep() {} },
+    ...{ steps: async () => rows, stopAsked: async () => isCancelled },
+    async changeRequestState(_id: string, from: string[], state: string, fields: object, entries: NewAuditEntry[]) {
+      if (!from.includes(request.state)) return false;
+      Object.assign(request, { state, ...fields });
+      events.push(state);
+      audit.push(...entries);
+      return true;
+    },
+  };
+  async function lastCheck() {
+    events.push('check');
+    if (check instanceof Error) throw check;
+    return check;
+  }
+  async function send({ path }: { path: string }) {
+    events.push(path);
+    return {};
+  }
+  const connection = { writer: { name: 'off', send }, guestLookup: { findOutdatedInList: async () => [] } };
+  const runner = new Runner({
+    ...{ store, clock: new JumpingClock(), clusters: new Map([['off', connection]]), ssh: new Map() },
+    side: { lastCheck, nameOf: String, async changed() {}, stepEnded() {} },
+    log: { error: () => events.push('logged') },
+    absence: async () => scenario.absence,
+    leaves: () => scenario.isLeftToAnotherBot,
+    onBroken: () => events.push('broken'),
+  } as never);
+  await runner.wake();
+  await runner.settled();
+  if (holder) await runner.wake();
+  await runner.stop();
+  return { events: events.join(' '), request, audit };
+}
+
+const running = { state: 'running' } as const;
+const halfWay = { request: running, rows: [row(0, { name: 'a' })] };
+const gone = { ...running, cluster: 'gone' };
+const refusal = { go: false, failure: failed('No room.').failure };
+
+// biome-ignore format: this is a table
+test.each<[string, Scenario, string, RegExp]>([
+  ['an approved request is checked and run', { request: { note: 'waits' } }, 'check running a b done', /^$/],
+  ['its last check refuses it', { check: refusal }, 'check failed', /^No room\. Nothing was changed\nNext: try again$/],
+  ['its last check sends it back', { check: { go: false } }, 'check', /^$/],
+  ['its guest is held, which is noted once', { holder: 'r2' }, 'approved', /waits for run r2/],
+  ['another bot has its cluster', { isLeftToAnotherBot: true }, '', /^$/],
+  ['it has ended', { request: { state: 'failed' } }, '', /^$/],
+  ['its plan was altered', { request: { fingerprint: 'other' } }, 'check running in-doubt', /not the one that was approved/],
+  ['it is resumed without another check', halfWay, 'b done', /^$/],
+  ['it is checked again if no step had begun', { request: running }, 'approved check running a b done', /^$/],
+  ['but not if it was cancelled', { request: running, isCancelled: true }, 'undoing failed', /on request/],
+  ['nor if it was being undone', { request: { state: 'undoing', note: 'a check' } }, 'failed', /^a check$/],
+  ['nor if its cluster is gone', { request: gone }, 'in-doubt', /cluster gone/],
+  ['it began before a long absence', { ...halfWay, absence: { until: START + 1, ms: 7_200_000 } }, 'failed', /away for 2 h/],
+  ['it began as that ended', { ...halfWay, absence: { until: START, ms: 7_200_000 } }, 'b done', /^$/],
+  ['a bug is logged, and stops the bot', { check: new TypeError('bug') }, 'check logged broken', /^$/],
+  ['a lost lead stops it without a log of an error', { check: new LostLead() }, 'check broken', /^$/],
+])('%s', async (_, scenario, events, note) => {
+  expect(await admit(scenario)).toMatchObject({ events, request: { note: expect.stringMatching(note) } });
+});
+
+test('the audit says why a run was checked again, and which plan it ran', async () => {
+  const { audit, request } = await admit({ request: { ...running, startedAt: START - 1 } });
+  expect(request.startedAt).toBe(START);
+  expect(audit.slice(0, 2)).toEqual([
+    { at: START, id: 'r1', who: 'bot', kind: 'looks-again', body: { why: expect.stringContaining('first step') } },
+    { at: START, id: 'r1', who: 'bot', kind: 'run', body: { fingerprint: request.fingerprint } },
+  ]);
+});
+
+test('the audit has the failure of a last check', async () => {
+  const { audit, request } = await admit({ check: refusal });
+  expect([request.endedAt, audit]).toMatchObject([
+    START,
+    [{ kind: 'outcome', body: { state: 'failed', failure: refusal.failure } }],
+  ]);
+});
+
+test('a run that cannot go on names the steps that are begun and not undone', async () => {
+  const rows = [
+    row(0, { state: 'undone', upid: 'UPID:1' }),
+    row(1, { state: 'failed', note: 'full' }),
+    row(1000, { state: 'intent' }),
+    row(1010, { state: 'pending' }),
+  ];
+  const { audit, request } = await admit({ request: { ...gone, state: 'undoing' }, rows });
+  const left = ['Step 1: failed, full', 'Step 1000: intent', 'look at b'];
+  expect(request).toMatchObject({ state: 'in-doubt', endedAt: START, left });
+  expect(audit).toEqual([
+    {
+      at: START,
+      id: 'r1',
+      who: 'bot',
+      kind: 'outcome',
+      body: { state: 'in-doubt', note: request.note, left, upids: ['UPID:1'] },
+    },
+  ]);
+});
+
+const recovery = goldenRequest('ct-recover');
+const onItsGuest = (command: string, state: string) => {
+  const request = goldenRequest(command);
+  return { ...request, id: `${state} ${command}`, state, plan: { ...request.plan, locks: recovery.plan.locks } };
+};
+const backup = onItsGuest('backup-run', 'running');
+
+// The first rival holds the locks.
+test.each<[string, (typeof backup)[], string[], string[] | undefined]>([
+  ['takes the guest from a backup, after its last check', [backup], ['check', 'running'], [backup.id]],
+  [
+    'does not mind a second recovery that has not begun',
+    [backup, onItsGuest('ct-recover', 'approved')],
+    ['check', 'running'],
+    [backup.id],
+  ],
+  [
+    'waits for one that has',
+    [backup, onItsGuest('ct-recover', 'running')],
+    ['waits for run running ct-recover'],
+    undefined,
+  ],
+  [
+    'waits for one that holds the guest',
+    [onItsGuest('ct-recover', 'in-doubt')],
+    ['waits for run in-doubt ct-recover'],
+    undefined,
+  ],
+])('a recovery %s', async (_, rivals, expected, takenFrom) => {
+  const events: string[] = [];
+  let overtaken: readonly string[] | undefined;
+  const store = {
+    // Only the recovery is offered to the runner, and only until something has happened to it.
+    async requests({ states, cluster }: { states: string[]; cluster?: string }) {
+      if (cluster) return events.length === 0 ? [recovery] : [];
+      return rivals.filter(({ state }) => states.includes(state));
+    },
+    request: async (id: string) => [recovery, ...rivals].find((request) => request.id === id),
+    async lock(_id: string, _locks: string[], from: string[]) {
+      if (!from.includes(rivals[0]!.id)) return rivals[0]!.id;
+      overtaken = from;
+      return undefined;
+    },
+    unlock() {},
+    async changeRequestState(_id: string, _from: string[], state: string, { note }: { note: string }) {
+      events.push(note.replace(/ on the same guest.*/s, '') || state);
+      return false;
+    },
+  };
+  async function lastCheck() {
+    events.push('check');
+    return { go: true };
+  }
+  const onBroken = (error: unknown) => events.push(String(error));
+  const parts = { store, cluster: 'off', clock: new JumpingClock(), side: { lastCheck, changed() {} }, onBroken };
+  const runner = new Runner(parts as never);
+  await runner.wake();
+  await runner.stop();
+  expect([events, overtaken]).toEqual([expected, takenFrom]);
+});
+
+test('a cluster that left the config while a run was under way stops that run in doubt, not the bot', async () => {
+  const world = await openTestWorld();
+  const { oscar, alice } = world;
+  await oscar.says('ct reboot 120');
+  await oscar.seesRequest('reboot CT 120');
+  world.tasks.hold();
+  await alice.clicks('Approve');
+  await world.slack.waitFor(async () => {
+    const request = await world.request();
+    return (await world.store.steps(request.id))[0]?.upid;
+  }, 'the reboot under way');
+  const { off } = world.config.clusters;
+  delete world.config.clusters['off'];
+  world.config.clusters['other'] = off!;
+  await world.restart();
+  const request = await world.becomes('in-doubt');
+  expect(request.note).toContain('cluster off');
+  expect(request.left.join('\n')).toContain('Rebooting CT 120');
+  expect(world.logged.join('')).not.toContain('BROKEN');
+  world.tasks.release();
+});
+
+test('a request that is over by the time it would start is left alone', async () => {
+  const world = await openTestWorld();
+  const { oscar, alice } = world;
+  await oscar.says('ct stop 120');
+  await oscar.seesRequest('stop CT 120');
+  const { store } = world;
+  const requests = store.requests.bind(store);
+  await alice.clicks('Approve');
+  await oscar.reads('CT 120 staging is stopped');
+  await world.settled();
+  const audit = await store.auditOf((await world.request()).id);
+  // A list that was read a moment too early.
+  store.requests = async (filter) =>
+    (await requests({ ...filter, states: ['done'] })).map((one) => ({ ...one, state: 'approved' as const }));
+  await world.bot.runner.wake();
+  store.requests = requests;
+  await world.settled();
+  expect(await store.auditOf((await world.request()).id)).toEqual(audit);
+  expect((await world.request()).votes).toHaveLength(1);
+});
+
+test('a bug in a command fails the request before anything runs, not the bot', async () => {
+  const world = await openTestWorld();
+  const { oscar, alice } = world;
+  await oscar.says('ct stop 120');
+  await oscar.seesRequest('stop CT 120');
+  const { store } = world;
+  store.reserved = async () => {
+    throw new TypeError('cannot read properties of undefined');
+  };
+  await alice.clicks('Approve');
+  await oscar.reads('FAILED, nothing changed: stop CT 120 staging on ovh4');
+  expect(world.logged.join('')).not.toContain('BROKEN');
+  expect(world.writes()).toEqual([]);
 });

@@ -1,56 +1,14 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { commands } from '../../../handlers/index.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
-import { defineSchedule, type ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { RUN_IT } from '../../../src/core/text/common-words.ts';
-import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { HOUR, openWithSchedule } from './morning-schedule.ts';
 
 /** Schedules when clocks jump, guests are held and plans do not stand still. */
 
-let world: World;
-let runs = 0;
-let does: (context: ScheduleContext) => Promise<unknown>;
-afterEach(() => world?.close());
-
-const folder = mkdtempSync(join(tmpdir(), 'bascule-schedules-'));
-writeFileSync(
-  join(folder, 'site.cedar'),
-  `@id("site.morning") permit (principal == Automation::"morning", action in [Action::"ct.start", Action::"ct.stop"], resource);
-@id("site.reason") forbid (principal, action == Action::"ct.start", resource is Guest) when { resource.vmid == 110 } unless { context.reason != "" };`,
-);
-afterAll(() => rmSync(folder, { recursive: true }));
-
-const morning = defineSchedule({
-  name: 'morning',
-  summary: 'What the tests say',
-  schedule: '7 * * * *',
-  budget: 50,
-  async run(context) {
-    runs += 1;
-    await does(context);
-  },
-});
-
-async function open(): Promise<World> {
-  runs = 0;
-  does = async () => undefined;
-  world = await openWorld({
-    automations: [morning],
-    simulator: { speed: 0 },
-    cluster: { alerts: [{ slack: OPS }] },
-    config: { policy: { directory: folder } },
-  });
-  return world;
-}
-
-const HOUR = 3_600_000;
-
 test('a schedule that was put off for years by a clock that jumped is due again as usual', async () => {
-  await open();
+  const { world, runs } = await openWithSchedule();
   const name = 'automation/off/morning/7 * * * */Europe/Paris';
   const due = await world.slack.waitFor(() => world.store.scheduleDueAt(name), 'the schedule to have its row');
   expect(await world.store.advanceSchedule(name, due!, due! + 10 * 365 * 24 * HOUR)).toBe(true);
@@ -60,20 +18,20 @@ test('a schedule that was put off for years by a clock that jumped is due again 
     async () => (await world.store.scheduleDueAt(name))! < world.clock.now() + 2 * HOUR,
     'an hour at most',
   );
-  expect(runs).toBe(0);
+  expect(runs).toEqual([]);
   world.clock.passes(HOUR);
-  await world.slack.waitFor(() => runs === 1, 'its next run');
+  await world.slack.waitFor(() => runs.length === 1, 'its next run');
 });
 
 test('what a schedule asked for while its guest was held too long ends quietly, and is asked for anew when due', async () => {
-  await open();
+  const { world, morning } = await openWithSchedule();
   await world.oscar.says('ct stop 120');
   await world.oscar.seesRequest('stop CT 120');
   world.tasks.hold();
   await world.alice.clicks('Approve');
   await world.becomes('running', 'ct stop');
   let mine: RequestRecord | undefined;
-  does = async ({ requestCommand }) => {
+  morning.does = async ({ requestCommand }) => {
     mine = (await requestCommand('ct stop', { vmid: '120' })).request;
   };
   await world.bot.schedules.run('off', 'morning');
@@ -82,7 +40,7 @@ test('what a schedule asked for while its guest was held too long ends quietly, 
     'it waits',
   );
   // Within these minutes the schedule may be due by itself.
-  does = async () => undefined;
+  morning.does = async () => undefined;
   world.clock.passes(6 * 60_000);
   const over = await world.slack.waitFor(async () => {
     const found = await world.store.request(mine!.id);
@@ -99,9 +57,11 @@ test('what a schedule asked for while its guest was held too long ends quietly, 
 });
 
 test('a schedule that a rule asks for a reason offers nobody a button for it, and says what to do about the rule', async () => {
-  await open();
+  const rules = `@id("site.reason") forbid (principal, action == Action::"ct.start", resource is Guest)
+    when { resource.vmid == 110 } unless { context.reason != "" };`;
+  const { world, morning } = await openWithSchedule({}, { rules });
   world.guest(110)!.running = false;
-  does = ({ requestCommand }) => requestCommand('ct start', { vmid: '110' });
+  morning.does = ({ requestCommand }) => requestCommand('ct start', { vmid: '110' });
   await world.bot.schedules.run('off', 'morning');
   const card = await world.oscar.reads(
     'start CT 110',
@@ -114,6 +74,7 @@ test('a schedule that a rule asks for a reason offers nobody a button for it, an
 });
 
 test('a schedule whose plan is another one each time it is looked at does not plan for ever, however slowly', async () => {
+  const { world, morning } = await openWithSchedule({}, { budget: 50 });
   const start = commands.find(({ name }) => name === 'ct start') as ChangeCommand;
   const { plan } = start;
   let planned = 0;
@@ -126,8 +87,7 @@ test('a schedule whose plan is another one each time it is looked at does not pl
     },
   });
   try {
-    await open();
-    does = ({ requestCommand }) => requestCommand('ct start', { vmid: '115' });
+    morning.does = ({ requestCommand }) => requestCommand('ct start', { vmid: '115' });
     await world.bot.schedules.run('off', 'morning');
     const over = await world.becomes('failed', 'ct start');
     expect(over.note).toContain('its plan changes each time it is made');

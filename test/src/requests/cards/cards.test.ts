@@ -1,122 +1,17 @@
-import { expect, test } from 'vitest';
-import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
-import type { PolicyNeed } from '../../../../src/core/people/policy.ts';
-import type { RequestRecord, StepRecord, Vote } from '../../../../src/core/plans/request.ts';
-import { cardTextAsString, withRoot } from '../../../../src/core/text/card-text.ts';
-import { requestCard } from '../../../../src/requests/cards/cards.ts';
+import { describe, expect, test } from 'vitest';
+import type { Card } from '../../../../src/core/chat/card.ts';
+import { startStep } from '../../../../src/core/operations/guest/power.ts';
+import type { Plan } from '../../../../src/core/plans/plan.ts';
+import type { RequestRecord } from '../../../../src/core/plans/request.ts';
 import type { RequestCardContext } from '../../../../src/requests/cards/plan-card.ts';
-import { commandNamed, planOf } from '../../../support/commands/call-command.ts';
-import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
-
-/** One request from the question to each of its ends, as people read it. */
-
-const FROM = Date.parse('2026-12-22T20:02:00+01:00');
-const plan = await planOf('ct create', { hostname: 'newbie', node: 'ovh1' }, fourNodes());
-const request: RequestRecord = {
-  id: 'k3f2bqsj',
-  state: 'waiting',
-  cluster: 'off',
-  command: 'ct create',
-  action: 'ct.create',
-  risk: 'routine',
-  options: { hostname: 'newbie' },
-  requester: 'alice',
-  actor: { platform: 'slack', id: 'U000ALICE', name: 'alice' },
-  place: { platform: 'slack', channel: 'C000OPS' },
-  plan,
-  fingerprint: 'f1',
-  votes: [],
-  createdAt: FROM,
-  expiresAt: FROM + 3_600_000,
-  left: [],
-  note: '',
-};
-const approved = { person: 'oscar', kind: 'approve', fingerprint: 'f1' } as Vote;
-const needs: readonly PolicyNeed[] = [{ kind: 'approvals', role: 'operator', need: 1, have: 0 }];
-const step = (name: string, state: StepRecord['state'], note = ''): StepRecord => ({
-  name,
-  says: { create: 'Creating CT 100', start: 'Starting CT 100' }[name] ?? name,
-  state,
-  note,
-  sent: 1,
-  startedAt: 0,
-  endedAt: state === 'intent' ? undefined : 72_000,
-});
-
-/** Title, lines, progress, code and buttons; details and footer are folded or small. */
-function reads(more: Partial<RequestRecord>, scenario: Partial<RequestCardContext> = {}): readonly string[] {
-  const card = requestCard(
-    { ...request, ...more },
-    {
-      command: commandNamed('ct create') as ChangeCommand,
-      requester: 'alice',
-      nameOf: (id) => id.charAt(0).toUpperCase() + id.slice(1),
-      approvers: () => 'Oscar or Nina',
-      zone: 'Europe/Paris',
-      now: FROM,
-      root: '/pve ',
-      verdict: { needs: [], why: '' },
-      steps: [],
-      ...scenario,
-    },
-  );
-  const { actions = [], code = [], lines = [], progress, title } = card;
-  const bar = progress ? [`${progress.done}/${progress.total} ${progress.says}`] : [];
-  const shown = actions.filter(({ isInDetails }) => !isInDetails);
-  const buttons = shown.length > 0 ? [shown.map(({ label }) => `[${label}]`).join(' ')] : [];
-  return [title, ...lines.map(cardTextAsString), ...bar, ...code, ...buttons].map((line) => withRoot(line, '/pve '));
-}
+import { CT, NODE_CALL } from '../../runs/scripted.ts';
+import { vote } from '../samples.ts';
+import { approved, reads, stepOfCreate } from './card-as-read.ts';
+import { broke, type Case, facts, planOf, previews, row, shows, step, two, votes } from './card-cases.ts';
 
 test('a run that waits between two steps says for what, outside of Details', () => {
   const log = 'waiting: CT 112 is locked (backup)';
   expect(reads({ state: 'running' }, { log })).toContain(log);
-});
-
-test('waiting for somebody else, who is named, with the time it ends', () => {
-  expect(reads({}, { verdict: { needs, why: '' } })).toMatchInlineSnapshot(`
-    [
-      "Approval needed: create CT 100 newbie on ovh1",
-      "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
-      "The template is debian-13-standard_13.1-2_amd64.",
-      "The guest has no backup job, and does not fail over by itself. Its data is replicated to ovh3 every 5 min.",
-      "Requested by Alice. Oscar or Nina can approve until 21:02 CET.",
-      "[Approve] [Deny] [Cancel request]",
-    ]
-  `);
-});
-
-test('asked again, with what is new, after one of two has approved', () => {
-  const two: readonly PolicyNeed[] = [
-    { kind: 'approvals', role: 'operator', need: 2, have: 1 },
-    { kind: 'typed-confirmation' },
-  ];
-  const more = { votes: [approved], note: 'new since the last plan: HA keeps the guest off' };
-  expect(reads(more, { verdict: { needs: two, why: '' }, approvers: () => 'Nina' })).toMatchInlineSnapshot(`
-    [
-      "Approval needed: create CT 100 newbie on ovh1",
-      "Asked again: new since the last plan: HA keeps the guest off",
-      "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
-      "The template is debian-13-standard_13.1-2_amd64.",
-      "The guest has no backup job, and does not fail over by itself. Its data is replicated to ovh3 every 5 min.",
-      "Requested by Alice. Oscar approved. This needs 1 more approval, which Nina can give until 21:02 CET. Alice must also confirm by typing 100.",
-      "[Confirm…] [Approve] [Deny] [Cancel request]",
-    ]
-  `);
-});
-
-test('on hold while nothing may be changed: it can only be denied or cancelled', () => {
-  const why = 'The bot is in read-only mode.';
-  expect(reads({}, { verdict: { needs: [], why } })).toMatchInlineSnapshot(`
-    [
-      "On hold: create CT 100 newbie on ovh1",
-      "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
-      "The template is debian-13-standard_13.1-2_amd64.",
-      "The guest has no backup job, and does not fail over by itself. Its data is replicated to ovh3 every 5 min.",
-      "This cannot run now: The bot is in read-only mode.",
-      "Requested by Alice. The request stays open until 21:02 CET.",
-      "[Deny] [Cancel request]",
-    ]
-  `);
 });
 
 test('approved, but another run has the guest', () => {
@@ -134,7 +29,7 @@ test('approved, but another run has the guest', () => {
 });
 
 test('running, and asked to stop', () => {
-  const steps = [step('create', 'done'), step('start', 'intent')];
+  const steps = [stepOfCreate('create', 'done'), stepOfCreate('start', 'intent')];
   expect(reads({ state: 'running' }, { steps })).toMatchInlineSnapshot(`
     [
       "Running, step 2 of 3: create CT 100 newbie on ovh1",
@@ -147,98 +42,6 @@ test('running, and asked to stop', () => {
       "Stopping: create CT 100 newbie on ovh1",
       "The step that runs now ends first, then what was done is undone.",
       "1/3 Starting CT 100",
-    ]
-  `);
-});
-
-test('failed and undone, with the reason in the words of Proxmox', () => {
-  const note = 'start failed: startup for container 100 failed';
-  const steps = [step('create', 'undone'), step('start', 'failed', 'startup for container 100 failed')];
-  expect(reads({ state: 'failed', note }, { steps })).toMatchInlineSnapshot(`
-    [
-      "FAILED, undone: create CT 100 newbie on ovh1",
-      "Start failed: startup for container 100 failed",
-    ]
-  `);
-});
-
-test('failed with something still there: what it is, and what to type', () => {
-  const left = ['create: CT 100 is locked (create)', 'ssh root@ovh1 pct unlock 100'];
-  const more = { state: 'failed', note: 'create failed: the task was killed', left } as const;
-  expect(reads(more, { steps: [step('create', 'failed', 'the task was killed')] })).toMatchInlineSnapshot(`
-    [
-      "FAILED, partly done: create CT 100 newbie on ovh1",
-      "Create failed: the task was killed",
-      "Still there:",
-      "create: CT 100 is locked (create)",
-      "To check or clear it by hand:",
-      "ssh root@ovh1 pct unlock 100",
-    ]
-  `);
-});
-
-test('a team without root logins is told to type it through its own login and sudo', () => {
-  const more = { state: 'failed', note: 'create failed', left: ['ssh root@ovh1 pct unlock 100'] } as const;
-  const scenario = { steps: [step('create', 'failed', 'killed')], adminLogin: 'nina' };
-  expect(reads(more, scenario).at(-1)).toBe('ssh -t nina@ovh1 sudo pct unlock 100');
-});
-
-test('a run with an unknown result uses that login too, and names itself in what to type', () => {
-  const left = ['ssh root@ovh1 cat 100-r7.json'];
-  const steps = [{ ...plan.steps[0]!, byHand: ['ssh root@ovh1 cat 100-{run}.json'] }];
-  const shown = reads({ id: 'r7', state: 'in-doubt', left, plan: { ...plan, steps } }, { adminLogin: 'nina' });
-  expect(shown).toContain('ssh -t nina@ovh1 sudo cat 100-r7.json');
-});
-
-test('what to type is what the plan gives for that, however it begins', () => {
-  const byHand = ['ceph osd unset noout', 'To end it: {root}node return'];
-  const steps = [{ ...plan.steps[0]!, byHand }];
-  const left = ['ssh access of nina stays', ...byHand];
-  expect(reads({ state: 'failed', note: 'Failed', left, plan: { ...plan, steps } }).slice(2)).toEqual([
-    'Still there:',
-    'ssh access of nina stays',
-    'To end it: /pve node return',
-    'To check or clear it by hand:',
-    'ceph osd unset noout',
-  ]);
-});
-
-test('a run in stages shows its cause once where a leftover has the same words', () => {
-  const steps = plan.steps.map((planned) => ({ ...planned, stage: 'ovh1' }));
-  const failed = { state: 'failed', note: 'No quorum', left: ['Rebooting ovh1: No quorum'] } as const;
-  expect(reads({ ...failed, plan: { ...plan, steps } }).slice(1)).toEqual(['No quorum']);
-});
-
-test('not run, since a node went down meanwhile: its name stays as it is', () => {
-  const note = 'ovh1 is offline. Nothing was changed\nNext: choose another: node:ovh3';
-  expect(reads({ state: 'failed', note })).toMatchInlineSnapshot(`
-    [
-      "FAILED, nothing changed: create CT 100 newbie on ovh1",
-      "ovh1 is offline. Nothing was changed",
-      "Next: choose another: node:ovh3",
-    ]
-  `);
-});
-
-test('ended without a known result, and closed by somebody who looked', () => {
-  const steps = [step('create', 'in-doubt', 'the connection was cut')];
-  const left = ['Creating CT 100: the connection was cut. The step may still take effect'];
-  const note = 'it is unknown whether "create" took effect';
-  expect(reads({ state: 'in-doubt', note, left }, { steps })).toMatchInlineSnapshot(`
-    [
-      "Result UNKNOWN: create CT 100 newbie on ovh1",
-      "It is unknown whether "create" took effect",
-      "Creating CT 100: the connection was cut. The step may still take effect",
-      "Next: check 100 newbie in Proxmox, then close this: /pve run cancel id:k3f2bqsj",
-      "Until then, other changes to 100 newbie wait.",
-    ]
-  `);
-  const closed = 'its result was unknown; Oscar checked and closed it';
-  expect(reads({ state: 'failed', note: closed, left }, { steps })).toMatchInlineSnapshot(`
-    [
-      "Closed, result unknown: create CT 100 newbie on ovh1",
-      "Its result was unknown; Oscar checked and closed it",
-      "Creating CT 100: the connection was cut. The step may still take effect",
     ]
   `);
 });
@@ -281,3 +84,101 @@ test('denied, cancelled, expired or outdated: nothing was changed', () => {
     ]
   `);
 });
+
+const twoValidVotes = votes(
+  vote('oscar'),
+  vote('nina'),
+  vote('ben', 'approve', { fingerprint: 'old' }),
+  vote('alice', 'confirm'),
+);
+const behindAnotherRun = { request: { note: 'waits for r2\novh1 is busy' }, ...previews({ lines: ['a'] }) };
+
+// biome-ignore format: this is a table
+describe('approved', () => test.each<Case>([
+  ['by two', twoValidVotes, { title: /starts now/, tone: 'busy', buttons: [], footer: /^r1 · off · asked by alice · approved by oscar, nina$/ }],
+  ['by an override', votes(vote('oscar'), vote('nina', 'break-glass')), { footer: /override by nina$/ }],
+  ['by a proof', votes(vote('alice', 'confirm'), vote('alice', 'proof')), { footer: /proved by alice$/ }],
+  ['by a click', votes(vote('nina', 'deny'), vote('alice', 'confirm')), { footer: /confirmed by alice$/ }],
+  ['by policy', {}, { footer: /asked by alice$/ }],
+  ['and waiting for another run', behindAnotherRun, { title: /not started/, lines: ['Waits for r2', 'ovh1 is busy', 'a'], buttons: ['withdraw'] }],
+])('%s', shows('approved')));
+
+const undoable = { undo: [{ ...startStep(CT), needsMarker: false }] };
+const script = {
+  ...planOf(step('a', { call: { ...NODE_CALL, verb: 'script.run' } as never })),
+  steps: [row('a', 'intent')],
+};
+const progress = (done: number, total: number, says: RegExp) => ({ done, total, says: expect.stringMatching(says) });
+
+const inSecondStep = { ...two, steps: [row('a', 'done'), row('b', 'intent')], log: 'copying' };
+
+// biome-ignore format: this is a table
+describe('running', () => test.each<Case>([
+  ['one step that cannot be stopped', {}, { title: /^Running:/, tone: 'busy', buttons: [], lines: [], details: [], progress: progress(0, 1, /ready/) }],
+  ['a script beside another step', { ...script, ...planOf(...script.plan.steps, step('b')) }, { labels: ['Stop here'], footer: /^r1/ }],
+  ['a script that is asked to stop', { ...script, stopping: true }, { lines: [/asked to end the script/] }],
+  ['after an undo step', { ...two, steps: [row('undo:a:0', 'done'), row('b', 'failed')] }, { progress: progress(0, 2, /ready/) }],
+  ['one step that can be undone', planOf(step('a', undoable)), { buttons: ['stop danger'], labels: [/undo/] }],
+  ['the second of two', inSecondStep, { title: /step 2 of 2/, labels: ['Stop here'], progress: progress(1, 2, /^b$/), details: [/a/, /b/, 'copying'] }],
+  ['both at once', { ...two, steps: [row('a', 'intent'), row('b', 'intent')] }, { title: /step 1 of 2/, progress: progress(0, 2, /^a, and 1 more/) }],
+  ['after the last', { ...two, steps: [row('a', 'done'), row('b', 'done')] }, { title: /step 2 of 2/, progress: progress(2, 2, /result/) }],
+  ['and asked to stop', { ...two, stopping: true, steps: [row('a', 'intent')] }, { title: /^Stopping/, buttons: [], lines: [/The step that.*nothing more begins/] }],
+  ['and asked to undo two steps', { ...planOf(step('a', undoable), step('b')), stopping: true, steps: [row('a', 'intent'), row('b', 'intent')] }, { lines: [/The steps that.*undone/] }],
+  ['a script', script, { labels: ['Stop'], lines: [/half done/] }],
+  ['a script that its node does not stop', { ...script, stopping: true, log: 'The script was not stopped' }, { lines: ['The script was not stopped'], details: [/a/] }],
+  ['a script whose stop needs a second person', { ...script, stopping: true, stopNeedsSecondPerson: true }, { title: /^Approval needed to stop/, buttons: ['stop danger'], lines: [/./] }],
+  ['with the progress of its command', { command: { progress: () => ({ lines: ['ovh1 is empty'] }) } }, { lines: ['ovh1 is empty'] }],
+])('%s', shows('running')));
+
+describe('undoing', () =>
+  test.each<Case>([
+    [
+      'steps',
+      { ...two, request: { note: 'it broke' }, steps: [row('a', 'done'), row('undo:b:0', 'done')] },
+      { title: /^Undoing/, lines: ['It broke'], buttons: [], progress: progress(1, 2, /Undoing/) },
+    ],
+    [
+      'stages, of which nothing is undone',
+      planOf(step('a', { stage: 'ovh1' })),
+      { title: /^Ending/, progress: progress(0, 1, /what is left/) },
+    ],
+  ])('%s', shows('undoing')));
+
+const warned = { steps: [row('a', 'done', { warnings: ['low space'] })] };
+const results = (card: Partial<Card>, more = {}) => ({
+  command: {
+    result: (_: Plan, { over }: { over?: true }) => ({ title: over ? 'Over' : 'Result', tone: 'good', ...card }),
+    ...more,
+  },
+});
+const lapse = { card: { title: 'Lapsed' } } as RequestCardContext['lapse'];
+
+// biome-ignore format: this is a table
+describe('done', () => test.each<Case>([
+  ['by a command that is gone', {}, { title: /^Done/, tone: 'good', lines: [], footer: /^r1/ }],
+  ['with notes', { ...results({ lines: ['a'] }), plan: { notes: ['b'] } }, { title: 'Result', lines: ['a', 'b'] }],
+  ['with notes alone', { ...results({}), plan: { notes: ['b'] } }, { lines: ['b'] }],
+  ['with a warning, by a command that is gone', warned, { lines: [/low space/] }],
+  ['with a warning', { ...results({ lines: ['a'] }), ...warned }, { title: /WARNINGS/, tone: 'warning', lines: ['Warning: low space', 'a'], footer: /^r1/ }],
+  ['badly, with a warning', { ...results({ tone: 'bad' }), ...warned }, { tone: 'bad', lines: [/low space/] }],
+  ['with a warning that the result explains', { ...results({}, { explainsWarning: () => true }), ...warned }, { title: 'Result', tone: 'good' }],
+  ['and no longer true', { ...results({}), lapse }, { title: 'Lapsed', footer: /^r1/ }],
+  ['and ended by a later run', { ...results({}), lapse, hasResultEnded: true }, { title: 'Over' }],
+])('%s', shows('done')));
+
+const NOTHING = /^Nothing was changed/;
+const endedBy = (...who: string[]) => ({
+  audit: [...who.map((one) => ({ kind: 'outcome', who: one, body: {} })), { kind: 'vote', who: 'ben', body: {} }],
+});
+
+// biome-ignore format: this is a table
+test.each<[RequestRecord['state'], ...Case]>([
+  ['denied', 'by a person', { request: { note: 'denied', votes: [vote('oscar'), vote('nina', 'deny', { reason: 'no' })] } }, { title: /^DENIED by nina/, tone: 'plain', lines: ['"no"', NOTHING] }],
+  ['denied', 'by policy', { ...broke, ...previews({ lines: ['a'], facts: facts(1), details: ['b'] }) }, { title: /^DENIED by policy/, lines: ['It broke', NOTHING], details: ['a', 'f0: v', 'b'] }],
+  ['withdrawn', 'by a person', { ...broke, ...endedBy('nina', 'bot') }, { title: /^Cancelled by nina/, lines: [NOTHING], details: [] }],
+  ['withdrawn', 'by the bot', { ...broke, ...endedBy('bot') }, { title: /^Cancelled:/, lines: ['It broke', NOTHING] }],
+  ['expired', 'with a short command', {}, { title: /^Expired/, lines: [NOTHING, /\/pve ct start vmid:103$/] }],
+  ['expired', 'with one of 200 characters', { request: { options: { vmid: '1'.repeat(181) } } }, { lines: [NOTHING, /1{181}$/] }],
+  ['expired', 'with a longer one', { request: { options: { vmid: '1'.repeat(182) } } }, { lines: [NOTHING] }],
+  ['superseded', 'by a new plan', broke, { title: /^Outdated/, lines: [NOTHING] }],
+])('%s %s', (state, ...rest) => shows(state)(...rest));

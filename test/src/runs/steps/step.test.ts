@@ -1,100 +1,41 @@
 import { describe, expect, test } from 'vitest';
+import type { ProbeAnswer } from '../../../../src/core/cluster/cluster.ts';
 import { FailedWithResult } from '../../../../src/core/failure.ts';
 import { destroyStep } from '../../../../src/core/operations/guest/destroy.ts';
+import { migrateStep } from '../../../../src/core/operations/guest/migrate.ts';
 import { startStep } from '../../../../src/core/operations/guest/power.ts';
 import { settingsStep } from '../../../../src/core/operations/guest/settings.ts';
-import { nodePowerStep } from '../../../../src/core/operations/node/power.ts';
-import { createSnapshotStep } from '../../../../src/core/operations/snapshots.ts';
-import type { CallResult, ProbeAnswer } from '../../../../src/core/plans/call-result.ts';
-import { noteWithWarnings } from '../../../../src/core/plans/request.ts';
-import type { StoredStep } from '../../../../src/core/store/store.ts';
+import { deleteReplicaStep } from '../../../../src/core/operations/replication.ts';
 import { Interrupted } from '../../../../src/runs/abort-signal.ts';
-import type { StepTools, StepWork } from '../../../../src/runs/steps/journaled-step.ts';
-import { performStep } from '../../../../src/runs/steps/step.ts';
-import { CT, failed, inTurn, JumpingClock, move, NODE_CALL, row, START, sees, VM } from '../scripted.ts';
+import type { StepWork } from '../../../../src/runs/steps/journaled-step.ts';
+import { CT, failed, inTurn, move, NODE_CALL, START, sees, VM } from '../scripted.ts';
+import {
+  absent,
+  type Case,
+  check,
+  done,
+  ended,
+  fails,
+  inDoubt,
+  lost,
+  ONCE,
+  objects,
+  perform,
+  replication,
+  type Script,
+  SETTLED,
+  SNAPSHOT,
+  START_GUEST,
+  TASK,
+  wasSo,
+} from './step-cases.ts';
 
-/** How one step ends, for each thing that its call, its task and its probe can answer. */
-
-type TaskEnd = Awaited<ReturnType<StepTools['writer']['followTask']>>;
-
-interface Script {
-  readonly work?: StepWork;
-  readonly stored?: Partial<StoredStep>;
-  readonly calls?: readonly (CallResult | Error)[];
-  readonly tasks?: readonly (TaskEnd | Error)[];
-  readonly probes?: readonly (ProbeAnswer | Error)[];
-  readonly tools?: Partial<StepTools>;
-}
-
-/** `calls` counts what reached the cluster, and `says` is a part of the note. */
-type Outcome = Partial<Omit<StoredStep, 'says'>> & {
-  calls: number;
-  says?: string | RegExp;
-  seconds?: number;
-  log?: string[];
-};
-type Case = readonly [string, Script, Outcome];
-
-/** Only the trace of its own task proves a snapshot, whereas any running guest proves a start. */
-const SNAPSHOT: StepWork = createSnapshotStep(CT, 'before', '');
-const START_GUEST: StepWork = { ...startStep(CT), settle: undefined };
-const SETTLED: StepWork = { ...SNAPSHOT, settle: { probe: SNAPSHOT.probe, seconds: 5 } };
-const ONCE: StepWork = { ...SNAPSHOT, repeat: 'never' };
 const ON_NODE: StepWork = { ...START_GUEST, call: NODE_CALL };
 const MOVE: StepWork = { ...move(CT, 'ovh2'), settle: undefined };
-
-const TASK = { upid: 'UPID:1' };
-const lost = failed('no answer');
 const refused = (why = 'refused', more = {}) => failed(why, { sent: 'refused', ...more });
 const needless = refused('is so', { needless: true });
-const ended = (exit: string, more: Partial<TaskEnd> = {}): TaskEnd => ({
-  ...{ ok: exit === 'OK', warnings: 0, exit, killed: false, log: [] },
-  ...more,
-});
-const killed = ended('signal', { killed: true });
-const absent = sees('absent');
-const thrice = [absent, absent, absent];
-const RESUMED = { state: 'intent', sent: 1, startedAt: START } as const;
 /** The call is about to be sent for the second time. */
 const AGAIN = { sent: 1, startedAt: START };
-
-async function perform({ work = SNAPSHOT, stored, calls = [], tasks = [], probes = [], tools }: Script) {
-  const clock = new JumpingClock();
-  const [log, written] = [[] as string[], [] as string[]];
-  const answerCall = inTurn(calls);
-  const send = () => {
-    written.push('call');
-    return answerCall();
-  };
-  const writer = { send, followTask: inTurn(tasks), probe: inTurn(probes) } as unknown as StepTools['writer'];
-  const last = await performStep(work, row(0, { state: 'pending', sent: 0, ours: false, ...stored }), {
-    ...{ writer, clock, run: 'r1', signal: new AbortController().signal },
-    write: async (_row, kind) => void written.push(kind),
-    onLog: (line) => log.push(line),
-    hasLeftBackupLock: async () => false,
-    ...tools,
-  });
-  const count = written.filter((kind) => kind === 'call').length;
-  return {
-    ...last,
-    note: noteWithWarnings(last),
-    calls: count,
-    seconds: Math.floor(clock.elapsedMs / 1000),
-    log,
-    written,
-  };
-}
-
-async function check(_: string, script: Script, { says = '', ...outcome }: Outcome): Promise<void> {
-  const result = await perform(script);
-  expect(result).toMatchObject(outcome);
-  expect(result.note).toMatch(says);
-}
-
-const done = (calls: number, more?: Partial<Outcome>): Outcome => ({ state: 'done', ours: true, calls, ...more });
-const wasSo = (calls: number, more?: Partial<Outcome>): Outcome => ({ state: 'done', ours: false, calls, ...more });
-const fails = (calls: number, more?: Partial<Outcome>): Outcome => ({ state: 'failed', ours: false, calls, ...more });
-const inDoubt = (calls: number, more?: Partial<Outcome>): Outcome => ({ state: 'in-doubt', calls, ...more });
 
 test('the intent is written before the call, the task before it is followed, and then the result', async () => {
   const { written } = await perform({ calls: [TASK], tasks: [ended('OK')] });
@@ -173,9 +114,7 @@ describe('a task that fails', () => test.each<Case>([
 
 const backup = refused('CT is locked (backup)');
 const inLog = ended('migration aborted', { cause: ['CT is locked (backup)'] });
-const replication = "can't lock file '/var/lock/pve-manager/pve-migrate-103' - got timeout";
 const leftBehind = (...answers: (boolean | Error)[]) => ({ hasLeftBackupLock: inTurn(answers) });
-const objects = (work: StepWork, ...answers: (string | undefined)[]) => ({ ...work, againstRepeat: inTurn(answers) });
 const UNDO: StepWork = { ...SNAPSHOT, undoes: true };
 
 // biome-ignore format: this is a table
@@ -217,62 +156,62 @@ describe('the state that an accepted call should bring about', () => test.each<C
   ['cannot be seen', { ...accepted, probes: [lost] }, inDoubt(1, { ours: true, says: 'no answer' })],
 ])('%s', check));
 
-const noAnswer = { calls: [lost] };
-const withTask = sees('absent', TASK);
-const ofAnother = { hasTask: async () => true };
-const CREATE_VM = { ...ONCE, probe: { ...VM, kind: 'vm-created' } } as unknown as StepWork;
+/** Proxmox took the call; the looks afterwards see this, for as long as the step waits. */
+const settle = (work: StepWork, seen: ProbeAnswer) => perform({ work, calls: [{}], probes: [seen] });
 
-// The usual pauses add up to 119.5 s. Later ones last 30 s each.
-// biome-ignore format: this is a table
-describe('an answer that is lost', () => test.each<Case>([
-  ['and the call took effect', { ...noAnswer, probes: [sees('done', { log: ['printed'] })] }, done(1, { log: [expect.any(String), 'printed'] })],
-  ['and its task is read for its warnings', { ...noAnswer, probes: [sees('done', TASK)], tasks: [ended('error')] }, done(1, { ...TASK, says: 'error' })],
-  ['and its task cannot be read', { ...noAnswer, probes: [sees('done', TASK)], tasks: [lost] }, done(1, { upid: undefined })],
-  ['and the task that is found is of another step', { ...noAnswer, probes: [sees('done', TASK)], tools: ofAnother }, done(1, { upid: undefined })],
-  ['and its task runs', { ...noAnswer, probes: [sees('running', TASK)], tasks: [ended('OK')] }, done(1, TASK)],
-  ['and the node works on by itself', { ...noAnswer, work: SETTLED, probes: [sees('running', { underWay: true }), sees('done')] }, done(1)],
-  ['and the node works on, with no state to wait for', { ...noAnswer, probes: [sees('running', { underWay: true })] }, inDoubt(1)],
-  ['and something unknown runs', { ...noAnswer, work: SETTLED, probes: [sees('running'), sees('done')] }, inDoubt(1)],
-  ['and the state is there', { ...noAnswer, work: START_GUEST, probes: [sees('already', TASK)] }, wasSo(1)],
-  ['and the thing is somebody else’s', { ...noAnswer, probes: [sees('already')] }, fails(1)],
-  ['and half of it is done', { ...noAnswer, probes: [sees('partial')] }, fails(1, { note: 'no answer\nseen partial' })],
-  ['and half of it is done by a task that failed', { ...noAnswer, probes: [sees('partial', TASK)], tasks: [ended('error')] }, fails(1, { note: 'error\nseen partial' })],
-  ['and half of it is done by a task that ended well', { ...noAnswer, probes: [sees('partial', TASK)], tasks: [ended('OK')] }, fails(1, { says: /^no answer/ })],
-  ['is repeated after three looks at nothing', { calls: [lost, {}], probes: thrice }, done(2, { sent: 2, seconds: 1, startedAt: START })],
-  ['which must be in a row', { calls: [lost, {}], probes: [absent, absent, lost, ...thrice] }, done(2, { seconds: 11 })],
-  ['is repeated where that completes it', { calls: [lost, {}], probes: [sees('partial', { again: true })] }, done(2)],
-  ['is sent three times at most', { ...noAnswer, probes: [absent] }, inDoubt(3)],
-  ['is not repeated where that is unsafe', { ...noAnswer, work: ONCE, probes: [absent] }, inDoubt(1, { seconds: 119, says: 'seen absent. The step may' })],
-  ['is not repeated after an objection', { ...noAnswer, work: objects(SNAPSHOT, 'cancelled', undefined), probes: [absent] }, inDoubt(1, { says: 'cancelled' })],
-  ['is looked for to the end after an objection', { ...noAnswer, work: objects(SNAPSHOT, 'cancelled'), probes: [...thrice, sees('done')] }, done(1)],
-  ['is not believed never to have begun at the first look', { ...noAnswer, probes: [sees('absent', { neverBegan: true }), sees('done')] }, done(1)],
-  ['and a task that is found is not looked up without a store', { ...noAnswer, probes: [sees('done', TASK)], tasks: [ended('OK')], tools: { hasTask: undefined } }, done(1, TASK)],
-  ['and what is somebody else’s has a task', { ...noAnswer, probes: [sees('already', TASK)] }, fails(1, { upid: undefined })],
-  ['and half of it is done while something is under way', { ...noAnswer, work: SETTLED, probes: [sees('partial', { underWay: true }), sees('done')] }, fails(1)],
-  ['is looked for no longer than usual where a node may take a minute', { ...noAnswer, work: { ...ONCE, call: NODE_CALL }, probes: [lost] }, inDoubt(1, { seconds: 119 })],
-  ['nor for a state that an ordinary step waits for', { ...noAnswer, work: { ...ONCE, settle: { probe: ONCE.probe, seconds: 600 } }, probes: [lost] }, inDoubt(1, { seconds: 119 })],
-  ['and it is proved never to have begun', { ...noAnswer, probes: [sees('absent', { neverBegan: true })] }, fails(1)],
-  ['and its task has failed', { ...noAnswer, probes: [withTask], tasks: [ended('error')] }, fails(1, { ...TASK, note: 'error' })],
-  ['and its task has failed on a lock', { calls: [lost, {}], probes: [withTask], tasks: [ended(replication)] }, done(2)],
-  ['and its task was killed', { ...noAnswer, work: START_GUEST, probes: [withTask, withTask, withTask, sees('done')], tasks: [killed] }, fails(1, { says: 'killed' })],
-  ['and its task was killed, and must not run twice', { ...noAnswer, work: ONCE, probes: [withTask], tasks: [killed] }, inDoubt(1)],
-  ['and its task failed, and must not run twice', { ...noAnswer, work: ONCE, probes: [withTask], tasks: [ended('error')] }, fails(1)],
-  ['and its task ended well without effect', { ...noAnswer, probes: [withTask], tasks: [ended('OK')] }, inDoubt(1)],
-  ['and its task ended well before its effect', { ...noAnswer, work: SETTLED, probes: [withTask, withTask, withTask, sees('done')], tasks: [ended('OK')] }, done(1, TASK)],
-  ['and its task cannot be asked', { ...noAnswer, probes: [withTask], tasks: [lost] }, inDoubt(1)],
-  ['is repeated if that task is of another step', { calls: [lost, {}], probes: [withTask], tools: ofAnother }, done(2)],
-  ['while its task is followed', { calls: [TASK], tasks: [lost], probes: [absent] }, inDoubt(1)],
-  ['since its task was killed', { calls: [TASK], tasks: [killed], probes: [absent] }, fails(1, { says: 'killed' })],
-  ['since its task was killed after its work', { calls: [TASK], tasks: [killed], probes: [sees('done')] }, done(1)],
-  ['is looked for as long as a node may take', { ...noAnswer, work: { ...ONCE, call: { ...NODE_CALL, seconds: 240 } }, probes: [lost] }, inDoubt(1, { seconds: 119 + 5 * 30 })],
-  ['and as long as a reboot may take', { ...noAnswer, work: nodePowerStep('ovh1', 'reboot', {}), probes: [lost] }, inDoubt(1, { seconds: 119 + 57 * 30 })],
-  ['and for ten minutes more if a VM was being made', { ...noAnswer, work: CREATE_VM, probes: [lost] }, inDoubt(1, { seconds: 119 + 600 })],
-])('%s', check));
+const start = startStep({ node: 'ovh1', type: 'lxc', vmid: 103, name: 'wiki' }, { undo: true });
 
-describe('a step that an earlier process has left', () =>
-  test.each<Case>([
-    ['as done', { stored: { state: 'done', ours: true } }, done(0)],
-    ['as failed', { stored: { state: 'failed' } }, fails(0)],
-    ['with its task', { stored: { ...RESUMED, ...TASK }, tasks: [ended('OK')] }, done(0)],
-    ['without an answer', { stored: RESUMED, probes: [sees('done')] }, done(0)],
-  ])('%s', check));
+test('a start that nobody can tell the end of is in doubt, so that nothing is undone', async () => {
+  const silent = { state: 'unknown', evidence: 'ovh1 did not answer' } as const;
+  const { state, note } = await settle(start, silent);
+  expect([state, note]).toEqual([
+    'in-doubt',
+    'accepted, but after 90 s: ovh1 did not answer. The step may have worked',
+  ]);
+});
+
+test.each([
+  [
+    'HA still has the order',
+    { state: 'absent', evidence: 'CT 103 is stopped, HA state request_start', underWay: true },
+  ],
+  ['its task still runs', { state: 'running', evidence: 'task X still runs' }],
+  ['its job has moved', { state: 'unknown', evidence: 'ovh1 has no such job' }],
+] as const)('what was accepted and did not come in time is in doubt while %s', async (_, seen) => {
+  expect(await settle(start, seen)).toMatchObject({ state: 'in-doubt' });
+});
+
+test('a guest that was seen to be down after its start has failed to start', async () => {
+  expect(await settle(start, { state: 'absent', evidence: 'CT 103 is stopped' })).toMatchObject({ state: 'failed' });
+});
+
+test('a replica that is not deleted within five minutes ends the step, and the note says what to do', async () => {
+  const job = { id: '103-0', target: 'ovh3', schedule: '*/5', comment: '', disabled: false, removing: false };
+  const seen = { state: 'absent', evidence: 'ovh3 has not deleted its copy (job 103-0)' } as const;
+  const last = await settle(deleteReplicaStep(job, 'ct destroy vmid:103 replicas:leave'), seen);
+  expect(last).toMatchObject({ state: 'failed', seconds: 300 });
+  expect(last.note).toContain('ovh3 has not deleted its copy (job 103-0)\nNext: ct destroy vmid:103 replicas:leave');
+});
+
+/** A move whose tasks end like this, one after the other; then it is seen there. */
+function moved(exits: readonly string[], seen: ProbeAnswer) {
+  const work = migrateStep(CT, { target: 'ovh3', running: true, managed: false, connections: false, seconds: 60 });
+  return perform({ work, calls: [TASK], tasks: exits.map((exit) => ended(exit)), probes: [seen] });
+}
+
+const REPLICATING = "can't lock file '/var/lock/pve-manager/pve-migrate-103' - got timeout";
+
+test('a move that meets a replication of the same guest is tried again', async () => {
+  const there = { state: 'done', evidence: 'CT 103 is running on ovh3' } as const;
+  expect(await moved([REPLICATING, 'OK'], there)).toMatchObject({ state: 'done', sent: 2 });
+  const here = { state: 'absent', evidence: 'CT 103 is running on ovh1' } as const;
+  const busy = await moved([REPLICATING, REPLICATING, REPLICATING], here);
+  expect(busy).toMatchObject({ state: 'failed', note: REPLICATING, sent: 3 });
+});
+
+test('a move that ends with problems has worked when the guest runs on the other node', async () => {
+  const there = { state: 'already', evidence: 'CT 103 is running on ovh3' } as const;
+  expect(await moved(['migration problems'], there)).toMatchObject({ state: 'done' });
+  const down = { state: 'partial', evidence: 'CT 103 is stopped on ovh3' } as const;
+  expect(await moved(['migration problems'], down)).toMatchObject({ state: 'failed' });
+});

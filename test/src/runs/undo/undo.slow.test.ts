@@ -1,18 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Simulator } from '../../../../adapters/simulator/index.ts';
-import type { WorldOptions } from '../../../support/fakes/bot-world.ts';
-import { openTestWorld } from '../../../support/fakes/test-world.ts';
-import { CREATE, DESTROY, openCreation, REPLICATE, START, STOP, UNPROTECT } from '../creation.ts';
-
-/** Oscar asks for CT 100 on ovh1, Alice approves; resolves once it has ended, well or badly. */
-async function creating(fault: (simulator: Simulator) => void, options: WorldOptions = {}) {
-  const creation = await openCreation(options);
-  fault(creation.world.simulator);
-  await creation.approveCreate();
-  const request = await creation.over();
-  await creation.world.settled();
-  return { ...creation, request };
-}
+import { CREATE, creating, DESTROY, openCreation, REPLICATE, START, STOP, UNPROTECT } from '../creation.ts';
 
 describe('a step fails: what was done is taken back in reverse', () => {
   const START_FAILED = 'startup for container 100 failed';
@@ -120,82 +108,6 @@ describe('what cannot be taken back is named with the commands that clear it', (
   });
 });
 
-describe('lost answers', () => {
-  const paths = [
-    ['create', 'POST', /\/nodes\/ovh1\/lxc$/],
-    ['start', 'POST', /\/100\/status\/start$/],
-    ['replicate', 'POST', /^\/cluster\/replication$/],
-  ] as const;
-
-  test.each(paths)(
-    'the answer of %s is lost after it was done: it is found, not repeated',
-    async (_step, method, path) => {
-      const { world, itIsThereOnce, request } = await creating((sim) => sim.loseAnswer({ method, path }));
-      expect(request).toMatchObject({ state: 'done', left: [] });
-      expect(world.writes()).toEqual([CREATE, START, REPLICATE]);
-      itIsThereOnce();
-    },
-  );
-
-  test.each(paths)(
-    'the call of %s is lost before it was done: it is repeated where Proxmox refuses a second',
-    async (step, method, path) => {
-      const { world, itIsThereOnce, request } = await creating((sim) =>
-        sim.onRequest({ method, path }, { kind: 'drop' }),
-      );
-      expect(request).toMatchObject({ state: 'done', left: [] });
-      itIsThereOnce();
-      const rows = await world.store.steps(request.id);
-      expect(rows.find(({ name }) => name === step)!.sent).toBe(2);
-    },
-  );
-
-  test.each(paths)('%s hangs, but is done: it is found', async (_step, method, path) => {
-    const { itIsThereOnce, request } = await creating((sim) => sim.hang({ method, path }, true), {
-      timings: { write: 300 },
-    });
-    expect(request).toMatchObject({ state: 'done', left: [] });
-    itIsThereOnce();
-  });
-
-  test.each(paths)('%s hangs and is never done: it is repeated and done once', async (_step, method, path) => {
-    const { itIsThereOnce, request } = await creating((sim) => sim.hang({ method, path }), { timings: { write: 300 } });
-    expect(request).toMatchObject({ state: 'done', left: [] });
-    itIsThereOnce();
-  });
-
-  test('the answer of the destroy is lost while undoing', async () => {
-    const { world, nothingOfOursIsLeft, request } = await creating((sim) => {
-      sim.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'no' });
-      sim.loseAnswer({ method: 'DELETE', path: /\/lxc\/100$/ });
-    });
-    expect(request).toMatchObject({ state: 'failed', left: [] });
-    nothingOfOursIsLeft();
-    expect(world.simulator.effects.count('destroy', 100)).toBe(1);
-  });
-
-  test('the node goes down in the middle of the create: the run stops in doubt and says what to look at', async () => {
-    const { world, approveCreate, underWay } = await openCreation();
-    world.tasks.hold();
-    await approveCreate();
-    await underWay(0);
-    await world.simulator.unplug('ovh1');
-    world.tasks.release();
-    await world.slack.waitFor(async () => {
-      world.clock.passes(30_000);
-      return (await world.request()).state === 'in-doubt';
-    });
-    await world.oscar.reads(
-      'Result UNKNOWN: create CT 100 fresh on ovh1',
-      'It is unknown whether "create" took effect',
-      'Not begun: Starting CT 100',
-      'run cancel id:',
-      'pct unlock 100',
-    );
-    expect(world.writes()).toEqual([CREATE]);
-  });
-});
-
 describe('what is not ours is never touched', () => {
   test('somebody destroyed our container and made another under the same number', async () => {
     const { world, approveCreate, holdAt, over, underWay } = await openCreation();
@@ -239,47 +151,5 @@ describe('what is not ours is never touched', () => {
     await world.settled();
     expect(world.guest(100)).toMatchObject({ config: { hostname: 'matomo' } });
     expect(world.writes().filter((call) => call !== CREATE)).toEqual([]);
-  });
-});
-
-describe('in doubt', () => {
-  const stopping = async (fault: (simulator: Simulator) => void) => {
-    const world = await openTestWorld();
-    fault(world.simulator);
-    await world.oscar.says('ct stop 120');
-    await world.alice.clicks('Approve');
-    return world;
-  };
-
-  test('a stop whose call was lost is not repeated; the card says so, and closing it frees the guest', async () => {
-    const world = await stopping((sim) => sim.onRequest({ method: 'POST', path: /stop$/ }, { kind: 'drop' }));
-    const { oscar, alice } = world;
-    await oscar.reads('Result UNKNOWN: stop CT 120 staging on ovh4', 'The step may still take effect');
-    const { id } = await world.request();
-    expect((await world.store.steps(id))[0]).toMatchObject({ state: 'in-doubt', sent: 1 });
-    await oscar.says('ct reboot 120');
-    await alice.clicks('Approve', 'reboot CT 120');
-    await oscar.reads('reboot CT 120', `Waits for run ${id} on the same guest`);
-    await oscar.says(`run cancel id:${id}`);
-    await oscar.reads('Closed: stop CT 120 staging', 'Other changes no longer wait for it.');
-    await oscar.reads('CT 120 staging was rebooted');
-    await oscar.reads('Closed, result unknown: stop CT 120 staging on ovh4', 'oscar checked and closed it');
-    expect(world.writes()).toHaveLength(2);
-  });
-
-  test('a stop whose answer was lost is found by its task', async () => {
-    const world = await stopping((sim) => sim.loseAnswer({ method: 'POST', path: /stop$/ }));
-    await world.oscar.reads('CT 120 staging is stopped on ovh4');
-    await world.settled();
-    expect(world.simulator.effects.count('stop', 120)).toBe(1);
-  });
-
-  test('only who may stop a run can close it', async () => {
-    const world = await stopping((sim) => sim.onRequest({ method: 'POST', path: /stop$/ }, { kind: 'drop' }));
-    await world.oscar.reads('Result UNKNOWN');
-    const { id } = await world.request();
-    await world.vera.says(`run cancel id:${id}`);
-    await world.vera.seesRefusalOf('run cancel');
-    expect((await world.request()).state).toBe('in-doubt');
   });
 });

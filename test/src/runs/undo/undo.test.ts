@@ -4,8 +4,10 @@ import { createSnapshotStep } from '../../../../src/core/operations/snapshots.ts
 import type { ProbeAnswer } from '../../../../src/core/plans/call-result.ts';
 import type { ApiCall, PlannedStep, Probe, UndoCall } from '../../../../src/core/plans/plan.ts';
 import type { StoredStep } from '../../../../src/core/store/store.ts';
+import { Interrupted } from '../../../../src/runs/abort-signal.ts';
 import { leaveSharedStateToOthers } from '../../../../src/runs/guards/shared-state.ts';
 import { RunUndo } from '../../../../src/runs/undo/undo.ts';
+import { openCreation, UNPROTECT } from '../creation.ts';
 import { CT, failed, inTurn, journalOf, NODE_CALL, note, requestOf, row, sees } from '../scripted.ts';
 
 /** A run undoes only what is known to be its own doing, and names what is still there. */
@@ -227,4 +229,32 @@ test.each<[string, Partial<Scenario>, string[]]>([
   const { undo, sent } = await undoOf({ ...sizes, rows: [FAILED], ...scenario });
   await undo.dropPendingSettings(0, sizes.steps[0]!);
   expect(sent).toEqual(calls);
+});
+
+test('resumed in the middle of an undo, somebody else’s guest keeps its protection', async () => {
+  const { world, approveCreate } = await openCreation();
+  world.simulator.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'no' });
+  const { store } = world;
+  const write = store.writeStep.bind(store);
+  let died = false;
+  // Dies right after writing down that it will clear the protection; until the next start the number changes hands.
+  store.writeStep = async (step, audit) => {
+    await write(step, audit);
+    if (died || step.name !== 'undo:create:0') return;
+    died = true;
+    const theirs = structuredClone(world.guest(120)!);
+    world.simulator.world.state.guests.set(100, {
+      ...theirs,
+      vmid: 100,
+      node: 'ovh1',
+      config: { ...theirs.config, hostname: 'theirs', protection: 1 },
+    });
+    throw new Interrupted('killed');
+  };
+  await approveCreate();
+  const request = await world.becomes('failed');
+  expect(died).toBe(true);
+  expect(world.writes()).not.toContain(UNPROTECT);
+  expect(world.guest(100)).toMatchObject({ config: { hostname: 'theirs', protection: 1 } });
+  expect(request.left.join('\n')).toContain('another guest now has this number');
 });

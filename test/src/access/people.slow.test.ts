@@ -1,0 +1,64 @@
+import { describe, expect, test } from 'vitest';
+import { WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
+import { PEOPLE } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
+
+const GROUP = 'S000OPERS';
+
+test('while Slack cannot say who is in the group nothing is counted, and nothing is lost', async () => {
+  const world = await openTestWorld({ config: { roles: { operator: { slackGroups: [GROUP] } } } });
+  const { alice, mallory } = world;
+  world.slack.group(GROUP, ['U0MALLORY']);
+  await alice.says('ct destroy 115');
+  await alice.confirms('115');
+  await alice.seesRequest();
+  world.clock.passes(11_000);
+  const faults = Array.from({ length: 50 }, () => ({ kind: 'error', error: 'internal_error' }) as const);
+  world.slack.failNext('usergroups.users.list', ...faults);
+  await mallory.clicks('Approve');
+  await mallory.reads('Not counted: your roles are unknown', 'group roles are unknown');
+  expect((await world.request()).votes).toMatchObject([{ person: 'alice', kind: 'confirm' }]);
+  world.slack.heals();
+  world.clock.passes(11_000);
+  await mallory.clicks('Approve');
+  await alice.reads('CT 115 matomo is destroyed', 'approved by mallory');
+});
+
+describe('a Slack group that somebody deleted', () => {
+  test('keeps nobody from denying, withdrawing, stopping or going read-only; what says yes waits, and is told which role is in doubt', async () => {
+    const roles = { sre: { slackGroups: ['S0000SRE'] }, operator: { slackGroups: ['S0000OPS'] } };
+    const world = await openTestWorld({ config: { roles } });
+    const { alice, oscar, nina, mallory } = world;
+    world.slack.group('S0000SRE', []);
+    world.slack.group('S0000OPS', [PEOPLE.mallory.slack]);
+    for (const vmid of [103, 110, 120]) {
+      await oscar.says(`ct reboot ${vmid}`);
+      await oscar.seesRequest(`reboot CT ${vmid}`);
+    }
+    world.slack.world.groups.delete('S0000SRE');
+    world.clock.passes(11_000);
+    await alice.clicks('Approve', 'reboot CT 120');
+    await alice.reads('Not counted: your roles are unknown', 'group roles are unknown (sre)');
+    // An operator by the other group, which Slack knows of.
+    await mallory.denies(undefined, 'reboot CT 120');
+    await mallory.reads('DENIED by', 'reboot CT 120');
+    await oscar.cancels('reboot CT 110');
+    await oscar.reads('reboot CT 110', 'Cancelled by oscar');
+    const [waiting] = await world.store.requests({ states: ['waiting'] });
+    await nina.says(`run cancel id:${waiting!.id}`);
+    await nina.reads('reboot CT 103', 'Cancelled by nina');
+    await nina.says('readonly on reason:"who is who?"');
+    await nina.reads('Read-only mode ON: off', 'who is who?');
+    await alice.says('readonly off');
+    await alice.reads(`readonly off ${WAS_NOT_RUN}`, 'group roles are unknown (sre)');
+  });
+
+  test('takes nothing from whoever holds its role by the config', async () => {
+    const world = await openTestWorld({ config: { roles: { operator: { slackGroups: ['S0000OPS'] } } } });
+    await world.oscar.says('ct stop 120');
+    await world.alice.clicks('Approve');
+    await world.oscar.reads('CT 120 staging is stopped', 'approved by alice');
+    await world.mallory.says('ct stop 120');
+    await world.mallory.reads(`ct stop ${WAS_NOT_RUN}`, 'group roles are unknown (operator)');
+  });
+});

@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { draw, planFor } from './planned-cards.ts';
+
+test.each<[string, Record<string, string>, string | undefined]>([
+  ['leave out what the title names', { hostname: 'Web', node: 'ovh10', cluster: 'off' }, undefined],
+  ['keep a part of a word in the title', { node: 'ovh1' }, 'node:ovh1'],
+  ['keep a value that is in the title by chance', { disk: '100', docker: 'yes' }, 'disk:100 docker:yes'],
+  ['keep all clusters', { cluster: 'all' }, 'cluster:all'],
+  ['name a person who was mentioned', { person: '<@U1|n>,bob' }, 'person:@Nina,bob'],
+  ['name the requester', { person: 'me,mel' }, 'person:@alice,mel'],
+  ['keep a text as it was typed', { notes: 'see {run} <@U1>' }, 'notes:"see {run} <@U1>"'],
+  ['hide a password', { notes: 'password=hunter2hunter2' }, expect.stringMatching(/^notes:(?!.*hunter2)/)],
+])('the options %s', (_, options, shown) => {
+  const { above } = draw({ ...planFor('ct create'), title: 'Create CT 100 web on ovh10' }, { options });
+  expect(/^Options: (.*)/m.exec(above)?.[1]).toEqual(shown);
+});
