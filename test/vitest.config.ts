@@ -21,7 +21,7 @@ if (process.env['BASCULE_SEED'] === 'random') {
 const REAL_DAEMONS = 'test/system/systems/{ceph,external-ceph,vpn,kubernetes}.test.ts';
 
 /** The everyday tests run these on SQLite alone, and with fewer entries. */
-const ALSO_ON_POSTGRES = ['test/adapters/store/*.test.ts', 'test/src/core/store/audit-chain.test.ts'];
+const ALSO_ON_POSTGRES = ['test/adapters/store/*.test.ts', 'test/src/core/store/audit-check.test.ts'];
 
 /**
  * A worker opens hundreds of worlds, and little of its code gets hot. By default, V8 would mark the whole heap and compile

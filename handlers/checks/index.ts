@@ -27,7 +27,7 @@ import { mountPointCheck } from './mount-point.ts';
 import { newerDataCheck } from './newer-data.ts';
 import { nextBootCheck } from './next-boot.ts';
 import { nodeBusyCheck } from './node-busy.ts';
-import { nodeMissedCheck } from './node-missed.ts';
+import { nodeNeededCheck } from './node-needed.ts';
 import { nodeOnlineCheck } from './node-online.ts';
 import { nodeSpareCheck } from './node-spare.ts';
 import { oldAccessCheck } from './old-access.ts';
@@ -45,8 +45,8 @@ import { removedJobCheck } from './removed-job.ts';
 import { restoredDisksCheck } from './restored-disks.ts';
 import { roomForAllCheck } from './room-for-all.ts';
 import { rootOnlyCheck } from './root-only.ts';
+import { runningTwiceCheck } from './running-twice.ts';
 import { sameAddressCheck } from './same-address.ts';
-import { secondCopyCheck } from './second-copy.ts';
 import { sharedNumberCheck } from './shared-number.ts';
 import { sizesFitCheck } from './sizes-fit.ts';
 import { sizesForHaCheck } from './sizes-for-ha.ts';
@@ -71,7 +71,7 @@ export const checks: readonly PlanCheck[] = [
   haArmedCheck,
   nodeSpareCheck,
   nodeBusyCheck,
-  nodeMissedCheck,
+  nodeNeededCheck,
   nodeOnlineCheck,
   unplannedGuestsCheck,
   lockCheck,
@@ -111,7 +111,7 @@ export const checks: readonly PlanCheck[] = [
   terraformCheck,
 
   // Which data is lost, now or later.
-  secondCopyCheck,
+  runningTwiceCheck,
   newerDataCheck,
   oldDisksCheck,
   firstCopyCheck,

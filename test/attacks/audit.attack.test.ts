@@ -7,7 +7,7 @@ import { attacksOn, type Scenario } from './attack.ts';
 
 /**
  * Somebody can write the file of the store and wants it to say something else; the key that seals it is not there. Each
- * kind of change is tried on both databases in test/src/core/store/audit-chain.test.ts; here it is done beside a bot at work.
+ * kind of change is tried on both databases in test/src/core/store/audit-check.test.ts; here it is done beside a bot at work.
  */
 const key = createAuditSealer(Buffer.alloc(32, 7));
 const attack = attacksOn({ sealer: key }, async ({ alice, oscar }) => {

@@ -124,7 +124,7 @@ async function planChecksAfterBoot(
   };
 }
 
-/** The check `node-missed` decides whether the quorum may go. */
+/** The check `node-needed` decides whether the quorum may go. */
 async function assertNodeMayReboot(node: string, context: PlanContext, what: string) {
   const { everything } = context;
   const [nodes, membership, ceph, emptied] = await Promise.all([

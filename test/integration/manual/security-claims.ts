@@ -375,12 +375,12 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: '`bascule audit verify` detects edited, removed, moved and inserted records',
-    file: 'test/src/core/store/audit-chain.test.ts',
+    file: 'test/src/core/store/audit-check.test.ts',
     test: 'seals of another key',
   },
   {
     claim: '`bascule audit verify` detects edited, removed, moved and inserted records',
-    file: 'test/src/core/store/audit-chain.test.ts',
+    file: 'test/src/core/store/audit-check.test.ts',
     test: 'does not vouch for it',
   },
   {

@@ -11,8 +11,8 @@ import { asCode, cardText } from '../../src/core/text/card-text.ts';
  * Proxmox shows that copy, but its node still has its network card (PVE 9.2). Replication would write over the disk that it
  * uses, and the newer data may be there.
  */
-export const secondCopyCheck = defineCheck({
-  name: 'second-copy',
+export const runningTwiceCheck = defineCheck({
+  name: 'running-twice',
   kinds: ['replication'],
   concerns: ({ how }) => how !== 'disable',
   async inspect(changes, context) {

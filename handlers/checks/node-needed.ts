@@ -9,8 +9,8 @@ import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 
 /** Ceph and the quorum must hold while a node is off. Without quorum, nodes with HA reset themselves. */
-export const nodeMissedCheck = defineCheck({
-  name: 'node-missed',
+export const nodeNeededCheck = defineCheck({
+  name: 'node-needed',
   kinds: ['node-off'],
   async inspect(changes, context) {
     const risks = await Promise.all([

@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import { nodeMissedCheck } from '../../../handlers/checks/node-missed.ts';
+import { nodeNeededCheck } from '../../../handlers/checks/node-needed.ts';
 import { nodePowerStep } from '../../../src/core/operations/node/power.ts';
 import { ceph, drained, off, plan, underHa } from '../../support/commands/scenario.ts';
 import { expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
@@ -23,4 +23,4 @@ test.each<Row>([
   ['does not let it go on while another node is off', reboot(), refused('conflict', 'ovh4 is unreachable', '"needs":["ovh4"]'), inTurn, off('ovh4')],
   ['lets it reboot the node that it has emptied', reboot(), NOTHING, inTurn, drained('ovh1')],
   ['does not take the node itself for another that is off', reboot(), NOTHING, inTurn, off('ovh1')],
-])('the check node-missed %s', (_name, ...row) => expectFindings(nodeMissedCheck, ...row));
+])('the check node-needed %s', (_name, ...row) => expectFindings(nodeNeededCheck, ...row));

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { secondCopyCheck } from '../../../handlers/checks/second-copy.ts';
+import { runningTwiceCheck } from '../../../handlers/checks/running-twice.ts';
 import { type FakeWorld, fakeView, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { expectRefusedWithAdvice, isOff, ofGuest, type RefusalRow } from '../../support/commands/refusal-cases.ts';
 import { guest, itsJob, node, off, unanswered, world } from '../../support/commands/scenario.ts';
@@ -76,10 +76,10 @@ test.each<Row>([
   ['refuses a VM without a card', run, refused('conflict', 'qemu-server/103.pid'), guest(103, { networks: [], type: 'qemu' })],
   ['does not take unread cards for some', run, refused('unavailable', 'No route'), off('ovh1')],
   ['leaves a new job to the check of old disks', add, NOTHING, runsOn('ovh2')],
-])('the check second-copy %s', (_name, ...row) => expectFindings(secondCopyCheck, ...row));
+])('the check running-twice %s', (_name, ...row) => expectFindings(runningTwiceCheck, ...row));
 
-test('the check second-copy says nothing of a guest that is not listed', () =>
-  expectFindings(secondCopyCheck, replication({ vmid: 999 }), NOTHING));
+test('the check running-twice says nothing of a guest that is not listed', () =>
+  expectFindings(runningTwiceCheck, replication({ vmid: 999 }), NOTHING));
 
 const mistake = new RangeError('a mistake in the bot');
 
@@ -89,5 +89,5 @@ test('a mistake in the bot is not taken for a node that cannot tell of a second 
     vmidsWithInterfacesOn: () => Promise.reject(mistake),
   };
   const context = { everything, guest: () => ({ vmid: 103, node: 'ovh1' }), label: () => 'CT 103' };
-  await expect(secondCopyCheck.inspect([replication()] as never, context as never)).rejects.toBe(mistake);
+  await expect(runningTwiceCheck.inspect([replication()] as never, context as never)).rejects.toBe(mistake);
 });
