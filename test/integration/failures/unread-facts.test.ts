@@ -4,10 +4,10 @@ import { makeCheckedPlan } from '../../../src/core/changes/checked-plan.ts';
 import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import type { ChangeCommand, ReadCommand, ReadContext } from '../../../src/core/commands/command.ts';
 import { QUORUM_OK } from '../../../src/core/text/common-words.ts';
+import { changeGuest } from '../../handlers/checks/danger.ts';
 import { answerOf, commandNamed, noAlerts, parse, planContext } from '../../support/commands/call-command.ts';
 import { card, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
-import { changeGuest } from '../../handlers/checks/danger.ts';
 import { failure } from '../../support/commands/scenario.ts';
 
 function contextWithout(question: keyof ClusterReader, world = fourNodes()) {

@@ -3,16 +3,9 @@ import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { type Failed, plainFailure } from '../../../src/core/failure.ts';
 import { isApiCall } from '../../../src/core/plans/plan.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import {
-  all,
-  contextOf,
-  type Given,
-  planWith,
-  type Scenario,
-  scenarioWith,
-} from './scenario.ts';
 import { commandNamed, parse } from './call-command.ts';
 import { orRefusal } from './outcomes.ts';
+import { all, contextOf, type Given, planWith, type Scenario, scenarioWith } from './scenario.ts';
 
 export { contextOf };
 
