@@ -6,7 +6,7 @@ import type {
   PolicyQuestion,
   PolicyResource,
 } from '../../src/core/people/policy.ts';
-import { ask, request, robotoff } from '../support/fakes/policy-questions.ts';
+import { ask, judge, request, robotoff, site, tuesday, votesOf } from '../support/fakes/policy-questions.ts';
 import { forbid, only, permit, smallPolicies } from '../support/fakes/small-policies.ts';
 
 /** How the judge makes a verdict of Cedar's answers. */
@@ -180,4 +180,69 @@ test.each<[string, Texts, PolicyResource?]>([
   const judge = judgeBy({ starts: permit('', START), f: forbid('unless { context.approvers > 0 }', START), ...texts });
   const { needs } = judge.decide({ ...start(), resource });
   expect(needs).toEqual([{ kind: 'approvals', role, have: 0, need: 1 }]);
+});
+
+test('a refusal says in plain words which role lacks which permission', () => {
+  expect(judge().decide(ask('vera', 'ct.start')).why).toBe('No policy permits ct.start for role viewer.');
+  expect(judge().decide(ask('nobody', 'ct.list')).why).toBe(
+    'You hold no role here, and no policy permits ct.list without one.',
+  );
+});
+
+describe('the first question, before there is a plan', () => {
+  test('lets pass what approvals could still permit', () => {
+    expect(judge().decide(ask('ada', 'ct.destroy', { type: 'Cluster', cluster: 'ovh' }, { early: true })).answer).toBe(
+      'allowed',
+    );
+  });
+
+  test('refuses what nothing can lift', () => {
+    const cluster = { type: 'Cluster', cluster: 'ovh' } as const;
+    expect(judge().decide(ask('olga', 'ct.destroy', cluster, { early: true })).answer).toBe('denied');
+    expect(judge().decide(ask('ada', 'ct.destroy', cluster, { early: true, readonly: true })).answer).toBe('denied');
+  });
+});
+
+describe('whatever goes wrong is a no', () => {
+  const boom = site({
+    'boom.cedar': `// Multiplies until it overflows.
+@id("site.boom")
+forbid (principal, action in Action::"read", resource)
+when { context.minuteOfDay * 9223372036854775807 > 3 };`,
+  });
+
+  test('an error inside a forbid refuses instead of skipping the forbid', () => {
+    const verdict = judge({ siteDir: boom }).decide(ask('ada', 'ct.list'));
+    expect(verdict.answer).toBe('denied');
+    expect(verdict.policies).toEqual(['site.boom']);
+    expect(verdict.why).toMatch(/^Policy site\.boom failed: integer overflow/);
+    expect(judge({ siteDir: boom }).allows(ask('ada', 'ct.list'))).toBe(false);
+  });
+
+  test('an action nobody registered is refused by name', () => {
+    const verdict = judge().decide(ask('ada', 'ct.explode'));
+    expect(verdict.answer).toBe('denied');
+    expect(verdict.why).toContain('Action::"ct.explode"');
+  });
+
+  test('numbers that are none, and a role that does not exist, never open anything', () => {
+    for (const approvers of [Number.NaN, 1.5, Number.POSITIVE_INFINITY]) {
+      expect(judge().decide(ask('ada', 'ct.destroy', robotoff, { approvers })).answer).toBe('denied');
+    }
+    const ghost = { ...ask('x', 'ct.list'), person: { id: 'x', roles: ['ghost', '__proto__'] } };
+    expect(judge().decide(ghost).answer).toBe('denied');
+    expect(judge().decide(ask('ada', 'ct.create', robotoff, votesOf(3, 'ghost'))).answer).toBe('needs');
+  });
+
+  test('hostile text in every field is only text', () => {
+    const nasty = '"]; permit(principal, action, resource); //\u202e\u0000';
+    const guest = { ...robotoff, cluster: nasty, name: nasty, node: nasty, tags: [nasty], pool: nasty };
+    const context = { ...tuesday, channel: nasty, platform: nasty, riskCodes: [nasty], reason: nasty };
+    expect(
+      judge().decide({ person: { id: nasty, roles: [nasty] }, action: 'ct.list', resource: guest, context }).answer,
+    ).toBe('denied');
+    expect(
+      judge().decide({ person: { id: nasty, roles: ['viewer'] }, action: 'ct.list', resource: guest, context }).answer,
+    ).toBe('allowed');
+  });
 });

@@ -19,7 +19,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'Nobody can approve their own request, not even an admin',
-    file: 'test/policies/policies.test.ts',
+    file: 'test/policies/common.test.ts',
     test: 'nobody approves their own request',
   },
   {
@@ -29,7 +29,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'No command changes a cluster before somebody has confirmed its plan',
-    file: 'test/policies/commands.slow.test.ts',
+    file: 'test/policies/common.slow.test.ts',
     test: 'nobody has said yes',
   },
   {
@@ -85,7 +85,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'Somebody who has only an admin’s chat account can use it to start and stop guests',
-    file: 'test/policies/commands.slow.test.ts',
+    file: 'test/policies/common.slow.test.ts',
     test: 'and for nothing else',
   },
   {

@@ -1,38 +1,72 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { configSchema } from '../../../src/config/schema.ts';
+import { parseSite, shell, siteProblems } from './sample-configs.ts';
 
-describe('the config', () => {
-  const read = (alerts: unknown) =>
-    configSchema.parse({ clusters: { off: { urls: ['https://a:8006'], token: 't', alerts } } }).clusters['off']!.alerts;
+const read = (alerts: unknown) =>
+  configSchema.parse({ clusters: { off: { urls: ['https://a:8006'], token: 't', alerts } } }).clusters['off']!.alerts;
 
-  test('keeps the simple list, and takes rules', () => {
-    expect(read([{ slack: 'C1' }])[0]).toMatchObject({ slack: 'C1', severity: 'warning', kinds: [], digest: true });
-    const quiet = { from: '22:00', to: '07:00', breakThrough: true };
-    expect(
-      read([
-        {
-          discord: '1',
-          severity: 'critical',
-          kinds: ['backup-*'],
-          tags: ['prod'],
-          mentions: ['role:123456789012345678'],
-          quiet,
-        },
-      ])[0],
-    ).toMatchObject({ quiet });
+test('the setting alerts keeps the simple list, and takes rules', () => {
+  expect(read([{ slack: 'C1' }])[0]).toMatchObject({ slack: 'C1', severity: 'warning', kinds: [], digest: true });
+  const quiet = { from: '22:00', to: '07:00', breakThrough: true };
+  expect(
+    read([
+      {
+        discord: '1',
+        severity: 'critical',
+        kinds: ['backup-*'],
+        tags: ['prod'],
+        mentions: ['role:123456789012345678'],
+        quiet,
+      },
+    ])[0],
+  ).toMatchObject({ quiet });
+});
+
+test.each([
+  ['a time that is none', { quiet: { from: '24:00', to: '07:00' } }, 'must be a time of day such as 22:00'],
+  ['quiet hours without length', { quiet: { from: '07:00', to: '07:00' } }, 'must not begin and end at the same time'],
+  ['a mention that is a name', { mentions: ['@oncall'] }, 'must be a platform id'],
+  ['a kind that cannot be', { kinds: ['*backup'] }, 'must be a kind such as backup-failed, or backup-*'],
+  ['a severity that is none', { severity: 'fatal' }, 'Invalid'],
+])('the setting alerts refuses %s', (_name, rule, says) => {
+  expect(() => read([{ slack: 'C1', ...rule }])).toThrow(says);
+});
+
+const alerts = '    alerts: [{slack: C0OPS}]';
+
+test('durations are seconds, and a first one has sound defaults', () => {
+  const { home } = parseSite(...shell).clusters;
+  expect(home?.shell).toMatchObject({ user: 'bascule', nodes: { ovh1: { host: '10.0.0.1', port: 22 } } });
+  expect(home?.shell?.key).toContain('never shown');
+  expect(home?.house.ssh).toEqual({ lease: 28_800, longest: 7_776_000, sudo: true, removedKeys: 'ask' });
+  expect(home?.house.snapshots).toEqual([]);
+});
+
+test('snapshot classes, a jump node, alerts on both platforms and schedules', () => {
+  const config = parseSite(
+    ...shell,
+    alerts,
+    '    house:',
+    '      ssh: {lease: 1d, removedKeys: apply, jump: {node: ovh1, host: gate.example}}',
+    '      snapshots: [{tags: [prod], keep: {hourly: 36h, daily: 5d, monthly: 2m}}]',
+    'automations: {key-drift: {schedule: "*/30 * * * *", budget: 5}, snapshots: {enabled: false}}',
+  );
+  expect(config.clusters['home']?.house.snapshots[0]?.keep).toEqual({
+    hourly: 129_600,
+    daily: 432_000,
+    monthly: 5_184_000,
   });
+  expect(config.clusters['home']?.house.ssh.jump).toMatchObject({ node: 'ovh1', account: 'bascule-jump', port: 22 });
+  expect(config.automations['key-drift']).toEqual({ enabled: true, schedule: '*/30 * * * *', budget: 5 });
+});
 
-  test.each([
-    ['a time that is none', { quiet: { from: '24:00', to: '07:00' } }, 'must be a time of day such as 22:00'],
-    [
-      'quiet hours without length',
-      { quiet: { from: '07:00', to: '07:00' } },
-      'must not begin and end at the same time',
-    ],
-    ['a mention that is a name', { mentions: ['@oncall'] }, 'must be a platform id'],
-    ['a kind that cannot be', { kinds: ['*backup'] }, 'must be a kind such as backup-failed, or backup-*'],
-    ['a severity that is none', { severity: 'fatal' }, 'Invalid'],
-  ])('refuses %s', (_name, rule, says) => {
-    expect(() => read([{ slack: 'C1', ...rule }])).toThrow(says);
-  });
+test('a key and an agent, or neither; a host key that is no fingerprint; a duration that is none', () => {
+  expect(siteProblems('    shell: {nodes: {}}').join()).toContain('give key or agent');
+  expect(siteProblems(...shell, '      agent: /run/agent').join()).toContain('give key or agent');
+  expect(siteProblems('    shell: {agent: /a, nodes: {ovh1: {host: h, hostKeys: [abc]}}}').join()).toContain(
+    'SHA256:…',
+  );
+  expect(siteProblems('    house: {ssh: {lease: 8 moons}}').join()).toContain(
+    'must be a number with its unit: min, h, d, w, mo',
+  );
 });

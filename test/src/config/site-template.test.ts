@@ -1,18 +1,11 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { readSiteTemplate } from '../../../src/config/site-template.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 /** The template of web sites: what would fail only once somebody publishes one is refused when the bot starts. */
-const folder = mkdtempSync(join(tmpdir(), 'bascule-template-'));
-afterAll(() => rmSync(folder, { recursive: true }));
-
-function read(text: string) {
-  const file = join(folder, 'site.conf');
-  writeFileSync(file, text);
-  return readSiteTemplate(file);
-}
+const read = (text: string) => readSiteTemplate(openTempFolder().put('site.conf', text));
 const plain = 'server { server_name {domain}; location / { proxy_pass http://{address}:{port}; } }\n';
 const secure = 'server { ssl_certificate {certificate}; ssl_certificate_key {key}; }\n';
 

@@ -14,6 +14,7 @@ import {
   type SelftestWish,
   selftestVerdictOf,
 } from '../../../src/selftest/progress.ts';
+import { selftestPlanLines } from '../../../src/selftest/texts.ts';
 import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 
 /** A world with a terminal beside its bot, and people who say yes to what a selftest asks. */
@@ -122,3 +123,6 @@ export async function clusterOf({ clock, config, simulator, store }: World) {
     open: await store.requests({ states: ['waiting', 'approved', 'running', 'undoing', 'in-doubt'] }),
   });
 }
+
+export const planOf = async (world: World, wanted = {}) =>
+  selftestPlanLines(await world.bot.selftests.survey({ id: 'abcd1234', cluster: 'off', at: 0, ...wanted })).join('\n');

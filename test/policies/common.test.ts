@@ -1,19 +1,76 @@
 import { describe, expect, test } from 'vitest';
-import { describePolicyNeed } from '../../src/core/people/policy.ts';
-import { ask, asksItself, judge, request, robotoff, site, votesOf } from '../support/fakes/policy-questions.ts';
+import { commands } from '../../handlers/index.ts';
+import { describePolicyNeed, type PolicyVerdict } from '../../src/core/people/policy.ts';
+import { ask, asksItself, judge, request, robotoff, someActions, votesOf } from '../support/fakes/policy-questions.ts';
 
-/** What the shipped policies say of keys, files and the bot's own schedules. */
-const presets = ['team', 'strict', 'solo'] as const;
-const judges = Object.fromEntries(presets.map((preset) => [preset, bound({ preset })])) as Record<
-  (typeof presets)[number],
-  ReturnType<typeof bound>
->;
+test('only admins read the audit, and help is for everyone', () => {
+  expect(judge().decide(ask('olga', 'audit.show', { type: 'Bot' })).answer).toBe('denied');
+  expect(judge().decide(ask('ada', 'audit.show', { type: 'Bot' })).answer).toBe('allowed');
+  expect(judge().decide(ask('nobody', 'whoami', { type: 'Bot' })).answer).toBe('allowed');
+});
+
+describe('deciding about requests', () => {
+  test('nobody approves the reset of their own second factor, whoever asked for it', () => {
+    const reset = (whose: string) =>
+      request({ requester: 'vera', command: 'factor reset', action: 'factor.reset', person: whose });
+    expect(judge().decide(ask('ada', 'approve', reset('ada'))).policies).toEqual(['common.own-factor']);
+    expect(judge().decide(ask('ada', 'approve', reset('vera'))).answer).toBe('allowed');
+  });
+
+  test('nobody approves their own request, admins included, in any preset', () => {
+    for (const preset of ['team', 'strict', 'solo'] as const) {
+      const verdict = judge({ preset }).decide(ask('ada', 'approve', request({ requester: 'ada' })));
+      expect(verdict.answer).toBe('denied');
+      expect(verdict.policies).toEqual(['common.own-request']);
+      expect(verdict.why).toBe('You asked for this yourself; someone else has to approve it.');
+    }
+  });
+
+  test('operators approve and deny what others asked for, viewers do not', () => {
+    expect(judge().allows(ask('otto', 'approve', request()))).toBe(true);
+    expect(judge().allows(ask('otto', 'deny', request()))).toBe(true);
+    expect(judge().allows(ask('vera', 'approve', request()))).toBe(false);
+    expect(judge().allows(ask('vera', 'deny', request()))).toBe(false);
+  });
+
+  test('a request is withdrawn by who asked or by an operator, not by a bystander', () => {
+    for (const action of ['withdraw', 'run.cancel']) {
+      expect(judge().allows(ask('vera', action, request({ requester: 'vera' })))).toBe(true);
+      expect(judge().allows(ask('vera', action, request()))).toBe(false);
+      expect(judge().allows(ask('otto', action, request()))).toBe(true);
+      expect(judge().allows(ask('nobody', action, request({ requester: 'nobody' })))).toBe(false);
+    }
+  });
+});
+
+describe('read-only mode', () => {
+  const frozen = { readonly: true, confirmed: true, typed: true, ...votesOf(5) };
+
+  test('refuses every change and every approval, and no vote lifts it', () => {
+    for (const { action, risk } of someActions.filter(({ risk }) => risk !== 'read' && risk !== 'control')) {
+      const verdict = judge().decide(ask('ada', action, robotoff, { ...frozen, risk }));
+      expect([verdict.answer, verdict.policies]).toEqual(['denied', ['common.read-only']]);
+      expect(verdict.why).toContain('read-only mode');
+    }
+    expect(judge().allows(ask('ada', 'approve', request(), frozen))).toBe(false);
+  });
+
+  test('still lets people look, deny, withdraw, stop a run and end it', () => {
+    for (const action of ['deny', 'withdraw', 'run.cancel']) {
+      expect(judge().allows(ask('ada', action, request(), frozen))).toBe(true);
+    }
+    expect(judge().allows(ask('vera', 'ct.list', robotoff, frozen))).toBe(true);
+    expect(judge().allows(ask('ada', 'readonly.off', { type: 'Bot' }, frozen))).toBe(true);
+    expect(judge().allows(ask('olga', 'readonly.off', { type: 'Bot' }, frozen))).toBe(false);
+  });
+});
+
 const cluster = { type: 'Cluster', cluster: 'ovh' } as const;
-const lines = (verdict: ReturnType<(typeof judges)['team']['decide']>) =>
-  verdict.needs.map((need) => describePolicyNeed(need));
+const lines = ({ needs }: PolicyVerdict) => needs.map((need) => describePolicyNeed(need));
 
-describe.each(presets)('preset %s', (preset) => {
-  const { decide } = judges[preset];
+describe.each(['team', 'strict', 'solo'] as const)('preset %s', (preset) => {
+  const judged = judge({ preset, actions: commands });
+  const decide = judged.decide.bind(judged);
 
   test('a viewer sees neither who can log in nor what is written in files; an operator does', () => {
     for (const action of ['ssh.who', 'file.contents']) {
@@ -109,85 +166,29 @@ describe.each(presets)('preset %s', (preset) => {
     expect(decide(ask('ada', 'ct.destroy', robotoff, { proven: true })).answer).toBe('needs');
     expect(decide(ask('olga', 'person.add', cluster, { proven: true, readonly: true })).answer).toBe('denied');
   });
-});
 
-describe('what it takes', () => {
-  test.each(['team', 'strict'] as const)('%s: linking an account tells both ways', (preset) => {
-    const { decide } = judges[preset];
-    expect(lines(decide(ask('olga', 'person.add', cluster)))).toEqual([
-      '0 of 1 approval from operator, or the proof of the requester, by a signature, that the account is theirs',
-    ]);
-    expect(decide(ask('olga', 'person.add', cluster, votesOf(1))).answer).toBe('allowed');
-    expect(lines(decide(ask('olga', 'ssh.grant')))).toEqual(['0 of 1 approval from operator']);
-  });
+  const may = (roles: string[], action: string, more = {}) =>
+    decide({ ...ask('somebody', action, cluster, more), person: { id: 'somebody', roles } }).answer;
 
-  test('solo: the one admin types the name, or proves', () => {
-    const { decide } = judges.solo;
-    expect(decide(ask('ada', 'person.add', cluster)).needs).toEqual([{ kind: 'typed-confirmation' }]);
-    expect(decide(ask('ada', 'person.add', cluster, { confirmed: true, typed: true })).answer).toBe('allowed');
-  });
-
-  test('writing over a file takes somebody else’s yes, or in solo the name typed; beside it a confirmation', () => {
-    const over = { riskCodes: ['overwrites'] };
-    for (const preset of ['team', 'strict'] as const) {
-      const { decide } = judges[preset];
-      expect(lines(decide(ask('olga', 'file.restore', robotoff, over)))).toEqual(['0 of 1 approval from operator']);
-      expect(decide(ask('olga', 'file.restore', robotoff, { ...over, confirmed: true, typed: true })).answer).toBe(
-        'needs',
-      );
-      expect(decide(ask('olga', 'file.restore', robotoff, { ...over, ...votesOf(1) })).answer).toBe('allowed');
+  test('operators and up acknowledge, snooze and test with one click; viewers only look', () => {
+    for (const action of ['alert.ack', 'alert.snooze', 'alert.test']) {
+      expect([may([], action), may(['viewer'], action), may(['operator'], action), may(['admin'], action)]).toEqual([
+        'denied',
+        'denied',
+        'allowed',
+        'allowed',
+      ]);
+      expect(may(['operator'], action, { readonly: true })).toBe('allowed');
     }
-    expect(judges.solo.decide(ask('olga', 'file.restore', robotoff, over)).needs).toEqual([
-      { kind: 'typed-confirmation' },
-    ]);
-    for (const preset of presets)
-      expect(judges[preset].decide(ask('olga', 'file.restore')).needs).toEqual([{ kind: 'confirmation' }]);
+    expect(may(['viewer'], 'alert.list')).toBe('allowed');
+    expect(may([], 'alert.list')).toBe('denied');
   });
 
-  test('ending one’s own access takes a confirmation; somebody else’s takes one other yes, or in solo the name typed', () => {
-    const others = { riskCodes: ['others-access'] };
-    for (const preset of ['team', 'strict'] as const) {
-      const revoke = (more: object) =>
-        judges[preset].decide(ask('olga', 'ssh.revoke', robotoff, { ...others, ...more }));
-      expect(lines(revoke({}))).toEqual(['0 of 1 approval from operator']);
-      expect(revoke({ confirmed: true, typed: true }).answer).toBe('needs');
-      expect(revoke(votesOf(1)).answer).toBe('allowed');
+  test('a silence is confirmed by who asks', () => {
+    for (const action of ['alert.silence', 'alert.unsilence']) {
+      expect(may(['viewer'], action, { confirmed: true })).toBe('denied');
+      expect(may(['operator'], action)).toBe('needs');
+      expect(may(['operator'], action, { confirmed: true })).toBe('allowed');
     }
-    expect(judges.solo.decide(ask('olga', 'ssh.revoke', robotoff, others)).needs).toEqual([
-      { kind: 'typed-confirmation' },
-    ]);
-    for (const preset of presets)
-      expect(judges[preset].decide(ask('olga', 'ssh.revoke')).needs).toEqual([{ kind: 'confirmation' }]);
-  });
-
-  test('a site that wants both an approval and a proof gets both, and says so', () => {
-    const rule =
-      '@id("site.both") forbid (principal, action == Action::"person.add", resource) unless { context.proven };';
-    const more =
-      '@id("site.more") forbid (principal, action == Action::"person.add", resource) unless { context.approvals.admin >= 1 };';
-    const { decide } = bound({ siteDir: site({ 'both.cedar': rule + more }) });
-    const verdict = decide(ask('olga', 'person.add', cluster));
-    expect(lines(verdict)).toEqual([
-      '0 of 1 approval from admin',
-      'the proof of the requester, by a signature, that the account is theirs',
-    ]);
-    expect(decide(ask('olga', 'person.add', cluster, { ...votesOf(1, 'admin'), proven: true })).answer).toBe('allowed');
-  });
-
-  test('a rule of the site binds schedules too, unless it says that it is for people', () => {
-    const rule = (who: string) =>
-      bound({
-        siteDir: site({
-          'prod.cedar': `@id("site.prod") forbid (${who}, action in Action::"changes", resource is Guest) when { resource.tags.contains("prod") } unless { context.approvals.operator >= 1 };`,
-        }),
-      });
-    const asked = asksItself('snapshots', 'snapshot.keep');
-    expect(lines(rule('principal').decide(asked))).toEqual(['0 of 1 approval from operator']);
-    expect(rule('principal is Person').decide(asked).answer).toBe('allowed');
   });
 });
-
-function bound(options: Parameters<typeof judge>[0]) {
-  const one = judge(options);
-  return { decide: one.decide.bind(one) };
-}

@@ -1,0 +1,15 @@
+import { expect, test } from 'vitest';
+import { PLAIN_CONFIG, saidOf } from './sample-configs.ts';
+
+test.each([
+  ['with a BOM', `\ufeff${PLAIN_CONFIG}`],
+  ['with CRLF', PLAIN_CONFIG.replaceAll('\n', '\r\n')],
+  ['with carriage returns alone', PLAIN_CONFIG.replaceAll('\n', '\r')],
+  ['with blanks at the ends of lines', PLAIN_CONFIG.replaceAll('\n', '  \n')],
+  ['with blanks that do not break', PLAIN_CONFIG.replaceAll(': ', ':\u00a0')],
+  ['as UTF-16', Buffer.from(`\ufeff${PLAIN_CONFIG}`, 'utf16le')],
+  ['as UTF-16 without a mark', Buffer.from(PLAIN_CONFIG, 'utf16le')],
+])('a file saved %s is read as the clean one', (_, saved) => {
+  expect(saidOf(saved)).toBe(saidOf(PLAIN_CONFIG));
+  expect(saidOf(saved)).toContain('name: Zoë');
+});
