@@ -106,7 +106,7 @@ test.skipIf(reasonToSkip() || !CAN_INSTALL_SERVICE)(
 test('a new password of PostgreSQL is tried, and so is the old one', async ({ skip }) => {
   const postgres = (await startPostgres()) ?? skip();
   const terminal = openConversation();
-  onTestFinished(() => postgres.stop().finally(terminal.end));
+  onTestFinished(() => postgres.stop());
   const withPassword = (password: string) => Object.assign(new URL(postgres.url), { password }).href;
   const draft = terminal.draft();
   draft.set(['clusters', 'off'], { urls: ['https://pve.invalid:8006'], token: draft.secret('PVE_TOKEN', 'unused') });

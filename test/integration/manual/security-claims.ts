@@ -14,7 +14,7 @@ export interface SecurityClaim {
 export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   {
     claim: 'Replace each secret',
-    file: 'test/src/cli/init/replace/replace.slow.test.ts',
+    file: 'test/src/cli/init/replace/proxmox-tokens.slow.test.ts',
     test: 'keeps the rights and the end that the site gave it',
   },
   {
@@ -400,7 +400,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'In `/var/lib/bascule`, it checks for links first',
-    file: 'test/src/cli/systemd/systemd.slow.test.ts',
+    file: 'test/src/cli/systemd/planted-links.slow.test.ts',
     test: 'root does not follow a link',
   },
 ];

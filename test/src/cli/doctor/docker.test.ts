@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { hostNameFindings } from '../../../../src/cli/doctor/docker.ts';
-import { commandReadingBotFile, howToCall, howToPrintScript, howToStart } from '../../../../src/cli/how-to-call.ts';
+import { howToStart } from '../../../../src/cli/how-to-call.ts';
 import { read, root } from '../../../integration/manual/pages.ts';
 
 /** The two scripts that are `bascule` with Docker run in a copy of their places, with stand-ins for what they call. */
@@ -49,22 +49,6 @@ test('bascule in the image works in /data, unless another folder was chosen', ()
     '/data|/app/bin/bascule.cjs|backup|a b.gz|',
   );
   expect(output('/', 'bascule-image', 'doctor')).toBe('/|/app/bin/bascule.cjs|doctor|');
-});
-
-test('under compose.yaml the bot prints the commands of the Docker page', () => {
-  const env = { container: 'docker', ...parse(read('compose.yaml')).services.bascule.environment };
-  expect(howToCall('doctor', env)).toBe('bascule doctor');
-  expect(howToPrintScript('node update --script', env)).toBe('bascule node update --script');
-  expect(commandReadingBotFile('/data/bascule-node.sh', 'ssh pve1 sh', env)).toBe('ssh pve1 sh < data/bascule-node.sh');
-  expect(read('docs/docker.md')).toContain(`\n${howToStart(env)}\n`);
-});
-
-test('under docker run it keeps the named volume, and asks for no terminal where a script is piped', () => {
-  const env = { container: 'docker' };
-  expect(howToCall('init', env)).toBe('docker run -it --rm -v bascule:/data bascule init');
-  expect(howToPrintScript('node update --script', env)).toBe(
-    'docker run --rm -v bascule:/data bascule node update --script',
-  );
 });
 
 test('the container gets the name of its host, and doctor warns where it has a random one', () => {

@@ -1,9 +1,9 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { ClusterCertificates } from '../../../../adapters/simulator/certificate.ts';
-import { type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
+import type { Simulator } from '../../../../adapters/simulator/index.ts';
 import { connectClusters } from '../../../../src/app.ts';
 import { changedCertificatesStep } from '../../../../src/cli/init/changed-certificates.ts';
 import { createPrompter } from '../../../../src/cli/init/prompter.ts';
@@ -13,6 +13,7 @@ import { systemClock } from '../../../../src/core/clock.ts';
 import { type Failed, plainFailure } from '../../../../src/core/failure.ts';
 import { makeLog } from '../../../../src/core/log.ts';
 import { useRealTime } from '../../../support/setup/time.ts';
+import { openSimulator } from '../local-servers.ts';
 import { openConversation } from './conversation.ts';
 
 // OpenSSL judges the dates of certificates by the machine's time.
@@ -20,14 +21,10 @@ useRealTime();
 
 let simulator: Simulator;
 let person: ReturnType<typeof openConversation>;
-beforeAll(async () => {
-  simulator = await startSimulator({ pve: '9.2', ownAddresses: true });
-});
-afterAll(() => simulator.close());
-beforeEach(() => {
+beforeEach(async () => {
+  simulator = await openSimulator({ ownAddresses: true });
   person = openConversation();
 });
-afterEach(() => person.end());
 
 function configure(trust: object): void {
   const off = { urls: simulator.urls, token: simulator.token('bascule@pve!watch'), ...trust };

@@ -1,24 +1,22 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { ConfigDraft, InitQuestion, InitStep, Prompter } from '../../../../src/cli/init/types.ts';
 import { openConfigDraft } from '../../../../src/cli/init/write-config.ts';
+import { openTempFolder } from '../../../support/temp-folder.ts';
 
 /** Answers by the name of the question, in the order in which they are typed: a wrong one is followed by the next. */
 export type Typed = Readonly<Record<string, string | boolean | readonly (string | (() => string))[]>>;
 
 /** Somebody at a terminal, with a config in a folder of its own. */
 export function openConversation() {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-init-'));
-  const file = join(folder, 'bascule.yaml');
+  const { at, read } = openTempFolder();
+  const file = at('bascule.yaml');
   const env: NodeJS.ProcessEnv = {};
   /** A new process reads the files again. */
   const draft = () => openConfigDraft(file, env, () => undefined);
   return {
     file,
     draft,
-    config: () => readFileSync(file, 'utf8'),
-    secrets: () => readFileSync(join(folder, 'bascule.env'), 'utf8'),
+    config: () => read('bascule.yaml'),
+    secrets: () => read('bascule.env'),
     /** What the terminal shows, without the secrets that were typed. */
     async runs(step: InitStep, typed: Typed, on: ConfigDraft = draft()): Promise<string> {
       const shown: string[] = [];
@@ -26,7 +24,6 @@ export function openConversation() {
       on.save();
       return shown.join('\n');
     },
-    end: () => rmSync(folder, { recursive: true, force: true }),
   };
 }
 

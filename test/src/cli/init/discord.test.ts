@@ -15,10 +15,7 @@ beforeEach(async () => {
   draft.save();
   discord.user('alice');
 });
-afterEach(async () => {
-  terminal.end();
-  await discord.stop();
-});
+afterEach(() => discord.stop());
 
 const answers = (more: Typed = {}): Typed => ({
   chat: 'Discord',

@@ -8,7 +8,6 @@ import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { ClusterCertificates } from '../../../../adapters/simulator/certificate.ts';
 import { addPagerStep, askForPager } from '../../../../src/cli/init/pager.ts';
-import { readPager } from '../../../../src/cli/init/pager-address.ts';
 import { createPrompter } from '../../../../src/cli/init/prompter.ts';
 import { openSavedAnswers } from '../../../../src/cli/init/saved-answers.ts';
 import type { TerminalStreams } from '../../../../src/cli/init/terminal-input.ts';
@@ -42,10 +41,7 @@ beforeEach(async () => {
   });
   terminal = openConversation();
 });
-afterEach(async () => {
-  terminal.end();
-  await service.close();
-});
+afterEach(() => service.close());
 
 const asked = (typed: Typed) =>
   terminal.runs({ name: 'wake', heading: '', isDone: () => false, run: askForPager }, typed);
@@ -180,19 +176,4 @@ test('an address that is not that of the homeserver is named as the likely cause
   const origin = new URL(address()).origin;
   const typed = { pager: ['#ops:example.org', ''], 'pager-server': origin, 'pager-login': PAGER_TOKEN };
   expect(await terminal.runs(addPagerStep(), typed)).toContain('The homeserver often has another address');
-});
-
-test.each([
-  ['https://ntfy.sh/my-topic', { service: 'ntfy', url: 'https://ntfy.sh', fields: { topic: 'my-topic', priority: 5 } }],
-  ['https://bot:word@ntfy.example.org/nights', { url: 'https://bot:word@ntfy.example.org' }],
-  ['https://ntfy.sh', { problem: expect.stringContaining('topic is missing') }],
-  ['0123456789abcdef0123456789ABCDEF', { service: 'pagerduty' }],
-  [BOT_TOKEN, { service: 'telegram', url: `https://api.telegram.org/bot${BOT_TOKEN}` }],
-  ['https://matrix.to/#/!abc:example.org?via=example.org', { service: 'matrix', fields: { room: '!abc:example.org' } }],
-  ['https://chat.example.org/#/room/%23ops%3Aexample.org', { service: 'matrix', fields: { room: '#ops:example.org' } }],
-  ['https://a.environment.api.powerplatform.com:443/powerautomate/invoke?sig=1', { service: 'teams' }],
-  ['https://a.webhook.office.com/webhookb2/1', { problem: expect.stringContaining('retired') }],
-  ['https://example.org/hook/1', { service: undefined, url: 'https://example.org/hook/1' }],
-])('%s is recognised', (pasted, expected) => {
-  expect(readPager(pasted)).toMatchObject(expected);
 });

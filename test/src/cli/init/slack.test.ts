@@ -1,49 +1,17 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { slackManifest } from '../../../../adapters/slack/manifest.ts';
 import { newAppLink } from '../../../../adapters/slack/new-app.ts';
 import { chatStep } from '../../../../src/cli/init/chat.ts';
-import { approverStep } from '../../../../src/cli/init/people.ts';
 import { commandRegistryFor } from '../../../../src/cli/setup/registry.ts';
 import { manifestProblems, manifestSchemaPresent } from '../../../support/oracles/manifest.ts';
-import { type FakeSlack, startSlack } from '../../../support/platforms/slack.ts';
-import { openConversation, type Typed } from './conversation.ts';
-
-let slack: FakeSlack;
-let terminal: ReturnType<typeof openConversation>;
-
-beforeEach(async () => {
-  slack = await startSlack();
-  terminal = openConversation();
-  const draft = terminal.draft();
-  draft.set(['slack', 'apiUrl'], slack.apiUrl);
-  draft.set(['clusters', 'home'], { urls: ['https://192.0.2.11:8006'], token: 'a@b!c=d' });
-  draft.save();
-  slack.install(slackManifest(commandRegistryFor({ clusters: {} }).menu, '/pve', { socket: true }) as never);
-  slack.world.listed.set('C00PUBLIC', { name: 'servers' });
-  slack.world.listed.set('C0PRIVATE', { name: 'night-shift', isPrivate: true });
-  slack.user('U00ALICE', { name: 'Alice Martin' });
-  slack.user('U0ALICIA', { name: 'Alicia Jones' });
-});
-afterEach(async () => {
-  terminal.end();
-  await slack.stop();
-});
-
-const answers = (more: Typed = {}): Typed => ({
-  chat: 'Slack',
-  'slack-app-token': [slack.appToken],
-  'slack-bot-token': [slack.botToken],
-  'slack-channel': ['#servers'],
-  'slack-person': ['alice.martin'],
-  wake: false,
-  ...more,
-});
+import { openSlackConversation } from './slack-conversation.ts';
 
 /** The manifest inside the link, as Slack reads it. */
 const manifestIn = (text: string) =>
   JSON.parse(new URL(/https:\/\/api\.slack\.com\/apps\?\S+/.exec(text)![0]).searchParams.get('manifest_json')!);
 
 test('two tokens and two names are all it takes, and no id is copied', async () => {
+  const { slack, terminal, answers } = await openSlackConversation();
   expect(chatStep.isDone(terminal.draft())).toBe(false);
   const shown = await terminal.runs(chatStep, answers());
   expect(shown).toContain('Connected to Stand-in as @bascule.');
@@ -66,54 +34,8 @@ test('two tokens and two names are all it takes, and no id is copied', async () 
   expect(chatStep.isDone(terminal.draft())).toBe(true);
 });
 
-test('tokens that nobody has any more are asked for, and all else stays', async () => {
-  await terminal.runs(chatStep, answers());
-  const draft = terminal.draft();
-  draft.set(['slack', 'botToken'], '${env:OUR_BOT}');
-  draft.set(['slack', 'appToken'], '${env:OUR_APP}');
-  draft.save();
-  const before = terminal.config();
-  expect(chatStep.isDone(draft)).toBe(false);
-  // What is still in the environment under the usual names is not theirs.
-  const shown = await terminal.runs(chatStep, { 'slack-app-token': slack.appToken, 'slack-bot-token': slack.botToken });
-  expect(shown).toContain('Open https://api.slack.com/apps and choose its app.');
-  expect(terminal.config()).toBe(before);
-  expect(terminal.secrets()).toContain(`OUR_BOT=${slack.botToken}\nOUR_APP=${slack.appToken}\n`);
-  expect(chatStep.isDone(terminal.draft())).toBe(true);
-});
-
-test('who lets the bot change things names somebody who approves, or works alone', async () => {
-  await terminal.runs(chatStep, answers());
-  const config = terminal.draft();
-  const step = approverStep(false);
-  expect(step.isDone(config)).toBe(false);
-  const shown = await terminal.runs(step, { alone: false, approver: ['alice.martin', 'alicia.jones'] });
-  expect(shown).toContain('Alice Martin is listed already. Name somebody else.');
-  expect(shown).toContain('Alicia Jones may now ask for changes and approve yours.');
-  const draft = terminal.draft();
-  expect(draft.get(['people', 'alicia.jones'])).toEqual({
-    name: 'Alicia Jones',
-    slack: 'U0ALICIA',
-    roles: ['operator'],
-  });
-  expect(step.isDone(draft)).toBe(true);
-  await terminal.runs(step, { alone: true }, config);
-  expect(config.get(['policy'])).toEqual({ preset: 'solo' });
-  config.set(['policy', 'preset'], 'team');
-  config.set(['readonly'], true);
-  expect(step.isDone(config)).toBe(true);
-});
-
-test('a config that has its people gets only what it lacks, and nobody becomes an admin', async () => {
-  const draft = terminal.draft();
-  draft.set(['people', 'bob'], { slack: 'U000BOB', roles: ['viewer'] });
-  draft.save();
-  const shown = await terminal.runs(chatStep, answers({ 'slack-person': [] }));
-  expect(shown).toContain('Alerts go to #servers.');
-  expect(terminal.draft().get(['people'])).toEqual({ bob: { slack: 'U000BOB', roles: ['viewer'] } });
-});
-
 test.skipIf(!manifestSchemaPresent)('the link holds the manifest, and Slack takes it', async () => {
+  const { terminal, answers } = await openSlackConversation();
   const manifest = manifestIn(await terminal.runs(chatStep, answers()));
   expect(manifestProblems(manifest)).toEqual([]);
   expect(manifest.settings.socket_mode_enabled).toBe(true);
@@ -130,6 +52,7 @@ test('a manifest that is too long for a link is to be pasted instead', () => {
 });
 
 test('each token is told what it is when it is another one', async () => {
+  const { slack, terminal, answers } = await openSlackConversation();
   const shown = await terminal.runs(
     chatStep,
     answers({
@@ -156,6 +79,7 @@ test('each token is told what it is when it is another one', async () => {
 });
 
 test('a missing scope is named with the page to add it', async () => {
+  const { slack, terminal, answers } = await openSlackConversation();
   const all = slack.world.scopes;
   slack.world.scopes = new Set([...all].filter((scope) => scope !== 'usergroups:read'));
   const reinstalled = () => {
@@ -169,6 +93,7 @@ test('a missing scope is named with the page to add it', async () => {
 });
 
 test('tokens of two different apps are noticed: commands would never arrive', async () => {
+  const { slack, terminal, answers } = await openSlackConversation();
   const own = slack.world.appId;
   slack.world.appId = 'A0ANOTHER1';
   const right = () => {
@@ -180,6 +105,7 @@ test('tokens of two different apps are noticed: commands would never arrive', as
 });
 
 test('whoever waits for an admin to approve the app goes on with the second token', async () => {
+  const { slack, terminal, answers } = await openSlackConversation();
   const waits = terminal.runs(chatStep, answers({ 'slack-bot-token': [] }));
   await expect(waits).rejects.toThrow(/Request to Install, an admin of the workspace must approve it first/);
   // A bot that runs with this config still finds a valid one.
@@ -190,6 +116,7 @@ test('whoever waits for an admin to approve the app goes on with the second toke
 });
 
 test('a private channel is found once the bot is invited, and a part of a name is taken after a yes', async () => {
+  const { slack, terminal, answers } = await openSlackConversation();
   const invited = () => {
     slack.channel('C0PRIVATE');
     return 'night';
@@ -206,6 +133,7 @@ test('a private channel is found once the bot is invited, and a part of a name i
 });
 
 test('the bot does not join a channel that matches only in part', async () => {
+  const { slack, terminal, answers } = await openSlackConversation();
   slack.world.listed.set('C000OPS', { name: 'general' }).set('C0DEVOPS', { name: 'devops' });
   const shown = await terminal.runs(chatStep, answers({ 'slack-channel': ['#ops', 'no', 'servers'] }));
   expect(shown).toContain('If you mean #devops, type yes.');
@@ -213,12 +141,14 @@ test('the bot does not join a channel that matches only in part', async () => {
 });
 
 test('the manifest of the link is printed for pasting when somebody asks for it', async () => {
+  const { slack, terminal, answers } = await openSlackConversation();
   const shown = await terminal.runs(chatStep, answers({ 'slack-app-token': ['manifest', slack.appToken] }));
   expect(shown).toContain('If Slack shows an empty form, type manifest');
   expect(JSON.parse(/^\{$.*^\}$/ms.exec(shown)![0])).toEqual(manifestIn(shown));
 });
 
 test('where apps may not join a channel, somebody is told how to invite the bot', async () => {
+  const { slack, terminal, answers } = await openSlackConversation();
   slack.world.scopes = new Set([...slack.world.scopes].filter((scope) => scope !== 'channels:join'));
   const invited = () => {
     slack.channel('C00PUBLIC');
@@ -229,6 +159,7 @@ test('where apps may not join a channel, somebody is told how to invite the bot'
 });
 
 test('of 5,000 channels the last one is found by its name', async () => {
+  const { slack, terminal, answers } = await openSlackConversation();
   for (let n = 0; n < 5000; n++) slack.world.listed.set(`C1${n}`, { name: `team-${n}` });
   slack.world.enforceTiers = false;
   await terminal.runs(chatStep, answers({ 'slack-channel': ['team-4999'] }));
@@ -236,6 +167,7 @@ test('of 5,000 channels the last one is found by its name', async () => {
 });
 
 test('a Slack that cannot be reached is a sentence, and the question stays', async () => {
+  const { slack, terminal, answers } = await openSlackConversation();
   slack.failNext('apps.connections.open', { kind: 'reset', stored: false });
   const shown = await terminal.runs(chatStep, answers({ 'slack-app-token': [slack.appToken, slack.appToken] }));
   expect(shown).toMatch(/The answer of Slack was lost .* Next: check the network/);

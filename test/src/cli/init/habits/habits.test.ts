@@ -1,26 +1,18 @@
-import { afterEach, expect, test } from 'vitest';
-import {
-  SITE_WORLDS,
-  type SimulatedSiteName,
-  type Simulator,
-  startSimulator,
-} from '../../../../../adapters/simulator/index.ts';
+import { expect, test } from 'vitest';
+import { SITE_WORLDS, type SimulatedSiteName, type Simulator } from '../../../../../adapters/simulator/index.ts';
 import { allowChangesStep } from '../../../../../src/cli/init/changes.ts';
 import type { InitValues } from '../../../../../src/cli/init/flags.ts';
 import { createPrompter } from '../../../../../src/cli/init/prompter.ts';
+import { openSimulator } from '../../local-servers.ts';
 import { openConversation, type Typed } from '../conversation.ts';
 
 /** `bascule init --changes` on a cluster that the bot has only watched. */
 
 let simulator: Simulator;
 let terminal: ReturnType<typeof openConversation>;
-afterEach(async () => {
-  terminal.end();
-  await simulator.close();
-});
 
 async function watch(site: SimulatedSiteName, more: object = {}, token = 'bascule@pve!watch') {
-  simulator = await startSimulator({ pve: '9.2', world: SITE_WORLDS[site]('9.2'), speed: 0 });
+  simulator = await openSimulator({ world: SITE_WORLDS[site]('9.2'), speed: 0 });
   terminal = openConversation();
   const draft = terminal.draft();
   const secret = draft.secret('PVE_TOKEN', simulator.token(token));

@@ -6,12 +6,11 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { ClusterCertificates } from '../../../adapters/simulator/certificate.ts';
-import { startSimulator } from '../../../adapters/simulator/index.ts';
-import { healthAddresses } from '../../../src/cli/start.ts';
-import { BUNDLED_MAIN } from '../../support/bundled-main.ts';
-import { startProxy, WITHOUT_PROXY } from '../../support/fakes/proxy.ts';
-import { useRealTime } from '../../support/setup/time.ts';
+import { ClusterCertificates } from '../../../../adapters/simulator/certificate.ts';
+import { startSimulator } from '../../../../adapters/simulator/index.ts';
+import { BUNDLED_MAIN } from '../../../support/bundled-main.ts';
+import { startProxy, WITHOUT_PROXY } from '../../../support/fakes/proxy.ts';
+import { useRealTime } from '../../../support/setup/time.ts';
 
 /** The real program on a site with a proxy and a CA of its own. Trust holds for a whole process, so each case has one. */
 
@@ -71,11 +70,4 @@ test('a CA of the machine counts, and the cluster is asked directly also with NO
 
 test('a CA that nobody knows is named, with what to do', async () => {
   expect(await doctor('', {})).toMatch(/a CA that this machine does not know.*update-ca-certificates/s);
-});
-
-test('--health holds beside health: of the config, and no port is opened twice', () => {
-  const health = { host: '0.0.0.0', port: 9100 };
-  expect(healthAddresses({ health }, 8080)).toEqual([health, { host: '127.0.0.1', port: 8080 }]);
-  expect(healthAddresses({ health }, 9100)).toEqual([health]);
-  expect(healthAddresses({}, undefined)).toEqual([]);
 });

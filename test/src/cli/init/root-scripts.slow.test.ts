@@ -1,30 +1,22 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
-import { slackManifest } from '../../../../adapters/slack/manifest.ts';
+import type { Simulator } from '../../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
-import { commandRegistryFor } from '../../../../src/cli/setup/registry.ts';
 import { openTerminal } from '../../../support/fakes/terminal.ts';
-import { type FakeSlack, startSlack } from '../../../support/platforms/slack.ts';
+import { openTempFolder } from '../../../support/temp-folder.ts';
+import { openSimulator, openSlackWithApp } from '../local-servers.ts';
 import { standInForOwnLogin } from './own-login.ts';
 
 /** `bascule init` runs its scripts through the admin's own login, and not everything goes well. */
 
 let simulator: Simulator;
-let slack: FakeSlack;
 let folder: string;
-beforeAll(async () => {
-  simulator = await startSimulator({ pve: '9.2', ownAddresses: true, ssh: { programSha256: nodeProgramSha256() } });
-  slack = await startSlack();
-  slack.world.listed.set('C000OPS', { name: 'ops' });
-  slack.install(slackManifest(commandRegistryFor({ clusters: {} }).menu, '/pve', { socket: true }) as never);
-});
-afterAll(() => Promise.all([slack.stop(), simulator.close()]));
-beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'bascule-own-login-'));
+beforeEach(async () => {
+  simulator = await openSimulator({ ownAddresses: true, ssh: { programSha256: nodeProgramSha256() } });
+  const slack = await openSlackWithApp();
+  ({ folder } = openTempFolder());
   const config = {
     slack: { botToken: slack.botToken, appToken: slack.appToken, apiUrl: slack.apiUrl },
     people: { alice: { slack: 'U000ALICE', roles: ['admin'] } },
@@ -33,7 +25,6 @@ beforeEach(() => {
   writeFileSync(join(folder, 'bascule.yaml'), stringify(config), { mode: 0o600 });
   writeFileSync(join(folder, 'bascule_ed25519'), simulator.sshKey, { mode: 0o600 });
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 function init({ bin }: { bin: string }, ...more: string[]) {
   const words = ['init', '--no-start', '--no-wake', '--slack-channel', 'ops', '--pve-address', simulator.urls[0]!];

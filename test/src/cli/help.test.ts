@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { CLI_VERBS } from '../../../src/cli/verbs.ts';
+import { typed } from './command-line.ts';
+
+test('help is of everything, of one verb, or of all that begin with a word, wherever it is asked for', () => {
+  const all = typed();
+  for (const line of [['help'], ['--help'], ['-h'], ['--config', 'x']]) expect(typed(...line)).toBe(all);
+  for (const [name, { says }] of CLI_VERBS) {
+    expect(all).toContain(`bascule ${name}`);
+    expect(all).toContain(says);
+  }
+  const pve = typed('setup', 'pve', '--help');
+  expect(pve).toMatch(/^bascule setup pve \[options\]\n/);
+  expect(pve).toContain('--for COMMAND');
+  expect(typed('help', 'setup', 'pve')).toBe(pve);
+  expect(typed('setup', 'pve', '--vmids', '1', '-h')).toBe(pve);
+  expect(typed('help', 'doctor')).toBe(typed('doctor', '--help'));
+  expect(typed('setup', '--help')).toMatch(/bascule setup slack.*bascule setup node/s);
+});
+
+test('the version is shown however it is asked for', () => {
+  for (const line of [['--version'], ['-v'], ['version']]) expect(typed(...line)).toMatch(/^bascule \d+\.\d+\.\d+/);
+});

@@ -1,0 +1,59 @@
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { PBS_TOKEN_LINES } from '../../../../adapters/proxmox/pbs.ts';
+import { readPastedToken } from '../../../../src/cli/init/pasted-token.ts';
+import { startBackupServer } from '../../../support/fakes/backup-server.ts';
+import { openTerminal } from '../../../support/fakes/terminal.ts';
+import { openLaterInit } from './later-init.ts';
+import { standInForOwnLogin } from './own-login.ts';
+
+test('a Backup Server is added once, with a token that it accepts', async () => {
+  const { put, config, files, init } = await openLaterInit();
+  const server = await startBackupServer();
+  const { url } = server;
+  onTestFinished(() => server.close());
+  const line = (token: string) =>
+    `--pbs-address ${url} --pbs-fingerprint ${server.fingerprint} --pbs-token-file ${put('token', token)}`;
+  expect(await init(line(server.token.replace(/5$/, '6')))).toContain('does not accept this token');
+  expect(await init(line(server.token), { isChecked: true })).toMatch(
+    /Connected to Backup Server pbs[\s\S]*checks passed[\s\S]*exit 0$/,
+  );
+  expect(config().pbs).toMatchObject({ pbs: { cluster: 'off', url, token: server.token } });
+  const written = files();
+  expect(await init(line(server.token))).toMatch(/not added again[\s\S]*exit 0$/);
+  expect(files()).toEqual(written);
+});
+
+test('the token of a Backup Server is made through a login of its own, which is remembered', async () => {
+  const { lyon, folder, config } = await openLaterInit();
+  const server = await startBackupServer();
+  onTestFinished(() => server.close());
+  const login = standInForOwnLogin(join(folder, 'login'), lyon, server.fingerprint);
+  const manager = `#!/bin/sh\necho '{"value":"${server.token.split(':')[1]}"}'\n`;
+  writeFileSync(join(folder, 'login/node/proxmox-backup-manager'), manager, { mode: 0o755 });
+  const words = ['init', '--no-start', '--pbs-address', server.url];
+  const person = openTerminal(words, folder, { PATH: `${login.bin}:${process.env['PATH']}` });
+  onTestFinished(() => void person.kill());
+  await person.answers('Run it as root on', 'yes');
+  await person.answers('Your SSH login', 'bob via bob@gate.invalid');
+  await person.sees('Connected to Backup Server');
+  expect(config().pbs['pbs']).toMatchObject({ token: server.token, admin: { login: 'bob', via: 'bob@gate.invalid' } });
+  expect(config().clusters['off']?.admin).toBeUndefined();
+});
+
+test('the lines for a Backup Server give user and token the role Audit, and leave an earlier token alone', () => {
+  const secret = 'd63e505a-0000-449a-9bc7-1da610d4ccde';
+  const standIn = `proxmox-backup-manager() { case "$2" in
+  list) echo '[{"userid":"bascule@pbs"}]' ;;
+  list-tokens) echo '[{"tokenid":"bascule@pbs!watch"}]' ;;
+  generate-token) printf 'Result: {\\n  "tokenid": "%s!%s",\\n  "value": "${secret}"\\n}\\n' "$3" "$4" ;;
+  *) echo "$*" ;;
+esac; }; export -f proxmox-backup-manager`;
+  const printed = execFileSync('bash', ['-c', `${standIn}\n${PBS_TOKEN_LINES}`], { encoding: 'utf8' });
+  expect(printed).toMatch(
+    /^acl update \/ Audit --auth-id bascule@pbs\nacl update \/ Audit --auth-id bascule@pbs!watch-2\n/,
+  );
+  expect(readPastedToken(printed, 'pbs')).toEqual({ token: `bascule@pbs!watch-2:${secret}` });
+});

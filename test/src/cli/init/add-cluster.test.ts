@@ -1,0 +1,57 @@
+import { rmSync } from 'node:fs';
+import { expect, onTestFinished, test } from 'vitest';
+import { connectClusters } from '../../../../src/app.ts';
+import { readConfig } from '../../../../src/config/read.ts';
+import { systemClock } from '../../../../src/core/clock.ts';
+import { makeLog } from '../../../../src/core/log.ts';
+import { openScriptedInit } from './scripted-init.ts';
+
+test('one address and a token are enough: the other nodes are found through the first', async () => {
+  const { simulator, terminal, connects } = await openScriptedInit();
+  const { draft } = await connects();
+  expect(draft.get(['clusters', 'off'])).toEqual({
+    urls: simulator.urls,
+    token: '${env:PVE_TOKEN}',
+    ca: 'pve-root-ca.pem',
+    zone: 'UTC',
+    readonly: true,
+  });
+  expect(terminal.secrets()).toContain(`PVE_TOKEN=${simulator.token('bascule@pve!watch')}`);
+});
+
+test('a node that renews its certificate is still asked', async () => {
+  const { simulator, terminal, connects } = await openScriptedInit();
+  await connects();
+  simulator.renewCertificates();
+  const [connection] = connectClusters(readConfig(terminal.file, {}), systemClock, makeLog('silent'));
+  onTestFinished(() => connection!.close());
+  expect(await connection!.reader().version()).toMatchObject({ major: 9 });
+});
+
+test('where the cluster shows no authority, the fingerprints are written, and what a renewal then takes is said', async () => {
+  const { simulator, connects } = await openScriptedInit();
+  simulator.failNext({ path: '/nodes/ovh1/certificates/info' }, { status: 500, reason: 'no such file' });
+  const { draft, said } = await connects();
+  expect(draft.get(['clusters', 'off'])).toMatchObject({ urls: simulator.urls, fingerprints: [simulator.fingerprint] });
+  expect(draft.get(['clusters', 'off', 'ca'])).toBeUndefined();
+  expect(said).toContain('After a renewal, bascule init shows the new one');
+});
+
+test('a clock that is wrong is told at once, with the line that mends it', async () => {
+  const { simulator, terminal, connects } = await openScriptedInit();
+  const saysWhenLate = async (path: string | RegExp, times: number) => {
+    const time = Math.floor(Date.now() / 1000) - 300;
+    const body = { data: { timezone: 'UTC', time, localtime: time } };
+    simulator.failNext({ path, times }, { status: 200, reason: 'OK', body });
+    const { said } = await connects();
+    rmSync(terminal.file);
+    return said;
+  };
+  expect(await saysWhenLate('/nodes/ovh2/time', 1)).toContain(
+    'Wrong clock of ovh2: 5 min behind this machine. Next: type on ovh2 as root, with HA stopped',
+  );
+  // The first one is asked for its time zone as well.
+  expect(await saysWhenLate(/^\/nodes\/\w+\/time$/, 5)).toContain(
+    'Wrong clock of this machine: 5 min ahead of all 4 nodes. Next: type here as root',
+  );
+});

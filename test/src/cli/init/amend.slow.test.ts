@@ -1,0 +1,23 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { openTerminal } from '../../../support/fakes/terminal.ts';
+import { openSimulator } from '../local-servers.ts';
+import { openLaterInit } from './later-init.ts';
+
+test('the menu adds a cluster, and goes on to its containers and an approver', async () => {
+  const { folder, config } = await openLaterInit();
+  const namesake = await openSimulator({ speed: 0, ownAddresses: true });
+  const person = openTerminal(['init', '--no-start'], folder);
+  onTestFinished(() => void person.kill());
+  await person.sees('add a Proxmox Backup Server');
+  await person.answers('What do you want to change?', 'cluster');
+  await person.answers('Address of any Proxmox node', namesake.urls[0]!);
+  await person.answers('How much may the bot do?', 'change');
+  await person.answers('Run it as root on', 'no');
+  await person.answers('Does the node print the same?', 'yes');
+  await person.answers('Paste the last line', namesake.token('bascule@pve!operate'));
+  await person.answers('Name for this one', 'nice');
+  await person.answers('Take these?', '');
+  await person.answers('Who else may approve changes?', 'nobody');
+  expect(await person.ended, person.said()).toBe(0);
+  expect(config().clusters['nice']).toMatchObject({ readonly: false, alerts: [{ slack: 'C000OPS' }] });
+});

@@ -1,0 +1,113 @@
+import { spawn } from 'node:child_process';
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { MONITORING_STARTED, QUORUM_OK } from '../../../../src/core/text/common-words.ts';
+import { openTempFolder } from '../../../support/temp-folder.ts';
+import { openSimulator, openSlackWithApp } from '../local-servers.ts';
+import { openFirstInit } from './first-init.ts';
+
+test('eleven answers and one pasted script lead from nothing to a bot that says how many nodes may fail', async () => {
+  const { simulator, slack, folder, config, start, address, plain } = await openFirstInit();
+  rmSync(join(folder, 'bascule.env'));
+  // Only where the local Slack is.
+  writeFileSync(join(folder, 'bascule.yaml'), `# written by hand\nslack: { apiUrl: '${slack.apiUrl}' } # ours\n`);
+  const person = start();
+  const typed: string[] = [];
+  const answers = (question: string, text: string) => {
+    typed.push(text);
+    return person.answers(question, text);
+  };
+  await answers('Address of any Proxmox node', address());
+  await answers('How much may the bot do?', '');
+  await answers('Run it as root on', 'no');
+  await person.sees(simulator.fingerprint);
+  await answers('Does the node print the same?', 'yes');
+  await answers('Paste the last line', ` "${simulator.token('bascule@pve!watch')}"`);
+  await person.sees('Connected to cluster off through 4 nodes.');
+  await answers('Where do you want to talk to the bot?', 'Slack');
+  await answers('App-level token', `"${slack.appToken}"`);
+  await answers('Bot token', `'${slack.botToken}'`);
+  await answers('Which channel should get the alerts?', '#ops');
+  await answers('What is your name in Slack?', 'Alice Martin');
+  await answers('Chat wakes nobody at night.', '');
+  await person.sees('bascule is ready');
+  await person.sees('Type there: /pve quorum');
+  await person.sees(`Posted in #ops on Slack: ${MONITORING_STARTED}`);
+  await person.sees('\n');
+  const screen = person.said();
+  expect(screen).not.toContain('{"level"');
+  for (const secret of [simulator.token('bascule@pve!watch').split('=')[1], slack.appToken, slack.botToken])
+    expect(screen).not.toContain(secret);
+  slack.user('U000ALICE').says('/pve quorum', { channel: 'C000OPS' });
+  const answer = slack.visibleText(await slack.shows('C000OPS', QUORUM_OK, { as: 'U000ALICE' }));
+  const empty = typed.filter((text) => text === '').length;
+  // An empty folder has no config to keep; this one names the local Slack.
+  const copied = 'Your config as it was is kept as bascule.yaml.old.\n';
+  expect(plain(screen)).toContain(copied);
+  await expect(`$ npm run --silent bascule -- init
+${plain(screen).replace(copied, '').replace(MONITORING_STARTED, '<started>')}
+In #ops on Slack:
+
+/pve quorum
+
+${plain(answer).replace(QUORUM_OK, '<quorum>')}
+
+Typed: the command, ${typed.length} answers (${empty} of them only Enter), and /pve quorum.
+`).toMatchFileSnapshot('../../../fixtures/golden/cli/init.txt');
+  person.press('\u0003');
+  expect(await person.ended).toBe(0);
+  expect(config()).toMatch(/^# written by hand\nslack: \{ apiUrl: .*\} # ours\nclusters:\n/);
+  expect(readFileSync(join(folder, 'bascule.yaml.old'), 'utf8')).not.toContain('clusters');
+  expect(statSync(join(folder, 'bascule.env')).mode & 0o777).toBe(0o600);
+  expect(existsSync(join(folder, 'bascule.init.json'))).toBe(false);
+});
+
+const ROOT = join(import.meta.dirname, '../../../..');
+
+test('one command with all its answers ends with a bot that has said what it sees, and answers', async () => {
+  const { put: file } = openTempFolder();
+  const simulator = await openSimulator({ taskMs: 20 });
+  const slack = await openSlackWithApp();
+  slack.world.listed.set('C00PUBLIC', { name: 'servers' });
+  const alice = slack.user('U00ALICE', { name: 'Alice Martin' });
+  const config = file('bascule.yaml', `# ours\nslack: { apiUrl: ${slack.apiUrl} }\n`);
+  const flags = {
+    config,
+    'pve-address': simulator.urls[0]!,
+    fingerprint: simulator.fingerprint,
+    'pve-token-file': file('pve', simulator.token('bascule@pve!operate')),
+    chat: 'slack',
+    'slack-app-token-file': file('app', slack.appToken),
+    'slack-bot-token-file': file('bot', slack.botToken),
+    'slack-channel': 'servers',
+    'slack-person': 'alice.martin',
+  };
+  const words = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
+  const bot = spawn(process.execPath, ['bin/bascule.cjs', 'init', ...words], { cwd: ROOT });
+  let shown = '';
+  for (const stream of [bot.stdout, bot.stderr])
+    stream.on('data', (chunk) => {
+      shown += chunk;
+    });
+  const ended = new Promise((resolve) => bot.once('exit', resolve));
+  try {
+    const first = slack.waitFor(
+      () => slack.messages('C00PUBLIC').find((one) => slack.visibleText(one).includes('The bot sees 4 nodes')),
+      'the first message',
+      90_000,
+    );
+    await Promise.race([first, ended.then((code) => Promise.reject(new Error(`init ended with ${code}:\n${shown}`)))]);
+    alice.says('/pve quorum', { channel: 'C00PUBLIC' });
+    await slack.waitFor(
+      () => slack.messages('C00PUBLIC', { as: 'U00ALICE' }).find((one) => slack.visibleText(one).includes(QUORUM_OK)),
+      'the answer',
+      30_000,
+    );
+    expect(readFileSync(config, 'utf8')).toMatch(/^# ours\n/);
+    for (const secret of [slack.botToken, slack.appToken]) expect(shown).not.toContain(secret);
+  } finally {
+    bot.kill('SIGTERM');
+    await ended;
+  }
+}, 150_000);

@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest';
+import { openFirstInit } from './first-init.ts';
+
+test('a wrong answer is asked again, with a sentence that says what to do', async () => {
+  const { simulator, slack, config, init } = await openFirstInit();
+  const person = init();
+  await person.answers('Address of any Proxmox node', slack.apiUrl.replace(/^http:\/\/([^/]+).*/, '$1'));
+  await person.sees('does not speak https');
+  await person.answers('Address of any Proxmox node', `'${simulator.urls[0]}/#v1:0'`);
+  await person.answers('How much may the bot do?', 'change');
+  await person.answers('Run it as root on', 'maybe');
+  await person.sees('Type yes to run it');
+  await person.answers('Run it as root on', 'no');
+  await person.answers('Does the node print the same?', 'no');
+  await person.sees('Type back, and then the right one.');
+  await person.answers('Does the node print the same?', `sha256 Fingerprint=${simulator.fingerprint}`);
+  await person.answers('Paste the last line', `bascule@pve!watch=${'0'.repeat(8)}-0000-0000-0000-000000000000`);
+  await person.sees('Proxmox does not accept the token bascule@pve!watch');
+  await person.answers('Paste the last line', simulator.token('nobody@pve!none'));
+  await person.sees('This token has no rights');
+  await person.answers('Paste the last line', simulator.token('bascule@pve!watch'));
+  await person.sees('This token can only read');
+  await person.answers('Paste the last line', simulator.token('bascule@pve!operate'));
+  await person.answers('Take these?', '');
+  await person.answers('Chat wakes nobody at night.', '');
+  await person.answers('Who else may approve changes?', 'nobody');
+  await person.sees('All is well. To start the bot: npm run --silent bascule -- start');
+  expect(await person.ended).toBe(0);
+  expect(config()).not.toContain('readonly');
+});

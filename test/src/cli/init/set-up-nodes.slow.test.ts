@@ -1,0 +1,12 @@
+import { expect, test } from 'vitest';
+import { openSshConversation } from './ssh-conversation.ts';
+
+test('nodes that do not answer lead to the option for a jump host', async () => {
+  const { simulator, terminal, stepWith, hostKeys } = await openSshConversation();
+  await Promise.all(simulator.nodes.map((node) => simulator.sshd(node).goDark('refuse')));
+  const answers = { 'ssh-jump': 'none', 'people-jump': 'none', 'ssh-host-keys': hostKeys() };
+  // The question comes again, and then nobody answers.
+  await expect(terminal.runs(stepWith({}), answers)).rejects.toThrow(
+    /If only another host can reach them, .* init --ssh --ssh-jump USER@HOST/,
+  );
+});

@@ -1,0 +1,30 @@
+import { writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
+import type { InitValues } from '../../../../src/cli/init/flags.ts';
+import { sshStep } from '../../../../src/cli/init/ssh.ts';
+import { openSimulator } from '../local-servers.ts';
+import { openConversation } from './conversation.ts';
+
+/** Somebody at a terminal whose config has a cluster, and no login to its nodes yet. */
+export async function openSshConversation() {
+  const simulator = await openSimulator({ ssh: { programSha256: nodeProgramSha256() } });
+  const terminal = openConversation();
+  const draft = terminal.draft();
+  const token = simulator.token('bascule@pve!operate');
+  draft.set(['clusters', 'off'], { urls: simulator.urls, fingerprints: [simulator.fingerprint], token });
+  draft.save();
+  writeFileSync(join(dirname(terminal.file), 'bascule_ed25519'), simulator.sshKey, { mode: 0o600 });
+
+  const stepWith = (flags: InitValues) =>
+    sshStep({ file: terminal.file, flags, canAsk: true, usedFlags: new Set(), meant: {} });
+
+  const hostKeys = () =>
+    simulator.nodes
+      .map((node) => {
+        const { host, port, hostKey } = simulator.ssh(node);
+        return `${node} ${host}:${port} 256 ${hostKey} root@${node} (ED25519)`;
+      })
+      .join('\n');
+  return { simulator, terminal, stepWith, hostKeys };
+}
