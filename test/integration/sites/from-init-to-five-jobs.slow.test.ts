@@ -3,22 +3,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
-import { type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
-import { slackManifest } from '../../../../adapters/slack/manifest.ts';
-import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
-import { publicKeyOf } from '../../../../adapters/ssh/setup-text.ts';
-import { commandRegistryFor } from '../../../../src/cli/setup/registry.ts';
-import { parseCommandText } from '../../../../src/commands/parse.ts';
-import { QUORUM_OK, RUN_IT } from '../../../../src/core/text/common-words.ts';
-import { read } from '../../../integration/manual/pages.ts';
-import { withRounds } from '../../../support/fakes/replication-rounds.ts';
-import { openTerminal } from '../../../support/fakes/terminal.ts';
-import { startDiscord } from '../../../support/platforms/discord.ts';
-import { githubPlatform } from '../../../support/platforms/github.ts';
-import { ed25519 } from '../../../support/platforms/github-keys.ts';
-import { startSlack } from '../../../support/platforms/slack.ts';
-import { standInForSystemd } from '../systemd/systemd-stand-ins.ts';
-import { standInForOwnLogin } from './own-login.ts';
+import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
+import { slackManifest } from '../../../adapters/slack/manifest.ts';
+import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
+import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
+import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
+import { parseCommandText } from '../../../src/commands/parse.ts';
+import { QUORUM_OK, RUN_IT } from '../../../src/core/text/common-words.ts';
+import { standInForOwnLogin } from '../../src/cli/init/own-login.ts';
+import { standInForSystemd } from '../../src/cli/systemd/systemd-stand-ins.ts';
+import { withRounds } from '../../support/fakes/replication-rounds.ts';
+import { openTerminal } from '../../support/fakes/terminal.ts';
+import { startDiscord } from '../../support/platforms/discord.ts';
+import { githubPlatform } from '../../support/platforms/github.ts';
+import { ed25519 } from '../../support/platforms/github-keys.ts';
+import { startSlack } from '../../support/platforms/slack.ts';
+import { read } from '../manual/pages.ts';
 
 /** Somebody follows docs/getting-started.md in one terminal, and then types its lines in the chat. */
 
