@@ -9,6 +9,8 @@ import {
 } from '../../policies/inspect.ts';
 import { on, parse } from './parsed-policies.ts';
 
+/** What the bot reads from the text of a policy by itself. Where it reads too little, it asks Cedar too few questions. */
+
 // biome-ignore format: this is a table
 test.each([
   ['context.approvals.sre < 2 || context.approvals["a b"] < 1', ['sre', 'a b'], ['a b', 'approvals', 'sre'], false, false],

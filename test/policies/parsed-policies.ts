@@ -2,8 +2,6 @@ import { cedar } from '../../policies/cedar.ts';
 import type { Policy } from '../../policies/read.ts';
 import type { PolicyResource } from '../../src/core/people/policy.ts';
 
-/** What the bot reads from the text of a policy by itself. Where it reads too little, it asks Cedar too few questions. */
-
 export function parse(condition = 'true', head = 'principal, action, resource') {
   const parsed = cedar().policyToJson(`forbid (${head}) when { ${condition} };`);
   if (parsed.type === 'failure') throw new Error(parsed.errors[0]?.message);

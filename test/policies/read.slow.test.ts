@@ -65,7 +65,7 @@ test('loading refuses a template, and a rule about the roles of a requester, whi
   ).toContain('rules.cedar:1: ');
 });
 
-test('loading refuses every fault of every file is named at once', () => {
+test('every fault of every file is named at once', () => {
   const folder = site({
     'a.cedar': '@id("a") permit (nonsense);',
     'b.cedar': '@id("b") permit (principal, action == Action::"x", resource);',

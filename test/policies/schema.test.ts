@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { cedar } from '../../policies/cedar.ts';
 import { actionUid, contextFor, entitiesFor, principalUid, resourceUid } from '../../policies/entities.ts';
 import { actionGroupsOf, allPolicyActions, buildPolicySchema } from '../../policies/schema.ts';
@@ -9,83 +9,78 @@ import { permit, smallPolicies } from '../support/fakes/small-policies.ts';
 
 const { schema, roles } = smallPolicies({});
 
-describe('the schema', () => {
-  const ANY = 'Cluster Node Guest Request Bot';
+const ANY = 'Cluster Node Guest Request Bot';
 
-  // biome-ignore format: this is a table
-  test.each([
-    ['read', ANY, 'audit.show can.others file.contents help node.log ssh.who whoami'],
-    ['read', 'Cluster', 'cluster.see'],
-    ['read', 'Node', 'node.see'],
-    ['read', 'Guest', 'guest.see'],
-    ['read', 'Request', 'request.see'],
-    ['routine', ANY, 'backup.test file.restore replication.disable snapshot.keep ssh.revoke'],
-    ['disruptive', ANY, 'ceph.unset ct.create ct.restore factor.reset ha.set person.add ssh.grant ssh.sync vm.create vm.restore'],
-    ['destructive', ANY, 'vm.destroy'],
-    ['control', 'Request', 'approve break-glass break-glass.review deny person.prove run.cancel withdraw'],
-    ['control', 'Cluster', 'alert.ack alert.snooze alert.test'],
-    ['control', 'Bot Cluster', 'readonly.off readonly.on'],
-  ])('without any command, a policy may name these actions of risk %s on %s: %s', (risk, on, names) => {
-    const found = allPolicyActions([]).filter((action) => action.risk === risk && action.on.join(' ') === on);
-    expect(found.map(({ action }) => action)).toEqual(names.split(' '));
+// biome-ignore format: this is a table
+test.each([
+  ['read', ANY, 'audit.show can.others file.contents help node.log ssh.who whoami'],
+  ['read', 'Cluster', 'cluster.see'],
+  ['read', 'Node', 'node.see'],
+  ['read', 'Guest', 'guest.see'],
+  ['read', 'Request', 'request.see'],
+  ['routine', ANY, 'backup.test file.restore replication.disable snapshot.keep ssh.revoke'],
+  ['disruptive', ANY, 'ceph.unset ct.create ct.restore factor.reset ha.set person.add ssh.grant ssh.sync vm.create vm.restore'],
+  ['destructive', ANY, 'vm.destroy'],
+  ['control', 'Request', 'approve break-glass break-glass.review deny person.prove run.cancel withdraw'],
+  ['control', 'Cluster', 'alert.ack alert.snooze alert.test'],
+  ['control', 'Bot Cluster', 'readonly.off readonly.on'],
+])('without any command, a policy may name these actions of risk %s on %s: %s', (risk, on, names) => {
+  const found = allPolicyActions([]).filter((action) => action.risk === risk && action.on.join(' ') === on);
+  expect(found.map(({ action }) => action)).toEqual(names.split(' '));
+});
+
+test('a command adds its action for any resource, and does not widen a built-in one', () => {
+  const added = { action: 'a.first', risk: 'routine' } as const;
+  const all = allPolicyActions([added, added, { action: 'deny', risk: 'control' }]);
+  expect(all.filter(({ action }) => ['a.first', 'deny'].includes(action))).toEqual([
+    { ...added, on: ANY.split(' ') },
+    { action: 'deny', risk: 'control', on: ['Request'] },
+  ]);
+});
+
+test.each([
+  ...['read', 'changes', 'routine', 'disruptive', 'destructive', 'control'].map((group) => [group, 'name of a group']),
+  ['help', 'both read and routine'],
+])('a routine action cannot be called %s', (action, why) => {
+  expect(failureNow(() => allPolicyActions([{ action, risk: 'routine' }]))).toMatchObject({
+    kind: 'internal',
+    why: expect.stringContaining(why),
   });
+});
 
-  test('a command adds its action for any resource, and does not widen a built-in one', () => {
-    const added = { action: 'a.first', risk: 'routine' } as const;
-    const all = allPolicyActions([added, added, { action: 'deny', risk: 'control' }]);
-    expect(all.filter(({ action }) => ['a.first', 'deny'].includes(action))).toEqual([
-      { ...added, on: ANY.split(' ') },
-      { action: 'deny', risk: 'control', on: ['Request'] },
-    ]);
-  });
+test.each([
+  ['read', false],
+  ['routine', true],
+  ['disruptive', true],
+  ['destructive', true],
+  ['control', false],
+] as const)('an action of risk %s is among the changes: %s', (risk, isChange) => {
+  expect(actionGroupsOf(risk)).toEqual(isChange ? [risk, 'changes'] : [risk]);
+  expect(schema['']?.actions[risk]).toEqual(isChange ? { memberOf: [{ id: 'changes' }] } : {});
+});
 
-  test.each([
-    ...['read', 'changes', 'routine', 'disruptive', 'destructive', 'control'].map((group) => [
-      group,
-      'name of a group',
-    ]),
-    ['help', 'both read and routine'],
-  ])('a routine action cannot be called %s', (action, why) => {
-    expect(failureNow(() => allPolicyActions([{ action, risk: 'routine' }]))).toMatchObject({
-      kind: 'internal',
-      why: expect.stringContaining(why),
+const anywhere = buildPolicySchema(
+  [...roles.keys()],
+  allPolicyActions([]).filter(({ action }) => action === 'help'),
+);
+
+test.each<PolicyResource>([
+  { type: 'Bot' },
+  { type: 'Node', cluster: 'ovh', node: 'ovh1' },
+  robotoff,
+  { ...robotoff, pool: undefined },
+  request({ guests: [{ vmid: 1, tags: ['a'] }] }),
+])('the schema describes all that Cedar is told about a $type', (resource) => {
+  for (const question of [ask('ada', 'help', resource), asksItself('nightly', 'help', resource)]) {
+    const answer = cedar().isAuthorized({
+      principal: principalUid(question.person),
+      action: actionUid('help'),
+      resource: resourceUid(resource),
+      entities: entitiesFor(question, roles),
+      context: contextFor({ ...tuesday, riskCodes: ['a'] }, roles.keys()),
+      schema: anywhere,
+      policies: { staticPolicies: permit() },
     });
-  });
-
-  test.each([
-    ['read', false],
-    ['routine', true],
-    ['disruptive', true],
-    ['destructive', true],
-    ['control', false],
-  ] as const)('an action of risk %s is among the changes: %s', (risk, isChange) => {
-    expect(actionGroupsOf(risk)).toEqual(isChange ? [risk, 'changes'] : [risk]);
-    expect(schema['']?.actions[risk]).toEqual(isChange ? { memberOf: [{ id: 'changes' }] } : {});
-  });
-
-  const anywhere = buildPolicySchema(
-    [...roles.keys()],
-    allPolicyActions([]).filter(({ action }) => action === 'help'),
-  );
-
-  test.each<PolicyResource>([
-    { type: 'Bot' },
-    { type: 'Node', cluster: 'ovh', node: 'ovh1' },
-    robotoff,
-    { ...robotoff, pool: undefined },
-    request({ guests: [{ vmid: 1, tags: ['a'] }] }),
-  ])('it describes all that Cedar is told about a $type', (resource) => {
-    for (const question of [ask('ada', 'help', resource), asksItself('nightly', 'help', resource)]) {
-      const answer = cedar().isAuthorized({
-        principal: principalUid(question.person),
-        action: actionUid('help'),
-        resource: resourceUid(resource),
-        entities: entitiesFor(question, roles),
-        context: contextFor({ ...tuesday, riskCodes: ['a'] }, roles.keys()),
-        schema: anywhere,
-        policies: { staticPolicies: permit() },
-      });
-      expect(answer).toMatchObject({ type: 'success', response: { decision: 'allow' } });
-    }
-  });
+    expect(answer).toMatchObject({ type: 'success', response: { decision: 'allow' } });
+  }
 });

@@ -59,8 +59,6 @@ export const shell = [
   `      nodes: {ovh1: {host: 10.0.0.1, hostKeys: ['${PRINT}']}}`,
 ];
 
-/** Configs as they come out of chats, wikis, word processors and templates. */
-
 export const TOKEN = 'bot@pve!watch=00#11';
 export const clusterWith = (...lines: string[]) =>
   ['clusters:', '  home:', '    urls: [https://192.0.2.1:8006]', ...lines.map((line) => `    ${line}`), ''].join('\n');

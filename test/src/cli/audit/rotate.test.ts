@@ -1,7 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { currentAndReplacedKeys } from '../../../../adapters/key-files/rotated.ts';
 import { checkAudit, openAudit } from '../../../../adapters/store/audit-reader.ts';
 import { openStore } from '../../../../adapters/store/index.ts';
@@ -9,13 +6,13 @@ import { auditSealer } from '../../../../src/app.ts';
 import { rotateAuditKey } from '../../../../src/cli/audit/rotate.ts';
 import { backUpStore, restoreStore } from '../../../../src/cli/backup.ts';
 import { createAuditSealer } from '../../../../src/core/store/audit-chain.ts';
+import { openTempFolder } from '../../../support/temp-folder.ts';
 
 const silent = () => undefined;
 
 test('after its key was changed twice, and a restore on a new machine, the whole audit can still be checked', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-audit-key-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const machine = (name: string) => ({ store: { file: join(folder, `${name}.sqlite`) }, keys: join(folder, name) });
+  const { at } = openTempFolder();
+  const machine = (name: string) => ({ store: { file: at(`${name}.sqlite`) }, keys: at(name) });
   const [old, fresh] = [machine('old'), machine('new')];
   for (const n of [1, 2, 3]) {
     if (n > 1) await rotateAuditKey(old, silent);
@@ -25,8 +22,8 @@ test('after its key was changed twice, and a restore on a new machine, the whole
     await store.audit([{ at: n, id: `r${n}`, kind: 'read', who: 'alice', body: {} }]);
     await store.close();
   }
-  await backUpStore(join(folder, 'saved.gz'), old, silent);
-  await restoreStore(join(folder, 'saved.gz'), fresh, silent);
+  await backUpStore(at('saved.gz'), old, silent);
+  await restoreStore(at('saved.gz'), fresh, silent);
   const reader = openAudit(fresh.store);
   const keys = currentAndReplacedKeys(fresh.keys, 'audit');
   const { records, ...found } = await checkAudit(reader, { keys: keys.map(createAuditSealer) });

@@ -1,26 +1,21 @@
-import { expect, test, vi } from 'vitest';
+import { expect, vi } from 'vitest';
 import { checkAndStart } from '../../../../src/cli/init/finish.ts';
 import type { OptionValues } from '../../../../src/cli/option-values.ts';
 import { useRealTime } from '../../../support/setup/time.ts';
-import { openMachine } from '../systemd/machine.ts';
-import { CAN_INSTALL_SERVICE } from '../systemd/systemd-stand-ins.ts';
+import { openMachine, test } from '../systemd/machine.ts';
 
 // The service gets nothing of this process's environment.
 useRealTime();
 
-test.skipIf(!CAN_INSTALL_SERVICE)(
-  'init --service ends by saying so if the bot may not have its new secret',
-  async () => {
-    const { at, setUpAtTerminal, install } = await openMachine();
-    await (await setUpAtTerminal({ token: 'bascule@pve!gone=11111111-2222-3333-4444-555555555555' })).close();
-    const printed = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
-    const ending = { wantsService: false, initCommand: 'init', startCommand: 'start' };
-    const end = (folder: string, switchOver: 'failed' | 'by-hand') =>
-      checkAndStart({ config: at(`${folder}/bascule.yaml`) } as OptionValues, { ...ending, switchOver });
-    await expect(end('root/bot', 'by-hand')).rejects.toThrow('The bot was not started');
-    expect(printed.mock.calls.join()).toContain('restart it now');
-    await install();
-    await expect(end('etc/bascule', 'failed')).rejects.toThrow('may not be running with the new secret');
-  },
-  120_000,
-);
+test('init --service ends by saying so if the bot may not have its new secret', async () => {
+  const { at, setUpAtTerminal, install } = await openMachine();
+  await (await setUpAtTerminal({ token: 'bascule@pve!gone=11111111-2222-3333-4444-555555555555' })).close();
+  const printed = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  const ending = { wantsService: false, initCommand: 'init', startCommand: 'start' };
+  const end = (folder: string, switchOver: 'failed' | 'by-hand') =>
+    checkAndStart({ config: at(`${folder}/bascule.yaml`) } as OptionValues, { ...ending, switchOver });
+  await expect(end('root/bot', 'by-hand')).rejects.toThrow('The bot was not started');
+  expect(printed.mock.calls.join()).toContain('restart it now');
+  await install();
+  await expect(end('etc/bascule', 'failed')).rejects.toThrow('may not be running with the new secret');
+}, 120_000);

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
-import { onTestFinished, vi } from 'vitest';
+import { test as anyTest, onTestFinished, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { openStore } from '../../../../adapters/store/index.ts';
 import { auditSealer } from '../../../../src/app.ts';
@@ -12,7 +12,10 @@ import { root as repository } from '../../../integration/manual/pages.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
 import { run } from '../../../system/clean-install.ts';
 import { openSimulator, openSlackWithApp } from '../local-servers.ts';
-import { standInForSystemd } from './systemd-stand-ins.ts';
+import { CAN_INSTALL_SERVICE, standInForSystemd } from './systemd-stand-ins.ts';
+
+/** A test that is skipped where no service can be installed. */
+export const test = anyTest.skipIf(!CAN_INSTALL_SERVICE);
 
 export const SSH_KEY = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   .privateKey.export({ type: 'sec1', format: 'pem' })
