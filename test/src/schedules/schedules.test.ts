@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { commands } from '../../../handlers/index.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
@@ -74,7 +74,6 @@ test('a schedule that a rule asks for a reason offers nobody a button for it, an
 });
 
 test('a schedule whose plan is another one each time it is looked at does not plan for ever, however slowly', async () => {
-  const { world, morning } = await openWithSchedule({}, { budget: 50 });
   const start = commands.find(({ name }) => name === 'ct start') as ChangeCommand;
   const { plan } = start;
   let planned = 0;
@@ -86,16 +85,14 @@ test('a schedule whose plan is another one each time it is looked at does not pl
       return { ...made, intent: { ...made.intent, planned } };
     },
   });
-  try {
-    morning.does = ({ requestCommand }) => requestCommand('ct start', { vmid: '115' });
-    await world.bot.schedules.run('off', 'morning');
-    const over = await world.becomes('failed', 'ct start');
-    expect(over.note).toContain('its plan changes each time it is made');
-    await world.oscar.reads('FAILED, nothing changed: start CT 115', 'Its plan changes each time it is made', 'Next:');
-    await world.settled();
-    expect(planned).toBeLessThan(50);
-    expect(world.writes()).toEqual([]);
-  } finally {
-    Object.assign(start, { plan });
-  }
+  onTestFinished(() => void Object.assign(start, { plan }));
+  const { world, morning } = await openWithSchedule({}, { budget: 50 });
+  morning.does = ({ requestCommand }) => requestCommand('ct start', { vmid: '115' });
+  await world.bot.schedules.run('off', 'morning');
+  const over = await world.becomes('failed', 'ct start');
+  expect(over.note).toContain('its plan changes each time it is made');
+  await world.oscar.reads('FAILED, nothing changed: start CT 115', 'Its plan changes each time it is made', 'Next:');
+  await world.settled();
+  expect(planned).toBeLessThan(50);
+  expect(world.writes()).toEqual([]);
 });
