@@ -91,7 +91,6 @@ describe('a connection that breaks', () => {
     ['drops', 'drop'],
   ] as const)('resumes when it %s, and what came meanwhile is answered once', async (_, how) => {
     const room = await openRoom();
-    cleanups.push(room.close);
     const { gateway } = room.discord;
     if (how === 'reconnect') gateway.reconnect();
     else if (how === 'close') gateway.close(4000);
@@ -105,7 +104,6 @@ describe('a connection that breaks', () => {
 
   test('identifies anew when Discord forgot the session (op 9)', async () => {
     const room = await openRoom();
-    cleanups.push(room.close);
     room.discord.gateway.invalidate(false);
     // Discord wants a pause of one to five seconds before it.
     await room.discord.waitFor(() => room.discord.gateway.live().length === 1, 'a new session', 30_000);
@@ -134,7 +132,6 @@ test.each([
   [4014, 'Discord refuses the intents that the bot needs (4014)', 'Privileged Gateway Intents'],
 ])('a connection that Discord ends with %i while the bot runs is told with its reason', async (code, why, next) => {
   const room = await openRoom();
-  cleanups.push(room.close);
   expect(room.chat.connectionFailure?.()).toBeUndefined();
   room.discord.gateway.close(code);
   await until(() => room.chat.connectionFailure?.() !== undefined);
@@ -145,7 +142,6 @@ test.each([
 
 test('a bot that is removed from its server says so with the link that invites it, until it is back', async () => {
   const room = await openRoom();
-  cleanups.push(room.close);
   const { world } = room.discord;
   const sent = (type: string, more: object = {}) => world.dispatch(type, { id: world.guildId, ...more }, 1);
   // An outage of Discord, and another server: neither is ours to mend.
@@ -164,7 +160,6 @@ test('a bot that is removed from its server says so with the link that invites i
 
 test('a connection that Discord ended is not made again', async () => {
   const [ended, broken] = [await openRoom(), await openRoom()];
-  cleanups.push(ended.close, broken.close);
   ended.discord.gateway.close(4004);
   await until(() => ended.chat.connectionFailure?.() !== undefined);
   // By the time that the other one is back, this one would be too.

@@ -1,9 +1,8 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { openRoom } from './server-with-bot.ts';
 
 test('a command that another copy has answered first shows that copy, but a repeated answer of our own does not', async () => {
-  const { again, chat, close, desk, discord } = await openRoom();
-  onTestFinished(close);
+  const { again, chat, desk, discord } = await openRoom();
   discord.failNext('callback', { kind: 'http', status: 502, stored: true });
   discord.user('alice').uses('ct list');
   await discord.shows('ops', 'echo ct list');

@@ -17,7 +17,7 @@ export interface Room {
   readonly events: AdapterEvent[];
   /** A second bot with the same token, as after a restart; not started. */
   again(): Chat;
-  titles(channel?: string): (string | undefined)[];
+  titles(channel?: string): unknown[];
 }
 
 /** A server with registered commands and a started bot in the channel `ops`. The test fails if the bot breaks a rule of Discord. */
