@@ -5,25 +5,22 @@ import { Failed, fail } from '../../../src/core/failure.ts';
 import type { AllowedMount } from '../../../src/core/node-program/node-allowances.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
-import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { askAhead, asOptional, involve } from '../../../src/core/waiting/bystanders.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { type NodeRefusal, nodeRefusalLines } from '../../cards/node-refusals.ts';
-import { attempt } from '../../cluster/reading/attempt.ts';
 import { freeMemoryOf } from '../../guest/placement/hardware.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
 import { requireNode, requireNodeOnline, requireRootDiskSpace } from '../../operations/preconditions.ts';
 import type { ContainerDisks } from '../../options/disks.ts';
-import { configuredTargets, defaultReplicationTarget } from '../../replication/jobs/obstacle.ts';
-import { requireReplicableStorage, requireReplicationTarget } from '../../replication/safeguards/new-job.ts';
 import type { CtCreateIntent } from './intent.ts';
 import { type CheckedLink, requireLinkOn } from './link.ts';
 import { assertDefaultStorageExists, withTemplateAdvice } from './missing-defaults.ts';
 import { assertMountHidesNoDisk, requireMountOn } from './mount.ts';
 import type { NetworkRequest } from './network-request.ts';
+import { chooseReplica } from './replication.ts';
 import { chooseTemplate } from './template.ts';
 
-/** This file chooses where a new container goes: node, template, storage, bridge and the node it is replicated to. */
+/** This file chooses where a new container goes: node, template, storage and bridge. */
 
 export interface ContainerPlacementRequest {
   readonly node?: string;
@@ -155,57 +152,4 @@ function assertSshAccess(node: Node, sshOptions: readonly string[], context: Pla
     why: `${sshOptions.join(', ')} ${need} SSH access to ${node.name}, which the bot does not have`,
     next: cardText`choose another node, leave ${them} out, or give the bot access: ${asCode('bascule init --ssh')}`,
   });
-}
-
-interface Source {
-  readonly node: Node;
-  readonly nodes: readonly Node[];
-  readonly storages: readonly Storage[];
-}
-
-/** Returns the node that gets the replica, or undefined where the container is not replicated. */
-export async function chooseReplica(
-  request: boolean | string | undefined,
-  source: Source,
-  storage: Storage,
-  { reader, defaults, previous }: PlanContext<{ readonly replicateTo?: string | null }>,
-  what: string,
-): Promise<{ readonly name: string; readonly insteadOf?: string; readonly guards: readonly PlanGuard[] } | undefined> {
-  const { node, nodes, storages } = source;
-  const configured = defaults.ct.replicateTo;
-  // Every node reaches a disk on shared storage, so the default of the config does not apply to it.
-  const isDefault = configured.length > 0 && !storage.shared;
-  if (request === false || (request === undefined && !isDefault)) return undefined;
-  const other = defaultReplicationTarget(defaults, node.name, nodes, previous?.intent.replicateTo);
-  const wanted = typeof request === 'string' ? request : (other ?? refuseWithoutTarget(configured, node.name, what));
-  const nodeNamed = (typed = '') => findByName(nodes, typed, ({ name }) => name);
-  const chosen = nodeNamed(wanted);
-  if (chosen?.online === false) {
-    const choices = nodes
-      .filter(({ name, online }) => online && name !== node.name)
-      .map(async ({ name }) => {
-        const side = async () => ({ node: name, storages: await reader.storages(name) });
-        const fit = await attempt(async () => requireReplicableStorage(storage.id, [await side()], what, ''));
-        return 'failed' in fit ? '' : `replicate:${name} or `;
-      });
-    const next = `choose ${(await Promise.all(choices)).join('')}replicate:no`;
-    const why = `${chosen.name} is offline, so it cannot take the replica`;
-    fail('unavailable', { what, why, next, nodes: [chosen.name], reason: 'unfit-default' });
-  }
-  const target = requireReplicationTarget(nodes, wanted, node.name, what, 'replicate');
-  involve([target.name]);
-  const sides = [
-    { node: node.name, storages },
-    { node: target.name, storages: await reader.storages(target.name) },
-  ];
-  const next = 'choose replicate:no, another node to replicate to, or a ZFS storage that both nodes have';
-  const guards = [target.guard, requireReplicableStorage(storage.id, sides, what, next)];
-  const usual = nodeNamed(configuredTargets(defaults, node.name)[0]);
-  return { name: target.name, insteadOf: usual?.online === false ? usual.name : undefined, guards };
-}
-
-function refuseWithoutTarget(configured: readonly string[], node: string, what: string): never {
-  let why = `The config replicates only to ${node} itself (house.ct.replicateTo)`;
-  if (configured.length === 0) why = 'The config names no node to replicate to (house.ct.replicateTo)';
-  return fail('bad-input', { what, why, next: 'name a node with replicate:, or choose replicate:no' });
 }

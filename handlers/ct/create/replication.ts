@@ -1,12 +1,74 @@
 import type { Fact } from '../../../src/core/chat/card.ts';
+import type { Node, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { Plan } from '../../../src/core/plans/plan.ts';
+import type { Plan, PlanGuard } from '../../../src/core/plans/plan.ts';
 import { checkCalendarEvent } from '../../../src/core/pve/calendar-event.ts';
+import { findByName } from '../../../src/core/text/find-by-name.ts';
+import { involve } from '../../../src/core/waiting/bystanders.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
-import { freeReplicationJobId } from '../../replication/safeguards/new-job.ts';
+import { configuredTargets, defaultReplicationTarget } from '../../replication/jobs/obstacle.ts';
+import {
+  freeReplicationJobId,
+  requireReplicableStorage,
+  requireReplicationTarget,
+} from '../../replication/safeguards/new-job.ts';
 import type { CtCreateIntent } from './intent.ts';
 import type { ContainerPlacement } from './placement.ts';
+
+interface Source {
+  readonly node: Node;
+  readonly nodes: readonly Node[];
+  readonly storages: readonly Storage[];
+}
+
+/** Returns the node that gets the replica, or undefined where the container is not replicated. */
+export async function chooseReplica(
+  request: boolean | string | undefined,
+  source: Source,
+  storage: Storage,
+  { reader, defaults, previous }: PlanContext<{ readonly replicateTo?: string | null }>,
+  what: string,
+): Promise<{ readonly name: string; readonly insteadOf?: string; readonly guards: readonly PlanGuard[] } | undefined> {
+  const { node, nodes, storages } = source;
+  const configured = defaults.ct.replicateTo;
+  // Every node reaches a disk on shared storage, so the default of the config does not apply to it.
+  const isDefault = configured.length > 0 && !storage.shared;
+  if (request === false || (request === undefined && !isDefault)) return undefined;
+  const other = defaultReplicationTarget(defaults, node.name, nodes, previous?.intent.replicateTo);
+  const wanted = typeof request === 'string' ? request : (other ?? refuseWithoutTarget(configured, node.name, what));
+  const nodeNamed = (typed = '') => findByName(nodes, typed, ({ name }) => name);
+  const chosen = nodeNamed(wanted);
+  if (chosen?.online === false) {
+    const choices = nodes
+      .filter(({ name, online }) => online && name !== node.name)
+      .map(async ({ name }) => {
+        const side = async () => ({ node: name, storages: await reader.storages(name) });
+        const fit = await attempt(async () => requireReplicableStorage(storage.id, [await side()], what, ''));
+        return 'failed' in fit ? '' : `replicate:${name} or `;
+      });
+    const next = `choose ${(await Promise.all(choices)).join('')}replicate:no`;
+    const why = `${chosen.name} is offline, so it cannot take the replica`;
+    fail('unavailable', { what, why, next, nodes: [chosen.name], reason: 'unfit-default' });
+  }
+  const target = requireReplicationTarget(nodes, wanted, node.name, what, 'replicate');
+  involve([target.name]);
+  const sides = [
+    { node: node.name, storages },
+    { node: target.name, storages: await reader.storages(target.name) },
+  ];
+  const next = 'choose replicate:no, another node to replicate to, or a ZFS storage that both nodes have';
+  const guards = [target.guard, requireReplicableStorage(storage.id, sides, what, next)];
+  const usual = nodeNamed(configuredTargets(defaults, node.name)[0]);
+  return { name: target.name, insteadOf: usual?.online === false ? usual.name : undefined, guards };
+}
+
+function refuseWithoutTarget(configured: readonly string[], node: string, what: string): never {
+  let why = `The config replicates only to ${node} itself (house.ct.replicateTo)`;
+  if (configured.length === 0) why = 'The config names no node to replicate to (house.ct.replicateTo)';
+  return fail('bad-input', { what, why, next: 'name a node with replicate:, or choose replicate:no' });
+}
 
 export async function planReplicationJob(vmid: number, target: string, context: PlanContext, what: string) {
   const { defaults, reader, everything, reserved } = context;

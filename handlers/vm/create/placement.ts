@@ -12,7 +12,7 @@ import { asOptional, involve } from '../../../src/core/waiting/bystanders.ts';
 import { type NodeRefusal, nodeRefusalLines } from '../../cards/node-refusals.ts';
 import { requireLinkOn } from '../../ct/create/link.ts';
 import type { NetworkRequest } from '../../ct/create/network-request.ts';
-import { chooseReplica } from '../../ct/create/placement.ts';
+import { chooseReplica } from '../../ct/create/replication.ts';
 import { freeMemoryOf } from '../../guest/placement/hardware.ts';
 import { nodesTooOldFor, tooOldObstacle } from '../../guest/placement/identity.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
