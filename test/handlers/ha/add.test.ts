@@ -1,8 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import type { HaPlacement } from '../../../src/core/cluster/cluster.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { anywhere, type FakeWorld } from '../../support/commands/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import type { FakeWorld } from '../../support/commands/fake-cluster-reader.ts';
 import { api, calls, says, started } from './managed-guests.ts';
 
 describe('the plan to put a guest under HA', () => {
@@ -16,15 +14,6 @@ describe('the plan to put a guest under HA', () => {
     await expect(text).toMatchFileSnapshot(file);
   });
 
-  test.each([
-    [{ failback: 'yes' }, 'ovh1:2,ovh3:1'],
-    [{ nodes: 'ovh1,ovh3' }, 'ovh1:2,ovh3:1'],
-    [{ nodes: 'ovh1+ovh3,ovh4' }, 'ovh1:2,ovh3:2,ovh4:1'],
-  ])('ranks its nodes only where that is asked for: %o', async (options, nodes) => {
-    const plan = await planOf('ha add', { vmid: '103', ...options }, api());
-    expect(calls(plan)[1]).toMatchObject(['POST /cluster/ha/rules', { nodes }]);
-  });
-
   test('keeps a stopped guest stopped', async () => {
     const world = api((it) => {
       it.guests[0] = { ...it.guests[0]!, status: 'stopped' };
@@ -33,16 +22,6 @@ describe('the plan to put a guest under HA', () => {
       'POST /cluster/ha/resources',
       { sid: 'ct:103', state: 'stopped' },
     ]);
-  });
-
-  test('warns of nodes without its disks, and of a move at once', async () => {
-    const any = await planOf('ha add', { vmid: '103', nodes: 'any' }, api());
-    expect(says(any)).toContain(
-      'HA may move the guest to ovh2 when a node fails, and there it does not start: ovh2 has no copy',
-    );
-    expect(calls(any)).toHaveLength(1);
-    const other = await planOf('ha add', { vmid: '103', nodes: 'ovh3,ovh1' }, api());
-    expect(says(other)).toContain('HA moves the guest to ovh3 at once. The container is offline during the move.');
   });
 
   const disableJobs = (world: FakeWorld) => (world.jobs = world.jobs.map((job) => ({ ...job, disabled: true })));
@@ -67,41 +46,4 @@ describe('the plan to put a guest under HA', () => {
       expect(refusal.why).toMatch(why);
       expect(refusal.next).toMatch(next);
     });
-
-  test('a node with a program of an earlier release is named, with the way to update it', async () => {
-    const world = api((it) => {
-      it.permissions = { '/': ['Sys.Audit'] };
-    });
-    const { Failed, failure } = await import('../../../src/core/failure.ts');
-    const dryRun = async () => {
-      throw new Failed(failure('bad-input', { what: 'w', why: 'there is no verb ha.add', next: 'n' }));
-    };
-    const refusal = await refusalOf('ha add', { vmid: '103' }, world, { nodes: fakeNodes(['ovh3'], { dryRun }) });
-    expect(refusal.why).toBe('The program bascule-node on ovh3 is too old for this');
-    expect(refusal.next).toContain('bascule node update');
-  });
-});
-
-describe('the plan for a guest that a rule keeps apart from others, or together with them', () => {
-  const beside = (rule: Partial<HaPlacement>, other: Partial<HaPlacement> = {}) =>
-    api((world) => {
-      world.services = [started('ct:103', 'ovh1'), started('ct:117', 'ovh2')];
-      world.homes = [
-        { ...anywhere('ct:103'), ...rule },
-        { ...anywhere('ct:117'), ...other },
-      ];
-    });
-  const onOvh1 = { rule: 'its-own', nodes: [{ name: 'ovh1', priority: 1 }] };
-
-  test('makes its nodes equal, since Proxmox refuses ranks, and says so', async () => {
-    const plan = await planOf('ha set', { vmid: '103', nodes: 'ovh1,ovh3' }, beside({ apart: ['ct:117'] }));
-    expect(calls(plan)).toMatchObject([['POST /cluster/ha/rules', { nodes: 'ovh1:1,ovh3:1' }]]);
-    expect(plan.observations.map(({ label }) => label)).toContain('No node is preferred');
-  });
-
-  test('is refused where Proxmox would refuse the rule after the approval', async () => {
-    const wish = { vmid: '103', nodes: 'ovh1' };
-    expect((await refusalOf('ha set', wish, beside({ together: ['ct:117'] }, onOvh1))).why).toContain('only one rule');
-    expect((await refusalOf('ha set', wish, beside({ apart: ['ct:117'] }, onOvh1))).why).toContain('has only ovh1');
-  });
 });

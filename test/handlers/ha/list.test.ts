@@ -1,26 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { HaPlacement } from '../../../src/core/cluster/cluster.ts';
-import { answerOf } from '../../support/commands/call-command.ts';
-import { anywhere, type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { list, withHa } from './listed-guests.ts';
 import { started } from './managed-guests.ts';
-
-const home = (sid: string, nodes: readonly string[], strict = true): HaPlacement => ({
-  ...anywhere(sid),
-  rule: `home-${sid.slice(3)}`,
-  nodes: nodes.map((name, index) => ({ name, priority: nodes.length - index })),
-  strict,
-});
-
-/** 103 has its replica on ovh3. */
-function withHa(change: (world: FakeWorld) => void = () => {}): FakeWorld {
-  const world = fourNodes();
-  world.services = [started('ct:103', 'ovh1')];
-  world.homes = [home('ct:103', ['ovh1', 'ovh3'])];
-  change(world);
-  return world;
-}
-const list = (world: FakeWorld) => answerOf('ha list', {}, world);
-const last = async (world: FakeWorld) => (await list(world)).table?.rows[0]?.[1];
 
 describe('ha list', () => {
   test('says where each guest may run and where it starts when its node fails', async () => {
@@ -32,30 +13,12 @@ describe('ha list', () => {
     expect(card.facts).toContainEqual({ label: 'Ready', value: 'ovh2, ovh3, ovh4' });
   });
 
-  test('a guest that could land without its disks is not protected', async () => {
-    const world = withHa(({ homes }) => homes!.splice(0));
-    const card = await list(world);
-    expect(card.title).toBe('HA: 1 of 1 guest NOT protected: cluster off');
-    expect(card.table?.rows[0]?.[1]).toBe('may not start: ovh2 has no copy of rootfs');
-    expect(card.table?.rows[0]?.at(-1)).toBe('any node');
-    expect(card.lines).toEqual(['Next: /pve ha set vmid:103 nodes:ovh1,ovh3 strict:yes']);
-  });
-
   test('a guest whose disks are only on its node is not protected, and stands first', async () => {
     const world = withHa(({ services }) => services.push(started('ct:117', 'ovh2')));
     const card = await list(world);
     expect(card.table?.rows.map(([guest]) => guest)).toEqual(['117 wiki', '103 robotoff']);
     expect(card.table?.rows[0]?.[1]).toBe('would not start: ovh1 has no copy of rootfs');
     expect(card.lines).toEqual(['Next: /pve replication add vmid:117 target:ovh1']);
-  });
-
-  test('a replica that was never complete is none', async () => {
-    const world = withHa((it) => {
-      it.states = it.states.map((state) => ({ ...state, lastSync: 0 }));
-    });
-    expect(await last(world)).toBe(
-      'starts with old data, or not at all: replication 103-0 to ovh3 has not finished a copy yet',
-    );
   });
 
   test('a disabled replication is named, and so is what enabling it deletes', async () => {
@@ -67,13 +30,6 @@ describe('ha list', () => {
     expect(card.lines).toEqual([
       'Next: copy any lost changes that only ovh3 may still have, since this deletes them: /pve replication enable job:103-0',
     ]);
-  });
-
-  test('with the only other allowed node off it waits', async () => {
-    const world = withHa((it) => {
-      it.nodes[2] = { ...it.nodes[2]!, online: false };
-    });
-    expect(await last(world)).toBe('waits: no other node may take it now');
   });
 
   test('an error comes first, with the way out of it', async () => {

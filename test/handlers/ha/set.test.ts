@@ -13,15 +13,6 @@ describe('the plan to change where HA runs a guest', () => {
     await expect(text).toMatchFileSnapshot(file);
   });
 
-  test('leaves a rule that others share to them', async () => {
-    const plan = await planOf('ha set', { vmid: '103', nodes: 'ovh1', strict: 'yes' }, managed('ct:117'));
-    expect(calls(plan)).toMatchObject([
-      ['PUT /cluster/ha/rules/web', { resources: 'ct:117', nodes: 'ovh1:2,ovh3:1' }],
-      ['POST /cluster/ha/rules', { rule: 'home-103', resources: 'ct:103', nodes: 'ovh1:1' }],
-    ]);
-    expect(plan.steps[0]?.undo).toMatchObject([{ call: { params: { resources: 'ct:103,ct:117' } } }]);
-  });
-
   test('says what a state does to the guest', async () => {
     const plan = await planOf('ha set', { vmid: '103', state: 'stopped' }, managed());
     expect(calls(plan)).toEqual([['PUT /cluster/ha/resources/ct%3A103', { state: 'stopped' }]]);

@@ -1,4 +1,5 @@
 import type { NodeInterface } from '../../../../src/core/cluster/networks.ts';
+import { world } from '../../../support/commands/scenario.ts';
 import { answers, config, text } from './scenario.ts';
 
 export const interfaces = (...list: readonly Partial<NodeInterface>[]) =>
@@ -9,3 +10,5 @@ export const DHCP = { address: 'dhcp' };
 export const TYPED = { address: '10.1.0.50' };
 export const SAFE = { risks: [] };
 export const danger = (...words: readonly (string | RegExp)[]) => ({ risks: [text(...words)] });
+
+export const bridges = (...ovh1: string[]) => world({ bridges: { ovh1 } });

@@ -1,10 +1,8 @@
 import { test } from 'vitest';
-import { world } from '../../../support/commands/scenario.ts';
-import { DHCP, danger, inRange, interfaces, SAFE, TYPED, withIpv6 } from './network-cases.ts';
-import { config, createOnOvh1, expectDecision, having, type Row, refused, right } from './scenario.ts';
+import { bridges, DHCP, danger, inRange, SAFE, TYPED, withIpv6 } from './network-cases.ts';
+import { config, createOnOvh1, expectDecision, having, type Row, refused } from './scenario.ts';
 
 const net0 = (rest: string) => ({ 'sent net0': `name=eth0,bridge=${rest}` });
-const bridges = (...ovh1: string[]) => world({ bridges: { ovh1 } });
 const waitsFor = (probe: Record<string, unknown>) => ({
   'step start': having({ settle: having({ probe: having(probe) }) }),
 });
@@ -37,11 +35,6 @@ test.each<Row>([
   ['so is a link-local one in IPv4', {}, danger('gateway-outside'), config({ gateway: '169.254.0.1' })],
   ['so is one outside in IPv6', { gateway6: 'fd09::1' }, danger('gateway-outside'), withIpv6],
   ['a link-local one is normal in IPv6', { gateway6: 'fe80::1' }, SAFE, withIpv6],
-  ['a mistyped bridge gets the choices', { ...DHCP, bridge: 'lan' }, refused('not-found', /one of bridge:vmbr0$/), right('SDN.Use')],
-  ['a missing default blames the config', {}, refused('not-found', 'bridge:lan', 'house.ct.bridge', '[unfit-default]'), bridges('lan'), right('SDN.Use')],
-  ['without bridges only another node helps', {}, refused('not-found', 'choose another node'), bridges(), right('SDN.Audit')],
-  ['the token must be allowed to use the bridge', {}, refused('no-privilege', 'SDN.Use'), right('SDN.Audit')],
-  ['the bridge must take the tag', { ...DHCP, vlan: '20' }, refused('conflict', 'vlan:none'), interfaces({ type: 'bridge', ports: [] })],
 ])('the network card: %s', (_name, ...row) => expectDecision(createOnOvh1, ...row));
 
 test('the network card: DHCP has no gateway, and is waited for', () =>

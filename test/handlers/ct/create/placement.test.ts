@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { unlessFailed } from '../../../../src/core/failure.ts';
 import { asOptional, awaitAnswer, withDeadline } from '../../../../src/core/waiting/bystanders.ts';
 import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
-import { drained, type Given, node, off, storage, unanswered, world } from '../../../support/commands/scenario.ts';
+import { drained, type Given, node, off, storage, world } from '../../../support/commands/scenario.ts';
 import { ALPINE, DEBIAN, offered, templates, volid } from './sample-templates.ts';
 import {
   answers,
@@ -14,6 +14,8 @@ import {
   create,
   createOnOvh1,
   expectDecision,
+  FREE,
+  MEMORY,
   planNewbie,
   type Row,
   refused,
@@ -42,10 +44,6 @@ test.each<Row>([
   ['a bug is no refusal', {}, CRASHES, answers({ templates: crash })],
 ])('the node, where none is named: %s', (_name, ...row) => expectDecision(create, ...row));
 
-const FREE = text('Free on local-zfs: 412 GiB');
-const MEMORY = text('ovh1: 20/64 GiB');
-const noTargets = config({ replicateTo: [] });
-
 // biome-ignore format: this is a table
 test.each<Row>([
   ['further disks are backed up and replicated', { disk: '10,/srv=20' }, { diskGiB: 10, mounts: [{ path: '/srv', gib: 20 }], 'sent mp0': 'local-zfs:20,mp=/srv,backup=1' }],
@@ -53,23 +51,7 @@ test.each<Row>([
   ['the default storage is found in any case', {}, { storage: 'local-zfs' }, config({ storage: 'LOCAL-ZFS' })],
   ['without a usable one the config is not blamed', {}, refused('not-found', /[^\]]$/), config({ storage: 'tank' }), storage('local-zfs', { active: false })],
   ['a typed storage needs no default', { storage: 'local-zfs' }, { storage: 'local-zfs' }, config({ storage: 'tank' })],
-  ['a missing replica is news where the config wants one', { replicate: 'no' }, { replicateTo: null, replicationJob: null, schedule: null, facts: [FREE, MEMORY, text('Not replicated', 'ovh1')] }],
-  ['elsewhere it is not', {}, { replicateTo: null, facts: [FREE, MEMORY] }, noTargets],
-  ['shared storage needs none', {}, { needsNoReplica: 'shared-storage', replicateTo: null, facts: [FREE, MEMORY] }, storage('local-zfs', { shared: true })],
-  ['nor does a single node', { replicate: 'no' }, { needsNoReplica: 'single-node' }, world({ nodes: fourNodes().nodes.slice(0, 1) })],
-  ['yes needs a target', { replicate: 'yes' }, refused('bad-input', 'names no node'), noTargets],
-  ['the node itself is none', {}, refused('bad-input', 'only to ovh1'), config({ replicateTo: ['OVH1'] })],
-  ['not even when it is typed', { replicate: 'ovh1' }, refused('bad-input', 'replicate:')],
-  ['a target that is off is passed over, and the card says so', {}, { replicateTo: 'ovh4', facts: [FREE, MEMORY, text('Replica on ovh4', 'ovh3 is offline')] }, off('ovh3')],
-  ['a later one that is off is no news', {}, { replicateTo: 'ovh3', facts: [FREE, MEMORY] }, off('ovh4')],
-  ['the approved target stays when the usual one is back', {}, { replicateTo: 'ovh4' }, approved({ replicateTo: 'ovh4' })],
-  ['with all targets off, another node is offered', {}, refused('unavailable', 'ovh3 is offline', 'choose replicate:ovh2 or replicate:no'), off('ovh3', 'ovh4')],
-  ['a misspelt target does not get the own node offered', { replicate: 'ovh9' }, refused('not-found', 'node: replicate:ovh2, replicate:ovh3, replicate:ovh4')],
-  ['the target needs the storage', { storage: 'tank' }, refused('conflict', 'ovh3'), storage('tank', {}, 'ovh1')],
-  ['a broken schedule blames the config', {}, refused('bad-input', 'replicateSchedule'), config({ replicateSchedule: 'often' })],
-  ['the right to replicate may come from the pool', {}, { replicateTo: 'ovh3' }, world({ permissions: { '/pool/chatops': ['VM.Replicate'] } })],
-  ['unread rights are said', {}, { facts: [FREE, MEMORY, text('not checked: timeout')] }, unanswered('permissions')],
-])('disks and replicas: %s', (_name, ...row) => expectDecision(createOnOvh1, ...row));
+])('disks: %s', (_name, ...row) => expectDecision(createOnOvh1, ...row));
 
 test('disks and replicas: the config decides', () =>
   expectDecision(
@@ -88,7 +70,7 @@ test('disks and replicas: the config decides', () =>
     },
   ));
 
-test('disks and replicas: the plan rests on the room for all of them', () =>
+test('disks: the plan rests on the room for all of them', () =>
   expectDecision(
     createOnOvh1,
     { disk: '10,/srv=20', replicate: 'no' },
@@ -106,7 +88,7 @@ test('disks and replicas: the plan rests on the room for all of them', () =>
     },
   ));
 
-test('disks and replicas: a missing one gets the usable storages, the largest first', () =>
+test('disks: a missing one gets the usable storages, the largest first', () =>
   expectDecision(
     createOnOvh1,
     {},

@@ -1,10 +1,21 @@
 import { describe, expect, test } from 'vitest';
 import { defaults } from '../../../support/commands/call-command.ts';
 import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
-import { off, storage } from '../../../support/commands/scenario.ts';
-import { createOnOvh1, expectDecision, planNewbie, refused } from './scenario.ts';
+import { off, storage, unanswered, world } from '../../../support/commands/scenario.ts';
+import {
+  approved,
+  config,
+  createOnOvh1,
+  expectDecision,
+  FREE,
+  MEMORY,
+  planNewbie,
+  type Row,
+  refused,
+  text,
+} from './scenario.ts';
 
-test('disks and replicas: only nodes with the storage are offered', () =>
+test('the replica: only nodes with the storage are offered', () =>
   expectDecision(
     createOnOvh1,
     { storage: 'tank', replicate: 'ovh3' },
@@ -32,3 +43,25 @@ describe('ct create', () => {
     expect((await planNewbie({ replicate: 'ovh2' }, fourNodes(), around)).intent['replicateTo']).toBe('ovh2');
   });
 });
+
+const noTargets = config({ replicateTo: [] });
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['a missing replica is news where the config wants one', { replicate: 'no' }, { replicateTo: null, replicationJob: null, schedule: null, facts: [FREE, MEMORY, text('Not replicated', 'ovh1')] }],
+  ['elsewhere it is not', {}, { replicateTo: null, facts: [FREE, MEMORY] }, noTargets],
+  ['shared storage needs none', {}, { needsNoReplica: 'shared-storage', replicateTo: null, facts: [FREE, MEMORY] }, storage('local-zfs', { shared: true })],
+  ['nor does a single node', { replicate: 'no' }, { needsNoReplica: 'single-node' }, world({ nodes: fourNodes().nodes.slice(0, 1) })],
+  ['yes needs a target', { replicate: 'yes' }, refused('bad-input', 'names no node'), noTargets],
+  ['the node itself is none', {}, refused('bad-input', 'only to ovh1'), config({ replicateTo: ['OVH1'] })],
+  ['not even when it is typed', { replicate: 'ovh1' }, refused('bad-input', 'replicate:')],
+  ['a target that is off is passed over, and the card says so', {}, { replicateTo: 'ovh4', facts: [FREE, MEMORY, text('Replica on ovh4', 'ovh3 is offline')] }, off('ovh3')],
+  ['a later one that is off is no news', {}, { replicateTo: 'ovh3', facts: [FREE, MEMORY] }, off('ovh4')],
+  ['the approved target stays when the usual one is back', {}, { replicateTo: 'ovh4' }, approved({ replicateTo: 'ovh4' })],
+  ['with all targets off, another node is offered', {}, refused('unavailable', 'ovh3 is offline', 'choose replicate:ovh2 or replicate:no'), off('ovh3', 'ovh4')],
+  ['a misspelt target does not get the own node offered', { replicate: 'ovh9' }, refused('not-found', 'node: replicate:ovh2, replicate:ovh3, replicate:ovh4')],
+  ['the target needs the storage', { storage: 'tank' }, refused('conflict', 'ovh3'), storage('tank', {}, 'ovh1')],
+  ['a broken schedule blames the config', {}, refused('bad-input', 'replicateSchedule'), config({ replicateSchedule: 'often' })],
+  ['the right to replicate may come from the pool', {}, { replicateTo: 'ovh3' }, world({ permissions: { '/pool/chatops': ['VM.Replicate'] } })],
+  ['unread rights are said', {}, { facts: [FREE, MEMORY, text('not checked: timeout')] }, unanswered('permissions')],
+])('the replica: %s', (_name, ...row) => expectDecision(createOnOvh1, ...row));

@@ -130,3 +130,6 @@ export const approved = (intent: Plan['intent'], parts: Partial<Plan> = {}) =>
 
 export const planNewbie = (options: Record<string, string>, world = fourNodes(), around = {}) =>
   planOf('ct create', { hostname: 'newbie', ...options }, world, around);
+
+export const FREE = text('Free on local-zfs: 412 GiB');
+export const MEMORY = text('ovh1: 20/64 GiB');

@@ -1,0 +1,32 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { GIB } from '../../../../src/core/basics/byte-units.ts';
+import { openWorld } from '../../../support/fakes/bot-world.ts';
+
+test('what cannot be cloned is refused before approval', async () => {
+  const world = await openWorld();
+  onTestFinished(() => world.close());
+  const { roles, storages } = world.simulator.world.state;
+  const refuses = async (line: string, why: string) => {
+    await world.oscar.says(line);
+    await world.oscar.reads(why);
+  };
+  for (const [vmid, settings, why] of [
+    [120, { mp0: '/srv,mp=/srv' }, 'mp0 is a folder or device of the node'],
+    [120, { mp0: 'local:120/vm-120-disk-1.raw,mp=/srv,size=1G' }, 'a storage without snapshots'],
+    [200, { scsi1: `local-zfs:vm-200-disk-1,size=${storages.get('local-zfs')!.total / GIB}G` }, 'The copy can take'],
+    [200, { hostpci0: '01:00' }, 'a device of its node (hostpci0)'],
+    [200, { tpmstate0: 'local-zfs:vm-200-disk-2,size=4M' }, 'TPM state of a running VM'],
+  ] as const) {
+    Object.assign(world.guest(vmid)!.config, settings);
+    await refuses(`clone ${vmid} trial`, why);
+  }
+  await refuses('clone 117 proxy', 'The name proxy is taken');
+  await refuses('pct clone 117 101', 'leave newid: out');
+  await refuses('pct clone 117 150 --target ovh2', 'on the same node');
+  world.guest(110)!.lock = 'backup';
+  await refuses('clone 110 trial', 'locked');
+  const role = roles.get('BasculeOperate')!;
+  role.privs = role.privs.filter((name) => name !== 'VM.Clone');
+  await refuses('clone 117 trial', 'lacks VM.Clone');
+  expect(await world.store.requests({ limit: 1 })).toEqual([]);
+});
