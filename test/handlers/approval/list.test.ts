@@ -4,7 +4,9 @@ import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { record } from '../../adapters/store/sample-records.ts';
 import { openRequestStore } from '../../src/access/request-store.ts';
-import { NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { answerOf } from '../../support/commands/call-command.ts';
+import { fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { historyOfStop } from './sample-history.ts';
 
 const setFor = (hours: number): Partial<RequestRecord> => ({
   state: 'approved',
@@ -46,4 +48,13 @@ test('the list of all requests keeps an old open one, and gives no count that it
   const card = await list({ state: 'all' });
   expect(card.title).toMatch(/^At least \d+ requests, 1 waiting for approval$/);
   expect(idsOn(card).slice(0, 2)).toEqual(['waits0', 'later19']);
+});
+
+test('what waits is listed with who asked and until when, and leads to its card', async () => {
+  const card = await answerOf('approval list', {}, fourNodes(), { records: await historyOfStop() });
+  expect(card.title).toBe('1 request waiting for approval');
+  expect(card.lines?.map(cardTextAsString)).toEqual([
+    'Stop CT 117 wiki on ovh2: asked by alice 14:00 CET, open until 15:00 CET (less than 1 h left) · r-1',
+  ]);
+  expect((await answerOf('approval list', {}, fourNodes())).title).toBe('No pending requests');
 });

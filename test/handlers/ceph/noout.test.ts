@@ -1,14 +1,7 @@
 import { expect, test } from 'vitest';
-import type { CephSummary } from '../../../src/core/systems/ceph.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-
-function withCeph(more: Partial<CephSummary>) {
-  const four = fourNodes();
-  four.permissions = { '/': [...four.permissions['/']!, 'Sys.Modify'] };
-  four.ceph = { whole: true, agreeing: ['ovh1'], monitors: 1, disksOn: [], pools: [], disksDown: 0, ...more };
-  return four;
-}
+import { withCeph } from './with-ceph.ts';
 
 test.each([
   ['ceph noout', { for: '2h' }, { noout: false }],
@@ -23,14 +16,8 @@ test('noout that is set already only gets an end, so that no undo unsets it', as
   expect(steps.map(({ name }) => name)).toEqual(['end']);
 });
 
-test('disks of which Ceph says nothing are not taken to be up', async () => {
-  const { risks } = await planOf('ceph unset', {}, withCeph({ noout: true, disksDown: undefined }));
-  expect(risks).toMatchObject([{ code: 'disks-down' }]);
-});
-
-test('nothing is planned without Ceph, or to unset what is not set', async () => {
+test('nothing is planned without Ceph', async () => {
   expect((await refusalOf('ceph noout', { for: '2h' }, fourNodes())).why).toContain('has no Ceph');
-  expect((await refusalOf('ceph unset', {}, withCeph({ noout: false }))).why).toBe('noout is not set');
 });
 
 test('until: is recorded as it is, and lies at most a day ahead', async () => {

@@ -2,9 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { isNodeCall, type Plan } from '../../../src/core/plans/plan.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { around, proxy, type Seen, site } from './fake-sites.ts';
+import { around, proxy, type Seen, site, wanted } from './fake-sites.ts';
 
-const wanted = { domain: 'wiki.example.org', vmid: '103', port: '8080' };
 const add = (seen: Seen = {}, world = fourNodes()) => planOf('proxy add', wanted, world, around(seen));
 const refused = (seen: Seen, options = {}, world: FakeWorld = fourNodes()) =>
   refusalOf('proxy add', { ...wanted, ...options }, world, around(seen));
@@ -77,35 +76,6 @@ describe('proxy add', () => {
     expect(await refusalOf('proxy add', wanted, fourNodes())).toMatchObject({
       why: 'The config names no reverse proxy',
     });
-  });
-});
-
-describe('a domain', () => {
-  const readAs = async (domain: string) =>
-    (await planOf('proxy add', { ...wanted, domain }, fourNodes(), around())).intent['domain'];
-
-  test('is read as people copy it', async () => {
-    for (const text of ['https://wiki.example.org/', 'HTTP://Wiki.Example.org', 'wiki.example.org.'])
-      expect(await readAs(text)).toBe('wiki.example.org');
-    expect(await readAs('münchen.example.org')).toBe('xn--mnchen-3ya.example.org');
-    const plan = await planOf('proxy add', { ...wanted, domain: 'xn--mnchen-3ya.example.org' }, fourNodes(), around());
-    expect(plan.observations).toContainEqual({ label: 'Domain', value: 'münchen.example.org', stands: 'in-summary' });
-  });
-
-  test.each([
-    ['*.example.org', 'has a wildcard alone'],
-    ['a.org,w*.a.org', 'has a wildcard that is not its whole first part'],
-    ['example.org/wiki', 'has a path'],
-    ['https://example.org/?a', 'has a path'],
-    ['example.org:8443', 'has a port'],
-    ['10.1.0.5', 'is an address'],
-    ['localhost', 'is not a domain'],
-    ['a_b.example.org', 'is not a domain'],
-    ['me@example.org', 'is not a domain'],
-    ['example.org;}', 'is not a domain'],
-    ['a..example.org', 'is not a domain'],
-  ])('is refused as %s, since it %s', async (domain, why) => {
-    await expect(readAs(domain)).rejects.toThrow(why);
   });
 });
 

@@ -33,3 +33,5 @@ export const around = ({ sites = [], names = [], reached = {}, rules }: Seen = {
     dryRun: async () => ({ would: [] }),
   }),
 });
+
+export const wanted = { domain: 'wiki.example.org', vmid: '103', port: '8080' };

@@ -1,5 +1,6 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { planOf } from '../../support/commands/call-command.ts';
+import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { type FakeWorld, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import {
   asIs,
@@ -11,28 +12,28 @@ import {
   ofStorage,
   type RefusalRow,
 } from '../../support/commands/refusal-cases.ts';
+import { around, disks, off, storage, world } from '../../support/commands/scenario.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { conflict, gone, otherJob, ROOT } from './job-scenario.ts';
 
-/** The first run of a new job writes over whatever the target has of the guest. */
-let world: World;
-beforeEach(async () => {
-  world = await openWorld({ ssh: true });
-  world.simulator.replicationRound();
-});
-afterEach(() => world.close());
-
-/** 104 ran on ovh2 until that failed; somebody removed only the job and started it on ovh1 by hand. */
-function ranThere(): void {
+/** 104 ran on ovh2 until that failed; its job was removed, and it started on ovh1 by hand. Returns the disk left there. */
+function ranThere(world: World): string | undefined {
   const { state } = world.simulator.world;
   state.jobs.delete('104-0');
   world.guest(104)!.node = 'ovh1';
+  return world.simulator.world.volumes.find(({ vmid, node }) => vmid === 104 && node === 'ovh2')?.volid;
 }
-const disksOn = (node: string) =>
-  world.simulator.world.volumes.filter((each) => each.vmid === 104 && each.node === node).map(({ volid }) => volid);
+
+async function openReplicated(): Promise<World> {
+  const world = await openWorld({ ssh: true });
+  onTestFinished(() => world.close());
+  world.simulator.replicationRound();
+  return world;
+}
 
 test('a node that has an older copy of the guest, or a newer one, is refused as a target', async () => {
-  ranThere();
-  const [disk] = disksOn('ovh2');
+  const world = await openReplicated();
+  const disk = ranThere(world);
   await world.oscar.says('replication add 104 ovh2');
   const refusal = await world.oscar.reads('No replication job to ovh2 was added for CT 104 mongodb');
   expect(refusal).toContain(`ovh2 already has ${disk}`);
@@ -45,8 +46,8 @@ test('a node that has an older copy of the guest, or a newer one, is refused as 
 });
 
 test('the way that the refusal names shows how to check that copy before it is deleted', async () => {
-  ranThere();
-  const [disk] = disksOn('ovh2');
+  const world = await openReplicated();
+  const disk = ranThere(world);
   await world.oscar.says(`storage space node:ovh2 storage:${disk!.split(':')[0]}`);
   const card = await world.oscar.reads('Old copy of 104 mongodb');
   expect(card).toContain('keep it, it has changes of its own');
@@ -54,6 +55,7 @@ test('the way that the refusal names shows how to check that copy before it is d
 });
 
 test('a bandwidth limit is shown in the unit of Proxmox, and the job gets it', async () => {
+  const world = await openReplicated();
   await world.oscar.says('replication add 104 ovh4 rate:100 Mbit/s');
   await world.oscar.reads('replicate CT 104 mongodb', 'at up to 12.5 MB/s');
   await world.oscar.runsIt();
@@ -62,6 +64,7 @@ test('a bandwidth limit is shown in the unit of Proxmox, and the job gets it', a
 });
 
 test('a unit after a blank is never dropped from the limit, and a refusal says what is wrong with it', async () => {
+  const world = await openReplicated();
   for (const [rate, why] of Object.entries({
     '100 Mbps': 'bits or bytes',
     '5 Mbit/s': 'below 1 MB/s',
@@ -76,6 +79,7 @@ test('a unit after a blank is never dropped from the limit, and a refusal says w
 });
 
 test('a target that is off gets the other nodes offered, but not that of the guest', async () => {
+  const world = await openReplicated();
   await world.simulator.unplug('ovh4');
   await world.oscar.says('replication add 104 ovh4');
   expect(await world.oscar.reads('ovh4 is offline')).toContain('choose another node: target:ovh1, target:ovh3');
@@ -144,3 +148,54 @@ test('rights that cannot be read are shown, not assumed', async () => {
     value: 'not checked: the token cannot read its own rights',
   });
 });
+
+const beside = (more: Record<string, string>) => disks(103, { rootfs: ROOT, ...more });
+const copies = (...storages: string[]) => ({ intent: { storages } });
+const ON_DIR = 'local:103/vm-103-disk-1.raw';
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['announces a full first copy', { preview: { summary: /ovh4/, lines: [], details: [/everything/] }, result: { lines: [/103-1/] } }],
+  ['takes a typed schedule', { sent: [{ schedule: '*/15' }] }, typed({ schedule: '*/15' })],
+  ['skips a reserved number', { intent: { job: '103-2' } }, around({ reserved: ['replication/off/103-1'] })],
+  ['ignores the jobs of other guests', { intent: { job: '103-0' }, facts: [/Disks/, /none$/] }, world({ jobs: [] }), otherJob('110-0')],
+  ['says that the rights are not checked', { facts: [/Disks/, /jobs/, /not checked/] }, world({ permissions: {} })],
+  ['needs a second node', conflict(/only one node/), gone('ovh2'), gone('ovh3'), gone('ovh4')],
+  ['offers the other nodes that are up', { refused: 'bad-input', next: /: target:ovh2, target:ovh4$/ }, typed({ target: 'ovh1' }), off('ovh3')],
+  ['says so if none is up', { next: /no other node/ }, typed({ target: 'ovh1' }), off('ovh2', 'ovh3', 'ovh4')],
+  ['refuses a second job to one node', conflict(/already/), otherJob('103-1')],
+  ['says if that job is disabled', conflict(/disabled/), otherJob('103-1', { disabled: true })],
+  ['says if that job is being removed', conflict(/removed/), otherJob('103-1', { removing: true })],
+  ['changes the rate of that job, and keeps its schedule', { sent: [{ rate: 5 }], intent: { schedule: '22:00' } }, otherJob('103-1', { schedule: '22:00' }), typed({ rate: '5' })],
+  ['changes it while its target is off', { sent: [{ schedule: '*/30' }] }, otherJob('103-1'), typed({ schedule: '*/30' }), off('ovh4')],
+  ['leaves it disabled', { preview: { lines: [/Before/, /stays disabled/] } }, otherJob('103-1', { disabled: true }), typed({ rate: '5' })],
+  ['has nothing to do if it has that rate', conflict(/already/), otherJob('103-1', { rate: 5 }), typed({ rate: '5' })],
+  ['does not change it while it is being removed', conflict(/removed/), otherJob('103-1', { removing: true }), typed({ rate: '5' })],
+  ['sorts the storages', copies('fast', 'local-zfs', 'tank'), storage('fast'), storage('tank'), beside({ mp0: 'tank:subvol-103-disk-2', mp1: 'fast:subvol-103-disk-1' })],
+  ['skips a shared disk', copies('local-zfs'), beside({ mp0: 'backups:103/vm-103-disk-1.raw' })],
+  ['skips an excluded mount', copies('local-zfs'), beside({ mp0: '/srv,mp=/srv,replicate=0' })],
+  ['skips CD drives', copies('local-zfs'), beside({ ide0: 'local:iso/a.iso,media=cdrom', ide1: 'none,media=cdrom' })],
+  ['refuses a bind mount', conflict(/bind/), beside({ mp0: '/srv,mp=/srv' })],
+  ['refuses a guest with nothing to copy', conflict(/None of its disks/), storage('local-zfs', { shared: true })],
+  ['needs the storage on the target', conflict(/ovh4 has no storage/), storage('fast', {}, 'ovh1'), beside({ mp0: 'fast:subvol-103-disk-1' })],
+  ['needs it on the source', conflict(/ovh1 has no storage/), beside({ mp0: 'fast:subvol-103-disk-1' })],
+  ['needs it active', { refused: 'unavailable', why: /not active on ovh4/ }, storage('local-zfs', { active: false }, 'ovh4')],
+  ['advises moving a disk to ZFS', { ...conflict(/only ZFS/), next: /^move/ }, beside({ mp0: ON_DIR })],
+  ['advises deleting an unused one', { next: /unused0: delete/ }, beside({ unused0: ON_DIR })],
+  ['names the snapshot that holds one', { next: /delete that snapshot/ }, world({ snapshotVolumes: { 103: [{ key: 'mp0', storage: 'local', volid: ON_DIR, replicate: true, snapshot: 'old' }] } })],
+])('replication add %s', (_name, expected, ...given) =>
+  expectPlan('replication add', expected, typed({ vmid: '103', target: 'ovh4' }), ...given),
+);
+
+test('replication add takes the next number and the schedule of the config', () =>
+  expectPlan(
+    'replication add',
+    {
+      sent: [{ id: '103-1', target: 'ovh4', schedule: '*/5' }],
+      reserves: ['replication/off/103-1'],
+      guards: [/ovh4/, 'replicates:ovh1+ovh4/local-zfs', 'replication-free:103-1'],
+      target: { identity: 'BC:24:11:00:01:03' },
+      facts: [/local-zfs$/, /103-0 to ovh3$/],
+    },
+    typed({ vmid: '103', target: 'ovh4' }),
+  ));

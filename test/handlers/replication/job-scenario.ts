@@ -1,8 +1,10 @@
+import { readReplicationJobStates } from '../../../handlers/replication/status/job-states.ts';
 import { HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { ReplicationJob, ReplicationState } from '../../../src/core/cluster/cluster.ts';
+import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
-import { type CommandScenario, typed } from '../../support/commands/command-cases.ts';
+import { type CommandScenario, contextOf, typed } from '../../support/commands/command-cases.ts';
 import { fourNodes, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { type Given, itsJob, world } from '../../support/commands/scenario.ts';
 
@@ -68,3 +70,6 @@ export const REQUESTED = { lastTry: 0, nextSync: 300, lastSync: ago(HOUR) };
 export const noJob = world({ jobs: [] });
 export const noState = world({ states: [] });
 export const broken = (method: string) => world({ broken: { [method]: 'timeout' } });
+
+export const readStates = (scenario: CommandScenario) =>
+  readReplicationJobStates(scenario.world.nodes, { reader: contextOf(scenario).reader } as ReadContext);

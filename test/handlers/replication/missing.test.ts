@@ -1,132 +1,83 @@
-import { describe, expect, test, vi } from 'vitest';
-import { replicationMissingWeekly } from '../../../handlers/schedules/replication-missing.ts';
-import type { Notice, ScheduleContext } from '../../../src/core/commands/schedule.ts';
-import type { Json } from '../../../src/core/plans/plan.ts';
+import { expect, test } from 'vitest';
 import { answerOf, defaults } from '../../support/commands/call-command.ts';
-import { type FakeWorld, fakeView, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { expectOutcome, type Row } from '../../support/commands/command-cases.ts';
+import { NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { alertsWith, sentDisk } from '../../support/commands/fake-copies.ts';
+import { around, type Given, guest, hidden, itsJob, off } from '../../support/commands/scenario.ts';
+import { answerTo, noJob } from './job-scenario.ts';
+import { ha, onZfs, seen, sent, unsearched, unsent } from './status/sample-copies.ts';
 
-const onZfs = (): FakeWorld => {
-  const four = fourNodes();
-  four.guests = four.guests.map((guest) => ({
-    ...guest,
-    volumes: [{ key: 'rootfs', storage: 'local-zfs', volid: `local-zfs:subvol-${guest.vmid}-disk-0`, replicate: true }],
-  }));
-  return four;
-};
-const ha = (vmid: number) => ({ sid: `ct:${vmid}`, node: 'ovh2', state: 'started', requested: 'started' });
-
-describe('replication missing', () => {
-  test('lists guests that no other node could start with current data, those under HA first', async () => {
-    const four = onZfs();
-    four.services = [ha(117)];
-    four.states = [{ ...four.states[0]!, failCount: 3, lastSync: NOW / 1000 - 7200 }];
-    const card = await answerOf('replication missing', {}, four);
-    expect(card.title).toBe('4 guests without a known current copy on another node: cluster off');
-    expect(card.lines?.at(-1)).toBe('Next: /pve replication add vmid:117 target:ovh3');
-    expect(card.table?.rows).toEqual([
-      ['117 wiki', 'no replica', 'ovh2', 'HA'],
-      ['103 robotoff', 'copy is 2 h old', 'ovh1', ''],
-      ['110 metabase', 'no replica', 'ovh1', ''],
-      ['200 win', 'no replica', 'ovh3', ''],
-    ]);
-  });
-
-  test('counts copies by syncoid, but not for HA, and names what of a guest has none', async () => {
-    const four = onZfs();
-    four.services = [ha(117)];
-    const images = { key: 'mp0', source: '/tank/images', dataset: 'tank/images', excluded: true, copies: [] };
-    const alerts = alertsWith({
-      103: { node: 'ovh1', disks: [{ ...sentDisk(103, 'ovh4'), copies: [] }, images] },
-      110: { node: 'ovh1', disks: [sentDisk(110, 'vault')] },
-      117: { node: 'ovh2', disks: [sentDisk(117, 'ovh4')] },
-      200: { node: 'ovh3', disks: [sentDisk(200, 'ovh4'), images] },
-    });
-    expect(
-      (await answerOf('replication missing', {}, four, { alerts })).table?.rows.map((row) => row.slice(0, 2)),
-    ).toEqual([
-      ['117 wiki', 'copy on ovh4 is 1 h old, but HA needs a replica'],
-      ['103 robotoff', 'replicated, but no copy of mp0 (tank/images)'],
-      ['200 win', 'no copy of mp0 (tank/images); the rest: copy on ovh4 is 1 h old'],
-    ]);
-  });
-
-  test('leaves out guests whose disks every node sees, and says why others cannot be copied', async () => {
-    const four = onZfs();
-    const disk = (storage: string) => [{ key: 'rootfs', storage, volid: `${storage}:x`, replicate: true }];
-    four.guests = [
-      { ...four.guests[1]!, volumes: disk('backups') },
-      { ...four.guests[2]!, volumes: disk('local') },
-    ];
-    const card = await answerOf('replication missing', {}, four);
-    expect(card.table?.rows).toEqual([['117 wiki', 'no replica: local is dir, only ZFS can be replicated', 'ovh2']]);
-  });
+test('replication missing lists guests that no other node could start with current data, those under HA first', async () => {
+  const four = onZfs();
+  four.services = [ha(117)];
+  four.states = [{ ...four.states[0]!, failCount: 3, lastSync: NOW / 1000 - 7200 }];
+  const card = await answerOf('replication missing', {}, four);
+  expect(card.title).toBe('4 guests without a known current copy on another node: cluster off');
+  expect(card.lines?.at(-1)).toBe('Next: /pve replication add vmid:117 target:ovh3');
+  expect(card.table?.rows).toEqual([
+    ['117 wiki', 'no replica', 'ovh2', 'HA'],
+    ['103 robotoff', 'copy is 2 h old', 'ovh1', ''],
+    ['110 metabase', 'no replica', 'ovh1', ''],
+    ['200 win', 'no replica', 'ovh3', ''],
+  ]);
 });
 
-describe('the schedule', () => {
-  /** Sunday 15 November, 14:02 in Paris. */
-  const looks = async (four: FakeWorld, at: number, memory: { value?: Json }, reader = fakeView(four)) => {
-    const notices: Notice[] = [];
-    const context = {
-      ...{ cluster: 'off', root: '/pve ', zone: 'Europe/Paris', defaults, reader },
-      clock: { now: () => at, wait: async () => undefined },
-      recall: async () => memory.value,
-      remember: async (value: Json) => void Object.assign(memory, { value }),
-      postNotice: async (notice: Notice) => void notices.push(notice),
-    } as unknown as ScheduleContext;
-    await replicationMissingWeekly.run(context);
-    return notices.map(({ card, offers = [] }) => [card.title, ...offers.map(({ label }) => label)]);
-  };
-  const MONDAY = NOW + 18 * 3600_000;
-
-  test('posts the list on Mondays with a button for each guest, and nothing at its first look', async () => {
-    const memory = {};
-    const four = onZfs();
-    expect(await looks(four, NOW, memory)).toEqual([]);
-    expect(await looks(four, MONDAY - 3600_000, memory)).toEqual([]);
-    const title = '4 guests without a known current copy on another node: cluster off';
-    expect(await looks(four, MONDAY, memory)).toEqual([[title, 'Replicate 110', 'Replicate 117', 'Replicate 200']]);
-    expect(await looks(four, MONDAY + 300_000, memory)).toEqual([]);
-    four.jobs.push({ ...four.jobs[0]!, id: '110-0', guest: 110 });
-    expect(await looks(four, MONDAY + 600_000, memory)).toEqual([[title, 'Replicate 117', 'Replicate 200']]);
+test('replication missing counts copies by syncoid, but not for HA, and names what of a guest has none', async () => {
+  const four = onZfs();
+  four.services = [ha(117)];
+  const images = { key: 'mp0', source: '/tank/images', dataset: 'tank/images', excluded: true, copies: [] };
+  const alerts = alertsWith({
+    103: { node: 'ovh1', disks: [{ ...sentDisk(103, 'ovh4'), copies: [] }, images] },
+    110: { node: 'ovh1', disks: [sentDisk(110, 'vault')] },
+    117: { node: 'ovh2', disks: [sentDisk(117, 'ovh4')] },
+    200: { node: 'ovh3', disks: [sentDisk(200, 'ovh4'), images] },
   });
-
-  test('lists nobody whose storage cannot be replicated, unless HA counts on them', async () => {
-    const four = onZfs();
-    const onDir = [{ key: 'rootfs', storage: 'local', volid: 'local:x', replicate: true }];
-    four.guests = four.guests.filter(({ vmid }) => vmid === 117).map((guest) => ({ ...guest, volumes: onDir }));
-    const memory = {};
-    await looks(four, NOW, memory);
-    expect(await looks(four, MONDAY, memory)).toEqual([]);
-    four.services = [ha(117)];
-    expect(await looks(four, MONDAY + 300_000, memory)).toEqual([
-      ['HA without a replica: CT 117 wiki can start only on ovh2'],
-    ]);
-  });
-
-  test('reads only that guest, its node and its usual target while a notice stands open', async () => {
-    const memory = {};
-    const four = onZfs();
-    await looks(four, NOW, memory);
-    four.services = [ha(117)];
-    await looks(four, NOW + 300_000, memory);
-    const reader = fakeView(four);
-    const [details, storages] = [vi.spyOn(reader, 'guestDetail'), vi.spyOn(reader, 'storages')];
-    await looks(four, NOW + 600_000, memory, reader);
-    expect(details.mock.calls.map(([{ vmid }]) => vmid)).toEqual([117]);
-    expect(new Set(storages.mock.calls.map(([node]) => node))).toEqual(new Set(['ovh2', 'ovh3']));
-  });
-
-  test('says at once that a guest came under HA without a copy, and when that has ended', async () => {
-    const memory = {};
-    const four = onZfs();
-    await looks(four, NOW, memory);
-    four.services = [ha(117)];
-    expect(await looks(four, NOW + 300_000, memory)).toEqual([
-      ['HA without a replica: CT 117 wiki can start only on ovh2', 'Replicate 117'],
-    ]);
-    expect(await looks(four, NOW + 600_000, memory)).toEqual([]);
-    four.services = [];
-    expect((await looks(four, NOW + 900_000, memory))[0]?.[0]).toContain('Resolved: 117');
-  });
+  expect(
+    (await answerOf('replication missing', {}, four, { alerts })).table?.rows.map((row) => row.slice(0, 2)),
+  ).toEqual([
+    ['117 wiki', 'copy on ovh4 is 1 h old, but HA needs a replica'],
+    ['103 robotoff', 'replicated, but no copy of mp0 (tank/images)'],
+    ['200 win', 'no copy of mp0 (tank/images); the rest: copy on ovh4 is 1 h old'],
+  ]);
 });
+
+test('replication missing leaves out guests whose disks every node sees, and says why others cannot be copied', async () => {
+  const four = onZfs();
+  const disk = (storage: string) => [{ key: 'rootfs', storage, volid: `${storage}:x`, replicate: true }];
+  four.guests = [
+    { ...four.guests[1]!, volumes: disk('backups') },
+    { ...four.guests[2]!, volumes: disk('local') },
+  ];
+  const card = await answerOf('replication missing', {}, four);
+  expect(card.table?.rows).toEqual([['117 wiki', 'no replica: local is dir, only ZFS can be replicated', 'ovh2']]);
+});
+
+function unread(...hosts: string[]): Given {
+  const alerts = alertsWith({});
+  const copies = { guests: {}, only: { ovh1: [] }, unread: hosts, outside: {} };
+  return around({
+    alerts: {
+      ...alerts,
+      systems: async (name) => (await alerts.systems(name))?.map((report) => ({ ...report, copies })),
+    },
+  });
+}
+
+const [MEANING, NEXT] = [/If its node fails/, /^Next/];
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['promises a start where all have replicas', { tone: 'good', title: /can start/, footer: undefined }, seen(unsent())],
+  ['promises only data where syncoid copies', { tone: 'good', title: /has current data/, footer: /syncoid/ }, seen(unsent(), sent())],
+  ['offers a job to the usual target', { tone: 'warning', title: /^1 guest without a current/, lines: [MEANING, /vmid:103 target:ovh3/], table: { columns: ['Guest', 'Copy', 'Node'] } }, noJob],
+  ['offers the next target to a guest that is on the first', { lines: [MEANING, /target:ovh4/] }, noJob, guest(103, { node: 'ovh3' }), around({ alerts: alertsWith({}) })],
+  ['leaves the target open if the config has none', { lines: [MEANING, /target:…/] }, noJob, around({ defaults: { ...defaults, ct: { ...defaults.ct, replicateTo: [] } } })],
+  ['offers no second job', { lines: [MEANING] }, itsJob({ disabled: true })],
+  ['claims less if one guest is unknown', { title: /^3 guests without a known/ }, hidden(), off('ovh2')],
+  ['says that nobody has searched', { title: /known/, lines: [MEANING, /only by monitoring/, NEXT] }, noJob, unsearched],
+  ['says that some guests were skipped', { lines: [MEANING, /for some guests:/, NEXT] }, hidden(), unread()],
+  ['names three unread machines', { lines: [MEANING, /on a, b, c:/, NEXT] }, noJob, unread('a', 'b', 'c')],
+  ['does not name a fourth', { lines: [MEANING, /on a, b, c and more:/, NEXT] }, noJob, unread('a', 'b', 'c', 'd')],
+])('replication missing %s', (_name, expected, ...given) =>
+  expectOutcome(answerTo('replication missing'), expected, seen(), hidden(110, 117, 200), ...given),
+);

@@ -1,14 +1,12 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { openWorld } from '../../support/fakes/bot-world.ts';
 
 describe('exceptions from house rules', () => {
-  let world: World | undefined;
-  afterEach(() => world?.close());
-
   test('one is set with its reason, seen in Proxmox, and ended again', async () => {
-    world = await openWorld();
+    const world = await openWorld();
+    onTestFinished(() => world.close());
     const { config } = world.simulator.world.guest(120)!;
     const before = { tags: config.tags, description: config.description };
     await world.oscar.says('rules except 120 swap reason:it loads large files for:30d');
@@ -55,9 +53,6 @@ describe('exceptions from house rules', () => {
 
   test('refuses what is so already, and notes that it could not keep as they are', async () => {
     const four = fourNodes();
-    expect((await refusalOf('rules enforce', { vmid: '117', rule: 'swap' }, four)).why).toBe(
-      'The guest has no exception from the rule swap',
-    );
     four.guests[2] = { ...four.guests[2]!, description: 'logs to {run}' };
     expect((await refusalOf('rules except', given, four)).next).toContain(
       'change them in Proxmox: the tag except-swap',

@@ -9,3 +9,9 @@ export const vpn = report({
   state: '1 tunnel DOWN',
   troubles: [trouble({ severity: 'error' })],
 });
+
+const advice = [{ key: 'vpn/keepalive', says: '10.8.0.2 has no keepalive', next: 'set one.' }];
+export const systems = [
+  report({ advice: Array(30).fill({ key: 'ceph/x', says: 'x', next: 'y.' }) }),
+  { ...vpn, advice, recovery: ['Hub: 10.8.0.2'] },
+];

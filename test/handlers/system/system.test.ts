@@ -1,57 +1,19 @@
-import { describe, expect, test } from 'vitest';
-import { rulesWeekly } from '../../../handlers/schedules/rules-weekly.ts';
-import type { Notice, ScheduleContext } from '../../../src/core/commands/schedule.ts';
-import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { answerOf, defaults } from '../../support/commands/call-command.ts';
-import { fakeView, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/commands/fake-nodes.ts';
-import { report, seeing } from '../../support/commands/fake-systems.ts';
-import { vpn } from './sample-reports.ts';
+import { expect, test } from 'vitest';
+import { answerOf } from '../../support/commands/call-command.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { seeing } from '../../support/commands/fake-systems.ts';
+import { systems } from './sample-reports.ts';
 
-describe('elsewhere', () => {
-  const advice = [{ key: 'vpn/keepalive', says: '10.8.0.2 has no keepalive', next: 'set one.' }];
-  const systems = [
-    report({ advice: Array(30).fill({ key: 'ceph/x', says: 'x', next: 'y.' }) }),
-    { ...vpn, advice, recovery: ['Hub: 10.8.0.2'] },
-  ];
-  const noGuests = () => ({ ...fourNodes(), guests: [] });
+test('the recovery plan says how a system is built, and what is broken now', async () => {
+  const card = await answerOf('recovery plan', {}, fourNodes(), seeing(systems));
+  expect(card.lines?.[0]).toBe('Not OK now: VPN, 1 tunnel DOWN');
+  expect(card.files?.[1]?.text).toMatch(/### VPN\n\n- Hub: 10.8.0.2\n- \*\*Not OK when this plan was made/);
+});
 
-  test('rules check gives each system its line, however much another has to say', async () => {
-    const card = await answerOf('rules check', {}, noGuests(), seeing(systems));
-    expect(card).toMatchObject({ title: 'House rules followed, 2 systems to improve: cluster off', tone: 'warning' });
-    expect(card.lines?.map(cardTextAsString)).toContain('VPN: 10.8.0.2 has no keepalive. To fix: set one.');
-    expect(card.lines).toContain('And 23 more: /pve system show system:ceph');
+test.each(['rules check', 'recovery plan'])('%s shows nothing of them where system show is forbidden', async (name) => {
+  const card = await answerOf(name, {}, fourNodes(), {
+    ...seeing(systems),
+    may: (action) => action !== 'system.show',
   });
-
-  test('the weekly list counts advice, and posts no address', async () => {
-    const told: Notice[] = [];
-    const context: Partial<ScheduleContext> = {
-      ...{ cluster: 'off', zone: 'UTC', root: '/pve ', clock: { now: () => NOW, wait: async () => {} } },
-      ...{ reader: fakeView(noGuests()), nodes: fakeNodes([]), defaults, systems },
-      kept: { entries: async () => [], entry: async () => undefined },
-      postNotice: async (notice) => void told.push(notice),
-    };
-    await rulesWeekly.run(context as ScheduleContext);
-    expect(told, 'advice alone is no reason to post').toEqual([]);
-    await rulesWeekly.run({ ...context, reader: fakeView(fourNodes()) } as ScheduleContext);
-    expect(told[0]?.card.lines).toContain('VPN: 1 thing to improve');
-    expect(JSON.stringify(told)).not.toContain('10.8.0.2');
-  });
-
-  test('the recovery plan says how a system is built, and what is broken now', async () => {
-    const card = await answerOf('recovery plan', {}, fourNodes(), seeing(systems));
-    expect(card.lines?.[0]).toBe('Not OK now: VPN, 1 tunnel DOWN');
-    expect(card.files?.[1]?.text).toMatch(/### VPN\n\n- Hub: 10.8.0.2\n- \*\*Not OK when this plan was made/);
-  });
-
-  test.each(['rules check', 'recovery plan'])(
-    '%s shows nothing of them where system show is forbidden',
-    async (name) => {
-      const card = await answerOf(name, {}, fourNodes(), {
-        ...seeing(systems),
-        may: (action) => action !== 'system.show',
-      });
-      expect(JSON.stringify(card)).not.toContain('VPN');
-    },
-  );
+  expect(JSON.stringify(card)).not.toContain('VPN');
 });

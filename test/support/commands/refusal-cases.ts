@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { type Around, refusalOf } from './call-command.ts';
+import { type Around, commandNamed, parse, refusalOf } from './call-command.ts';
 import { type FakeWorld, fourNodes, job, snapshot } from './fake-cluster-reader.ts';
 
 export type RefusalRow = readonly [
@@ -38,4 +38,10 @@ export async function expectRefusedWithAdvice(...[command, , options, arrange, k
   expect(refusal.why).toMatch(why);
   expect(refusal.what).not.toBe('');
   expect(refusal.next).not.toBe('');
+}
+
+export type BadOptions = [command: string, options: Record<string, string>, problem: RegExp];
+
+export function expectProblem(...[command, options, problem]: BadOptions): void {
+  expect(() => parse(commandNamed(command), options)).toThrow(problem);
 }

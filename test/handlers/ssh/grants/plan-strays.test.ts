@@ -1,66 +1,64 @@
-import { describe, test } from 'vitest';
+import { test } from 'vitest';
 import { granted, key, keyOf } from '../../../support/commands/fake-access.ts';
 import { has } from '../../../support/commands/outcomes.ts';
 import { ALLOWED_VM, account, EVERYWHERE, ends, expectSshPlan, GRANTED_KEY, type Row } from '../scenario.ts';
 
-describe('keys that came back with an old disk', () => {
-  const keysStep = 'stray off 103 alice-hub bascule:r-1';
-  const then = (name: string) => ({ steps: [keysStep, `${name} stray off 103 alice-hub`] });
-  const shared = { users: [account({ keys: [GRANTED_KEY, key('bob', 'bascule:r-9')] })] };
-  const settings = {
-    103: { ciuser: { now: 'alice-hub' }, sshkeys: { now: encodeURIComponent(`${keyOf('alice').line} bascule:r-1`) } },
-  };
-  test.each<Row>([
-    [
-      'go with their account',
-      {},
-      {
-        ...then('account'),
-        ...ends('account is removed'),
-        risks: [],
-        title: has('103'),
-        target: { identity: granted().identity },
-        locks: ['guest/off/103'],
-        step: { [keysStep]: { alone: true } },
-        result: { tone: 'good' },
-      },
-    ],
-    [
-      'are access that somebody loses',
-      { revoked: [{ person: 'bob' }], typed: { person: '@bob', ...EVERYWHERE } },
-      { risks: ['others-access'], target: { kind: 'person' } },
-    ],
-    [
-      'leave the account on request, without sudo',
-      { typed: { account: 'keep' }, users: [account({ sudo: true })] },
-      { ...then('sudo'), ...ends('stays, without sudo') },
-    ],
-    [
-      'leave an account made by hand, in its groups',
-      { users: [account({ ours: false, groups: ['wheel'] })] },
-      { steps: [keysStep], ...ends('in the group wheel') },
-    ],
-    [
-      'take such an account along on request',
-      { typed: { account: 'remove' }, users: [account({ ours: false })] },
-      { step: { 'account stray off 103 alice-hub': { call: { args: { adopt: true } } } } },
-    ],
-    [
-      'leave an account with other keys',
-      shared,
-      { steps: [keysStep], risks: ['foreign-lines'], intent: { left: [has('1 other key')] } },
-    ],
-    [
-      'take other keys along on request',
-      { ...shared, typed: { account: 'remove' } },
-      { ...then('account'), intent: { left: [] } },
-    ],
-    [
-      'can come back from the settings of a VM',
-      { ...ALLOWED_VM, ...shared, typed: { account: 'remove' }, world: { settings } },
-      { intent: { left: [has('Cloud-Init')] } },
-    ],
-  ])('%s', (_name, scenario, expected) =>
-    expectSshPlan('ssh revoke', scenario, expected, { revoked: [{}], users: [account()] }),
-  );
-});
+const keysStep = 'stray off 103 alice-hub bascule:r-1';
+const then = (name: string) => ({ steps: [keysStep, `${name} stray off 103 alice-hub`] });
+const shared = { users: [account({ keys: [GRANTED_KEY, key('bob', 'bascule:r-9')] })] };
+const settings = {
+  103: { ciuser: { now: 'alice-hub' }, sshkeys: { now: encodeURIComponent(`${keyOf('alice').line} bascule:r-1`) } },
+};
+test.each<Row>([
+  [
+    'go with their account',
+    {},
+    {
+      ...then('account'),
+      ...ends('account is removed'),
+      risks: [],
+      title: has('103'),
+      target: { identity: granted().identity },
+      locks: ['guest/off/103'],
+      step: { [keysStep]: { alone: true } },
+      result: { tone: 'good' },
+    },
+  ],
+  [
+    'are access that somebody loses',
+    { revoked: [{ person: 'bob' }], typed: { person: '@bob', ...EVERYWHERE } },
+    { risks: ['others-access'], target: { kind: 'person' } },
+  ],
+  [
+    'leave the account on request, without sudo',
+    { typed: { account: 'keep' }, users: [account({ sudo: true })] },
+    { ...then('sudo'), ...ends('stays, without sudo') },
+  ],
+  [
+    'leave an account made by hand, in its groups',
+    { users: [account({ ours: false, groups: ['wheel'] })] },
+    { steps: [keysStep], ...ends('in the group wheel') },
+  ],
+  [
+    'take such an account along on request',
+    { typed: { account: 'remove' }, users: [account({ ours: false })] },
+    { step: { 'account stray off 103 alice-hub': { call: { args: { adopt: true } } } } },
+  ],
+  [
+    'leave an account with other keys',
+    shared,
+    { steps: [keysStep], risks: ['foreign-lines'], intent: { left: [has('1 other key')] } },
+  ],
+  [
+    'take other keys along on request',
+    { ...shared, typed: { account: 'remove' } },
+    { ...then('account'), intent: { left: [] } },
+  ],
+  [
+    'can come back from the settings of a VM',
+    { ...ALLOWED_VM, ...shared, typed: { account: 'remove' }, world: { settings } },
+    { intent: { left: [has('Cloud-Init')] } },
+  ],
+])('keys that came back with an old disk: %s', (_name, scenario, expected) =>
+  expectSshPlan('ssh revoke', scenario, expected, { revoked: [{}], users: [account()] }),
+);

@@ -1,41 +1,12 @@
 import { test } from 'vitest';
-import { findGuestsWithoutCopy } from '../../../handlers/replication/status/missing-copies.ts';
-import { DAY } from '../../../src/core/basics/time-units.ts';
-import { type CopiedDisk, type DiskCopy, findZfsCopyReport } from '../../../src/core/systems/zfs-copies.ts';
-import { defaults } from '../../support/commands/call-command.ts';
-import { type CommandScenario, contextOf, expectOutcome, type Row } from '../../support/commands/command-cases.ts';
-import { alertsWith, sentDisk } from '../../support/commands/fake-copies.ts';
-import {
-  around,
-  disks,
-  type Given,
-  guest,
-  hidden,
-  itsJob,
-  off,
-  underHa,
-  world,
-} from '../../support/commands/scenario.ts';
-import { ago, answerTo, broken, HANGING, noJob, noState, otherJob, REQUESTED, state } from './job-scenario.ts';
+import { findGuestsWithoutCopy } from '../../../../handlers/replication/status/missing-copies.ts';
+import { DAY } from '../../../../src/core/basics/time-units.ts';
+import { findZfsCopyReport } from '../../../../src/core/systems/zfs-copies.ts';
+import { type CommandScenario, contextOf, expectOutcome, type Row } from '../../../support/commands/command-cases.ts';
+import { disks, itsJob, off, underHa, world } from '../../../support/commands/scenario.ts';
+import { ago, broken, HANGING, noJob, noState, otherJob, REQUESTED, state } from '../job-scenario.ts';
+import { seen, sent, unsearched, unsent } from './sample-copies.ts';
 
-function sent(copy: Partial<DiskCopy> = {}, more: Partial<CopiedDisk> = {}): CopiedDisk {
-  const disk = sentDisk(103, 'vault');
-  return { ...disk, copies: disk.copies.map((one) => ({ ...one, ...copy })), ...more };
-}
-const unsent = (more: Partial<CopiedDisk> = {}) => sent({}, { key: 'mp0', copies: [], ...more });
-const seen = (...disks: CopiedDisk[]) =>
-  around({ alerts: alertsWith({ 103: { node: 'ovh1', disks }, 110: { node: 'ovh1', disks: [] } }) });
-const unsearched = around({ alerts: undefined });
-function unread(...hosts: string[]): Given {
-  const alerts = alertsWith({});
-  const copies = { guests: {}, only: { ovh1: [] }, unread: hosts, outside: {} };
-  return around({
-    alerts: {
-      ...alerts,
-      systems: async (name) => (await alerts.systems(name))?.map((report) => ({ ...report, copies })),
-    },
-  });
-}
 const [STALE, EXCLUDED] = [{ until: ago(1) }, { excluded: true }];
 const lacks = (state: string, says: string | RegExp, more: object = {}) => [
   { state, says, canAdd: false, isUnsure: undefined, isByChoice: undefined, ...more },
@@ -90,23 +61,4 @@ test.each<Row>([
   ['is unknown if the token does not see its storage', lacks('unknown', /storage secret/), disks(103, { rootfs: 'secret:subvol-103-disk-0' })],
 ])('the copy of a guest without a job %s', (_name, expected, ...given) =>
   expectOutcome(lackOf103, expected, seen(), noJob, ...given),
-);
-
-const [MEANING, NEXT] = [/If its node fails/, /^Next/];
-
-// biome-ignore format: this is a table
-test.each<Row>([
-  ['promises a start where all have replicas', { tone: 'good', title: /can start/, footer: undefined }, seen(unsent())],
-  ['promises only data where syncoid copies', { tone: 'good', title: /has current data/, footer: /syncoid/ }, seen(unsent(), sent())],
-  ['offers a job to the usual target', { tone: 'warning', title: /^1 guest without a current/, lines: [MEANING, /vmid:103 target:ovh3/], table: { columns: ['Guest', 'Copy', 'Node'] } }, noJob],
-  ['offers the next target to a guest that is on the first', { lines: [MEANING, /target:ovh4/] }, noJob, guest(103, { node: 'ovh3' }), around({ alerts: alertsWith({}) })],
-  ['leaves the target open if the config has none', { lines: [MEANING, /target:…/] }, noJob, around({ defaults: { ...defaults, ct: { ...defaults.ct, replicateTo: [] } } })],
-  ['offers no second job', { lines: [MEANING] }, itsJob({ disabled: true })],
-  ['claims less if one guest is unknown', { title: /^3 guests without a known/ }, hidden(), off('ovh2')],
-  ['says that nobody has searched', { title: /known/, lines: [MEANING, /only by monitoring/, NEXT] }, noJob, unsearched],
-  ['says that some guests were skipped', { lines: [MEANING, /for some guests:/, NEXT] }, hidden(), unread()],
-  ['names three unread machines', { lines: [MEANING, /on a, b, c:/, NEXT] }, noJob, unread('a', 'b', 'c')],
-  ['does not name a fourth', { lines: [MEANING, /on a, b, c and more:/, NEXT] }, noJob, unread('a', 'b', 'c', 'd')],
-])('replication missing %s', (_name, expected, ...given) =>
-  expectOutcome(answerTo('replication missing'), expected, seen(), hidden(110, 117, 200), ...given),
 );

@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+import { answerOf, noRecords } from '../../support/commands/call-command.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { historyOfStop } from '../approval/sample-history.ts';
+
+test('the audit shows every record with its place in the chain', async () => {
+  const card = await answerOf('audit show', { id: 'r-1' }, fourNodes(), { records: await historyOfStop() });
+  expect(card.table?.rows).toEqual([['7', '2026-11-15 14:02:11', 'voted', 'carol', 'kind=deny deep={"a":1}']]);
+  expect(card.private).toBe(true);
+  await expect(answerOf('audit show', { id: 'r-2' }, fourNodes(), { records: noRecords })).rejects.toThrow(
+    /No audit records of r-2/,
+  );
+});

@@ -1,0 +1,63 @@
+import { expect, test } from 'vitest';
+import { readGuestBackups } from '../../../../handlers/backup/inventory/guest-backups.ts';
+import {
+  clusterForNotes,
+  confirmOwner,
+  damagedBackupDangers,
+  incompleteBackupDangers,
+  otherOwnerDangers,
+  withoutOtherClusters,
+} from '../../../../handlers/backup/inventory/owners.ts';
+import type { Backup } from '../../../../src/core/backups/backups.ts';
+import { answerOf } from '../../../support/commands/call-command.ts';
+import { backup, type FakeWorld, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { has } from '../../../support/commands/outcomes.ts';
+import { GUEST, OURS, readerOf, THEIRS, UNCLEAR } from './sample-backups.ts';
+
+test.each<[string, string, Backup, Partial<FakeWorld>]>([
+  ['the MAC of our guest', 'ours', UNCLEAR, {}],
+  ['that MAC and the notes of another cluster', 'another-cluster', THEIRS, {}],
+  ['another MAC', 'unknown', UNCLEAR, { archived: { [UNCLEAR.volid]: { mac: 'BC:24:11:00:09:99' } } }],
+  ['no MAC on either side', 'unknown', UNCLEAR, { guests: [{ ...GUEST, name: 'wiki' }] }],
+  ['no guest to compare with', 'unknown', UNCLEAR, { guests: [] }],
+  ['an unreadable configuration', 'unknown', UNCLEAR, { broken: { backupGuest: 'timeout' } }],
+])('a backup with %s counts as %s', async (_, expected, one, given) => {
+  const { volid, owner = 'ours' } = await confirmOwner(one, 'ovh2', readerOf({ backups: [one], ...given }));
+  expect([volid, owner]).toEqual([one.volid, expected]);
+});
+
+test('only the newest six backups of unknown owner are opened', async () => {
+  const unclear = Array.from({ length: 7 }, (_, index) => backup(117, 10 + index, { owner: 'unknown' }));
+  const { backups } = await readGuestBackups(readerOf({ backups: [OURS, ...unclear] }), GUEST);
+  expect(backups.filter(({ owner }) => owner)).toEqual(unclear.slice(6));
+});
+
+test('lists hide the backups of other clusters, but not those of unknown owner', () => {
+  expect(withoutOtherClusters([UNCLEAR, THEIRS, OURS])).toEqual([UNCLEAR, OURS]);
+});
+
+test('the list of one guest marks a backup of unknown owner', async () => {
+  const world = { ...fourNodes(), backups: [UNCLEAR], broken: { backupGuest: 'timeout' } };
+  expect(JSON.stringify(await answerOf('backup list', { vmid: '117' }, world))).toContain('owner unknown');
+});
+
+test('notes name the cluster only where another one has the same vmid', async () => {
+  const reader = readerOf({ vmidsOfOtherClusters: [117] });
+  const { sharedVmids: _, ...alone } = reader;
+  expect(await clusterForNotes(117, reader)).toBe('off');
+  expect(await clusterForNotes(103, reader)).toBeUndefined();
+  expect(await clusterForNotes(117, alone)).toBeUndefined();
+});
+
+test.each<[Partial<Backup>, object[]]>([
+  [{ verified: 'ok' }, []],
+  [{ verified: 'failed' }, [{ code: 'damaged-backup' }]],
+  [{ skipped: ['mail.db'] }, [{ code: 'damaged-backup', says: has('mail.db') }]],
+  [{ owner: 'unknown' }, [{ code: 'backup-owner', says: has('may belong') }]],
+  [{ owner: 'another-cluster' }, [{ code: 'backup-owner', says: has('belongs') }]],
+])('the dangers of restoring a backup with %j', (marks, risks) => {
+  const one = backup(117, 1, marks);
+  expect([...damagedBackupDangers(one), ...incompleteBackupDangers(one), ...otherOwnerDangers(one)]).toMatchObject(
+    risks,
+  );
+});

@@ -1,0 +1,35 @@
+import type { Membership } from '../../../../src/core/cluster/membership.ts';
+
+/** Each number is the votes of one node, from ovh1 on. A node that is down has a minus. */
+export function membershipOf(votes: readonly number[], more: Partial<Membership> = {}): Membership {
+  const members = votes.map((own, index) => ({
+    name: `ovh${index + 1}`,
+    address: `10.0.0.${index + 1}`,
+    online: own >= 0,
+    votes: Math.abs(own),
+  }));
+  const expected = votes.reduce((sum, own) => sum + Math.abs(own), more.qdevice?.votes ?? 0);
+  const present = votes.reduce((sum, own) => sum + Math.max(0, own), more.qdevice?.connected ? more.qdevice.votes : 0);
+  const needed = Math.floor(expected / 2) + 1;
+  return {
+    asked: 'ovh1',
+    at: 0,
+    members,
+    expected,
+    present,
+    needed,
+    quorate: present >= needed,
+    votesKnown: true,
+    cutOff: [],
+    ...more,
+  };
+}
+export const device = (connected: boolean, votes = 1, stoppedOn?: string) => ({
+  qdevice: { state: '', connected, votes, stoppedOn },
+});
+/** The sites are called A, B and C, and each digit is one of their nodes. */
+export const sitesOf = (layout: string) =>
+  layout
+    .split(' ')
+    .map((digits, index) => ({ name: 'ABC'.charAt(index), nodes: [...digits].map((digit) => `ovh${digit}`) }));
+export const FOUR = [1, 1, 1, 1];

@@ -1,0 +1,15 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { openWorld } from '../../support/fakes/bot-world.ts';
+
+test('readonly show names the reason of readonly on, until readonly off', async () => {
+  const world = await openWorld();
+  onTestFinished(() => world.close());
+  await world.alice.says('readonly on reason:broken disk');
+  await world.settled();
+  await world.vera.says('readonly show');
+  await world.vera.reads('Read-only mode is ON', 'broken disk', 'An admin can end');
+  await world.alice.says('readonly off');
+  await world.settled();
+  await world.vera.says('readonly show');
+  expect(await world.vera.reads('stops all changes')).toContain('Read-only mode is off');
+});
