@@ -17,8 +17,8 @@ import { guestTarget } from '../cards/change-cards.ts';
 import { readHaService } from '../guest/ha-and-tags.ts';
 import { locateMissingDisks, type MissingDisks } from '../guest/missing-disks.ts';
 import { chooseHaChannel, dryRunFirstHaStep } from '../ha/settings/preconditions.ts';
-import { rehearseOnNode } from '../operations/new-verbs.ts';
 import { requireNode, requireUnlocked } from '../operations/preconditions.ts';
+import { rehearseOnNode } from '../operations/rehearse-on-node.ts';
 import { linesToKeep, linesToMoveInHa } from './by-hand.ts';
 import { neededHaHolds, pauseStep, planHaHolds } from './keep-steps.ts';
 import {

@@ -13,8 +13,8 @@ import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts'
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { rehearseOnNode } from '../operations/new-verbs.ts';
 import { howToUnlock, requireGuestReachable } from '../operations/preconditions.ts';
+import { rehearseOnNode } from '../operations/rehearse-on-node.ts';
 import { tokenHasPrivilege } from '../operations/token-rights.ts';
 
 /** `ct unlock` and `vm unlock` remove a lock that no running task explains. */

@@ -14,6 +14,7 @@ import { personOption } from '../options/index.ts';
 import { whyPersonIsUnknown } from '../options/unknown-person.ts';
 import { describeUnseenGuest, findUnmanagedKeys, type StrayKeys } from '../ssh/accounts/unmanaged-keys.ts';
 import { commonGuestNoun } from '../ssh/grants/granted-guest.ts';
+import { planCancellations } from '../ssh/grants/open-requests.ts';
 import {
   allGrants,
   countAccessElsewhere,
@@ -26,7 +27,6 @@ import {
   readHeldAccess,
 } from '../ssh/grants/plan-revoke.ts';
 import { planStrayRemoval } from '../ssh/grants/plan-strays.ts';
-import { planCancellations } from '../ssh/grants/requested.ts';
 import {
   type RevokeIntent,
   removalLines,

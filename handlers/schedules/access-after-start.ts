@@ -12,11 +12,11 @@ import { readGuestAccounts, withoutForbiddenVms } from '../ssh/accounts/guest-ac
 import { withoutOwnerKeys } from '../ssh/accounts/owner-keys.ts';
 import { isGrantActive } from '../ssh/github/key-changes.ts';
 import { type AccessFinding, compareAccountsWithGrants } from '../ssh/grants/compare.ts';
-import { perhapsRevokedLines } from '../ssh/grants/forgotten.ts';
 import { isGrantedGuest } from '../ssh/grants/granted-guest.ts';
 import { readGrantsAndLocks } from '../ssh/grants/grants-and-locks.ts';
 import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
 import { offersToMend } from '../ssh/grants/mend.ts';
+import { perhapsRevokedLines } from '../ssh/grants/perhaps-revoked.ts';
 import { readQueuedAccess } from '../ssh/grants/queue.ts';
 
 /**

@@ -21,17 +21,17 @@ import {
   accessFinding,
   compareAccountsWithGrants,
 } from '../ssh/grants/compare.ts';
-import {
-  ACCESS_CHECK_SCHEDULE,
-  intactGrants,
-  intactGrantsSchema,
-  perhapsRevokedLines,
-} from '../ssh/grants/forgotten.ts';
 import { containerOrVm, isGrantedGuest, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
 import { readGrantsAndLocks } from '../ssh/grants/grants-and-locks.ts';
 import { type GrantPeriod, readGrantHistory } from '../ssh/grants/history.ts';
 import { findMisledGrants } from '../ssh/grants/jump-address.ts';
 import { offersToMend } from '../ssh/grants/mend.ts';
+import {
+  ACCESS_CHECK_SCHEDULE,
+  intactGrants,
+  intactGrantsSchema,
+  perhapsRevokedLines,
+} from '../ssh/grants/perhaps-revoked.ts';
 import { queuedAccessSchema } from '../ssh/grants/queue.ts';
 import { expiryInKeyOptions, jumpKeyLines, jumpMarker, toPlannedGrant } from '../ssh/grants/steps.ts';
 

@@ -31,8 +31,8 @@ import {
   keepDecisionSchema,
   lookUpGrantedKeys,
 } from '../ssh/github/key-changes.ts';
-import { isPerhapsRevoked } from '../ssh/grants/forgotten.ts';
 import { kindAndVmid, mayBeGrantedGuest } from '../ssh/grants/granted-guest.ts';
+import { isPerhapsRevoked } from '../ssh/grants/perhaps-revoked.ts';
 import { queuedAccessSchema } from '../ssh/grants/queue.ts';
 
 export const keyDrift = defineSchedule({

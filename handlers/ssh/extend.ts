@@ -22,9 +22,9 @@ import {
 import { readGuestAccounts } from './accounts/guest-accounts.ts';
 import { assertRunsForAccountChange } from './accounts/preconditions.ts';
 import { findKeyChanges, keyDiffLines, lookUpGrantedKeys } from './github/key-changes.ts';
-import { isPerhapsRevoked, PERHAPS_REVOKED } from './grants/forgotten.ts';
 import { containerOrVm, isGrantedGuest } from './grants/granted-guest.ts';
 import { findMisledGrants, leasedJumpAddressDanger } from './grants/jump-address.ts';
+import { isPerhapsRevoked, PERHAPS_REVOKED } from './grants/perhaps-revoked.ts';
 import { dryRunAccessSteps } from './grants/plan-grant.ts';
 import { queuedForGrant, readHeldAccess } from './grants/plan-revoke.ts';
 import { accessEndAfter, extendGrantSteps, grantReservation } from './grants/steps.ts';

@@ -20,6 +20,7 @@ import {
 } from './accounts/unmanaged-keys.ts';
 import { isGrantActive } from './github/key-changes.ts';
 import { commonGuestNoun, kindAndVmid, startGuestCommand } from './grants/granted-guest.ts';
+import { nameRequested, planCancellations } from './grants/open-requests.ts';
 import {
   allGrants,
   dropQueuedGrantSteps,
@@ -32,7 +33,6 @@ import {
 } from './grants/plan-revoke.ts';
 import { planStrayRemoval } from './grants/plan-strays.ts';
 import { GRANT_QUEUE_SCHEDULE } from './grants/queue.ts';
-import { nameRequested, planCancellations } from './grants/requested.ts';
 import {
   type RevokeIntent,
   removalLines,

@@ -23,8 +23,8 @@ import { whyVmIsClosed } from './accounts/guest-accounts.ts';
 import { fetchConfirmedKeyChanges, type GrantHolder, requireGrantHolder } from './github/grant-holder.ts';
 import { type GrantKeyChange, keyDiffLines, listGrantedPlaces } from './github/key-changes.ts';
 import { type KeySyncIntent, planQueuedKeyRemoval } from './github/plan-queued-removal.ts';
-import { isPerhapsRevoked, PERHAPS_REVOKED } from './grants/forgotten.ts';
 import { containerOrVm, isGrantedGuest, kindAndVmid, mayBeGrantedGuest, onceItIsBack } from './grants/granted-guest.ts';
+import { isPerhapsRevoked, PERHAPS_REVOKED } from './grants/perhaps-revoked.ts';
 import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queueAccessStep, readQueuedAccess } from './grants/queue.ts';
 import { syncKeysSteps } from './grants/steps.ts';
 

@@ -17,8 +17,8 @@ import { describeStrayJumpKey, jumpKeyLeadsTo, readStrayJumpKeys } from './accou
 import { type AccountFacts, describeAccount, describeKeyExpiry } from './accounts/who-lines.ts';
 import { containerOrVm, isGrantedGuest } from './grants/granted-guest.ts';
 import { listGrants } from './grants/list.ts';
+import { nameRequest } from './grants/open-requests.ts';
 import { queuedForGrant, queuedWithoutGrant, readHeldAccess } from './grants/plan-revoke.ts';
-import { nameRequest } from './grants/requested.ts';
 
 export const sshWho = defineCommand({
   name: 'ssh who',

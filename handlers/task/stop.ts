@@ -14,7 +14,7 @@ import { asCode, aside, commandText } from '../../src/core/text/card-text.ts';
 import { formatDuration } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { rehearseOnNode } from '../operations/new-verbs.ts';
+import { rehearseOnNode } from '../operations/rehearse-on-node.ts';
 import { findTaskById, taskIdOption } from './reading/by-id.ts';
 import { describeTaskType } from './reading/words.ts';
 

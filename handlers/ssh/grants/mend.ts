@@ -4,7 +4,7 @@ import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import { parseStamp } from '../../../src/core/plans/plan.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
 import type { AccessFinding } from './compare.ts';
-import { findPerhapsRevoked } from './forgotten.ts';
+import { findPerhapsRevoked } from './perhaps-revoked.ts';
 
 /** The buttons that bring a guest back to what was granted. Those that remove access come first. */
 export async function offersToMend(

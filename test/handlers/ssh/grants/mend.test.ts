@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type AccessFinding, type AccessFindingKind, accessFinding } from '../../../../handlers/ssh/grants/compare.ts';
-import { perhapsRevokedLines } from '../../../../handlers/ssh/grants/forgotten.ts';
 import { offersToMend } from '../../../../handlers/ssh/grants/mend.ts';
+import { perhapsRevokedLines } from '../../../../handlers/ssh/grants/perhaps-revoked.ts';
 import type { Json } from '../../../../src/core/basics/json.ts';
 import { DAY, WEEK } from '../../../../src/core/basics/time-units.ts';
 import type { Grant } from '../../../../src/core/store/kept-records.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { intactGrants } from '../../../../handlers/ssh/grants/forgotten.ts';
+import { intactGrants } from '../../../../handlers/ssh/grants/perhaps-revoked.ts';
 import { granted } from '../../../support/commands/fake-access.ts';
 import { NOW } from '../../../support/commands/fake-cluster-reader.ts';
 import { scheduleOf } from '../scenario.ts';
