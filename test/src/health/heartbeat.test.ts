@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { makeLog } from '../../../src/core/log.ts';
 import { Heartbeat } from '../../../src/health/heartbeat.ts';
+import { closedPort } from '../../support/fakes/closed-port.ts';
 
 const monitor = async (status = 200) => {
   let pings = 0;
@@ -34,7 +35,9 @@ test('the sign of life is sent while the bot leads and looks, and not otherwise'
 
 test('the sign of life that is refused or goes nowhere is logged without its address', async () => {
   const { url } = await monitor(404);
-  const nowhere = url.replace(/:\d+/, ':9');
+  const { port, free } = await closedPort();
+  onTestFinished(free);
+  const nowhere = url.replace(/:\d+/, `:${port}`);
   for (const each of [url, nowhere]) {
     const man = new Heartbeat({ url: each, clock, log, leading: () => true, checkCount: () => undefined });
     expect(await man.ping()).toBe(false);
