@@ -1,5 +1,5 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
-import type { CtTemplate, Node, OfferedTemplate, Storage } from '../../../src/core/cluster/cluster.ts';
+import type { CtTemplate, Node, OfferedTemplate } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { AllowedMount } from '../../../src/core/node-program/node-allowances.ts';
@@ -17,7 +17,7 @@ import { type CheckedLink, requireLinkOn } from './link.ts';
 import { assertDefaultStorageExists, withTemplateAdvice } from './missing-defaults.ts';
 import { assertMountHidesNoDisk, requireMountOn } from './mount.ts';
 import type { NetworkRequest } from './network-request.ts';
-import { chooseReplica } from './replication.ts';
+import { chooseReplica, type ReplicaPlacement } from './replication.ts';
 import { chooseTemplate } from './template.ts';
 
 /** This file chooses where a new container goes: node, template, storage and bridge. */
@@ -34,22 +34,16 @@ export interface ContainerPlacementRequest {
   readonly sshOptions?: readonly string[];
 }
 
-export interface ContainerPlacement {
-  readonly node: Node;
+export interface ContainerPlacement extends ReplicaPlacement {
   readonly template: CtTemplate;
   /** Set where the node lacks the template, and downloads it first. */
   readonly download?: OfferedTemplate;
-  readonly storage: Storage;
   /** The size of the root disk in GiB. */
   readonly disk: number;
   /** Further disks, on the same storage. */
   readonly mounts: ContainerDisks['mounts'];
   readonly bindMount?: AllowedMount;
   readonly link: CheckedLink;
-  readonly replicaOn?: string;
-  /** The node that would have got the replica, if it were not offline. */
-  readonly insteadOf?: string;
-  readonly isOnlyNode: boolean;
   readonly guards: readonly PlanGuard[];
 }
 

@@ -15,7 +15,15 @@ import {
   requireReplicationTarget,
 } from '../../replication/safeguards/new-job.ts';
 import type { CtCreateIntent } from './intent.ts';
-import type { ContainerPlacement } from './placement.ts';
+
+export interface ReplicaPlacement {
+  readonly node: Node;
+  readonly storage: Storage;
+  readonly replicaOn?: string;
+  /** The node that would have got the replica, if it were not offline. */
+  readonly insteadOf?: string;
+  readonly isOnlyNode: boolean;
+}
 
 interface Source {
   readonly node: Node;
@@ -94,7 +102,7 @@ const NOT_REPLICATED = 'Not replicated';
 
 /** A missing or diverted replica is news only where the config asks for one. Elsewhere the site has chosen to do without. */
 export function missingReplicaFacts(
-  place: Pick<ContainerPlacement, 'insteadOf' | 'isOnlyNode' | 'node' | 'replicaOn' | 'storage'>,
+  place: ReplicaPlacement,
   { defaults }: Pick<PlanContext, 'defaults'>,
 ): readonly Fact[] {
   const { insteadOf: usual, replicaOn: taken = '' } = place;
@@ -110,10 +118,7 @@ export const missingReplicaLines = ({ observations }: Plan): readonly string[] =
     .filter(({ label }) => label.toLowerCase() === NOT_REPLICATED.toLowerCase())
     .map(({ value }) => `The guest is not replicated: ${value}.`);
 
-export function whyNoReplicaIsNeeded({
-  isOnlyNode,
-  storage,
-}: Pick<ContainerPlacement, 'isOnlyNode' | 'storage'>): Pick<CtCreateIntent, 'needsNoReplica'> {
-  if (isOnlyNode) return { needsNoReplica: 'single-node' };
-  return storage.shared ? { needsNoReplica: 'shared-storage' } : {};
+export function whyNoReplicaIsNeeded(place: ReplicaPlacement): Pick<CtCreateIntent, 'needsNoReplica'> {
+  if (place.isOnlyNode) return { needsNoReplica: 'single-node' };
+  return place.storage.shared ? { needsNoReplica: 'shared-storage' } : {};
 }
