@@ -5,7 +5,7 @@ import { access, around, type FakeAccess, user } from '../../support/commands/fa
 import { type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
 /** What is refused of people's access, and in which words: what failed, why, what to try. */
-export type AccessRefusal = readonly [
+export type AccessRefusal = [
   title: string,
   command: string,
   options: Readonly<Record<string, string>>,

@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import { type Around, commandNamed, parse, refusalOf } from './call-command.ts';
 import { type FakeWorld, fourNodes, job, snapshot } from './fake-cluster-reader.ts';
 
-export type RefusalRow = readonly [
+export type RefusalRow = [
   command: string,
   title: string,
   options: Readonly<Record<string, string>>,
