@@ -121,7 +121,6 @@ test('init tries the new token of a cluster with viaProxy through the proxy', as
   const simulator = await startSimulator({ pve: '9.2', speed: 0 });
   onTestFinished(() => simulator.close());
   const person = openConversation();
-  onTestFinished(() => person.end());
   const { urls, fingerprint } = simulator;
   const draft = person.draft();
   draft.set(['clusters', 'far'], { urls, token: '${env:FAR}', fingerprints: [fingerprint], viaProxy: true });
