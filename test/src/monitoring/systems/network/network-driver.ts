@@ -66,7 +66,7 @@ export class NetworkDriver {
     return this.news.at(-1)!.text;
   }
 
-  report(name: 'network' | 'vpn') {
+  report(name: 'network' | 'vpn' | 'nodes') {
     return readReport(this.#memory, name);
   }
 
