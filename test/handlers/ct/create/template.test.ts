@@ -128,8 +128,6 @@ test('an appliance never stands in for its distribution, unless a waiting reques
   expect(await templateFor('debian-12', ON_NODE, [], NEXTCLOUD)).toBe(NEXTCLOUD);
 });
 
-// RETITLE: below, offered must come from ./sample-templates.ts
-
 const SIX = [1, 2, 3, 4, 5, 6].map((number) => `own${number}_1.0`);
 const nas = (parts: Partial<Storage> = {}) => storage('nas', { content: ['vztmpl'], ...parts });
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { Failed, failure } from '../../../../src/core/failure.ts';
 import { refusalOf } from '../../../support/commands/call-command.ts';
 import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 import { api } from '../managed-guests.ts';
@@ -7,7 +8,6 @@ test('a node with a program of an earlier release is named, with the way to upda
   const world = api((it) => {
     it.permissions = { '/': ['Sys.Audit'] };
   });
-  const { Failed, failure } = await import('../../../src/core/failure.ts');
   const dryRun = async () => {
     throw new Failed(failure('bad-input', { what: 'w', why: 'there is no verb ha.add', next: 'n' }));
   };
