@@ -17,7 +17,9 @@ import { site } from '../../support/fakes/policy-questions.ts';
 import { SEED, sweepSize } from '../../support/setup/extent.ts';
 
 const read = (path: string) => readFileSync(new URL(path, import.meta.url), 'utf8');
-const examples = [...read('../../../docs/reference/policies.md').matchAll(/```cedar\n(.*?)```/gs)].map(([, text]) => text);
+const examples = [...read('../../../docs/reference/policies.md').matchAll(/```cedar\n(.*?)```/gs)].map(
+  ([, text]) => text,
+);
 
 /** Each of these gives another answer if it is asked about the list as a whole, or under the first guest's command. */
 const AGAINST_LISTS = `
