@@ -1,10 +1,9 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { openWorld } from '../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { openTestWorld } from '../support/fakes/test-world.ts';
 import { approve } from './guest/clone/approve.ts';
 
 test('a running container is cloned from a temporary snapshot, and its copy is connected with set', async () => {
-  const world = await openWorld({ pve: '8.4' });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ pve: '8.4' });
   world.guest(117)!.config['onboot'] = 1;
   const original = structuredClone(world.guest(117));
   await approve(world, 'clone wiki wiki-test');
@@ -20,8 +19,7 @@ test('a running container is cloned from a temporary snapshot, and its copy is c
 });
 
 test('a failed clone says only once that it failed', async () => {
-  const world = await openWorld({ ssh: true });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true });
   world.simulator.onTask({ type: 'qmclone' }, { fail: 'out of space', stage: 'copying' });
   await approve(world, 'clone 200 trial');
   const { note } = await world.becomes('failed');
@@ -30,8 +28,7 @@ test('a failed clone says only once that it failed', async () => {
 });
 
 test('a killed clone of a container says how to free the original and remove the copy', async () => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+  const world = await openTestWorld();
   world.simulator.onTask({ type: 'vzclone' }, { kill: true, stage: 'copying' });
   await approve(world, 'clone 117 trial');
   const left = (await world.becomes('failed')).left.join('\n');

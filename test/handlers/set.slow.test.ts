@@ -1,12 +1,12 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { openWorld, type World } from '../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import type { World } from '../support/fakes/bot-world.ts';
+import { openTestWorld } from '../support/fakes/test-world.ts';
 
 const poolOf = (world: World, vmid: number) =>
   [...world.simulator.world.state.pools.values()].find(({ vms }) => vms.includes(vmid))?.id;
 
 test.each(['8.4', '9.2'] as const)('on %s one plan changes tags, notes, start at boot and pool', async (pve) => {
-  const world = await openWorld({ pve });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ pve });
   for (const vmid of [117, 200]) {
     Object.assign(world.guest(vmid)!.config, { tags: 'web', onboot: 0, description: 'root: hunter2\n' });
     await world.alice.says(`set ${vmid} tags:wiki, -web onboot:yes pool:data notes:+Ask Nina: 50% done`);
@@ -27,8 +27,7 @@ test.each(['8.4', '9.2'] as const)('on %s one plan changes tags, notes, start at
 });
 
 test('when Proxmox refuses the last step, the earlier ones are undone', async () => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+  const world = await openTestWorld();
   const before = { ...world.guest(117)!.config };
   world.simulator.failNext({ method: 'PUT', path: '/pools' }, { status: 500, reason: 'update pools failed: no' });
   await world.alice.says('set 117 tags:wiki notes:New address:10.1.0.217 pool:none');

@@ -1,13 +1,13 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { HOUR, toMs } from '../../../src/core/basics/time-units.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
-afterEach(() => world.close());
 const jobs = () => world.simulator.world.state.backupJobs;
 
 async function openWithoutJobs(options: WorldOptions): Promise<void> {
-  world = await openWorld(options);
+  world = await openTestWorld(options);
   jobs().clear();
 }
 
@@ -83,7 +83,7 @@ test('monitoring names the command for a cluster without any job', async () => {
 });
 
 test('when the last job is removed, the button of the alert creates one', async () => {
-  world = await openWorld({ ssh: true });
+  world = await openTestWorld({ ssh: true });
   for (let round = 0; round < 4; round += 1) {
     if (round === 2) jobs().clear();
     await world.polls();
@@ -108,7 +108,7 @@ test('a run that is stopped while the node works removes its job again', async (
 });
 
 test.each(WAYS)('a job from chat is removed although the answer is lost, and no other, %s', async (_way, options) => {
-  world = await openWorld(options);
+  world = await openTestWorld(options);
   const nightly = jobs().get('backup-nightly')!;
   jobs().set('extra', { ...nightly, id: 'extra', vmid: '102,110', comment: 'for the move bascule:r-1' });
   await world.oscar.says('backup remove backup-nightly');
@@ -125,7 +125,7 @@ test.each(WAYS)('a job from chat is removed although the answer is lost, and no 
 });
 
 test('of two removals that are approved at once, the second asks again before it takes the last job of a guest', async () => {
-  world = await openWorld({ ssh: true });
+  world = await openTestWorld({ ssh: true });
   const ids = ['first', 'second'];
   for (const id of ids) jobs().set(id, { ...jobs().get('backup-nightly')!, id, vmid: '110', comment: 'bascule:r-1' });
   for (const id of ids) {

@@ -1,9 +1,8 @@
-import { onTestFinished } from 'vitest';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 export async function open(options: WorldOptions = {}): Promise<World> {
-  const world = await openWorld({ ...options, simulator: { speed: 0, ...options.simulator } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ...options, simulator: { speed: 0, ...options.simulator } });
   return world;
 }
 

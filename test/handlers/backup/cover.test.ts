@@ -1,18 +1,18 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { isApiCall, isNodeCall } from '../../../src/core/plans/plan.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backupJob, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe('backup cover', () => {
   let world: World | undefined;
-  afterEach(() => world?.close());
   const jobs = () => world!.simulator.world.state.backupJobs;
   const job = { storage: 'backups', schedule: '02:30', enabled: true, mode: 'snapshot' };
 
   test('adds a guest through a node, where the token may not change backup jobs', async () => {
-    world = await openWorld({ ssh: true });
+    world = await openTestWorld({ ssh: true });
     jobs().clear();
     jobs().set('nightly', { ...job, id: 'nightly', vmid: '103' });
     await world.oscar.says('backup cover 120 nightly');
@@ -24,7 +24,7 @@ describe('backup cover', () => {
   });
 
   test('adds all that have none, and a job for all guests stays one', async () => {
-    world = await openWorld({ token: 'root@pam!root' });
+    world = await openTestWorld({ token: 'root@pam!root' });
     jobs().clear();
     jobs().set('all', { ...job, id: 'all', vmid: 'all', exclude: '110,120' });
     await world.oscar.says('backup cover');

@@ -1,12 +1,9 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backup, backupJob, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe('backup retention', () => {
-  let world: World | undefined;
-  afterEach(() => world?.close());
-
   /** So many nightly backups of 103, the newest 12 hours old. */
   const nights = (number: number, prune = 7) => {
     const four = fourNodes();
@@ -99,7 +96,7 @@ describe('backup retention', () => {
   });
 
   test('changes the job through a node, and says how to go back in time', async () => {
-    world = await openWorld({ ssh: true });
+    const world = await openTestWorld({ ssh: true });
     const { backupJobs } = world.simulator.world.state;
     backupJobs.clear();
     const job = { storage: 'backups', schedule: '02:30', enabled: true, mode: 'snapshot', vmid: '103' };

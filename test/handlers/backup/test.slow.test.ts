@@ -1,19 +1,19 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { containerServicesOf } from '../../../adapters/simulator/systems/services.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backup, backupJob, fourNodes, GIB, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 const VOLID = 'backups:backup/vzdump-lxc-103-2026_11_15-02_30_00.tar.zst';
 
 describe('backup test', () => {
   let world: World;
-  afterEach(() => world?.close());
 
   /** Asks for the test of a backup of 110 metabase; nothing but the backup is there yet. */
   async function asks(options: WorldOptions = {}, arrange: (world: World) => void = () => {}) {
-    world = await openWorld(options);
+    world = await openTestWorld(options);
     const file = { storage: 'backups', vmid: 110, content: 'backup', format: 'tar.zst', size: 9e8, used: 9e8 } as const;
     const ctime = Math.floor(world.clock.now() / 1000) - 3600;
     world.simulator.world.volumes.push({ ...file, volid: 'backups:backup/vzdump-lxc-110-x.tar.zst', ctime });

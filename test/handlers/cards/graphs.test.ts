@@ -1,14 +1,14 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { pictureAsSvg } from '../../../adapters/pictures/index.ts';
 import { historySamplesFrom } from '../../../adapters/proxmox/history.ts';
 import { graphCard } from '../../../handlers/cards/graphs.ts';
 import type { CurvesPicture } from '../../../src/core/chat/picture.ts';
 import { RrdAnswer } from '../../../src/core/pve/answers/for-commands.ts';
-import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { OPS, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe('in chat', () => {
   let world: World;
-  afterEach(() => world.close());
 
   const picturesFor = (user: string) =>
     world.slack
@@ -17,7 +17,7 @@ describe('in chat', () => {
       .flatMap(({ blocks }) => blocks.filter(({ type }) => type === 'image').map(({ alt_text: alt }) => String(alt)));
 
   test('the button of ct show brings a picture that only the asker sees, also when Slack is not ready for it at once', async () => {
-    world = await openWorld({ automations: [], pictures: true });
+    world = await openTestWorld({ automations: [], pictures: true });
     await world.vera.says('ct show 103');
     await world.vera.reads('CT 103', 'Graphs of the last week');
     world.slack.failNext('chat.postEphemeral', { kind: 'error', error: 'invalid_blocks' });
@@ -28,7 +28,7 @@ describe('in chat', () => {
   });
 
   test('a node of 8.4 has its graphs too, in words where no picture can be drawn', async () => {
-    world = await openWorld({ automations: [], pve: '8.4' });
+    world = await openTestWorld({ automations: [], pve: '8.4' });
     await world.vera.says('node show ovh1 graph:Day');
     await world.vera.reads('Node ovh1: the last day', 'Processor', 'Memory', 'Root disk', 'Network');
   });

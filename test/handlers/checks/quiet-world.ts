@@ -1,13 +1,12 @@
-import { onTestFinished } from 'vitest';
 import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
 import { DAY } from '../../../src/core/basics/time-units.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { site } from '../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Opens a bot with SSH and without schedules, for one test. */
 export async function openQuietWorld(options: WorldOptions = {}): Promise<World> {
-  const world = await openWorld({ ssh: true, automations: [], ...options });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true, automations: [], ...options });
   return world;
 }
 

@@ -1,6 +1,6 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { card, openWithGuests } from './several-guests-world.ts';
 
 test('two guests with one address are no routine start, and the approved danger does not stop the second', async () => {
@@ -11,8 +11,7 @@ test('two guests with one address are no routine start, and the approved danger 
 });
 
 test('a copy with the address of its original takes a second person, at a start and at boot', async () => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+  const world = await openTestWorld();
   const [copy, original] = [world.guest(115)!, world.guest(102)!];
   copy.config['net0'] = String(copy.config['net0']).replace('10.1.0.115', '10.1.0.102');
   await world.oscar.says('ct start 115');

@@ -1,7 +1,6 @@
-import { onTestFinished } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
 import { GIB } from '../../../src/core/basics/byte-units.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 type Spec = ReturnType<typeof demoWorld>;
 export type Guest = Partial<NonNullable<Spec['guests']>[number]>;
@@ -19,8 +18,7 @@ export async function openWithGuests(guests: readonly Guest[], more: Partial<Spe
     backupJobs: [],
     ...more,
   };
-  const world = await openWorld({ simulator: { world: spec }, ssh });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ simulator: { world: spec }, ssh });
 
   async function ask(line: string, ...expected: string[]) {
     await world.oscar.says(line);

@@ -1,6 +1,6 @@
-import { onTestFinished } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** `tank` is on every node, `fast` cannot be replicated, and only ovh2 has `solo`. */
 export async function openWithStorages(pve: '8.4' | '9.2', options: WorldOptions = {}) {
@@ -13,8 +13,10 @@ export async function openWithStorages(pve: '8.4' | '9.2', options: WorldOptions
     { id: 'fast', type: 'lvmthin', content, total } as const,
     { id: 'solo', type: 'zfspool', content, total, nodes: ['ovh2'] } satisfies (typeof demo.storages)[number],
   ];
-  const world = await openWorld({ ...options, simulator: { ...options.simulator, pve, world: { ...demo, storages } } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({
+    ...options,
+    simulator: { ...options.simulator, pve, world: { ...demo, storages } },
+  });
   return world;
 }
 

@@ -1,5 +1,5 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { disabled, openWithReplica, place, SEEN } from './replicated-guests.ts';
 
 test('the guest of a node that is off runs from its replica, and its replication waits for a person', async () => {
@@ -36,8 +36,7 @@ test('a guest that a backup held is moved, and its card says how to start it', a
 });
 
 test('a VM whose node is off starts from its replica', async () => {
-  const world = await openWorld({ ssh: true });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true });
   await world.oscar.says('replication add vmid:200 target:ovh2');
   await world.oscar.runsIt('replicate VM 200');
   await world.becomes('done', 'replication add');

@@ -1,7 +1,7 @@
-import { onTestFinished } from 'vitest';
 import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 export const SEEN = 'seen:"power is off in the panel"';
 
@@ -29,8 +29,7 @@ export const withOvh3Off = () => {
 /** 104 mongodb is on ovh2, with a replica on ovh1, and HA does not manage it. */
 export async function openWithReplica() {
   // At a faster pace a busy machine would see the node fenced before the bot has answered.
-  const world = await openWorld({ ssh: true, simulator: { speed: 1 } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true, simulator: { speed: 1 } });
   world.simulator.replicationRound();
   return world;
 }

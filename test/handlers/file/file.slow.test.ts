@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
 import { APPROVAL_NEEDED, WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
 import { installReleased } from '../../compatibility/node-programs/install.ts';
@@ -17,6 +17,7 @@ import { hasHistory } from '../../compatibility/node-programs/programs.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { atDiscord } from '../../support/fakes/discord-people.ts';
 import { answerTo, carriesOut } from '../../support/fakes/file-requests.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { type FakeDiscord, startDiscord } from '../../support/platforms/discord.ts';
 import { CONF, everything, OLD, openFilesWorld } from './files-world.ts';
 
@@ -157,7 +158,6 @@ describe('bad input', () => {
 /** CT 104 on ovh2, replicated to ovh1, with its root on rpool and its data on tank: both are subvol-104-disk-0. */
 describe('with two volumes of one name', () => {
   let world: World;
-  afterEach(() => world.close());
 
   const MIB = 1024 ** 2;
   const NAME = 'subvol-104-disk-0';
@@ -165,7 +165,7 @@ describe('with two volumes of one name', () => {
   const REPLICATED = '__replicate_104-0_1__';
 
   async function open(version?: string): Promise<void> {
-    world = await openWorld({ ssh: true, simulator: { speed: 0 } });
+    world = await openTestWorld({ ssh: true, simulator: { speed: 0 } });
     if (version === '1.2.0')
       installReleased(version, world.simulator.nodeProgram('ovh1'), world.simulator.nodeProgram('ovh2'));
     const at = Math.floor(world.clock.now() / 1000);

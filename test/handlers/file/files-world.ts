@@ -1,17 +1,16 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { onTestFinished } from 'vitest';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
-import { openWorld, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { WorldOptions } from '../../support/fakes/bot-world.ts';
 import { endOf } from '../../support/fakes/request-end.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 export const CONF = '/etc/nginx/nginx.conf';
 export const OLD = 'manual-by-admin';
 
 /** A bot and the real files of CT 103, which runs on ovh2, is replicated to ovh3, and has snapshots and backups. */
 export async function openFilesWorld(options: WorldOptions = {}) {
-  const world = await openWorld({ ssh: true, simulator: { speed: 0, pbs: true, past: true }, ...options });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true, simulator: { speed: 0, pbs: true, past: true }, ...options });
   const place = (path: string): string => join(world.simulator.files(103), path);
   const text = (path: string): string => readFileSync(place(path), 'utf8');
   /** The names beside nginx.conf that are like this. */

@@ -1,14 +1,11 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe('ct rename', () => {
-  let world: World | undefined;
-  afterEach(() => world?.close());
-
   test('changes the name of a container that goes on running', async () => {
-    world = await openWorld();
+    const world = await openTestWorld();
     await world.oscar.says('ct rename 120 stage-2');
     await world.oscar.runsIt('stage-2');
     await world.becomes('done', 'ct rename');
@@ -18,7 +15,7 @@ describe('ct rename', () => {
   });
 
   test('is understood as it is typed on a node', async () => {
-    world = await openWorld();
+    const world = await openTestWorld();
     await world.oscar.says('pct set 120 --hostname stage-2');
     expect(await world.oscar.reads('stage-2')).toContain('staging');
   });

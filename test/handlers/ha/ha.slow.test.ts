@@ -1,12 +1,12 @@
-import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { describe, expect, test } from 'vitest';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Guests come under HA, are bound to nodes and leave again: the whole bot, by the program on the nodes and by the API. */
 let world: World;
-afterEach(() => world?.close());
 
 const open = async (options: WorldOptions) => {
-  world = await openWorld({ ...options, simulator: { speed: 0 } });
+  world = await openTestWorld({ ...options, simulator: { speed: 0 } });
 };
 const ha = () => world.simulator.world.state.ha;
 

@@ -1,9 +1,10 @@
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { CANCEL_REQUEST } from '../../../src/core/text/common-words.ts';
 import { noRecords, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe('emptying a node and bringing everybody home', () => {
   let world: World;
@@ -157,24 +158,20 @@ test.each(['node drain', 'node return', 'node reboot'])(
 );
 
 test('stopped half way, the card says who has moved and who has not', async () => {
-  const world = await openWorld();
-  try {
-    world.simulator.world.state.ha.resources.clear();
-    world.simulator.world.state.options.max_workers = 1;
-    const moved = () => world.simulator.effects.count('migrate', 104) > 0;
-    world.tasks.hold(moved);
-    await world.oscar.says('node drain ovh2');
-    await world.nina.clicks('Approve', 'empty node ovh2');
-    await world.slack.waitFor(moved, '104 to have moved');
-    await world.oscar.clicks('Stop here', 'empty node ovh2');
-    world.tasks.release();
-    const card = await world.oscar.reads('Stopped in part: empty node ovh2');
-    expect(card).toContain('✓ Moving CT 104 mongodb to ovh1');
-    expect(card).toContain('Not begun: Moving CT 103 nutrition to ovh3');
-    expect(world.guest(103)).toMatchObject({ node: 'ovh2', running: true });
-  } finally {
-    await world.close();
-  }
+  const world = await openTestWorld();
+  world.simulator.world.state.ha.resources.clear();
+  world.simulator.world.state.options.max_workers = 1;
+  const moved = () => world.simulator.effects.count('migrate', 104) > 0;
+  world.tasks.hold(moved);
+  await world.oscar.says('node drain ovh2');
+  await world.nina.clicks('Approve', 'empty node ovh2');
+  await world.slack.waitFor(moved, '104 to have moved');
+  await world.oscar.clicks('Stop here', 'empty node ovh2');
+  world.tasks.release();
+  const card = await world.oscar.reads('Stopped in part: empty node ovh2');
+  expect(card).toContain('✓ Moving CT 104 mongodb to ovh1');
+  expect(card).toContain('Not begun: Moving CT 103 nutrition to ovh3');
+  expect(world.guest(103)).toMatchObject({ node: 'ovh2', running: true });
 });
 
 describe('emptying a node without HA', () => {
@@ -259,9 +256,8 @@ describe('emptying a node that does not come to its end', () => {
 describe('a node that cannot count as empty', () => {
   let world: World;
   beforeEach(async () => {
-    world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
+    world = await openTestWorld({ ssh: true, simulator: { speed: 1000 } });
   });
-  afterEach(() => world.close());
 
   /** Then the time that it may take can pass. */
   async function begins(step: string): Promise<void> {

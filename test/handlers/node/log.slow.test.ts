@@ -1,20 +1,20 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { hostStateOf } from '../../../adapters/simulator/systems/hosts.ts';
-import { openWorld, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { openWorld, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { letTimePass } from '../../support/fakes/small-site.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: Awaited<ReturnType<typeof openWorld>>;
-afterEach(() => world.close());
 
 function grantSyslog() {
   for (const id of ['bascule@pve', 'bascule@pve!operate']) world.simulator.grant(id, '/nodes', 'PVESysAdmin');
 }
 
 async function open(options: WorldOptions = {}) {
-  world = await openWorld(options);
+  world = await openTestWorld(options);
   grantSyslog();
   return world;
 }
@@ -43,7 +43,7 @@ test('only the admin who asks sees the end of a long log, masked, and new lines 
 test.each(['8.4', '9.2'] as const)(
   'on %s, it names the missing right, and asks in the node’s time zone',
   async (pve) => {
-    world = await openWorld({ pve });
+    world = await openTestWorld({ pve });
     const { alice } = world;
     await alice.says('node log ovh4');
     // On the node alone, the role would replace the token's other rights there.

@@ -4,7 +4,7 @@ import type { RequestRecord, RunRecord } from '../../../src/core/plans/request.t
 import { noRecords, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { anywhere, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('what a first attempt moved comes home as well', async () => {
   const world = fourNodes();
@@ -60,21 +60,17 @@ describe('a plan to return a node', () => {
 });
 
 test('a node returns also while another one, with guests that it had before, has failed', async () => {
-  const world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
-  try {
-    await world.oscar.says('node drain ovh2');
-    await world.nina.clicks('Approve', 'empty node ovh2');
-    await world.oscar.reads('Empty, safe to switch off: ovh2');
-    expect(world.guest(104)!.node).toBe('ovh1');
-    await world.simulator.unplug('ovh1');
-    await world.oscar.says('node return ovh2');
-    expect(await world.oscar.seesRequest('return node ovh2')).toContain(
-      '104 mongodb: stays on ovh1, which is unreachable',
-    );
-    await world.nina.clicks('Approve', 'return node ovh2');
-    await world.oscar.reads('Returned: ovh2 takes guests again');
-    expect(world.guest(104)!.node).toBe('ovh1');
-  } finally {
-    await world.close();
-  }
+  const world = await openTestWorld({ ssh: true, simulator: { speed: 1000 } });
+  await world.oscar.says('node drain ovh2');
+  await world.nina.clicks('Approve', 'empty node ovh2');
+  await world.oscar.reads('Empty, safe to switch off: ovh2');
+  expect(world.guest(104)!.node).toBe('ovh1');
+  await world.simulator.unplug('ovh1');
+  await world.oscar.says('node return ovh2');
+  expect(await world.oscar.seesRequest('return node ovh2')).toContain(
+    '104 mongodb: stays on ovh1, which is unreachable',
+  );
+  await world.nina.clicks('Approve', 'return node ovh2');
+  await world.oscar.reads('Returned: ovh2 takes guests again');
+  expect(world.guest(104)!.node).toBe('ovh1');
 });

@@ -1,15 +1,15 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
 import { replicationStateOn } from '../../../adapters/simulator/cluster/replication.ts';
 import { addCeph, cephOf, setCephDisk } from '../../../adapters/simulator/systems/ceph.ts';
 import { offerPackage, packagesOf } from '../../../adapters/simulator/systems/packages.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
 async function open(options: WorldOptions = {}): Promise<void> {
-  world = await openWorld({ ssh: true, ...options, simulator: { speed: 1000, ...options.simulator } });
+  world = await openTestWorld({ ssh: true, ...options, simulator: { speed: 1000, ...options.simulator } });
 }
-afterEach(() => world.close());
 
 const packages = (node: string) => packagesOf(world.simulator.world, node);
 const effects = (kind: string) => world.simulator.effects.all.filter((effect) => effect.kind === kind);

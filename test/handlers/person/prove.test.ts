@@ -1,12 +1,13 @@
 import { createHash, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import type { Actor } from '../../../src/core/chat/chat.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import type { Person } from '../../../src/core/people/person.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import { GITHUB_LINK_RECORDS } from '../../../src/core/store/kept-records.ts';
-import { OPS, openWorld, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { OPS, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { ed25519, fingerprint, lineOf, str } from '../../support/platforms/github-keys.ts';
 import { openGrantsWorld } from '../ssh/access-world.ts';
 
@@ -14,9 +15,8 @@ import { openGrantsWorld } from '../ssh/access-world.ts';
 describe('a proof', () => {
   let world: World;
   beforeEach(async () => {
-    world = await openWorld({ simulator: { speed: 0 } });
+    world = await openTestWorld({ simulator: { speed: 0 } });
   });
-  afterEach(() => world.close());
 
   const command = { name: 'person add', action: 'person.add', risk: 'disruptive', version: 1 } as ChangeCommand;
   const plan = (person: string): Plan => ({

@@ -1,9 +1,8 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('somebody who was removed can use the bot again once readmitted', async () => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+  const world = await openTestWorld();
   for (const [command, title] of [
     ['person remove', 'remove all access'],
     ['person readmit', 'readmit vera'],

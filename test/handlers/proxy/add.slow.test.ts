@@ -1,10 +1,11 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
 import { installReleased } from '../../compatibility/node-programs/install.ts';
 import { hasHistory } from '../../compatibility/node-programs/programs.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { PROXY, SITE } from './sample-proxy.ts';
 
 /** Sites of VMs and of plain addresses, with several names or a password: the whole bot. */
@@ -12,9 +13,8 @@ let world: World;
 beforeEach(async () => {
   const templates = { password: PROXY.template.replace('.conf', '-password.conf') };
   const proxy = { ...PROXY, templates, upstreams: ['10.0.0.0/8', '127.0.0.0/8'] };
-  world = await openWorld({ ssh: true, cluster: { house: { proxy } } });
+  world = await openTestWorld({ ssh: true, cluster: { house: { proxy } } });
 });
-afterEach(() => world.close());
 
 const file = () => join(world.simulator.files(101), SITE);
 const vm = () => world.simulator.world.guest(200)!;

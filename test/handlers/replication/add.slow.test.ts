@@ -1,11 +1,10 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { RUN_IT } from '../../../src/core/text/common-words.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
 import { letTimePass } from '../../support/fakes/small-site.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('a job changes only in what was typed, and monitoring follows its schedule', async () => {
-  const world = await openWorld({ watch: true });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ watch: true });
   const { oscar, simulator } = world;
   const job = () => simulator.world.state.jobs.get('103-0')!;
   const before = { ...job() };

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { planOf } from '../../support/commands/call-command.ts';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { type FakeWorld, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
@@ -13,7 +13,8 @@ import {
   type RefusalRow,
 } from '../../support/commands/refusal-cases.ts';
 import { around, disks, off, storage, world } from '../../support/commands/scenario.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { conflict, gone, otherJob, ROOT } from './job-scenario.ts';
 
 /** 104 ran on ovh2 until that failed; its job was removed, and it started on ovh1 by hand. Returns the disk left there. */
@@ -25,8 +26,7 @@ function ranThere(world: World): string | undefined {
 }
 
 async function openReplicated(): Promise<World> {
-  const world = await openWorld({ ssh: true });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true });
   world.simulator.replicationRound();
   return world;
 }

@@ -1,14 +1,13 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
 import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
-afterEach(() => world?.close());
 
 async function open(cluster: ReturnType<typeof demoWorld>, pve: '8.4' | '9.2' = '9.2'): Promise<void> {
-  world = await openWorld({ ssh: true, automations: [], pve, simulator: { speed: 1, past: true, world: cluster } });
+  world = await openTestWorld({ ssh: true, automations: [], pve, simulator: { speed: 1, past: true, world: cluster } });
 }
 
 async function goesOn(seconds: number): Promise<void> {

@@ -1,12 +1,11 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe('exceptions from house rules', () => {
   test('one is set with its reason, seen in Proxmox, and ended again', async () => {
-    const world = await openWorld();
-    onTestFinished(() => world.close());
+    const world = await openTestWorld();
     const { config } = world.simulator.world.guest(120)!;
     const before = { tags: config.tags, description: config.description };
     await world.oscar.says('rules except 120 swap reason:it loads large files for:30d');

@@ -1,14 +1,11 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { defaults, goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backupJob, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe('rules fix', () => {
-  let world: World | undefined;
-  afterEach(() => world?.close());
-
   test('brings all guests in line with one rule, and each change is read before', async () => {
-    world = await openWorld();
+    const world = await openTestWorld();
     const config = (vmid: number) => world!.simulator.world.guest(vmid)!.config;
     for (const vmid of [103, 120]) config(vmid).protection = 0;
     await world.oscar.says('rules fix rule:protection');

@@ -1,13 +1,13 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { backupTests } from '../../../handlers/schedules/backup-tests.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
 beforeEach(async () => {
   const config = { automations: { 'backup-tests': { enabled: false } } };
-  world = await openWorld({ watch: true, automations: [backupTests], config });
+  world = await openTestWorld({ watch: true, automations: [backupTests], config });
 });
-afterEach(() => world.close());
 
 const asked = (pattern: RegExp) => world.simulator.requests.filter(({ path }) => pattern.test(path));
 

@@ -1,11 +1,9 @@
-import { afterEach, expect, test } from 'vitest';
-import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
-
-let world: World;
-afterEach(() => world?.close());
+import { expect, test } from 'vitest';
+import { OPS } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('the schedule proves the backup of another guest each time, and the daily report says which', async () => {
-  world = await openWorld({ cluster: { alerts: [{ slack: OPS }] } });
+  const world = await openTestWorld({ cluster: { alerts: [{ slack: OPS }] } });
   const file = { storage: 'backups', content: 'backup', format: 'tar.zst', size: 9e8, used: 9e8 } as const;
   const ctime = Math.floor(world.clock.now() / 1000) - 3600;
   for (const vmid of [110, 120])

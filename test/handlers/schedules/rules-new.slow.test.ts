@@ -1,9 +1,9 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { rulesNew } from '../../../handlers/schedules/rules-new.ts';
-import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { OPS, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
-afterEach(() => world?.close());
 
 /** The guests whose configuration one round asks for. */
 async function round(): Promise<number[]> {
@@ -14,7 +14,7 @@ async function round(): Promise<number[]> {
 }
 
 test('of 1,200 guests 500 are asked in a round, each in its turn, and one in an open message every time', async () => {
-  world = await openWorld({
+  world = await openTestWorld({
     cluster: { alerts: [{ slack: OPS }] },
     automations: [rulesNew],
     config: { automations: { 'rules-new': { enabled: false } } },

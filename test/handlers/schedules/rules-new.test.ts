@@ -1,19 +1,18 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { OPS, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 const HOUR = 3_600_000;
 
 async function asRuled(): Promise<World> {
-  const world = await openWorld({ cluster: { alerts: [{ slack: OPS }] } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ cluster: { alerts: [{ slack: OPS }] } });
   for (const { config: settings } of world.simulator.world.state.guests.values())
     Object.assign(settings, { protection: 1, onboot: 1, swap: 256 });
   return world;
 }
 
 test('a config that names no rule gets no message about them, but an answer when somebody asks', async () => {
-  const world = await openWorld({ cluster: { alerts: [{ slack: OPS }], house: { rules: {} } } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ cluster: { alerts: [{ slack: OPS }], house: { rules: {} } } });
   await world.runs('rules-new');
   world.guest(103)!.config.protection = 0;
   world.guest(103)!.config.onboot = 0;
@@ -73,8 +72,7 @@ test('a new guest gets an hour, and what was so when the bot began is no news', 
 });
 
 test('a node that lets root in from anywhere is news, and names of people are not posted', async () => {
-  const world = await openWorld({ ssh: true, cluster: { alerts: [{ slack: OPS }] } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true, cluster: { alerts: [{ slack: OPS }] } });
   await world.runs('rules-new');
   const { logins } = world.simulator.nodeProgram('ovh2');
   logins.outside = 'password';

@@ -1,9 +1,9 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { ALL_RULES, OPS, openWorld } from '../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { ALL_RULES, OPS } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('the weekly list names all, with buttons, and is not posted where nothing is wrong', async () => {
-  const world = await openWorld({ cluster: { alerts: [{ slack: OPS }] } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ cluster: { alerts: [{ slack: OPS }] } });
   world.guest(103)!.config.protection = 0;
   await world.runs('rules-weekly');
   await world.oscar.reads('House rules, weekly list', 'protection is off', 'Fix protection');
@@ -11,17 +11,17 @@ test('the weekly list names all, with buttons, and is not posted where nothing i
   await world.close();
   const guests = { onboot: false, protection: false, swap: false, address: false, replication: false, backup: false };
   const rules = { ...guests, rootLogin: false, sudo: false };
-  const lax = await openWorld({ cluster: { alerts: [{ slack: OPS }], house: { rules: { ...ALL_RULES, ...rules } } } });
-  onTestFinished(() => lax.close());
+  const lax = await openTestWorld({
+    cluster: { alerts: [{ slack: OPS }], house: { rules: { ...ALL_RULES, ...rules } } },
+  });
   await lax.runs('rules-weekly');
   expect(lax.oscar.sees()).toEqual([]);
 });
 
 test('a forgotten snapshot is on the weekly list, costs a round nothing, and the line on the card plans to delete it', async () => {
-  const world = await openWorld({
+  const world = await openTestWorld({
     cluster: { alerts: [{ slack: OPS }], house: { rules: { snapshots: true, onboot: true } } },
   });
-  onTestFinished(() => world.close());
   const snaptime = Math.floor(world.clock.now() / 1000) - 45 * 86_400;
   world
     .guest(120)!

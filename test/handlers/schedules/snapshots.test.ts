@@ -1,4 +1,4 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { snapshots as automation } from '../../../handlers/schedules/snapshots.ts';
 import type { Notice, ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
@@ -6,7 +6,7 @@ import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { BOT, planOf } from '../../support/commands/call-command.ts';
 import { type FakeWorld, fakeView, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { everyone, PARIS, withScheduledGuests } from '../snapshot/schedule/scheduled-guests.ts';
 
 describe('snapshot keep on its schedule', () => {
@@ -76,8 +76,10 @@ describe('snapshot keep on its schedule', () => {
 });
 
 async function openWithHourlySnapshots(...vmids: number[]) {
-  const world = await openWorld({ ssh: true, cluster: { house: { snapshots: [{ vmids, keep: { hourly: '3h' } }] } } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({
+    ssh: true,
+    cluster: { house: { snapshots: [{ vmids, keep: { hourly: '3h' } }] } },
+  });
   return world;
 }
 

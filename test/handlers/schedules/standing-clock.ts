@@ -1,13 +1,12 @@
-import { onTestFinished } from 'vitest';
 import { accessIn, HOUR } from '../../integration/ssh-access/ssh-access.ts';
-import { openWorld, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { beginAt, moment } from '../../support/setup/time.ts';
 
 /** The bot starts a little earlier, however long that takes, and then its time stands at this moment. */
 export async function openAt(at: string, options: WorldOptions) {
   beginAt(moment(at) - HOUR / 12);
-  const world = await openWorld({ watch: true, automations: [], simulator: { speed: 0 }, ...options });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ watch: true, automations: [], simulator: { speed: 0 }, ...options });
   const cards = (title: string) => world.oscar.sees().filter((text) => text.includes(title));
 
   /** Turns the clocks of the bot and of the cluster, and waits for all that is due by then. */

@@ -1,13 +1,14 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { simulatedScriptsOf } from '../../../adapters/simulator/node-program/site-scripts.ts';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
 import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
 import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
-import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { OPS, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { atDiscord } from '../../support/fakes/discord-people.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { startDiscord } from '../../support/platforms/discord.ts';
 import { openScriptsWorld, SECRET, sitePolicy } from './scripts-world.ts';
 
@@ -247,7 +248,6 @@ describe('a script of the site', () => {
 describe('in several guests, or at a set time', () => {
   let world: World;
   let ran: string[];
-  afterEach(() => world?.close());
 
   const allowOnNodes = () => world.simulator.allowOnNodes(wantedAllowances(world.config, 'off'));
   const timeComes = async () =>
@@ -258,7 +258,7 @@ describe('in several guests, or at a set time', () => {
     writeFileSync(join(folder, 'site.cedar'), policy);
     const scripts = { tidy: { summary: 'Tidy up', file, guests: [102, 103, 104], ...settings } };
     const config = { scripts, ...(policy && { policy: { directory: folder } }) };
-    world = await openWorld({ ssh: true, automations: [], config });
+    world = await openTestWorld({ ssh: true, automations: [], config });
     allowOnNodes();
     for (const vmid of [102, 103, 104]) world.guest(vmid)!.config.tags = `fleet;no${vmid}`;
     ran = [];

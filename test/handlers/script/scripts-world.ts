@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
-import { type Name, OPS, openWorld, PEOPLE, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { type Name, OPS, PEOPLE, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 export const SECRET = 'hunter2hunter2';
 export const UNITS = [
@@ -13,13 +14,12 @@ export const UNITS = [
 
 /** A bot whose nodes allow the scripts and units of its config. */
 export async function openScriptsWorld({ cluster, ...more }: WorldOptions = {}) {
-  const world = await openWorld({
+  const world = await openTestWorld({
     ssh: true,
     automations: [],
     ...more,
     cluster: { house: { units: UNITS }, ...cluster },
   });
-  onTestFinished(() => world.close());
   const allowOnNodes = () => world.simulator.allowOnNodes(wantedAllowances(world.config, 'off'));
   const runs = () => world.simulator.effects.all.filter(({ kind }) => /^(script\.run|unit\.restart)$/.test(kind));
   const everythingPosted = () => JSON.stringify([world.vera.sees(), world.slack.world.calls]);

@@ -1,5 +1,5 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { addSnapshot, approved, BACK, endOf, names, openWithRollback } from './snapshot-world.ts';
 
 test('what the schedule made since does not keep anybody from going back', async () => {
@@ -64,8 +64,7 @@ test('a start that fails after the rollback says what was done and has no way ba
 });
 
 test('without the right to roll back the refusal names the line that gives it', async () => {
-  const world = await openWorld({ simulator: { speed: 0 } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ simulator: { speed: 0 } });
   addSnapshot(world, 120, 'before', 5);
   await world.alice.says('snapshot rollback 120 before');
   await world.alice.reads(

@@ -1,7 +1,7 @@
-import { onTestFinished } from 'vitest';
 import type { Simulator } from '../../../adapters/simulator/index.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 export const MAKE = 'POST /nodes/ovh4/lxc/120/snapshot';
 export const DELETE = 'DELETE /nodes/ovh4/lxc/120/snapshot/before';
@@ -13,8 +13,7 @@ function mayRollBack(simulator: Simulator): void {
 }
 
 export async function openWithRollback(options: WorldOptions = {}): Promise<World> {
-  const world = await openWorld({ ...options, simulator: { speed: 0, ...options.simulator } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ...options, simulator: { speed: 0, ...options.simulator } });
   mayRollBack(world.simulator);
   return world;
 }

@@ -2,7 +2,8 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { onTestFinished } from 'vitest';
 import { GRANT_RECORDS } from '../../../src/core/store/kept-records.ts';
 import { accessIn, openSshAccessWorld } from '../../integration/ssh-access/ssh-access.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
 
 export const [MINE, NEW, OTHER] = [ed25519('alice'), ed25519('alice-new'), ed25519('olga')];
@@ -34,8 +35,7 @@ export async function openKeysWorld(options: WorldOptions = {}, removedKeys: 'as
 }
 
 export async function openGrantsWorld(options: WorldOptions = {}) {
-  const world = await openWorld({ ssh: true, ...options, simulator: { speed: 0, ...options.simulator } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true, ...options, simulator: { speed: 0, ...options.simulator } });
   const { inside } = accessIn(() => world);
   const keysOf = (vmid: number, user = 'alice-hub'): string =>
     readFileSync(inside(vmid, `home/${user}/.ssh/authorized_keys`), 'utf8');

@@ -1,9 +1,10 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { StoredVolume } from '../../../src/core/cluster/guest-settings.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { type FakeGuest, fourNodes, GIB, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 const disk = (vmid: number, gib: number, n = 0): StoredVolume => ({
   ...{
@@ -22,7 +23,6 @@ const archive = (vmid: number, days: number, more: Partial<StoredVolume> = {}): 
 
 describe('storage space', () => {
   let world: World | undefined;
-  afterEach(() => world?.close());
 
   test('lists what holds a pool, the largest first, and what of it could go', async () => {
     const world = fourNodes();
@@ -204,7 +204,7 @@ describe('storage space', () => {
   });
 
   test('leads from the list to the fullest, and names those there are for a wrong one', async () => {
-    world = await openWorld();
+    world = await openTestWorld();
     world.simulator.world.fill('ovh2', 'local-zfs', 10 * GIB);
     await world.vera.says('df');
     await world.vera.reads('Storage 99 % full: local-zfs on ovh2', 'local-zfs on ovh3', 'backups');
@@ -217,7 +217,7 @@ describe('storage space', () => {
   });
 
   test('the card of a storage that is nearly full leads there', async () => {
-    world = await openWorld({ watch: true });
+    world = await openTestWorld({ watch: true });
     await world.polls();
     world.simulator.world.fill('ovh2', 'local-zfs', 10 * GIB);
     world.clock.passes(600_000);
@@ -227,7 +227,7 @@ describe('storage space', () => {
   });
 
   test('its buttons ask for the command as if it were typed', async () => {
-    world = await openWorld({ ssh: true });
+    world = await openTestWorld({ ssh: true });
     const guest = world.guest(120)!;
     await world.oscar.says('snapshot create 120 before-upgrade');
     await world.oscar.runsIt('before-upgrade');

@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { type Name, openWorld, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { Name, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 const POLICY = `@id("site.oscar-sees-his-own")
 forbid (principal == Person::"oscar", action == Action::"guest.see", resource is Guest) unless { resource.vmid == 110 };`;
@@ -25,8 +26,7 @@ export async function openWithPastTasks(pve: WorldOptions['pve']) {
   const directory = mkdtempSync(join(tmpdir(), 'bascule-policy-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   writeFileSync(join(directory, 'site.cedar'), POLICY);
-  const world = await openWorld({ pve, config: { policy: { directory } } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ pve, config: { policy: { directory } } });
 
   async function pastTask(type: string, id: string, log: readonly string[], exitstatus: string): Promise<string> {
     const { tasks } = world.simulator;

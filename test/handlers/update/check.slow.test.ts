@@ -1,11 +1,8 @@
-import { afterEach, expect, test } from 'vitest';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-
-let world: World;
-afterEach(() => world.close());
+import { expect, test } from 'vitest';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('a program that would mount stopped containers is not asked to check, and all else goes on', async () => {
-  world = await openWorld({ ssh: true });
+  const world = await openTestWorld({ ssh: true });
   const checked = () =>
     world.simulator.sshCalls.filter(({ request }) => request?.verb === 'update.check').map(({ node }) => node);
   world.simulator.nodeProgram('ovh1').version = '1.7.0';

@@ -1,17 +1,15 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { BackupJob } from '../../../../src/core/cluster/cluster.ts';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
 import { commandNamed, planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { backupJob, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 import { failure, world } from '../../../support/commands/scenario.ts';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { answers, CRASHES, crash, createOnOvh1, expectDecision, having, type Row, refused, right } from './scenario.ts';
 import { program, refusing, simple } from './ssh-cases.ts';
 
 describe('a new container', () => {
-  let world: World | undefined;
-  afterEach(() => world?.close());
   const allowed = () => {
     const four = fourNodes();
     four.permissions = { '/': [...four.permissions['/']!, 'Sys.Modify'] };
@@ -25,7 +23,7 @@ describe('a new container', () => {
     )?.[1];
 
   test('joins the only backup job once all else is done', async () => {
-    world = await openWorld({ ssh: true });
+    const world = await openTestWorld({ ssh: true });
     const { backupJobs } = world.simulator.world.state;
     backupJobs.clear();
     const job = { storage: 'backups', schedule: '02:30', enabled: true, mode: 'snapshot' };
@@ -39,7 +37,7 @@ describe('a new container', () => {
   });
 
   test('stays when its backup job cannot be changed, and people read that', async () => {
-    world = await openWorld({ ssh: true });
+    const world = await openTestWorld({ ssh: true });
     const { backupJobs } = world.simulator.world.state;
     backupJobs.clear();
     const job = { storage: 'backups', schedule: '02:30', enabled: true, mode: 'snapshot' };

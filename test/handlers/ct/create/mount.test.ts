@@ -1,10 +1,10 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ctCreatePreview } from '../../../../handlers/ct/create/cards.ts';
 import type { AllowedMount } from '../../../../src/core/node-program/node-allowances.ts';
 import type { NodeProgramInfo } from '../../../../src/core/node-program/nodes.ts';
 import { fakeNodes, helloWithoutVms } from '../../../support/commands/fake-nodes.ts';
 import { around, ssh } from '../../../support/commands/scenario.ts';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { endOfRun } from '../../guest/end-of-run.ts';
 import { answers, config, create, expectDecision, having, planContainer, type Row, refused, text } from './scenario.ts';
 
@@ -71,8 +71,7 @@ describe('a new container with a folder of its node', () => {
   const SETTING = '/tank/photos,mp=/srv/photos,replicate=0';
 
   async function ask(options: string, mount = PHOTOS) {
-    const world = await openWorld({ ssh: true });
-    onTestFinished(() => world.close());
+    const world = await openTestWorld({ ssh: true });
     world.simulator.allowMount(mount);
     await world.oscar.says(`ct create gallery ovh1 mount:photos ${options}`);
     await world.oscar.seesRequest('create CT 100 gallery', 'in no snapshot, replica or backup');

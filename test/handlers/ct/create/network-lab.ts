@@ -1,8 +1,8 @@
-import { onTestFinished } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts';
 import type { GuestSpec, WorldSpec } from '../../../../adapters/simulator/cluster/types.ts';
 import { accessIn } from '../../../integration/ssh-access/ssh-access.ts';
-import { openWorld, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 export const container = (vmid: number, card: string, more: Partial<GuestSpec> = {}): GuestSpec => ({
   vmid,
@@ -41,8 +41,7 @@ export async function openLab(house: object, more: Partial<WorldSpec> = {}, opti
     backupJobs: [],
     ...more,
   };
-  const world = await openWorld({ ...options, simulator: { speed: 0, world: spec }, cluster: { house } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ...options, simulator: { speed: 0, world: spec }, cluster: { house } });
   return world;
 }
 

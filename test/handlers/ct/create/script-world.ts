@@ -2,13 +2,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 export async function openWithScript(script = '#!/bin/sh\necho base is ready\n') {
   const folder = mkdtempSync(join(tmpdir(), 'bascule-scripts-'));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   writeFileSync(join(folder, 'base.sh'), script);
-  const world = await openWorld({
+  const world = await openTestWorld({
     ssh: true,
     cluster: {
       house: {
@@ -18,6 +18,5 @@ export async function openWithScript(script = '#!/bin/sh\necho base is ready\n')
       },
     },
   });
-  onTestFinished(() => world.close());
   return world;
 }

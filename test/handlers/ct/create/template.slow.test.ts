@@ -1,13 +1,11 @@
-import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { describe, expect, test } from 'vitest';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 describe('a template that is downloaded for a new container', () => {
-  let world: World;
-  afterEach(() => world.close());
   const create = 'ct create hostname:hello node:ovh1 template:ubuntu replicate:no start:no';
 
   test.each(['8.4', '9.2'] as const)('the container is made of what was downloaded (PVE %s)', async (pve) => {
-    world = await openWorld({ pve });
+    const world = await openTestWorld({ pve });
     await world.oscar.says(create);
     await world.oscar.reads(
       'ubuntu-24.04-standard_24.04-2_amd64 is downloaded first, from download.proxmox.com to local',
@@ -19,7 +17,7 @@ describe('a template that is downloaded for a new container', () => {
   });
 
   test('no container is made when the download fails, and people read why', async () => {
-    world = await openWorld();
+    const world = await openTestWorld();
     world.simulator.onTask({ type: 'download' }, { fail: "download failed: command 'wget' failed: exit code 4" });
     await world.oscar.says(create);
     await world.alice.clicks('Approve');
@@ -31,7 +29,7 @@ describe('a template that is downloaded for a new container', () => {
   });
 
   test('a lost answer is looked up, and the download is found', async () => {
-    world = await openWorld();
+    const world = await openTestWorld();
     world.simulator.onRequest({ method: 'POST', path: /aplinfo/ }, { kind: 'lose-answer' });
     await world.oscar.says(create);
     await world.alice.clicks('Approve');

@@ -1,10 +1,9 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
 import { answerTo } from '../../../support/fakes/file-requests.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 test('a backup that skipped a folder is marked, and the parent of that folder replaces nothing', async () => {
-  const world = await openWorld({ ssh: true, watch: true, simulator: { pbs: true } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true, watch: true, simulator: { pbs: true } });
   const { backups } = world.simulator;
   await world.polls();
   backups.skipFolders(103, ['etc/nginx']);

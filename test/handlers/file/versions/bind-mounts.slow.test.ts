@@ -1,15 +1,15 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { installReleased } from '../../../compatibility/node-programs/install.ts';
 import { hasHistory } from '../../../compatibility/node-programs/programs.ts';
-import { openWorld, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
 import { site } from '../../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** Files in bind mounts. 103 and 104 are on ovh2, whose data set tank/photos has an hourly snapshot by sanoid. */
 
 let world: World;
-afterEach(() => world?.close());
 
 const HOURLY = 'autosnap_2026-11-20_10:00:01_hourly';
 
@@ -20,7 +20,7 @@ function put(root: string, path: string, text: string): void {
 
 /** Resolves the folder with the files of the data set as they are now. */
 async function open(mounts: Record<number, Record<string, string>>, options: WorldOptions = {}): Promise<string> {
-  world = await openWorld({ ssh: true, simulator: { speed: 0, pbs: true, past: true }, ...options });
+  world = await openTestWorld({ ssh: true, simulator: { speed: 0, pbs: true, past: true }, ...options });
   const disk = world.simulator.disks.addDataset('ovh2', 'tank/photos');
   const live = disk.change();
   for (const path of ['site/list.txt', 'site/keys/wg0.conf', 'site/system/etc/shadow', 'site/authorized', 'other.txt'])

@@ -1,5 +1,6 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import type { World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { approve } from './approve.ts';
 
 function leftovers(world: World, original: number) {
@@ -9,8 +10,7 @@ function leftovers(world: World, original: number) {
 }
 
 test('the copy of a VM loses its fixed address, names its owner, and is known as a copy at its start', async () => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+  const world = await openTestWorld();
   const owner = 'SSH keys of oscar (GitHub oscar-hub)';
   Object.assign(world.guest(200)!.config, { ipconfig0: 'ip=10.1.0.200/24', description: `hunter2\n${owner}` });
   world.guest(200)!.config['net1'] = 'virtio=BC:24:11:00:02:01,bridge=vmbr0';
@@ -35,8 +35,7 @@ test.each<[string, number, (simulator: World['simulator']) => unknown]>([
   ],
   ['the task of a VM is killed', 200, (pve) => pve.onTask({ type: 'qmclone' }, { kill: true, stage: 'copying' })],
 ])('a clone leaves nothing when %s', async (_, vmid, breakIt) => {
-  const world = await openWorld({ ssh: vmid === 200 });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: vmid === 200 });
   breakIt(world.simulator);
   await approve(world, `clone ${vmid} trial`);
   expect((await world.becomes('failed')).left).toEqual([]);
@@ -44,8 +43,7 @@ test.each<[string, number, (simulator: World['simulator']) => unknown]>([
 });
 
 test('a bot that was away for hours still disconnects the copy and deletes the snapshot', async () => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+  const world = await openTestWorld();
   world.tasks.hold(() => world.guest(100)?.lock === 'create');
   await approve(world, 'clone 117 trial');
   await expect.poll(() => world.guest(100)?.lock).toBe('create');
@@ -59,8 +57,7 @@ test('a bot that was away for hours still disconnects the copy and deletes the s
 });
 
 test('a template is cloned without a snapshot, also to a number that gives no address', async () => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+  const world = await openTestWorld();
   world.guest(115)!.template = true;
   await approve(world, 'pct clone 115 302');
   expect((await world.becomes('done')).plan.steps.map(({ name }) => name)).toEqual(['clone', 'network']);

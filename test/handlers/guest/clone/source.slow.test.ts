@@ -1,10 +1,9 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 test('what cannot be cloned is refused before approval', async () => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+  const world = await openTestWorld();
   const { roles, storages } = world.simulator.world.state;
   const refuses = async (line: string, why: string) => {
     await world.oscar.says(line);

@@ -1,11 +1,12 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { isApiCall, type Plan } from '../../../../src/core/plans/plan.ts';
 import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, job, NOW } from '../../../support/commands/fake-cluster-reader.ts';
 import { dangerCodes } from '../../../support/commands/outcomes.ts';
 import { asIs, expectRefusedWithAdvice, ofGuest, type RefusalRow } from '../../../support/commands/refusal-cases.ts';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import type { World } from '../../../support/fakes/bot-world.ts';
 import { withRounds } from '../../../support/fakes/replication-rounds.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 const calls = ({ steps }: Plan) => steps.map(({ call }) => (isApiCall(call) ? `${call.method} ${call.path}` : ''));
 const destroying = (world = fourNodes(), more = {}) => planOf('ct destroy', { vmid: '110', ...more }, world);
@@ -99,12 +100,11 @@ describe('the plan to destroy a container', () => {
 
 describe('destroying a replicated container', () => {
   let world: World;
-  afterEach(() => world?.close());
   const copies = () =>
     world.simulator.world.volumes.filter(({ vmid, content }) => vmid === 115 && content !== 'backup');
 
   async function destroy() {
-    world = await openWorld();
+    world = await openTestWorld();
     const { state } = world.simulator.world;
     const guest = state.guests.get(115)!;
     guest.running = false;

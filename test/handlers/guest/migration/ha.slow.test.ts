@@ -1,14 +1,14 @@
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { beforeEach, describe, expect, test } from 'vitest';
+import type { World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 describe('a move by HA', () => {
   let world: World;
   // Each has its own world: Proxmox dates tasks to the second, so a move could take the last test's task for its own.
   beforeEach(async () => {
-    world = await openWorld({ simulator: { speed: 1000 } });
+    world = await openTestWorld({ simulator: { speed: 1000 } });
     world.simulator.world.state.ha.rules.clear();
   });
-  afterEach(() => world.close());
 
   test('a move that HA gives up on ends with the reason, without waiting for it', async () => {
     world.simulator.onTask({ type: 'vzmigrate', id: '103' }, { fail: 'no space left on ovh3', stage: 'copying' });

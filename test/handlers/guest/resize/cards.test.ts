@@ -1,9 +1,8 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 test('vm resize says that new memory of a running VM waits for a full stop and start, which then brings it', async () => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+  const world = await openTestWorld();
   await world.oscar.says('vm resize 200 memory:8G disk:+20G');
   const asked = await world.oscar.reads('resize VM 200 docker-staging: memory 8 GiB, scsi0 100 GiB');
   expect(asked).toContain('docker-staging gets the new memory only with a full stop and start.');

@@ -1,13 +1,12 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { goldenPlan, planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { anywhere, fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { machine } from './sample-vm.ts';
 
 describe('ct resize', () => {
   test('gives a running container more memory, cores and disk, which it has at once', async () => {
-    const world = await openWorld();
-    onTestFinished(() => world.close());
+    const world = await openTestWorld();
     await world.oscar.says('ct resize 120 memory:4096 cores:4 disk:+10G');
     const asked = await world.oscar.reads('resize CT 120 staging: 4 cores, memory 4 GiB, rootfs 18 GiB');
     expect(asked).toContain('staging keeps running, and gets the new sizes immediately.');
@@ -21,8 +20,7 @@ describe('ct resize', () => {
   });
 
   test('is understood as it is typed on a node', async () => {
-    const world = await openWorld();
-    onTestFinished(() => world.close());
+    const world = await openTestWorld();
     await world.oscar.says('pct resize 120 rootfs +5G');
     await world.oscar.reads('resize CT 120 staging: rootfs 13 GiB');
     await world.oscar.says('pct set 120 --memory 4096');
@@ -30,8 +28,7 @@ describe('ct resize', () => {
   });
 
   test('an answer that is lost on the way makes the disk no larger than approved', async () => {
-    const world = await openWorld();
-    onTestFinished(() => world.close());
+    const world = await openTestWorld();
     world.simulator.loseAnswer({ method: 'PUT', path: '/nodes/ovh4/lxc/120/resize' });
     await world.oscar.says('ct resize 120 disk:+10G');
     await world.oscar.runsIt('resize CT 120');
@@ -41,8 +38,7 @@ describe('ct resize', () => {
   });
 
   test('what can be undone is undone when the disk does not grow', async () => {
-    const world = await openWorld();
-    onTestFinished(() => world.close());
+    const world = await openTestWorld();
     world.simulator.onTask({ type: 'resize' }, { fail: 'zfs error: cannot set property: out of space' });
     const before = world.guest(120)!.config['memory'];
     await world.oscar.says('ct resize 120 memory:4096 disk:+10G');
@@ -80,8 +76,7 @@ describe('ct resize', () => {
 });
 
 test('a VM that is off has its new size at once', async () => {
-  const world = await openWorld({ pve: '8.4' });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ pve: '8.4' });
   world.guest(200)!.running = false;
   await world.oscar.says('qm set 200 --cores 4');
   await world.oscar.runsIt('resize VM 200');

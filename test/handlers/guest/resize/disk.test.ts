@@ -1,7 +1,7 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { goldenPlan, planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { machine } from './sample-vm.ts';
 
 const data = {
@@ -29,8 +29,7 @@ describe('ct resize', () => {
   });
 
   test('a disk without a limit gets none by adding to it, and a whole size is said to cap it', async () => {
-    const world = await openWorld();
-    onTestFinished(() => world.close());
+    const world = await openTestWorld();
     world.guest(120)!.config['rootfs'] = 'local-zfs:subvol-120-disk-0,size=0T';
     world.simulator.world.volumes.find(({ volid }) => volid === 'local-zfs:subvol-120-disk-0')!.size = 0;
     await world.oscar.says('ct resize 120 disk:+10G');

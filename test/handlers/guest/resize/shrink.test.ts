@@ -1,9 +1,8 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 test('ct resize makes a disk on ZFS smaller, but not below what is in use', async () => {
-  const world = await openWorld({ ssh: true });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true });
   await world.oscar.says('ct resize 120 disk:700M');
   expect(await world.oscar.reads('CT 120 staging was not resized', 'so it needs at least')).toContain(
     'It uses 2048 MiB',

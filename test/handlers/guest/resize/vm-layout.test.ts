@@ -1,6 +1,6 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { planOf } from '../../../support/commands/call-command.ts';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { hotplug, machine, on } from './sample-vm.ts';
 
 describe('vm resize', () => {
@@ -14,8 +14,7 @@ describe('vm resize', () => {
   });
 
   test('says that memory is rounded up to whole modules, and the VM starts with it', async () => {
-    const world = await openWorld();
-    onTestFinished(() => world.close());
+    const world = await openTestWorld();
     Object.assign(world.guest(200)!, { running: false }).config.hotplug = 'memory';
     world.guest(200)!.config.numa = 1;
     await world.oscar.says('vm resize 200 memory:3000');

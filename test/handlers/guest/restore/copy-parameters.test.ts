@@ -1,14 +1,13 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { goldenPlan, planOf } from '../../../support/commands/call-command.ts';
 import { GIB } from '../../../support/commands/fake-cluster-reader.ts';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { backedUp, backedUpVm, NEWEST, restoring, sent, VOLID } from './sample-backups.ts';
 
 test.each(['8.4', '9.2'] as const)(
   'ct restore makes a harmless copy beside the container (Proxmox VE %s)',
   async (pve) => {
-    const world = await openWorld({ pve });
-    onTestFinished(() => world.close());
+    const world = await openTestWorld({ pve });
     await world.oscar.says('backup run vmid:110 storage:backups');
     await world.oscar.runsIt('110 metabase');
     await world.becomes('done', 'backup run');
@@ -52,8 +51,7 @@ test('what the backup does not hold is said, and folders of the node are left ou
 test.each(['8.4', '9.2'] as const)(
   'vm restore starts a copy without network, on request (Proxmox VE %s)',
   async (pve) => {
-    const world = await openWorld({ pve });
-    onTestFinished(() => world.close());
+    const world = await openTestWorld({ pve });
     await world.oscar.says('backup run vmid:200 storage:backups');
     await world.oscar.runsIt('200 docker-staging');
     await world.becomes('done', 'backup run');

@@ -1,9 +1,8 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 test('where the node does it, the copy loses hook script and devices, and may be started', async () => {
-  const world = await openWorld({ ssh: true });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true });
   const { simulator } = world;
   Object.assign(world.guest(110)!.config, { hookscript: 'local:snippets/mount-nas.pl', dev0: '/dev/ttyUSB0' });
   const file = { storage: 'backups', vmid: 110, content: 'backup', format: 'tar.zst', size: 9e8, used: 9e8 } as const;

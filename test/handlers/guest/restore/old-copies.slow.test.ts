@@ -1,17 +1,17 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { beforeEach, expect, test } from 'vitest';
+import type { World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** 104 mongodb is gone from ovh2, and ovh1 still has its replica, which is newer than its backup. */
 
 let world: World;
 beforeEach(async () => {
-  world = await openWorld({ simulator: { speed: 1000 } });
+  world = await openTestWorld({ simulator: { speed: 1000 } });
   world.simulator.replicationRound();
   await world.oscar.says('backup run vmid:104 storage:backups');
   await world.oscar.runsIt('104 ');
   await world.becomes('done', 'backup run');
 });
-afterEach(() => world.close());
 
 const copies = () => world.simulator.world.volumes.filter(({ vmid, node }) => vmid === 104 && node === 'ovh1');
 

@@ -1,14 +1,13 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { commandNamed, goldenPlan, planOf, refusalOf } from '../../../support/commands/call-command.ts';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { backedUp, backedUpVm, NEWEST, refusal, restoring, sent, VOLID } from './sample-backups.ts';
 
 describe('ct restore', () => {
   test('a container that was destroyed comes back from its backup, for who may restore it', async () => {
-    const world = await openWorld();
-    onTestFinished(() => world.close());
+    const world = await openTestWorld();
     await world.oscar.says('backup run vmid:110 storage:backups');
     await world.oscar.runsIt('110 metabase');
     await world.becomes('done', 'backup run');

@@ -1,18 +1,18 @@
-import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { describe, expect, test } from 'vitest';
+import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** A container or VM is restored in its place, by the whole bot. */
 
 describe('restore in place', () => {
   let world: World;
-  afterEach(() => world?.close());
 
   const backups = (vmid: number) =>
     world.simulator.world.volumes.filter((volume) => volume.vmid === vmid && volume.content === 'backup');
 
   /** 110 metabase is stopped and has a backup from when it was called so; since then it has 9 cores. */
   async function asks(options: WorldOptions = {}, arrange: (world: World) => void = () => {}, vmid = 110) {
-    world = await openWorld(options);
+    world = await openTestWorld(options);
     const guest = world.guest(vmid)!;
     const noun = guest.kind === 'lxc' ? 'ct' : 'vm';
     await world.oscar.says(`backup run vmid:${vmid} storage:backups`);
@@ -58,7 +58,7 @@ describe('restore in place', () => {
   });
 
   test('raw lxc lines are named before and after, and no card shows the secret in them', async () => {
-    world = await openWorld();
+    world = await openTestWorld();
     const guest = Object.assign(world.guest(110)!, { running: false });
     guest.config.lxc = 'lxc.cgroup2.devices.allow: c 10:200 rwm\nlxc.environment: KEY=hunter2';
     await world.oscar.says('backup run vmid:110 storage:backups');
@@ -85,7 +85,7 @@ describe('restore in place', () => {
   });
 
   test('a guest on a vnet that the token may not use is refused before any approval, with the line that grants it', async () => {
-    world = await openWorld();
+    world = await openTestWorld();
     const guest = Object.assign(world.guest(200)!, { running: false });
     world.simulator.world.state.vnets.set('vnet1', { id: 'vnet1', zone: 'z1' });
     guest.config.net0 = String(guest.config.net0).replace('vmbr0', 'vnet1');
@@ -147,7 +147,7 @@ describe('restore in place', () => {
   });
 
   test('an operator may not ask for it', async () => {
-    world = await openWorld();
+    world = await openTestWorld();
     world.guest(110)!.running = false;
     await world.oscar.says('backup run vmid:110 storage:backups');
     await world.oscar.runsIt('110 metabase');

@@ -1,13 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { PROXY, SITE } from '../../proxy/sample-proxy.ts';
 
 test('a new address takes a site down, and a button points the site to it with its certificate and password', async () => {
   const templates = { password: PROXY.template.replace('site.conf', 'site-password.conf') };
-  const world = await openWorld({ ssh: true, cluster: { house: { proxy: { ...PROXY, templates } } } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true, cluster: { house: { proxy: { ...PROXY, templates } } } });
   const text = () => readFileSync(join(world.simulator.files(101), SITE), 'utf8');
   await world.alice.says('proxy add wiki.example.org 117 80 template:password');
   await world.oscar.clicks('Approve', 'wiki.example.org');

@@ -1,10 +1,10 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/index.ts';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import type { World } from '../../../support/fakes/bot-world.ts';
 import { site } from '../../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 let world: World;
-afterEach(() => world.close());
 
 const configOf = (vmid: number) => world.guest(vmid)!.config;
 
@@ -29,7 +29,7 @@ test.each(['8.4', '9.2', '9.3'] as const)(
       ...spec.guests!,
       { vmid: 202, kind: 'qemu', node: 'ovh1', name: 'builder', running: false } as const,
     ];
-    world = await openWorld({ pve, simulator: { world: { ...spec, guests } } });
+    world = await openTestWorld({ pve, simulator: { world: { ...spec, guests } } });
     await confirmed('set 200,201,202 balloon:off', '→ off');
     expect(await world.oscar.reads('Restart needed')).not.toMatch(/^✅/);
     expect([world.guest(200)?.pending, world.guest(201)?.pending, configOf(202)]).toMatchObject(
@@ -41,7 +41,7 @@ test.each(['8.4', '9.2', '9.3'] as const)(
 );
 
 test('a higher balloon minimum needs the memory first, and may then count on it', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   Object.assign(configOf(200), { memory: 2048, balloon: 1024 });
   await world.oscar.says('qm set 200 --memory 8192 --balloon 4096');
   await world.oscar.reads('vm resize vmid:200 memory:8192', 'set vmid:200 balloon:4096');
@@ -53,7 +53,7 @@ test('a higher balloon minimum needs the memory first, and may then count on it'
 });
 
 test('a container moves to another VLAN after an approval, and keeps the rest of its card', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   const before = String(configOf(110).net0).split(',');
   await approved('pct set 110 --net0 name=eth0,bridge=VMBR0,tag=20', 'VLAN tag of net0: none → 20', 'another network');
   expect(String(configOf(110).net0).split(',').sort()).toEqual([...before, 'tag=20'].sort());
@@ -62,7 +62,7 @@ test('a container moves to another VLAN after an approval, and keeps the rest of
 });
 
 test('a running guest that joins a VLAN in which its address is taken is warned of', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   Object.assign(configOf(120), { onboot: 0, net1: 'name=eth1,bridge=vmbr0,ip=10.9.0.1/24,tag=8' });
   Object.assign(configOf(117), { net1: 'name=eth1,bridge=vmbr0,ip=10.9.0.1/24,tag=9' });
   await world.oscar.says('set 120 card:net1 vlan:9');
@@ -70,7 +70,7 @@ test('a running guest that joins a VLAN in which its address is taken is warned 
 });
 
 test('a VM keeps the flags of its CPU, and gets its address from cloud-init', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   Object.assign(configOf(200), { cpu: 'cputype=kvm64,flags=+aes', ide2: 'local-zfs:vm-200-cloudinit,media=cdrom' });
   await approved('set 200 cpu:X86-64-V2-aes address:10.1.0.240', 'CPU type', 'new SSH host keys');
   await world.oscar.reads('Restart needed', 'old address', 'guest: CPU type');
@@ -81,7 +81,7 @@ test('a VM keeps the flags of its CPU, and gets its address from cloud-init', as
 });
 
 test('when a later step fails, applied and pending settings are both undone', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   const before = { ...configOf(117) };
   world.simulator.failNext({ method: 'PUT', path: '/pools' }, { status: 500, reason: 'update pools failed: no' });
   await world.alice.says('set 117 startup:3 cpulimit:2 nameserver:192.0.2.53 rate:10 pool:none');
@@ -91,7 +91,7 @@ test('when a later step fails, applied and pending settings are both undone', as
 });
 
 test('a pending setting can be taken back without a restart', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   await approved('set 110 nameserver:192.0.2.53', '→ 192.0.2.53');
   await approved('set 110 nameserver:default', '192.0.2.53 (pending) →');
   await confirmed('set 200 numa:yes', 'no → yes');
@@ -104,7 +104,7 @@ test('a quota on cores counts sockets', async () => {
   const rule = `// At most 8 cores.
     @id("site.cores") forbid (principal, action in Action::"changes", resource)
     when { context.cores > 8 };`;
-  world = await openWorld({ config: { policy: { directory: site({ 'site.cedar': rule }) } } });
+  world = await openTestWorld({ config: { policy: { directory: site({ 'site.cedar': rule }) } } });
   configOf(200).cores = 4;
   await world.oscar.says('set 200 sockets:3');
   await world.oscar.seesRefusal();
@@ -113,7 +113,7 @@ test('a quota on cores counts sockets', async () => {
 });
 
 test('what cannot work is refused with its cause before anybody is asked', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   Object.assign(configOf(201), { hotplug: 'memory', numa: 1 });
   const refusals = {
     'set 110 balloon:0': 'only for VMs',

@@ -1,14 +1,13 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { CAN_APPROVE_UNTIL } from '../../../../src/core/text/common-words.ts';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
 import { site } from '../../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 test('removing a tag takes the approval that a site policy asks for destroying the guest', async () => {
   const rule = `// Only with an admin.
     @id("site.web") forbid (principal, action == Action::"ct.destroy", resource is Guest)
     when { resource.tags.contains("web") } unless { context.approvals.admin >= 1 };`;
-  const world = await openWorld({ config: { policy: { directory: site({ 'site.cedar': rule }) } } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ config: { policy: { directory: site({ 'site.cedar': rule }) } } });
   await world.oscar.says('set 117 tags:-web');
   expect(await world.alice.reads('tags of CT 117')).toContain(`. alice ${CAN_APPROVE_UNTIL}`);
   await world.oscar.clicks('Confirm', 'tags of CT 117');
@@ -20,8 +19,7 @@ test('removing a tag takes the approval that a site policy asks for destroying t
 });
 
 test('a tag that Proxmox has registered is refused before anybody is asked', async () => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+  const world = await openTestWorld();
   world.simulator.world.state.options['registered-tags'] = ['web'];
   await world.oscar.says('set 117 tags:-web');
   await world.oscar.reads('only its administrators add or remove the tag web');

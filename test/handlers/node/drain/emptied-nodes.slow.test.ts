@@ -1,8 +1,9 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { openLongRuns } from '../../../src/runs/long-runs.ts';
 import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
-import { OPS, openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { OPS, type World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 test('nobody is told to return a node that an update still works on', async () => {
   const { world, updateHeldInApt } = await openLongRuns();
@@ -23,8 +24,7 @@ test('a node that was emptied takes no guest until it returns', async () => {
 const service = (world: World) => world.simulator.world.state.ha.manager.services['ct:103']!;
 
 async function askForDrain(command = 'node drain ovh2'): Promise<World> {
-  const world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true, simulator: { speed: 1000 } });
   await world.oscar.says(command);
   await world.oscar.seesRequest('empty node ovh2');
   return world;

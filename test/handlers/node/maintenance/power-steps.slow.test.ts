@@ -1,13 +1,13 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { replicationStateOn } from '../../../../adapters/simulator/cluster/replication.ts';
 import { packagesOf } from '../../../../adapters/simulator/systems/packages.ts';
 import { MINUTE, toMs, toSeconds } from '../../../../src/core/basics/time-units.ts';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import type { World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** The journal says that the order was about to be sent, and no answer is known, as after a kill of the bot. */
 
 let world: World;
-afterEach(() => world.close());
 
 const ORDER = { method: 'POST', path: /^\/nodes\/\w+\/status$/ };
 const orders = () => world.writes().filter((call) => call.endsWith('/status'));
@@ -32,7 +32,7 @@ async function botLooksManyTimes(): Promise<void> {
 }
 
 test('an update whose reboot never reached the node says so, and a second approval reboots it once', async () => {
-  world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
+  world = await openTestWorld({ ssh: true, simulator: { speed: 1000 } });
   world.simulator.onRequest(ORDER, { kind: 'drop' });
   await approve('node update ovh2', 'update node ovh2');
   await minutesPassAfterTheOrder(5);
@@ -49,7 +49,7 @@ test('an update whose reboot never reached the node says so, and a second approv
 });
 
 test('a reboot whose answer is lost is found, and a guest that HA has just moved did not go down with it', async () => {
-  world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
+  world = await openTestWorld({ ssh: true, simulator: { speed: 1000 } });
   world.simulator.loseAnswer(ORDER);
   // A replication to the node fails while it is down. The move home is its next run, so nobody waits for a retry.
   const { world: cluster } = world.simulator;
@@ -64,7 +64,7 @@ test('a reboot whose answer is lost is found, and a guest that HA has just moved
 });
 
 test('a reboot that Proxmox refuses is not blamed on the kernel, and no guest is missed', async () => {
-  world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
+  world = await openTestWorld({ ssh: true, simulator: { speed: 1000 } });
   world.simulator.failNext(ORDER, { status: 403, reason: 'Permission check failed (/nodes/ovh4, Sys.PowerMgmt)' });
   const needrestart = { services: ['pveproxy.service'], oldMicrocode: false, failed: null };
   packagesOf(world.simulator.world, 'ovh4').needrestart = needrestart;
@@ -78,7 +78,7 @@ test.each([
   ['reboot', 'reboot node ovh4', 'rebooted'],
   ['shutdown', 'shut down node ovh4', 'shut down'],
 ])('a %s that never reached the node fails plainly, and is not sent again', async (verb, title, done) => {
-  world = await openWorld();
+  world = await openTestWorld();
   world.simulator.onRequest(ORDER, { kind: 'drop' });
   await approve(`node ${verb} ovh4 down:yes`, title);
   await minutesPassAfterTheOrder(5);
@@ -87,7 +87,7 @@ test.each([
 });
 
 test('a node whose guests are slow to shut down is waited for, although its uptime is the old one', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   world.simulator.loseAnswer(ORDER);
   world.tasks.hold(() => world.simulator.world.node('ovh4').isGoingDown === true);
   await approve('node reboot ovh4 down:yes', 'reboot node ovh4');
@@ -100,7 +100,7 @@ test('a node whose guests are slow to shut down is waited for, although its upti
 });
 
 test('the result stays unknown while the node does not say whether it is going down', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   world.simulator.onRequest(ORDER, { kind: 'drop' });
   world.simulator.failNext({ path: '/nodes/ovh4/services', times: 1000 }, { status: 500, reason: 'got timeout' });
   await approve('node reboot ovh4 down:yes', 'reboot node ovh4');

@@ -1,16 +1,16 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { addCeph, cephOf, setCephDisk } from '../../../../adapters/simulator/systems/ceph.ts';
 import { packagesOf } from '../../../../adapters/simulator/systems/packages.ts';
 import { installReleased } from '../../../compatibility/node-programs/install.ts';
 import { hasHistory } from '../../../compatibility/node-programs/programs.ts';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import type { World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** What `node update` and `node reboot` do around a reboot, in a cluster with Ceph. */
 
 let world: World;
 /** Whether noout was set, for each reboot. */
 let nooutAtReboots: boolean[];
-afterEach(() => world.close());
 
 const ceph = () => cephOf(world.simulator.world);
 const hasNoout = () => ceph().flags.has('noout');
@@ -18,7 +18,7 @@ const packages = (node: string) => packagesOf(world.simulator.world, node);
 const installs = () => world.simulator.effects.count('update.install');
 
 async function open(atReboot?: () => void): Promise<void> {
-  world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
+  world = await openTestWorld({ ssh: true, simulator: { speed: 1000 } });
   addCeph(world.simulator.world);
   nooutAtReboots = [];
   world.simulator.world.onPowerCommand.push(() => {

@@ -1,15 +1,15 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { beforeEach, expect, test } from 'vitest';
+import type { World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { PROXY, SITE } from '../sample-proxy.ts';
 
 /** What lost answers and a bot that ends in the middle leave of `proxy add` and `proxy remove`. */
 let world: World;
 beforeEach(async () => {
-  world = await openWorld({ ssh: true, cluster: { house: { proxy: PROXY } } });
+  world = await openTestWorld({ ssh: true, cluster: { house: { proxy: PROXY } } });
 });
-afterEach(() => world.close());
 
 const site = (): string => join(world.simulator.files(101), SITE);
 const done = (): string[] => world.simulator.effects.all.map(({ kind }) => kind);

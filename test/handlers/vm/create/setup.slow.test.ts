@@ -1,12 +1,12 @@
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { DEMO_VM_SETTINGS, demoWorld, withVmSources } from '../../../../adapters/simulator/index.ts';
 import { simulatedScriptsOf } from '../../../../adapters/simulator/node-program/site-scripts.ts';
 import { wantedAllowances } from '../../../../src/config/wanted-allowances.ts';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import type { World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 let world: World;
-afterEach(() => world?.close());
 
 const file = join(import.meta.dirname, '../../../fuzz/requests/tidy.sh');
 const LINE = 'vm create builder vmid:300 address:dhcp replicate:no';
@@ -15,7 +15,7 @@ const images = { stock: { url: 'https://cloud.debian.org/a.qcow2', checksum: 'a'
 
 async function open({ ssh = true, hasRange = true, isAllowed = true, agent = '1' } = {}) {
   const vm = { ...DEMO_VM_SETTINGS, images, image: 'stock', ...(hasRange && { range: [300, 399] }) };
-  world = await openWorld({
+  world = await openTestWorld({
     ssh,
     github: true,
     automations: [],

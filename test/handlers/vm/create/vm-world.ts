@@ -1,6 +1,6 @@
-import { onTestFinished } from 'vitest';
 import { DEMO_VM_SETTINGS, demoWorld, type WorldSpec, withVmSources } from '../../../../adapters/simulator/index.ts';
-import { openWorld, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { endOfRun } from '../../guest/end-of-run.ts';
 
 interface Site extends Pick<WorldOptions, 'pve' | 'ssh'> {
@@ -9,14 +9,13 @@ interface Site extends Pick<WorldOptions, 'pve' | 'ssh'> {
 }
 
 export async function openWithVmSources({ pve = '9.2', ssh = false, vm, change = (spec) => spec }: Site = {}) {
-  const world = await openWorld({
+  const world = await openTestWorld({
     pve,
     ssh,
     github: true,
     simulator: { world: change(withVmSources(demoWorld(pve))), systems: ssh },
     cluster: { house: { ct: { replicateTo: ['ovh3', 'ovh1'] }, vm: { ...DEMO_VM_SETTINGS, ...vm } } },
   });
-  onTestFinished(() => world.close());
   return world;
 }
 
