@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
-import { firstOpenAlert, HOUR, lost, MINUTE, open, take, tick, world } from '../../src/incidents/news-world.ts';
+import { HOUR, MINUTE, open } from '../../src/incidents/news-world.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
 
 test('one click acknowledges; reminders stop, and who did it stands on the card', async () => {
-  await open();
+  const { world, take, tick, lost, firstOpenAlert } = await open();
   await take(lost());
   world.clock.passes(16 * MINUTE);
   await tick();

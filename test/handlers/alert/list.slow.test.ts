@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
-import { lost, MINUTE, news, open, take, world } from '../../src/incidents/news-world.ts';
+import { MINUTE, news, open } from '../../src/incidents/news-world.ts';
 
 test('alert list begins with the worst and points to it, also behind more than fifty newer ones', async () => {
-  await open();
+  const { world, take, lost } = await open();
   await take(lost());
   world.clock.passes(MINUTE);
   const failing = (n: number) =>

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
-import { cards, HOUR, lost, MINUTE, news, open, take, tick, world } from '../../src/incidents/news-world.ts';
+import { HOUR, MINUTE, news, open } from '../../src/incidents/news-world.ts';
 
 test('a silence is confirmed, holds for its time, and what is still open then is told', async () => {
-  await open();
+  const { world, take, tick, lost, cards } = await open();
   await world.oscar.says('alert silence node:ovh2 for:2h reason:"new RAM"');
   await world.oscar.runsIt();
   await world.becomes('done', 'alert silence');
@@ -20,7 +20,7 @@ test('a silence is confirmed, holds for its time, and what is still open then is
 });
 
 test('the card of a storage that is switched off on purpose silences that storage alone, with the reason', async () => {
-  await open();
+  const { world, take } = await open();
   const text = 'Storage NOT AVAILABLE: backups on every node';
   await take(news({ kind: 'storage-offline', incident: 'storage/backups', facts: { storage: 'backups' }, text }));
   await world.oscar.types('This is expected…', 'only on at night', 'reason');

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { firstOpenAlert, HOUR, lost, MINUTE, open, take, tick, world } from '../../src/incidents/news-world.ts';
+import { HOUR, MINUTE, open } from '../../src/incidents/news-world.ts';
 
 test('a snooze holds reminders back until it is over', async () => {
-  await open();
+  const { world, take, tick, lost, firstOpenAlert } = await open();
   await take(lost());
   const { id } = await firstOpenAlert();
   await world.oscar.says(`alert snooze ${id} for:2h reason:"disk ordered"`);
@@ -16,7 +16,7 @@ test('a snooze holds reminders back until it is over', async () => {
 });
 
 test('the buttons of a snooze ask why, and the answer stands on the card, in alert show and in the audit', async () => {
-  await open();
+  const { world, take, tick, lost, firstOpenAlert } = await open();
   await take(lost());
   const { id } = await firstOpenAlert();
   await world.oscar.types('Snooze until morning…', ' disk ordered ', 'reason');

@@ -1,9 +1,9 @@
 import { test } from 'vitest';
-import { open, world } from '../../src/incidents/news-world.ts';
+import { open } from '../../src/incidents/news-world.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
 
 test('a test alert goes where a real one would', async () => {
-  await open({ alerts: [{ slack: OPS, severity: 'error' }] });
+  const { world } = await open({ alerts: [{ slack: OPS, severity: 'error' }] });
   await world.oscar.says('alert test');
   await world.oscar.reads('Test alert NOT posted', 'No channel gets alerts of severity warning');
   await world.oscar.says('alert test severity:critical');
@@ -14,7 +14,7 @@ test('a test alert goes where a real one would', async () => {
 });
 
 test('a test alert says where it did not arrive, and what is missing where it did', async () => {
-  await open({ alerts: [{ slack: OPS, severity: 'error', mentions: ['here'] }] });
+  const { world } = await open({ alerts: [{ slack: OPS, severity: 'error', mentions: ['here'] }] });
   world.slack.world.rules.set(OPS, { noHere: true });
   await world.oscar.says('alert test severity:critical');
   await world.oscar.reads('Test alert posted to 1 place', 'posted, but @here is missing');

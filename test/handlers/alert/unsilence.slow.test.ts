@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { HOUR, open, tick, world } from '../../src/incidents/news-world.ts';
+import { HOUR, open } from '../../src/incidents/news-world.ts';
 
 test('a silence with no end needs a reason, stays in the daily report, and can be ended', async () => {
-  await open();
+  const { world, tick } = await open();
   await world.oscar.says('alert silence kind:backup-not-covered');
   await world.oscar.reads('Nothing was silenced', 'Without an end, a reason is needed');
   await world.oscar.says('alert silence kind:backup-not-covered reason:scratch');

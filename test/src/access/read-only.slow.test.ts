@@ -1,13 +1,13 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { CAN_APPROVE_UNTIL, WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
-import { openWorld, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** The brake: who pulls it, what it stops, what goes on, and who releases it. */
 
 let world: World;
-afterEach(() => world?.close());
 const open = async (options: WorldOptions = {}) => {
-  world = await openWorld(options);
+  world = await openTestWorld(options);
   return world;
 };
 const MINUTES = 60_000;

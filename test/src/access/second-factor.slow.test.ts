@@ -1,5 +1,4 @@
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, readdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { Secret } from 'otpauth';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -8,6 +7,7 @@ import { removeEnrolment } from '../../../src/cli/enrol.ts';
 import { CAN_APPROVE_UNTIL, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { enrolled, type Phone } from '../../support/fakes/authenticator.ts';
 import { openWorld, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { site } from '../../support/fakes/policy-questions.ts';
 
 /** Codes beside the buttons: what they open, and what whoever has only the chat account gets. */
 
@@ -26,27 +26,22 @@ const HALF_MINUTE = 30_000;
 const HOUR = 3_600_000;
 
 let world: World;
-let site: string;
 const phones: Record<string, Phone> = {};
 const keys = () => world.config.keys;
 const rebooted = (vmid: number) => world.simulator.effects.count('reboot', vmid);
 
 beforeAll(async () => {
-  site = mkdtempSync(join(tmpdir(), 'bascule-rules-'));
-  writeFileSync(join(site, 'site.cedar'), RULES);
+  const directory = site({ 'site.cedar': RULES });
   const admins = Object.entries(PEOPLE).map(([name, { slack, roles }]) => [
     name,
     { slack, roles: name === 'nina' || name === 'vera' ? ['admin'] : [...roles] },
   ]);
-  world = await openWorld({ config: { policy: { directory: site }, people: Object.fromEntries(admins) }, watch: true });
+  world = await openWorld({ config: { policy: { directory }, people: Object.fromEntries(admins) }, watch: true });
   // Codes change every half minute: a test lets them, never the machine's clock.
   world.clock.stands();
   world.clock.passes(HALF_MINUTE - (world.clock.now() % HALF_MINUTE));
 });
-afterAll(async () => {
-  await world?.close();
-  rmSync(site, { recursive: true });
-});
+afterAll(() => world?.close());
 
 /** A new request to reboot a guest, asked for by Alice, once its own card is there; resolves its id. */
 async function asked(vmid: number): Promise<string> {

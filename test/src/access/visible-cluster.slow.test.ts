@@ -1,6 +1,3 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { commands } from '../../../handlers/index.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
@@ -9,6 +6,7 @@ import { type Command, shownCommandName } from '../../../src/core/commands/comma
 import { CAN_APPROVE_UNTIL, CANCEL_REQUEST, NOT_ALLOWED, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { PROXY } from '../../handlers/proxy/sample-proxy.ts';
 import { ALL_RULES, type Name, OPS, openWorld, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { site } from '../../support/fakes/policy-questions.ts';
 import { withWording } from '../../support/fakes/wording.ts';
 
 /**
@@ -26,7 +24,6 @@ permit (principal == Person::"oscar", action, resource);`;
 
 let world: World;
 let hidden: RegExp;
-const directory = mkdtempSync(join(tmpdir(), 'bascule-policy-'));
 const ids: Record<string, string> = {};
 const place = { platform: 'slack', channel: OPS } as const;
 const actorOf = (who: Name) => ({ platform: 'slack', id: PEOPLE[who].slack, name: who }) as const;
@@ -77,11 +74,10 @@ function leaksIn(text: string, typed = ''): readonly string[] {
 }
 
 beforeAll(async () => {
-  writeFileSync(join(directory, 'site.cedar'), POLICY);
   world = await openWorld({
     ssh: true,
     simulator: { speed: 1000, past: true, pbs: true },
-    config: { policy: { directory } },
+    config: { policy: { directory: site({ 'site.cedar': POLICY }) } },
     cluster: { house: { proxy: PROXY, rules: ALL_RULES, ct: { replicateTo: ['ovh3', 'ovh1'] } } },
   });
   const others = [...world.simulator.world.state.guests.values()].filter(
@@ -103,10 +99,7 @@ beforeAll(async () => {
   await minutesPass(3);
 }, 60_000);
 
-afterAll(async () => {
-  await world?.close();
-  rmSync(directory, { recursive: true, force: true });
-});
+afterAll(() => world?.close());
 
 /** Its examples as Oscar would type them here. */
 async function linesOf(command: Command): Promise<readonly string[]> {

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { createDiscord } from '../../../adapters/discord/index.ts';
 import { connectChats } from '../../../src/chat/connect.ts';
 import type { Chat, ChatListener } from '../../../src/core/chat/chat.ts';
@@ -6,35 +6,33 @@ import { Failed, failure } from '../../../src/core/failure.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import { MONITORING_STARTED } from '../../../src/core/text/common-words.ts';
 import { scriptedDesk } from '../../contract/scripted-receiver.ts';
-import { fastClock, openWorld } from '../../support/fakes/bot-world.ts';
+import { fastClock } from '../../support/fakes/bot-world.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { startDiscord } from '../../support/platforms/discord.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { openDiscord } from '../cli/local-servers.ts';
 
 /** A start in the middle of an outage: nobody knows when a supervisor brings the bot back. */
 
 test('a platform that is away at the start is tried again; meanwhile the watch looks and what it finds waits', async () => {
-  const world = await openWorld({ watch: true, simulator: { speed: 0 } });
-  try {
-    const away = Array.from({ length: 3 }, () => ({ kind: 'reset', stored: false }) as const);
-    const calls = () => world.slack.calls('auth.test').length;
-    const before = calls();
-    await world.restart(() => world.slack.failNext('auth.test', ...away));
-    expect(world.bot.leading).toBe(true);
-    await world.polls();
-    await world.alice.reads(MONITORING_STARTED, 'cluster off');
-    await expect.poll(() => world.bot.connected).toBe(true);
-    expect(calls() - before).toBeGreaterThan(3);
-    await world.alice.says('whoami');
-    await world.alice.reads('alice');
-  } finally {
-    await world.close();
-  }
+  const world = await openTestWorld({ watch: true, simulator: { speed: 0 } });
+  const away = Array.from({ length: 3 }, () => ({ kind: 'reset', stored: false }) as const);
+  const calls = () => world.slack.calls('auth.test').length;
+  const before = calls();
+  await world.restart(() => world.slack.failNext('auth.test', ...away));
+  expect(world.bot.leading).toBe(true);
+  await world.polls();
+  await world.alice.reads(MONITORING_STARTED, 'cluster off');
+  await expect.poll(() => world.bot.connected).toBe(true);
+  expect(calls() - before).toBeGreaterThan(3);
+  await world.alice.says('whoami');
+  await world.alice.reads('alice');
 });
 
+const refused = new Failed(
+  failure('refused', { what: 'not started', why: 'Slack says token_revoked', next: '', reason: 'credentials' }),
+);
+
 test('wrong credentials of the only platform end the start, with their cause', async () => {
-  const refused = new Failed(
-    failure('refused', { what: 'not started', why: 'Slack says token_revoked', next: '', reason: 'credentials' }),
-  );
   const chat = { platform: 'slack', start: () => Promise.reject(refused) } as unknown as Chat;
   const { signal } = new AbortController();
   const parts = { chats: [chat], receiver: {} as ChatListener, clock: fastClock, log: makeLog('silent'), signal };
@@ -43,9 +41,6 @@ test('wrong credentials of the only platform end the start, with their cause', a
 
 test('a platform that comes back and then rejects its credentials is not asked for ever', async () => {
   const away = new Failed(failure('unavailable', { what: 'not started', why: 'Slack does not answer', next: '' }));
-  const refused = new Failed(
-    failure('refused', { what: 'not started', why: 'Slack says token_revoked', next: '', reason: 'credentials' }),
-  );
   const answers = [new TypeError('anything'), away, refused];
   let asked = 0;
   const start = async () => {
@@ -68,86 +63,63 @@ test('a platform that comes back and then rejects its credentials is not asked f
 });
 
 test('a platform that ends the connection for good ends readiness, and the bot says what to do', async () => {
-  const discord = await startDiscord();
-  const world = await openWorld({ discord, simulator: { speed: 0 } });
-  try {
-    expect(world.bot.connected).toBe(true);
-    discord.gateway.close(4004);
-    await expect.poll(() => world.bot.connected).toBe(false);
-    const [first] = await world.bot.status();
-    expect(first).toBe(
-      'discord is disconnected: Discord does not know this bot token. Next: make a new one: Developer Portal, Bot, Reset Token. Then enter it: bascule init --replace discord.botToken',
-    );
-  } finally {
-    await world.close();
-    await discord.stop();
-  }
+  const discord = await openDiscord();
+  const world = await openTestWorld({ discord, simulator: { speed: 0 } });
+  expect(world.bot.connected).toBe(true);
+  discord.gateway.close(4004);
+  await expect.poll(() => world.bot.connected).toBe(false);
+  const [first] = await world.bot.status();
+  expect(first).toBe(
+    'discord is disconnected: Discord does not know this bot token. Next: make a new one: Developer Portal, Bot, Reset Token. Then enter it: bascule init --replace discord.botToken',
+  );
 });
 
 test('a gateway that answers its handshake with an HTTP error stops nothing, and gets one session later', async () => {
-  const discord = await startDiscord();
+  const discord = await openDiscord();
   discord.gateway.brokenHandshake = 'HTTP/1.1 520 Unknown\r\ncontent-length: 6\r\n\r\n<html>';
-  const world = await openWorld({ discord, watch: true, simulator: { speed: 0 } });
-  try {
-    expect((await world.bot.status()).join()).toMatch(/discord is disconnected: .*HTTP 520/);
-    await world.polls();
-    await world.alice.reads(MONITORING_STARTED, 'cluster off');
-    discord.gateway.brokenHandshake = 'no HTTP at all';
-    const before = discord.gateway.handshakes;
-    await expect.poll(() => discord.gateway.handshakes).toBeGreaterThan(before + 1);
-    discord.gateway.brokenHandshake = undefined;
-    await expect.poll(() => world.bot.connected).toBe(true);
-    const handshakes = discord.gateway.handshakes;
-    // The shard of a failed try would be back after half a second.
-    await new Promise((resolve) => setTimeout(resolve, 700));
-    expect([discord.gateway.handshakes, discord.gateway.sessions.length]).toEqual([handshakes, 1]);
-  } finally {
-    await world.close();
-    await discord.stop();
-  }
+  const world = await openTestWorld({ discord, watch: true, simulator: { speed: 0 } });
+  expect((await world.bot.status()).join()).toMatch(/discord is disconnected: .*HTTP 520/);
+  await world.polls();
+  await world.alice.reads(MONITORING_STARTED, 'cluster off');
+  discord.gateway.brokenHandshake = 'no HTTP at all';
+  const before = discord.gateway.handshakes;
+  await expect.poll(() => discord.gateway.handshakes).toBeGreaterThan(before + 1);
+  discord.gateway.brokenHandshake = undefined;
+  await expect.poll(() => world.bot.connected).toBe(true);
+  const handshakes = discord.gateway.handshakes;
+  // The shard of a failed try would be back after half a second.
+  await new Promise((resolve) => setTimeout(resolve, 700));
+  expect([discord.gateway.handshakes, discord.gateway.sessions.length]).toEqual([handshakes, 1]);
 });
 
 test('whatever the only platform answers, it is tried until it connects', async () => {
-  const world = await openWorld({ simulator: { speed: 0 } });
-  try {
-    await world.restart(() => {
-      const page = { kind: 'http', status: 200, stored: false } as const;
-      world.slack.failNext('auth.test', { kind: 'error', error: 'never_heard_of' }, page, { ...page, status: 401 });
-      world.slack.sockets.brokenHandshake = 'HTTP/1.1 502 Bad Gateway\r\n\r\n';
-    });
-    await expect.poll(async () => (await world.bot.status()).join()).toContain('the connection broke');
-    world.slack.sockets.brokenHandshake = undefined;
-    await expect.poll(() => world.bot.connected).toBe(true);
-  } finally {
-    await world.close();
-  }
+  const world = await openTestWorld({ simulator: { speed: 0 } });
+  await world.restart(() => {
+    const page = { kind: 'http', status: 200, stored: false } as const;
+    world.slack.failNext('auth.test', { kind: 'error', error: 'never_heard_of' }, page, { ...page, status: 401 });
+    world.slack.sockets.brokenHandshake = 'HTTP/1.1 502 Bad Gateway\r\n\r\n';
+  });
+  await expect.poll(async () => (await world.bot.status()).join()).toContain('the connection broke');
+  world.slack.sockets.brokenHandshake = undefined;
+  await expect.poll(() => world.bot.connected).toBe(true);
 });
 
 test('wrong credentials of one platform are named, and the other platform works', async () => {
-  const discord = await startDiscord();
-  const world = await openWorld({ discord: { ...discord, token: 'MTIz.wrong.wrong' }, simulator: { speed: 0 } });
-  try {
-    await world.alice.says('whoami');
-    await world.alice.reads('alice');
-    expect((await world.bot.status()).join()).toContain('Discord does not know this bot token');
-    expect(discord.calls('get-gateway').length).toBeLessThan(2);
-  } finally {
-    await world.close();
-    await discord.stop();
-  }
+  const discord = await openDiscord();
+  const world = await openTestWorld({ discord: { ...discord, token: 'MTIz.wrong.wrong' }, simulator: { speed: 0 } });
+  await world.alice.says('whoami');
+  await world.alice.reads('alice');
+  expect((await world.bot.status()).join()).toContain('Discord does not know this bot token');
+  expect(discord.calls('get-gateway').length).toBeLessThan(2);
 });
 
 test.each([200, 401, 403])('the page of a proxy with status %i is not taken for a wrong token', async (status) => {
-  const discord = await startDiscord();
+  const discord = await openDiscord();
   const { token: botToken, guildId, apiUrl } = discord;
   const chat = createDiscord({ botToken, guildId, apiUrl, log: () => undefined });
-  try {
-    discord.failNext('get-gateway', { kind: 'http', status, stored: false });
-    const { reason, why } = await failureOf(chat.start(scriptedDesk()));
-    expect(reason).toBeUndefined();
-    expect(why).not.toMatch(/token|error in Bascule/);
-  } finally {
-    await chat.stop();
-    await discord.stop();
-  }
+  onTestFinished(() => chat.stop());
+  discord.failNext('get-gateway', { kind: 'http', status, stored: false });
+  const { reason, why } = await failureOf(chat.start(scriptedDesk()));
+  expect(reason).toBeUndefined();
+  expect(why).not.toMatch(/token|error in Bascule/);
 });

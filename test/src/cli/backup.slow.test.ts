@@ -2,27 +2,27 @@ import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { afterAll, afterEach, expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { openKeyFile } from '../../../adapters/key-files/index.ts';
 import { loadStore } from '../../../adapters/store/backup.ts';
 import { openStore } from '../../../adapters/store/index.ts';
 import { openSecondFactors } from '../../../src/app.ts';
 import { backUpStore, restoreStore } from '../../../src/cli/backup.ts';
 import { enrolled } from '../../support/fakes/authenticator.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 /** `bascule backup` and `bascule restore`, in the middle of the work. */
 const folder = mkdtempSync(join(tmpdir(), 'bascule-backup-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-let world: World | undefined;
-afterEach(() => world?.close());
 const quiet = () => undefined;
 let n = 0;
 const fresh = (name: string) => join(folder, `${++n}-${name}`);
 
 /** Somebody waits for an approval, and a run stands in the middle of its step. */
 async function busy(): Promise<World> {
-  world = await openWorld();
+  const world = await openTestWorld();
   await world.oscar.says('ct stop 120');
   await world.oscar.seesRequest('stop CT 120');
   await world.oscar.says('ct create hostname:waiting node:ovh1');
@@ -162,7 +162,7 @@ async function columnsOf(version: number): Promise<ReadonlyMap<string, ReadonlyS
 }
 
 test('a backup of yesterday does not bring back the phone that was exchanged today', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-phones-'));
+  const { folder } = openTempFolder();
   const config = { store: { file: join(folder, 'bascule.sqlite') }, keys: join(folder, 'keys') };
   const clock = { now: () => now, wait: async () => undefined };
   let now = Date.now();
@@ -178,5 +178,4 @@ test('a backup of yesterday does not bring back the phone that was exchanged tod
   expect(await factors.check('alice', phone.code(), now)).toBeDefined();
   expect((await factors.list()).map(({ person }) => person)).toEqual(['alice', 'oscar']);
   await factors.close();
-  rmSync(folder, { recursive: true });
 });

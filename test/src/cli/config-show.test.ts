@@ -1,17 +1,14 @@
-import { mkdtempSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { configLines } from '../../../src/cli/config-show.ts';
 import { readConfigWithRemarks } from '../../../src/config/read.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 /** What people check after they have edited the file. */
 
 const TOKEN = 'bascule@pve!bot=12345678-1234-1234-1234-123456789abc';
 
 function shown(lines: string): readonly string[] {
-  const file = join(mkdtempSync(join(tmpdir(), 'bascule-show-')), 'bascule.yaml');
-  writeFileSync(file, lines);
+  const file = openTempFolder().put('bascule.yaml', lines);
   const env = { BOT: 'xoxb-1234567890-abcdefghij', APP: 'xapp-1-A012-123-abcdef' };
   return configLines(readConfigWithRemarks(file, env, 'none')).map((line) => line.trim());
 }

@@ -1,5 +1,4 @@
-import { chownSync, lstatSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chownSync, lstatSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openStore } from '../../../adapters/store/index.ts';
@@ -7,6 +6,7 @@ import { auditSealer } from '../../../src/app.ts';
 import { rotateAuditKey } from '../../../src/cli/audit/rotate.ts';
 import { backUpStore, restoreStore } from '../../../src/cli/backup.ts';
 import { handOver, withBotFileOwnership } from '../../../src/cli/file-owner.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 const BOT = 4242;
 const quiet = () => undefined;
@@ -15,7 +15,7 @@ const quiet = () => undefined;
 test.skipIf(process.getuid?.() !== 0)(
   'a new key and a restored store belong to the account of the bot, although root made them',
   async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'bascule-owner-'));
+    const { folder } = openTempFolder();
     const foreign = (from: string) =>
       readdirSync(from, { recursive: true, encoding: 'utf8' }).filter(
         (name) => lstatSync(join(from, name)).uid !== BOT,
@@ -54,6 +54,5 @@ test.skipIf(process.getuid?.() !== 0)(
     // It could also swap a folder for a link after root has listed what is in it.
     handOver(join(fresh.keys, 'folder', 'secret'), BOT, BOT);
     expect([lstatSync(secret).uid, lstatSync(join(folder, 'of-root')).uid]).toEqual([0, 0]);
-    rmSync(folder, { recursive: true });
   },
 );

@@ -2,6 +2,7 @@ import { onTestFinished } from 'vitest';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { commandRegistryFor } from '../../../src/cli/setup/registry.ts';
+import { type FakeDiscord, startDiscord } from '../../support/platforms/discord.ts';
 import { type FakeSlack, startSlack } from '../../support/platforms/slack.ts';
 
 /** Starts a cluster that ends with the test. */
@@ -19,4 +20,11 @@ export async function openSlackWithApp(members: Readonly<Record<string, string>>
   for (const [id, name] of Object.entries(members)) slack.user(id, { name });
   slack.install(slackManifest(commandRegistryFor({ clusters: {} }).menu, '/pve', { socket: true }) as never);
   return slack;
+}
+
+/** Starts a Discord that ends with the test. */
+export async function openDiscord(): Promise<FakeDiscord> {
+  const discord = await startDiscord();
+  onTestFinished(() => discord.stop());
+  return discord;
 }

@@ -4,7 +4,6 @@ import {
   chownSync,
   lchownSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -13,19 +12,16 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { asOwnerOf } from '../../../src/cli/without-root.ts';
 import { BUNDLED_MAIN } from '../../support/bundled-main.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 const BOT = 4242;
 
 /** The bot owns `var`, and only root can enter `of-root`. */
 function installation() {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-sudo-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  const at = (name: string) => join(folder, name);
+  const { folder, at } = openTempFolder();
   chmodSync(folder, 0o755);
   for (const name of ['var', 'of-root']) mkdirSync(at(name), { mode: 0o700 });
   chownSync(at('var'), BOT, BOT);

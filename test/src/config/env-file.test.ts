@@ -1,8 +1,8 @@
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { readConfig } from '../../../src/config/read.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 /** Secrets in `bascule.env`, beside the config. */
 
@@ -10,10 +10,9 @@ let folder: string;
 const config = () => join(folder, 'bascule.yaml');
 const secrets = () => join(folder, 'bascule.env');
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'bascule-env-'));
+  folder = openTempFolder().folder;
   writeFileSync(config(), "clusters: { home: { urls: ['https://192.0.2.1:8006'], token: '${env:PVE_TOKEN}' } }\n");
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 const write = (text: string, mode = 0o600) => {
   writeFileSync(secrets(), text);

@@ -1,7 +1,7 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { DAY, MINUTE } from '../../../src/core/basics/time-units.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
-import { startDiscord } from '../../support/platforms/discord.ts';
+import { openDiscord } from '../cli/local-servers.ts';
 import { containing, openSite } from './self-monitored-site.ts';
 
 const ALERTS = 'C000DEV';
@@ -56,8 +56,7 @@ test('a revoked chat token pages once and names the token, while an outage is no
 });
 
 test('in Discord, a lost permission is reported if it stops posts', async () => {
-  const discord = await startDiscord();
-  onTestFinished(() => discord.stop());
+  const discord = await openDiscord();
   const { checks } = await openSite({ discord });
   discord.deny('ops', 'CreatePublicThreads', 'ReadMessageHistory');
   expect(await checks()).toEqual([]);

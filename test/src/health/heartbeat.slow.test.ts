@@ -2,7 +2,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { ONLY_MONITORING, openMonitoredWorld, runClusterFor } from '../monitoring/monitored-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { ONLY_MONITORING, runClusterFor } from '../monitoring/monitored-world.ts';
 
 test('without Slack’s socket the bot is not ready and sends no heartbeat, and a routine reconnect changes nothing', async () => {
   let pings = 0;
@@ -10,7 +11,7 @@ test('without Slack’s socket the bot is not ready and sends no heartbeat, and 
   await once(monitor.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => monitor.close().closeAllConnections());
   const url = `http://127.0.0.1:${(monitor.address() as AddressInfo).port}/`;
-  const world = await openMonitoredWorld({ ...ONLY_MONITORING, config: { deadMan: { url } } });
+  const world = await openTestWorld({ ...ONLY_MONITORING, config: { deadMan: { url } } });
   const { bot, clock, slack, logged } = world;
   await slack.sockets.refresh({ all: true, graceMs: 10 });
   expect(bot.connected).toBe(true);

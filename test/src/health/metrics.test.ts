@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { type MemoryForMetrics, metricsText } from '../../../src/health/metrics.ts';
-import { openMonitoredWorld } from '../monitoring/monitored-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { serve } from './health-server.ts';
 
 test('a whole bot tells what it did, what waits and what it saw', async () => {
   const secret = 'correct-horse-battery';
-  const world = await openMonitoredWorld({
+  const world = await openTestWorld({
     simulator: { speed: 0 },
     config: { hooks: { port: 0 } },
     cluster: { watch: { hookSecret: secret } },

@@ -4,7 +4,8 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished } from 'vitest';
 import { worded } from '../../../src/core/alerts/advice.ts';
 import { toMs } from '../../../src/core/basics/time-units.ts';
-import { openWorld, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 export const containing = (text: string) => expect.stringContaining(text);
 
@@ -18,11 +19,8 @@ export async function openSite(options: WorldOptions = {}) {
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   const config = { deadMan: { url: `${base}/beat` }, pagers: { phone: { url: `${base}/page`, service: 'webhook' } } };
-  const world = await openWorld({ watch: true, automations: [], config, ...options });
-  onTestFinished(async () => {
-    await world.close();
-    server.close().closeAllConnections();
-  });
+  onTestFinished(() => server.close().closeAllConnections());
+  const world = await openTestWorld({ watch: true, automations: [], config, ...options });
   const { slack, clock, tasks } = world;
   const passes = (seconds: number) => {
     clock.passes(toMs(seconds));

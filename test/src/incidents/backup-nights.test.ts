@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { openStore } from '../../../adapters/store/index.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
 import { lastBackupNights } from '../../../src/core/backups/backup-calendar.ts';
@@ -7,10 +7,10 @@ import { BackupNightRecorder } from '../../../src/incidents/backup-nights.ts';
 import { dailyReportCard } from '../../../src/incidents/daily-report/card.ts';
 import { emptyDailyNotes } from '../../../src/incidents/daily-report/notes.ts';
 import type { IncidentParts } from '../../../src/incidents/parts.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
 import { cards } from '../../support/fakes/sample-cards.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { news } from './failover/failover-samples.ts';
-import { open, take, world } from './news-world.ts';
+import { open } from './news-world.ts';
 
 /** How the backups of each night are remembered, and shown. */
 
@@ -18,7 +18,7 @@ const run = (startedAt: number, guests: News['guests'], kind: News['kind'] = 'ba
   news({ kind, incident: 'backup/nightly', startedAt, endedAt: startedAt + 60, guests, text: BACKUP_FAILED });
 
 test('the calendar tells of a run that monitoring saw, and of an archive that lies on a storage', async () => {
-  await open();
+  const { world, take } = await open();
   const now = Math.floor(Date.now() / 1000);
   await take(run(now - 120, [{ vmid: 102, name: 'off-query', result: 'failed', error: 'locked' }]));
   world.simulator.world.volumes.push({
@@ -94,8 +94,7 @@ test('the report of a Monday has the picture', () => {
 });
 
 test('a night of which nothing is known yet is not shown as a good one', async () => {
-  const fresh = await openWorld({ automations: [] });
-  onTestFinished(() => fresh.close());
+  const fresh = await openTestWorld({ automations: [] });
   await fresh.vera.says('backup calendar');
   expect(await fresh.vera.reads('Last night’s backup is not known yet for', 'Next: /pve backup list')).not.toContain(
     '✅',

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { OPS } from '../../support/fakes/bot-world.ts';
-import { back, cards, lost, news, open, take, tick, world } from './news-world.ts';
+import { news, open } from './news-world.ts';
 
 test('an alert is edited as it goes on, and over in place', async () => {
-  await open();
+  const { world, take, lost, back } = await open();
   await take(lost());
   await world.oscar.seesAlert('node-lost', 'ovh2', 'critical');
   await take(lost({ phase: 'goes-on', kind: 'node-fenced', text: 'Node FENCED: ovh2' }));
@@ -15,7 +15,7 @@ test('an alert is edited as it goes on, and over in place', async () => {
 });
 
 test('the same news again say nothing, neither at once nor after a restart', async () => {
-  await open();
+  const { world, take, tick, lost } = await open();
   const one = lost();
   await take(one, one);
   await take(one);
@@ -27,7 +27,7 @@ test('the same news again say nothing, neither at once nor after a restart', asy
 });
 
 test('what is fine stays out of the channel', async () => {
-  await open();
+  const { take, cards } = await open();
   await take(
     news({ kind: 'backup-succeeded', severity: 'info', phase: 'note', text: 'Backup OK: 11 guests on ovh1' }),
     news({

@@ -1,12 +1,11 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { ClusterCertificates } from '../../../adapters/simulator/certificate.ts';
 import { startProxy } from '../../support/fakes/proxy.ts';
 import { PAGER_PASSWORD, PAGER_TOKEN } from '../../support/platforms/pager-services.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 import { answering, send, startService } from './pagers/pager-calls.ts';
 
 test('a login works as a header, as user and password in the address, and as a parameter', async () => {
@@ -33,12 +32,9 @@ test('a service with a private CA needs ca:, and is reached through the proxy li
   const { authority, node } = new ClusterCertificates(['localhost'], ['127.0.0.1']);
   const server = createServer(node, (_request, response) => response.end());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-pager-'));
-  onTestFinished(() => {
-    server.close();
-    rmSync(folder, { recursive: true });
-  });
-  const ca = join(folder, 'ca.pem');
+  const { at } = openTempFolder();
+  onTestFinished(() => void server.close());
+  const ca = at('ca.pem');
   const url = `https://127.0.0.1:${(server.address() as AddressInfo).port}`;
   expect((await send({ url })).says).toContain('so it needs ca:');
   expect((await send({ url, ca })).says).toContain('its CA cannot be read');

@@ -1,11 +1,10 @@
 import { expect, test } from 'vitest';
 import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
-import { world } from './news-world.ts';
 import { startService } from './pagers/pager-calls.ts';
-import { failedBackup, lost, openWithPagers, openWithPhone, take, waitFor } from './pagers/pager-world.ts';
+import { openWithPagers, openWithPhone } from './pagers/pager-world.ts';
 
 test('a critical test alert rings too, and says so', async () => {
-  const phone = await openWithPhone();
+  const { phone, world } = await openWithPhone();
   await world.alice.says('alert test severity:critical');
   await world.alice.reads('Test alert posted to 2 places', 'pager phone: it answered HTTP 200');
   expect(phone.got.map(({ state }) => state)).toEqual(['alerting', 'ok']);
@@ -20,7 +19,7 @@ test('a chat gets errors too, worse news as a new message, and only the kinds an
     await startService('mattermost'),
     await startService('teams'),
   ];
-  await openWithPagers({
+  const { take, waitFor, lost, failedBackup } = await openWithPagers({
     all: all.settings,
     nodes: { ...nodes.settings, kinds: ['node-*'] },
     asleep: { ...asleep.settings, quiet: { from: '08:00', to: '12:00' } },

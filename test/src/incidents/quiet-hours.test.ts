@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
 import { quietHoursEnd } from '../../../src/incidents/quiet-hours.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
-import { cards, HOUR, lost, MINUTE, news, open, openQuiet, take, tick, world } from './news-world.ts';
+import { HOUR, MINUTE, news, open, openQuiet } from './news-world.ts';
 
 const PARIS = 'Europe/Paris';
 const night = { from: '22:00', to: '07:00', breakThrough: false };
@@ -76,7 +76,7 @@ describe('quiet hours', () => {
 });
 
 test('quiet hours hold back all but what may break through, and tell at their end what is still open', async () => {
-  await openQuiet();
+  const { world, take, tick, lost, cards } = await openQuiet();
   await take(lost(), news({}));
   world.clock.passes(20 * MINUTE);
   await tick();
@@ -88,8 +88,8 @@ test('quiet hours hold back all but what may break through, and tell at their en
   expect(cards().join()).not.toContain('Backup');
 });
 
-test('a critical is not reminded of in the moment it is told, be it after quiet hours or after Slack was away', async () => {
-  await openQuiet();
+test('a critical is not reminded of in the moment it is told after quiet hours', async () => {
+  const { world, take, tick, lost, cards } = await openQuiet();
   await take(lost());
   world.clock.passes(2 * HOUR);
   for (let n = 0; n < 3; n += 1) await tick();
@@ -97,9 +97,10 @@ test('a critical is not reminded of in the moment it is told, be it after quiet 
   world.clock.passes(16 * MINUTE);
   await tick();
   await world.oscar.reads('STILL OPEN', `${NODE_UNREACHABLE}: ovh2`);
-  await world.close();
+});
 
-  await open({ alerts: [{ slack: OPS, digest: false }] });
+test('a critical is not reminded of in the moment it is told after Slack was away', async () => {
+  const { world, tick, lost, cards } = await open({ alerts: [{ slack: OPS, digest: false }] });
   world.slack.failNext(
     '*',
     ...Array.from({ length: 5000 }, () => ({ kind: 'http', status: 503, stored: false }) as const),
@@ -117,7 +118,9 @@ test('a critical is not reminded of in the moment it is told, be it after quiet 
 });
 
 test('where only criticals go, a node that is lost a minute after it fell silent is called again with the others', async () => {
-  await open({ alerts: [{ slack: OPS }, { slack: 'C000CRIT', severity: 'critical' }] });
+  const { world, take, tick, lost } = await open({
+    alerts: [{ slack: OPS }, { slack: 'C000CRIT', severity: 'critical' }],
+  });
   world.slack.channel('C000CRIT');
   await take(lost({ severity: 'warning' }));
   world.clock.passes(MINUTE);

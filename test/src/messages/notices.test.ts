@@ -1,11 +1,12 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { Notice } from '../../../src/core/commands/schedule.ts';
 import { defineSchedule } from '../../../src/core/commands/schedule.ts';
 import { NOT_ALLOWED } from '../../../src/core/text/common-words.ts';
 import { noticePlaces } from '../../../src/messages/places.ts';
-import { OPS, openWorld, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { OPS, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Messages of the bot's own accord, and the buttons that help. */
 let world: World;
@@ -31,14 +32,13 @@ const down: Notice = {
 
 beforeEach(async () => {
   notice = down;
-  world = await openWorld({
+  world = await openTestWorld({
     automations: [teller],
     simulator: { speed: 0 },
     cluster: { alerts: [{ slack: OPS }] },
   });
   await world.runs('teller');
 });
-afterEach(() => world.close());
 
 const told = () => world.oscar.sees().filter((text) => text.includes('matomo is'));
 

@@ -75,7 +75,7 @@ export function gistOf(news: readonly News[]): string[] {
 
 const events = fileURLToPath(new URL('../../fixtures/recordings/events', import.meta.url));
 
-export interface Recorded {
+interface Recorded {
   readonly name: string;
   // biome-ignore lint/suspicious/noExplicitAny: expected files are free in form
   readonly expected: any;

@@ -1,14 +1,9 @@
-import { onTestFinished } from 'vitest';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
-
-/** Opens a bot that is closed with the test. Without options, it does nothing but monitor. */
-export async function openMonitoredWorld(options: WorldOptions = ONLY_MONITORING): Promise<World> {
-  const world = await openWorld(options);
-  onTestFinished(() => world.close());
-  return world;
-}
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 export const ONLY_MONITORING = { watch: true, automations: [], simulator: { speed: 1 } };
+
+export const openMonitoredWorld = () => openTestWorld(ONLY_MONITORING);
 
 /** The bot polls each minute, while tasks and HA stand still. */
 export async function pollFor(world: World, minutes: number): Promise<void> {
@@ -26,4 +21,16 @@ export async function runClusterFor(world: World, minutes: number, stepMinutes =
     world.simulator.haRound();
     await world.polls();
   }
+}
+
+/** Tasks and HA go on for these seconds. After each step the bot polls, and posts the alerts that are due. */
+export async function runWithAlerts(world: World, seconds: number, step = 10): Promise<void> {
+  for (let passed = 0; passed < seconds; passed += step) {
+    world.clock.passes(step * 1000);
+    world.tasks.passes(step * 1000);
+    world.simulator.haRound();
+    await world.polls();
+    await world.bot.incidents.tick();
+  }
+  await world.settled();
 }

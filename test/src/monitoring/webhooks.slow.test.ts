@@ -4,7 +4,8 @@ import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
 import { configSchema } from '../../../src/config/schema.ts';
 import type { Observation } from '../../../src/core/alerts/news.ts';
 import { serveWebhooks, type Webhooks } from '../../../src/monitoring/webhooks.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Webhooks over real HTTP: what comes in, what is refused, and what people read of it. */
 const SECRET = 'correct-horse-battery';
@@ -20,12 +21,11 @@ const config = configSchema.parse({
 
 let hooks: Webhooks | undefined;
 let store: SqlStore | undefined;
-let world: World | undefined;
+let world: World;
 afterEach(async () => {
   await hooks?.stop();
   await store?.close();
-  await world?.close();
-  hooks = store = world = undefined;
+  hooks = store = undefined;
 });
 
 async function served(options: { leading?: () => boolean; hear?: (seen: Observation) => Promise<void> } = {}) {
@@ -176,10 +176,10 @@ describe('webhooks', () => {
   });
 
   test('a failed backup that is notified is told, one that cannot be read too, and the next look asks afresh', async () => {
-    world = await openWorld({ watch: true, simulator: { speed: 1 } });
+    world = await openTestWorld({ watch: true, simulator: { speed: 1 } });
     const { poller } = world.bot;
     await world.polls();
-    await served({ hear: (seen) => poller.hear({ ...seen, at: world!.clock.now() / 1000 }) });
+    await served({ hear: (seen) => poller.hear({ ...seen, at: world.clock.now() / 1000 }) });
     const { simulator } = world;
     const before = simulator.requests.length;
     await post('/hooks/pve/off', 'mail from a matcher with a body template that is no JSON');
@@ -208,7 +208,7 @@ describe('webhooks', () => {
 
 describe('from the node to the card', () => {
   const open = async () => {
-    world = await openWorld({
+    world = await openTestWorld({
       watch: true,
       simulator: { speed: 1 },
       config: { hooks: { port: 0 } },
@@ -224,8 +224,8 @@ describe('from the node to the card', () => {
     world.tasks.passes(180_000);
     return world;
   };
-  const asked = (since: number) => world!.simulator.requests.slice(since).map(({ path }) => path);
-  const cards = (text: string) => world!.alice.sees().filter((card) => card.includes(text));
+  const asked = (since: number) => world.simulator.requests.slice(since).map(({ path }) => path);
+  const cards = (text: string) => world.alice.sees().filter((card) => card.includes(text));
 
   test('a backup that fails is told before anybody looks, and looking tells it no second time', async () => {
     const { simulator, alice, clock, polls } = await open();

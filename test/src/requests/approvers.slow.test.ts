@@ -1,12 +1,11 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { CAN_APPROVE_UNTIL } from '../../../src/core/text/common-words.ts';
 import { PEOPLE } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
-import { startDiscord } from '../../support/platforms/discord.ts';
+import { openDiscord } from '../cli/local-servers.ts';
 
 test('a card waits for a Discord role only if somebody else has it', async () => {
-  const discord = await startDiscord();
-  onTestFinished(() => discord.stop());
+  const discord = await openDiscord();
   const alice = { slack: PEOPLE.alice.slack, discord: discord.user('alice', { roles: ['sre'] }).id, roles: ['admin'] };
   const config = { people: { alice }, roles: { operator: { discordRoles: [discord.role('sre')] } } };
   const world = await openTestWorld({ automations: [], discord, config });

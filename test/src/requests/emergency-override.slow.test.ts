@@ -1,19 +1,19 @@
 import { DateTime } from 'luxon';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { CAN_APPROVE_UNTIL, NOT_ALLOWED } from '../../../src/core/text/common-words.ts';
 import { inFields } from '../../contract/slack-driver.ts';
 import { enrolled } from '../../support/fakes/authenticator.ts';
-import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { OPS, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { guesses } from '../../support/fakes/guessed-button.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** At night, alone: what nobody is there to approve runs all the same, loudly, and somebody else looks at it in the morning. */
 
 let world: World;
-afterEach(() => world?.close());
 const open = async (options: WorldOptions = {}) => {
   // Reviews are asked for at the time of the daily report.
   const cluster = { alerts: [{ slack: OPS, mentions: ['S000ONCALL'] }] };
-  world = await openWorld({ ...options, cluster, automations: [] });
+  world = await openTestWorld({ ...options, cluster, automations: [] });
   return world;
 };
 const stopped = () => world.simulator.effects.count('stop', 120);
@@ -95,7 +95,7 @@ test('with one it does; what destroys data is typed all the same, by who asked',
 });
 
 test('where no channel would hear of it there is no override; asked for in a direct message, the alarm is heard all the same', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   await world.alice.says('ct stop 120');
   expect(await world.alice.seesRequest()).not.toContain('Emergency override');
   const told = await guesses(world, 'alice', 'break-glass');
@@ -171,7 +171,7 @@ test('not in read-only mode', async () => {
 });
 
 test('the override ends nobody’s second factor: one stolen account could take them all', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   const { alice } = world;
   await enrolled(world.config, 'nina', world.clock);
   await alice.says('factor reset @nina');
@@ -185,7 +185,7 @@ test('the override ends nobody’s second factor: one stolen account could take 
 });
 
 test('the override calls nobody where policy wants a second factor and who broke it has none', async () => {
-  world = await openWorld({ config: { policy: { preset: 'strict' } }, watch: true });
+  world = await openTestWorld({ config: { policy: { preset: 'strict' } }, watch: true });
   const { alice } = world;
   await alice.says('ct destroy 115');
   await alice.clicks('Emergency override…');

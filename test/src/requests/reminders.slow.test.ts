@@ -1,11 +1,11 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { CAN_APPROVE_UNTIL } from '../../../src/core/text/common-words.ts';
-import { OPS, openWorld, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { OPS, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Nobody answers: who is called when, and how often. */
 
 let world: World;
-afterEach(() => world?.close());
 
 const MINUTES = 60_000;
 const messages = (...parts: string[]) =>
@@ -13,7 +13,7 @@ const messages = (...parts: string[]) =>
 const called = (...parts: string[]) => messages(...parts).map((one) => world.slack.liveMarkup(one).mentions);
 
 test('after ten minutes those who could approve are called once, after thirty the card comes again; a restart repeats nothing', async () => {
-  world = await openWorld({ cluster: { alerts: [{ slack: OPS }], approvals: { escalateTo: ['S000ONCALL'] } } });
+  world = await openTestWorld({ cluster: { alerts: [{ slack: OPS }], approvals: { escalateTo: ['S000ONCALL'] } } });
   const { oscar, nina } = world;
   await oscar.says('ct stop 120');
   await oscar.seesRequest('stop CT 120 staging');
@@ -46,7 +46,7 @@ test('after ten minutes those who could approve are called once, after thirty th
 
 test('where a role comes from a group of the platform, the group is called: for a reminder, the card again and broken glass', async () => {
   const roles = { operator: { slackGroups: ['S0000OPS'] }, admin: { slackGroups: ['S00ADMINS'] } };
-  world = await openWorld({
+  world = await openTestWorld({
     watch: true,
     config: { people: {}, roles: { ...roles, viewer: { slackGroups: ['S00000ALL'] } } },
   });
@@ -94,7 +94,7 @@ describe('what is asked in a direct message with the bot', () => {
       { channels: [OPS], approvals: { shownIn: [{ web: 'x' }] } },
     ],
   ])('is shown at once in %s, and those who could approve are called there', async (_, cluster) => {
-    world = await openWorld({ cluster });
+    world = await openTestWorld({ cluster });
     await asks();
     await world.nina.seesRequest('stop CT 120 staging', 'asked by oscar');
     expect(world.slack.messages(ELSEWHERE)).toEqual([]);
@@ -111,7 +111,7 @@ describe('what is asked in a direct message with the bot', () => {
   });
 
   test('comes again where alerts about that guest go, and nowhere else', async () => {
-    world = await openWorld({
+    world = await openTestWorld({
       cluster: {
         alerts: [
           { slack: ELSEWHERE, pools: ['web'] },
@@ -130,7 +130,7 @@ describe('what is asked in a direct message with the bot', () => {
     ['the config names no channel', {}],
     ['all alerts are about other guests', { alerts: [{ slack: OPS, pools: ['web'], tags: ['db'] }] }],
   ])('says on its card that nobody else sees it, where %s', async (_, cluster) => {
-    world = await openWorld({ cluster });
+    world = await openTestWorld({ cluster });
     await asks();
     expect(direct().map((one) => world.slack.visibleText(one))).toEqual([
       expect.stringContaining('Nobody else sees this card. Next: ask in a channel'),
@@ -144,7 +144,7 @@ describe('what is asked in a direct message with the bot', () => {
 });
 
 test('a plan that only its requester has to confirm is nobody else’s business', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   await world.oscar.says('ct start 115');
   await world.oscar.reads('start CT 115', 'oscar, who must confirm');
   world.clock.passes(45 * MINUTES);

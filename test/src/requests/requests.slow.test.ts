@@ -6,32 +6,26 @@ import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 const MINUTES = 60_000;
 
-/** From now on the bot cannot count: a vote is stored and nothing follows, as if it was killed right there. */
-function stopsCounting(world: World) {
+/** The bot cannot count: Alice's vote is stored and nothing follows, as if it was killed right there. */
+async function openWithUncountedVote(): Promise<World> {
+  const world = await openTestWorld();
+  await world.oscar.says('ct stop 120');
+  await world.oscar.seesRequest('stop CT 120');
   world.bot.requests.reassess = async () => undefined;
+  await world.alice.clicks('Approve');
+  await world.slack.waitFor(async () => (await world.request()).votes.length === 1, 'the vote');
+  return world;
 }
 
 describe('a vote that was stored right before the bot died', () => {
   test('is counted at the next start, while it is fresh', async () => {
-    const world = await openTestWorld();
-    const { oscar, alice } = world;
-    await oscar.says('ct stop 120');
-    await oscar.seesRequest('stop CT 120');
-    stopsCounting(world);
-    await alice.clicks('Approve');
-    await world.slack.waitFor(async () => (await world.request()).votes.length === 1, 'the vote');
+    const world = await openWithUncountedVote();
     await world.restart();
-    await oscar.reads('CT 120 staging is stopped');
+    await world.oscar.reads('CT 120 staging is stopped');
   });
 
   test('does not run hours later, when the request has long expired', async () => {
-    const world = await openTestWorld();
-    const { oscar, alice } = world;
-    await oscar.says('ct stop 120');
-    await oscar.seesRequest('stop CT 120');
-    stopsCounting(world);
-    await alice.clicks('Approve');
-    await world.slack.waitFor(async () => (await world.request()).votes.length === 1, 'the vote');
+    const world = await openWithUncountedVote();
     await world.restart(() => world.clock.passes(600 * MINUTES));
     await world.becomes('expired');
     await world.settled();
@@ -39,18 +33,12 @@ describe('a vote that was stored right before the bot died', () => {
   });
 
   test('asks again when it is older than five minutes', async () => {
-    const world = await openTestWorld();
-    const { oscar, alice, nina } = world;
-    await oscar.says('ct stop 120');
-    await oscar.seesRequest('stop CT 120');
-    stopsCounting(world);
-    await alice.clicks('Approve');
-    await world.slack.waitFor(async () => (await world.request()).votes.length === 1, 'the vote');
+    const world = await openWithUncountedVote();
     await world.restart(() => world.clock.passes(20 * MINUTES));
-    await oscar.seesRequest('stop CT 120', 'approved too long ago');
+    await world.oscar.seesRequest('stop CT 120', 'approved too long ago');
     expect(world.writes()).toEqual([]);
-    await nina.clicks('Approve');
-    await oscar.reads('CT 120 staging is stopped', 'approved by nina');
+    await world.nina.clicks('Approve');
+    await world.oscar.reads('CT 120 staging is stopped', 'approved by nina');
   });
 });
 

@@ -1,18 +1,15 @@
 import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { setTimeAsTyped } from '../../../src/core/plans/set-time.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../../src/core/text/common-words.ts';
-import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { OPS, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { startPostgres } from '../../support/fakes/postgres.ts';
 import { copyStoreOf } from '../../support/fakes/store-copy.ts';
-import { startDiscord } from '../../support/platforms/discord.ts';
+import { openDiscord } from '../cli/local-servers.ts';
+import { openRestartWorld } from './restart-world.ts';
 
 const HOUR = 3_600_000;
 let world: World;
-afterEach(async () => {
-  world.tasks.release();
-  await world.close();
-  expect(world.logged.filter((line) => line.startsWith('BROKEN'))).toEqual([]);
-});
+afterEach(() => world.tasks.release());
 
 const tonight = () => setTimeAsTyped({ epochMs: world.clock.now() + 5 * HOUR, zone: 'Europe/Paris' });
 const isProvenOlder = async () => (await world.store.auditOf('store')).length > 0;
@@ -26,7 +23,7 @@ interface Place {
 }
 
 async function onSlack(isThread: boolean, options: WorldOptions = {}): Promise<Place> {
-  world = await openWorld({ automations: [], ...options });
+  world = await openRestartWorld({ automations: [], ...options });
   const { slack } = world;
   const chatter = () => {
     const ts = slack.world.newTs();
@@ -56,10 +53,9 @@ async function onSlack(isThread: boolean, options: WorldOptions = {}): Promise<P
 }
 
 async function onDiscord(isThread: boolean, isArchived = false): Promise<Place> {
-  const discord = await startDiscord();
-  onTestFinished(() => discord.stop());
+  const discord = await openDiscord();
   discord.clock.freeze();
-  world = await openWorld({ automations: [], discord });
+  world = await openRestartWorld({ automations: [], discord });
   const channel = isThread ? discord.thread('tonight') : discord.channel('ops');
   const oscar = discord.user('oscar');
   return {

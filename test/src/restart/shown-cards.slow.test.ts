@@ -1,17 +1,14 @@
 import { DatabaseSync } from 'node:sqlite';
-import { afterEach, expect, onTestFinished, test } from 'vitest';
-import { OPS, openWorld, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { OPS, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 import { atDiscord } from '../../support/fakes/discord-people.ts';
 import { copyStoreOf } from '../../support/fakes/store-copy.ts';
-import { startDiscord } from '../../support/platforms/discord.ts';
+import { openDiscord } from '../cli/local-servers.ts';
+import { openRestartWorld } from './restart-world.ts';
 
 /** The store is copied when the chat shows a card already, but the bot has not yet noted which message that is. */
 const WEEK = 7 * 24 * 3_600_000;
 let world: World;
-afterEach(async () => {
-  await world.close();
-  expect(world.logged.filter((line) => line.startsWith('BROKEN'))).toEqual([]);
-});
 
 function forgetAnswersToPosts(): void {
   const store = new DatabaseSync((world.config.store as { file: string }).file);
@@ -21,7 +18,7 @@ function forgetAnswersToPosts(): void {
 
 /** This change leaves no task, so only its card can show that it has run. */
 async function copyBeforeResize() {
-  world = await openWorld({ automations: [] });
+  world = await openRestartWorld({ automations: [] });
   await world.oscar.says('ct resize 120 memory:512');
   await world.becomes('waiting');
   await world.oscar.reads('resize CT 120');
@@ -60,7 +57,7 @@ test('a result stays on a card that the store does not know as posted, also whil
 });
 
 test('such a card is found in a thread', async () => {
-  world = await openWorld({ automations: [] });
+  world = await openRestartWorld({ automations: [] });
   const oscar = world.slack.user(PEOPLE.oscar.slack);
   await oscar.says('help', { channel: OPS }).acked();
   await oscar.says('ct resize 120 memory:512', { channel: OPS, threadTs: world.slack.world.messages[0]!.ts }).acked();
@@ -80,10 +77,9 @@ test('a request goes on if such a card still asks for it', async () => {
 });
 
 test('such a card counts on Discord too, and gets no second one beside it', async () => {
-  const discord = await startDiscord();
-  onTestFinished(() => discord.stop());
+  const discord = await openDiscord();
   discord.clock.freeze();
-  world = await openWorld({ automations: [], discord });
+  world = await openRestartWorld({ automations: [], discord });
   const alice = atDiscord(discord, world)('alice');
   await world.oscar.says('ct stop 120');
   await alice.seesRequest();

@@ -1,11 +1,11 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { readStoreDoubt } from '../../../src/core/store/store-doubt.ts';
 import { CAN_APPROVE_UNTIL } from '../../../src/core/text/common-words.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { atDiscord } from '../../support/fakes/discord-people.ts';
 import { copyStoreOf } from '../../support/fakes/store-copy.ts';
-import { startDiscord } from '../../support/platforms/discord.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
+import { openDiscord } from '../cli/local-servers.ts';
 import { ALERT, MINUTE, openRestartWorld, passes, refuseHistory } from './restart-world.ts';
 
 async function denyAfterCopy() {
@@ -60,8 +60,7 @@ test('a bot that may not read its cards says so after a long gap, and asks afres
 });
 
 test('on Discord an open card lets its request go on, and a denied or unknown one proves the store older', async () => {
-  const discord = await startDiscord();
-  onTestFinished(() => discord.stop());
+  const discord = await openDiscord();
   discord.clock.freeze();
   const world = await openRestartWorld({ watch: true, automations: [], discord });
   const at = atDiscord(discord, world);

@@ -1,7 +1,7 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { startSimulator } from '../../../adapters/simulator/index.ts';
+import { expect, test } from 'vitest';
 import { RUN_IT } from '../../../src/core/text/common-words.ts';
 import { copyStoreOf } from '../../support/fakes/store-copy.ts';
+import { openSimulator } from '../cli/local-servers.ts';
 import { ALERT, MINUTE, openRestartWorld, passes, refuseHistory } from '../restart/restart-world.ts';
 
 test('after a forgotten read-only mode, a snapshot runs and other changes wait for one click of an admin', async () => {
@@ -52,8 +52,7 @@ test('a task alone proves the store older, and allowing changes leaves a read-on
 });
 
 test('a forgotten change that left no task holds changes on the other cluster too', async () => {
-  const lab = await startSimulator({ pve: '8.4' });
-  onTestFinished(() => lab.close());
+  const lab = await openSimulator({ pve: '8.4' });
   const others = { lab: { urls: lab.urls, token: lab.token('bascule@pve!operate'), fingerprints: [lab.fingerprint] } };
   const world = await openRestartWorld({ watch: true, automations: [], others });
   await world.oscar.says('ct resize 120 memory:512 cluster:off');

@@ -1,4 +1,3 @@
-import { onTestFinished } from 'vitest';
 import { openSelftestChannel } from '../../../adapters/store/selftest-channel.ts';
 import { connectSsh } from '../../../src/cli/connect-ssh.ts';
 import { followSelftest } from '../../../src/cli/selftest/follow.ts';
@@ -15,19 +14,18 @@ import {
   selftestVerdictOf,
 } from '../../../src/selftest/progress.ts';
 import { selftestPlanLines } from '../../../src/selftest/texts.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** A world with a terminal beside its bot, and people who say yes to what a selftest asks. */
 
-export async function openSelftestWorld(options: WorldOptions = {}): Promise<World> {
-  const world = await openWorld({
+export function openSelftestWorld(options: WorldOptions = {}): Promise<World> {
+  return openTestWorld({
     ssh: true,
     automations: [],
     ...options,
     simulator: { speed: 600, taskMs: 1, ...options.simulator },
   });
-  onTestFinished(() => world.close());
-  return world;
 }
 
 export function atTerminal(world: World, wanted: Partial<SelftestWish> = {}, isDemo = false) {

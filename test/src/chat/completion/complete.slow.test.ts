@@ -1,19 +1,14 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
-import { type Name, OPS, openWorld, PEOPLE } from '../../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { type Name, OPS, PEOPLE } from '../../../support/fakes/bot-world.ts';
+import { site } from '../../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 test('keys that share one look at the cluster are judged for each person and channel', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'bascule-site-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  writeFileSync(
-    join(directory, 'house.cedar'),
-    `@id("house.databases") forbid (principal, action == Action::"guest.see", resource is Guest)
+  const directory = site({
+    'house.cedar': `@id("house.databases") forbid (principal, action == Action::"guest.see", resource is Guest)
 when { resource.tags.contains("db") } unless { principal in Role::"admin" && context.channel == "${OPS}" };`,
-  );
-  const world = await openWorld({ config: { policy: { directory } } });
-  onTestFinished(() => world.close());
+  });
+  const world = await openTestWorld({ config: { policy: { directory } } });
   const offered = async (who: Name, channel: string) => {
     const choices = await world.bot.receiver.complete({
       actor: { platform: 'slack', id: PEOPLE[who].slack, name: who },

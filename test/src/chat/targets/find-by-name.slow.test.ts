@@ -1,11 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { FleetClusterName } from '../../../../adapters/simulator/fleet/worlds.ts';
 import { APPROVAL_NEEDED, RUN_IT } from '../../../../src/core/text/common-words.ts';
 import { OPS, PEOPLE } from '../../../support/fakes/bot-world.ts';
 import { type FleetWorld, openFleetWorld } from '../../../support/fakes/fleet-world.ts';
+import { site } from '../../../support/fakes/policy-questions.ts';
 import { type Somebody, somebody } from '../../../support/fakes/somebody.ts';
 
 /**
@@ -27,13 +25,11 @@ forbid (principal == Person::"oscar", action == Action::"alert.silence", resourc
 unless { context.approvals.operator >= 1 };`;
 const OF_S1 = 'C00000S1';
 
-const directory = mkdtempSync(join(tmpdir(), 'bascule-policy-'));
 let world: FleetWorld;
 let alice: Somebody;
 let oscar: Somebody;
 
 beforeAll(async () => {
-  writeFileSync(join(directory, 'site.cedar'), POLICY);
   world = await openFleetWorld({
     at: '2027-01-12T20:00',
     clusters: ['z1', 's1', 's6'],
@@ -41,7 +37,7 @@ beforeAll(async () => {
     automations: [],
     cluster: (name) => (name === 's1' ? { channels: [OF_S1] } : {}),
     config: {
-      policy: { directory },
+      policy: { directory: site({ 'site.cedar': POLICY }) },
       people: {
         alice: { slack: PEOPLE.alice.slack, roles: ['admin'] },
         oscar: { slack: PEOPLE.oscar.slack, roles: ['operator'] },
@@ -57,7 +53,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await world.close();
-  rmSync(directory, { recursive: true });
   expect(world.logged).toEqual([]);
 });
 

@@ -4,10 +4,11 @@ import { DAY, toMs } from '../../../../src/core/basics/time-units.ts';
 import type { Card } from '../../../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { NOT_ALLOWED, RUN_IT } from '../../../../src/core/text/common-words.ts';
-import { type Name, OPS, openWorld, PEOPLE, type World } from '../../../support/fakes/bot-world.ts';
+import { type Name, openWorld, type World } from '../../../support/fakes/bot-world.ts';
 import { atDiscord } from '../../../support/fakes/discord-people.ts';
 import { site } from '../../../support/fakes/policy-questions.ts';
 import { type FakeDiscord, startDiscord } from '../../../support/platforms/discord.ts';
+import { origin } from '../typed-lines.ts';
 
 /** From the typed line to the guests of a request. Nina does not see 302, and may not shut down VMs. */
 
@@ -30,12 +31,6 @@ const SHOP = { ...demo, pools, guests: [...(demo.guests ?? []), ...GUESTS] };
 
 let world: World;
 let deliveries = 0;
-
-const origin = (who: Name) =>
-  ({
-    actor: { platform: 'slack', id: PEOPLE[who].slack, name: who },
-    place: { platform: 'slack', channel: OPS },
-  }) as const;
 
 async function answer(who: Name, text: string): Promise<string> {
   const cards: Card[] = [];

@@ -1,5 +1,4 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { currentAndReplacedKeys } from '../../../../adapters/key-files/rotated.ts';
@@ -8,9 +7,10 @@ import { openStore } from '../../../../adapters/store/index.ts';
 import { auditSealer } from '../../../../src/app.ts';
 import { rotateAuditKey } from '../../../../src/cli/audit/rotate.ts';
 import { createAuditSealer } from '../../../../src/core/store/audit-chain.ts';
+import { openTempFolder } from '../../../support/temp-folder.ts';
 
 test('the key of the audit can be exchanged, and made anew when it is lost for good', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-rotate-'));
+  const { folder } = openTempFolder();
   const config = { store: { file: join(folder, 'bascule.sqlite') }, keys: join(folder, 'keys') };
   const works = async () => {
     const store = await openStore(config.store, auditSealer(config.keys));
@@ -39,5 +39,4 @@ test('the key of the audit can be exchanged, and made anew when it is lost for g
     expect.stringContaining('Keep the old keys'),
     expect.stringContaining('can no longer be checked'),
   ]);
-  rmSync(folder, { recursive: true });
 });

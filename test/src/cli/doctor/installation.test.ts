@@ -1,5 +1,4 @@
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, realpathSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import manifest from '../../../../package.json' with { type: 'json' };
@@ -10,6 +9,7 @@ import { restartService } from '../../../../src/cli/systemd/restart.ts';
 import { MOVED_NOTICE } from '../../../../src/cli/systemd/retire-originals.ts';
 import { versionWithBuild } from '../../../../src/cli/systemd/version.ts';
 import { readConfig } from '../../../../src/config/read.ts';
+import { openTempFolder } from '../../../support/temp-folder.ts';
 
 /** What `doctor` says about earlier set-ups and the running version, on a folder that stands in for the machine. */
 
@@ -31,7 +31,7 @@ function put(folder: string, files: Files): void {
 }
 
 beforeEach(() => {
-  root = realpathSync(mkdtempSync(join(tmpdir(), 'bascule-old-')));
+  root = realpathSync(openTempFolder().folder);
   vi.stubEnv('BASCULE_ROOT', root);
   vi.stubEnv('PATH', at('bin'));
   vi.spyOn(process, 'cwd').mockReturnValue(root);
@@ -49,7 +49,6 @@ beforeEach(() => {
 afterEach(() => {
   vi.unstubAllEnvs();
   vi.restoreAllMocks();
-  rmSync(root, { recursive: true });
 });
 
 async function doctorOn(subject: string): Promise<string> {

@@ -1,13 +1,14 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { chatStep } from '../../../../src/cli/init/chat.ts';
-import { type FakeDiscord, startDiscord } from '../../../support/platforms/discord.ts';
+import type { FakeDiscord } from '../../../support/platforms/discord.ts';
+import { openDiscord } from '../local-servers.ts';
 import { openConversation, type Typed } from './conversation.ts';
 
 let discord: FakeDiscord;
 let terminal: ReturnType<typeof openConversation>;
 
 beforeEach(async () => {
-  discord = await startDiscord();
+  discord = await openDiscord();
   terminal = openConversation();
   const draft = terminal.draft();
   draft.set(['discord', 'apiUrl'], discord.apiUrl);
@@ -15,7 +16,6 @@ beforeEach(async () => {
   draft.save();
   discord.user('alice');
 });
-afterEach(() => discord.stop());
 
 const answers = (more: Typed = {}): Typed => ({
   chat: 'Discord',

@@ -1,18 +1,17 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { connectProxmox } from '../../../../adapters/proxmox/index.ts';
-import { startSimulator } from '../../../../adapters/simulator/index.ts';
 import type { Prompter } from '../../../../src/cli/init/types.ts';
 import { findUnlistedStorages, offerBackupRights } from '../../../../src/cli/init/widen-reading-token.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
 import { setUp } from '../../../support/fakes/proxmox-client.ts';
+import { openSimulator } from '../local-servers.ts';
 
 test('where a Backup Server is, init offers the wider rights, says what they allow, and prints them after a yes', async () => {
-  const simulator = await startSimulator({ pve: '9.2', speed: 0, pbs: true });
+  const simulator = await openSimulator({ speed: 0, pbs: true });
   const tls = { fingerprints: [simulator.fingerprint] };
   const token = simulator.token('bascule@pve!watch');
   const connection = connectProxmox({ name: 'off', urls: simulator.urls, token, tls, clock: systemClock });
   const unlisted = await findUnlistedStorages(connection).finally(() => connection.close());
-  await simulator.close();
 
   const offer = async (answer: boolean, storages = unlisted.storages) => {
     const screen: string[] = [];

@@ -1,11 +1,10 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { setupDiscord } from '../../../../src/cli/setup/discord.ts';
-import { startDiscord } from '../../../support/platforms/discord.ts';
 import { outputOf } from '../command-line.ts';
+import { openDiscord } from '../local-servers.ts';
 
 test('setup discord registers the commands once, and prints the invitation', async () => {
-  const server = await startDiscord();
-  onTestFinished(() => server.stop());
+  const server = await openDiscord();
   const discord = { botToken: server.token, guild: server.guildId, apiUrl: server.apiUrl };
   expect((await outputOf(setupDiscord, { discord })).said).toMatch(/^added: .*\/ct.*\nTo invite the bot/);
   expect((await outputOf(setupDiscord, { discord })).said).toContain('Nothing was changed');

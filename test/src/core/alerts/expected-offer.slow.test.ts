@@ -1,13 +1,12 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { EXPECTED_LABEL } from '../../../../src/core/alerts/expected-offer.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { RUN_IT } from '../../../../src/core/text/common-words.ts';
+import type { World } from '../../../support/fakes/bot-world.ts';
 import { openFleetWorld } from '../../../support/fakes/fleet-world.ts';
 import { openPlatformWorld, PLATFORMS } from '../../../support/fakes/platform-world.ts';
-import { at, cards, firstOpenAlert, HOUR, MINUTE, news, open, take, tick, world } from '../../incidents/news-world.ts';
+import { site } from '../../../support/fakes/policy-questions.ts';
+import { HOUR, MINUTE, news, open } from '../../incidents/news-world.ts';
 
 const full = (percent: number, more: Partial<News> = {}) =>
   news({
@@ -38,21 +37,22 @@ test.each(Object.keys(PLATFORMS))(
 );
 
 describe('on the card', () => {
-  async function ask(reason: string) {
+  async function ask(world: World, reason: string) {
     await world.oscar.fills(EXPECTED_LABEL, { reason });
     return (await world.becomes('waiting', 'alert silence')).id;
   }
-  async function confirm(id: string) {
+  async function confirm(world: World, id: string) {
     await world.oscar.runsIt(id);
     await world.becomes('done', 'alert silence');
     world.clock.passes(2 * MINUTE);
-    await tick();
+    await world.bot.incidents.tick();
+    await world.settled();
   }
 
   test('one declaration lasts when the state comes back, is renewed when it is worse, and can be undone', async () => {
-    await open();
+    const { world, take, tick, at, cards, firstOpenAlert } = await open();
     await take(full(92, { at: at() + 200 }));
-    await confirm(await ask('archive'));
+    await confirm(world, await ask(world, 'archive'));
     const posts = cards().length;
     await take(full(50, { kind: 'storage-ok', severity: 'info', phase: 'ends' }));
     world.clock.passes(2 * HOUR);
@@ -64,7 +64,7 @@ describe('on the card', () => {
 
     await take(full(98, { phase: 'goes-on', severity: 'error', at: at() }));
     await world.oscar.reads('98 % full');
-    await confirm(await ask('still an archive'));
+    await confirm(world, await ask(world, 'still an archive'));
     expect(await firstOpenAlert()).toMatchObject({ heldFor: 'silenced' });
     const silences = await world.bot.incidents.silences('off');
     expect(silences).toMatchObject([{ reason: 'still an archive' }]);
@@ -77,19 +77,19 @@ describe('on the card', () => {
   });
 
   test('a failed backup is closed, but neither the next failure nor one that came after the plan', async () => {
-    await open();
+    const { world, take, tick, at, firstOpenAlert } = await open();
     const fails = (phase: News['phase']) => {
       world.clock.passes(4 * MINUTE);
       return take(news({ phase, startedAt: at(), endedAt: at() + 190 }));
     };
     await fails('opens');
-    await confirm(await ask('wrong storage'));
+    await confirm(world, await ask(world, 'wrong storage'));
     await world.oscar.reads('Closed: “Backup FAILED');
     expect(await firstOpenAlert()).toBeUndefined();
 
     await fails('goes-on');
     expect((await firstOpenAlert()).heldFor).toBeUndefined();
-    const request = await ask('once more');
+    const request = await ask(world, 'once more');
     await fails('goes-on');
     await world.oscar.runsIt(request);
     await world.oscar.reads('changed since this request');
@@ -98,14 +98,11 @@ describe('on the card', () => {
   });
 
   test('the rules about its guests hold, and nobody accepts the problem of a hidden guest', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'bascule-policy-'));
-    onTestFinished(() => rmSync(directory, { recursive: true }));
-    writeFileSync(
-      join(directory, 'site.cedar'),
-      `@id("site.hidden") forbid (principal == Person::"oscar", action == Action::"guest.see", resource is Guest) when { resource.vmid == 104 };
+    const directory = site({
+      'site.cedar': `@id("site.hidden") forbid (principal == Person::"oscar", action == Action::"guest.see", resource is Guest) when { resource.vmid == 104 };
        @id("site.loud") @says("The wiki stays monitored") forbid (principal, action == Action::"alert.silence", resource is Guest) when { resource.vmid == 117 };`,
-    );
-    await open({}, { policy: { directory } });
+    });
+    const { world, take } = await open({}, { policy: { directory } });
     await take(news({ guests: [{ vmid: 104 }, { vmid: 117 }] }));
     await world.oscar.fills(EXPECTED_LABEL, { reason: 'scratch' });
     await world.oscar.reads('not only about your guests');

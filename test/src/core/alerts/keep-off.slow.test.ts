@@ -1,26 +1,16 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { addCeph } from '../../../../adapters/simulator/systems/ceph.ts';
 import { sharedOptions } from '../../../../handlers/options/index.ts';
 import { buildRequestPipeline } from '../../../../src/bot-parts.ts';
 import { nextStep } from '../../../../src/core/alerts/advice.ts';
 import type { Card } from '../../../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
-import { OPS, openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { OPS, type World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { runWithAlerts } from '../../monitoring/monitored-world.ts';
 
 /** A node with Ceph disks loses power. People act in Proxmox as well as in chat, and no card contradicts another. */
 let world: World;
-afterEach(() => world?.close());
-
-async function goesOn(seconds: number, step = 10): Promise<void> {
-  for (let passed = 0; passed < seconds; passed += step) {
-    world.clock.passes(step * 1000);
-    world.tasks.passes(step * 1000);
-    world.simulator.haRound();
-    await world.polls();
-    await world.bot.incidents.tick();
-  }
-  await world.settled();
-}
 
 const everything = () => world.slack.messages(OPS).map((one) => world.slack.visibleText(one));
 
@@ -32,21 +22,21 @@ async function answerTo(command: string): Promise<string> {
 }
 
 test('one order holds on every card until the changes are safe, and what is left to do stays listed', async () => {
-  world = await openWorld({ ssh: true, automations: [], simulator: { speed: 1 } });
+  world = await openTestWorld({ ssh: true, automations: [], simulator: { speed: 1 } });
   const { simulator } = world;
   addCeph(simulator.world);
-  await goesOn(170);
+  await runWithAlerts(world, 170);
   await simulator.unplug('ovh2');
-  await goesOn(70);
+  await runWithAlerts(world, 70);
   expect(await answerTo('quorum')).toContain('do not start or reconnect ovh2 yet');
   await world.alice.seesAlert('node-lost', 'ovh2', 'but do not start or reconnect ovh2 yet');
 
-  await goesOn(160);
+  await runWithAlerts(world, 160);
   await world.oscar.clicks('Start 104 elsewhere');
   await world.nina.clicks('Approve', 'start CT 104');
   await world.becomes('done', 'ct recover');
   // Ceph waits as long as a reboot may take.
-  await goesOn(900, 25);
+  await runWithAlerts(world, 900, 25);
   await world.alice.reads('Ceph', 'Next: do not start or reconnect ovh2');
   await world.alice.reads('Failover from ovh2', '104 mongodb, recovered by hand on ovh1: lost up to');
   for (const command of [
@@ -65,47 +55,47 @@ test('one order holds on every card until the changes are safe, and what is left
   expect(everything().join('\n')).not.toMatch(/bring back ovh2|bring ovh2 back|check power and network of ovh2/);
 
   simulator.world.state.jobs.get('103-0')!.disable = true;
-  await goesOn(70);
+  await runWithAlerts(world, 70);
   await world.alice.reads('Failover from ovh2', 'When ovh2 rejoins, the HA failback will delete them');
   simulator.world.state.ha.resources.get('ct:103')!.failback = 0;
-  await goesOn(20);
+  await runWithAlerts(world, 20);
   await world.alice.reads('Failover from ovh2', 'ovh2 may be started or reconnected now');
   await world.alice.reads('Ceph', 'Next: bring back ovh2');
   expect(everything().join('\n')).not.toMatch(/will delete them|until the changes are kept/);
 
   await simulator.plug('ovh2');
-  await goesOn(70);
+  await runWithAlerts(world, 70);
   await world.restart();
-  await goesOn(20);
+  await runWithAlerts(world, 20);
   await world.alice.reads(
     'ovh2 is back, replication of 103 nutrition, 104 mongodb is DISABLED',
     '104 mongodb, recovered by hand',
   );
   expect(await answerTo('alert list')).toContain('replication of 103 nutrition, 104 mongodb is DISABLED');
   // The card of the node still follows when it has long been resolved.
-  await goesOn(1900, 950);
+  await runWithAlerts(world, 1900, 950);
   for (const job of ['103-0', '104-0']) simulator.world.state.jobs.get(job)!.disable = false;
   await simulator.replicationRound();
-  await goesOn(140);
+  await runWithAlerts(world, 140);
   expect(await answerTo('alert list')).toContain('HA failback of 103 nutrition is OFF');
   simulator.world.state.ha.resources.get('ct:103')!.failback = 1;
-  await goesOn(90);
+  await runWithAlerts(world, 90);
   expect(await answerTo('alert list')).not.toContain('ovh2');
   await world.alice.reads('Resolved: ovh2 is back after its failover');
 }, 120_000);
 
 async function afterFailover(pve: '8.4' | '9.2'): Promise<void> {
-  world = await openWorld({ pve, ssh: true, automations: [], simulator: { speed: 1 } });
+  world = await openTestWorld({ pve, ssh: true, automations: [], simulator: { speed: 1 } });
   if (pve === '8.4') {
     const { ha } = world.simulator.world.state;
     ha.groups.set('home', { group: 'home', nodes: 'ovh2:2,ovh3:1' });
     ha.resources.get('ct:103')!.group = 'home';
   }
-  await goesOn(60);
+  await runWithAlerts(world, 60);
   await world.simulator.unplug('ovh2');
-  await goesOn(240);
+  await runWithAlerts(world, 240);
   world.simulator.world.state.jobs.get('103-0')!.disable = true;
-  await goesOn(70);
+  await runWithAlerts(world, 70);
 }
 
 test('a request that needs the node says the order, and so do the notices of a bot that does not lead', async () => {
@@ -131,7 +121,7 @@ test('a request that needs the node says the order, and so do the notices of a b
   };
   await notices.post('off', { key: 'first', card });
   world.simulator.world.state.ha.resources.get('ct:103')!.failback = 0;
-  await goesOn(20);
+  await runWithAlerts(world, 20);
   await notices.post('off', { key: 'second', card });
   expect(posted.map(({ lines = [] }) => cardTextAsString(lines[0]!))).toEqual([
     expect.stringMatching(/^Next: do not start or reconnect ovh2/),
@@ -143,6 +133,6 @@ test('on 8.4 the order holds while the group of the guest would take it home', a
   await afterFailover('8.4');
   await world.alice.reads('Failover from ovh2', 'When ovh2 rejoins, the HA failback will delete them');
   Object.assign(world.simulator.world.state.ha.groups.get('home')!, { nofailback: 1 });
-  await goesOn(50);
+  await runWithAlerts(world, 50);
   await world.alice.reads('Failover from ovh2', 'ovh2 may be started or reconnected now');
 }, 120_000);

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { nextStep, worded } from '../../../../src/core/alerts/advice.ts';
 import {
   applyOrdersToCard,
@@ -13,7 +13,8 @@ import { type FailureText, failure } from '../../../../src/core/failure.ts';
 import { cardText, cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { nodePart } from '../../../../src/core/text/parts.ts';
 import { failureCard } from '../../../../src/requests/refusal-cards.ts';
-import { OPS, openWorld } from '../../../support/fakes/bot-world.ts';
+import { OPS } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** Advice of kinds that do not exist yet, while the node `backup` must stay off. */
 
@@ -110,12 +111,11 @@ test('what a schedule posts does not ask to start a node that must stay off', as
         },
       }),
   });
-  const world = await openWorld({
+  const world = await openTestWorld({
     automations: [reminder],
     simulator: { speed: 0 },
     cluster: { alerts: [{ slack: OPS }] },
   });
-  onTestFinished(() => world.close());
   const lost = {
     severity: 'critical',
     cluster: 'off',

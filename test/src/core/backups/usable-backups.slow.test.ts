@@ -1,14 +1,14 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { DAY, toSeconds } from '../../../../src/core/basics/time-units.ts';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import type { World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 let world: World;
 beforeEach(async () => {
-  world = await openWorld({ simulator: { pbs: true } });
+  world = await openTestWorld({ simulator: { pbs: true } });
   const { volumes } = world.simulator.world;
   volumes.splice(0, volumes.length, ...volumes.filter(({ content }) => content !== 'backup'));
 });
-afterEach(() => world.close());
 
 test('the fragment of a crashed backup does not stand in for the only good one', async () => {
   const { backups } = world.simulator;

@@ -5,7 +5,7 @@ import { examineDiscord } from '../../../../adapters/discord/doctor.ts';
 import { registerCommands } from '../../../../adapters/discord/register.ts';
 import { shortMenuSpelling } from '../../../../src/core/commands/short-menu.ts';
 import { full, menu, type Part, picker } from '../../../adapters/discord/command-picker.ts';
-import { startDiscord } from '../../../support/platforms/discord.ts';
+import { openDiscord } from '../../cli/local-servers.ts';
 
 const spell = shortMenuSpelling(menu);
 const short = picker(true);
@@ -57,21 +57,17 @@ describe('the short menu', () => {
   ])('spells %s as %s', (text, expected) => expect(spell(text)).toBe(expected));
 
   test('is what doctor expects only of a site that has chosen it', async () => {
-    const discord = await startDiscord();
-    try {
-      const site = {
-        botToken: discord.token,
-        guildId: discord.guildId,
-        apiUrl: discord.apiUrl,
-        channels: [],
-        roles: [],
-      };
-      await registerCommands({ ...site, shortMenu: true }, menu);
-      const finding = async (shortMenu: boolean) =>
-        (await examineDiscord({ ...site, shortMenu }, menu)).find(({ about }) => about === 'Discord: commands')?.state;
-      expect([await finding(true), await finding(false)]).toEqual(['ok', 'warning']);
-    } finally {
-      await discord.stop();
-    }
+    const discord = await openDiscord();
+    const site = {
+      botToken: discord.token,
+      guildId: discord.guildId,
+      apiUrl: discord.apiUrl,
+      channels: [],
+      roles: [],
+    };
+    await registerCommands({ ...site, shortMenu: true }, menu);
+    const finding = async (shortMenu: boolean) =>
+      (await examineDiscord({ ...site, shortMenu }, menu)).find(({ about }) => about === 'Discord: commands')?.state;
+    expect([await finding(true), await finding(false)]).toEqual(['ok', 'warning']);
   });
 });

@@ -3,18 +3,17 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { openGatewayRelay } from '../../../../adapters/discord/gateway-relay.ts';
 import { GithubHttp } from '../../../../adapters/github/http.ts';
-import { startSimulator } from '../../../../adapters/simulator/index.ts';
 import { appTokenProblem } from '../../../../adapters/slack/new-app.ts';
 import { missingTokensStep } from '../../../../src/cli/init/changes.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
 import { requestAnswer } from '../../../../src/core/network/http.ts';
-import { openWorld, type WorldOptions } from '../../../support/fakes/bot-world.ts';
 import { closedPort } from '../../../support/fakes/closed-port.ts';
 import { atDiscord } from '../../../support/fakes/discord-people.ts';
 import { startProxy } from '../../../support/fakes/proxy.ts';
-import { startDiscord } from '../../../support/platforms/discord.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
 import { openConversation } from '../../cli/init/conversation.ts';
+import { openDiscord, openSimulator } from '../../cli/local-servers.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -25,12 +24,6 @@ async function useProxy(login?: string) {
   return proxy;
 }
 
-async function useWorld(options: WorldOptions) {
-  const world = await openWorld(options);
-  onTestFinished(() => world.close());
-  return world;
-}
-
 async function useService() {
   const service = await listen(({ path, query, headers }) => ({ status: 200, json: [path, query.get('a'), headers] }));
   onTestFinished(() => service.close());
@@ -39,9 +32,8 @@ async function useService() {
 
 test('both chats work through a proxy with a login, also after it restarts, and the cluster is asked directly', async () => {
   const proxy = await useProxy('bot:s3cret#');
-  const discord = await startDiscord();
-  onTestFinished(() => discord.stop());
-  const world = await useWorld({ discord });
+  const discord = await openDiscord();
+  const world = await openTestWorld({ discord });
   const oscar = atDiscord(discord, world)('oscar');
   await world.oscar.says('ct list');
   await world.oscar.reads('wiki');
@@ -74,19 +66,17 @@ test('both chats work through a proxy with a login, also after it restarts, and 
 
 test('a proxy that lets calls to Discord pass and refuses its gateway is named at the start', async () => {
   const proxy = await useProxy();
-  const discord = await startDiscord();
-  onTestFinished(() => discord.stop());
+  const discord = await openDiscord();
   const gateway = await useService();
   discord.world.origin = `http://${gateway}`;
   proxy.refuses = (target) => target === gateway;
-  const world = await useWorld({ discord });
+  const world = await openTestWorld({ discord });
   expect(world.logged.join('')).toContain(`its gateway was not reached: the proxy ${proxy.url} (HTTP_PROXY) refuses`);
 });
 
 test('the relay to the gateway leads nowhere and tells nothing without the path that only the bot knows', async () => {
   const proxy = await useProxy();
-  const discord = await startDiscord();
-  onTestFinished(() => discord.stop());
+  const discord = await openDiscord();
   const relay = await openGatewayRelay(() => undefined);
   onTestFinished(() => relay.close());
   const gateway = discord.world.origin.replace('http', 'ws');
@@ -105,12 +95,12 @@ test('the relay to the gateway leads nowhere and tells nothing without the path 
 
 test('a cluster with viaProxy is asked through the tunnel, and its fingerprint still holds there', async () => {
   const proxy = await useProxy();
-  const world = await useWorld({ cluster: { viaProxy: true } });
+  const world = await openTestWorld({ cluster: { viaProxy: true } });
   await world.oscar.says('ct list');
   await world.oscar.reads('wiki');
   expect(world.simulator.urls.some((url) => proxy.countTo(url) > 0)).toBe(true);
 
-  const misled = await useWorld({ cluster: { viaProxy: true, fingerprints: ['AB'.repeat(32)] } });
+  const misled = await openTestWorld({ cluster: { viaProxy: true, fingerprints: ['AB'.repeat(32)] } });
   await misled.oscar.says('ct list');
   await misled.oscar.reads('has another certificate than the config expects');
   expect(misled.simulator.urls.some((url) => proxy.countTo(url) > 0)).toBe(true);
@@ -118,8 +108,7 @@ test('a cluster with viaProxy is asked through the tunnel, and its fingerprint s
 
 test('init tries the new token of a cluster with viaProxy through the proxy', async () => {
   const proxy = await useProxy();
-  const simulator = await startSimulator({ pve: '9.2', speed: 0 });
-  onTestFinished(() => simulator.close());
+  const simulator = await openSimulator({ speed: 0 });
   const person = openConversation();
   const { urls, fingerprint } = simulator;
   const draft = person.draft();

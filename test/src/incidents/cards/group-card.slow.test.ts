@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { BACKUP_FAILED } from '../../../../src/core/text/common-words.ts';
-import { cards, news, open, take, world } from '../news-world.ts';
+import { news, open } from '../news-world.ts';
 
 test('fifty failed backups are one card with a table', async () => {
-  await open();
+  const { world, take, cards } = await open();
   await take(
     ...Array.from({ length: 50 }, (_, n) =>
       news({

@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest';
 import { NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
-import { back, lost, open, take, world } from '../news-world.ts';
+import { open } from '../news-world.ts';
 
 test('every line of a thread bears the name of what began the alert', async () => {
-  await open();
+  const { world, take, lost, back } = await open();
   await take(lost());
   const queued = vi.spyOn(world.store, 'queueMessage');
   await take(back());

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { back, cards, HOUR, lost, news, open, take, tick, world } from '../news-world.ts';
+import { HOUR, news, open } from '../news-world.ts';
 
 test('the first daily report counts from the first day on', async () => {
-  await open();
+  const { world, take, tick, lost, back } = await open();
   await tick();
   await take(lost());
   await take(back());
@@ -12,7 +12,7 @@ test('the first daily report counts from the first day on', async () => {
 });
 
 test('the daily report says ok, failed and missing, once a day, also after a restart', async () => {
-  await open();
+  const { world, take, tick, cards } = await open();
   await take(
     news({
       kind: 'backup-succeeded',
@@ -46,7 +46,7 @@ test('the daily report says ok, failed and missing, once a day, also after a res
 });
 
 test('a daily report that was missed while the bot was away waits until it has looked', async () => {
-  await open();
+  const { world, take, tick, cards } = await open();
   await tick();
   await world.restart(() => world.clock.passes(25 * HOUR));
   await tick();

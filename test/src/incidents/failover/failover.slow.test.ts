@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
 import { NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
 import { OPS } from '../../../support/fakes/bot-world.ts';
-import { at, back, failover, lost, open, take, world } from '../news-world.ts';
+import { open } from '../news-world.ts';
 
 test('the failover thread unfolds in one card, notifies when it is worse and of the order, and ends with who moved where and how much was lost', async () => {
-  await open();
+  const { world, take, lost, at, failover, back } = await open();
   const down = [{ vmid: 117, name: 'wiki' }];
   await take(lost({ severity: 'warning', text: `${NODE_UNREACHABLE}: ovh2, for 45 s` }));
   await world.oscar.seesAlert('node-lost', 'ovh2, for 45 s');

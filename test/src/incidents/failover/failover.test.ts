@@ -8,9 +8,10 @@ import { groupNews } from '../../../../src/incidents/grouping/grouping.ts';
 import { backupCoverageDetector } from '../../../../src/monitoring/conditions/backup-coverage.ts';
 import { oldestBackup } from '../../../../src/monitoring/detectors/backups/last-backups.ts';
 import { blankDetectorMemory, detectNews } from '../../../../src/monitoring/detectors/index.ts';
-import { OPS, type World } from '../../../support/fakes/bot-world.ts';
+import { OPS } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { drawnCard } from '../../../support/fakes/wording.ts';
-import { openMonitoredWorld } from '../../monitoring/monitored-world.ts';
+import { runWithAlerts } from '../../monitoring/monitored-world.ts';
 
 /** Two more guests on ovh2: one all on shared storage, one with its data there and its root replicated. */
 function withShared(): WorldSpec {
@@ -30,19 +31,8 @@ function withShared(): WorldSpec {
   };
 }
 
-async function goesOn(world: World, seconds: number): Promise<void> {
-  for (let passed = 0; passed < seconds; passed += 10) {
-    world.clock.passes(10_000);
-    world.tasks.passes(10_000);
-    world.simulator.haRound();
-    await world.polls();
-    await world.bot.incidents.tick();
-  }
-  await world.settled();
-}
-
 test('the thread unfolds in one message, tells who moved where and what was lost, and that a disabled job does not stop a failback', async () => {
-  const world = await openMonitoredWorld({
+  const world = await openTestWorld({
     watch: true,
     automations: [],
     simulator: { speed: 1, world: withShared() },
@@ -51,14 +41,14 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   const { alice, oscar, vera } = world;
   world.simulator.haRound();
   await world.polls();
-  await goesOn(world, 60);
+  await runWithAlerts(world, 60);
   const found = world.slack.messages(OPS).filter((one) => world.slack.visibleText(one).includes('ovh2')).length;
 
   await world.simulator.unplug('ovh2');
-  await goesOn(world, 10);
-  await goesOn(world, 50);
+  await runWithAlerts(world, 10);
+  await runWithAlerts(world, 50);
   await vera.seesAlert('node-lost', 'ovh2');
-  await goesOn(world, 120);
+  await runWithAlerts(world, 120);
   const card = await vera.reads('Failover from ovh2', '103 nutrition was down', 'Next: do not start or reconnect ovh2');
   expect(card).toMatch(/103 nutrition was down at most \d min \d+ s/);
   expect(card).toMatch(/103 nutrition lost up to \d.* of changes/);
@@ -98,13 +88,13 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   await oscar.runsIt();
   await world.becomes('done', 'replication disable');
   expect(world.simulator.world.state.jobs.get('103-0')?.disable).toBeTruthy();
-  await goesOn(world, 10);
+  await runWithAlerts(world, 10);
   await alice.reads('Failover from ovh2', '103 nutrition. When ovh2 rejoins, the HA failback will delete them');
   await oscar.clicks('Acknowledge', 'Failover from ovh2');
   await alice.reads('Failover from ovh2', 'Acknowledged by oscar');
 
   await world.simulator.plug('ovh2');
-  await goesOn(world, 60);
+  await runWithAlerts(world, 60);
   // HA has taken it home, and its disk there is the one that it runs from.
   await alice.reads(
     'ovh2 is back, replication of 103 nutrition is DISABLED',

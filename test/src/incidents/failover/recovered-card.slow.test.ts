@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/index.ts';
 import { OPS, type World } from '../../../support/fakes/bot-world.ts';
-import { openMonitoredWorld } from '../../monitoring/monitored-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** A node without HA fails: its card starts a guest elsewhere, and says after its return how the lost changes are kept. */
 
@@ -16,7 +16,7 @@ async function goesOn(world: World, seconds: number): Promise<void> {
 }
 
 test('the card of a failed node starts a guest elsewhere, and tells after its return what is where', async () => {
-  const world = await openMonitoredWorld({
+  const world = await openTestWorld({
     ssh: true,
     simulator: { speed: 1, world: { ...demoWorld('9.2'), ha: [], haRules: [] } },
     cluster: { alerts: [{ slack: OPS }] },

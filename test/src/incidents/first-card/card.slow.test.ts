@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
 import { MONITORING_STARTED } from '../../../../src/core/text/common-words.ts';
-import { cards, open, openNewsWorld, tick, world } from '../news-world.ts';
+import { open, openNewsWorld } from '../news-world.ts';
 
 test('the first look is one card, and nothing on it is told again', async () => {
-  await open();
+  const { world, cards } = await open();
   await world.oscar.reads(`${MONITORING_STARTED}: state UNKNOWN on cluster off`, 'only changes are posted');
   expect(cards()).toEqual([]);
 });
 
 test('the first message of the bot says what it sees and what to try, and is edited once it knows', async () => {
-  await openNewsWorld();
+  const { world, tick } = await openNewsWorld();
   await world.bot.poller.poll('off');
   await tick();
   const { simulator, oscar } = world;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { BACKUP_FAILED, MONITORING_STARTED } from '../../../../src/core/text/common-words.ts';
 import { openMonitoredWorld, runClusterFor } from '../../monitoring/monitored-world.ts';
-import { cards, HOUR, MINUTE, news, openNewsWorld, take, world } from '../news-world.ts';
+import { HOUR, MINUTE, news, openNewsWorld } from '../news-world.ts';
 
 test.each([false, true])(
   'a clock that was two hours ahead at the first start hides nothing once it is right (restart: %s)',
@@ -24,7 +24,7 @@ test.each([false, true])(
 );
 
 test('what the first look found stays quiet until one more guest is in it', async () => {
-  await openNewsWorld();
+  const { world, take, cards } = await openNewsWorld();
   const old = (phase: News['phase'], ...vmids: number[]) =>
     news({
       kind: 'backup-too-old',
@@ -45,7 +45,7 @@ test('what the first look found stays quiet until one more guest is in it', asyn
 });
 
 test('what breaks after everything was looked at once is no existing problem, though monitoring has just started', async () => {
-  await openNewsWorld();
+  const { world, take, cards } = await openNewsWorld();
   const full = (storage: string) => {
     const at = Math.floor(world.clock.now() / 1000);
     const text = `Storage 96 % full: ${storage}`;
@@ -67,7 +67,7 @@ test('what breaks after everything was looked at once is no existing problem, th
 });
 
 test('a backup that fails during the first look is posted, whatever failed hours before it', async () => {
-  await openNewsWorld();
+  const { world, take, cards } = await openNewsWorld();
   const failed = (name: string, hoursAgo: number, phase: News['phase'] = 'opens') =>
     news({
       phase,

@@ -8,7 +8,7 @@ import { expectedReason } from '../../../../src/incidents/muting/stages.ts';
 import { judgeNews } from '../../../../src/incidents/notifying/escalation.ts';
 import { withWording } from '../../../support/fakes/wording.ts';
 import { cardContext, T } from '../failover/failover-samples.ts';
-import { cards, MINUTE, open, openNewsWorld, take, world } from '../news-world.ts';
+import { MINUTE, open, openNewsWorld } from '../news-world.ts';
 import { after, critical, deadSwitch, leg, trouble } from './system-news.ts';
 
 const worse = (news: News): News => withWording({ ...critical(news), phase: 'goes-on' });
@@ -84,7 +84,7 @@ test('only the report of Monday has a line of advice', () => {
 });
 
 test('a dead switch is one message; its first member turns critical in a new one; both end', async () => {
-  await open();
+  const { world, take, cards } = await open();
   for (const one of deadSwitch) await take(one);
   expect(cards()).toHaveLength(1);
   world.clock.passes(MINUTE);
@@ -97,7 +97,7 @@ test('a dead switch is one message; its first member turns critical in a new one
 });
 
 test('the first card lists each that stood before, and only data that stand still alarm', async () => {
-  await openNewsWorld();
+  const { world, take, cards } = await openNewsWorld();
   await take(leg('ovh1'), leg('ovh2'), stillData);
   await world.oscar.reads('2 existing problems', 'bond0 on ovh1', 'bond0 on ovh2');
   world.clock.passes(10 * MINUTE);

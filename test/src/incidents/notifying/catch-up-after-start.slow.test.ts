@@ -1,19 +1,15 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { worded } from '../../../../src/core/alerts/advice.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { MINUTE, toMs, toSeconds } from '../../../../src/core/basics/time-units.ts';
 import { NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
-import { OPS, openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { OPS, type World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
 
 /** What fell due while the bot was down waits until monitoring has checked whether the problem is still there. */
 
 let world: World;
-let pager: Awaited<ReturnType<typeof listen>>;
-afterEach(async () => {
-  await world.close();
-  await pager.close();
-});
 
 const hears = (node: string, phase: News['phase']) =>
   world.bot.incidents.take('off', [
@@ -32,11 +28,12 @@ const hears = (node: string, phase: News['phase']) =>
 /** A node is lost at 10:13, and the bot is down for the next two hours. Resolves what the pager is sent. */
 async function loseNodeAndBot(quiet?: { readonly from: string; readonly to: string }): Promise<unknown[]> {
   const pages: unknown[] = [];
-  pager = await listen(({ body }) => {
+  const pager = await listen(({ body }) => {
     pages.push(JSON.parse(String(body)));
     return { status: 200 };
   });
-  world = await openWorld({
+  onTestFinished(pager.close);
+  world = await openTestWorld({
     automations: [],
     simulator: { speed: 0 },
     config: { pagers: { phone: { url: `http://127.0.0.1:${pager.port}/`, quiet } } },

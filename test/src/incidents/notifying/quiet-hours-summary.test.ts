@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { OPS } from '../../../support/fakes/bot-world.ts';
-import { at, back, cards, failover, HOUR, lost, MINUTE, news, openQuiet, take, tick, world } from '../news-world.ts';
+import { HOUR, MINUTE, news, openQuiet } from '../news-world.ts';
 
 test('a critical that is over when quiet hours end is told once, with what it cost, and calls nobody', async () => {
-  await openQuiet({ mentions: ['U0ONCALL1'] });
+  const { world, take, tick, lost, at, failover, back, cards } = await openQuiet({ mentions: ['U0ONCALL1'] });
   const stillDown = [{ vmid: 117, name: 'wiki' }];
   await take(lost({ facts: { stillDown } }), failover(103, 'robotoff', { endedAt: at() + 123 }));
   world.clock.passes(HOUR);
@@ -26,7 +26,7 @@ test('a critical that is over when quiet hours end is told once, with what it co
 });
 
 test('one that was told before quiet hours began ends in its own message alone', async () => {
-  await openQuiet({}, HOUR);
+  const { world, take, tick, lost, back, cards } = await openQuiet({}, HOUR);
   await take(lost());
   world.clock.passes(HOUR + 2 * MINUTE);
   await take(back());
@@ -37,7 +37,7 @@ test('one that was told before quiet hours began ends in its own message alone',
 });
 
 test('a night of many such criticals is one card', async () => {
-  await openQuiet();
+  const { world, take, tick, lost, at, failover, back, cards } = await openQuiet();
   const quorum = { incident: 'quorum', node: undefined };
   await take(lost(), failover(103, 'robotoff', { endedAt: at() + 123 }), news({}));
   await take(lost({ ...quorum, kind: 'quorum-lost', text: 'Quorum LOST on cluster off: nothing can be changed' }));

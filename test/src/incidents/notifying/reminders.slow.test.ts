@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { cards, HOUR, lost, news, open, take, tick, world } from '../news-world.ts';
+import { HOUR, news, open } from '../news-world.ts';
 
 test('there are three reminders and no more, for criticals only', async () => {
-  await open();
+  const { world, take, tick, lost, cards } = await open();
   await take(lost(), news({}));
   for (let n = 0; n < 8; n += 1) {
     world.clock.passes(3 * HOUR);

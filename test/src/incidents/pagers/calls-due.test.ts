@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest';
 import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
-import { world } from '../news-world.ts';
-import { lost, openWithPhone, take } from './pager-world.ts';
+import { openWithPhone } from './pager-world.ts';
 
 test('a critical alert calls once, and the service hears that somebody took it up and that it is over', async () => {
-  const phone = await openWithPhone({ fields: { topic: 'night', priority: 5 } });
+  const { phone, world, take, lost } = await openWithPhone({ fields: { topic: 'night', priority: 5 } });
   await take(lost());
   await world.bot.pagers.pass();
   expect(phone.got).toEqual([
@@ -30,7 +29,7 @@ test('a critical alert calls once, and the service hears that somebody took it u
 });
 
 test('what is only an error, silenced or snoozed wakes nobody', async () => {
-  const phone = await openWithPhone();
+  const { phone, world, take, lost } = await openWithPhone();
   await take(
     lost({ kind: 'backup-failed', severity: 'error', incident: 'backup/nightly', text: `${BACKUP_FAILED}: 117` }),
   );

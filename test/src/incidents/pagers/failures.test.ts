@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest';
 import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
-import { world } from '../news-world.ts';
-import { back, failedBackup, lost, openWithPhone, take, waitFor } from './pager-world.ts';
+import { openWithPhone } from './pager-world.ts';
 
 test('a call that did not arrive is repeated, and the channel hears of it without the secret address', async () => {
-  const phone = await openWithPhone();
+  const { phone, world, take, lost } = await openWithPhone();
   phone.status = 503;
   await take(lost());
   for (let n = 0; n < 3; n++) {
@@ -25,7 +24,7 @@ test('a call that did not arrive is repeated, and the channel hears of it withou
 });
 
 test('a service that asks for a pause gets it, the channel hears of that at once, and the end still arrives', async () => {
-  const phone = await openWithPhone();
+  const { phone, world, take, waitFor, lost, back } = await openWithPhone();
   [phone.status, phone.headers] = [429, { 'retry-after': '600' }];
   await take(lost());
   phone.status = 200;
@@ -39,7 +38,7 @@ test('a service that asks for a pause gets it, the channel hears of that at once
 });
 
 test('an alert that the service refuses holds up no other', async () => {
-  const phone = await openWithPhone({ severity: 'error' });
+  const { phone, take, waitFor, lost, failedBackup } = await openWithPhone({ severity: 'error' });
   await take(lost({ text: `${NODE_UNREACHABLE}: unwelcome` }), failedBackup());
   await waitFor(60_000);
   expect(phone.got.map(({ title }) => title)).toEqual([`${BACKUP_FAILED}: 117`]);

@@ -4,9 +4,8 @@ import { buildPagerMessage } from '../../../../src/incidents/pagers/message.ts';
 import { drawnCard } from '../../../support/fakes/wording.ts';
 import { STAND_IN_NAMES } from '../../../support/platforms/pager-services.ts';
 import { cardContext, moved, news, of, T } from '../failover/failover-samples.ts';
-import { world } from '../news-world.ts';
 import { startService } from './pager-calls.ts';
-import { back, lost, openWithPagers, take } from './pager-world.ts';
+import { openWithPagers } from './pager-world.ts';
 
 test('a pager is not told "Resolved" of a failover whose guest never started again', () => {
   const failed = moved(103, 'robotoff', T, { kind: 'ha-failover-failed', endedAt: undefined, facts: {} });
@@ -18,7 +17,9 @@ test('a pager is not told "Resolved" of a failover whose guest never started aga
 
 test('every service gets the alarm with a link, and its acknowledgement and end quietly under titles of their own', async () => {
   const services = await Promise.all(STAND_IN_NAMES.map(startService));
-  await openWithPagers(Object.fromEntries(services.map(({ name, settings }) => [name, settings])));
+  const { world, take, lost, back } = await openWithPagers(
+    Object.fromEntries(services.map(({ name, settings }) => [name, settings])),
+  );
   await world.bot.incidents.take('off', [lost({ text: `${lost().text}\nNext: {root}quorum` })]);
   await world.settled();
   await take();

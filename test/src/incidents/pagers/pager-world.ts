@@ -3,7 +3,7 @@ import type { News } from '../../../../src/core/alerts/news.ts';
 import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
 import { withWording } from '../../../support/fakes/wording.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
-import { open, world } from '../news-world.ts';
+import { open } from '../news-world.ts';
 
 /** Opens a bot with one pager. The test sets how it answers, and reads what it got. */
 export async function openWithPhone(settings: Record<string, unknown> = {}) {
@@ -14,33 +14,35 @@ export async function openWithPhone(settings: Record<string, unknown> = {}) {
     return { status: phone.status, headers: phone.headers };
   });
   onTestFinished(close);
-  await openWithPagers({ phone: { url: `http://127.0.0.1:${port}/a-marked-key`, ...settings } });
-  return phone;
+  const opened = await openWithPagers({ phone: { url: `http://127.0.0.1:${port}/a-marked-key`, ...settings } });
+  return { ...opened, phone };
 }
 
-export const openWithPagers = (pagers: Record<string, object>) => open({}, { pagers });
+export async function openWithPagers(pagers: Record<string, object>) {
+  const { world } = await open({}, { pagers });
+  const lost = (more: Partial<News> = {}): News =>
+    withWording({
+      kind: 'node-lost',
+      severity: 'critical',
+      cluster: 'off',
+      incident: 'node/ovh2',
+      phase: 'opens',
+      node: 'ovh2',
+      at: world.clock.now() / 1000,
+      text: `${NODE_UNREACHABLE}: ovh2\nIts guests may still run: do not start them elsewhere.`,
+      ...more,
+    });
+  async function take(...news: News[]) {
+    await world.bot.incidents.take('off', news);
+    await world.bot.pagers.pass();
+  }
 
-export const lost = (more: Partial<News> = {}): News =>
-  withWording({
-    kind: 'node-lost',
-    severity: 'critical',
-    cluster: 'off',
-    incident: 'node/ovh2',
-    phase: 'opens',
-    node: 'ovh2',
-    at: world.clock.now() / 1000,
-    text: `${NODE_UNREACHABLE}: ovh2\nIts guests may still run: do not start them elsewhere.`,
-    ...more,
-  });
-export async function take(...news: News[]) {
-  await world.bot.incidents.take('off', news);
-  await world.bot.pagers.pass();
-}
-
-export const back = () => lost({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back' });
-export const failedBackup = (text = `${BACKUP_FAILED}: 117`) =>
-  lost({ kind: 'backup-failed', severity: 'error', incident: 'backup/nightly', node: undefined, text });
-export async function waitFor(ms: number) {
-  world.clock.passes(ms);
-  await world.bot.pagers.pass();
+  const back = () => lost({ kind: 'node-back', severity: 'info', phase: 'ends', text: 'ovh2 is back' });
+  const failedBackup = (text = `${BACKUP_FAILED}: 117`) =>
+    lost({ kind: 'backup-failed', severity: 'error', incident: 'backup/nightly', node: undefined, text });
+  async function waitFor(ms: number) {
+    world.clock.passes(ms);
+    await world.bot.pagers.pass();
+  }
+  return { world, take, waitFor, lost, back, failedBackup };
 }

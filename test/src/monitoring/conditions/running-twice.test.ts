@@ -1,5 +1,6 @@
-import { afterEach, describe, expect, test } from 'vitest';
-import { OPS, openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { describe, expect, test } from 'vitest';
+import { OPS, type World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { type Case, PolledCluster } from '../alert-state.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
 
@@ -121,7 +122,6 @@ describe('a guest on two nodes', () => {
 
 describe('the whole bot', () => {
   let world: World;
-  afterEach(() => world?.close());
   /** By hand, as nobody should: the node was not off. */
   const startsAgain = (vmid: number, node: string) => {
     const cluster = world.simulator.world;
@@ -130,7 +130,7 @@ describe('the whole bot', () => {
   };
 
   test('does not let replication write over a second copy, whether monitoring has seen it or not', async () => {
-    world = await openWorld({ automations: [], simulator: { speed: 0 } });
+    world = await openTestWorld({ automations: [], simulator: { speed: 0 } });
     startsAgain(104, 'ovh1');
     await world.oscar.says('replication run 104-0');
     await world.oscar.reads(
@@ -149,7 +149,7 @@ describe('the whole bot', () => {
   });
 
   test('says at the return of a node that a guest runs twice, and its button keeps replication from deleting data', async () => {
-    world = await openWorld({ automations: [], simulator: { speed: 0 }, cluster: { alerts: [{ slack: OPS }] } });
+    world = await openTestWorld({ automations: [], simulator: { speed: 0 }, cluster: { alerts: [{ slack: OPS }] } });
     const looks = async (seconds: number) => {
       world.clock.passes(seconds * 1000);
       await world.bot.poller.poll('off');

@@ -1,5 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { readNodeResult } from '../../../../adapters/ssh/answer.ts';
@@ -11,6 +10,7 @@ import { runInOneGo } from '../../../../src/core/waiting/give-way.ts';
 import { maskObservation } from '../../../../src/monitoring/detectors/mask-observation.ts';
 import { readDetectorMemory } from '../../../../src/monitoring/stored-memory/index.ts';
 import { serveWebhooks } from '../../../../src/monitoring/webhooks.ts';
+import { openTempFolder } from '../../../support/temp-folder.ts';
 import { DetectorDriver } from '../detector-driver.ts';
 import { frozen, ran } from './backups/backup-runs.ts';
 
@@ -26,12 +26,9 @@ const MAIL = JSON.stringify({
 });
 
 async function storeOnDisk() {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-secrets-'));
+  const { folder } = openTempFolder();
   const store = await openStore({ file: join(folder, 'store.db') });
-  onTestFinished(async () => {
-    await store.close();
-    rmSync(folder, { recursive: true });
-  });
+  onTestFinished(() => store.close());
   await store.lead(() => undefined);
   const expectOnlyMasked = () => {
     const bytes = readdirSync(folder)

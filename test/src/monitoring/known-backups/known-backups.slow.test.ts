@@ -1,4 +1,4 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { connectProxmox } from '../../../../adapters/proxmox/index.ts';
 import { readRecoveryState } from '../../../../handlers/recovery/forecast/cluster-state.ts';
 import { HOUR, MINUTE, toMs } from '../../../../src/core/basics/time-units.ts';
@@ -6,17 +6,22 @@ import { systemClock } from '../../../../src/core/clock.ts';
 import { withKnownBackups } from '../../../../src/monitoring/known-backups/index.ts';
 import { installReleased } from '../../../compatibility/node-programs/install.ts';
 import { hasHistory } from '../../../compatibility/node-programs/programs.ts';
-import { openWorld, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** The reading token gets an empty list of backups from Proxmox. The bot learns of them elsewhere. */
 
 const WATCH = 'bascule@pve!watch';
 const IN_JOB = [101, 102, 103, 104, 117];
 let world: World;
-afterEach(() => world?.close());
 
 async function open(storage: 'backups' | 'pbs', options: WorldOptions = {}): Promise<void> {
-  world = await openWorld({ token: WATCH, watch: true, ...options, simulator: { speed: 0, pbs: storage === 'pbs' } });
+  world = await openTestWorld({
+    token: WATCH,
+    watch: true,
+    ...options,
+    simulator: { speed: 0, pbs: storage === 'pbs' },
+  });
   const cluster = world.simulator.world;
   cluster.state.backupJobs.get('backup-nightly')!.storage = storage;
   for (const { volid, content } of [...cluster.volumes]) if (content === 'backup') cluster.dropVolume(volid, 'ovh1');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { OPS, type World } from '../../../support/fakes/bot-world.ts';
-import { openMonitoredWorld } from '../monitored-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** A network cable of one node is pulled: the cluster does not notice, its next cut would. Only SSH tells. */
 
@@ -20,7 +20,7 @@ async function looksAgain(world: World): Promise<void> {
 }
 
 test('a corosync link that is cut is one thread, over when it is whole; a silent SSH is none', async () => {
-  const world = await openMonitoredWorld({ ssh: true, watch: true, cluster: { alerts: [{ slack: OPS }] } });
+  const world = await openTestWorld({ ssh: true, watch: true, cluster: { alerts: [{ slack: OPS }] } });
   const { oscar, simulator, clock } = world;
   await looksAgain(world);
   // While all is well the nodes are left alone.

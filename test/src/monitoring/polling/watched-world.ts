@@ -1,10 +1,10 @@
 import type { News } from '../../../../src/core/alerts/news.ts';
 import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
-import { openMonitoredWorld } from '../monitored-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** The watch over a simulated cluster: both clocks are turned by hand, and rounds are looks of ten seconds. */
 export async function watched(options: WorldOptions = {}) {
-  const world = await openMonitoredWorld({ watch: true, ...options, simulator: { speed: 1, ...options.simulator } });
+  const world = await openTestWorld({ watch: true, ...options, simulator: { speed: 1, ...options.simulator } });
   const news: News[] = [];
   const listen = (to: World) => {
     const { incidents } = to.bot;

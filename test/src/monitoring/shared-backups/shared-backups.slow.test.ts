@@ -1,18 +1,15 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { GuestSpec, WorldSpec } from '../../../../adapters/simulator/cluster/types.ts';
-import { basculeRights, type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
+import { basculeRights, type Simulator } from '../../../../adapters/simulator/index.ts';
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
 import { HOUR, MINUTE, toMs, toSeconds } from '../../../../src/core/basics/time-units.ts';
 import { lastBackupTime } from '../../../../src/monitoring/detectors/backups/last-backups.ts';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import type { World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { openSimulator } from '../../cli/local-servers.ts';
 
 let world: World;
 let lab: Simulator | undefined;
-afterEach(async () => {
-  await world.close();
-  await lab?.close();
-  lab = undefined;
-});
 
 type Place = Record<string, string>;
 const NFS = { server: '10.0.0.9', export: '/export/backups' };
@@ -53,10 +50,9 @@ async function open(
   { ours = NFS, theirPlace = ours, ssh = false }: Setup = {},
 ): Promise<void> {
   const house = { ct: { address: 'dhcp' } };
-  lab =
-    theirs && (await startSimulator({ pve: '9.2', taskMs: 20, world: hostWith('lab1', theirs, 'nas', theirPlace) }));
+  lab = theirs && (await openSimulator({ taskMs: 20, world: hostWith('lab1', theirs, 'nas', theirPlace) }));
   const token = lab?.token('bascule@pve!operate');
-  world = await openWorld({
+  world = await openTestWorld({
     watch: true,
     ssh,
     simulator: { world: hostWith('off1', { 100: 'shop' }, 'backups', ours) },

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { addShare } from '../../../../adapters/simulator/systems/shares.ts';
 import { OPS } from '../../../support/fakes/bot-world.ts';
-import { openMonitoredWorld, pollFor } from '../monitored-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { pollFor } from '../monitored-world.ts';
 import { storageAlerts } from './storage-world.ts';
 
 test('a node whose pvestatd hangs makes no storage unavailable, and none is called fine by its old figures', async () => {
-  const world = await openMonitoredWorld({ watch: true, cluster: { alerts: [{ slack: OPS }] } });
+  const world = await openTestWorld({ watch: true, cluster: { alerts: [{ slack: OPS }] } });
   addShare(world.simulator.world);
   await pollFor(world, 2);
   world.simulator.world.node('ovh4').hasNoReports = true;

@@ -1,10 +1,9 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { planCard, type RequestCardContext } from '../../../../src/requests/cards/plan-card.ts';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 test('a plan that is drawn again later says that its ages are not current', async () => {
-  const world = await openWorld({ automations: [] });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ automations: [] });
   await world.oscar.says('shutdown 102');
   await world.nina.seesRequest('102');
   const request = await world.request();

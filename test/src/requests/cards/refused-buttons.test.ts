@@ -1,22 +1,19 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { buttonsRefusedToAll } from '../../../../src/requests/cards/refused-buttons.ts';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { PLACE, sample } from '../samples.ts';
 
 /** Buttons that would refuse whoever presses them are not on the card. */
 
-let world: World;
-afterEach(() => world?.close());
-
 test('no emergency override where nobody would hear of it', async () => {
-  world = await openWorld();
+  const world = await openTestWorld();
   await world.oscar.says('ct stop 120');
   expect(await world.oscar.reads('Approval needed')).toContain('[Approve] [Deny] [Cancel request]');
   expect(world.oscar.sees().join()).not.toContain('Emergency override');
 });
 
 test('an emergency override where alerts are read and an admin may use it', async () => {
-  world = await openWorld({ watch: true });
+  const world = await openTestWorld({ watch: true });
   await world.oscar.says('ct stop 120');
   expect(await world.oscar.reads('Approval needed', 'stop CT 120')).toContain('[Emergency override…]');
 });

@@ -1,15 +1,20 @@
 import { join } from 'node:path';
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts';
-import { openWorld, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** Something changes while a run is under way. Each of these states is refused or named when it exists at the start. */
 
 let world: World;
 async function open(options: WorldOptions = {}): Promise<void> {
-  world = await openWorld({ ssh: true, automations: [], ...options, simulator: { speed: 1000, ...options.simulator } });
+  world = await openTestWorld({
+    ssh: true,
+    automations: [],
+    ...options,
+    simulator: { speed: 1000, ...options.simulator },
+  });
 }
-afterEach(() => world.close());
 
 const guest = (vmid: number) => world.guest(vmid)!;
 const reboots = () => world.writes().filter((call) => /^POST \/nodes\/\w+\/status$/.test(call));

@@ -5,7 +5,7 @@ import { wantedAllowances } from '../../../../src/config/wanted-allowances.ts';
 import { APPROVAL_NEEDED } from '../../../../src/core/text/common-words.ts';
 import { OPEN_CONFIG, openNode } from '../../../adapters/ssh/agent/world.ts';
 import { hasHistory, releasedProgram } from '../../../compatibility/node-programs/programs.ts';
-import { openWorld } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** The whole bot, with a script that the real node program runs on this machine. */
 async function startScript(program?: string) {
@@ -20,11 +20,8 @@ async function startScript(program?: string) {
   mkdirSync(join(real.folder, 'tools'));
   writeFileSync(join(real.folder, 'tools/sh'), '#!/bin/sh\nexec /bin/sh "$@"\n', { mode: 0o755 });
   const scripts = { hang: { summary: 'Hang', file, nodes: ['ovh1'], risk: 'disruptive', output: 'card' } };
-  const world = await openWorld({ ssh: true, automations: [], config: { scripts } });
-  onTestFinished(async () => {
-    await world.close();
-    real.remove();
-  });
+  onTestFinished(() => real.remove());
+  const world = await openTestWorld({ ssh: true, automations: [], config: { scripts } });
   world.simulator.allowOnNodes(wantedAllowances(world.config, 'off'));
   const agent = world.simulator.nodeProgram('ovh1');
   real.allow({ ...OPEN_CONFIG, verbs: ['script.run'], siteScripts: agent.config?.siteScripts });

@@ -1,6 +1,6 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { connectProxmox } from '../../../../adapters/proxmox/index.ts';
-import { type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
+import type { Simulator } from '../../../../adapters/simulator/index.ts';
 import { Failed, plainFailure } from '../../../../src/core/failure.ts';
 import { createCtStep } from '../../../../src/core/operations/guest/create-ct.ts';
 import { stopStep } from '../../../../src/core/operations/guest/power.ts';
@@ -8,11 +8,11 @@ import { addReplicationStep } from '../../../../src/core/operations/replication.
 import { type ApiCall, type Plan, RUN_MARKER } from '../../../../src/core/plans/plan.ts';
 import { restrictToApprovedPlan } from '../../../../src/runs/writers/approved-writer.ts';
 import { fastClock } from '../../../support/fakes/bot-world.ts';
+import { openSimulator } from '../../cli/local-servers.ts';
 
 /** A run's hands make the calls of its approved plan, over the real wire, and no others. */
 
 let simulator: Simulator;
-afterEach(() => simulator?.close());
 
 const plan = (steps: Plan['steps'], cluster = 'off'): Plan => ({
   command: 'ct stop',
@@ -30,7 +30,7 @@ const plan = (steps: Plan['steps'], cluster = 'off'): Plan => ({
 });
 
 async function writer(approved: Plan) {
-  simulator = await startSimulator({ pve: '9.2', taskMs: 5 });
+  simulator = await openSimulator({ taskMs: 5 });
   const connection = connectProxmox({
     name: 'off',
     urls: simulator.urls,

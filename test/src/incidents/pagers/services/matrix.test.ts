@@ -1,11 +1,10 @@
 import { expect, test } from 'vitest';
-import { world } from '../../news-world.ts';
 import { startService } from '../pager-calls.ts';
-import { back, lost, openWithPagers, take, waitFor } from '../pager-world.ts';
+import { openWithPagers } from '../pager-world.ts';
 
 test('Matrix shows a repeated call once, and an alert that comes back twice', async () => {
   const { settings, delivered, faults } = await startService('matrix');
-  await openWithPagers({ room: settings });
+  const { world, take, waitFor, lost, back } = await openWithPagers({ room: settings });
   faults.losesAnswers = true;
   await take(lost());
   faults.losesAnswers = false;

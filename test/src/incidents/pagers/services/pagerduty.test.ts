@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { openStorageAlerting } from '../../storage-alerting.ts';
-import { lost, openWithPhone, take } from '../pager-world.ts';
+import { openWithPhone } from '../pager-world.ts';
 
 test('PagerDuty gets a new incident for a change, since it wakes nobody twice for one, and none is left open', async () => {
   const { alerting, news, disks } = await openStorageAlerting({ fields: { routing_key: 'k' } });
@@ -17,7 +17,7 @@ test('PagerDuty gets a new incident for a change, since it wakes nobody twice fo
 });
 
 test('with a routing key the call is an event of PagerDuty', async () => {
-  const phone = await openWithPhone({ fields: { routing_key: 'R0UTE' } });
+  const { phone, take, lost } = await openWithPhone({ fields: { routing_key: 'R0UTE' } });
   await take(lost());
   expect(phone.got).toEqual([
     {

@@ -29,7 +29,7 @@ import { T0, type Timeline, told } from '../../timeline.ts';
 
 /** What can happen to a node or a guest, as timelines, and what is true of each. */
 
-export interface HaStory {
+interface HaStory {
   readonly title: string;
   readonly timeline: Timeline;
   /** As `gist` prints it. */

@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { addCeph } from '../../../../../adapters/simulator/systems/ceph.ts';
 import { backUpStore } from '../../../../../src/cli/backup.ts';
 import { finalNews, readRecording, replay } from '../../../../../src/cli/replay.ts';
@@ -8,7 +8,7 @@ import { DEFAULT_MONITORING_LIMITS } from '../../../../../src/monitoring/detecto
 import { readHostBackups } from '../../../../../src/monitoring/polling/host-backups.ts';
 import { backupsSystem } from '../../../../../src/monitoring/systems/backups/index.ts';
 import type { SystemContext } from '../../../../../src/monitoring/systems/system.ts';
-import { openWorld } from '../../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../../support/fakes/test-world.ts';
 
 /** Inputs are made after the API schema of PVE 9.2, and GroupListItem in the source of PBS. */
 const NOW = 1_800_000_000;
@@ -153,8 +153,7 @@ test('a replay has one row for what is missing, after a day', () => {
 });
 
 test('the bot names missing backups in one daily report, and sees bascule backup', async () => {
-  const world = await openWorld({ watch: true, automations: [], simulator: { speed: 1 } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ watch: true, automations: [], simulator: { speed: 1 } });
   addCeph(world.simulator.world);
   const days = async (many: number) => {
     for (let half = 0; half < 2 * many; half += 1) {

@@ -7,7 +7,8 @@ import { systemQuestionsToAsk } from '../../../../../src/monitoring/detectors/in
 import { installReleased } from '../../../../compatibility/node-programs/install.ts';
 import { hasHistory } from '../../../../compatibility/node-programs/programs.ts';
 import { OPS, type World } from '../../../../support/fakes/bot-world.ts';
-import { openMonitoredWorld, pollFor } from '../../monitored-world.ts';
+import { openTestWorld } from '../../../../support/fakes/test-world.ts';
+import { pollFor } from '../../monitored-world.ts';
 import { known } from './copies-driver.ts';
 
 test('a machine outside the cluster is asked, holds copies, and is missed when they are due', () => {
@@ -51,7 +52,7 @@ async function openSyncoidWorld(): Promise<World> {
     watch: { health: '1min' },
     house: { ct: { replicateTo: ['ovh3', 'ovh1'] } },
   };
-  const world = await openMonitoredWorld({ ssh: true, watch: true, cluster });
+  const world = await openTestWorld({ ssh: true, watch: true, cluster });
   for (const vmid of [101, 102]) world.guest(vmid)!.config.mp0 = `/tank/images${vmid},mp=/srv/images`;
   addSyncoid(world.simulator.world, { vmids: [102, 120], target: 'ovh3' });
   return world;

@@ -1,10 +1,10 @@
 import { demoWorld } from '../../../../../adapters/simulator/index.ts';
 import { OPS } from '../../../../support/fakes/bot-world.ts';
-import { openMonitoredWorld } from '../../monitored-world.ts';
+import { openTestWorld } from '../../../../support/fakes/test-world.ts';
 
 /** A node loses its power and starts again beside the whole bot. */
 export async function openAfterPowerCut(ssh: boolean, alert = {}) {
-  const world = await openMonitoredWorld({
+  const world = await openTestWorld({
     ssh,
     automations: [],
     simulator: { speed: 1, world: { ...demoWorld('9.2'), ha: [], haRules: [] } },

@@ -1,6 +1,5 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import type { ServerResponse } from 'node:http';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { connectKubernetes, type KubernetesOptions } from '../../../../../adapters/kubernetes/index.ts';
@@ -15,6 +14,7 @@ import {
   systemQuestionsToAsk,
 } from '../../../../../src/monitoring/detectors/index.ts';
 import { crashed, type FakeKubernetes, startKubernetes } from '../../../../support/fakes/kubernetes.ts';
+import { openTempFolder } from '../../../../support/temp-folder.ts';
 import { readReport } from '../read-report.ts';
 
 export async function openKubernetes(): Promise<FakeKubernetes> {
@@ -70,8 +70,7 @@ export const oneNamespace = (path: string, response: ServerResponse) =>
 
 /** Read from a file, with its CA beside it. */
 export function configured(api: FakeKubernetes, token = api.token) {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const { folder } = openTempFolder();
   writeFileSync(join(folder, 'ca.pem'), api.ca);
   const off = {
     urls: [api.url],

@@ -1,7 +1,8 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { aPod, PASSWORD } from '../../../../support/fakes/kubernetes.ts';
 import { startPostgres } from '../../../../support/fakes/postgres.ts';
-import { openMonitoredWorld, runClusterFor } from '../../monitored-world.ts';
+import { openTestWorld } from '../../../../support/fakes/test-world.ts';
+import { runClusterFor } from '../../monitored-world.ts';
 import { configured, looping, oneNamespace, openKubernetes, watched } from './kubernetes-driver.ts';
 
 test('a token for one namespace monitors that one, and the rest is unknown', async () => {
@@ -33,7 +34,7 @@ test('an API that falls silent resolves nothing; taking it out of the config end
 
 test('the bot posts a crash loop once, also over a restart, resolves it, and keeps neither token nor password', async () => {
   const api = await openKubernetes();
-  const world = await openMonitoredWorld({
+  const world = await openTestWorld({
     watch: true,
     automations: [],
     simulator: { speed: 1 },
@@ -60,7 +61,7 @@ test('with spread, the owner of the cluster reads its Kubernetes, and the leader
   const api = await openKubernetes();
   const postgres = (await startPostgres()) ?? skip('there is no PostgreSQL');
   onTestFinished(() => postgres.stop());
-  const world = await openMonitoredWorld({
+  const world = await openTestWorld({
     watch: true,
     automations: [],
     store: { url: await postgres.fresh() },

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { addBonds, setBondLeg } from '../../../../../adapters/simulator/systems/network.ts';
 import { addTunnels, setTunnel } from '../../../../../adapters/simulator/systems/vpn.ts';
 import { OPS, type World } from '../../../../support/fakes/bot-world.ts';
-import { openMonitoredWorld } from '../../monitored-world.ts';
+import { openTestWorld } from '../../../../support/fakes/test-world.ts';
 
 async function minutesPass(world: World, ...steps: number[]): Promise<void> {
   for (const minutes of steps) {
@@ -22,7 +22,7 @@ test.each([
   ['a cut tunnel between sites', setTunnel, 'VPN SPLIT: Strasbourg cannot reach Roubaix', 'Resolved: VPN connects'],
 ])('%s is posted once, and resolved when it is mended', async (_, set, title, resolved) => {
   const sites = { Roubaix: ['ovh1', 'ovh2'], Strasbourg: ['ovh3', 'ovh4'] };
-  const world = await openMonitoredWorld({ ssh: true, watch: true, cluster: { sites, alerts: [{ slack: OPS }] } });
+  const world = await openTestWorld({ ssh: true, watch: true, cluster: { sites, alerts: [{ slack: OPS }] } });
   const cluster = world.simulator.world;
   const open = async () =>
     (await world.store.incidents({ states: ['open'] })).filter(({ kind }) => /^(network|vpn)-/.test(kind));

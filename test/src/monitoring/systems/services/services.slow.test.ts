@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import { serviceDemoTroubles } from '../../../../../adapters/simulator/troubles/services.ts';
-import { openMonitoredWorld, runClusterFor } from '../../monitored-world.ts';
+import { openTestWorld } from '../../../../support/fakes/test-world.ts';
+import { runClusterFor } from '../../monitored-world.ts';
 
 test('the bot posts a failed service and a killed process, and the button gives more memory', async () => {
-  const world = await openMonitoredWorld({
+  const world = await openTestWorld({
     ssh: true,
     automations: [],
     simulator: { speed: 1 },

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { addSites } from '../../../../../adapters/simulator/systems/web.ts';
 import type { World } from '../../../../support/fakes/bot-world.ts';
-import { openMonitoredWorld } from '../../monitored-world.ts';
+import { openTestWorld } from '../../../../support/fakes/test-world.ts';
 
 export async function minutesPass(world: World, ...steps: number[]): Promise<void> {
   for (const minutes of steps) {
@@ -14,7 +14,7 @@ export async function minutesPass(world: World, ...steps: number[]): Promise<voi
 const template = join(import.meta.dirname, '../../../../../adapters/simulator/demo-site.conf');
 
 export async function openProxyWorld(): Promise<World> {
-  const world = await openMonitoredWorld({ ssh: true, cluster: { house: { proxy: { vmid: 101, template } } } });
+  const world = await openTestWorld({ ssh: true, cluster: { house: { proxy: { vmid: 101, template } } } });
   addSites(world.simulator.world);
   await minutesPass(world, 0, 1);
   return world;

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { demoTroubles } from '../../../../../adapters/simulator/troubles.ts';
 import type { World } from '../../../../support/fakes/bot-world.ts';
-import { openMonitoredWorld } from '../../monitored-world.ts';
+import { openTestWorld } from '../../../../support/fakes/test-world.ts';
 import { minutesPass, openProxyWorld } from './proxy-world.ts';
 
 const openAlerts = async (world: World) =>
@@ -46,7 +46,7 @@ test('an address of the config is asked without SSH, and its path reaches no car
   onTestFinished(() => void server.close());
   await once(server, 'listening');
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/hunter2`;
-  const world = await openMonitoredWorld({
+  const world = await openTestWorld({
     watch: true,
     cluster: { systems: { web: { wiki: { address, guest: 117 } } } },
   });
