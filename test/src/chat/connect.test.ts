@@ -8,8 +8,8 @@ import { MONITORING_STARTED } from '../../../src/core/text/common-words.ts';
 import { scriptedDesk } from '../../contract/scripted-receiver.ts';
 import { fastClock } from '../../support/fakes/bot-world.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
+import { openDiscord } from '../../support/fakes/local-servers.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
-import { openDiscord } from '../cli/local-servers.ts';
 
 /** A start in the middle of an outage: nobody knows when a supervisor brings the bot back. */
 

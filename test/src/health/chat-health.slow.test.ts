@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { DAY, MINUTE } from '../../../src/core/basics/time-units.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
-import { openDiscord } from '../cli/local-servers.ts';
+import { openDiscord } from '../../support/fakes/local-servers.ts';
 import { containing, openSite } from './self-monitored-site.ts';
 
 const ALERTS = 'C000DEV';

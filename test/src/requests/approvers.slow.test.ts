@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { CAN_APPROVE_UNTIL } from '../../../src/core/text/common-words.ts';
 import { PEOPLE } from '../../support/fakes/bot-world.ts';
+import { openDiscord } from '../../support/fakes/local-servers.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
-import { openDiscord } from '../cli/local-servers.ts';
 
 test('a card waits for a Discord role only if somebody else has it', async () => {
   const discord = await openDiscord();

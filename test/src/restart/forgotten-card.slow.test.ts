@@ -2,9 +2,9 @@ import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { setTimeAsTyped } from '../../../src/core/plans/set-time.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../../src/core/text/common-words.ts';
 import { OPS, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openDiscord } from '../../support/fakes/local-servers.ts';
 import { startPostgres } from '../../support/fakes/postgres.ts';
 import { copyStoreOf } from '../../support/fakes/store-copy.ts';
-import { openDiscord } from '../cli/local-servers.ts';
 import { openRestartWorld } from './restart-world.ts';
 
 const HOUR = 3_600_000;

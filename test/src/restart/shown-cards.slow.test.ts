@@ -2,8 +2,8 @@ import { DatabaseSync } from 'node:sqlite';
 import { expect, test } from 'vitest';
 import { OPS, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 import { atDiscord } from '../../support/fakes/discord-people.ts';
+import { openDiscord } from '../../support/fakes/local-servers.ts';
 import { copyStoreOf } from '../../support/fakes/store-copy.ts';
-import { openDiscord } from '../cli/local-servers.ts';
 import { openRestartWorld } from './restart-world.ts';
 
 /** The store is copied when the chat shows a card already, but the bot has not yet noted which message that is. */

@@ -3,9 +3,9 @@ import { readStoreDoubt } from '../../../src/core/store/store-doubt.ts';
 import { CAN_APPROVE_UNTIL } from '../../../src/core/text/common-words.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { atDiscord } from '../../support/fakes/discord-people.ts';
+import { openDiscord } from '../../support/fakes/local-servers.ts';
 import { copyStoreOf } from '../../support/fakes/store-copy.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
-import { openDiscord } from '../cli/local-servers.ts';
 import { ALERT, MINUTE, openRestartWorld, passes, refuseHistory } from './restart-world.ts';
 
 async function denyAfterCopy() {

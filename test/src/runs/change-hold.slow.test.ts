@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { RUN_IT } from '../../../src/core/text/common-words.ts';
+import { openSimulator } from '../../support/fakes/local-servers.ts';
 import { copyStoreOf } from '../../support/fakes/store-copy.ts';
-import { openSimulator } from '../cli/local-servers.ts';
 import { ALERT, MINUTE, openRestartWorld, passes, refuseHistory } from '../restart/restart-world.ts';
 
 test('after a forgotten read-only mode, a snapshot runs and other changes wait for one click of an admin', async () => {

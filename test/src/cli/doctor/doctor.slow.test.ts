@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseConfig } from '../../../../src/config/read.ts';
 import { BUNDLED_MAIN } from '../../../support/bundled-main.ts';
+import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { useRealTime } from '../../../support/setup/time.ts';
-import { openSimulator } from '../local-servers.ts';
 import { openOfflineSite } from '../setup/offline-site.ts';
 import { openSite } from './examined-site.ts';
 

@@ -8,9 +8,9 @@ import { configSchema } from '../../../../src/config/schema.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
 import { makeLog } from '../../../../src/core/log.ts';
 import { serveWebhooks } from '../../../../src/monitoring/webhooks.ts';
+import { openSimulator, openSlackWithApp } from '../../../support/fakes/local-servers.ts';
 import { startDiscord } from '../../../support/platforms/discord.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
-import { openSimulator, openSlackWithApp } from '../local-servers.ts';
 
 /** A sound site with a cluster, both chats and webhooks, for `bascule doctor` to examine. */
 export async function openSite() {

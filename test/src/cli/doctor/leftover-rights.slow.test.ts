@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
+import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { runWithPveum } from '../init/token-programs.ts';
-import { openSimulator } from '../local-servers.ts';
 import { openSite } from './examined-site.ts';
 
 test('rights that a deleted token has left are named, until a replication runs without the warning', async () => {

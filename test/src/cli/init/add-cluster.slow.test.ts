@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { openSimulator } from '../local-servers.ts';
+import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { openLaterInit, watch } from './later-init.ts';
 
 test('a second cluster gets its own token and CA and the channels of the first, and the same line again changes nothing', async () => {

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from 'vitest';
+import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { openTerminal } from '../../../support/fakes/terminal.ts';
-import { openSimulator } from '../local-servers.ts';
 import { openLaterInit } from './later-init.ts';
 
 test('the menu adds a cluster, and goes on to its containers and an approver', async () => {

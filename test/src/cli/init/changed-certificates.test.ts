@@ -12,8 +12,8 @@ import { readConfig } from '../../../../src/config/read.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
 import { type Failed, plainFailure } from '../../../../src/core/failure.ts';
 import { makeLog } from '../../../../src/core/log.ts';
+import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { useRealTime } from '../../../support/setup/time.ts';
-import { openSimulator } from '../local-servers.ts';
 import { openConversation } from './conversation.ts';
 
 // OpenSSL judges the dates of certificates by the machine's time.

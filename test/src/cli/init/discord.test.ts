@@ -1,7 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import { chatStep } from '../../../../src/cli/init/chat.ts';
+import { openDiscord } from '../../../support/fakes/local-servers.ts';
 import type { FakeDiscord } from '../../../support/platforms/discord.ts';
-import { openDiscord } from '../local-servers.ts';
 import { openConversation, type Typed } from './conversation.ts';
 
 let discord: FakeDiscord;

@@ -1,9 +1,9 @@
 import { stripVTControlCharacters } from 'node:util';
 import { onTestFinished } from 'vitest';
 import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
+import { openSimulator, openSlackWithApp } from '../../../support/fakes/local-servers.ts';
 import { openTerminal } from '../../../support/fakes/terminal.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
-import { openSimulator, openSlackWithApp } from '../local-servers.ts';
 
 /** `bascule init` at a real terminal, against a simulated cluster and a local Slack. */
 export async function openFirstInit() {

@@ -6,7 +6,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { homeLabWorld } from '../../../../adapters/simulator/cluster/site-worlds.ts';
-import { openSimulator } from '../local-servers.ts';
+import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { openFirstInit } from './first-init.ts';
 
 test('on the only host it offers the heartbeat, and goes on when the second factor is left unfinished', async () => {

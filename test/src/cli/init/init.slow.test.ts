@@ -3,8 +3,8 @@ import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { MONITORING_STARTED, QUORUM_OK } from '../../../../src/core/text/common-words.ts';
+import { openSimulator, openSlackWithApp } from '../../../support/fakes/local-servers.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
-import { openSimulator, openSlackWithApp } from '../local-servers.ts';
 import { openFirstInit } from './first-init.ts';
 
 test('eleven answers and one pasted script lead from nothing to a bot that says how many nodes may fail', async () => {

@@ -7,8 +7,8 @@ import { readArguments } from '../../../../src/cli/arguments.ts';
 import { askQuestions, runInit } from '../../../../src/cli/init/index.ts';
 import { readConfig } from '../../../../src/config/read.ts';
 import { Failed, plainFailure } from '../../../../src/core/failure.ts';
+import { openSimulator, openSlackWithApp } from '../../../support/fakes/local-servers.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
-import { openSimulator, openSlackWithApp } from '../local-servers.ts';
 
 export const watch = (simulator: Simulator) => simulator.token('bascule@pve!watch');
 

@@ -4,9 +4,9 @@ import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { Simulator } from '../../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
+import { openSimulator, openSlackWithApp } from '../../../support/fakes/local-servers.ts';
 import { openTerminal } from '../../../support/fakes/terminal.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
-import { openSimulator, openSlackWithApp } from '../local-servers.ts';
 import { standInForOwnLogin } from './own-login.ts';
 
 /** `bascule init` runs its scripts through the admin's own login, and not everything goes well. */

@@ -2,7 +2,7 @@ import { expect } from 'vitest';
 import { clusterStep } from '../../../../src/cli/init/add-cluster.ts';
 import type { InitValues } from '../../../../src/cli/init/flags.ts';
 import { createPrompter } from '../../../../src/cli/init/prompter.ts';
-import { openSimulator } from '../local-servers.ts';
+import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { openConversation } from './conversation.ts';
 
 /** `bascule init` adds a cluster for a script, with every answer as an option. */

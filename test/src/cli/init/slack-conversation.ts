@@ -1,4 +1,4 @@
-import { openSlackWithApp } from '../local-servers.ts';
+import { openSlackWithApp } from '../../../support/fakes/local-servers.ts';
 import { openConversation, type Typed } from './conversation.ts';
 
 /** Somebody at a terminal whose config has a cluster, and no chat yet. */

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
 import type { InitValues } from '../../../../src/cli/init/flags.ts';
 import { sshStep } from '../../../../src/cli/init/ssh.ts';
-import { openSimulator } from '../local-servers.ts';
+import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { openConversation } from './conversation.ts';
 
 /** Somebody at a terminal whose config has a cluster, and no login to its nodes yet. */

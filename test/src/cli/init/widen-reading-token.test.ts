@@ -3,8 +3,8 @@ import { connectProxmox } from '../../../../adapters/proxmox/index.ts';
 import type { Prompter } from '../../../../src/cli/init/types.ts';
 import { findUnlistedStorages, offerBackupRights } from '../../../../src/cli/init/widen-reading-token.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
+import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { setUp } from '../../../support/fakes/proxmox-client.ts';
-import { openSimulator } from '../local-servers.ts';
 
 test('where a Backup Server is, init offers the wider rights, says what they allow, and prints them after a yes', async () => {
   const simulator = await openSimulator({ speed: 0, pbs: true });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { setupDiscord } from '../../../../src/cli/setup/discord.ts';
+import { openDiscord } from '../../../support/fakes/local-servers.ts';
 import { outputOf } from '../command-line.ts';
-import { openDiscord } from '../local-servers.ts';
 
 test('setup discord registers the commands once, and prints the invitation', async () => {
   const server = await openDiscord();

@@ -9,9 +9,9 @@ import { auditSealer } from '../../../../src/app.ts';
 import { installService } from '../../../../src/cli/systemd/install.ts';
 import { chooseConfig } from '../../../../src/cli/systemd/prefer-installed-config.ts';
 import { root as repository } from '../../../integration/manual/pages.ts';
+import { openSimulator, openSlackWithApp } from '../../../support/fakes/local-servers.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
 import { run } from '../../../system/clean-install.ts';
-import { openSimulator, openSlackWithApp } from '../local-servers.ts';
 import { CAN_INSTALL_SERVICE, standInForSystemd } from './systemd-stand-ins.ts';
 
 /** A test that is skipped where no service can be installed. */

@@ -5,7 +5,7 @@ import { examineDiscord } from '../../../../adapters/discord/doctor.ts';
 import { registerCommands } from '../../../../adapters/discord/register.ts';
 import { shortMenuSpelling } from '../../../../src/core/commands/short-menu.ts';
 import { full, menu, type Part, picker } from '../../../adapters/discord/command-picker.ts';
-import { openDiscord } from '../../cli/local-servers.ts';
+import { openDiscord } from '../../../support/fakes/local-servers.ts';
 
 const spell = shortMenuSpelling(menu);
 const short = picker(true);

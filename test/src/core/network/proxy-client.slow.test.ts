@@ -9,11 +9,11 @@ import { systemClock } from '../../../../src/core/clock.ts';
 import { requestAnswer } from '../../../../src/core/network/http.ts';
 import { closedPort } from '../../../support/fakes/closed-port.ts';
 import { atDiscord } from '../../../support/fakes/discord-people.ts';
+import { openDiscord, openSimulator } from '../../../support/fakes/local-servers.ts';
 import { startProxy } from '../../../support/fakes/proxy.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
 import { openConversation } from '../../cli/init/conversation.ts';
-import { openDiscord, openSimulator } from '../../cli/local-servers.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 

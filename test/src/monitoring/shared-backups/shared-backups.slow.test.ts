@@ -5,8 +5,8 @@ import { GIB } from '../../../../src/core/basics/byte-units.ts';
 import { HOUR, MINUTE, toMs, toSeconds } from '../../../../src/core/basics/time-units.ts';
 import { lastBackupTime } from '../../../../src/monitoring/detectors/backups/last-backups.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
+import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
-import { openSimulator } from '../../cli/local-servers.ts';
 
 let world: World;
 let lab: Simulator | undefined;

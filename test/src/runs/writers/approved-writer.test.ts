@@ -8,7 +8,7 @@ import { addReplicationStep } from '../../../../src/core/operations/replication.
 import { type ApiCall, type Plan, RUN_MARKER } from '../../../../src/core/plans/plan.ts';
 import { restrictToApprovedPlan } from '../../../../src/runs/writers/approved-writer.ts';
 import { fastClock } from '../../../support/fakes/bot-world.ts';
-import { openSimulator } from '../../cli/local-servers.ts';
+import { openSimulator } from '../../../support/fakes/local-servers.ts';
 
 /** A run's hands make the calls of its approved plan, over the real wire, and no others. */
 

@@ -3,7 +3,7 @@ import { SITE_WORLDS, type SimulatedSiteName, type Simulator } from '../../../..
 import { allowChangesStep } from '../../../../../src/cli/init/changes.ts';
 import type { InitValues } from '../../../../../src/cli/init/flags.ts';
 import { createPrompter } from '../../../../../src/cli/init/prompter.ts';
-import { openSimulator } from '../../local-servers.ts';
+import { openSimulator } from '../../../../support/fakes/local-servers.ts';
 import { openConversation, type Typed } from '../conversation.ts';
 
 /** `bascule init --changes` on a cluster that the bot has only watched. */

@@ -9,8 +9,8 @@ import type { InitRun, RootScriptOffer, RootScripts } from '../../../../../src/c
 import { openConfigDraft } from '../../../../../src/cli/init/write-config.ts';
 import { readConfig } from '../../../../../src/config/read.ts';
 import { Failed, plainFailure } from '../../../../../src/core/failure.ts';
+import { openSimulator } from '../../../../support/fakes/local-servers.ts';
 import { openTempFolder } from '../../../../support/temp-folder.ts';
-import { openSimulator } from '../../local-servers.ts';
 import { runWithPveum } from '../token-programs.ts';
 
 export const SECRET = '${env:THE_SECRET}';

@@ -2,9 +2,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { startBackupServer } from '../../../../support/fakes/backup-server.ts';
+import { openSlackWithApp } from '../../../../support/fakes/local-servers.ts';
 import { startDiscord } from '../../../../support/platforms/discord.ts';
 import { githubPlatform } from '../../../../support/platforms/github.ts';
-import { openSlackWithApp } from '../../local-servers.ts';
 import { openInstallation, SECRET } from './installation.ts';
 
 test('revoked tokens of other services are replaced only by ones that work', async () => {
