@@ -16,6 +16,14 @@ async function runs(command: string, card: string): Promise<void> {
   await world.becomes('done', command);
 }
 
+async function addsWhileNodeHangs(): Promise<void> {
+  await openWithoutJobs({ ssh: true });
+  world.simulator.onSsh({ verb: 'backup.add', mode: 'run' }, { kind: 'hang', execute: true });
+  await world.oscar.says('backup add nightly vmid:110');
+  await world.alice.clicks('Approve', 'backup job nightly for');
+  await expect.poll(() => jobs().size, { timeout: 10_000 }).toBe(1);
+}
+
 const WAYS = [
   ['through a node', { ssh: true }],
   ['by a token that may, on 8.4', { token: 'root@pam!root', pve: '8.4' }],
@@ -52,11 +60,7 @@ test.each(WAYS)('the job is created once although the answer is lost, %s', async
 });
 
 test('a bot that ends while the node works finds its job when it is back', async () => {
-  await openWithoutJobs({ ssh: true });
-  world.simulator.onSsh({ verb: 'backup.add', mode: 'run' }, { kind: 'hang', execute: true });
-  await world.oscar.says('backup add nightly vmid:110');
-  await world.alice.clicks('Approve', 'backup job nightly for');
-  await expect.poll(() => jobs().size, { timeout: 10_000 }).toBe(1);
+  await addsWhileNodeHangs();
   await world.restart();
   await world.becomes('done', 'backup add');
   expect(jobs().size).toBe(1);
@@ -95,11 +99,7 @@ test('when the last job is removed, the button of the alert creates one', async 
 });
 
 test('a run that is stopped while the node works removes its job again', async () => {
-  await openWithoutJobs({ ssh: true });
-  world.simulator.onSsh({ verb: 'backup.add', mode: 'run' }, { kind: 'hang', execute: true });
-  await world.oscar.says('backup add nightly vmid:110');
-  await world.alice.clicks('Approve', 'backup job nightly for');
-  await expect.poll(() => jobs().size, { timeout: 10_000 }).toBe(1);
+  await addsWhileNodeHangs();
   await world.oscar.says(`run cancel ${(await world.request('backup add')).id}`);
   await world.oscar.reads('Stopping');
   await world.restart();

@@ -2,8 +2,7 @@ import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 export async function open(options: WorldOptions = {}): Promise<World> {
-  const world = await openTestWorld({ ...options, simulator: { speed: 0, ...options.simulator } });
-  return world;
+  return openTestWorld({ ...options, simulator: { speed: 0, ...options.simulator } });
 }
 
 export async function asks(world: World, line: string, title: string): Promise<void> {

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { backupLimitFrom } from '../../../adapters/proxmox/backup-jobs.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
-import { isApiCall, type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
+import { type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
 import { commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backup, backupJob, type FakeWorld, fourNodes, GIB } from '../../support/commands/fake-cluster-reader.ts';
 import {
@@ -12,9 +12,7 @@ import {
   type RefusalRow,
   twoOff,
 } from '../../support/commands/refusal-cases.ts';
-
-/** What Proxmox is told by the first step. */
-const paramsOf = ({ steps: [first] }: Plan) => (first && isApiCall(first.call) ? first.call.params : {});
+import { paramsOf } from '../plan-parts.ts';
 
 describe('backup run', () => {
   const run = (options: Record<string, string>, world = fourNodes(), around = {}) =>

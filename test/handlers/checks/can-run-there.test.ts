@@ -14,6 +14,7 @@ import {
   job,
   NOW,
   ROUTINE_RIGHTS,
+  withNodesOff,
 } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import {
@@ -35,7 +36,7 @@ import {
   underHa,
   world,
 } from '../../support/commands/scenario.ts';
-import { changeGuest, switchOff } from './danger.ts';
+import { changeGuest } from './danger.ts';
 import { expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
 import {
   BACKUP_OF_110,
@@ -187,7 +188,7 @@ describe('a recovery', () => {
     dryRun: async () => ({ would: [] }),
   });
   const recovered = (world: FakeWorld) => {
-    switchOff(world, 'ovh1');
+    withNodesOff(world, 'ovh1');
     return planOf('ct recover', { vmid: '103' }, world, { nodes, outage: { fencedAt: NOW / 1000 - 600 } });
   };
 

@@ -14,6 +14,7 @@ import {
   GIB,
   job,
   NOW,
+  withNodesOff,
 } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import {
@@ -78,7 +79,7 @@ function lost(vmid: number, node: string, volume: string, config: Readonly<Recor
     dryRun: async () => ({ would: [] }),
   });
   const arrange = (world: FakeWorld) => {
-    world.nodes = world.nodes.map((each) => (each.name === node ? { ...each, online: false } : each));
+    withNodesOff(world, node);
     world.jobs = [job(`${vmid}-0`, node, 'ovh4')];
   };
   return [{ vmid: String(vmid) }, arrange, { nodes, outage: { fencedAt: NOW / 1000 - 600 } }];

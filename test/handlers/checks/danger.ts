@@ -11,7 +11,7 @@ export interface Danger {
   readonly said: RegExp;
 }
 
-export interface Scenario {
+interface Scenario {
   readonly world: FakeWorld;
   readonly around: Around;
   /** As it was made while the danger was not there. */
@@ -33,10 +33,6 @@ export function changeBackup(
 ): false | undefined {
   if (!('backup' in change) || change.backup === undefined) return false;
   world.archived = { ...world.archived, [change.backup]: { ...world.archived?.[change.backup], ...holds } };
-}
-
-export function switchOff(world: FakeWorld, node: string): void {
-  world.nodes = world.nodes.map((each) => (each.name === node ? { ...each, online: false } : each));
 }
 
 export const isRecovery = ({ command }: Plan): boolean => command.endsWith(' recover');

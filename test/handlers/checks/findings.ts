@@ -19,7 +19,7 @@ export type Row = [
   ...given: readonly Given[],
 ];
 
-export type Finding = Readonly<Record<string, unknown>>;
+type Finding = Readonly<Record<string, unknown>>;
 
 /** Texts may be reworded, so a row names only the values and words that tell its branch from the others. */
 type Words = readonly (string | RegExp)[];

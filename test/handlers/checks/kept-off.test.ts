@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest';
 import { keptOffCheck } from '../../../handlers/checks/kept-off.ts';
 import { planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { all, around, itsJob, node, off, placed, preferring, ruled } from '../../support/commands/scenario.ts';
 import { cases } from './cases.ts';
-import { switchOff } from './danger.ts';
 import { expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
 import {
   create,
@@ -23,11 +22,7 @@ import {
 } from './sample-changes.ts';
 
 /** 103 runs on ovh1, and is replicated to ovh3. */
-function without(...nodes: string[]) {
-  const world = fourNodes();
-  for (const node of nodes) switchOff(world, node);
-  return world;
-}
+const without = (...nodes: string[]) => withNodesOff(fourNodes(), ...nodes);
 const job = { job: '103-0' };
 const order = (node: string) => ({ keptOff: [{ node, alert: 'k3m9x', isSoon: false }] });
 
@@ -55,7 +50,7 @@ test('a rule that makes HA prefer the node says the order, and one that only nam
   const { world: underHa, around } = cases.find(({ command }) => command.name === 'ha set')!;
   const saidOf = async (nodes: string) => {
     const world = underHa();
-    switchOff(world, 'ovh3');
+    withNodesOff(world, 'ovh3');
     const { risks } = await planOf('ha set', { vmid: '103', nodes, strict: 'no' }, world, {
       ...around,
       ...order('ovh3'),

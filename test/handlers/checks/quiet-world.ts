@@ -6,8 +6,7 @@ import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Opens a bot with SSH and without schedules, for one test. */
 export async function openQuietWorld(options: WorldOptions = {}): Promise<World> {
-  const world = await openTestWorld({ ssh: true, automations: [], ...options });
-  return world;
+  return openTestWorld({ ssh: true, automations: [], ...options });
 }
 
 export function addBackups(world: World, vmid: number, days: readonly number[]): void {

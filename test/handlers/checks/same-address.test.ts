@@ -6,7 +6,13 @@ import { startStep, stopStep } from '../../../src/core/operations/guest/power.ts
 import { addToHaCall, haStep } from '../../../src/core/operations/ha.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { planOf } from '../../support/commands/call-command.ts';
-import { card, type FakeGuest, type FakeWorld, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import {
+  card,
+  type FakeGuest,
+  type FakeWorld,
+  fourNodes,
+  withNodesOff,
+} from '../../support/commands/fake-cluster-reader.ts';
 import {
   all,
   answering,
@@ -21,7 +27,7 @@ import {
   underHa,
   world,
 } from '../../support/commands/scenario.ts';
-import { changeGuest, switchOff } from './danger.ts';
+import { changeGuest } from './danger.ts';
 import { action, expectFindings, fact, NOTHING, type Row, risk } from './findings.ts';
 import { lostWith, reboot2, wired } from './network-scenarios.ts';
 import {
@@ -105,7 +111,7 @@ test('a connected copy of a VM meets its original, whichever is started first', 
 
 test('an original whose node is unreachable may still run', async () => {
   const world = withCopy(200);
-  switchOff(world, world.guests.find(({ vmid }) => vmid === 200)!.node);
+  withNodesOff(world, world.guests.find(({ vmid }) => vmid === 200)!.node);
   expect(await dangerOf('vm start', 210, world)).toContain('may have the same address as its original');
 });
 

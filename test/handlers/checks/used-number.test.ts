@@ -10,10 +10,10 @@ import {
   job,
   prunable,
   ROUTINE_RIGHTS,
+  withNodesOff,
 } from '../../support/commands/fake-cluster-reader.ts';
 import { answering, unanswered, world } from '../../support/commands/scenario.ts';
 import { aged, forAll, jobs, kept } from './backup-scenarios.ts';
-import { switchOff } from './danger.ts';
 import { expectFindings, fact, NOTHING, type Row, risk } from './findings.ts';
 import { create, replication, restore } from './sample-changes.ts';
 
@@ -35,7 +35,7 @@ async function doubtOf(arrange: (world: FakeWorld) => void): Promise<string | un
 test.each<[string, (world: FakeWorld) => void]>([
   ['storage backups', (world) => changeStorage(world, 'backups', { active: false })],
   ['storage local-zfs of ovh2', (world) => changeStorage(world, 'local-zfs', { active: false }, ['ovh2'])],
-  ['the storages of ovh2', (world) => switchOff(world, 'ovh2')],
+  ['the storages of ovh2', (world) => withNodesOff(world, 'ovh2')],
   ['storage backups, storage local of ovh1', (world) => Object.assign(world.broken, { storedBackups: 'timeout' })],
   [
     'storage backups',

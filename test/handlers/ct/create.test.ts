@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FetchedGithubKeys } from '../../../src/core/people/github.ts';
-import { fillPlaceholders, isApiCall, type Json, type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
+import { fillPlaceholders, type Json, planFingerprint } from '../../../src/core/plans/plan.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { type Around, commandNamed, defaults, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { card, type FakeWorld, fourNodes, GIB, NOW } from '../../support/commands/fake-cluster-reader.ts';
@@ -17,11 +17,9 @@ import {
   twoOff,
 } from '../../support/commands/refusal-cases.ts';
 import { around, node, ssh } from '../../support/commands/scenario.ts';
+import { paramsOf } from '../plan-parts.ts';
 import { config, createOnOvh1, expectDecision, having, planNewbie, type Row, text } from './create/scenario.ts';
 import { plain, simple } from './create/ssh-cases.ts';
-
-/** What Proxmox is told by the first step. */
-const paramsOf = ({ steps: [first] }: Plan) => (first && isApiCall(first.call) ? first.call.params : {});
 
 describe('ct create', () => {
   test('more memory than the node has is a risk', async () => {

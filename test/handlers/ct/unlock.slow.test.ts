@@ -2,14 +2,15 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { connectProxmox } from '../../../adapters/proxmox/index.ts';
 import { systemClock } from '../../../src/core/clock.ts';
 import type { ClusterConnection } from '../../../src/core/cluster/cluster.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** A create of the bot has failed, and root takes the same number. Until it is unpacked, a container is only its lock. */
 
 let world: World;
 let root: ClusterConnection;
 beforeEach(async () => {
-  world = await openWorld({ ssh: true, automations: [] });
+  world = await openTestWorld({ ssh: true, automations: [] });
   const { urls, fingerprint } = world.simulator;
   const token = world.simulator.token('root@pam!root');
   root = connectProxmox({ name: 'off', urls, token, tls: { fingerprints: [fingerprint] }, clock: systemClock });
@@ -19,7 +20,6 @@ beforeEach(async () => {
 afterEach(async () => {
   world.tasks.release();
   await root.close();
-  await world.close();
 });
 
 async function rootCreates(): Promise<void> {

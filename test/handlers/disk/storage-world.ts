@@ -13,11 +13,10 @@ export async function openWithStorages(pve: '8.4' | '9.2', options: WorldOptions
     { id: 'fast', type: 'lvmthin', content, total } as const,
     { id: 'solo', type: 'zfspool', content, total, nodes: ['ovh2'] } satisfies (typeof demo.storages)[number],
   ];
-  const world = await openTestWorld({
+  return openTestWorld({
     ...options,
     simulator: { ...options.simulator, pve, world: { ...demo, storages } },
   });
-  return world;
 }
 
 export const configOf = (world: World, vmid: number) => world.guest(vmid)!.config;

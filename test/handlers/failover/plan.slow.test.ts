@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { defaults, goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { fourNodes, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, job, NOW, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { disabled, nodesWithReplicas, openWithReplica, place, SEEN, withOvh3Off } from './replicated-guests.ts';
@@ -15,8 +15,7 @@ describe('the plan', () => {
   });
 
   test('of a container says who saw that its node is off, and how old the copy is', async () => {
-    const world = fourNodes();
-    world.nodes[1] = { ...world.nodes[1]!, online: false };
+    const world = withNodesOff(fourNodes(), 'ovh2');
     world.jobs = [job('117-0', 'ovh2', 'ovh4')];
     const wiki = { hostname: 'wiki', rootfs: 'local-zfs:subvol-117-disk-0,size=8G' };
     const given = fakeNodes(['ovh4'], {
@@ -46,8 +45,7 @@ describe('the plan', () => {
       await said(planOf('vm recover', { vmid: '200', seen }, withOvh3Off(), { ...around, nodes: nodesWithReplicas() })),
     ).toContain('Guests on ovh3 use the gateway 10.1.0.3, and those on ovh4 10.1.0.4');
 
-    const world = fourNodes();
-    world.nodes[1] = { ...world.nodes[1]!, online: false };
+    const world = withNodesOff(fourNodes(), 'ovh2');
     world.jobs = [job('117-0', 'ovh2', 'ovh4')];
     const wiki = {
       rootfs: 'local-zfs:subvol-117-disk-0,size=8G',

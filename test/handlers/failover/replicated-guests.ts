@@ -1,4 +1,4 @@
-import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, job, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
@@ -20,8 +20,7 @@ export const nodesWithReplicas = (more: Readonly<Record<string, string>> = {}) =
     dryRun: async () => ({ would: [] }),
   });
 export const withOvh3Off = () => {
-  const world = fourNodes();
-  world.nodes[2] = { ...world.nodes[2]!, online: false };
+  const world = withNodesOff(fourNodes(), 'ovh3');
   world.jobs = [job('200-0', 'ovh3', 'ovh1'), job('200-1', 'ovh3', 'ovh4')];
   return world;
 };

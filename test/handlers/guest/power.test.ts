@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { commandNamed, planOf } from '../../support/commands/call-command.ts';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
-import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { createTask } from '../../support/commands/killed-create.ts';
 import { dangerCodes } from '../../support/commands/outcomes.ts';
 import {
@@ -52,8 +52,7 @@ test('stopping an HA-managed guest says that HA will keep it down', async () => 
 });
 
 test('a production tag and a cluster without a spare node are dangers of a stop', async () => {
-  const world = fourNodes();
-  world.nodes[3] = { ...world.nodes[3]!, online: false };
+  const world = withNodesOff(fourNodes(), 'ovh4');
   expect(dangerCodes(await planOf('ct stop', { vmid: '117' }, world))).toEqual(['prod-tag', 'quorum-margin-0']);
 });
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { CANCEL_REQUEST } from '../../../src/core/text/common-words.ts';
 import { noRecords, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, job, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
@@ -100,8 +100,7 @@ describe('a plan to empty a node', () => {
   });
 
   test('is refused while another node is down', async () => {
-    const world = fourNodes();
-    world.nodes[3] = { ...world.nodes[3]!, online: false };
+    const world = withNodesOff(fourNodes(), 'ovh4');
     expect((await refusalOf('node drain', { node: 'ovh1' }, world)).why).toBe('ovh4 is unreachable');
   });
 

@@ -1,11 +1,9 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { hostStateOf } from '../../../adapters/simulator/systems/hosts.ts';
 import type { openWorld, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { letTimePass } from '../../support/fakes/small-site.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { sitePolicy } from '../site-policy.ts';
 
 let world: Awaited<ReturnType<typeof openWorld>>;
 
@@ -70,11 +68,8 @@ test.each([
   ['file.contents', 'Node', '(file.contents)'],
   ['guest.see', 'Guest', 'may not see them all'],
 ])('a site policy against %s keeps the log closed', async (action, resource, why) => {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-policy-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
   const rule = `@id("site.no") forbid (principal, action == Action::"${action}", resource is ${resource});`;
-  writeFileSync(join(folder, 'site.cedar'), rule);
-  const { alice } = await open({ config: { policy: { directory: folder } } });
+  const { alice } = await open({ config: sitePolicy(rule) });
   await alice.says('node log ovh4');
   await alice.reads('is not shown', why);
 });

@@ -5,6 +5,7 @@ import { addCeph, cephOf, setCephDisk } from '../../../adapters/simulator/system
 import { offerPackage, packagesOf } from '../../../adapters/simulator/systems/packages.ts';
 import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { approve } from './approve.ts';
 
 let world: World;
 async function open(options: WorldOptions = {}): Promise<void> {
@@ -16,13 +17,6 @@ const effects = (kind: string) => world.simulator.effects.all.filter((effect) =>
 const reboots = () => world.writes().flatMap((call) => /^POST \/nodes\/(\w+)\/status$/.exec(call)?.[1] ?? []);
 const places = () =>
   [...world.simulator.world.state.guests.values()].map(({ vmid, node, running }) => [vmid, node, running]);
-
-async function approve(command: string, title: string): Promise<string> {
-  await world.oscar.says(command);
-  const card = await world.oscar.seesRequest(title);
-  await world.nina.clicks('Approve', title);
-  return card;
-}
 
 async function reaches(step: string, state: string): Promise<void> {
   const { id } = await world.request('node update');
@@ -65,7 +59,7 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
   packages('ovh2').editedConfigs = ['/etc/ssl/openssl.cnf'];
   await world.oscar.says('update list');
   await world.oscar.reads('18 updates (4 security) for 4 nodes');
-  const plan = await approve('node update all', 'update 4 nodes');
+  const plan = await approve(world, 'node update all', 'update 4 nodes');
   expect(plan).toContain('1. ovh1: 5 updates (1 security), reboot for kernel');
   expect(plan).toContain('4. ovh4: 3 updates (1 security), no reboot.');
   expect(plan).toContain('Installing the packages cannot be undone.');
@@ -105,7 +99,7 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
 test('Stop lets dpkg end, and neither reboots that node nor begins the next', async () => {
   await open();
   world.tasks.hold(() => effects('update.install').length > 0);
-  await approve('node update ovh2 ovh3', 'update 2 nodes');
+  await approve(world, 'node update ovh2 ovh3', 'update 2 nodes');
   await reaches('install-ovh2', 'intent');
   await world.oscar.clicks('Stop here');
   await world.oscar.reads('Stopping', 'ovh2: installing');
@@ -120,7 +114,7 @@ test('a guest that the plan does not name keeps its node from rebooting, and nod
   await open();
   world.guest(115)!.config['onboot'] = 0;
   world.tasks.hold(() => world.guest(110)!.node !== 'ovh3');
-  await approve('node update ovh3', 'update node ovh3');
+  await approve(world, 'node update ovh3', 'update node ovh3');
   await world.slack.waitFor(() => world.guest(110)!.node !== 'ovh3', '110 to leave');
   world.guest(115)!.running = true;
   world.tasks.release();
@@ -142,7 +136,7 @@ test('a planned reboot raises no alarm, but a node that does not come back does,
   await timePasses(20);
   // A real drain lasts for several polls.
   world.tasks.hold(() => reboots().length > 0);
-  await approve('node update ovh2,ovh3', 'update 2 nodes');
+  await approve(world, 'node update ovh2,ovh3', 'update 2 nodes');
   await reaches('reboot-ovh2', 'intent');
   await timePasses(0.25);
   await timePasses(0.25);
@@ -166,7 +160,7 @@ test('a planned reboot raises no alarm, but a node that does not come back does,
 test('a node that comes back without a bridge gets no guest', async () => {
   await open();
   world.tasks.hold(() => !world.simulator.world.node('ovh2').powered);
-  await approve('node update ovh2', 'update node ovh2');
+  await approve(world, 'node update ovh2', 'update node ovh2');
   await world.slack.waitFor(() => !world.simulator.world.node('ovh2').powered, 'ovh2 to go off');
   world.simulator.world.node('ovh2').bridges = [];
   world.tasks.release();
@@ -179,7 +173,7 @@ test('a node that comes back without a bridge gets no guest', async () => {
 test('a node that is lost during the turn of another keeps the next from being updated', async () => {
   await open();
   world.tasks.hold(() => effects('update.install').length > 0);
-  await approve('node update ovh1,ovh2 reboot:no', 'update 2 nodes');
+  await approve(world, 'node update ovh1,ovh2 reboot:no', 'update 2 nodes');
   await reaches('install-ovh1', 'intent');
   await world.simulator.unplug('ovh4');
   world.tasks.release();
@@ -194,7 +188,7 @@ test('the next node waits for Ceph, also while its state is unknown, for the mas
   const { world: cluster } = world.simulator;
   addCeph(cluster);
   world.tasks.hold(() => effects('update.install').length > 0);
-  await approve('node update ovh1,ovh2 reboot:no', 'update 2 nodes');
+  await approve(world, 'node update ovh1,ovh2 reboot:no', 'update 2 nodes');
   await reaches('install-ovh1', 'intent');
   setCephDisk(cluster, 'down');
   world.tasks.release();
@@ -219,7 +213,7 @@ test('the next node waits for Ceph, also while its state is unknown, for the mas
 test('packages that change after the approval are not installed', async () => {
   await open();
   world.tasks.hold(() => effects('update.install').length > 0);
-  await approve('node update ovh4,ovh2', 'update 2 nodes');
+  await approve(world, 'node update ovh4,ovh2', 'update 2 nodes');
   await reaches('install-ovh4', 'intent');
   offerPackage(packages('ovh2'), { name: 'curl', from: '1', to: '2', security: true });
   world.tasks.release();
@@ -231,7 +225,7 @@ test('a reboot that turns out not to be due is left out, and the guests come hom
   await open();
   const before = places();
   world.tasks.hold(() => effects('update.install').length > 0);
-  await approve('node update ovh2', 'update node ovh2');
+  await approve(world, 'node update ovh2', 'update node ovh2');
   await reaches('install-ovh2', 'intent');
   packages('ovh2').pinnedKernel = packages('ovh2').runningKernel;
   world.tasks.release();
@@ -280,7 +274,9 @@ test('a single host names the guests that go down, and starts them again', async
   const before = places();
   await world.oscar.says('node update all down:no');
   await world.oscar.reads('ovh1 cannot reboot', 'There is no other node', 'add down:yes');
-  expect(await approve('node update all', 'update node ovh1')).toContain('Offline while ovh1 reboots: 101 proxy');
+  expect(await approve(world, 'node update all', 'update node ovh1')).toContain(
+    'Offline while ovh1 reboots: 101 proxy',
+  );
   await world.oscar.reads('Updated: ovh1', 'rebooted');
   expect(places()).toEqual(before);
   expect(world.writes().filter((call) => call.endsWith('/start'))).toEqual(['POST /nodes/ovh1/lxc/102/status/start']);
@@ -302,7 +298,7 @@ test.each([
   async (line, title, result) => {
     await openTwoNodes();
     const before = places();
-    expect(await approve(line, title)).toContain('Without ovh1 the cluster has no quorum');
+    expect(await approve(world, line, title)).toContain('Without ovh1 the cluster has no quorum');
     await world.oscar.reads(result, 'All guests that moved are home again');
     expect(world.writes().filter((call) => call.endsWith('/migrate'))).toHaveLength(4);
     expect(places()).toEqual(before);
@@ -316,12 +312,12 @@ test('a guest that cannot leave one of two nodes is named, and the printed way r
   await world.oscar.says('node reboot ovh1');
   await world.oscar.reads('ovh1 was not rebooted', '102', 'node drain node:ovh1 down:yes');
   expect(world.writes()).toEqual([]);
-  await approve('node drain node:ovh1 down:yes', 'empty node ovh1');
+  await approve(world, 'node drain node:ovh1 down:yes', 'empty node ovh1');
   await world.becomes('done', 'node drain');
   expect([world.guest(101)?.node, world.guest(102)?.running]).toEqual(['ovh2', false]);
-  await approve('node reboot ovh1', 'reboot node ovh1');
+  await approve(world, 'node reboot ovh1', 'reboot node ovh1');
   await world.becomes('done', 'node reboot');
-  await approve('node return ovh1', 'return node ovh1');
+  await approve(world, 'node return ovh1', 'return node ovh1');
   await world.becomes('done', 'node return');
   expect(places()).toEqual(before);
 });
@@ -330,7 +326,7 @@ test('a reboot that ends with its guests on the other node offers to bring them 
   await openTwoNodes();
   const before = places();
   world.tasks.hold(() => reboots().length > 0);
-  await approve('node reboot ovh1', 'reboot node ovh1');
+  await approve(world, 'node reboot ovh1', 'reboot node ovh1');
   await world.slack.waitFor(() => reboots().length > 0, 'the reboot');
   const { id } = await world.request('node reboot');
   await world.oscar.says(`run cancel ${id}`);
@@ -347,7 +343,7 @@ test('the maintenance of a node that comes back is never posted, also where moni
   await world.polls();
   await timePasses(20);
   world.tasks.hold(() => reboots().length > 0);
-  await approve('node update ovh2', 'update node ovh2');
+  await approve(world, 'node update ovh2', 'update node ovh2');
   await reaches('reboot-ovh2', 'intent');
   await timePasses(0.25);
   await timePasses(0.25);

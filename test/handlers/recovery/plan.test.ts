@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { answerOf, refusalOf } from '../../support/commands/call-command.ts';
+import { withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { linesIn, markdownOf, partOf, world } from './sample-cluster.ts';
 
 test('the page says for every node what starts by itself, which lines start the rest, and what must wait', async () => {
@@ -32,7 +33,7 @@ test('its lines are those that `ct recover` gives where the bot has no SSH acces
 
 test('while a node is away the page knows what replication and HA say of its guests, and says what it does not know', async () => {
   const four = world();
-  four.nodes = four.nodes.map((node) => (node.name === 'ovh1' ? { ...node, online: false } : node));
+  withNodesOff(four, 'ovh1');
   four.broken = { guestDetail: 'No route to host' };
   const card = await answerOf('recovery plan', {}, four);
   expect(card.lines?.[0]).toBe('Away now: ovh1. While the bot works, start its guests with /pve ct recover.');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { planOf } from '../../support/commands/call-command.ts';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
-import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, job, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { disabledJob, expectRefusedWithAdvice, type RefusalRow, twoOff } from '../../support/commands/refusal-cases.ts';
 import { off, underHa } from '../../support/commands/scenario.ts';
 import { conflict, disabled, theJob } from './job-scenario.ts';
@@ -47,8 +47,7 @@ test.each<RefusalRow>([
 ])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
 
 test('disabling a job asks no node that is down, so that a rescue is fast', async () => {
-  const world = fourNodes();
-  world.nodes[0] = { ...world.nodes[0]!, online: false };
+  const world = withNodesOff(fourNodes(), 'ovh1');
   const plan = await planOf('replication disable', { job: '103-0' }, world);
   expect(world.asked.filter((name) => /Detail|Configured|State|storages|disksOf/.test(name))).toEqual([]);
   expect(plan.guests).toMatchObject([{ vmid: 103, protected: 'unknown' }]);

@@ -1,22 +1,19 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
 import { QUEUED_GRANT_RECORDS } from '../../../src/core/store/kept-records.ts';
-import { accessIn, HOUR, openSshAccessWorld, REFUSED } from '../../integration/ssh-access/ssh-access.ts';
+import { accessIn, HOUR, REFUSED } from '../../integration/ssh-access/ssh-access.ts';
 import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { ed25519, fingerprint } from '../../support/platforms/github-keys.ts';
+import { sitePolicy } from '../site-policy.ts';
+import { MINE, NEW, openKeysWorld } from '../ssh/access-world.ts';
 
 /** Access that changes while its container is stopped or its jump host is down: what happens at once, and what waits. */
 let world: World;
-afterEach(() => world?.close());
 
-const [MINE, NEW] = [ed25519('alice'), ed25519('alice-new')];
 const { inside, keysOf, grants, jump, granted } = accessIn(() => world);
 
-async function open(options: WorldOptions = {}, removedKeys: 'ask' | 'apply' = 'ask'): Promise<World> {
-  world = await openSshAccessWorld(options, removedKeys);
-  return world;
+async function open(options: WorldOptions = {}, removedKeys: 'ask' | 'apply' = 'ask'): Promise<void> {
+  ({ world } = await openKeysWorld(options, removedKeys));
 }
 
 const runs = (vmid: number, running: boolean) => {
@@ -123,11 +120,9 @@ test('what waits for a container is carried out once it runs, and dropped when i
 });
 
 test('what waits for a container is told as carried out only once somebody has approved it, where a rule wants that', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'bascule-rules-'));
   const rule =
     'forbid (principal, action == Action::"ssh.grant", resource) unless { context.approvals.operator >= 1 };';
-  writeFileSync(join(directory, 'site.cedar'), `@id("site.grants") ${rule}`);
-  await open({ config: { policy: { directory } } });
+  await open({ config: sitePolicy(`@id("site.grants") ${rule}`) });
   await granted(115, 'stopped:wait');
   runs(115, true);
   await world.runs('queued-grants');
@@ -136,7 +131,6 @@ test('what waits for a container is told as carried out only once somebody has a
   await world.nina.clicks('Approve', 'which runs now');
   await world.becomes('done', 'ssh grant');
   expect(keysOf(115, 'alice-hub')).toContain(MINE);
-  rmSync(directory, { recursive: true });
 });
 
 test('an end of access that waits for a container happens once it runs', async () => {

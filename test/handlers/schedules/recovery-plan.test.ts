@@ -3,7 +3,7 @@ import { recoveryPlans } from '../../../handlers/schedules/recovery-plan.ts';
 import type { Notice, ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import type { Json } from '../../../src/core/plans/plan.ts';
 import { BOT, defaults } from '../../support/commands/call-command.ts';
-import { type FakeWorld, fakeView, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { type FakeWorld, fakeView, fourNodes, NOW, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { report, trouble } from '../../support/commands/fake-systems.ts';
 
@@ -91,7 +91,7 @@ test('after a week a new message comes, and the old one says that it is outdated
 
 test('while a node is away the plan of before stays, since people follow it now', async () => {
   await after(0);
-  world.nodes = world.nodes.map((node) => (node.name === 'ovh2' ? { ...node, online: false } : node));
+  withNodesOff(world, 'ovh2');
   expect(await after(HOUR)).toEqual([]);
   expect(await after(7 * DAY)).toEqual([]);
 });

@@ -76,11 +76,10 @@ describe('snapshot keep on its schedule', () => {
 });
 
 async function openWithHourlySnapshots(...vmids: number[]) {
-  const world = await openTestWorld({
+  return openTestWorld({
     ssh: true,
     cluster: { house: { snapshots: [{ vmids, keep: { hourly: '3h' } }] } },
   });
-  return world;
 }
 
 describe('scheduled snapshots', () => {

@@ -10,7 +10,8 @@ import { OPS, PEOPLE, type World, type WorldOptions } from '../../support/fakes/
 import { atDiscord } from '../../support/fakes/discord-people.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { startDiscord } from '../../support/platforms/discord.ts';
-import { openScriptsWorld, SECRET, sitePolicy } from './scripts-world.ts';
+import { sitePolicy } from '../site-policy.ts';
+import { openScriptsWorld, SECRET } from './scripts-world.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bascule-scripts-'));
 afterAll(() => rmSync(folder, { recursive: true }));

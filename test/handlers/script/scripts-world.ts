@@ -1,7 +1,3 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
 import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
 import { type Name, OPS, PEOPLE, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
@@ -40,11 +36,4 @@ export async function openScriptsWorld({ cluster, ...more }: WorldOptions = {}) 
   allowOnNodes();
   const { oscar, nina, vera } = world;
   return { world, oscar, nina, vera, allowOnNodes, runs, everythingPosted, minutesPass, suggest };
-}
-
-export function sitePolicy(text: string) {
-  const directory = mkdtempSync(join(tmpdir(), 'bascule-policy-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  writeFileSync(join(directory, 'site.cedar'), text);
-  return { policy: { directory } };
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { unitJournalsOf } from '../../../adapters/simulator/node-program/units.ts';
-import { openScriptsWorld, SECRET, sitePolicy } from '../script/scripts-world.ts';
+import { openScriptsWorld, SECRET } from '../script/scripts-world.ts';
+import { sitePolicy } from '../site-policy.ts';
 
 test('a listed unit shows its log privately and masked, to those who may read the files of that guest', async () => {
   const rule =

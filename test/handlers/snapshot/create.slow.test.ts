@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
-import { addSnapshot, DELETE, endOf, MAKE, makes, names, openWithRollback } from './snapshot-world.ts';
+import { endOf } from '../../support/fakes/request-end.ts';
+import { addSnapshot, DELETE, MAKE, makes, names, openWithRollback } from './snapshot-world.ts';
 
 test('a lost answer to a create is found out, and nothing is made twice', async () => {
   const world = await openWithRollback();

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { isApiCall, type Plan } from '../../../src/core/plans/plan.ts';
 import { planOf } from '../../support/commands/call-command.ts';
 import { type FakeWorld, fourNodes, GIB, job } from '../../support/commands/fake-cluster-reader.ts';
 import { dangerCodes } from '../../support/commands/outcomes.ts';
@@ -11,6 +10,7 @@ import {
   type RefusalRow,
   twoOff,
 } from '../../support/commands/refusal-cases.ts';
+import { paramsOf } from '../plan-parts.ts';
 
 const cannotSnapshotMount = (world: FakeWorld) => {
   world.unable = [110];
@@ -29,9 +29,6 @@ test.each<RefusalRow>([
   ['snapshot create', 'a snapshot without quorum', { vmid: '103', snapshot: 'v3' }, twoOff, 'no-quorum', /The cluster has no quorum/],
   ['snapshot create', 'a snapshot of a hidden guest', { vmid: '103', snapshot: 'v3' }, asIs, 'not-found', /no such guest/, { sees: (vmid) => vmid !== 103 }],
 ])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
-
-/** What Proxmox is told by the first step. */
-const paramsOf = ({ steps: [first] }: Plan) => (first && isApiCall(first.call) ? first.call.params : {});
 
 test('a snapshot on a storage that is nearly full says what it will hold on to', async () => {
   const world = fourNodes();

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { addSnapshot, approved, endOf, names, openWithRollback } from './snapshot-world.ts';
+import { endOf } from '../../support/fakes/request-end.ts';
+import { addSnapshot, approved, names, openWithSnapshot } from './snapshot-world.ts';
 
 test('a lost answer to a delete is found out by what is gone; one that never arrived is left to a person', async () => {
-  const world = await openWithRollback();
-  addSnapshot(world, 120, 'before', 5);
+  const world = await openWithSnapshot();
   world.simulator.loseAnswer({ method: 'DELETE', path: /snapshot\/before$/ });
   await approved(world, 'snapshot delete 120 before', 'delete snapshot before');
   expect((await endOf(world, 'snapshot delete')).state).toBe('done');
@@ -15,8 +15,7 @@ test('a lost answer to a delete is found out by what is gone; one that never arr
 });
 
 test('a delete that stops half way says so', async () => {
-  const world = await openWithRollback();
-  addSnapshot(world, 120, 'before', 5);
+  const world = await openWithSnapshot();
   world.simulator.onTask({ type: 'vzdelsnapshot' }, { stage: 'deleting', fail: 'zfs error: dataset is busy' });
   await approved(world, 'snapshot delete 120 before', 'delete snapshot before');
   expect((await endOf(world, 'snapshot delete')).state).toBe('failed');
@@ -24,8 +23,7 @@ test('a delete that stops half way says so', async () => {
 });
 
 test('a snapshot that was made anew under the same name after the approval is not touched', async () => {
-  const world = await openWithRollback();
-  addSnapshot(world, 120, 'before', 5);
+  const world = await openWithSnapshot();
   await world.alice.says('snapshot delete 120 before');
   await world.alice.reads('delete snapshot before');
   world.guest(120)!.snapshots = [];

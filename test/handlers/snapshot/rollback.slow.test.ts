@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { endOf } from '../../support/fakes/request-end.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
-import { addSnapshot, approved, BACK, endOf, names, openWithRollback } from './snapshot-world.ts';
+import { addSnapshot, approved, BACK, names, openWithRollback, openWithSnapshot } from './snapshot-world.ts';
 
 test('what the schedule made since does not keep anybody from going back', async () => {
   const house = { snapshots: [{ vmids: [120], keep: { hourly: '1d', daily: '7d' } }] };
@@ -22,8 +23,7 @@ test('what the schedule made since does not keep anybody from going back', async
 });
 
 test('a lost answer to a rollback is found out by its task alone', async () => {
-  const world = await openWithRollback();
-  addSnapshot(world, 120, 'before', 5);
+  const world = await openWithSnapshot();
   world.simulator.loseAnswer({ method: 'POST', path: /rollback$/ });
   await approved(world, 'snapshot rollback 120 before', 'roll CT 120');
   expect((await endOf(world, 'snapshot rollback')).state).toBe('done');
@@ -32,8 +32,7 @@ test('a lost answer to a rollback is found out by its task alone', async () => {
 });
 
 test('a lost answer to a rollback that nobody can find is never asked again', async () => {
-  const world = await openWithRollback();
-  addSnapshot(world, 120, 'before', 5);
+  const world = await openWithSnapshot();
   world.simulator.onRequest({ method: 'POST', path: /rollback$/ }, { kind: 'drop' });
   await approved(world, 'snapshot rollback 120 before', 'roll CT 120');
   const request = await endOf(world, 'snapshot rollback');
@@ -44,8 +43,7 @@ test('a lost answer to a rollback that nobody can find is never asked again', as
 });
 
 test('a rollback that stops half way says that the guest is stopped and locked', async () => {
-  const world = await openWithRollback();
-  addSnapshot(world, 120, 'before', 5);
+  const world = await openWithSnapshot();
   world.simulator.onTask({ type: 'vzrollback' }, { stage: 'rolling back', fail: 'zfs error: dataset is busy' });
   await approved(world, 'snapshot rollback 120 before', 'roll CT 120');
   expect((await endOf(world, 'snapshot rollback')).state).toBe('failed');
@@ -55,8 +53,7 @@ test('a rollback that stops half way says that the guest is stopped and locked',
 });
 
 test('a start that fails after the rollback says what was done and has no way back', async () => {
-  const world = await openWithRollback();
-  addSnapshot(world, 120, 'before', 5);
+  const world = await openWithSnapshot();
   world.simulator.onTask({ type: 'vzstart' }, { stage: 'starting', fail: 'startup failed' });
   await approved(world, 'snapshot rollback 120 before', 'roll CT 120');
   expect((await endOf(world, 'snapshot rollback')).state).toBe('failed');
@@ -88,8 +85,7 @@ test('on ZFS only the newest can be gone back to, and the card says which are in
 });
 
 test('a snapshot that only the node knows of stops it, and nothing has changed', async () => {
-  const world = await openWithRollback();
-  addSnapshot(world, 120, 'before', 5);
+  const world = await openWithSnapshot();
   world.guest(120)!.onDisk = [{ name: 'by-hand', at: Math.floor(Date.now() / 1000 - 3600) }];
   await approved(world, 'snapshot rollback 120 before', 'with zfs: the rollback fails and nothing changes');
   expect(await endOf(world, 'snapshot rollback')).toMatchObject({ state: 'failed', left: [] });

@@ -1,5 +1,4 @@
 import type { Simulator } from '../../../adapters/simulator/index.ts';
-import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
@@ -32,6 +31,13 @@ export function addSnapshot(world: World, vmid: number, name: string, hours: num
   guest.parent = name;
 }
 
+/** CT 120 has the snapshot `before`, which is five hours old. */
+export async function openWithSnapshot(): Promise<World> {
+  const world = await openWithRollback();
+  addSnapshot(world, 120, 'before', 5);
+  return world;
+}
+
 export const names = (world: World, vmid: number) => world.guest(vmid)!.snapshots.map((each) => each.name);
 
 export async function makes(world: World, line = 'snapshot create 120 before'): Promise<void> {
@@ -45,13 +51,3 @@ export async function approved(world: World, line: string, title: string): Promi
   if (line.startsWith('snapshot rollback')) await world.alice.confirms(/\d+/.exec(line)![0]);
   await world.oscar.clicks('Approve', title);
 }
-
-export const endOf = async (world: World, command: string): Promise<RequestRecord> => {
-  const ends = ['done', 'failed', 'in-doubt'];
-  const request = await world.slack.waitFor(async () => {
-    const newest = await world.request(command).catch(() => undefined);
-    return newest && ends.includes(newest.state) ? newest : undefined;
-  }, `the end of ${command}`);
-  await world.settled();
-  return request;
-};

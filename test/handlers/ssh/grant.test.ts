@@ -19,7 +19,7 @@ import {
   seen,
   user,
 } from '../../support/commands/fake-access.ts';
-import { type FakeWorld, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { type FakeWorld, fourNodes, NOW, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { dangerCodes } from '../../support/commands/outcomes.ts';
 import { rsa } from '../../support/platforms/github-keys.ts';
 import { ask, grant, lines, nodeCalls, previewOf, recordCall, verbs } from './access-plans.ts';
@@ -261,7 +261,7 @@ const ct103 = (change: object) => (_there: FakeAccess, world: FakeWorld) => {
   world.guests[0] = { ...world.guests[0]!, ...change };
 };
 const down = (name: string) => (_there: FakeAccess, world: FakeWorld) => {
-  world.nodes = world.nodes.map((node) => (node.name === name ? { ...node, online: false } : node));
+  withNodesOff(world, name);
 };
 const nodes = (failure: Parameters<typeof fail>): Around => ({
   nodes: { ...around(access()).nodes!, accounts: async () => fail(...failure) },

@@ -1,5 +1,6 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { openWorld, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { PEOPLE, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { type GithubPlatform, githubPlatform } from '../../support/platforms/github.ts';
 import { ed25519, fingerprint, rsa } from '../../support/platforms/github-keys.ts';
 
@@ -10,20 +11,17 @@ const weak = rsa(1024);
 
 beforeEach(async () => {
   github = await githubPlatform(() => Date.now());
+  onTestFinished(() => github.close());
   github.person('alice-hub', key, weak);
   const people = Object.fromEntries(
     Object.entries(PEOPLE).map(([name, { slack, roles }]) => [name, { slack, roles: [...roles] }]),
   );
-  world = await openWorld({
+  world = await openTestWorld({
     config: {
       people: { ...people, alice: { ...people['alice'], github: 'alice-hub' } },
       github: { apiUrl: github.apiUrl, webUrl: github.webUrl },
     },
   });
-});
-afterEach(async () => {
-  await world.close();
-  await github.close();
 });
 
 test('ssh keys shows what a person has on GitHub, good and too weak, to the asker alone', async () => {

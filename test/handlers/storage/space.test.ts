@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { StoredVolume } from '../../../src/core/cluster/guest-settings.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
-import { type FakeGuest, fourNodes, GIB, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { type FakeGuest, fourNodes, GIB, NOW, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
@@ -111,8 +111,7 @@ describe('storage space', () => {
     });
 
     test('is not offered while a configuration cannot be read, and the card says why', async () => {
-      const off = fourNodes();
-      off.nodes[1] = { ...off.nodes[1]!, online: false };
+      const off = withNodesOff(fourNodes(), 'ovh2');
       const blind = { ...fourNodes(), permissions: { '/pool/web': ['VM.Audit'] } };
       const cards = [await shown({}, off), await shown({}, blind)];
       expect(cards.map(({ code, lines }) => [code, lines?.[0]])).toEqual([

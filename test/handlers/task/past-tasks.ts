@@ -1,9 +1,6 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
 import type { Name, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { sitePolicy } from '../site-policy.ts';
 
 const POLICY = `@id("site.oscar-sees-his-own")
 forbid (principal == Person::"oscar", action == Action::"guest.see", resource is Guest) unless { resource.vmid == 110 };`;
@@ -23,10 +20,7 @@ const BACKUP_LOG = [
 
 /** A backup job and the start of CT 104 have failed. Oscar sees only CT 110. */
 export async function openWithPastTasks(pve: WorldOptions['pve']) {
-  const directory = mkdtempSync(join(tmpdir(), 'bascule-policy-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  writeFileSync(join(directory, 'site.cedar'), POLICY);
-  const world = await openTestWorld({ pve, config: { policy: { directory } } });
+  const world = await openTestWorld({ pve, config: sitePolicy(POLICY) });
 
   async function pastTask(type: string, id: string, log: readonly string[], exitstatus: string): Promise<string> {
     const { tasks } = world.simulator;

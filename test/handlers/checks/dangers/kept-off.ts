@@ -1,4 +1,5 @@
-import { type Danger, switchOff } from '../danger.ts';
+import { withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
+import type { Danger } from '../danger.ts';
 
 export const danger: Danger = {
   arrange({ change, world }) {
@@ -7,7 +8,7 @@ export const danger: Danger = {
     if (change.kind === 'node-off' && !change.reboot) return false;
     const node = ('target' in change && change.target) || ('node' in change && change.node);
     if (!node) return false;
-    switchOff(world, node);
+    withNodesOff(world, node);
     return { keptOff: [{ node, alert: 'k3m9x', isSoon: false }] };
   },
   said: /must not be started or reconnected yet|Do not start or reconnect \S+/,

@@ -1,9 +1,10 @@
-import { type Danger, isRecovery, switchOff } from '../danger.ts';
+import { withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
+import { type Danger, isRecovery } from '../danger.ts';
 
 export const danger: Danger = {
   arrange({ guest, plan, world }) {
     if (!guest || isRecovery(plan)) return false;
-    switchOff(world, guest.node);
+    withNodesOff(world, guest.node);
   },
   said: /is offline/,
 };

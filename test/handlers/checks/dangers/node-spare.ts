@@ -1,8 +1,9 @@
-import { type Danger, switchOff } from '../danger.ts';
+import { withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
+import type { Danger } from '../danger.ts';
 
 export const danger: Danger = {
   arrange({ world }) {
-    switchOff(world, 'ovh4');
+    withNodesOff(world, 'ovh4');
   },
   said: /ovh4 is unreachable/,
 };

@@ -22,12 +22,17 @@ describe('a new container', () => {
       String((commandNamed('ct create') as ChangeCommand).preview(plan).lines),
     )?.[1];
 
-  test('joins the only backup job once all else is done', async () => {
+  async function openWithOneJob() {
     const world = await openTestWorld({ ssh: true });
     const { backupJobs } = world.simulator.world.state;
     backupJobs.clear();
     const job = { storage: 'backups', schedule: '02:30', enabled: true, mode: 'snapshot' };
     backupJobs.set('nightly', { ...job, id: 'nightly', vmid: '103' });
+    return world;
+  }
+
+  test('joins the only backup job once all else is done', async () => {
+    const world = await openWithOneJob();
     await world.oscar.says('ct create hostname:hello node:ovh1 vmid:130');
     expect(await world.oscar.reads('create CT 130 hello')).toContain(
       'The guest is in backup job nightly, and does not fail over by itself.',
@@ -37,11 +42,7 @@ describe('a new container', () => {
   });
 
   test('stays when its backup job cannot be changed, and people read that', async () => {
-    const world = await openTestWorld({ ssh: true });
-    const { backupJobs } = world.simulator.world.state;
-    backupJobs.clear();
-    const job = { storage: 'backups', schedule: '02:30', enabled: true, mode: 'snapshot' };
-    backupJobs.set('nightly', { ...job, id: 'nightly', vmid: '103' });
+    const world = await openWithOneJob();
     const failure = { kind: 'refused', what: 'not changed', why: 'jobs.cfg is broken', next: 'mend it' };
     world.simulator.onSsh({ verb: 'backup.cover', mode: 'run' }, { kind: 'fail', failure });
     await world.oscar.says('ct create hostname:hello node:ovh1 vmid:130 replicate:no');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import { commandNamed, defaults } from '../../../support/commands/call-command.ts';
-import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
 import { all, type Given, guest, hidden, unanswered, world } from '../../../support/commands/scenario.ts';
 import { danger, interfaces, SAFE, TYPED, withIpv6 } from './network-cases.ts';
 import {
@@ -111,8 +111,7 @@ test('a gateway outside the network is said on the card', async () => {
 });
 
 test('guests of a dead node may hold the address, which is a risk people see', async () => {
-  const world = fourNodes();
-  world.nodes[1] = { ...world.nodes[1]!, online: false };
+  const world = withNodesOff(fourNodes(), 'ovh2');
   const codes = (await planNewbie({}, world)).risks.map((risk) => risk.code);
   expect(codes).toEqual(['addresses-unread:ovh2', 'quorum-margin-0']);
 });

@@ -1,11 +1,10 @@
 import { expect, test } from 'vitest';
 import type { Volume } from '../../../../src/core/cluster/cluster.ts';
-import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, GIB, withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
 import { places, possible, why } from '../migration/judged-targets.ts';
 
 test('no guest goes to a node that is off, without the storage, or without room', async () => {
-  const world = fourNodes();
-  world.nodes[1] = { ...world.nodes[1]!, online: false };
+  const world = withNodesOff(fourNodes(), 'ovh2');
   world.storages['ovh3'] = [];
   const zfs = world.storages['ovh4']![0]!;
   world.storages['ovh4'] = [{ ...zfs, free: 5 * GIB }];

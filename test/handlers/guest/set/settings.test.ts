@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/index.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
-import { site } from '../../../support/fakes/policy-questions.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { sitePolicy } from '../../site-policy.ts';
 
 let world: World;
 
@@ -104,7 +104,7 @@ test('a quota on cores counts sockets', async () => {
   const rule = `// At most 8 cores.
     @id("site.cores") forbid (principal, action in Action::"changes", resource)
     when { context.cores > 8 };`;
-  world = await openTestWorld({ config: { policy: { directory: site({ 'site.cedar': rule }) } } });
+  world = await openTestWorld({ config: sitePolicy(rule) });
   configOf(200).cores = 4;
   await world.oscar.says('set 200 sockets:3');
   await world.oscar.seesRefusal();

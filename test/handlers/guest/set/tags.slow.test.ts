@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
 import { CAN_APPROVE_UNTIL } from '../../../../src/core/text/common-words.ts';
-import { site } from '../../../support/fakes/policy-questions.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { sitePolicy } from '../../site-policy.ts';
 
 test('removing a tag takes the approval that a site policy asks for destroying the guest', async () => {
   const rule = `// Only with an admin.
     @id("site.web") forbid (principal, action == Action::"ct.destroy", resource is Guest)
     when { resource.tags.contains("web") } unless { context.approvals.admin >= 1 };`;
-  const world = await openTestWorld({ config: { policy: { directory: site({ 'site.cedar': rule }) } } });
+  const world = await openTestWorld({ config: sitePolicy(rule) });
   await world.oscar.says('set 117 tags:-web');
   expect(await world.alice.reads('tags of CT 117')).toContain(`. alice ${CAN_APPROVE_UNTIL}`);
   await world.oscar.clicks('Confirm', 'tags of CT 117');

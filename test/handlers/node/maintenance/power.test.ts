@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
-import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
 import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
 
 describe('rebooting and switching off a node', () => {
@@ -107,8 +107,7 @@ describe('a node is not switched off', () => {
   });
 
   test('when the others would reset without it; without HA it is a danger that is named', async () => {
-    const world = fourNodes();
-    world.nodes[3] = { ...world.nodes[3]!, online: false };
+    const world = withNodesOff(fourNodes(), 'ovh4');
     const plan = await planOf('node shutdown', { node: 'OVH2', down: 'yes' }, world);
     expect(plan.risks.map(({ says }) => says)).toContain(
       'Without ovh2 the cluster has no quorum: 2 of 3 needed votes. Nothing can be changed or started until somebody switches it on again.',

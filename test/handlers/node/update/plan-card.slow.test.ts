@@ -1,15 +1,11 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { companyWorld } from '../../../../adapters/simulator/cluster/site-worlds.ts';
 import { offerPackage, packagesOf } from '../../../../adapters/simulator/systems/packages.ts';
-import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
-import { type FakeDiscord, startDiscord } from '../../../support/platforms/discord.ts';
+import type { World } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { startDiscord } from '../../../support/platforms/discord.ts';
 
 let world: World;
-let discord: FakeDiscord;
-afterEach(async () => {
-  await world.close();
-  await discord.stop();
-});
 
 const range = (length: number) => Array.from({ length }, (_, index) => index);
 const NODES = range(16).map((index) => `pve${index + 1}`);
@@ -27,8 +23,9 @@ async function planInBothChats(command: string, guestCount: number) {
     return { vmid, kind, name: `guest-${vmid}`, node: nodeOf(vmid), storage: 'ceph-vm' };
   });
   const large = { ...spec, nodes, guests, ha: [], haRules: [], backupJobs: [] };
-  discord = await startDiscord();
-  world = await openWorld({ ssh: true, discord, cluster: { house: {} }, simulator: { world: large } });
+  const discord = await startDiscord();
+  onTestFinished(() => discord.stop());
+  world = await openTestWorld({ ssh: true, discord, cluster: { house: {} }, simulator: { world: large } });
   for (const node of NODES) {
     for (const name of PACKAGES)
       offerPackage(packagesOf(world.simulator.world, node), { name, from: '1', to: '2', security: false });

@@ -5,6 +5,7 @@ import { installReleased } from '../../../compatibility/node-programs/install.ts
 import { hasHistory } from '../../../compatibility/node-programs/programs.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { approve } from '../approve.ts';
 
 /** What `node update` and `node reboot` do around a reboot, in a cluster with Ceph. */
 
@@ -27,16 +28,9 @@ async function open(atReboot?: () => void): Promise<void> {
   });
 }
 
-async function approve(command: string, title: string): Promise<string> {
-  await world.oscar.says(command);
-  const card = await world.oscar.seesRequest(title);
-  await world.nina.clicks('Approve', title);
-  return card;
-}
-
 async function approveAndHoldInApt(command: string, title: string): Promise<string> {
   world.tasks.hold(() => installs() > 0);
-  const card = await approve(command, title);
+  const card = await approve(world, command, title);
   await world.slack.waitFor(() => installs() > 0, 'apt to begin');
   return card;
 }
@@ -90,7 +84,7 @@ test('a failed build and a warning of the boot loader stop the reboot until some
   packages('ovh3').missingModule = { name: 'r8125', because: 'build-fails' };
   packages('ovh3').loaderWarning = 'grub-install: error: disk not found';
   const dangers = ['ovh3 would boot without r8125', 'grub-install: error: disk not found'];
-  expect(await approve('node update ovh3,ovh2', 'update 2 nodes')).not.toMatch(/r8125|grub/);
+  expect(await approve(world, 'node update ovh3,ovh2', 'update 2 nodes')).not.toMatch(/r8125|grub/);
   await world.oscar.reads('Stopped', '[Finish ovh3]', ...dangers);
   expect([nooutAtReboots, hasNoout()]).toEqual([[], false]);
   await world.oscar.clicks('Finish ovh3');
@@ -105,7 +99,7 @@ test('a failed build and a warning of the boot loader stop the reboot until some
 
 test('an OSD that does not come back ends the run, although all placement groups are clean', async () => {
   await open(() => (ceph().lostDaemon = 'osd'));
-  await approve('node update ovh3,ovh2', 'update 2 nodes');
+  await approve(world, 'node update ovh3,ovh2', 'update 2 nodes');
   await failsInTimeAfter('node update', 'back-ovh3');
   await world.oscar.reads('FAILED', 'only 5 of its 6 OSDs up', 'daemons of Ceph are not back', 'ovh2: not begun');
   expect([installs(), hasNoout()]).toEqual([1, false]);
@@ -114,7 +108,7 @@ test('an OSD that does not come back ends the run, although all placement groups
 test('noout is unset also if the node does not come back', async () => {
   await open();
   packages('ovh3').rebootFault = 'stays-off';
-  await approve('node update ovh3', 'update node ovh3');
+  await approve(world, 'node update ovh3', 'update node ovh3');
   await world.slack.waitFor(() => !world.simulator.world.node('ovh3').powered, 'ovh3 to go off');
   await failsInTimeAfter('node update', 'install-ovh3');
   expect([nooutAtReboots, hasNoout()]).toEqual([[true], false]);
@@ -140,7 +134,9 @@ test.runIf(hasHistory)(
       installReleased('1.8.0', agent);
       agent.config = { ...agent.config!, verbs: agent.config!.verbs.filter((verb) => verb !== 'ceph.noout') };
     }
-    expect(await approve('node update ovh3', 'update node ovh3')).toMatch(/noout is not set.*Not checked on ovh3/s);
+    expect(await approve(world, 'node update ovh3', 'update node ovh3')).toMatch(
+      /noout is not set.*Not checked on ovh3/s,
+    );
     await world.oscar.reads(
       'Updated: ovh3',
       'Not checked on ovh3: DKMS modules and boot loader',
@@ -155,11 +151,11 @@ test('node reboot holds noout too, warns of another kernel, and fails where a me
   packages('ovh3').kernels.push('6.17.9-1-pve');
   packages('ovh3').rebootFault = 'old-kernel';
   packages('ovh3').missingModule = { name: 'drbd', because: 'no-headers' };
-  expect(await approve('node reboot ovh3 down:yes', 'reboot node ovh3')).toContain('without drbd');
+  expect(await approve(world, 'node reboot ovh3 down:yes', 'reboot node ovh3')).toContain('without drbd');
   await world.oscar.reads('Rebooted: ovh3', 'not the planned 6.17.9-1-pve', 'started by the boot: 115 matomo');
   // Uptimes are whole seconds. A boot in the last two would pass for the next one, and no real node is back so soon.
   for (const clock of [world.clock, world.tasks]) clock.passes(10_000);
-  await approve('node reboot ovh3 down:yes', 'reboot node ovh3');
+  await approve(world, 'node reboot ovh3 down:yes', 'reboot node ovh3');
   await world.slack.waitFor(() => nooutAtReboots.length === 2, 'the second reboot');
   await failsInTimeAfter('node reboot', 'start-115');
   await world.oscar.reads('FAILED', 'only 2 of its 3 metadata servers up');

@@ -4,23 +4,14 @@ import { findSnapshotWork } from '../../../../handlers/snapshot/schedule/due-wor
 import { scheduledSnapshotName, scheduledSnapshotNote } from '../../../../handlers/snapshot/schedule/retention.ts';
 import type { ScheduleContext } from '../../../../src/core/commands/schedule.ts';
 import type { RequestRecord } from '../../../../src/core/plans/request.ts';
-import { type Around, defaults, planOf, refusalOf } from '../../../support/commands/call-command.ts';
-import { type FakeWorld, fakeView, fourNodes, NOW } from '../../../support/commands/fake-cluster-reader.ts';
+import { type Around, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { type FakeWorld, fakeView, NOW } from '../../../support/commands/fake-cluster-reader.ts';
+import { everyone, withScheduledGuests } from './scheduled-guests.ts';
 
 describe('scheduled snapshots', () => {
   const DAY = 86_400;
-  const everyone = { ...defaults, snapshots: [{ vmids: [], tags: ['many'], keep: { hourly: 36 * 3600 } }] };
   function three(): FakeWorld {
-    const fake = fourNodes();
-    fake.jobs = [];
-    fake.guests = [300, 301, 302].map((vmid) => ({
-      vmid,
-      name: `ct${vmid}`,
-      node: 'ovh2',
-      status: 'running' as const,
-      tags: ['many'],
-      networks: [],
-    }));
+    const fake = withScheduledGuests(3);
     for (const { vmid } of fake.guests)
       fake.snapshots[vmid] = [1, 2, 3, 4]
         .map((hours) => {

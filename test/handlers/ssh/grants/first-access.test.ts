@@ -1,9 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { GITHUB_LINK_RECORDS } from '../../../../src/core/store/kept-records.ts';
 import { ed25519 } from '../../../support/platforms/github-keys.ts';
+import { sitePolicy } from '../../site-policy.ts';
 import { openGrantsWorld } from '../access-world.ts';
 
 test('a link comes with the first access: one request, one approval', async () => {
@@ -28,13 +26,11 @@ test('a link comes with the first access: one request, one approval', async () =
 });
 
 test('a link within a grant is judged like one by itself', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'rules-'));
   const rule = 'forbid (principal, action == Action::"person.add", resource) unless { principal in Role::"admin" };';
-  writeFileSync(join(directory, 'site.cedar'), `@id("site.links") @says("Only admins link people.") ${rule}`);
-  const { world } = await openGrantsWorld({ config: { policy: { directory } } });
+  const config = sitePolicy(`@id("site.links") @says("Only admins link people.") ${rule}`);
+  const { world } = await openGrantsWorld({ config });
   await world.oscar.says('ssh grant person:@nina vmid:103 github:nina-hub');
   await world.oscar.seesRefusalOf('ssh grant', 'Only admins link people.');
   await world.oscar.says('ssh grant person:@alice vmid:103');
   await world.oscar.seesRequest('give SSH access: alice to CT 103');
-  rmSync(directory, { recursive: true });
 });

@@ -1,9 +1,7 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { accessIn } from '../../../integration/ssh-access/ssh-access.ts';
 import { answers, container, JUMP, jumpLines, openLab, plans, runs } from '../../ct/create/network-lab.ts';
+import { sitePolicy } from '../../site-policy.ts';
 
 const guests = [container(100, 'ip=192.168.1.100/24')];
 
@@ -50,16 +48,9 @@ test('access with no end raises no alarm at night where several lines on the jum
 });
 
 test('access with no end is longer than any limit of a policy', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'policies-'));
   const policy =
     '@id("site.a-week")\n@says("Access lasts a week at most.")\nforbid (principal, action, resource) when { context.accessMinutes > 10080 };';
-  writeFileSync(join(directory, 'site.cedar'), policy);
-  const world = await openLab(
-    { ssh: { longest: 'never' } },
-    { guests },
-    { ssh: true, config: { policy: { directory } } },
-  );
-  rmSync(directory, { recursive: true });
+  const world = await openLab({ ssh: { longest: 'never' } }, { guests }, { ssh: true, config: sitePolicy(policy) });
   for (const line of [
     'ssh grant alice 100 for:never',
     'ssh grant alice 100 for:8d',

@@ -9,14 +9,13 @@ interface Site extends Pick<WorldOptions, 'pve' | 'ssh'> {
 }
 
 export async function openWithVmSources({ pve = '9.2', ssh = false, vm, change = (spec) => spec }: Site = {}) {
-  const world = await openTestWorld({
+  return openTestWorld({
     pve,
     ssh,
     github: true,
     simulator: { world: change(withVmSources(demoWorld(pve))), systems: ssh },
     cluster: { house: { ct: { replicateTo: ['ovh3', 'ovh1'] }, vm: { ...DEMO_VM_SETTINGS, ...vm } } },
   });
-  return world;
 }
 
 export async function approve(world: World, line: string) {

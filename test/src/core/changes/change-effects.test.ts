@@ -9,9 +9,9 @@ import { changesOfPlan } from '../../../../src/core/changes/step-changes.ts';
 import { Failed } from '../../../../src/core/failure.ts';
 import type { Plan, PlanBody } from '../../../../src/core/plans/plan.ts';
 import { caseOf, cases } from '../../../handlers/checks/cases.ts';
-import { changeGuest, switchOff } from '../../../handlers/checks/danger.ts';
+import { changeGuest } from '../../../handlers/checks/danger.ts';
 import { planContext, planOf } from '../../../support/commands/call-command.ts';
-import { type FakeWorld, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { type FakeWorld, fourNodes, withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
 
 /** The table says what each command must do and wait for. It is written out, and follows from no list in the code. */
 
@@ -87,7 +87,7 @@ const TROUBLE: Readonly<Record<DefaultCheck, (world: FakeWorld, plan: Plan) => v
   },
   'node-online'(world, plan) {
     const rescuer = changesOfPlan(plan).find((change) => change.kind === 'recover')?.target;
-    for (const { name } of world.nodes) if (name !== rescuer) switchOff(world, name);
+    for (const { name } of world.nodes) if (name !== rescuer) withNodesOff(world, name);
   },
 };
 
