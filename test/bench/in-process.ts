@@ -52,7 +52,7 @@ export async function inProcessWith(config: Config, file: string, polls?: 'by ha
     ),
     ssh: connectSsh(config, nodesClock, makeLog('warn'), systemClock),
     polls,
-    ...(polls ? { automations: [] } : {}),
+    ...(polls ? { schedules: [] } : {}),
     clock: systemClock,
     log: makeLog('warn'),
     onBroken: (error) => {

@@ -21,7 +21,7 @@ const ANSWER_MS = 200;
 
 /** A line for each kind of plan that the demo's cluster allows as it starts. Lists are taken from their examples. */
 const PLANS = [
-  'backup add',
+  'backup add storage:backups',
   'backup cover',
   'backup retention backup-nightly keep:keep-last=1',
   'backup run 103',
