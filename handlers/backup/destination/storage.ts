@@ -34,7 +34,7 @@ export function pickBackupStorage(
   if (wanted === undefined) {
     return fail('bad-input', {
       what,
-      why: `No backup job names a storage for this guest, and ${node} has several`,
+      why: `Several storages of ${node} take backups`,
       next,
     });
   }

@@ -11,7 +11,7 @@ const ofBackups = (change: object) => (world: FakeWorld) => {
 // biome-ignore format: this is a table
 test.each<RefusalRow>([
   ['backup run', 'a backup with none to write to', { vmid: '103' }, (world) => (world.storages['ovh1'] = world.storages['ovh1']!.slice(0, 1)), 'not-found', /No storage of ovh1 takes backups/],
-  ['backup run', 'a backup of a guest in no job', { vmid: '110' }, asIs, 'bad-input', /No backup job names a storage for this guest, and ovh1 has several/],
+  ['backup run', 'a backup of a guest in no job', { vmid: '110' }, asIs, 'bad-input', /Several storages of ovh1 take backups/],
   ['backup run', 'a backup to an unknown storage', { vmid: '103', storage: 'nosuch' }, asIs, 'not-found', /ovh1 has no storage nosuch/],
   ['backup run', 'a backup to a storage for disks', { vmid: '103', storage: 'local-zfs' }, asIs, 'bad-input', /takes no backups/],
   ['backup run', 'a backup to a dead storage', { vmid: '103' }, ofBackups({ active: false }), 'unavailable', /backups does not answer on ovh1/],
