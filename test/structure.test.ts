@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 
 /** Who may import whom. A folder of `src` imports folders on lower floors only; nobody imports upwards or in a circle. */
@@ -128,6 +128,18 @@ test('nothing is named utils, helpers, manager or service', () => {
   // The folder of the commands `service restart` and `service log` has the word that people type.
   const chosen = names.filter((name) => !name.includes('handlers/service/'));
   expect(chosen.filter((name) => /(^|[/-])(utils?|helpers?|manager|service)\b/i.test(name))).toEqual([]);
+});
+
+test('a test has the path of its code: the name of a file, or of its folder with an optional topic', () => {
+  const hasCode = (file: string) => {
+    const path = join(root, file.replace(/^test\/|(\.slow)?\.test\.ts$/g, ''));
+    if (['ts', 'js', 'cedar'].some((ending) => existsSync(`${path}.${ending}`))) return true;
+    return existsSync(dirname(path)) && `${basename(path)}-`.startsWith(`${basename(dirname(path))}-`);
+  };
+  const mirrored = ['test/src', 'test/handlers', 'test/policies', 'test/adapters'].flatMap(sources);
+  // The modules of the node program are named and placed as Perl wants them.
+  const tests = mirrored.filter((file) => file.endsWith('.test.ts') && !file.includes('/ssh/agent/'));
+  expect(tests.filter((file) => !hasCode(file))).toEqual([]);
 });
 
 test('code that handlers share has the name of its subject', () => {
