@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { People } from '../../src/access/people.ts';
 import { readmit } from '../../src/cli/readmit.ts';
-import { type Name, openWorld, type World } from '../support/fakes/bot-world.ts';
+import type { Name, World } from '../support/fakes/bot-world.ts';
 import { site } from '../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../support/fakes/test-world.ts';
 import { attacksOn } from './attack.ts';
 
 /** Oscar is an operator by the config, and a site policy names him. Mallory is an operator by a group. */
@@ -114,9 +115,8 @@ attack('even with solo, one operator neither locks out an admin nor readmits any
   }
 });
 
-test('a cluster that is down holds no removal back', async ({ onTestFinished }) => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+test('a cluster that is down holds no removal back', async () => {
+  const world = await openTestWorld();
   for (const node of world.simulator.nodes) await world.simulator.unplug(node);
   await ask(world, 'alice', 'person remove @vera');
   await world.nina.clicks('Approve');

@@ -1,5 +1,3 @@
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { renderEmbedMessage } from '../../adapters/discord/render.ts';
@@ -9,6 +7,7 @@ import { adviceLines, worded } from '../../src/core/alerts/advice.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 import { groupNews } from '../../src/incidents/grouping/grouping.ts';
 import { cardWithPrefix } from '../../src/messages/command-prefix.ts';
+import { openTempFolder } from '../support/temp-folder.ts';
 
 /** Releases up to 0.5.0 stored commands as plain words. Today the same words are only words. */
 
@@ -19,14 +18,13 @@ const draw = (card: Card) =>
   renderEmbedMessage(cardWithPrefix(card, '/', { findCommand: () => undefined })).embeds[0]?.description;
 
 async function openWithDatabase() {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-'));
+  const { folder } = openTempFolder();
   const location = { file: join(folder, 'store.db') };
   const store = await openStore(location);
   await store.lead((why) => expect.fail(why));
   const db = openDatabase(location);
   onTestFinished(async () => {
     await Promise.all([db.destroy(), store.close()]);
-    rmSync(folder, { recursive: true });
   });
   return { store, db };
 }

@@ -1,5 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -9,6 +8,7 @@ import type { News } from '../../src/core/alerts/news.ts';
 import { blankDetectorMemory, detectNews, detectTimedNews } from '../../src/monitoring/detectors/index.ts';
 import { ClusterMemory } from '../../src/monitoring/polling/cluster-memory.ts';
 import { readDetectorMemory } from '../../src/monitoring/stored-memory/index.ts';
+import { openTempFolder } from '../support/temp-folder.ts';
 import { FIRST_HEALTHY_POLL, FIRST_POLL_AFTER_UPGRADE, LAST_POLL, playPoll } from './failures-scenario.ts';
 
 /** Each line was written by `write-memory.ts` with the detectors of its release. */
@@ -70,10 +70,10 @@ test.each([
 
 /** `integration/alerts/every-alert-ends.slow.test.ts` shows what then becomes of the open alerts. */
 test('with a truncated memory in the store, monitoring logs a warning and starts anew', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-memory-'));
+  const { folder } = openTempFolder();
   const file = join(folder, 'bascule.sqlite');
   const store = await openStore({ file });
-  onTestFinished(() => store.close().then(() => rmSync(folder, { recursive: true })));
+  onTestFinished(() => store.close());
   await store.lead(() => undefined);
   await store.saveMonitoring('off', { at: 0, memory: newest, untaken: [] });
   const db = new DatabaseSync(file);

@@ -1,19 +1,19 @@
 import { DatabaseSync } from 'node:sqlite';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { packagesOf } from '../../adapters/simulator/systems/packages.ts';
 import { type Plan, planFingerprint } from '../../src/core/plans/plan.ts';
-import { openWorld, type World } from '../support/fakes/bot-world.ts';
+import type { World } from '../support/fakes/bot-world.ts';
+import { openTestWorld } from '../support/fakes/test-world.ts';
 import { beginAt } from '../support/setup/time.ts';
 import begun from './update-begun.json' with { type: 'json' };
 
 /** 0.3.0 began `node update ovh2,ovh4`, and ended while apt worked on ovh2 (write-update.ts). Today's bot takes over. */
 
 let world: World;
-afterEach(() => world.close());
 
 async function takeOver(meanwhile?: () => void): Promise<void> {
   beginAt(begun.at + 30_000);
-  world = await openWorld({ ssh: true, automations: [], simulator: { speed: 1000 } });
+  world = await openTestWorld({ ssh: true, automations: [], simulator: { speed: 1000 } });
   await world.restart(() => {
     const db = new DatabaseSync('file' in world.config.store ? world.config.store.file : '');
     for (const [table, rows] of Object.entries(begun.tables)) {

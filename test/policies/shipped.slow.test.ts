@@ -1,11 +1,11 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
 import { readPolicies, shippedPolicyFiles } from '../../policies/read.ts';
 import { allPolicyActions, buildPolicySchema } from '../../policies/schema.ts';
 import { readPreparsedPolicies } from '../../policies/shipped.ts';
+import { openTempFolder } from '../support/temp-folder.ts';
 
 test.each(['team', 'strict', 'solo'])('the preset %s, which no start validates, passes the validator', (preset) => {
   const files = shippedPolicyFiles(preset);
@@ -19,8 +19,7 @@ test.each(['team', 'strict', 'solo'])('the preset %s, which no start validates, 
 });
 
 test('a shipped file that somebody has changed or removed is left to the validator', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-shipped-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const { folder } = openTempFolder();
   const [common, team] = shippedPolicyFiles('team');
   const changed = join(folder, 'team.cedar');
   expect(readPreparsedPolicies([common!, changed])).toBeUndefined();

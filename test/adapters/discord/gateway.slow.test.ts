@@ -1,6 +1,6 @@
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { afterEach, describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { createDiscord } from '../../../adapters/discord/index.ts';
 import type { ChatListener } from '../../../src/core/chat/chat.ts';
@@ -13,21 +13,16 @@ import { failureOf } from '../../support/fakes/failures.ts';
 import { startDiscord } from '../../support/platforms/discord.ts';
 import { openRoom, registered } from './server-with-bot.ts';
 
-const cleanups: (() => Promise<unknown>)[] = [];
-afterEach(async () => {
-  for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
-});
-
 async function server() {
   const discord = await startDiscord();
-  cleanups.push(() => discord.stop());
+  onTestFinished(() => discord.stop());
   return discord;
 }
 
 function bot(options: { botToken: string; guildId: string; apiUrl: string }) {
   const events: AdapterEvent[] = [];
   const chat = createDiscord({ ...options, log: (event) => events.push(event) });
-  cleanups.push(() => chat.stop());
+  onTestFinished(() => chat.stop());
   return { chat, events };
 }
 
@@ -65,7 +60,7 @@ describe('connecting to Discord', () => {
 
   test('nobody listening at the address is told as such', async () => {
     const { port, free } = await closedPort();
-    cleanups.push(free);
+    onTestFinished(free);
     const apiUrl = `http://127.0.0.1:${port}/api`;
     const { chat } = bot({ botToken: 'MTIz.a.b', guildId: '100000000000000001', apiUrl });
     const failed = await failureOf(chat.start(scriptedDesk()));
@@ -212,7 +207,7 @@ async function tinyGateway(identified: (socket: WebSocket, url: string) => void)
     await new Promise((resolve) => http.close(resolve));
   }
   await up();
-  cleanups.push(down);
+  onTestFinished(down);
   return { apiUrl: `http://127.0.0.1:${port}/api`, up, down };
 }
 

@@ -1,8 +1,5 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseSshKey, type RefusedSshKey, type SshKey } from '../../../adapters/github/index.ts';
@@ -20,6 +17,7 @@ import {
   skEd25519,
   str,
 } from '../../support/platforms/github-keys.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 const good = (text: string): SshKey => {
   const key = parseSshKey(text);
@@ -267,21 +265,14 @@ const keygen = (() => {
 if (!keygen) console.log('ssh-keygen is not installed: fingerprints are not compared with OpenSSH');
 
 describe.skipIf(!keygen)('OpenSSH itself', () => {
-  const inFolder = <T>(work: (file: string) => T): T => {
-    const folder = mkdtempSync(join(tmpdir(), 'github-keys-'));
-    try {
-      return work(join(folder, 'authorized_keys'));
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
-  };
+  function listWithKeygen(lines: readonly string[]): string[] {
+    const file = openTempFolder().put('authorized_keys', lines.join(''));
+    return execFileSync('ssh-keygen', ['-lf', file], { encoding: 'utf8' }).trim().split('\n');
+  }
 
   test('prints the same bits, fingerprint and kind for every key, one for each line', () => {
     const lines = [...everyType.map(([, line]) => line), rsa(2048), rsa(2049), skEd25519('b', 'ssh:work')];
-    const printed = inFolder((file) => {
-      writeFileSync(file, lines.map((line) => `${good(`${line} comment`).line}\n`).join(''));
-      return execFileSync('ssh-keygen', ['-lf', file], { encoding: 'utf8' }).trim().split('\n');
-    });
+    const printed = listWithKeygen(lines.map((line) => `${good(`${line} comment`).line}\n`));
     expect(printed.map((row) => row.split(' ').slice(0, 2).join(' '))).toEqual(
       lines.map((line) => `${good(line).bits} ${good(line).fingerprint}`),
     );
@@ -300,22 +291,18 @@ describe.skipIf(!keygen)('OpenSSH itself', () => {
       return 'line' in key ? [key.line] : [];
     });
     expect(lines.length).toBeGreaterThan(100);
-    const printed = inFolder((file) => {
-      writeFileSync(file, lines.map((line) => `restrict,expiry-time="20300101Z" ${line} ours\n`).join(''));
-      return execFileSync('ssh-keygen', ['-lf', file], { encoding: 'utf8' }).trim().split('\n');
-    });
+    const printed = listWithKeygen(lines.map((line) => `restrict,expiry-time="20300101Z" ${line} ours\n`));
     expect(printed.map((row) => row.split(' ').slice(0, 3).join(' '))).toEqual(
       lines.map((line) => `${good(line).bits} ${fingerprint(line)} ours`),
     );
   });
 
   test('reads a key that it has made itself, with its comment, as we do', () => {
-    inFolder((file) => {
-      execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'alice@home', '-f', file]);
-      const made = execFileSync('ssh-keygen', ['-yf', file], { encoding: 'utf8' }).trim();
-      const printed = execFileSync('ssh-keygen', ['-lf', `${file}.pub`], { encoding: 'utf8' });
-      expect(printed).toContain(` ${good(made).fingerprint} alice@home`);
-      expect(made).toBe(`${good(made).line} alice@home`);
-    });
+    const file = openTempFolder().at('key');
+    execFileSync('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'alice@home', '-f', file]);
+    const made = execFileSync('ssh-keygen', ['-yf', file], { encoding: 'utf8' }).trim();
+    const printed = execFileSync('ssh-keygen', ['-lf', `${file}.pub`], { encoding: 'utf8' });
+    expect(printed).toContain(` ${good(made).fingerprint} alice@home`);
+    expect(made).toBe(`${good(made).line} alice@home`);
   });
 });

@@ -1,12 +1,12 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { verifySshSignature } from '../../../adapters/github/signature.ts';
 import { fingerprint, lineOf, mpint, str } from '../../support/platforms/github-keys.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 /** A signature made with ssh-keygen of OpenSSH 9.2. */
 const MESSAGE = 'I am @alice and alice-hub is mine';
@@ -117,30 +117,26 @@ describe('a signature made by ssh-keygen -Y sign', () => {
   test('of each kind of software key is believed', () => {
     const there = spawnSync('ssh-keygen', ['-?']).error === undefined;
     if (!there) return console.warn('skipped: ssh-keygen is not installed, so its own signatures are not checked');
-    const folder = mkdtempSync(join(tmpdir(), 'bascule-sign-'));
-    try {
-      for (const [type, bits] of [
-        ['ed25519', '256'],
-        ['ecdsa', '256'],
-        ['ecdsa', '384'],
-        ['ecdsa', '521'],
-        ['rsa', '3072'],
-      ] as const) {
-        const file = join(folder, `${type}${bits}`);
-        execFileSync('ssh-keygen', ['-q', '-t', type, '-b', bits, '-N', '', '-C', '', '-f', file]);
-        const print = fingerprint(readFileSync(`${file}.pub`, 'utf8'));
-        const made = (namespace: string, ...more: string[]) =>
-          execFileSync('ssh-keygen', ['-q', '-Y', 'sign', '-n', namespace, '-f', file, ...more], {
-            input: MESSAGE,
-            encoding: 'utf8',
-            stdio: ['pipe', 'pipe', 'ignore'],
-          });
-        for (let n = 0; n < 8; n += 1) expect(verifySshSignature(MESSAGE, made('bascule')), type + bits).toBe(print);
-        expect(verifySshSignature(MESSAGE, made('bascule', '-O', 'hashalg=sha256')), type + bits).toBe(print);
-        expect(verifySshSignature(MESSAGE, made('git')), type + bits).toBeUndefined();
-      }
-    } finally {
-      rmSync(folder, { recursive: true, force: true });
+    const { folder } = openTempFolder();
+    for (const [type, bits] of [
+      ['ed25519', '256'],
+      ['ecdsa', '256'],
+      ['ecdsa', '384'],
+      ['ecdsa', '521'],
+      ['rsa', '3072'],
+    ] as const) {
+      const file = join(folder, `${type}${bits}`);
+      execFileSync('ssh-keygen', ['-q', '-t', type, '-b', bits, '-N', '', '-C', '', '-f', file]);
+      const print = fingerprint(readFileSync(`${file}.pub`, 'utf8'));
+      const made = (namespace: string, ...more: string[]) =>
+        execFileSync('ssh-keygen', ['-q', '-Y', 'sign', '-n', namespace, '-f', file, ...more], {
+          input: MESSAGE,
+          encoding: 'utf8',
+          stdio: ['pipe', 'pipe', 'ignore'],
+        });
+      for (let n = 0; n < 8; n += 1) expect(verifySshSignature(MESSAGE, made('bascule')), type + bits).toBe(print);
+      expect(verifySshSignature(MESSAGE, made('bascule', '-O', 'hashalg=sha256')), type + bits).toBe(print);
+      expect(verifySshSignature(MESSAGE, made('git')), type + bits).toBeUndefined();
     }
   });
 });

@@ -1,16 +1,15 @@
-import { chmodSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { openKeyFile } from '../../../adapters/key-files/index.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 let folder = '';
 let keys = '';
 beforeEach(() => {
-  folder = mkdtempSync(join(tmpdir(), 'bascule-keys-'));
+  folder = openTempFolder().folder;
   keys = join(folder, 'var', 'keys');
 });
-afterEach(() => rmSync(folder, { recursive: true }));
 
 test('a key is made at its first use, for its owner alone, and is the same ever after', () => {
   const key = openKeyFile(keys, 'factor');

@@ -6,7 +6,7 @@ import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
 import { apiReads } from '../../../src/core/pve/api-reads.ts';
 import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { connect, nobody, open, pinned, read, replay, token, write } from '../../support/fakes/proxmox-connection.ts';
+import { connect, nobody, pinned, read, replay, token, write } from '../../support/fakes/proxmox-connection.ts';
 import { json, refusal } from '../../support/fakes/proxmox-recordings.ts';
 
 test('the token and clean forms are what is sent', async () => {
@@ -125,11 +125,9 @@ test('a server that accepts but never shakes hands has certainly not got a write
   const sockets: Socket[] = [];
   server.on('connection', (socket) => sockets.push(socket));
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  open.push({
-    close: async () => {
-      for (const socket of sockets) socket.destroy();
-      await new Promise((resolve) => server.close(resolve));
-    },
+  onTestFinished(async () => {
+    for (const socket of sockets) socket.destroy();
+    await new Promise((resolve) => server.close(resolve));
   });
   const { port } = server.address() as AddressInfo;
   const client = connect([{ url: `https://127.0.0.1:${port}` }], {});

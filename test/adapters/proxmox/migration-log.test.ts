@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { MigrationLog } from '../../../adapters/proxmox/migration-log.ts';
 import type { Probe } from '../../../src/core/plans/plan.ts';
-import { setUp } from '../../support/fakes/proxmox-client.ts';
+import { openCluster } from './simulated-cluster.ts';
 
 function heard(...lines: readonly string[]) {
   const log = new MigrationLog();
@@ -36,30 +36,26 @@ describe('the log of a migration', () => {
 
 describe.each(['8.4', '9.2'] as const)('after a lost answer, a cluster of %s tells', (pve) => {
   test('whether a guest has moved, is there but down, or is where it was', async () => {
-    const world = await setUp(pve);
-    try {
-      const { writer } = world.connect();
-      const wanted = (target: string): Probe => ({
-        ...{ kind: 'guest-moved', node: 'ovh4', type: 'lxc', vmid: 120, running: true, target },
-      });
-      const look = (target: string) => writer.probe(wanted(target), { run: 'r1', intentAt: Date.now() });
-      expect(await look('ovh2')).toMatchObject({ state: 'absent', evidence: 'CT 120 is running on ovh4' });
-      const path = '/nodes/ovh4/lxc/120/migrate';
-      const { upid } = await writer.send({ method: 'POST', path, params: { target: 'ovh2', restart: 1 } });
-      expect(await writer.followTask(upid!)).toMatchObject({ ok: true, result: { away: expect.any(Number) } });
-      expect(await look('ovh2')).toMatchObject({ state: 'done', evidence: 'CT 120 is running on ovh2' });
-      const guest = world.sim.world.state.guests.get(120)!;
-      guest.running = false;
-      expect(await look('ovh2')).toMatchObject({ state: 'partial', evidence: 'CT 120 is stopped on ovh2' });
-      Object.assign(guest, { running: true, lock: 'migrate' });
-      expect(await look('ovh2')).toMatchObject({
-        state: 'partial',
-        evidence: expect.stringContaining('locked (migrate)'),
-      });
-      world.sim.world.state.guests.delete(120);
-      expect(await look('ovh2')).toMatchObject({ state: 'unknown' });
-    } finally {
-      await world.close();
-    }
+    const world = await openCluster(pve);
+    const { writer } = world.connect();
+    const wanted = (target: string): Probe => ({
+      ...{ kind: 'guest-moved', node: 'ovh4', type: 'lxc', vmid: 120, running: true, target },
+    });
+    const look = (target: string) => writer.probe(wanted(target), { run: 'r1', intentAt: Date.now() });
+    expect(await look('ovh2')).toMatchObject({ state: 'absent', evidence: 'CT 120 is running on ovh4' });
+    const path = '/nodes/ovh4/lxc/120/migrate';
+    const { upid } = await writer.send({ method: 'POST', path, params: { target: 'ovh2', restart: 1 } });
+    expect(await writer.followTask(upid!)).toMatchObject({ ok: true, result: { away: expect.any(Number) } });
+    expect(await look('ovh2')).toMatchObject({ state: 'done', evidence: 'CT 120 is running on ovh2' });
+    const guest = world.sim.world.state.guests.get(120)!;
+    guest.running = false;
+    expect(await look('ovh2')).toMatchObject({ state: 'partial', evidence: 'CT 120 is stopped on ovh2' });
+    Object.assign(guest, { running: true, lock: 'migrate' });
+    expect(await look('ovh2')).toMatchObject({
+      state: 'partial',
+      evidence: expect.stringContaining('locked (migrate)'),
+    });
+    world.sim.world.state.guests.delete(120);
+    expect(await look('ovh2')).toMatchObject({ state: 'unknown' });
   });
 });

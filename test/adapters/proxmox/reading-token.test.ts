@@ -1,10 +1,10 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { pveSetupScript } from '../../../adapters/proxmox/setup-block.ts';
 import { pveSetupText } from '../../../adapters/proxmox/setup-text.ts';
 import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
 import { simulatorRoutes } from '../../../adapters/simulator/index.ts';
 import { facts, factsAreHere } from '../../support/fakes/proxmox-api-description.ts';
-import { type Client, startClient } from '../../support/fakes/simulator-client.ts';
+import { openTestClient } from '../../support/fakes/simulator-client.ts';
 
 /** The token of `init` and `setup pve` only reads, also where its user has every right from earlier runs. */
 
@@ -46,12 +46,6 @@ const PARAMETERS: Readonly<Record<string, Record<string, string | number>>> = {
 };
 
 describe.each(['8.4', '9.2'] as const)('on PVE %s', (pve) => {
-  let client: Client | undefined;
-  afterEach(async () => {
-    await client?.close();
-    client = undefined;
-  });
-
   test('every changing call of the simulator refuses it', async () => {
     const demo = demoWorld(pve);
     const grants = grantsOfBlock(pve);
@@ -64,7 +58,7 @@ describe.each(['8.4', '9.2'] as const)('on PVE %s', (pve) => {
         ...grants.flatMap(({ path, role }) => ['bascule@pve', TOKEN].map((ugid) => ({ path, role, ugid }))),
       ],
     };
-    client = await startClient({ pve, world });
+    const client = await openTestClient({ pve, world });
     const { simulator } = client;
     const volume = { volid: BACKUP, storage: 'backups', vmid: 103, format: 'tar.zst', size: 1, used: 1, ctime: 1 };
     simulator.world.volumes.push({ ...volume, content: 'backup' });

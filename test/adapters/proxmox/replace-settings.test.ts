@@ -1,13 +1,10 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { type Setting, setUp } from '../../support/fakes/proxmox-client.ts';
-
-let world: Setting;
-afterEach(() => world.close());
+import { openCluster } from './simulated-cluster.ts';
 
 test('a setting is written with the digest, once, and never over what somebody else has written', async () => {
-  world = await setUp('9.2');
+  const world = await openCluster('9.2');
   const writer = world.connect().writer;
   const { config } = world.sim.world.guest(117)!;
   const guest = { node: 'ovh1', type: 'lxc', vmid: 117, name: 'wiki' } as const;

@@ -1,21 +1,20 @@
 import { spawnSync } from 'node:child_process';
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { pveSetupScript } from '../../../adapters/proxmox/setup-block.ts';
 import { commands } from '../../../handlers/index.ts';
 import { readPastedToken } from '../../../src/cli/init/pasted-token.ts';
 import { withoutReplicationPrivileges } from '../../../src/core/operations/privileges.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 /** The block that people paste into a root shell, run by a real bash. The programs of the node write down what they are asked. */
 
 const SECRET = '12345678-9abc-def0-1234-56789abcdef0';
 let node: string;
 beforeEach(() => {
-  node = mkdtempSync(join(tmpdir(), 'bascule-block-'));
+  node = openTempFolder().folder;
 });
-afterEach(() => rmSync(node, { recursive: true }));
 
 const program = (name: string, text: string) => {
   writeFileSync(join(node, name), `#!/bin/bash\nprintf '%s\\n' "${name} $*" >> '${node}/calls'\n${text}\n`);

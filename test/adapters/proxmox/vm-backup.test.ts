@@ -1,13 +1,13 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { zstdCompressSync } from 'node:zlib';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import type { ReadOnlyClient } from '../../../adapters/proxmox/client.ts';
 import { openVmBackup } from '../../../adapters/proxmox/vm-backup.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 function open(download: Buffer, list = async () => []) {
   let time = 0;
@@ -24,8 +24,7 @@ function open(download: Buffer, list = async () => []) {
 test.skipIf(process.platform !== 'linux')(
   'owner and mode are read from a GNU tar with a long name and a large uid',
   async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'bascule-tar-'));
-    onTestFinished(() => rmSync(folder, { recursive: true }));
+    const { folder } = openTempFolder();
     const name = 'n'.repeat(150);
     writeFileSync(join(folder, name), Buffer.alloc(300_000, 'x'));
     const tar = execFileSync('tar', [

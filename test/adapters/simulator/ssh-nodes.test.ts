@@ -2,7 +2,7 @@ import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import ssh2 from 'ssh2';
 import { Agent, fetch } from 'undici';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
@@ -14,7 +14,6 @@ import { newKey } from '../../support/fakes/ssh-server.ts';
 /** The simulated nodes over real SSH, asked by the bot's own connection pool. */
 let simulator: Simulator;
 let shell: NodeProgramTransport;
-const opened: NodeProgramTransport[] = [];
 
 const open = (from: Simulator, sha256 = nodeProgramSha256()): NodeProgramTransport => {
   const nodes = Object.fromEntries(
@@ -32,17 +31,14 @@ const open = (from: Simulator, sha256 = nodeProgramSha256()): NodeProgramTranspo
     clock: systemClock,
     log,
   });
-  opened.push(made);
+  onTestFinished(() => made.close());
   return made;
 };
 
 beforeEach(async () => {
   simulator = await startSimulator({ pve: '9.2', taskMs: 10, speed: 0, ssh: { programSha256: nodeProgramSha256() } });
+  onTestFinished(() => simulator.close());
   shell = open(simulator);
-});
-afterEach(async () => {
-  await Promise.all(opened.splice(0).map((each) => each.close()));
-  await simulator.close();
 });
 
 const key = () => newKey().public.trim().split(' ').slice(0, 2).join(' ');

@@ -1,16 +1,15 @@
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { demoWorld, ManualClock } from '../../../adapters/simulator/index.ts';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
-import { type Client, startClient } from '../../support/fakes/simulator-client.ts';
+import { type Client, openTestClient } from '../../support/fakes/simulator-client.ts';
 
 /** What the demo's switches do, as a client of the API sees it. */
 let client: Client;
 let clock: ManualClock;
 beforeEach(async () => {
   clock = new ManualClock(Date.parse('2026-10-07T10:00:00Z'));
-  client = await startClient({ clock, world: demoWorld('9.2'), speed: 0, taskMs: 1000 });
+  client = await openTestClient({ clock, world: demoWorld('9.2'), speed: 0, taskMs: 1000 });
 });
-afterEach(() => client.close());
 
 const trouble = (id: string) => demoTroubles.find((one) => one.id === id)!;
 const data = async (path: string) => (await client.call('GET', path)).data;

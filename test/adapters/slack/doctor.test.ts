@@ -8,9 +8,7 @@ let slack: FakeSlack;
 beforeEach(async () => {
   slack = await startSlack();
 });
-afterEach(async () => {
-  await slack.stop();
-});
+afterEach(() => slack.stop());
 
 /** What `doctor` says of one channel, with its remedy. */
 async function said(channel: string) {

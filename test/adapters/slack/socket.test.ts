@@ -1,14 +1,15 @@
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
-import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
+import { beforeEach, describe, expect, test, vi } from 'vitest';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { createSlack } from '../../../adapters/slack/index.ts';
 import { socketReceiver } from '../../../adapters/slack/socket.ts';
 import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import { type ScriptedDesk, scriptedDesk } from '../../contract/scripted-receiver.ts';
-import { type SlackDriver, slackDriver } from '../../contract/slack-driver.ts';
+import type { SlackDriver } from '../../contract/slack-driver.ts';
 import { awaitedLater } from '../../support/awaited-later.ts';
 import { type FakeSlack, startSlack } from '../../support/platforms/slack.ts';
+import { openWorkspace } from './workspace-with-bot.ts';
 
 async function pinged(socket: WebSocket): Promise<void> {
   const answer = once(socket, 'pong');
@@ -21,14 +22,8 @@ describe('Socket Mode', () => {
   let desk: ScriptedDesk;
 
   beforeEach(async () => {
-    driver = await slackDriver('socket');
-    desk = scriptedDesk();
+    ({ driver, desk } = await openWorkspace());
     desk.answers.set('whoami', { title: 'alice', tone: 'plain', private: true });
-    await driver.chat.start(desk);
-  });
-  afterEach(async () => {
-    await driver.chat.stop();
-    await driver.close();
   });
 
   /** Cuts every connection and waits for as many new ones. */

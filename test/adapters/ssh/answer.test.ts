@@ -1,20 +1,13 @@
 import { readFileSync } from 'node:fs';
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { untyped } from '../../../src/core/text/card-text.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { botKey, openTo, probe, run } from '../../support/fakes/ssh-client.ts';
-import { type Behaviour, type Call, complain, startSshServer, tell } from '../../support/fakes/ssh-server.ts';
-
-const open: { close(): Promise<void> }[] = [];
-afterEach(async () => {
-  for (const one of open.splice(0).reverse()) await one.close();
-});
+import { connectTo, probe, run, startNode } from '../../support/fakes/ssh-client.ts';
+import { type Behaviour, type Call, complain, tell } from '../../support/fakes/ssh-server.ts';
 
 async function askNode(behaviour: Behaviour, request: typeof probe | typeof run = run, bytes = 10_000) {
-  const server = await startSshServer({ authorized: botKey.public, behaviour });
-  open.push(server);
-  const { shell } = openTo(server);
-  open.push(shell);
+  const server = await startNode({ behaviour });
+  const { shell } = connectTo(server);
   return shell.ask('ovh1', request(), { bytes });
 }
 
@@ -142,17 +135,14 @@ describe('a helper that never started', () => {
   });
 
   test('sudo refused before the request was read, in the same packet as the channel: it is as certain', async () => {
-    const server = await startSshServer({
-      authorized: botKey.public,
+    const server = await startNode({
       hasty: (channel) => {
         channel.stderr.write('sudo: a password is required\n');
         channel.exit(1);
         channel.end();
       },
     });
-    open.push(server);
-    const { shell } = openTo(server);
-    open.push(shell);
+    const { shell } = connectTo(server);
     for (let tries = 0; tries < 20; tries += 1)
       expect(await failureOf(shell.ask('ovh1', run()))).toMatchObject({ kind: 'no-privilege', sent: 'refused' });
   });
@@ -199,13 +189,8 @@ describe('too much', () => {
   test('a flood of output is cut off, and the next request is served', async () => {
     let floods = true;
     const behaviour = flood((call) => call.channel);
-    const server = await startSshServer({
-      authorized: botKey.public,
-      behaviour: (call) => (floods ? behaviour(call) : tell(call, fine, 0)),
-    });
-    open.push(server);
-    const { shell } = openTo(server);
-    open.push(shell);
+    const server = await startNode({ behaviour: (call) => (floods ? behaviour(call) : tell(call, fine, 0)) });
+    const { shell } = connectTo(server);
     expect(await failureOf(shell.ask('ovh1', run(), { bytes: 1_000_000 }))).toMatchObject(doubt);
     floods = false;
     expect(await shell.ask('ovh1', run())).toEqual({});
@@ -218,10 +203,8 @@ describe('too much', () => {
 
   test('one byte more than allowed is too much, exactly as many is not', async () => {
     const exact = JSON.stringify({ v: 1, ok: true, id: 'r1', result: 'x'.repeat(500) });
-    const server = await startSshServer({ authorized: botKey.public, behaviour: (call) => tell(call, exact, 0) });
-    open.push(server);
-    const { shell } = openTo(server);
-    open.push(shell);
+    const server = await startNode({ behaviour: (call) => tell(call, exact, 0) });
+    const { shell } = connectTo(server);
     expect(await shell.ask('ovh1', run(), { bytes: exact.length })).toHaveLength(500);
     expect(await failureOf(shell.ask('ovh1', run(), { bytes: exact.length - 1 }))).toMatchObject(doubt);
   });

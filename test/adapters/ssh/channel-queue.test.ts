@@ -1,10 +1,8 @@
 import { expect, test } from 'vitest';
 import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { nodesAndShells, probe, run } from '../../support/fakes/ssh-client.ts';
+import { connectTo, probe, run, startNode } from '../../support/fakes/ssh-client.ts';
 import { answer, type Behaviour, type Call } from '../../support/fakes/ssh-server.ts';
-
-const { node, to } = nodesAndShells();
 
 /** Calls wait until the test answers them. */
 function holding(): { behaviour: Behaviour; held: Call[] } {
@@ -14,8 +12,8 @@ function holding(): { behaviour: Behaviour; held: Call[] } {
 
 test('one connection serves all, at most four at once, and nobody is forgotten', async () => {
   const { behaviour, held } = holding();
-  const server = await node({ behaviour });
-  const { shell } = to(server);
+  const server = await startNode({ behaviour });
+  const { shell } = connectTo(server);
   const answers = awaitedLater(
     Promise.all(Array.from({ length: 40 }, (_, n) => shell.ask('ovh1', probe({ n }, `p${n}`)))),
   );
@@ -31,8 +29,8 @@ test('one connection serves all, at most four at once, and nobody is forgotten',
 
 test('long work leaves one channel free for looking', async () => {
   const { behaviour, held } = holding();
-  const server = await node({ behaviour });
-  const { shell } = to(server);
+  const server = await startNode({ behaviour });
+  const { shell } = connectTo(server);
   const work = awaitedLater(Promise.all([1, 2, 3, 4, 5].map((n) => shell.ask('ovh1', run({}, `r${n}`)))));
   await expect.poll(() => held.length).toBe(3);
   const look = awaitedLater(shell.ask('ovh1', probe({}, 'look')));
@@ -50,8 +48,8 @@ test('long work leaves one channel free for looking', async () => {
 
 test('waiting for a channel has an end, and then nothing was sent', async () => {
   const { behaviour, held } = holding();
-  const server = await node({ behaviour });
-  const { shell, clock } = to(server);
+  const server = await startNode({ behaviour });
+  const { shell, clock } = connectTo(server);
   const work = [1, 2, 3].map((n) => awaitedLater(shell.ask('ovh1', run({}, `r${n}`), { seconds: 600 })));
   await expect.poll(() => held.length).toBe(3);
   const fourth = shell.ask('ovh1', run({}, 'r4'));

@@ -1,16 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { nodesAndShells, type Opened, probe, run } from '../../support/fakes/ssh-client.ts';
+import { connectTo, type Opened, probe, run, startNode } from '../../support/fakes/ssh-client.ts';
 import { answer, type Call, type ShellServerOptions } from '../../support/fakes/ssh-server.ts';
 import { doubt, notSent } from './failure-kinds.ts';
 
-const { node, to } = nodesAndShells();
-
 describe('a connection that dies', () => {
   test('under a command leaves a doubt, and the next request gets a new connection', async () => {
-    const server = await node({ behaviour: (call) => (call.request.id === 'r1' ? call.cut() : answer(call, 'again')) });
-    const { shell } = to(server);
+    const server = await startNode({
+      behaviour: (call) => (call.request.id === 'r1' ? call.cut() : answer(call, 'again')),
+    });
+    const { shell } = connectTo(server);
     expect(await failureOf(shell.ask('ovh1', run()))).toMatchObject(doubt);
     expect(await shell.ask('ovh1', run({}, 'r2'))).toBe('again');
     expect(server.logins).toBe(2);
@@ -19,8 +19,8 @@ describe('a connection that dies', () => {
 
   test('under several commands leaves a doubt for each of them', async () => {
     const held: Call[] = [];
-    const server = await node({ behaviour: (call) => held.push(call) });
-    const { shell } = to(server);
+    const server = await startNode({ behaviour: (call) => held.push(call) });
+    const { shell } = connectTo(server);
     const failures = awaitedLater(
       Promise.all(['r1', 'r2', 'r3'].map((id) => failureOf(shell.ask('ovh1', run({}, id))))),
     );
@@ -30,8 +30,8 @@ describe('a connection that dies', () => {
   });
 
   test('under a look leaves no doubt, only no answer', async () => {
-    const server = await node({ behaviour: (call) => call.cut() });
-    const { shell } = to(server);
+    const server = await startNode({ behaviour: (call) => call.cut() });
+    const { shell } = connectTo(server);
     const unanswered = { kind: 'unavailable', sent: 'unknown' };
     expect(await failureOf(shell.ask('ovh1', probe()))).toMatchObject(unanswered);
     expect(await failureOf(shell.ask('ovh1', run(), { looks: true }))).toMatchObject(unanswered);
@@ -39,16 +39,16 @@ describe('a connection that dies', () => {
   });
 
   test('before the request was sent is replaced without a word', async () => {
-    const server = await node({ cutFirst: 1 });
-    const { shell } = to(server);
+    const server = await startNode({ cutFirst: 1 });
+    const { shell } = connectTo(server);
     expect(await shell.ask('ovh1', run({ n: 1 }))).toEqual({ n: 1 });
     expect(server.logins).toBe(2);
     expect(server.calls).toHaveLength(1);
   });
 
   test('just as the next request is made is replaced, and the request runs once', async () => {
-    const server = await node();
-    const { shell } = to(server);
+    const server = await startNode();
+    const { shell } = connectTo(server);
     await shell.ask('ovh1', run());
     server.cut();
     expect(await shell.ask('ovh1', run({ n: 2 }, 'r2'))).toEqual({ n: 2 });
@@ -57,22 +57,22 @@ describe('a connection that dies', () => {
   });
 
   test('twice before the request was sent: nothing was sent', async () => {
-    const server = await node({ cutFirst: 2 });
-    const { shell } = to(server);
+    const server = await startNode({ cutFirst: 2 });
+    const { shell } = connectTo(server);
     expect(await failureOf(shell.ask('ovh1', run()))).toMatchObject(notSent);
     expect(server.calls).toHaveLength(0);
   });
 
   test('in the moment of the login: nothing was sent, and nothing else dies of it', async () => {
-    const server = await node({ leaves: true });
-    const { shell } = to(server);
+    const server = await startNode({ leaves: true });
+    const { shell } = connectTo(server);
     expect(await failureOf(shell.ask('ovh1', run()))).toMatchObject(notSent);
     expect(server.calls).toHaveLength(0);
   });
 
   test('while nobody used it is made anew', async () => {
-    const server = await node();
-    const { shell, logged } = to(server);
+    const server = await startNode();
+    const { shell, logged } = connectTo(server);
     await shell.ask('ovh1', run());
     server.cut();
     await expect.poll(() => logged.some(({ text }) => text === 'the connection was lost')).toBe(true);
@@ -81,8 +81,8 @@ describe('a connection that dies', () => {
 
   test('without a packet is noticed by its silence', async () => {
     const held: Call[] = [];
-    const server = await node({ behaviour: (call) => held.push(call) });
-    const { shell } = to(server, { timings: { keepaliveMs: 20 } });
+    const server = await startNode({ behaviour: (call) => held.push(call) });
+    const { shell } = connectTo(server, { timings: { keepaliveMs: 20 } });
     const failure = awaitedLater(failureOf(shell.ask('ovh1', run())));
     await expect.poll(() => held).toHaveLength(1);
     server.freeze();
@@ -91,8 +91,8 @@ describe('a connection that dies', () => {
 
   test('because we go leaves a doubt, and nothing waits on', async () => {
     const held: Call[] = [];
-    const server = await node({ behaviour: (call) => held.push(call) });
-    const { shell } = to(server);
+    const server = await startNode({ behaviour: (call) => held.push(call) });
+    const { shell } = connectTo(server);
     const running = ['r1', 'r2', 'r3'].map((id) => awaitedLater(failureOf(shell.ask('ovh1', run({}, id)))));
     await expect.poll(() => held).toHaveLength(3);
     const waiting = awaitedLater(failureOf(shell.ask('ovh1', run({}, 'r4'))));
@@ -107,10 +107,10 @@ describe('a connection that dies', () => {
 describe('an answer that does not come', () => {
   test('in time leaves a doubt; the channel is closed and another request is served', async () => {
     const held: Call[] = [];
-    const server = await node({
+    const server = await startNode({
       behaviour: (call) => (call.request.id === 'r1' ? held.push(call) : answer(call, 'ok')),
     });
-    const { shell, clock } = to(server);
+    const { shell, clock } = connectTo(server);
     const failure = awaitedLater(failureOf(shell.ask('ovh1', run(), { seconds: 30 })));
     await expect.poll(() => held).toHaveLength(1);
     const hungUp = new Promise((resolve) => held[0]!.channel.once('close', resolve));
@@ -125,8 +125,10 @@ describe('an answer that does not come', () => {
 
   test('after its time is nobody’s answer', async () => {
     const held: Call[] = [];
-    const server = await node({ behaviour: (call) => (held.length === 0 ? held.push(call) : answer(call, 'mine')) });
-    const { shell, clock } = to(server);
+    const server = await startNode({
+      behaviour: (call) => (held.length === 0 ? held.push(call) : answer(call, 'mine')),
+    });
+    const { shell, clock } = connectTo(server);
     const failure = awaitedLater(failureOf(shell.ask('ovh1', run(), { seconds: 1 })));
     await expect.poll(() => held).toHaveLength(1);
     clock.pass(1000);
@@ -136,8 +138,8 @@ describe('an answer that does not come', () => {
   });
 
   test('because no channel is opened: nothing was sent', async () => {
-    const server = await node();
-    const { shell, clock } = to(server);
+    const server = await startNode();
+    const { shell, clock } = connectTo(server);
     await shell.ask('ovh1', run());
     server.freeze();
     const failure = awaitedLater(failureOf(shell.ask('ovh1', run())));
@@ -172,8 +174,8 @@ describe('refused channels', () => {
   }
 
   test('are asked for again, a little later each time', async () => {
-    const server = await node({ refuseFirst: 3 });
-    const { shell, clock } = to(server);
+    const server = await startNode({ refuseFirst: 3 });
+    const { shell, clock } = connectTo(server);
     const asked = awaitedLater(shell.ask('ovh1', run({ n: 1 })));
     expect(await letPausesPass(clock, asked)).toEqual([50, 100, 200]);
     expect(await asked).toEqual({ n: 1 });
@@ -182,8 +184,8 @@ describe('refused channels', () => {
   });
 
   test('for ten seconds: then nothing was sent', async () => {
-    const server = await node({ sessions: 0 });
-    const { shell, clock } = to(server);
+    const server = await startNode({ sessions: 0 });
+    const { shell, clock } = connectTo(server);
     const failure = awaitedLater(failureOf(shell.ask('ovh1', run())));
     const pauses = await letPausesPass(clock, failure);
     expect(await failure).toMatchObject(notSent);
@@ -192,8 +194,8 @@ describe('refused channels', () => {
   });
 
   test('of a node with few sessions lose no request', async () => {
-    const server = await node({ sessions: 2 });
-    const { shell, clock } = to(server, { timings: { refusedMs: 1e9, queueMs: 1e9 } });
+    const server = await startNode({ sessions: 2 });
+    const { shell, clock } = connectTo(server, { timings: { refusedMs: 1e9, queueMs: 1e9 } });
     const asked = awaitedLater(
       Promise.all(Array.from({ length: 30 }, (_, n) => shell.ask('ovh1', probe({ n }, `p${n}`)))),
     );
@@ -206,10 +208,10 @@ describe('refused channels', () => {
 
 describe('through a jump host', () => {
   async function behind(more: Partial<ShellServerOptions> = {}, gateMore: Partial<ShellServerOptions> = {}) {
-    const gate = await node({ user: 'jump', forwards: true, ...gateMore });
-    const target = await node(more);
+    const gate = await startNode({ user: 'jump', forwards: true, ...gateMore });
+    const target = await startNode(more);
     const jump = { host: '127.0.0.1', port: gate.port, user: 'jump', hostKeys: [gate.hostKey] };
-    return { gate, target, ...to(target, { jump }) };
+    return { gate, target, ...connectTo(target, { jump }) };
   }
 
   test('one connection to it serves, and the node’s own key is still checked', async () => {
@@ -223,10 +225,10 @@ describe('through a jump host', () => {
   });
 
   test('another host key of the jump host stops before it', async () => {
-    const gate = await node({ user: 'jump', forwards: true });
-    const target = await node();
+    const gate = await startNode({ user: 'jump', forwards: true });
+    const target = await startNode();
     const hostKeys = [`SHA256:${'A'.repeat(43)}`];
-    const { shell } = to(target, { jump: { host: '127.0.0.1', port: gate.port, user: 'jump', hostKeys } });
+    const { shell } = connectTo(target, { jump: { host: '127.0.0.1', port: gate.port, user: 'jump', hostKeys } });
     const failure = await failureOf(shell.ask('ovh1', run()));
     expect(failure).toMatchObject(notSent);
     expect(failure.why).toContain(gate.hostKey);
@@ -234,10 +236,10 @@ describe('through a jump host', () => {
   });
 
   test('another host key behind it stops there', async () => {
-    const gate = await node({ user: 'jump', forwards: true });
-    const target = await node();
+    const gate = await startNode({ user: 'jump', forwards: true });
+    const target = await startNode();
     const jump = { host: '127.0.0.1', port: gate.port, user: 'jump', hostKeys: [gate.hostKey] };
-    const { shell } = to({ port: target.port, hostKey: gate.hostKey }, { jump });
+    const { shell } = connectTo({ port: target.port, hostKey: gate.hostKey }, { jump });
     const failure = await failureOf(shell.ask('ovh1', run()));
     expect(failure.why).toContain(target.hostKey);
     expect(target.logins).toBe(0);

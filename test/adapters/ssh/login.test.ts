@@ -1,22 +1,19 @@
-import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2 from 'ssh2';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { botKey, nodesAndShells, probe, run } from '../../support/fakes/ssh-client.ts';
+import { botKey, connectTo, probe, run, startNode } from '../../support/fakes/ssh-client.ts';
 import { newKey, startSshServer } from '../../support/fakes/ssh-server.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 import { notSent } from './failure-kinds.ts';
-
-const { open, node, to } = nodesAndShells();
 
 describe('a host key that is not the pinned one', () => {
   test('stops everything before anything of ours is shown, with both fingerprints', async () => {
-    const server = await node();
+    const server = await startNode();
     const pinned = `SHA256:${'A'.repeat(43)}`;
-    const { shell, logged } = to({ port: server.port, hostKey: pinned });
+    const { shell, logged } = connectTo({ port: server.port, hostKey: pinned });
     const failure = await failureOf(shell.ask('ovh1', run()));
     expect(failure).toMatchObject(notSent);
     expect(failure.why).toContain(pinned);
@@ -28,25 +25,25 @@ describe('a host key that is not the pinned one', () => {
 
   test('is noticed when the connection is made anew, and trusted again when the old key is back', async () => {
     const hostKey = newKey().private;
-    const first = await node({ hostKey });
+    const first = await startNode({ hostKey });
     const { port } = first;
-    const { shell } = to(first);
+    const { shell } = connectTo(first);
     await shell.ask('ovh1', run());
     await first.close();
-    const stranger = await node({ port });
+    const stranger = await startNode({ port });
     const failure = await failureOf(shell.ask('ovh1', run()));
     expect(failure).toMatchObject(notSent);
     expect(failure.why).toContain(stranger.hostKey);
     expect(stranger.logins).toBe(0);
     await stranger.close();
-    await node({ port, hostKey });
+    await startNode({ port, hostKey });
     expect(await shell.ask('ovh1', run({ n: 3 }))).toEqual({ n: 3 });
   });
 
   test('one of several pinned keys is enough', async () => {
-    const server = await node();
+    const server = await startNode();
     const hostKeys = [`SHA256:${'A'.repeat(43)}`, server.hostKey];
-    const { shell } = to(server, { nodes: { ovh1: { host: '127.0.0.1', port: server.port, hostKeys } } });
+    const { shell } = connectTo(server, { nodes: { ovh1: { host: '127.0.0.1', port: server.port, hostKeys } } });
     expect(await shell.ask('ovh1', run({ n: 1 }))).toEqual({ n: 1 });
   });
 });
@@ -60,13 +57,13 @@ describe('no SSH there', () => {
       onSocket(socket);
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    open.push(() => {
+    onTestFinished(() => {
       for (const socket of sockets) socket.destroy();
       server.close();
     });
     return (server.address() as { port: number }).port;
   }
-  const at = (port: number) => to({ port, hostKey: `SHA256:${'A'.repeat(43)}` });
+  const at = (port: number) => connectTo({ port, hostKey: `SHA256:${'A'.repeat(43)}` });
 
   test('a failed login also answers the requests that wait for a channel', async () => {
     let logins = 0;
@@ -83,7 +80,7 @@ describe('no SSH there', () => {
   test('nothing listens', async () => {
     const server = await startSshServer({ authorized: botKey.public });
     await server.close();
-    const failure = await failureOf(to(server).shell.ask('ovh1', run()));
+    const failure = await failureOf(connectTo(server).shell.ask('ovh1', run()));
     expect(failure).toMatchObject(notSent);
     expect(failure.why).toContain('connection refused');
   });
@@ -132,7 +129,7 @@ describe('no SSH there', () => {
 describe('an agent', () => {
   /** An agent on a socket that holds these keys. */
   async function agent(...keys: readonly string[]): Promise<string> {
-    const folder = mkdtempSync(join(tmpdir(), 'bascule-agent-'));
+    const { folder } = openTempFolder();
     const path = join(folder, 'agent');
     const parsed = keys.map((key) => ssh2.utils.parseKey(key) as ssh2.ParsedKey);
     const server = createServer((socket) => {
@@ -146,35 +143,32 @@ describe('an agent', () => {
       socket.on('error', () => {});
     });
     await new Promise<void>((resolve) => server.listen(path, resolve));
-    open.push(() => {
-      server.close();
-      rmSync(folder, { recursive: true });
-    });
+    onTestFinished(() => void server.close());
     return path;
   }
 
   test('signs for us, and the key never comes here', async () => {
-    const server = await node();
-    const { shell } = to(server, { agent: await agent(newKey().private, botKey.private) });
+    const server = await startNode();
+    const { shell } = connectTo(server, { agent: await agent(newKey().private, botKey.private) });
     expect(await shell.ask('ovh1', run({ n: 1 }))).toEqual({ n: 1 });
   });
 
   test('that is not there is told as such', async () => {
-    const server = await node();
-    const failure = await failureOf(to(server, { agent: '/nowhere/agent' }).shell.ask('ovh1', run()));
+    const server = await startNode();
+    const failure = await failureOf(connectTo(server, { agent: '/nowhere/agent' }).shell.ask('ovh1', run()));
     expect(failure).toMatchObject({ sent: 'no' });
   });
 
   test('without the right key lets nobody in', async () => {
-    const server = await node();
-    const { shell } = to(server, { agent: await agent(newKey().private) });
+    const server = await startNode();
+    const { shell } = connectTo(server, { agent: await agent(newKey().private) });
     expect(await failureOf(shell.ask('ovh1', run()))).toMatchObject({ kind: 'no-privilege', sent: 'no' });
   });
 });
 
 test('a key the node does not know is told as such, and that the reason is in its log', async () => {
-  const server = await node({ authorized: newKey().public });
-  const failure = await failureOf(to(server).shell.ask('ovh1', run()));
+  const server = await startNode({ authorized: newKey().public });
+  const failure = await failureOf(connectTo(server).shell.ask('ovh1', run()));
   expect(failure).toMatchObject({ kind: 'no-privilege', sent: 'no' });
   expect(failure.next).toContain('journalctl');
 });

@@ -2,16 +2,14 @@ import { execFileSync } from 'node:child_process';
 import { describe, expect, test, vi } from 'vitest';
 import { FORCED_COMMAND, openSsh } from '../../../adapters/ssh/index.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { botKey, nodesAndShells, run, turnedClock } from '../../support/fakes/ssh-client.ts';
+import { botKey, connectTo, run, startNode, turnedClock } from '../../support/fakes/ssh-client.ts';
 import { answer, type Behaviour, newKey } from '../../support/fakes/ssh-server.ts';
-
-const { node, to } = nodesAndShells();
 
 test('the debug log names each call with its duration and its failure, but not its arguments', async () => {
   const log = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
   const request = run({ key: 'secret' });
-  await to(await node(), { log }).shell.ask('ovh1', request);
-  const refusing = to(await node({ authorized: newKey().public }), { log });
+  await connectTo(await startNode(), { log }).shell.ask('ovh1', request);
+  const refusing = connectTo(await startNode({ authorized: newKey().public }), { log });
   const { kind } = await failureOf(refusing.shell.ask('ovh1', request));
   const call = { node: 'ovh1', verb: request.verb, id: request.id, changes: true, ms: expect.any(Number) };
   expect(log.debug.mock.calls).toEqual([
@@ -21,8 +19,8 @@ test('the debug log names each call with its duration and its failure, but not i
 });
 
 test('a request travels as one line of JSON, and the command line is the same whatever is asked', async () => {
-  const server = await node();
-  const { shell } = to(server);
+  const server = await startNode();
+  const { shell } = connectTo(server);
   const hostile = { path: `'; touch /tmp/x; $(id) \`id\`\n"\\ \u202e\u0000 ünï`, list: ['--', '-rf', ''] };
   expect(await shell.ask('ovh1', run(hostile))).toEqual(hostile);
   const [call] = server.calls;
@@ -34,13 +32,13 @@ test('a request travels as one line of JSON, and the command line is the same wh
 
 test('a long answer arrives whole, wherever it was cut into packets', async () => {
   const text = 'aé中😀'.repeat(60_000);
-  const server = await node({ behaviour: (call) => answer(call, { text }) });
-  expect(await to(server).shell.ask('ovh1', run())).toEqual({ text });
+  const server = await startNode({ behaviour: (call) => answer(call, { text }) });
+  expect(await connectTo(server).shell.ask('ovh1', run())).toEqual({ text });
 });
 
 test('what cannot be asked is refused before anything is sent', async () => {
-  const server = await node();
-  const { shell } = to(server);
+  const server = await startNode();
+  const { shell } = connectTo(server);
   const refusals = await Promise.all([
     failureOf(shell.ask('ovh1', { ...run(), verb: 'rm -rf /' })),
     failureOf(shell.ask('ovh1', { ...run(), id: 'a\nb' })),
@@ -84,8 +82,8 @@ describe('options that cannot be right', () => {
   });
 
   test('a key that cannot be read is told without showing it', async () => {
-    const server = await node();
-    const { shell } = to(server, { key: botKey.private.replace(/\n.{8}/, '\nAAAAAAAA') });
+    const server = await startNode();
+    const { shell } = connectTo(server, { key: botKey.private.replace(/\n.{8}/, '\nAAAAAAAA') });
     const failure = await failureOf(shell.ask('ovh1', run()));
     expect(failure).toMatchObject({ kind: 'bad-input', sent: 'no' });
     expect(JSON.stringify(failure)).not.toContain(botKey.private.slice(60, 90));
@@ -99,13 +97,13 @@ describe('the helper on the node', () => {
   };
 
   test('says what it is', async () => {
-    const server = await node({ behaviour: says(sum) });
-    expect(await to(server).shell.hello('ovh1')).toMatchObject({ version: '1.0.0', sha256: sum, verbs: [] });
+    const server = await startNode({ behaviour: says(sum) });
+    expect(await connectTo(server).shell.hello('ovh1')).toMatchObject({ version: '1.0.0', sha256: sum, verbs: [] });
   });
 
   test('is looked at once for each connection, before the first request', async () => {
-    const server = await node({ behaviour: says(sum) });
-    const { shell } = to(server, { sha256: sum });
+    const server = await startNode({ behaviour: says(sum) });
+    const { shell } = connectTo(server, { sha256: sum });
     await Promise.all([1, 2, 3, 4, 5, 6].map((n) => shell.ask('ovh1', run({}, `r${n}`))));
     const verbs = () => server.calls.map((call) => call.request.verb);
     expect(verbs().filter((verb) => verb === 'hello')).toHaveLength(1);
@@ -116,8 +114,8 @@ describe('the helper on the node', () => {
   });
 
   test('is not started in vain after a reboot of its node, which would log that as bad input', async () => {
-    const server = await node({ behaviour: says(sum) });
-    const { shell, logged } = to(server, { sha256: sum });
+    const server = await startNode({ behaviour: says(sum) });
+    const { shell, logged } = connectTo(server, { sha256: sum });
     await shell.ask('ovh1', run());
     server.cut();
     await expect.poll(() => logged.map(({ text }) => text)).toContain('the connection was lost');
@@ -127,8 +125,8 @@ describe('the helper on the node', () => {
 
   test('altered, it gets no request until it is the expected one again', async () => {
     let sha256 = 'b'.repeat(64);
-    const server = await node({ behaviour: (call) => says(sha256)(call) });
-    const { shell } = to(server, { sha256: sum });
+    const server = await startNode({ behaviour: (call) => says(sha256)(call) });
+    const { shell } = connectTo(server, { sha256: sum });
     const failure = await failureOf(shell.ask('ovh1', run()));
     expect(failure).toMatchObject({ kind: 'unavailable', sent: 'no' });
     expect(failure.why).toContain(sum);
@@ -140,8 +138,8 @@ describe('the helper on the node', () => {
   });
 
   test('that does not say what it is gets no request', async () => {
-    const server = await node({ behaviour: (call) => answer(call, { version: 1 }) });
-    const { shell } = to(server, { sha256: sum });
+    const server = await startNode({ behaviour: (call) => answer(call, { version: 1 }) });
+    const { shell } = connectTo(server, { sha256: sum });
     expect(await failureOf(shell.ask('ovh1', run()))).toMatchObject({ kind: 'unavailable', sent: 'no' });
     expect(server.calls.map((call) => call.request.verb)).toEqual(['hello']);
   });

@@ -1,13 +1,14 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { nodeReader } from '../../../adapters/ssh/reader.ts';
 import type { NodeProgramTransport, NodeRequest, NodeRequestLimits } from '../../../src/core/node-program/nodes.ts';
 import type { Json } from '../../../src/core/plans/plan.ts';
 import { fastClock } from '../../support/fakes/bot-world.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { addRunningContainer, keyLine, type PerlShell, perlShell } from '../../support/fakes/node-program-shell.ts';
-import { type NodeWorld, openNode } from './agent/world.ts';
+import { openTestNode } from './agent/test-node.ts';
+import type { NodeWorld } from './agent/world.ts';
 
 /** Looks at a node: what the real helper answers, in our words; and what it must not answer. */
 
@@ -15,7 +16,7 @@ describe('the real helper is understood', () => {
   let node: NodeWorld;
   let shell: PerlShell;
   beforeEach(() => {
-    node = openNode();
+    node = openTestNode();
     addRunningContainer(node);
     shell = perlShell(node);
     const root = join(node.folder, 'subvol-103-disk-0');
@@ -29,7 +30,6 @@ describe('the real helper is understood', () => {
       'rpool/data/subvol-103-disk-0@autohourly220602000007\t1654128007\t5\t9\t18296906787995312180\t0\n',
     );
   });
-  afterEach(() => node.remove());
   const view = () => nodeReader(shell, 'off', fastClock);
 
   test('when it tells of snapshots', async () => {

@@ -1,12 +1,12 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { nodeProgram, nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
 import { ALL_VMIDS, type NodeSetupOptions, nodeSetup } from '../../../adapters/ssh/setup.ts';
 import { describeSetup, PROGRAM_FILE, withoutProgram } from '../../../adapters/ssh/setup-summary.ts';
 import { nodeUpdateScript } from '../../../adapters/ssh/setup-upkeep.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 const usual = { publicKey: `ssh-ed25519 ${'A'.repeat(68)} bascule`, vmids: ALL_VMIDS, verbs: nodeVerbs() };
 const setupWith = (options: Partial<NodeSetupOptions> = {}) => nodeSetup({ ...usual, ...options });
@@ -43,8 +43,7 @@ test.each([
   ['set-up', setupWith().script],
   ['update', nodeUpdateScript()],
 ])('the installer of the %s is short, and takes only the right program from beside it', (_, script) => {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-parts-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const { folder } = openTempFolder();
   const lines = withoutProgram(script).split('\n');
   expect(lines.length).toBeLessThan(200);
   expect(lines.filter((line) => !script.includes(line))).toHaveLength(1);

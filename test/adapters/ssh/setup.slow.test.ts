@@ -1,19 +1,10 @@
 import { spawnSync } from 'node:child_process';
-import {
-  appendFileSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { nodeSetup } from '../../../adapters/ssh/setup.ts';
 import { newKey } from '../../support/fakes/ssh-server.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 /** What stands in for programs of the node that only root may run, or that would reach this machine's own. */
 const PROGRAMS = {
@@ -28,8 +19,7 @@ const PROGRAMS = {
 
 /** The script with a folder as its node: `run` resolves what it asked systemd for, and what it said. */
 function node(vms?: string[], from?: string[]) {
-  const root = mkdtempSync(join(tmpdir(), 'bascule-setup-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
+  const root = openTempFolder().folder;
   const folders = ['bin', 'etc/ssh/bascule-keys', 'etc/ssh/sshd_config.d', 'etc/sudoers.d', 'run/systemd/system'];
   for (const folder of [...folders, 'usr/local/sbin', 'usr/local/lib'])
     mkdirSync(join(root, folder), { recursive: true });

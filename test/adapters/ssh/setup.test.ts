@@ -1,6 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -8,6 +7,7 @@ import { nodeProgram, nodeProgramSha256 } from '../../../adapters/ssh/agent/prog
 import { FORCED_COMMAND } from '../../../adapters/ssh/forced-command.ts';
 import { type NodeSetupOptions, nodeSetup } from '../../../adapters/ssh/setup.ts';
 import { Failed } from '../../../src/core/failure.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 /** What `bascule setup node` prints; that it works is proved in the system tests with sshd, sudo and Ansible. */
 const key = `ssh-ed25519 ${'A'.repeat(67)}B bascule@bot`;
@@ -43,7 +43,7 @@ test('without jumps there is no jump account anywhere', () => {
 });
 
 test('the script carries the helper byte for byte, and a shell takes it', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-setup-'));
+  const { folder } = openTempFolder();
   const { script, helper, helperSha256 } = nodeSetup(site);
   expect([helper, helperSha256]).toEqual([nodeProgram(), nodeProgramSha256()]);
   writeFileSync(join(folder, 'setup.sh'), script);
@@ -56,11 +56,10 @@ test('the script carries the helper byte for byte, and a shell takes it', () => 
     encoding: 'utf8',
   });
   expect(read.split(' ')[0]).toBe(helperSha256);
-  rmSync(folder, { recursive: true });
 });
 
 test('data sets are added to what a node allows, and the rest of its config stays', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-setup-'));
+  const { folder } = openTempFolder();
   const path = join(folder, 'bascule-node.json');
   const own = { v: 1, vmids: ['300-310', 205], verbs: ['hello'], sudo: false, binds: ['tank/mail'] };
   writeFileSync(path, JSON.stringify(own), { mode: 0o644 });
@@ -68,7 +67,6 @@ test('data sets are added to what a node allows, and the rest of its config stay
   const add = () => execFileSync('perl', ['-', path, 'tank/my photos', 'tank/mail'], { input, encoding: 'utf8' });
   expect([add(), add()]).toEqual([`allowed in ${path}: tank/my photos\n`, '']);
   expect(JSON.parse(readFileSync(path, 'utf8'))).toEqual({ ...own, binds: ['tank/mail', 'tank/my photos'] });
-  rmSync(folder, { recursive: true });
 });
 
 test('nothing in the helper ends a here-document early', () => {

@@ -4,10 +4,10 @@ import { openStore } from '../../../adapters/store/index.ts';
 import { connectPostgresClient } from '../../../adapters/store/postgres.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { LostLead } from '../../../src/core/store/store.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
 import { closedPort } from '../../support/fakes/closed-port.ts';
 import { startPostgres } from '../../support/fakes/postgres.ts';
 import { hasHaproxy, startBreakingLine, startHaproxy } from '../../support/fakes/postgres-proxies.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { useStore } from './postgres-store.ts';
 import { record, said } from './sample-records.ts';
 
@@ -48,8 +48,7 @@ describe.skipIf(!started)('PostgreSQL', () => {
     way: string,
     trouble: (endLeader: () => Promise<void>, standbyComplains: () => Promise<void>) => Promise<void>,
   ): Promise<void> {
-    const world = await openWorld({ store: { url: way } });
-    onTestFinished(() => world.close());
+    const world = await openTestWorld({ store: { url: way } });
     const other = await openStore({ url });
     const logs = (text: string) => expect.poll(() => world.logged.join('')).toContain(text);
     let turning: NodeJS.Timeout | undefined;

@@ -85,7 +85,7 @@ export const step = (n: number, more: Partial<StoredStep> = {}): StoredStep => (
 
 export let testDatabase: TestDatabase;
 export let store: SqlStore;
-export const lost: string[] = [];
+const lost: string[] = [];
 
 /**
  * SQLite in `npm test`, and PostgreSQL in the slow tests. Each test begins with an empty store, which leads. `another`

@@ -7,6 +7,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { openStore, SqlStore } from '../../../adapters/store/index.ts';
 import { migrate } from '../../../adapters/store/migrations.ts';
 import { assertSqliteVersion, openSqlite } from '../../../adapters/store/sqlite.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 test('after a look, also one that broke, the journal reaches the disk with every write again', async () => {
   const db = openSqlite(':memory:');
@@ -27,7 +28,7 @@ test('after a look, also one that broke, the journal reaches the disk with every
 });
 
 test('a store that cannot be made or read is named, with what to do', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-store-'));
+  const { folder } = openTempFolder();
   const junk = join(folder, 'junk');
   writeFileSync(junk, 'no database '.repeat(100));
   await expect(openStore({ file: join(junk, 'x.sqlite') })).rejects.toMatchObject({
@@ -39,7 +40,6 @@ test('a store that cannot be made or read is named, with what to do', async () =
   await expect(openStore({ file: junk })).rejects.toMatchObject({
     failure: { why: `${junk}: file is not a database`, next: expect.stringContaining('restore your last backup') },
   });
-  rmSync(folder, { recursive: true });
 });
 
 test('a SQLite that may lose a journal is refused, with what to do', () => {

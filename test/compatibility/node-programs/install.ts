@@ -39,7 +39,7 @@ if (my $look = main->can('look')) {
 const running = new Map<ReleasedVersion, Release>();
 
 /** The program comes with the harness and the stand-ins of its time. */
-export function releaseOf(version: ReleasedVersion): Release {
+function releaseOf(version: ReleasedVersion): Release {
   const started = running.get(version);
   if (started) return started;
   const node = openNode();

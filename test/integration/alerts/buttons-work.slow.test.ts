@@ -1,13 +1,13 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
-import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { OPS, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
-afterEach(() => world?.close());
 
 async function open(cluster = demoWorld('9.2')): Promise<void> {
-  world = await openWorld({
+  world = await openTestWorld({
     ssh: true,
     automations: [],
     simulator: { speed: 1, past: true, pbs: true, world: cluster },

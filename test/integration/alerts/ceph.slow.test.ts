@@ -1,18 +1,18 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { addCeph, cephOf, setCephDisk, setCephFlag } from '../../../adapters/simulator/systems/ceph.ts';
 import { setExternalCeph } from '../../../adapters/simulator/systems/external-ceph.ts';
 import { cephNooutEnd } from '../../../handlers/schedules/ceph-noout.ts';
-import { OPS, openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { OPS, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
-afterEach(() => world?.close());
 
 const HOUR = 3_600_000;
 const isSet = () => cephOf(world.simulator.world).flags.has('noout');
 const cards = (words: string) => world.oscar.sees().filter((text) => text.split('\n')[0]!.includes(words));
 
 async function open(options: WorldOptions = { ssh: true }): Promise<void> {
-  world = await openWorld({ automations: [cephNooutEnd], cluster: { alerts: [{ slack: OPS }] }, ...options });
+  world = await openTestWorld({ automations: [cephNooutEnd], cluster: { alerts: [{ slack: OPS }] }, ...options });
   addCeph(world.simulator.world);
 }
 

@@ -1,7 +1,4 @@
 import { createHash } from 'node:crypto';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
@@ -14,7 +11,9 @@ import { PROXY } from '../../handlers/proxy/sample-proxy.ts';
 import { openAlerting } from '../../src/incidents/alerts-without-chat.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { withConfusingNames } from '../../support/fakes/confusing-names.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { listen } from '../../support/platforms/loopback.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 
 let world: World;
 
@@ -29,25 +28,21 @@ async function goesOn(times: number, seconds: number): Promise<void> {
 }
 
 test('a node named proxmox erases no advice about Proxmox, and a hidden guest 502 no error 502', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'bascule-policy-'));
-  writeFileSync(
-    join(directory, 'site.cedar'),
+  const { folder: directory, put } = openTempFolder();
+  put(
+    'site.cedar',
     `@id("site.hidden") forbid (principal == Person::"oscar", action == Action::"guest.see", resource is Guest)
      when { [404, 502].contains(resource.vmid) };`,
   );
   let status = 200;
   const site = await listen(() => ({ status }));
-  world = await openWorld({
+  onTestFinished(() => site.close());
+  world = await openTestWorld({
     watch: true,
     automations: [],
     simulator: { speed: 1, world: withConfusingNames(demoWorld('9.2')) },
     config: { policy: { directory } },
     cluster: { systems: { web: { wiki: { address: `http://127.0.0.1:${site.port}/`, guest: 117 } } } },
-  });
-  onTestFinished(async () => {
-    await world.close();
-    await site.close();
-    rmSync(directory, { recursive: true });
   });
   await goesOn(6, 30);
   await world.simulator.unplug('proxmox');
@@ -71,8 +66,7 @@ test('a node named proxmox erases no advice about Proxmox, and a hidden guest 50
 
 test('the alert about a storage of the node pve-200 is not hidden with the guest 200', async () => {
   const renamed = JSON.parse(JSON.stringify(demoWorld('9.2')).replaceAll('ovh4', 'pve-200'));
-  world = await openWorld({ watch: true, automations: [], simulator: { speed: 1, world: renamed } });
-  onTestFinished(() => world.close());
+  world = await openTestWorld({ watch: true, automations: [], simulator: { speed: 1, world: renamed } });
   await goesOn(3, 40);
   world.simulator.fillStorage('pve-200', 'local');
   await goesOn(7, 60);

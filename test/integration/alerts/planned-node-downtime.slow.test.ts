@@ -1,17 +1,17 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
 import { homeLabWorld } from '../../../adapters/simulator/cluster/site-worlds.ts';
 import type { WorldSpec } from '../../../adapters/simulator/cluster/types.ts';
 import { packagesOf } from '../../../adapters/simulator/systems/packages.ts';
 import { DAY, toMs } from '../../../src/core/basics/time-units.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
-afterEach(() => world.close());
 
 async function open(spec?: WorldSpec): Promise<void> {
   const cluster = spec && { house: {} };
-  world = await openWorld({ ssh: true, cluster, simulator: { speed: 1000, world: spec } });
+  world = await openTestWorld({ ssh: true, cluster, simulator: { speed: 1000, world: spec } });
   await world.polls();
   // What is found soon after the start of monitoring is not posted anyway.
   await timePasses(20, 20);

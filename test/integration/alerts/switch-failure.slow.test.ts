@@ -1,12 +1,12 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { addCeph, setCephDisk } from '../../../adapters/simulator/systems/ceph.ts';
 import { addBonds, setBondLeg } from '../../../adapters/simulator/systems/network.ts';
 import { MONITORING_STARTED } from '../../../src/core/text/common-words.ts';
-import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { OPS, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** The real detectors of several systems meet on one card. */
 let world: World;
-afterEach(() => world?.close());
 
 async function goesOn(minutes: number): Promise<void> {
   for (let passed = 0; passed < minutes; passed += 0.5) {
@@ -19,7 +19,7 @@ async function goesOn(minutes: number): Promise<void> {
 }
 
 test('a switch that takes three legs and a Ceph disk is one message, and over when it is back', async () => {
-  world = await openWorld({
+  world = await openTestWorld({
     ssh: true,
     automations: [],
     simulator: { speed: 1 },

@@ -1,14 +1,15 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parseConfig } from '../../../src/config/read.ts';
-import { Failed, plainFailure } from '../../../src/core/failure.ts';
+import { Failed } from '../../../src/core/failure.ts';
 import { NOT_ALLOWED, RUN_IT, WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
-import { type Name, openWorld, TWO_OTHERS, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { type Name, TWO_OTHERS, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { failureNow } from '../../support/fakes/failures.ts';
 import { site } from '../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Whatever is wrong is answered with what, why and what next, and leaves the cluster and the store as they were. */
 
 let world: World;
-afterEach(() => world?.close());
 
 interface Row {
   readonly name: string;
@@ -102,7 +103,7 @@ const rows: readonly Row[] = [
 
 describe('bad input', () => {
   test.each(rows)('$name', async ({ says, reads, who = 'oscar', options, arrange }) => {
-    world = await openWorld(options);
+    world = await openTestWorld(options);
     await arrange?.(world);
     const before = await world.asItStands();
     await world[who].says(says);
@@ -118,7 +119,7 @@ describe('bad input', () => {
   });
 
   test('a missing option opens a form, and what is wrong in it is said at its field', async () => {
-    world = await openWorld();
+    world = await openTestWorld();
     const before = await world.asItStands();
     const view = await world.oscar.opens('ct create node:ovh1');
     expect(JSON.stringify(view.body)).toContain('field-hostname');
@@ -129,7 +130,7 @@ describe('bad input', () => {
   });
 
   test('a right that is missing only when it runs: the run fails, says which, and leaves nothing', async () => {
-    world = await openWorld();
+    world = await openTestWorld();
     await world.oscar.says('ct start 115');
     await world.oscar.reads(RUN_IT);
     // The last check would notice a right that was taken away before it.
@@ -155,7 +156,7 @@ describe('Slack over HTTP', () => {
   });
 
   test('a forged signature moves nothing, whatever it asks for', async () => {
-    world = await openWorld({ http: true });
+    world = await openTestWorld({ http: true });
     const before = await world.asItStands();
     const forgeries = [
       { secret: 'guessed' },
@@ -172,7 +173,7 @@ describe('Slack over HTTP', () => {
   });
 
   test('a replayed command or click is refused and counted once', async () => {
-    world = await openWorld({ http: true, config: { policy: TWO_OTHERS } });
+    world = await openTestWorld({ http: true, config: { policy: TWO_OTHERS } });
     await world.alice.says('ct destroy 115 confirm:115');
     await world.oscar.clicks('Approve');
     await world.alice.reads('1 more approval');
@@ -186,17 +187,7 @@ describe('Slack over HTTP', () => {
 });
 
 describe('what cannot start', () => {
-  const refusal = (work: () => unknown): Failed => {
-    try {
-      work();
-    } catch (error) {
-      if (error instanceof Failed) return error;
-      throw error;
-    }
-    throw new Error('nothing was refused');
-  };
-  const config = (text: string) =>
-    plainFailure(refusal(() => parseConfig(text, 'bascule.yaml', { TOKEN: 'user@pve!t=s' })).failure);
+  const config = (text: string) => failureNow(() => parseConfig(text, 'bascule.yaml', { TOKEN: 'user@pve!t=s' }));
   const good = `clusters:\n  off:\n    urls: [https://ovh1.example:8006]\n    token: \${env:TOKEN}\n`;
 
   test('a config that is right is read', () => {
@@ -231,9 +222,8 @@ describe('what cannot start', () => {
     const directory = site({
       'house.cedar': '@id("house.typo")\nforbid (principal, action == Action::"ct.detsroy", resource);\n',
     });
-    const error = await openWorld({ config: { policy: { directory } } }).then(
-      (opened) => {
-        world = opened;
+    const error = await openTestWorld({ config: { policy: { directory } } }).then(
+      () => {
         throw new Error('it started');
       },
       (reason: unknown) => reason,

@@ -1,9 +1,8 @@
-import { expect, onTestFinished, test } from 'vitest';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('the daily looks are answered at once, and list keeps out of the way of other lists', async () => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+  const world = await openTestWorld();
   const answer = async (line: string, ...words: string[]) => {
     await world.vera.says(line);
     return world.vera.reads(...words);
@@ -19,8 +18,7 @@ test('the daily looks are answered at once, and list keeps out of the way of oth
 });
 
 test('a file is restored by the name that its list gives the version', async () => {
-  const world = await openWorld({ ssh: true, simulator: { speed: 0, past: true } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true, simulator: { speed: 0, past: true } });
   await world.oscar.says('file versions 103 /etc/nginx/nginx.conf');
   await world.oscar.reads('older 2', 'from:"older 1"');
   await world.oscar.says('file restore 103 /etc/nginx/nginx.conf from:older 2');
@@ -29,8 +27,7 @@ test('a file is restored by the name that its list gives the version', async () 
 });
 
 test('a line with one meaning gets its plan at once, and nothing runs before the confirmation', async () => {
-  const world = await openWorld();
-  onTestFinished(() => world.close());
+  const world = await openTestWorld();
   await world.oscar.says('qm set 200 --cpu "host,flags=+aes;+pcid"');
   expect(await world.oscar.reads('flags are set in Proxmox')).not.toContain('resize');
   await world.oscar.says('set wiki onboot no');

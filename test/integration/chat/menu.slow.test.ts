@@ -1,12 +1,12 @@
-import { afterEach, expect, test } from 'vitest';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { expect, test } from 'vitest';
+import type { World } from '../../support/fakes/bot-world.ts';
 import { site } from '../../support/fakes/policy-questions.ts';
 import type { Somebody } from '../../support/fakes/somebody.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** The commands that somebody may run are remembered, but never beyond what the policies were told. */
 
 let world: World;
-afterEach(() => world?.close());
 
 async function isOffered(person: Somebody, command: string): Promise<boolean> {
   const answers = () => person.sees().filter((text) => text.includes(command));
@@ -16,7 +16,7 @@ async function isOffered(person: Somebody, command: string): Promise<boolean> {
 }
 
 test('help follows the person and read-only mode at once', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   const { alice, oscar, vera } = world;
   expect(await isOffered(oscar, 'ct stop')).toBe(true);
   expect(await isOffered(vera, 'ct stop')).toBe(false);
@@ -26,7 +26,7 @@ test('help follows the person and read-only mode at once', async () => {
 });
 
 test('a bot that only watches lists no change, and says how to allow them', async () => {
-  world = await openWorld({ automations: [], cluster: { readonly: true } });
+  world = await openTestWorld({ automations: [], cluster: { readonly: true } });
   const { alice } = world;
   await alice.says('help');
   expect(await alice.reads('What you can do', 'bascule init --changes')).not.toMatch(/reboot|create/);
@@ -37,7 +37,7 @@ test('a bot that only watches lists no change, and says how to allow them', asyn
 });
 
 test('without SSH, help lists the changes that work without it', async () => {
-  world = await openWorld({ automations: [] });
+  world = await openTestWorld({ automations: [] });
   await world.alice.says('help all');
   const [usable, off] = (await world.alice.reads('Commands for alice', 'reboot')).split('Not available here');
   expect(usable).not.toMatch(/grant|proxy/);
@@ -49,7 +49,7 @@ test('without SSH, help lists the changes that work without it', async () => {
 test('help follows the clock', async () => {
   const policy = `@id("site.mornings")
     forbid (principal, action == Action::"ct.stop", resource) when { context.minuteOfDay >= 720 };`;
-  world = await openWorld({ automations: [], config: { policy: { directory: site({ 'house.cedar': policy }) } } });
+  world = await openTestWorld({ automations: [], config: { policy: { directory: site({ 'house.cedar': policy }) } } });
   const { clock, oscar } = world;
   const HOUR = 3_600_000;
   clock.passes(30 * HOUR - (clock.now() % (24 * HOUR)));

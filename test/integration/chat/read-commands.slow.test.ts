@@ -1,15 +1,15 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { QUORUM_OK, RUN_IT } from '../../../src/core/text/common-words.ts';
-import { type Name, OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { type Name, OPS, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { site } from '../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** What people are told, who is told what, and what is kept about it. */
 
 let world: World;
-afterEach(() => world?.close());
 
 const open = async (options: WorldOptions = {}) => {
-  world = await openWorld(options);
+  world = await openTestWorld(options);
   return world;
 };
 const SITES = { Roubaix: ['ovh1', 'ovh2'], Strasbourg: ['ovh3', 'ovh4'] };

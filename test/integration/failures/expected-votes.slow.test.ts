@@ -1,10 +1,9 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { QUORUM_OK } from '../../../src/core/text/common-words.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('after pvecm expected 1, monitoring and commands see the quorum, and a change runs', async () => {
-  const world = await openWorld({ watch: true, ssh: true, automations: [] });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ watch: true, ssh: true, automations: [] });
   await world.polls();
   const { node } = world.guest(115)!;
   for (const other of world.simulator.world.nodes.keys()) if (other !== node) await world.simulator.unplug(other);

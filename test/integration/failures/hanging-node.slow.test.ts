@@ -1,18 +1,13 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { REAL_PROGRAM_START_MS } from '../../../adapters/simulator/cluster/faults.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { atDiscord } from '../../support/fakes/discord-people.ts';
-import { type FakeDiscord, startDiscord } from '../../support/platforms/discord.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { startDiscord } from '../../support/platforms/discord.ts';
 
 /** A node that hangs is still a member and never answers. So a card that comes at all has not waited for it. */
 
 let world: World;
-let discord: FakeDiscord | undefined;
-afterEach(async () => {
-  await world.close();
-  await discord?.stop();
-  discord = undefined;
-});
 
 const ALWAYS = Number.POSITIVE_INFINITY;
 const TEN_MINUTES = 600_000;
@@ -20,7 +15,7 @@ const NOT_CHECKED = 'Not checked: ovh4, which does not answer.';
 
 async function open(options: WorldOptions = {}) {
   const timings = { connect: TEN_MINUTES, local: TEN_MINUTES, read: TEN_MINUTES };
-  world = await openWorld({ automations: [], timings, ...options });
+  world = await openTestWorld({ automations: [], timings, ...options });
   world.simulator.faults.programStartMs = REAL_PROGRAM_START_MS;
 }
 
@@ -139,7 +134,7 @@ describe('between a plan and its approval', () => {
 describe('a command waits', () => {
   test('for the node that it is about, and tells the asker so on Slack and on Discord', async () => {
     const server = await startDiscord();
-    discord = server;
+    onTestFinished(() => server.stop());
     await open({ discord: server });
     const oscar = atDiscord(server, world)('oscar');
     world.simulator.onRequest({ path: '/nodes/ovh4/lxc/120/status', times: 2 }, { kind: 'delay', ms: 4_000 });

@@ -1,15 +1,20 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { REAL_PROGRAM_START_MS } from '../../../adapters/simulator/cluster/faults.ts';
 import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** The NAS `backups` hangs, and Proxmox still lists it as available. The Backup Server `pbs` is healthy. */
 
 let world: World;
-afterEach(() => world.close());
 
 async function open(content: readonly string[] = ['backup'], options: WorldOptions = {}): Promise<void> {
-  world = await openWorld({ ssh: true, automations: [], simulator: { speed: 0, pbs: true, past: true }, ...options });
+  world = await openTestWorld({
+    ssh: true,
+    automations: [],
+    simulator: { speed: 0, pbs: true, past: true },
+    ...options,
+  });
   world.simulator.faults.programStartMs = REAL_PROGRAM_START_MS;
   world.simulator.world.state.storages.get('backups')!.content = [...content];
   world.simulator.switchStorage('backups', false, 'hang');

@@ -1,15 +1,14 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { startSimulator } from '../../../adapters/simulator/index.ts';
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Both clusters have a guest called staging. In `off` its node is dead, so Proxmox no longer lists its name. */
 async function restartWithDeadNode({ wasSeen }: { readonly wasSeen: boolean }) {
   const lab = await startSimulator({ pve: '9.2' });
   onTestFinished(() => lab.close());
   const others = { lab: { urls: lab.urls, token: lab.token('bascule@pve!operate'), fingerprints: [lab.fingerprint] } };
-  const world = await openWorld({ watch: true, automations: [], others });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ watch: true, automations: [], others });
   if (wasSeen) await world.polls();
   await world.simulator.unplug('ovh4');
   await world.restart(() => {

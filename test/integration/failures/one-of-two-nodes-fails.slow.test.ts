@@ -1,7 +1,8 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { SITE_WORLDS } from '../../../adapters/simulator/cluster/site-worlds.ts';
 import { basculeRights } from '../../../adapters/simulator/index.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 const STEPS =
   /\n\(1\) .*pve2 is really off.*run twice.*\n\(2\) .*on pve1: .?pvecm expected 1.*\n\(3\) .*recover.*\nA reboot undoes/s;
@@ -21,8 +22,7 @@ async function passes(world: World, polls: number, seconds = 20): Promise<void> 
 async function withDeadNode(ssh: boolean): Promise<World> {
   const simulator = { world: { ...SITE_WORLDS['two-nodes']('9.2'), ...basculeRights('9.2') }, ownAddresses: true };
   const cluster = { house: { ct: { replicateTo: ['pve1', 'pve2'] }, rules: { replication: true } } };
-  const world = await openWorld({ watch: true, ssh, automations: [], simulator, cluster });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ watch: true, ssh, automations: [], simulator, cluster });
   world.simulator.backups.addRunOfEachJob(Math.floor(world.tasks.now() / 1000) - 600);
   await passes(world, 3, 60);
   await world.simulator.unplug('pve2');

@@ -1,10 +1,9 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { BACKUP_FAILED } from '../../../src/core/text/common-words.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('the failed backup of a destroyed guest is neither named after the next one with its number, nor resolved by it', async () => {
-  const world = await openWorld({ watch: true, automations: [], simulator: { speed: 0 } });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ watch: true, automations: [], simulator: { speed: 0 } });
 
   async function happens(type: string, log: readonly string[], error?: string) {
     await new Promise<void>((ended) => {

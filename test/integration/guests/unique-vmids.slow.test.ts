@@ -1,12 +1,9 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { GRANT_RECORDS } from '../../../src/core/store/kept-records.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-
-let world: World;
-afterEach(() => world?.close());
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('where Proxmox gives no number twice, a destroyed guest holds up neither a revocation nor a new guest', async () => {
-  world = await openWorld({ pve: '9.3', ssh: true, simulator: { speed: 0 } });
+  const world = await openTestWorld({ pve: '9.3', ssh: true, simulator: { speed: 0 } });
   const { state, reports, volumes } = world.simulator.world;
   state.options['next-id'] = { enforce: 1, unique: 1 };
   const approved = async (command: string, card: string) => {

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { pveSetupText } from '../../../adapters/proxmox/setup-text.ts';
 import { DEMO_VM_SETTINGS } from '../../../adapters/simulator/cluster/cloud-images.ts';
 import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
@@ -12,7 +12,8 @@ import { makeRegistry } from '../../../src/commands/registry.ts';
 import { vmDefaultsSchema } from '../../../src/config/schema-vms.ts';
 import { withPrivilegesOfSite } from '../../../src/core/operations/privileges.ts';
 import { RUN_IT } from '../../../src/core/text/common-words.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { read } from './pages.ts';
 
 const INSTALLATION = read('docs/installation.md');
@@ -86,19 +87,15 @@ function rightsOf(pve: '8.4' | '9.2'): Pick<WorldSpec, 'users' | 'roles' | 'toke
 }
 
 describe.each(['8.4', '9.2'] as const)('the rights that setup pve prints, on PVE %s', (pve) => {
-  let world: World | undefined;
-  afterEach(async () => {
-    await world?.close();
-    world = undefined;
-  });
+  let world: World;
   const open = async (token: string, more: Partial<WorldOptions> = {}) => {
     const simulated = { ...demoWorld(pve), ...rightsOf(pve) };
-    world = await openWorld({ pve, token, ...more, simulator: { world: simulated, ...more.simulator } });
+    world = await openTestWorld({ pve, token, ...more, simulator: { world: simulated, ...more.simulator } });
     return world;
   };
   /** Alice asks; whoever the card names says yes. */
   const change = async (line: string, holds: string, command: string) => {
-    const { alice, oscar, becomes, settled } = world!;
+    const { alice, oscar, becomes, settled } = world;
     await alice.says(line);
     const card = await alice.reads(holds, 'Requested by ');
     const word = /by typing (\d+)/.exec(card)?.[1];
@@ -109,7 +106,7 @@ describe.each(['8.4', '9.2'] as const)('the rights that setup pve prints, on PVE
     await settled();
   };
   const refusedCalls = () =>
-    world!.simulator.requests.filter(({ status, method }) => (status ?? 0) >= 400 && method !== 'GET');
+    world.simulator.requests.filter(({ status, method }) => (status ?? 0) >= 400 && method !== 'GET');
 
   test('are enough to look at everything, and change nothing', async () => {
     const { vera, oscar, simulator } = await open('bascule@pve!watch', { config: { readonly: true } });

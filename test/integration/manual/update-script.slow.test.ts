@@ -2,11 +2,11 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { simulatedScriptsOf } from '../../../adapters/simulator/node-program/site-scripts.ts';
 import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
-import { openWorld } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { codeBlocks } from './examples.ts';
 import { read } from './pages.ts';
 
@@ -39,8 +39,7 @@ test.each([
 
 test('the line and settings of the manual update the containers and VMs that have the tag', async () => {
   const config = parse(settings.replace('scripts/update-packages.sh', file));
-  const world = await openWorld({ ssh: true, automations: [], config });
-  onTestFinished(() => world.close());
+  const world = await openTestWorld({ ssh: true, automations: [], config });
   world.simulator.allowOnNodes(wantedAllowances(world.config, 'off'));
   for (const vmid of [102, 200]) world.guest(vmid)!.config.tags = 'updates';
   world.guest(200)!.config.agent = 1;

@@ -21,7 +21,7 @@ export const PEOPLE = [
   { id: 'vera', name: 'Vera', about: 'viewer' },
   { id: 'sam', name: 'Sam', about: 'admin' },
 ];
-export const CHANNELS = [
+const CHANNELS = [
   { id: 'ops', name: 'ops', about: 'Cluster off: four nodes in two sites' },
   { id: 'alerts', name: 'alerts', about: 'What the bot noticed by itself' },
 ];

@@ -22,7 +22,7 @@ import { BotClock } from './clock.ts';
 import { companyCluster } from './cluster.ts';
 import { nodePrograms } from './nodes.ts';
 
-export const ZONE = 'Europe/Paris';
+const ZONE = 'Europe/Paris';
 export const OPS = 'C000OPS';
 export const ONCALL = 'C0ONCALL';
 const TOKEN = 'bascule@pve!operate';

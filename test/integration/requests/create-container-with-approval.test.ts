@@ -1,12 +1,9 @@
-import { afterEach, describe, expect, test } from 'vitest';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-
-let world: World;
-afterEach(() => world?.close());
+import { describe, expect, test } from 'vitest';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe.each(['8.4', '9.2'] as const)('creating a container on PVE %s', (pve) => {
   test('a container asked for by one and approved by another exists, by the house rules, once', async () => {
-    world = await openWorld({ pve });
+    const world = await openTestWorld({ pve });
     await world.oscar.says('ct create hostname:robotoff2 node:ovh1');
     const card = await world.alice.seesRequest('robotoff2');
     expect(card).toContain('Approve');

@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { DEFAULT_TASK_POLLING } from '../../../adapters/proxmox/tasks.ts';
 import { ProxmoxWriter } from '../../../adapters/proxmox/writer.ts';
 import { visibleClusterOf } from '../../../src/access/visible-cluster.ts';
@@ -6,7 +6,8 @@ import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import { Failed, plainFailure } from '../../../src/core/failure.ts';
 import type { ApiCall } from '../../../src/core/plans/plan.ts';
 import { RUN_IT } from '../../../src/core/text/common-words.ts';
-import { fastClock, openWorld, type World } from '../../support/fakes/bot-world.ts';
+import { fastClock, type World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** What is believed, what is shown and what is written down. */
 
@@ -83,11 +84,10 @@ describe('a node that somebody may not see', () => {
 
 describe('the audit', () => {
   let world: World;
-  afterEach(() => world?.close());
   const entries = async (kind: string) => (await world.store.auditFrom(0, 500)).filter((entry) => entry.kind === kind);
 
   test('holds a look that failed', async () => {
-    world = await openWorld();
+    world = await openTestWorld();
     await world.vera.says('ct show 999');
     await world.vera.reads('No container with the number 999 was found');
     expect(await entries('read')).toMatchObject([
@@ -96,7 +96,7 @@ describe('the audit', () => {
   });
 
   test('holds a request that was not made because another has its name', async () => {
-    world = await openWorld();
+    world = await openTestWorld();
     await world.oscar.says('ct create hostname:one node:ovh1 vmid:150');
     await world.oscar.reads('create CT 150 one');
     // Planned before the other one reserved the number.
@@ -107,7 +107,7 @@ describe('the audit', () => {
   });
 
   test('holds who tried to confirm what somebody else asked for', async () => {
-    world = await openWorld({ config: { policy: { preset: 'solo' } } });
+    world = await openTestWorld({ config: { policy: { preset: 'solo' } } });
     await world.alice.says('ct stop 120');
     await world.alice.reads('stop CT 120');
     await world.oscar.clicks(`${RUN_IT}…`);
@@ -121,13 +121,9 @@ describe('the audit', () => {
 });
 
 test('deliveries are forgotten after a week, when no platform repeats them any more', async () => {
-  const world = await openWorld();
-  try {
-    expect(await world.store.firstSeen('slack:old', world.clock.now())).toBe(true);
-    world.clock.passes(8 * 24 * 3_600_000);
-    await world.slack.waitFor(() => world.store.firstSeen('slack:old', world.clock.now()), 'the old one forgotten');
-    expect(await world.store.firstSeen('slack:old', world.clock.now())).toBe(false);
-  } finally {
-    await world.close();
-  }
+  const world = await openTestWorld();
+  expect(await world.store.firstSeen('slack:old', world.clock.now())).toBe(true);
+  world.clock.passes(8 * 24 * 3_600_000);
+  await world.slack.waitFor(() => world.store.firstSeen('slack:old', world.clock.now()), 'the old one forgotten');
+  expect(await world.store.firstSeen('slack:old', world.clock.now())).toBe(false);
 });

@@ -1,16 +1,16 @@
 import { join } from 'node:path';
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { CANCEL_REQUEST, RUN_IT } from '../../../src/core/text/common-words.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Each story begins on Wednesday 13 January at 10:10. */
 
 const HOUR = 3_600_000;
 let world: World;
 async function open(options: WorldOptions = {}): Promise<void> {
-  world = await openWorld({ ssh: true, automations: [], simulator: { speed: 1000 }, ...options });
+  world = await openTestWorld({ ssh: true, automations: [], simulator: { speed: 1000 }, ...options });
 }
-afterEach(() => world.close());
 
 async function approve(): Promise<void> {
   const card = await world.oscar.reads(`${(await world.request()).id} · `);

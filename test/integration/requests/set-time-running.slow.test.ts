@@ -1,9 +1,8 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { snapshots } from '../../../handlers/schedules/snapshots.ts';
-import { OPS, openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { OPS, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { site } from '../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Requests with a set time that are held up, or that meet each other. Each story begins on Wednesday at 10:10. */
 
@@ -11,14 +10,11 @@ const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 let world: World;
 async function open(options: WorldOptions = {}): Promise<void> {
-  world = await openWorld({ ssh: true, automations: [], simulator: { speed: 1000 }, ...options });
+  world = await openTestWorld({ ssh: true, automations: [], simulator: { speed: 1000 }, ...options });
 }
-afterEach(() => world.close());
 
 function withPolicy(text: string): WorldOptions {
-  const directory = mkdtempSync(join(tmpdir(), 'bascule-night-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
-  writeFileSync(join(directory, 'site.cedar'), `@id("site.rule") @says("Not so.") ${text}`);
+  const directory = site({ 'site.cedar': `@id("site.rule") @says("Not so.") ${text}` });
   return { config: { policy: { directory } } };
 }
 

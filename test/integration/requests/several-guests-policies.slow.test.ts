@@ -1,13 +1,13 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { site } from '../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
-afterEach(() => world?.close());
 
 async function openWith(rules: string, options: WorldOptions = {}): Promise<void> {
-  world = await openWorld({ ...options, config: { policy: { directory: site({ 'site.cedar': rules }) } } });
+  world = await openTestWorld({ ...options, config: { policy: { directory: site({ 'site.cedar': rules }) } } });
 }
 
 test('somebody with a permit for one pool is told which guests are refused, and gets the others by a button', async () => {

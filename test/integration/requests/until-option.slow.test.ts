@@ -1,12 +1,12 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { accessMinutesOf } from '../../../src/access/access-length.ts';
 import { SILENCE_RECORDS } from '../../../src/core/alerts/incident.ts';
 import { formatStamp } from '../../../src/core/plans/plan.ts';
 import { GRANT_RECORDS } from '../../../src/core/store/kept-records.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 let world: World;
-afterEach(() => world?.close());
 
 /** A full minute, so many hours from now. */
 const inHours = (hours: number) => new Date((Math.floor(world.clock.now() / 60_000) + hours * 60) * 60_000);
@@ -14,7 +14,7 @@ const recordsOf = async (shelf: string) => (await world.store.keptRecords(shelf)
 const endingAt = (end: Date) => expect.objectContaining({ until: formatStamp(end.getTime()) });
 
 test('SSH access ends exactly at until:, and policies learn how long that is', async () => {
-  world = await openWorld({ ssh: true, simulator: { speed: 0 } });
+  world = await openTestWorld({ ssh: true, simulator: { speed: 0 } });
   for (const [command, rest, hours] of [
     ['ssh grant', '@alice 102,103', 3],
     ['ssh extend', '@alice 103', 5],
@@ -33,7 +33,7 @@ test('SSH access ends exactly at until:, and policies learn how long that is', a
 });
 
 test('a silence ends exactly at until:, and needs no reason', async () => {
-  world = await openWorld();
+  world = await openTestWorld();
   const end = inHours(5);
   await world.oscar.says(`alert silence node:ovh2 until:${end.toISOString()}`);
   await world.oscar.clicks('Run it');

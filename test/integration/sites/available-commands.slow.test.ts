@@ -10,17 +10,15 @@ import { makeLog } from '../../../src/core/log.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { isVerb } from '../../../src/core/verbs/index.ts';
 import { ClusterSetups } from '../../../src/messages/cluster-setups.ts';
-import { OPS, openWorld, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { OPS, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { atDiscord } from '../../support/fakes/discord-people.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { startDiscord } from '../../support/platforms/discord.ts';
 
 /** What `doctor` and `help` say of each command is held against what the bot does when somebody types it. */
 
 let world: World;
-afterEach(async () => {
-  vi.restoreAllMocks();
-  await world?.close();
-});
+afterEach(() => vi.restoreAllMocks());
 
 /** All that the bot posts until it has handled the line. */
 async function answer(line: string): Promise<string> {
@@ -100,7 +98,7 @@ const SITES: Record<string, Site> = {
 test.each(Object.entries(SITES))(
   'doctor, help and the refusal agree about every command: %s',
   async (_, { options, forbids, fit = (line: string) => line, remedies }) => {
-    world = await openWorld({ automations: [], ...options });
+    world = await openTestWorld({ automations: [], ...options });
     for (const node of forbids ? world.simulator.nodes : []) {
       const agent = world.simulator.nodeProgram(node);
       agent.config = { ...agent.config!, verbs: agent.config!.verbs.filter((verb) => verb !== forbids) };
@@ -148,7 +146,7 @@ test.each(Object.entries(SITES))(
 test('the privilege turns rollbacks on at once, and help all is whole on Discord', async ({ onTestFinished }) => {
   const discord = await startDiscord();
   onTestFinished(() => discord.stop());
-  world = await openWorld({ ssh: true, discord, automations: [] });
+  world = await openTestWorld({ ssh: true, discord, automations: [] });
   const alice = atDiscord(discord, world)('alice');
   alice.uses('help', { command: 'all' });
   const card = await alice.reads('Commands for alice');

@@ -1,5 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
@@ -18,6 +17,7 @@ import { startDiscord } from '../../support/platforms/discord.ts';
 import { githubPlatform } from '../../support/platforms/github.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
 import { startSlack } from '../../support/platforms/slack.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 import { read } from '../manual/pages.ts';
 
 /** Somebody follows docs/getting-started.md in one terminal, and then types its lines in the chat. */
@@ -105,14 +105,11 @@ async function openDiscord(): Promise<Workplace> {
 let simulator: Simulator;
 let place: string;
 beforeEach(async () => {
-  place = mkdtempSync(join(tmpdir(), 'bascule-first-day-'));
+  place = openTempFolder().folder;
   const ssh = { programSha256: nodeProgramSha256() };
   simulator = await startSimulator({ pve: '9.2', taskMs: 20, ownAddresses: true, ssh });
 });
-afterEach(async () => {
-  await simulator.close();
-  rmSync(place, { recursive: true });
-});
+afterEach(() => simulator.close());
 
 const PATIENCE = { timeout: 30_000 };
 

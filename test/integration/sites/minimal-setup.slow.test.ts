@@ -1,20 +1,20 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
 import { replicationMissingWeekly } from '../../../handlers/schedules/replication-missing.ts';
 import { BACKUP_FAILED, RUN_IT } from '../../../src/core/text/common-words.ts';
-import { OPS, openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { OPS, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import type { SlackMessage } from '../../support/platforms/slack.ts';
 
 /** The same troubles meet a bot that only watches, one that may change things, and one with SSH too. */
 let world: World;
-afterEach(() => world?.close());
 
 const WATCH = { token: 'bascule@pve!watch', cluster: { readonly: true } };
 const SETUPS = { watch: WATCH, changes: {}, ssh: { ssh: true } } satisfies Record<string, WorldOptions>;
 type Setup = keyof typeof SETUPS;
 
 async function open(options: WorldOptions): Promise<void> {
-  world = await openWorld({ watch: true, automations: [], simulator: { speed: 1 }, ...options });
+  world = await openTestWorld({ watch: true, automations: [], simulator: { speed: 1 }, ...options });
 }
 
 async function goesOn(seconds: number, step = 10): Promise<void> {

@@ -1,16 +1,16 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { identityIn, noteConfigWrite, setIdentity } from '../../../adapters/simulator/cluster/identity.ts';
 import { DEMO_VM_SETTINGS, demoWorld, withVmSources } from '../../../adapters/simulator/index.ts';
 import { packagesOf } from '../../../adapters/simulator/systems/packages.ts';
 import { QUORUM_OK, RUN_IT } from '../../../src/core/text/common-words.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
 import { withRounds } from '../../support/fakes/replication-rounds.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
 
 let world: World;
-afterEach(() => world.close());
 
 /** The `old` nodes are still on 9.2. Each node has at most one guest, since every move takes time. */
 async function open(...old: string[]): Promise<void> {
@@ -25,7 +25,7 @@ async function open(...old: string[]): Promise<void> {
     ...(demo.guests ?? []).filter(({ template }) => template).map((template) => ({ ...template, node: 'ovh1' })),
   ];
   const replication = [{ id: '104-0', target: 'ovh1' }];
-  world = await openWorld({
+  world = await openTestWorld({
     pve: '9.3',
     ssh: true,
     simulator: { speed: 1000, world: { ...demo, nodes, guests, replication, ha: [], haRules: [], backupJobs: [] } },

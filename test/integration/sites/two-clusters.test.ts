@@ -1,21 +1,15 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-
-let world: World | undefined;
-let lab: Simulator | undefined;
-afterEach(async () => {
-  await world?.close();
-  await lab?.close();
-});
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe('a bot with two clusters', () => {
   test('answers for both where none is named, one in full at a click, and one that is off holds up nobody', async () => {
     const other = await startSimulator({ pve: '9.2', taskMs: 20 });
-    lab = other;
+    let lab: Simulator | undefined = other;
+    onTestFinished(() => lab?.close());
     const token = other.token('bascule@pve!operate');
     const entry = { urls: other.urls.slice(0, 1), token, fingerprints: [other.fingerprint], zone: 'UTC' };
-    world = await openWorld({ others: { lab: entry } });
+    const world = await openTestWorld({ others: { lab: entry } });
     const { vera, simulator } = world;
     await simulator.unplug('ovh2');
     await vera.says('quorum');

@@ -3,14 +3,15 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
-import { openWorld, sshOf } from '../../support/fakes/bot-world.ts';
+import { sshOf } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('access to a VM of the second cluster ends while the first is silent, and the card names what it could not search', async () => {
   const lab = await startSimulator({ pve: '8.4', taskMs: 20, ssh: { programSha256: nodeProgramSha256() } });
+  onTestFinished(() => lab.close());
   const token = lab.token('bascule@pve!operate');
   const others = { lab: { urls: lab.urls, token, fingerprints: [lab.fingerprint], shell: sshOf(lab) } };
-  const world = await openWorld({ ssh: true, automations: [], others });
-  onTestFinished(() => world.close().then(() => lab.close()));
+  const world = await openTestWorld({ ssh: true, automations: [], others });
   lab.allowVms('200');
   const vm = lab.world.guest(200)!;
   vm.config.agent = '1';

@@ -1,19 +1,19 @@
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { setIdentity } from '../../../adapters/simulator/cluster/identity.ts';
 import type { RequestState } from '../../../src/core/plans/request.ts';
 import { RUN_IT } from '../../../src/core/text/common-words.ts';
-import { type Name, openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { Name, World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { site } from '../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 /** Ending access also ends the requests that would give it. Each story begins on Wednesday at 10:10. */
 
 let world: World;
 async function open(options: WorldOptions = {}): Promise<void> {
-  world = await openWorld({ ssh: true, automations: [], simulator: { speed: 1000 }, ...options });
+  world = await openTestWorld({ ssh: true, automations: [], simulator: { speed: 1000 }, ...options });
 }
-afterEach(() => world.close());
 
 const stateOf = async (id: string) => (await world.store.request(id))!.state;
 const card = (id: string, ...parts: string[]) => world.alice.reads(`${id} · `, ...parts);
@@ -130,10 +130,8 @@ test('a stopped guest keeps no access to the others, and the result is green onl
 });
 
 test('a hidden guest gets the answer of an unused number, and its request stays', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'bascule-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
   const rule = `forbid (principal == Person::"nina", action == Action::"guest.see", resource is Guest)`;
-  writeFileSync(join(directory, 'site.cedar'), `@id("site.hidden")\n${rule} when { resource.vmid == 104 };`);
+  const directory = site({ 'site.cedar': `@id("site.hidden")\n${rule} when { resource.vmid == 104 };` });
   await open({ config: { policy: { directory } } });
   const hidden = await ask('ssh grant @oscar 104');
   const answers: string[] = [];

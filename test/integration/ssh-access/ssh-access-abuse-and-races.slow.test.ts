@@ -1,17 +1,17 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { GITHUB_LINK_RECORDS, GRANT_RECORDS } from '../../../src/core/store/kept-records.ts';
-import { openWorld, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { ed25519, fingerprint } from '../../support/platforms/github-keys.ts';
 import { signingKey } from '../../support/platforms/github-signing.ts';
 
 /** People's access against those who would have more of it, or keep it: leavers, root in one container, stolen accounts. */
 let world: World;
-afterEach(() => world?.close());
 
 async function open(options: WorldOptions = {}): Promise<World> {
-  world = await openWorld({ ssh: true, ...options, simulator: { speed: 0, ...options.simulator } });
+  world = await openTestWorld({ ssh: true, ...options, simulator: { speed: 0, ...options.simulator } });
   return world;
 }
 

@@ -1,10 +1,9 @@
-import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { afterEach, expect, test } from 'vitest';
 import { installReleased } from '../../compatibility/node-programs/install.ts';
 import { hasHistory } from '../../compatibility/node-programs/programs.ts';
 import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { site } from '../../support/fakes/policy-questions.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
 import { accessIn, HOUR, openSshAccessWorld } from './ssh-access.ts';
 
@@ -180,10 +179,8 @@ test('the keys that vm create gave the owner outlast a grant and raise no alarm,
 });
 
 test('a site’s policy about a tag holds for a VM as for a container', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'bascule-policies-'));
-  onTestFinished(() => rmSync(directory, { recursive: true }));
   const rule = 'forbid (principal, action == Action::"ssh.grant", resource is Guest)';
-  writeFileSync(join(directory, 'site.cedar'), `@id("site.dev") ${rule} when { resource.tags.contains("dev") };`);
+  const directory = site({ 'site.cedar': `@id("site.dev") ${rule} when { resource.tags.contains("dev") };` });
   await open({ config: { policy: { directory } } });
   await answers(GRANT, 'Forbidden by policy site.dev');
 });

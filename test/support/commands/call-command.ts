@@ -319,7 +319,7 @@ export async function actOf(
   });
 }
 
-export function menuOf(all: readonly Command[]): readonly MenuEntry[] {
+function menuOf(all: readonly Command[]): readonly MenuEntry[] {
   return all.map((command) => ({
     name: command.name,
     summary: command.summary,

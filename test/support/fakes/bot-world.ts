@@ -165,7 +165,7 @@ export interface TaskGate extends SimulatorClock {
   passes(ms: number): void;
 }
 
-/** The usual way to open a bot for a test. Close it afterwards, as in `afterEach(() => world.close())`. */
+/** Opens a bot that its caller closes, such as one that several tests share. A single test uses `openTestWorld`. */
 export async function openWorld(options: WorldOptions = {}): Promise<World> {
   const pve = options.pve ?? '9.2';
   const tasks = taskGate();

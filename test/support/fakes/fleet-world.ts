@@ -30,7 +30,7 @@ import { assembleTestBot } from './test-bot.ts';
  * go to #ops and mention the group on call, there is one pager, and Alice is the admin. Every time of day is UTC.
  */
 
-export const ON_CALL = 'S000ONCALL';
+const ON_CALL = 'S000ONCALL';
 
 export interface FleetWorldOptions extends Partial<Omit<FleetOptions, 'clock'>> {
   /** When the bot is started for the first time, such as `2027-01-12T09:00`. */

@@ -1,7 +1,6 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll } from 'vitest';
+import { inject } from 'vitest';
 import { loadPolicies, type PolicyAction, type PolicyOptions } from '../../../policies/index.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import type {
@@ -98,15 +97,9 @@ export function judge(over: Partial<PolicyOptions> = {}): PolicyJudge {
   return loadPolicies({ preset: 'team', roles: {}, actions: someActions, ...over });
 }
 
-const folders: string[] = [];
-afterAll(() => {
-  for (const folder of folders.splice(0)) rmSync(folder, { recursive: true });
-});
-
-/** A folder with site policies, file by file, gone after the tests of the file. */
+/** A folder with site policies, file by file, which tests may share. It is removed after the run. */
 export function site(files: Readonly<Record<string, string>>): string {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-policies-'));
-  folders.push(folder);
+  const folder = mkdtempSync(join(inject('compiled'), 'site-'));
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
   return folder;
 }

@@ -1,4 +1,4 @@
-import { afterEach } from 'vitest';
+import { onTestFinished } from 'vitest';
 import { ProxmoxClient, type ProxmoxEvent } from '../../../adapters/proxmox/client.ts';
 import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { Replay } from './proxmox-recordings.ts';
@@ -6,16 +6,10 @@ import { Replay } from './proxmox-recordings.ts';
 export const secret = '6f1d4a52-7c1e-4d0e-9a55-0c7e1d2b3a4f';
 export const token = `bot@pve!chatops=${secret}`;
 
-/** Closed after each test, last first. */
-export const open: { close(): Promise<void> }[] = [];
-afterEach(async () => {
-  for (const one of open.splice(0).reverse()) await one.close();
-});
-
 /** A server that says what it is told. */
 export async function replay(answer?: Replay['answer']): Promise<Replay & { url: string }> {
   const server = new Replay();
-  open.push(server);
+  onTestFinished(() => server.close());
   if (answer) server.answer = answer;
   return Object.assign(server, { url: await server.listen() });
 }
@@ -36,7 +30,7 @@ export function connect(
     timings: short,
     onEvent,
   });
-  open.push(client);
+  onTestFinished(() => client.close());
   return client;
 }
 

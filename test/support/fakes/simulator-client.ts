@@ -1,5 +1,6 @@
 import { connect as connectTls } from 'node:tls';
 import { Agent, request } from 'undici';
+import { onTestFinished } from 'vitest';
 import { type Simulator, type SimulatorOptions, startSimulator } from '../../../adapters/simulator/index.ts';
 
 export interface Answer {
@@ -72,6 +73,13 @@ export async function startClient(options: Partial<SimulatorOptions> = {}): Prom
       await simulator.close();
     },
   };
+}
+
+/** Starts a simulator and its client, which close when the test ends. */
+export async function openTestClient(options: Partial<SimulatorOptions> = {}): Promise<Client> {
+  const client = await startClient(options);
+  onTestFinished(() => client.close());
+  return client;
 }
 
 /** The house's usual container. */

@@ -2,8 +2,9 @@ import { expect, onTestFinished } from 'vitest';
 import { lastNightOf } from '../../../adapters/simulator/cluster/demo-past.ts';
 import { DEMO_SITES } from '../../../src/cli/demo-sites.ts';
 import { startDiscord } from '../platforms/discord.ts';
-import { OPS, openWorld, PEOPLE, type World } from './bot-world.ts';
+import { OPS, PEOPLE, type World } from './bot-world.ts';
 import { atDiscord } from './discord-people.ts';
+import { openTestWorld } from './test-world.ts';
 
 export type Platform = 'Slack' | 'Discord';
 
@@ -17,12 +18,13 @@ function asSlashCommand(line: string): [command: string, options: Record<string,
 export async function openSmallSite(name: 'one-host' | 'two-nodes', platform: Platform) {
   const site = DEMO_SITES[name];
   const discord = platform === 'Discord' ? await startDiscord() : undefined;
+  onTestFinished(() => discord?.stop());
   discord?.clock.freeze();
   const accountOf = (id: keyof typeof PEOPLE) =>
     discord ? { discord: discord.user(id).id } : { slack: PEOPLE[id].slack };
   const people = Object.fromEntries(site.people.map(({ id, roles }) => [id, { roles, ...accountOf(id) }]));
   const alerts = [discord ? { discord: discord.channel('ops') } : { slack: OPS }];
-  const world = await openWorld({
+  const world = await openTestWorld({
     ssh: true,
     discord,
     shortMenu: true,
@@ -35,10 +37,6 @@ export async function openSmallSite(name: 'one-host' | 'two-nodes', platform: Pl
   const alice = onDiscord
     ? { ...onDiscord, says: async (line: string) => onDiscord.uses(...asSlashCommand(line)) }
     : world.alice;
-  onTestFinished(async () => {
-    await world.close();
-    await discord?.stop();
-  });
   world.simulator.backups.addRunOfEachJob(lastNightOf(world.simulator.world));
   await letTimePass(world, 4, 2);
   return { world, alice };

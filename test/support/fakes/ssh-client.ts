@@ -1,4 +1,4 @@
-import { afterEach } from 'vitest';
+import { onTestFinished } from 'vitest';
 import { type NodeProgramTransport, openSsh, type SshAccessOptions } from '../../../adapters/ssh/index.ts';
 import type { Clock } from '../../../src/core/clock.ts';
 import { newKey, type ShellServer, type ShellServerOptions, startSshServer } from './ssh-server.ts';
@@ -60,25 +60,18 @@ export function openTo(server: Pick<ShellServer, 'port' | 'hostKey'>, more: Part
   return { shell, clock, logged };
 }
 
-/** Servers and shells of one test file; `open` is closed after each test, the last opened first. */
-export function nodesAndShells() {
-  const open: (() => unknown)[] = [];
-  afterEach(async () => {
-    for (const close of open.splice(0).reverse()) await close();
-  });
-  return {
-    open,
-    async node(more: Partial<ShellServerOptions> = {}): Promise<ShellServer> {
-      const server = await startSshServer({ authorized: botKey.public, ...more });
-      open.push(() => server.close());
-      return server;
-    },
-    to(server: Pick<ShellServer, 'port' | 'hostKey'>, more: Partial<SshAccessOptions> = {}): Opened {
-      const opened = openTo(server, more);
-      open.push(() => opened.shell.close());
-      return opened;
-    },
-  };
+/** Starts an SSH server that knows the bot's key and closes when the test ends. */
+export async function startNode(more: Partial<ShellServerOptions> = {}): Promise<ShellServer> {
+  const server = await startSshServer({ authorized: botKey.public, ...more });
+  onTestFinished(() => server.close());
+  return server;
+}
+
+/** Opens a shell that closes when the test ends. */
+export function connectTo(...how: Parameters<typeof openTo>): Opened {
+  const opened = openTo(...how);
+  onTestFinished(() => opened.shell.close());
+  return opened;
 }
 
 export const run = (args = {}, id = 'r1') => ({ verb: 'user.create', mode: 'run', id, args }) as const;

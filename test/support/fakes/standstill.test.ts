@@ -1,15 +1,15 @@
-import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { awaitedLater } from '../awaited-later.ts';
 import { startDiscord } from '../platforms/discord.ts';
-import { openWorld, type World } from './bot-world.ts';
+import type { World } from './bot-world.ts';
 import { atDiscord } from './discord-people.ts';
 import { QUIET_ROUNDS } from './standstill.ts';
+import { openTestWorld } from './test-world.ts';
 
 let world: World;
 beforeEach(async () => {
-  world = await openWorld();
+  world = await openTestWorld();
 });
-afterEach(() => world.close());
 
 /** Resolves when the bot has been through more of its rounds than a verdict takes. */
 async function roundsPass(): Promise<void> {
@@ -38,7 +38,7 @@ test('waits for other words, for an alert and on Discord give up, also while a r
   await world.close();
   const discord = await startDiscord();
   onTestFinished(() => discord.stop());
-  world = await openWorld({ discord, watch: true });
+  world = await openTestWorld({ discord, watch: true });
   await world.polls();
   await world.oscar.says('ct stop 120');
   const alice = atDiscord(discord, world)('alice');

@@ -1,6 +1,5 @@
 import { type CachedLogin, type GithubClient, type GithubOptions, openGithub } from '../../../adapters/github/index.ts';
 import type { Clock } from '../../../src/core/clock.ts';
-import { Failed, type PlainFailure, plainFailure } from '../../../src/core/failure.ts';
 import type { AdapterEvent } from '../../../src/core/log.ts';
 import { type GithubPlatform, githubPlatform } from './github.ts';
 
@@ -14,7 +13,7 @@ export interface HandClock extends Clock {
   readonly waiting: number;
 }
 
-export function handClock(): HandClock {
+function handClock(): HandClock {
   let now = START;
   const waiting = new Set<{ at: number; wake: () => void }>();
   return {
@@ -86,15 +85,4 @@ export async function githubDesk(): Promise<GithubDesk> {
       await there.close();
     },
   };
-}
-
-/** How a piece of work fails; throws when it does not, or not as expected failures do. */
-export async function failure(work: Promise<unknown> | (() => unknown)): Promise<PlainFailure> {
-  try {
-    await (typeof work === 'function' ? work() : work);
-  } catch (error) {
-    if (error instanceof Failed) return plainFailure(error.failure);
-    throw error;
-  }
-  throw new Error('it did not fail');
 }

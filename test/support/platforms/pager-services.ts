@@ -8,9 +8,9 @@ import { type Answer, listen, type Received } from './loopback.ts';
 
 export const PAGER_TOKEN = 'marked0token0of0the0servic';
 export const PAGER_PASSWORD = 'marked p@ss:word';
-export const ROUTING_KEY = PAGER_TOKEN.padEnd(32, '0');
+const ROUTING_KEY = PAGER_TOKEN.padEnd(32, '0');
 export const BOT_TOKEN = `1234567:${ROUTING_KEY}`;
-export const MATRIX_ROOM = '!ops:example.org';
+const MATRIX_ROOM = '!ops:example.org';
 
 export interface Delivered {
   /** All that a reader sees, the title first. */

@@ -31,7 +31,7 @@ export interface HttpReply {
 }
 
 /** Encodes a payload as Slack does: commands as a form, interactions as a form with JSON inside, events as JSON. */
-export function encode(kind: DeliveryKind, payload: Json): { type: string; body: string } {
+function encode(kind: DeliveryKind, payload: Json): { type: string; body: string } {
   if (kind === 'events_api') return { type: 'application/json', body: JSON.stringify(payload) };
   const form =
     kind === 'interactive'

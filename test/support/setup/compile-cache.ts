@@ -5,7 +5,7 @@ import { makeRunFolder } from './run-folder.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
-    /** A folder for compiled and bundled code, which is removed after the run. */
+    /** A folder for compiled code and other files that tests share. It is removed after the run. */
     compiled: string;
   }
 }

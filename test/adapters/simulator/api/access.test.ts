@@ -1,13 +1,10 @@
 import { connect as connectTls } from 'node:tls';
-import { afterEach, describe, expect, test } from 'vitest';
-import { type Client, fetchRaw, startClient } from '../../../support/fakes/simulator-client.ts';
-
-let client: Client;
-afterEach(() => client.close());
+import { describe, expect, test } from 'vitest';
+import { fetchRaw, openTestClient } from '../../../support/fakes/simulator-client.ts';
 
 describe('rights', () => {
   test('a token with privilege separation has what both it and its user have', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     client.simulator.revoke('bascule@pve', '/vms');
     expect((await client.call('POST', '/nodes/ovh1/lxc/101/status/stop')).reason).toBe(
       'Permission check failed (/vms/101, VM.PowerMgmt)',
@@ -15,7 +12,7 @@ describe('rights', () => {
   });
 
   test('without rights the lists are empty and the single answers refused', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     const none = { token: 'nobody@pve!none' };
     expect((await client.call('GET', '/nodes/ovh1/lxc', undefined, none)).data).toEqual([]);
     expect((await client.call('GET', '/cluster/replication', undefined, none)).data).toEqual([]);
@@ -32,18 +29,17 @@ describe('rights', () => {
       ['9.2', '/vms/101, VM.Replicate'],
       ['8.4', '/storage, Datastore.Allocate'],
     ] as const) {
-      client = await startClient({ pve });
+      const client = await openTestClient({ pve });
       const job = { id: '101-0', type: 'local', target: 'ovh2' };
       expect((await client.call('POST', '/cluster/replication', job, { token: 'bascule@pve!watch' })).reason).toBe(
         `Permission check failed (${reason})`,
       );
       expect((await client.call('POST', '/cluster/replication', job)).status).toBe(200);
-      if (pve === '9.2') await client.close();
     }
   });
 
   test('a pool gives rights on its guests', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     client.simulator.grant('nobody@pve', '/pool/web', 'PVEVMUser');
     const names = (
       await client.call('GET', '/cluster/resources', { type: 'vm' }, { token: 'nobody@pve!none' })
@@ -52,7 +48,7 @@ describe('rights', () => {
   });
 
   test('an expired or withdrawn token is refused like a wrong one', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     client.simulator.expireToken('bascule@pve!watch');
     const answer = await client.call('GET', '/version', undefined, { token: 'bascule@pve!watch' });
     expect(answer).toMatchObject({ status: 401, reason: 'Authentication failed!', data: undefined });
@@ -63,7 +59,7 @@ describe('rights', () => {
   });
 
   test("another token's tasks cannot be read without Sys.Audit", async () => {
-    client = await startClient();
+    const client = await openTestClient();
     client.simulator.grant('nobody@pve', '/vms', 'PVEVMUser');
     const { data: upid } = await client.call('POST', '/nodes/ovh3/lxc/115/status/start');
     const path = `/nodes/ovh3/tasks/${encodeURIComponent(upid)}/status`;
@@ -74,7 +70,7 @@ describe('rights', () => {
   });
 
   test('8.4 and 9.2 do not know the same privileges', async () => {
-    client = await startClient({ pve: '8.4' });
+    const client = await openTestClient({ pve: '8.4' });
     const admin = (await client.call('GET', '/access/roles/Administrator')).data;
     expect([admin['VM.Monitor'], admin['VM.Replicate']]).toEqual([1, undefined]);
   });
@@ -100,7 +96,7 @@ describe('the HTTP layer', () => {
   ])(
     '%s is refused with 501 and the connection closed when it is not shaped as Proxmox wants',
     async (method, path, headers, body, reason) => {
-      client = await startClient();
+      const client = await openTestClient();
       const answer = await fetchRaw(
         client,
         method,
@@ -118,7 +114,7 @@ describe('the HTTP layer', () => {
   );
 
   test('the certificate is the one whose fingerprint is printed', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     const url = new URL(client.simulator.url('ovh1'));
     const socket = connectTls({ host: url.hostname, port: Number(url.port), ca: client.simulator.authority });
     await new Promise((resolve) => socket.once('secureConnect', resolve));
@@ -128,7 +124,7 @@ describe('the HTTP layer', () => {
   });
 
   test('true, yes and on are read as 1, and other words are not booleans', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     for (const word of ['1', 'true', 'yes', 'on'])
       expect((await client.call('PUT', '/nodes/ovh4/lxc/120/config', { onboot: word })).status).toBe(200);
     expect((await client.call('PUT', '/nodes/ovh4/lxc/120/config', { onboot: 'True' })).errors).toEqual({

@@ -1,15 +1,12 @@
 import { connect as connectTls } from 'node:tls';
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ManualClock } from '../../../../adapters/simulator/index.ts';
-import { type Client, container, startClient, until } from '../../../support/fakes/simulator-client.ts';
-
-let client: Client;
-afterEach(() => client.close());
+import { container, openTestClient, until } from '../../../support/fakes/simulator-client.ts';
 
 describe('creating a container', () => {
   test('without nesting it warns, and the list of the cluster learns its name only with the next round', async () => {
     const clock = new ManualClock();
-    client = await startClient({ clock, taskMs: 1000, speed: 1 });
+    const client = await openTestClient({ clock, taskMs: 1000, speed: 1 });
     const { data: upid } = await client.call(
       'POST',
       '/nodes/ovh1/lxc',
@@ -25,7 +22,7 @@ describe('creating a container', () => {
 
   test('the configuration is only a lock at first, then whole without lock while the task still runs, then the task is OK', async () => {
     const clock = new ManualClock();
-    client = await startClient({ clock, taskMs: 1000 });
+    const client = await openTestClient({ clock, taskMs: 1000 });
     const { data: upid } = await client.call('POST', '/nodes/ovh1/lxc', container(130, { tags: 'B;a' }));
     expect(upid).toMatch(/^UPID:ovh1:[0-9A-F]{8}:[0-9A-F]{8}:[0-9A-F]{8}:vzcreate:130:bascule@pve!operate:$/);
     expect((await client.call('GET', '/nodes/ovh1/lxc/130/config')).data).toEqual({
@@ -50,7 +47,7 @@ describe('creating a container', () => {
   });
 
   test('the same vmid twice makes one container', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     const both = await Promise.all([
       client.call('POST', '/nodes/ovh1/lxc', container(130)),
       client.call('POST', '/nodes/ovh2/lxc', container(130)),
@@ -61,7 +58,7 @@ describe('creating a container', () => {
   });
 
   test('a missing template fails in the task and leaves nothing', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     client.simulator.dropTemplate('local:vztmpl/debian-13-standard_13.1-2_amd64.tar.zst', 'ovh1');
     const { data: upid } = await client.call('POST', '/nodes/ovh1/lxc', container(130));
     expect(await client.ended(upid)).toBe(
@@ -73,7 +70,7 @@ describe('creating a container', () => {
   });
 
   test('a full storage fails in the task, the reason is in its log, and the volume is gone', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     client.simulator.fillStorage('ovh1', 'local-zfs');
     const { data: upid } = await client.call('POST', '/nodes/ovh1/lxc', container(130));
     expect(await client.ended(upid)).toMatch(/^unable to create CT 130 - command .*tar.* failed: exit code 2$/);
@@ -82,7 +79,7 @@ describe('creating a container', () => {
   });
 
   test('a task killed half way leaves a lock that nothing in the API takes away', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     client.simulator.onTask({ type: 'vzcreate' }, { kill: true, stage: 'unpacking' });
     const { data: upid } = await client.call('POST', '/nodes/ovh1/lxc', container(130));
     expect(await client.ended(upid)).toBe('unexpected status');
@@ -95,7 +92,7 @@ describe('creating a container', () => {
   });
 
   test('a task stopped through the API cleans up after itself', async () => {
-    client = await startClient({ taskMs: 5000 });
+    const client = await openTestClient({ taskMs: 5000 });
     const { data: upid } = await client.call('POST', '/nodes/ovh1/lxc', container(130));
     expect((await client.call('DELETE', `/nodes/ovh1/tasks/${encodeURIComponent(upid)}`)).status).toBe(200);
     expect(await client.ended(upid)).toBe('unable to create CT 130 - received interrupt');
@@ -103,7 +100,7 @@ describe('creating a container', () => {
   });
 
   test('warnings are counted in the exit status', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     client.simulator.onTask(
       { type: 'vzcreate' },
       { warnings: ['WARN: Systemd 257 detected. You may need to enable nesting.'] },
@@ -115,7 +112,7 @@ describe('creating a container', () => {
 
 describe('lost answers', () => {
   test('the call is executed although its answer never comes', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     client.simulator.loseAnswer({ method: 'POST', path: '/nodes/ovh1/lxc' });
     await expect(client.call('POST', '/nodes/ovh1/lxc', container(130))).rejects.toThrow();
     await until(() =>
@@ -131,7 +128,7 @@ describe('lost answers', () => {
   });
 
   test('a request cut before its last byte is not executed', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     const body = new URLSearchParams(
       Object.entries(container(130)).map(([key, value]): [string, string] => [key, String(value)]),
     ).toString();
@@ -154,7 +151,7 @@ describe('lost answers', () => {
   });
 
   test('an injected answer is given instead of doing anything', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     client.simulator.failNext(
       { method: 'POST', path: '/nodes/ovh1/lxc' },
       { status: 596, reason: 'Connection timed out' },
@@ -170,7 +167,7 @@ describe('lost answers', () => {
 
 describe('power and protection', () => {
   test('a managed container is only asked to stop; the stop itself comes later as root@pam', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     const { data: upid } = await client.call('POST', '/nodes/ovh2/lxc/103/status/stop');
     expect(upid).toContain(':hastop:103:bascule@pve!operate:');
     expect(await client.ended(upid)).toBe('OK');
@@ -185,7 +182,7 @@ describe('power and protection', () => {
   });
 
   test('protection stops removal and nothing else', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     expect((await client.call('DELETE', '/nodes/ovh1/lxc/101')).reason).toBe(
       "can't remove CT 101 - protection mode enabled",
     );
@@ -194,7 +191,7 @@ describe('power and protection', () => {
   });
 
   test('a locked container starts a task that fails, and refuses changes at once', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     Object.assign(client.simulator.world.guest(115)!, { lock: 'backup' });
     const { data: upid } = await client.call('POST', '/nodes/ovh3/lxc/115/status/start');
     expect(await client.ended(upid)).toBe('CT is locked (backup)');
@@ -204,7 +201,7 @@ describe('power and protection', () => {
   });
 
   test('skiplock is refused even to a token of root', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     const answer = await client.call(
       'POST',
       '/nodes/ovh3/lxc/115/status/start',
@@ -215,7 +212,7 @@ describe('power and protection', () => {
   });
 
   test('a VM starts and shuts down', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     expect(await client.ended((await client.call('POST', '/nodes/ovh4/qemu/200/status/shutdown')).data)).toBe('OK');
     expect((await client.call('GET', '/nodes/ovh4/qemu/200/status/current')).data).toMatchObject({
       status: 'stopped',
@@ -226,7 +223,7 @@ describe('power and protection', () => {
   });
 
   test('removing a container takes its grants and its pool membership with it', async () => {
-    client = await startClient();
+    const client = await openTestClient();
     client.simulator.grant('bascule@pve', '/vms/120', 'PVEVMAdmin');
     await client.ended((await client.call('POST', '/nodes/ovh4/lxc/120/status/stop')).data);
     expect(await client.ended((await client.call('DELETE', '/nodes/ovh4/lxc/120', { purge: 1 })).data)).toBe('OK');

@@ -3,12 +3,12 @@ import { existsSync, linkSync, mkdirSync, readFileSync, symlinkSync, writeFileSy
 import { dirname, join } from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
 import { unpackTar } from 'modern-tar';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { packBackupFolder } from '../../../../adapters/simulator/api/file-restore-tar.ts';
 import { SimulatedDatastore } from '../../../../adapters/simulator/backup-server/datastore.ts';
 import type { SimulatedVolume } from '../../../../adapters/simulator/cluster/state.ts';
 import { ManualClock, type Simulator } from '../../../../adapters/simulator/index.ts';
-import { type Client, startClient } from '../../../support/fakes/simulator-client.ts';
+import { type Client, openTestClient } from '../../../support/fakes/simulator-client.ts';
 
 /** What Proxmox VE passes on from a Backup Server. */
 
@@ -21,10 +21,9 @@ let clock: ManualClock;
 
 beforeEach(async () => {
   clock = new ManualClock(Date.parse('2027-01-05T12:00:00Z'));
-  client = await startClient({ pbs: true, clock });
+  client = await openTestClient({ pbs: true, clock });
   simulator = client.simulator;
 });
-afterEach(() => client.close());
 
 function placeIn(backup: SimulatedVolume, path: string): string {
   const place = join(simulator.disks.archived(backup), path);

@@ -1,11 +1,10 @@
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import type { SimulatedPveVersion } from '../../../../adapters/simulator/index.ts';
-import { type Client, startClient } from '../../../support/fakes/simulator-client.ts';
+import { type Client, openTestClient } from '../../../support/fakes/simulator-client.ts';
 
 /** Snapshots of the simulated cluster, where they differ from a simple list: locks, order, ZFS and replication. */
 
 let client: Client;
-afterEach(() => client.close());
 
 const HOME = '/nodes/ovh4/lxc/120/snapshot';
 const make = (name: string, path = HOME) => client.call('POST', path, { snapname: name });
@@ -14,7 +13,7 @@ const rows = async (path = HOME) => (await client.call('GET', path)).data as { n
 
 describe.each<SimulatedPveVersion>(['8.4', '9.2'])('on %s', (pve) => {
   test('a second of the same name fails in its task, and a list ends in where the guest is', async () => {
-    client = await startClient({ pve });
+    client = await openTestClient({ pve });
     expect(await ends(make('v1'))).toBe('OK');
     expect(await ends(make('v1'))).toBe("snapshot name 'v1' already used");
     expect(await ends(make('v2'))).toBe('OK');
@@ -28,7 +27,7 @@ describe.each<SimulatedPveVersion>(['8.4', '9.2'])('on %s', (pve) => {
   });
 
   test('reserved and malformed names are refused at once', async () => {
-    client = await startClient({ pve });
+    client = await openTestClient({ pve });
     expect((await make('current')).reason).toBe("unable to use snapshot name 'current' (reserved name)");
     expect((await make('vzdump')).status).toBe(500);
     expect((await make('x')).status).toBe(400);
@@ -36,7 +35,7 @@ describe.each<SimulatedPveVersion>(['8.4', '9.2'])('on %s', (pve) => {
   });
 
   test('the older of two cannot be gone back to on ZFS, and the newest brings the old configuration', async () => {
-    client = await startClient({ pve });
+    client = await openTestClient({ pve });
     await ends(make('v1'));
     await ends(
       client.call('PUT', '/nodes/ovh4/lxc/120/config', { description: 'kept', cores: 3 }).then(() => make('v2')),
@@ -52,7 +51,7 @@ describe.each<SimulatedPveVersion>(['8.4', '9.2'])('on %s', (pve) => {
   });
 
   test('VMs have the same calls', async () => {
-    client = await startClient({ pve });
+    client = await openTestClient({ pve });
     const path = '/nodes/ovh4/qemu/200/snapshot';
     expect(await ends(client.call('POST', path, { snapname: 'v1', vmstate: 1 }))).toBe('OK');
     expect(await rows(path)).toMatchObject([{ name: 'v1', vmstate: 1 }, { name: 'current' }]);
@@ -64,7 +63,7 @@ describe.each<SimulatedPveVersion>(['8.4', '9.2'])('on %s', (pve) => {
 });
 
 test('a killed create stays half made under its lock, which stops everything', async () => {
-  client = await startClient();
+  client = await openTestClient();
   client.simulator.onTask({ type: 'vzsnapshot' }, { stage: 'prepared', kill: true });
   expect(await ends(make('v1'))).toBe('unexpected status');
   expect(await rows()).toMatchObject([{ name: 'v1', snapstate: 'prepare' }, { name: 'current' }]);
@@ -73,7 +72,7 @@ test('a killed create stays half made under its lock, which stops everything', a
 });
 
 test('a rollback takes the newer snapshots of replication away, and until its next run the snapshot is needed', async () => {
-  client = await startClient();
+  client = await openTestClient();
   const path = '/nodes/ovh1/lxc/117/snapshot';
   const guest = client.simulator.world.guest(117)!;
   guest.snapshots.push({ name: 'old', description: '', snaptime: 1_000_000, config: { ...guest.config } });
@@ -91,7 +90,7 @@ test('a rollback takes the newer snapshots of replication away, and until its ne
 });
 
 test('while replication runs neither a rollback nor a delete gets the lock', async () => {
-  client = await startClient();
+  client = await openTestClient();
   await ends(make('v1', '/nodes/ovh1/lxc/117/snapshot'));
   const state = client.simulator.world.node('ovh1').replication.get('117-0')!;
   state.runningSince = Date.now();
@@ -102,7 +101,7 @@ test('while replication runs neither a rollback nor a delete gets the lock', asy
 });
 
 test('making takes VM.Snapshot, and either privilege is enough to roll back', async () => {
-  client = await startClient();
+  client = await openTestClient();
   const watch = { token: 'bascule@pve!watch' };
   expect((await client.call('POST', HOME, { snapname: 'v1' }, watch)).reason).toBe(
     'Permission check failed (/vms/120, VM.Snapshot)',

@@ -1,14 +1,10 @@
-import { afterEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { nextRun, parseSchedule } from '../../../../adapters/simulator/cluster/calendar-events.ts';
 import { demoWorld, ManualClock } from '../../../../adapters/simulator/index.ts';
-import { type Client, startClient } from '../../../support/fakes/simulator-client.ts';
+import { type Client, openTestClient } from '../../../support/fakes/simulator-client.ts';
 
 /** What a cluster does by itself, and what people do to its nodes. */
-let client: Client | undefined;
-afterEach(async () => {
-  await client?.close();
-  client = undefined;
-});
+let client: Client;
 
 const MINUTE = 60_000;
 const jobs = [{ id: 'nightly', storage: 'backups', schedule: '02:30', vmid: '101,103' }];
@@ -16,7 +12,7 @@ const jobs = [{ id: 'nightly', storage: 'backups', schedule: '02:30', vmid: '101
 async function opened(start: string, zone = 'Europe/Paris') {
   const clock = new ManualClock(Date.parse(start));
   const world = { ...demoWorld('9.2'), backupJobs: jobs, zone };
-  client = await startClient({ clock, world, speed: 1, taskMs: 1000 });
+  client = await openTestClient({ clock, world, speed: 1, taskMs: 1000 });
   const { simulator } = client;
   const tasks = (node: string) =>
     simulator.tasks.of(node).map(({ type, id, exitstatus }) => `${type} ${id} ${exitstatus}`);
@@ -60,7 +56,7 @@ test('a node that reboots stops its guests, keeps what HA manages, and starts th
   await off;
   expect(tasks('ovh2')).toContain('stopall  OK');
   await passes(3);
-  const { data } = await client!.call('GET', '/cluster/ha/status/current');
+  const { data } = await client.call('GET', '/cluster/ha/status/current');
   const service = data.find(({ sid }: { sid?: string }) => sid === 'ct:103');
   expect(service).toMatchObject({ node: 'ovh2', crm_state: 'freeze' });
   await simulator.plug('ovh2');
@@ -85,7 +81,7 @@ test('of a node that is shut down HA starts the guests elsewhere, and takes them
 test('a storage whose server is away is shown as it was for five minutes more', async () => {
   const { simulator, passes } = await opened('2026-10-07T10:00:00Z');
   const status = async () => {
-    const { data } = await client!.call('GET', '/cluster/resources', { type: 'storage' });
+    const { data } = await client.call('GET', '/cluster/resources', { type: 'storage' });
     return data.find(({ storage }: { storage: string }) => storage === 'backups').status;
   };
   simulator.switchStorage('backups', false);
@@ -104,7 +100,7 @@ test('where HA migrates at a shutdown, the node is empty before it is off, and g
   await off;
   const guest = simulator.world.guest(103)!;
   expect(guest).toMatchObject({ node: 'ovh3', running: true });
-  const { data } = await client!.call('GET', '/cluster/ha/status/manager_status');
+  const { data } = await client.call('GET', '/cluster/ha/status/manager_status');
   expect(data.manager_status.node_status.ovh2).toBe('maintenance');
   expect(data.manager_status.service_status['ct:103'].maintenance_node).toBe('ovh2');
   await passes(3);

@@ -1,28 +1,20 @@
 import { readFileSync } from 'node:fs';
 import { request } from 'undici';
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { type GithubClient, openGithub } from '../../../../adapters/github/index.ts';
 import { connectProxmox } from '../../../../adapters/proxmox/index.ts';
 import { pastBackupNights } from '../../../../adapters/simulator/cluster/demo-past.ts';
 import { type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
-import { type Client, startClient } from '../../../support/fakes/simulator-client.ts';
+import { type Client, openTestClient } from '../../../support/fakes/simulator-client.ts';
 
 /** What stands beside the simulated cluster on request: a GitHub, a backup server, and a past. */
-let client: Client | undefined;
-let simulator: Simulator | undefined;
-const opened: { close(): Promise<void> }[] = [];
-afterEach(async () => {
-  for (const each of opened.splice(0)) await each.close();
-  await client?.close();
-  await simulator?.close();
-  client = undefined;
-  simulator = undefined;
-});
+let client: Client;
 
 describe('GitHub', () => {
   const open = async (): Promise<{ github: GithubClient; there: Simulator['github'] }> => {
-    simulator = await startSimulator({ pve: '9.2', speed: 0, github: true });
+    const simulator = await startSimulator({ pve: '9.2', speed: 0, github: true });
+    onTestFinished(() => simulator.close());
     const stored = new Map<string, string>();
     const github = openGithub({
       apiUrl: simulator.github.apiUrl,
@@ -33,7 +25,7 @@ describe('GitHub', () => {
       },
       log: () => {},
     });
-    opened.push(github);
+    onTestFinished(() => github.close());
     return { github, there: simulator.github };
   };
 
@@ -74,20 +66,20 @@ const recording = new URL(
 
 describe('a backup server', () => {
   const volid = async (): Promise<string> => {
-    const { data } = await client!.call('GET', '/nodes/ovh2/storage/pbs/content', { content: 'backup', vmid: 103 });
+    const { data } = await client.call('GET', '/nodes/ovh2/storage/pbs/content', { content: 'backup', vmid: 103 });
     return data[0].volid;
   };
   const base64 = (path: string) => Buffer.from(path).toString('base64');
   const files = (tool: string, volume: string, filepath: string, storage = 'pbs') =>
-    client!.call('GET', `/nodes/ovh2/storage/${storage}/file-restore/${tool}`, { volume, filepath });
+    client.call('GET', `/nodes/ovh2/storage/${storage}/file-restore/${tool}`, { volume, filepath });
 
   test('is there only when it is asked for', async () => {
-    client = await startClient();
+    client = await openTestClient();
     expect((await client.call('GET', '/storage')).data.map(({ type }: { type: string }) => type)).not.toContain('pbs');
   });
 
   test('holds what the container was, and the adapter reads it', async () => {
-    client = await startClient({ pbs: true });
+    client = await openTestClient({ pbs: true });
     const connection = connectProxmox({
       name: 'off',
       urls: client.simulator.urls,
@@ -95,7 +87,7 @@ describe('a backup server', () => {
       tls: { fingerprints: [client.simulator.fingerprint] },
       clock: systemClock,
     });
-    opened.push(connection);
+    onTestFinished(() => connection.close());
     const volume = await volid();
     const view = connection.reader();
     const names = await view.backupFiles('ovh2', 'pbs', volume, '/etc/nginx');
@@ -114,7 +106,7 @@ describe('a backup server', () => {
   });
 
   test('answers in the recorded shapes', async () => {
-    client = await startClient({ pbs: true });
+    client = await openTestClient({ pbs: true });
     const { requests } = JSON.parse(readFileSync(recording, 'utf8')) as {
       // biome-ignore lint/suspicious/noExplicitAny: recorded bodies
       requests: { endpoint: string; body: any; reason?: string }[];
@@ -135,7 +127,7 @@ describe('a backup server', () => {
   });
 
   test('is closed to who may not back the guest up', async () => {
-    client = await startClient({ pbs: true });
+    client = await openTestClient({ pbs: true });
     const volume = await volid();
     const watch = await client.call(
       'GET',
@@ -150,13 +142,14 @@ describe('a backup server', () => {
 });
 
 test('a past is snapshots that the GUI hides and accounts that somebody made by hand', async () => {
-  simulator = await startSimulator({
+  const simulator = await startSimulator({
     pve: '9.2',
     speed: 0,
     past: true,
     github: true,
     ssh: { programSha256: '0'.repeat(64) },
   });
+  onTestFinished(() => simulator.close());
   const ask = async (verb: string, args: object) => {
     const { stdout } = await simulator!
       .nodeProgram('ovh1')
@@ -179,7 +172,8 @@ test('a past is snapshots that the GUI hides and accounts that somebody made by 
 });
 
 test('a past is a month of backups too, with nights that went wrong, and none for who is in no job', async () => {
-  simulator = await startSimulator({ pve: '9.2', speed: 0 });
+  const simulator = await startSimulator({ pve: '9.2', speed: 0 });
+  onTestFinished(() => simulator.close());
   const { guests } = pastBackupNights(simulator.world, 'UTC');
   expect(guests[117]).toMatch(/^f+xf+xxxf+ $/);
   expect(guests[104]).toMatch(/^f+wf+xf+wf+wf+ $/);

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ManualClock, type SimulatedPveVersion } from '../../../../adapters/simulator/index.ts';
 import { shapeProblems } from '../../../contract/proxmox/shape.ts';
-import { type Answer, type Client, startClient } from '../../../support/fakes/simulator-client.ts';
+import { type Answer, type Client, openTestClient } from '../../../support/fakes/simulator-client.ts';
 
 /** In this world ovh1 is HA's master. CT 103 prefers ovh2, and is replicated to ovh3. */
 
@@ -10,11 +10,10 @@ type Row = Answer['data'];
 
 let client: Client;
 let clock: ManualClock;
-afterEach(() => client.close());
 
 async function open(pve: SimulatedPveVersion = '9.2') {
   clock = new ManualClock();
-  client = await startClient({ pve, clock, taskMs: 1000, speed: 1 });
+  client = await openTestClient({ pve, clock, taskMs: 1000, speed: 1 });
   const { simulator } = client;
   const { ha } = simulator.world.state;
   return { simulator, ha, rule: ha.rules.get('nutrition-nodes')!, guest: simulator.world.guest(103)! };

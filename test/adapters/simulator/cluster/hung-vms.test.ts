@@ -1,14 +1,13 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { hangVm } from '../../../../adapters/simulator/cluster/hung-vms.ts';
 import { ManualClock } from '../../../../adapters/simulator/index.ts';
-import { startClient } from '../../../support/fakes/simulator-client.ts';
+import { openTestClient } from '../../../support/fakes/simulator-client.ts';
 
 /** The errors are those that Proxmox VE 9.2.11 gave. */
 
 async function openVm() {
   const clock = new ManualClock(Date.UTC(2027, 0, 15));
-  const { call, close, simulator } = await startClient({ clock });
-  onTestFinished(close);
+  const { call, simulator } = await openTestClient({ clock });
   const post = (path: string, params?: Record<string, string>) => call('POST', `/nodes/ovh4/qemu/200/${path}`, params);
   async function power(verb: string, params?: Record<string, string>) {
     const { data } = await post(`status/${verb}`, params);

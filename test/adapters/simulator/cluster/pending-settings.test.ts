@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest';
-import { startClient } from '../../../support/fakes/simulator-client.ts';
+import { openTestClient } from '../../../support/fakes/simulator-client.ts';
 
-test('a stop applies pending settings, and a rollback drops them, as in the source of Proxmox', async ({
-  onTestFinished,
-}) => {
-  const { call, close, ended, simulator } = await startClient();
-  onTestFinished(close);
+test('a stop applies pending settings, and a rollback drops them, as in the source of Proxmox', async () => {
+  const { call, ended, simulator } = await openTestClient();
   const guest = simulator.world.guest(200)!;
   const run = async (path: string, params?: Record<string, string>) =>
     expect(await ended((await call('POST', `/nodes/ovh4/qemu/200/${path}`, params)).data)).toBe('OK');

@@ -1,14 +1,13 @@
 import { connect as connectTls } from 'node:tls';
-import { afterEach, describe, expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { ManualClock } from '../../../../adapters/simulator/index.ts';
-import { type Client, container, startClient } from '../../../support/fakes/simulator-client.ts';
+import { type Client, container, openTestClient } from '../../../support/fakes/simulator-client.ts';
 
 let client: Client;
-afterEach(() => client.close());
 
 describe('quorum', () => {
   test('with one node of four gone the others are quorate and see it offline', async () => {
-    client = await startClient();
+    client = await openTestClient();
     await client.simulator.unplug('ovh3');
     const { data } = await client.call('GET', '/cluster/status');
     expect(data.find((row: { type: string }) => row.type === 'cluster').quorate).toBe(1);
@@ -24,7 +23,7 @@ describe('quorum', () => {
   });
 
   test('two of four without a QDevice have no quorum, with one the side of the lowest node id has', async () => {
-    client = await startClient();
+    client = await openTestClient();
     client.simulator.partition(['ovh1', 'ovh2'], ['ovh3', 'ovh4']);
     expect(client.simulator.world.votes('ovh1')).toEqual({ expected: 4, present: 2, needed: 3, quorate: false });
     client.simulator.world.qdevice = { host: '10.0.9.9:5403', connected: true };
@@ -38,7 +37,7 @@ describe('quorum', () => {
   });
 
   test('a cut-off node answers, says it is not quorate, and shows the world as it was', async () => {
-    client = await startClient();
+    client = await openTestClient();
     client.simulator.partition(['ovh4'], ['ovh1', 'ovh2', 'ovh3']);
     await client.ended((await client.call('POST', '/nodes/ovh1/lxc', container(130))).data);
     const there = { node: 'ovh4' };
@@ -57,7 +56,7 @@ describe('quorum', () => {
   });
 
   test('every kind of write fails on a node without quorum, in its own words', async () => {
-    client = await startClient();
+    client = await openTestClient();
     client.simulator.partition(['ovh4'], ['ovh1', 'ovh2', 'ovh3']);
     const root = { node: 'ovh4', token: 'root@pam!root' };
     const reason = async (method: string, path: string, params?: Record<string, string | number>) =>
@@ -80,7 +79,7 @@ describe('quorum', () => {
   });
 
   test('a node that hangs accepts connections and never answers', async () => {
-    client = await startClient();
+    client = await openTestClient();
     await client.simulator.unplug('ovh2', 'hang');
     const url = new URL(client.simulator.url('ovh2'));
     const socket = connectTls({ host: url.hostname, port: Number(url.port), rejectUnauthorized: false });
@@ -94,7 +93,7 @@ describe('quorum', () => {
 
 describe('replication', () => {
   test('a removed job stays in the list, marked, until the scheduler has been round', async () => {
-    client = await startClient();
+    client = await openTestClient();
     expect((await client.call('DELETE', '/cluster/replication/103-0')).status).toBe(200);
     expect((await client.call('GET', '/cluster/replication/103-0')).data.remove_job).toBe('full');
     expect(
@@ -105,7 +104,7 @@ describe('replication', () => {
   });
 
   test('one job per target, only to other nodes, only from storages that can', async () => {
-    client = await startClient();
+    client = await openTestClient();
     const add = async (id: string, target: string) =>
       (await client.call('POST', '/cluster/replication', { id, type: 'local', target })).reason;
     expect(await add('103-1', 'ovh3')).toBe("replication job for guest '103' to target 'local/ovh3' already exists");
@@ -116,7 +115,7 @@ describe('replication', () => {
 
   test('a run asked for happens in the next round and leaves its log', async () => {
     const clock = new ManualClock();
-    client = await startClient({ clock, taskMs: 100 });
+    client = await openTestClient({ clock, taskMs: 100 });
     expect((await client.call('POST', '/nodes/ovh2/replication/103-0/schedule_now')).data).toBe('');
     client.simulator.replicationRound();
     expect((await client.call('GET', '/nodes/ovh2/replication/103-0/status')).data.pid).toBeDefined();
@@ -140,7 +139,7 @@ describe('high availability', () => {
 
   test('the guests of a dead node are fenced, moved where their rule allows, and started there', async () => {
     const clock = new ManualClock();
-    client = await startClient({ clock, taskMs: 10, speed: 0 });
+    client = await openTestClient({ clock, taskMs: 10, speed: 0 });
     await client.simulator.unplug('ovh2');
     const seen = new Set<string>();
     await rounds(clock, () => {
@@ -166,7 +165,7 @@ describe('high availability', () => {
 
   test('a node that is there again while it is fenced loses its guests all the same', async () => {
     const clock = new ManualClock();
-    client = await startClient({ clock, taskMs: 10, speed: 1 });
+    client = await openTestClient({ clock, taskMs: 10, speed: 1 });
     const { manager, resources } = client.simulator.world.state.ha;
     // Else it would be taken home at once.
     resources.get('ct:103')!.failback = 0;
@@ -185,7 +184,7 @@ describe('high availability', () => {
 
   test('without a replica the start fails and the service ends in error', async () => {
     const clock = new ManualClock();
-    client = await startClient({ clock, taskMs: 10, speed: 0 });
+    client = await openTestClient({ clock, taskMs: 10, speed: 0 });
     client.simulator.world.dropVolume('local-zfs:subvol-103-disk-0', 'ovh3');
     await client.simulator.unplug('ovh2');
     await rounds(clock, () => client.simulator.world.state.ha.manager.services['ct:103']?.state === 'error');
@@ -197,7 +196,7 @@ describe('high availability', () => {
 
   test('a node that is back within a minute keeps its guests', async () => {
     const clock = new ManualClock();
-    client = await startClient({ clock, taskMs: 10, speed: 0 });
+    client = await openTestClient({ clock, taskMs: 10, speed: 0 });
     await client.simulator.unplug('ovh2');
     client.simulator.haRound();
     await client.simulator.plug('ovh2');

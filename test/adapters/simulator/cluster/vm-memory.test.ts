@@ -1,11 +1,8 @@
 import { expect, test } from 'vitest';
-import { startClient } from '../../../support/fakes/simulator-client.ts';
+import { openTestClient } from '../../../support/fakes/simulator-client.ts';
 
-test('memory hotplug rounds, refuses and fails a start as the API server code of 9.2.11 did', async ({
-  onTestFinished,
-}) => {
-  const { call, close, ended, simulator } = await startClient();
-  onTestFinished(close);
+test('memory hotplug rounds, refuses and fails a start as the API server code of 9.2.11 did', async () => {
+  const { call, ended, simulator } = await openTestClient();
   const guest = simulator.world.guest(200)!;
   Object.assign(guest.config, { hotplug: 'memory', numa: 1, memory: 2048 });
   const set = (params: Record<string, string>) => call('PUT', '/nodes/ovh4/qemu/200/config', params);

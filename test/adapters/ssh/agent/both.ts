@@ -8,7 +8,8 @@ import type { ProgramAnswer } from '../../../../adapters/simulator/node-program/
 import { nodeProgramSha256, nodeVerbs } from '../../../../adapters/ssh/agent/program.ts';
 import { newKey } from '../../../support/fakes/ssh-server.ts';
 import { useRealTime } from '../../../support/setup/time.ts';
-import { type NodeWorld, OPEN_CONFIG, openNode } from './world.ts';
+import { openTestNode } from './test-node.ts';
+import { type NodeWorld, OPEN_CONFIG } from './world.ts';
 
 /**
  * The simulator's stand-in of bascule-node against the real perl program: the same requests to both, in two worlds
@@ -27,7 +28,7 @@ const spec: WorldSpec = {
   ],
 };
 
-export const files: Readonly<Record<string, string>> = {
+const files: Readonly<Record<string, string>> = {
   'etc/passwd':
     'root:x:0:0:root:/root:/bin/bash\nwww-data:x:33:33::/var/www:/usr/sbin/nologin\nolga:x:1000:1000:Olga:/home/olga:/bin/bash\nodd:x:1001:1001::/home/olga/../x:/bin/bash\n',
   'etc/shadow': 'root:*:1:0:99999:7:::\nwww-data:*:1:0:99999:7:::\nolga:$y$x:1:0:99999:7::1:\nodd:!:1:0:99999:7:::\n',
@@ -40,7 +41,7 @@ export const files: Readonly<Record<string, string>> = {
   'bin/bash': 'x',
 };
 export const start = 1_795_000_000;
-export const snapshots = [
+const snapshots = [
   { name: 's1', at: start + 11, text: 'one\n' },
   { name: 's2', at: start + 12, text: 'two\n' },
 ];
@@ -77,7 +78,7 @@ export function eachTestHasBoth(): void {
     guest.snapshots = [{ name: 's2', description: '', snaptime: snapshots[1]!.at, config: {} }];
     guest.onDisk = [{ name: 's1', at: snapshots[0]!.at }];
     simulator.nodeProgram('ovh1').config!.vmids = ['100-103'];
-    real = openNode();
+    real = openTestNode();
     allow({});
     real.guest(103, conf());
     real.write('passwd', 'root:x:0:0:root:/root:/bin/bash\nbascule-jump:x:998:998::/nonexistent:/usr/sbin/nologin\n');
@@ -99,10 +100,7 @@ export function eachTestHasBoth(): void {
     for (const [path, text] of Object.entries(files)) put(path, text);
     for (const { name, text } of snapshots) put('etc/app.conf', text, name);
   });
-  afterEach(async () => {
-    real.remove();
-    await simulator.close();
-  });
+  afterEach(() => simulator.close());
 }
 
 /** The same /etc/bascule-node.json on both. */
@@ -126,7 +124,7 @@ export const locked = (lock: string, description = '', bare = false): void => {
 };
 
 /** What cannot be the same: where things are, and what this machine's disk makes of them. */
-export function plain(value: unknown): unknown {
+function plain(value: unknown): unknown {
   const text = JSON.stringify(value)
     .replaceAll(real.folder, '')
     .replaceAll('/root//', '/')

@@ -14,7 +14,7 @@ import {
   type Row,
   STOPPED,
 } from './scenario.ts';
-import { openNode } from './world.ts';
+import { openTestNode } from './test-node.ts';
 
 eachTestHasContainer();
 
@@ -62,7 +62,7 @@ test('a request larger than 256 KiB is refused without being read to its end', a
 });
 
 test('a request that never ends is given up', async () => {
-  const slow = openNode({ requestWait: 1 });
+  const slow = openTestNode({ requestWait: 1 });
   const { spawn } = await import('node:child_process');
   const harness = new URL('./harness.pl', import.meta.url).pathname;
   const settings = JSON.stringify({ requestWait: 1, config: join(slow.folder, 'bascule-node.json') });
@@ -74,7 +74,6 @@ test('a request that never ends is given up', async () => {
   });
   expect(await new Promise((resolve) => child.on('close', resolve))).toBe(2);
   expect(JSON.parse(out).error.why).toContain('did not end in time');
-  slow.remove();
 });
 
 test('a request takes no arguments', async () => {

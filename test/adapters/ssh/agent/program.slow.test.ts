@@ -1,18 +1,18 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { nodeProgram } from '../../../../adapters/ssh/agent/program.ts';
 import { hello } from './container.ts';
 import { hostileRequests } from './hostile.ts';
 import { EVERY_KIND_OF_ARGUMENT, listedScript } from './listed-scripts.ts';
-import { type NodeWorld, OPEN_CONFIG, openNode } from './world.ts';
+import { openTestNode } from './test-node.ts';
+import { type NodeWorld, OPEN_CONFIG } from './world.ts';
 
 let node: NodeWorld;
 beforeEach(() => {
-  node = openNode();
+  node = openTestNode();
 });
-afterEach(() => node.remove());
 
 test('the README names every verb there is, and no other', async () => {
   const readme = readFileSync(new URL('../../../../adapters/ssh/agent/README.md', import.meta.url), 'utf8');

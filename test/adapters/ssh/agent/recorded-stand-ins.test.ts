@@ -1,14 +1,14 @@
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { type Ran, recording, recordingNames, zfsRows } from './recordings.ts';
-import { openNode, run } from './world.ts';
+import { openTestNode } from './test-node.ts';
+import { run } from './world.ts';
 
 /** The stand-ins for the node's programs are put into states of the real node, and print what the real ones printed. */
 
 function standIns() {
-  const node = openNode();
-  onTestFinished(() => node.remove());
+  const node = openTestNode();
   const play = async ({ name, args }: Pick<Ran, 'name' | 'args'>) => {
     const { code, stdout, stderr } = await run(args, '', join(node.folder, name));
     return { code, out: stdout, err: stderr };

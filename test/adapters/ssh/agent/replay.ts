@@ -1,14 +1,13 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished } from 'vitest';
+import { expect } from 'vitest';
 import { nodeProgram } from '../../../../adapters/ssh/agent/program.ts';
+import { openTempFolder } from '../../../support/temp-folder.ts';
 import { gist, type Recording, recording } from './recordings.ts';
 import { run } from './world.ts';
 
 export async function replay(replayed: readonly Recording[]) {
-  const folder = mkdtempSync(join(tmpdir(), 'bascule-replay-'));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  const { folder } = openTempFolder();
   writeFileSync(join(folder, 'program'), nodeProgram());
   const { stdout, stderr } = await run(
     ['perl', join(import.meta.dirname, 'replay.pl'), join(folder, 'program'), folder],

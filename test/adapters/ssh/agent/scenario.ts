@@ -129,7 +129,7 @@ export function eachTestHasNode(common: Given, settings: Record<string, unknown>
   });
 }
 
-export async function ask(...[verb, args, mode = 'run', archive]: Call): Promise<Answered['answer']> {
+async function ask(...[verb, args, mode = 'run', archive]: Call): Promise<Answered['answer']> {
   const request = Buffer.from(JSON.stringify({ v: 1, id: 'run-1', verb, mode, args }));
   const parts = archive ? [Buffer.from(`+${request.length}\n`), request, archive] : [request];
   return JSON.parse(await send(Buffer.concat(parts)));

@@ -1,12 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { onTestFinished } from 'vitest';
-import { openNode } from './world.ts';
+import { openTestNode } from './test-node.ts';
 
 /** The real program among these files, for one test: a path is the machine's, any other name a shell script among its tools. */
 export function nodeWith(files: Record<string, string>, settings: Record<string, unknown> = {}) {
-  const node = openNode(settings);
-  onTestFinished(() => node.remove());
+  const node = openTestNode(settings);
   for (const [name, text] of Object.entries(files)) {
     const isTool = !name.startsWith('/');
     const path = join(node.folder, isTool ? 'tools' : 'machine', name);

@@ -1,6 +1,7 @@
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { ed25519, fingerprint } from '../../../../support/platforms/github-keys.ts';
-import { type NodeWorld, OPEN_CONFIG, openNode } from '../world.ts';
+import { openTestNode } from '../test-node.ts';
+import { type NodeWorld, OPEN_CONFIG } from '../world.ts';
 
 /** sshd takes the first line of a key that has not ended, and asks no other line what else that key may open. */
 let node: NodeWorld;
@@ -8,11 +9,10 @@ const alice = ed25519('alice');
 const bob = ed25519('bob');
 
 beforeEach(() => {
-  node = openNode();
+  node = openTestNode();
   node.allow(OPEN_CONFIG);
   node.write('passwd', 'root:x:0:0:root:/root:/bin/bash\nbascule-jump:x:998:998::/nonexistent:/usr/sbin/nologin\n');
 });
-afterEach(() => node.remove());
 
 const line = (key: string, vmid: number, end: string) =>
   `restrict,port-forwarding,permitopen="10.1.0.${vmid}:22",expiry-time="${end}Z" ${key} bascule:run:${vmid}:a`;

@@ -1,7 +1,8 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type NodeWorld, openNode } from '../world.ts';
+import { beforeEach, expect, test } from 'vitest';
+import { openTestNode } from '../test-node.ts';
+import type { NodeWorld } from '../world.ts';
 
 /** The stand-in for rbd lists its device as the kernel does. That device does not exist, so it cannot be mounted. */
 
@@ -9,7 +10,7 @@ const DEVICES = 'machine/sys/bus/rbd/devices';
 let node: NodeWorld;
 
 beforeEach(() => {
-  node = openNode();
+  node = openTestNode();
   for (const name of [DEVICES, 'tools', 'locks', 'machine/etc/pve/priv/ceph'])
     mkdirSync(join(node.folder, name), { recursive: true, mode: 0o700 });
   const rbd = `#!/bin/sh -e
@@ -23,7 +24,6 @@ beforeEach(() => {
   node.write('machine/etc/pve/priv/ceph/ceph.keyring', '');
   node.guest(103, 'rootfs: ceph:vm-103-disk-0\n[before]\nrootfs: ceph:vm-103-disk-0\nsnaptime: 1795000000\n');
 });
-afterEach(() => node.remove());
 
 async function show(settings = '') {
   node.write('machine/etc/pve/storage.cfg', `rbd: ceph\n\tpool guests\n\tnamespace team\n${settings}`);

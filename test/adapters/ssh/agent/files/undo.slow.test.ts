@@ -1,6 +1,6 @@
 import { chmodSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { both, eachTestHasBoth, ids, put, real, roots } from '../both.ts';
 import {
   type Call,
@@ -16,7 +16,7 @@ import {
   type Row,
   resultOf,
 } from '../scenario.ts';
-import { openNode } from '../world.ts';
+import { openTestNode } from '../test-node.ts';
 import {
   config,
   FILE_IN_SNAPSHOT,
@@ -92,8 +92,7 @@ describe('on a node that has a twin', () => {
       await restoredFolder();
       const place = (name: string): string => join(real.folder, name);
       const programs = { zfs: place('zfs'), 'lxc-info': place('lxc-info') };
-      const hasty = openNode({ weighEntries: 2, guests: place('guests'), state: place('nodestate'), programs });
-      onTestFinished(() => hasty.remove());
+      const hasty = openTestNode({ weighEntries: 2, guests: place('guests'), state: place('nodestate'), programs });
       expect((await hasty.ask('file.undo', undo)).answer.error.why).toMatch(/^it is unknown whether .* too large/);
     });
 

@@ -2,10 +2,11 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, copyFileSync, existsSync, mkdirSync, readFileSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { GUEST_IN_CLUSTER, marker, NO_QUORUM } from '../guest-in-cluster.ts';
 import { type Call, eachTestHasNode, expectRefusal, type Given, type Row } from '../scenario.ts';
-import { type NodeWorld, openNode } from '../world.ts';
+import { openTestNode } from '../test-node.ts';
+import type { NodeWorld } from '../world.ts';
 
 /** The real program, over files as Proxmox VE 9.2 leaves them when the worker of a create or clone is killed. */
 let node: NodeWorld;
@@ -27,7 +28,7 @@ exit 0
 `;
 
 beforeEach(() => {
-  node = openNode({ programs: {}, orphanWait: 0 });
+  node = openTestNode({ programs: {}, orphanWait: 0 });
   for (const folder of ['nodes/ovh1/qemu-server', 'tools', 'vmpids'])
     mkdirSync(join(node.folder, folder), { recursive: true });
   for (const name of ['tools/qm', 'tools/pvesh']) {
@@ -37,7 +38,6 @@ beforeEach(() => {
   node.write('disks', 'first\ntank:vm-150-cloudinit\ntank:vm-150-disk-0\ntank:vm-1500-disk-0\nlast\n');
   node.write('changes', '');
 });
-afterEach(() => node.remove());
 
 const hex = (value: number): string => value.toString(16).toUpperCase().padStart(8, '0');
 

@@ -1,15 +1,15 @@
 import { mkdirSync } from 'node:fs';
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type NodeWorld, openNode } from '../world.ts';
+import { beforeEach, expect, test } from 'vitest';
+import { openTestNode } from '../test-node.ts';
+import type { NodeWorld } from '../world.ts';
 
 /** The real program reads what Linux 6 writes into /proc/net/tcp of a container. */
 let node: NodeWorld;
 beforeEach(() => {
-  node = openNode();
+  node = openTestNode();
   node.guest(103, 'net0: name=eth0,hwaddr=BC:24:11:00:01:03\n');
   mkdirSync(node.inside('/proc/net'), { recursive: true });
 });
-afterEach(() => node.remove());
 
 const HEAD = '  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n';
 const socket = (n: number, local: string, state: string, peer = '00000000:0000') =>

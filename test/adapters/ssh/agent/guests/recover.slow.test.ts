@@ -23,7 +23,8 @@ import {
   type Row,
   VOLUME,
 } from '../scenario.ts';
-import { type NodeWorld, OPEN_CONFIG, openNode } from '../world.ts';
+import { openTestNode } from '../test-node.ts';
+import { type NodeWorld, OPEN_CONFIG } from '../world.ts';
 
 /** Guests of a node that is off: the program on ovh1 and its stand-in give the same answers in the same world. */
 describe('on a node that has a twin', () => {
@@ -54,7 +55,7 @@ describe('on a node that has a twin', () => {
       net1: 'name=eth1,ip=dhcp,ip6=auto',
       rootfs: 'local-zfs:subvol-103-disk-0,size=8G',
     };
-    node = openNode();
+    node = openTestNode();
     node.allow({ ...OPEN_CONFIG, verbs: nodeVerbs() });
     for (const name of ['ovh1', 'ovh2'])
       for (const folder of ['lxc', 'qemu-server'])
@@ -66,10 +67,7 @@ describe('on a node that has a twin', () => {
     node.write('snapshots', `${REPLICA}@__replicate_103-0_1795000000__\t1795000000\t1\t1\t7\t0\n`);
     members({ ovh2: true });
   });
-  afterEach(async () => {
-    node.remove();
-    await simulator.close();
-  });
+  afterEach(() => simulator.close());
 
   /** What the cluster file system and corosync say on ovh1. */
   function members({ ovh2, quorate = true }: { ovh2: boolean; quorate?: boolean }, corosync = ovh2): void {

@@ -1,10 +1,11 @@
 import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beforeEach, describe, expect, test } from 'vitest';
 import { nodeVerbs } from '../../../../../adapters/ssh/agent/program.ts';
 import { GUEST_IN_CLUSTER, HERE, NO_QUORUM, type, vmid, withOvh2 } from '../guest-in-cluster.ts';
 import { type Call, CT_CONFIG, eachTestHasNode, expectRefusal, type Row } from '../scenario.ts';
-import { type NodeWorld, OPEN_CONFIG, openNode } from '../world.ts';
+import { openTestNode } from '../test-node.ts';
+import { type NodeWorld, OPEN_CONFIG } from '../world.ts';
 
 /** The real program, over files as Proxmox writes them. */
 let node: NodeWorld;
@@ -20,7 +21,7 @@ echo "$*" >> changes
 `;
 
 beforeEach(() => {
-  node = openNode({ programs: {} });
+  node = openTestNode({ programs: {} });
   node.allow({ ...OPEN_CONFIG, vmids: ['100-199'], verbs: nodeVerbs() });
   for (const folder of ['nodes/ovh1/qemu-server', 'nodes/ovh2/qemu-server', 'tools', 'vmpids', 'ha'])
     mkdirSync(join(node.folder, folder), { recursive: true });
@@ -30,7 +31,6 @@ beforeEach(() => {
   }
   node.write('changes', '');
 });
-afterEach(() => node.remove());
 
 const hex = (value: number): string => value.toString(16).toUpperCase().padStart(8, '0');
 const OWN_START = Number(readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)!.split(' ')[19]);

@@ -1,12 +1,13 @@
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
-import { type NodeWorld, openNode } from '../world.ts';
+import { beforeEach, expect, test } from 'vitest';
+import { openTestNode } from '../test-node.ts';
+import type { NodeWorld } from '../world.ts';
 
 /** The real program, with an sshd and a sudo that say what the real ones print (OpenSSH 9.2, sudo 1.9). */
 let node: NodeWorld;
 beforeEach(() => {
-  node = openNode();
+  node = openTestNode();
   node.write(
     'shadow',
     'root:$y$a:1::::::\nalice:$y$b:1::::::\nbob:!$y$c:1::::::\ncarol:$y$d:1::::::\nbascule:*:1::::::\n',
@@ -19,7 +20,6 @@ beforeEach(() => {
     `case "$4" in alice|bob) echo "    (ALL : ALL) ALL";; *) echo "User $4 is not allowed to run sudo on ovh1.";; esac`,
   );
 });
-afterEach(() => node.remove());
 
 function program(name: string, lines: string): void {
   node.write(name, `#!/bin/sh\n${lines}\n`);

@@ -1,21 +1,21 @@
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { nodeProgramSha256 } from '../../../../../adapters/ssh/agent/program.ts';
 import { FORCED_COMMAND } from '../../../../../adapters/ssh/forced-command.ts';
-import { type NodeWorld, openNode } from '../world.ts';
+import { openTestNode } from '../test-node.ts';
+import type { NodeWorld } from '../world.ts';
 
 /** What a node tells the doctor of its own set-up. */
 let node: NodeWorld;
 beforeEach(() => {
-  node = openNode();
+  node = openTestNode();
   program('sshd', 'echo "permitrootlogin without-password\\nforcecommand x y\\nport 22"');
   program(
     'sudo',
     'printf "User bascule may run the following commands on n:\\n    (root) NOPASSWD: /usr/local/sbin/bascule-node \\"\\"\\n"',
   );
 });
-afterEach(() => node.remove());
 
 function program(name: string, script: string): void {
   writeFileSync(join(node.folder, name), `#!/bin/sh\n${script}\n`);

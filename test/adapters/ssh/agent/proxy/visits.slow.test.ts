@@ -1,12 +1,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
-import { openNode } from '../world.ts';
+import { expect, test } from 'vitest';
+import { openTestNode } from '../test-node.ts';
 
 /** What the question `sites` makes of the files of a proxy. Its container only writes down what it would connect to. */
 function proxyWith(servers: string, more: Record<string, string> = {}) {
-  const node = openNode();
-  onTestFinished(() => node.remove());
+  const node = openTestNode();
   const files = { '/etc/nginx/nginx.conf': `http { ${servers} }`, ...more };
   const printed = Object.entries(files).map(([path, text]) => `# configuration file ${path}:\n${text}\n`);
   node.guest(101, 'net0: name=eth0,hwaddr=BC:24:11:00:01:01,ip=10.1.0.101/24,gw=10.1.0.1\n');

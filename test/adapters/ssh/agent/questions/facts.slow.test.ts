@@ -1,13 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
-import { openNode } from '../world.ts';
+import { expect, test } from 'vitest';
+import { openTestNode } from '../test-node.ts';
 
 /** The real program with two questions more: one answers, one waits at a pipe that nobody writes, as at dead storage. */
 function nodeThatHangs() {
-  const node = openNode({ questionWait: 2 });
-  onTestFinished(() => node.remove());
+  const node = openTestNode({ questionWait: 2 });
   const pipe = join(node.folder, 'pipe');
   execFileSync('mkfifo', [pipe]);
   const questions = `

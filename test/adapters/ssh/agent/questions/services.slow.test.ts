@@ -1,14 +1,13 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
-import { openNode } from '../world.ts';
+import { expect, test } from 'vitest';
+import { openTestNode } from '../test-node.ts';
 
 const SHOWN = 'Type=simple\nNRestarts=3\nResult=success\nLoadState=loaded\nActiveState=active\nSubState=running\n';
 
 /** Its lxc-attach writes down its arguments, and then plays the container. */
 function opened(container = '') {
-  const node = openNode({ questionWait: 4 });
-  onTestFinished(() => node.remove());
+  const node = openTestNode({ questionWait: 4 });
   const attach = `#!/bin/sh\necho "called $*" >> ${node.folder}/entered\n${container}\n`;
   writeFileSync(join(node.folder, 'lxc-attach'), attach, { mode: 0o755 });
   node.write('state', 'RUNNING\n');

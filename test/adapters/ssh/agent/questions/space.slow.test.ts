@@ -1,14 +1,13 @@
 import { mkdirSync, statfsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { mounted } from '../storage-node.ts';
-import { openNode } from '../world.ts';
+import { openTestNode } from '../test-node.ts';
 
 /** The real program with the real stat and du. What qm and zfs print is made after their manuals. */
 
 function nodeWith(files: Record<string, string>) {
-  const node = openNode();
-  onTestFinished(() => node.remove());
+  const node = openTestNode();
   const tools = { stat: 'exec /usr/bin/stat "$@"', du: 'exec /usr/bin/du "$@"' };
   for (const [name, text] of Object.entries({ ...tools, ...files })) {
     const isTool = !name.startsWith('/');

@@ -1,8 +1,9 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { mounted } from '../storage-node.ts';
-import { type NodeWorld, openNode } from '../world.ts';
+import { openTestNode } from '../test-node.ts';
+import type { NodeWorld } from '../world.ts';
 
 /** Which data set the real program takes for a volume. */
 
@@ -23,12 +24,11 @@ function listed(...parents: string[]): void {
 }
 
 beforeEach(() => {
-  node = openNode();
+  node = openTestNode();
   node.guest(104, `rootfs: local-zfs:basevol-900-disk-0/${NAME},size=1G\nmp0: mp=srv//data/,volume=tank:${NAME}\n`);
   listed('rpool/backup', 'rpool/data', 'tank', 'tank2');
   node.write('snapshots', '');
 });
-afterEach(() => node.remove());
 
 async function ask(verb: string, args: object = {}, mode = 'run') {
   const { answer } = await node.ask(verb, { vmid: 104, ...args }, mode);

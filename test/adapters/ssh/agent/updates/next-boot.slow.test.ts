@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { eachTestHasNode, expectRefusal, failing, type Row } from '../scenario.ts';
-import { openNode } from '../world.ts';
+import { openTestNode } from '../test-node.ts';
 import { PENDING_UPGRADE } from './pending-upgrade.ts';
 
 /** The real program on a node made of files. The lines of `dkms status` with a slash are as DKMS 3.0.10 prints them. */
@@ -12,8 +12,7 @@ const NEW = '7.0.6-2-pve';
 const RUNS = 'var/lib/bascule-updates/runs';
 
 function nodeWithKernel() {
-  const node = openNode();
-  onTestFinished(node.remove);
+  const node = openTestNode();
   const write = (name: string, text: string, mode: number) => {
     mkdirSync(dirname(join(node.folder, name)), { recursive: true });
     writeFileSync(join(node.folder, name), text, { mode });
