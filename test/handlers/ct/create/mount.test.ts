@@ -4,11 +4,11 @@ import type { AllowedMount } from '../../../../src/core/node-program/node-allowa
 import type { NodeProgramInfo } from '../../../../src/core/node-program/nodes.ts';
 import { fakeNodes, helloWithoutVms } from '../../../support/commands/fake-nodes.ts';
 import { around, ssh } from '../../../support/commands/scenario.ts';
-import { PHOTOS } from '../../../support/fakes/file-sources.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { endOfRun } from '../../guest/end-of-run.ts';
 import { answers, config, create, expectDecision, having, planContainer, type Row, refused, text } from './scenario.ts';
 
+const PHOTOS = { name: 'photos', source: '/tank/p', path: '/srv/p', readOnly: false, shared: false, sha256: 'ab' };
 const lists = (mounts: AllowedMount[], ...faults: string[]) => ({
   allowances: { siteScripts: [], units: [], mounts, faults },
 });
