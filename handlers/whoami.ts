@@ -1,7 +1,7 @@
 import { defineCommand } from '../src/core/commands/command.ts';
 import { asCode, cardText } from '../src/core/text/card-text.ts';
 import { countOf } from '../src/core/text/format.ts';
-import { fullDateText } from './options/time-limits.ts';
+import { fullDateText } from './cards/full-date.ts';
 
 export const whoami = defineCommand({
   name: 'whoami',

@@ -5,8 +5,8 @@ import { secondFactorLock } from '../../src/core/plans/lock-names.ts';
 import { FACTOR_RESET_RECORDS } from '../../src/core/store/kept-records.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { fullDateText } from '../cards/full-date.ts';
 import { personOption } from '../options/index.ts';
-import { fullDateText } from '../options/time-limits.ts';
 import { whyPersonIsUnknown } from '../options/unknown-person.ts';
 
 export const factorReset = defineCommand({

@@ -10,6 +10,7 @@ import { MAX_NOOUT_SECONDS } from '../../src/core/systems/ceph.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { fullDateOfStamp } from '../cards/full-date.ts';
 import { defineOption, durationReader } from '../options/define.ts';
 import { optional, reasonOption, untilTimeOption } from '../options/index.ts';
 import {
@@ -20,7 +21,6 @@ import {
   readPeriod,
   recordedEnd,
 } from '../options/period.ts';
-import { fullDateOfStamp } from '../options/time-limits.ts';
 import { howToSwitchNoout, NO_CEPH, NOOUT, nooutStep, readNooutRecord } from './flags/noout.ts';
 
 const AT_ITS_END = 'Bascule unsets noout when the time is up. If disks are still down then, it asks first.';

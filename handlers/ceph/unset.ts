@@ -6,7 +6,7 @@ import { recordStep } from '../../src/core/operations/record.ts';
 import { cephLock } from '../../src/core/plans/lock-names.ts';
 import { type PlanDanger, parseStamp } from '../../src/core/plans/plan.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { fullDateOfStamp } from '../options/time-limits.ts';
+import { fullDateOfStamp } from '../cards/full-date.ts';
 import { dangerOfUnsettingNoout, howToSwitchNoout, NO_CEPH, NOOUT, nooutStep, readNooutRecord } from './flags/noout.ts';
 
 const COPYING_RESUMES = 'Ceph again makes new copies of the data on disks that stay down.';

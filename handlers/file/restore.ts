@@ -21,6 +21,7 @@ import { countOf, formatAge, formatFileSize } from '../../src/core/text/format.t
 import { type CallPlace, nodeCall } from '../../src/core/verbs/call.ts';
 import { damagedBackupDangers } from '../backup/inventory/owners.ts';
 import { dangersOf, guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { fullDateMoment, fullDateText } from '../cards/full-date.ts';
 import { askAheadForAccessFiles } from '../checks/files/access-files.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, pathForPlan, splitPath, typedPath } from '../guest/file-paths.ts';
@@ -29,7 +30,6 @@ import { findLostFilesByHand } from '../operations/by-hand/guests.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { takeTimeWords } from '../options/files.ts';
 import { fileVersionOption, guestOption, optional, overwriteOption, pathOption } from '../options/index.ts';
-import { fullDateMoment, fullDateText } from '../options/time-limits.ts';
 import { loadedCopyWarnings, whyCopyStaysReadable } from './restore/copy-beside.ts';
 import { checkSkippedFiles } from './restore/incomplete.ts';
 import { guessedOwnerLines } from './restore/owner.ts';

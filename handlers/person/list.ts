@@ -12,7 +12,7 @@ import {
 } from '../../src/core/store/kept-records.ts';
 import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { fullDateText } from '../options/time-limits.ts';
+import { fullDateText } from '../cards/full-date.ts';
 import { isGrantActive, listGrantedPlaces } from '../ssh/github/key-changes.ts';
 
 export const personList = defineCommand({

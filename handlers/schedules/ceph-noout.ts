@@ -8,8 +8,8 @@ import { cephLock } from '../../src/core/plans/lock-names.ts';
 import { parseStamp } from '../../src/core/plans/plan.ts';
 import { OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import { inQuotes } from '../../src/core/text/parts.ts';
+import { fullDateOfStamp } from '../cards/full-date.ts';
 import { dangerOfUnsettingNoout, NOOUT, type NooutRecord, readNooutRecord } from '../ceph/flags/noout.ts';
-import { fullDateOfStamp } from '../options/time-limits.ts';
 
 export const cephNooutEnd = defineSchedule({
   name: NOOUT,

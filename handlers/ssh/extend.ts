@@ -7,18 +7,11 @@ import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatWholeDuration } from '../../src/core/text/format.ts';
 import { bold } from '../../src/core/text/parts.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { fullDateOfStamp, fullDateText } from '../cards/full-date.ts';
 import { addressesOfCard } from '../checks/network/cards.ts';
 import { requireGuestReachable, requireUnlocked } from '../operations/preconditions.ts';
 import { accessExpiresOption, guestOption, meOrPersonOption, optional, untilTimeOption } from '../options/index.ts';
 import { describePeriod, endFromNow, failWithoutPeriod, type Period, type PeriodOptions } from '../options/period.ts';
-import {
-  describeTimeLimit,
-  fullDateOfStamp,
-  fullDateText,
-  noExpiryDangers,
-  requireTimeLimit,
-  withFixedAccess,
-} from '../options/time-limits.ts';
 import { readGuestAccounts } from './accounts/guest-accounts.ts';
 import { assertRunsForAccountChange } from './accounts/preconditions.ts';
 import { findKeyChanges, keyDiffLines, lookUpGrantedKeys } from './github/key-changes.ts';
@@ -28,7 +21,13 @@ import { isPerhapsRevoked, PERHAPS_REVOKED } from './grants/perhaps-revoked.ts';
 import { dryRunAccessSteps } from './grants/plan-grant.ts';
 import { queuedForGrant, readHeldAccess } from './grants/plan-revoke.ts';
 import { accessEndAfter, extendGrantSteps, grantReservation } from './grants/steps.ts';
-import { describeEndOfAccess } from './grants/time-limit.ts';
+import {
+  describeEndOfAccess,
+  describeTimeLimit,
+  noExpiryDangers,
+  requireTimeLimit,
+  withFixedAccess,
+} from './grants/time-limit.ts';
 
 interface ExtendOptions extends PeriodOptions {
   readonly person: string;

@@ -6,6 +6,7 @@ import { formatSetTime } from '../../src/core/plans/set-time.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatWholeDuration } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { fullDateMoment, fullDateOfStamp } from '../cards/full-date.ts';
 import {
   accessExpiresOption,
   choiceOption,
@@ -15,7 +16,6 @@ import {
   untilTimeOption,
   yesNoOption,
 } from '../options/index.ts';
-import { fullDateMoment, fullDateOfStamp } from '../options/time-limits.ts';
 import { githubLoginOption } from '../person/link/plan.ts';
 import { NO_JUMP_HOST_CONFIGURED } from './accounts/preconditions.ts';
 import { githubLinkWarnings } from './grants/first-access.ts';

@@ -9,7 +9,6 @@ import { countOf } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { readAddressesWithAgent } from '../guest/current-address.ts';
 import { guestOption, optional } from '../options/index.ts';
-import { describeTimeLimit } from '../options/time-limits.ts';
 import { readAccountsAndHomes } from './accounts/guest-accounts.ts';
 import { readOwnerKeys } from './accounts/owner-keys.ts';
 import { describeStrayHome } from './accounts/stray-homes.ts';
@@ -19,6 +18,7 @@ import { containerOrVm, isGrantedGuest } from './grants/granted-guest.ts';
 import { listGrants } from './grants/list.ts';
 import { nameRequest } from './grants/open-requests.ts';
 import { queuedForGrant, queuedWithoutGrant, readHeldAccess } from './grants/plan-revoke.ts';
+import { describeTimeLimit } from './grants/time-limit.ts';
 
 export const sshWho = defineCommand({
   name: 'ssh who',

@@ -7,7 +7,6 @@ import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../sr
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import type { Period, PeriodOptions } from '../../options/period.ts';
-import { durationAsTyped, noExpiryDangers, requireTimeLimit, withFixedAccess } from '../../options/time-limits.ts';
 import {
   describeGithubKey,
   fetchLinkedKeys,
@@ -21,6 +20,7 @@ import {
   NEW_GRANT_ID,
   type PlannedGrant,
 } from '../../ssh/grants/steps.ts';
+import { durationAsTyped, noExpiryDangers, requireTimeLimit, withFixedAccess } from '../../ssh/grants/time-limit.ts';
 import type { InitialAccessIntent } from './intent.ts';
 
 /** This file plans who gets SSH access to a new container: with which keys, for how long, through which jump host. */

@@ -1,11 +1,12 @@
 import type { CtKey, CtUser } from '../../../src/core/node-program/nodes.ts';
 import { parseStamp } from '../../../src/core/plans/plan.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
-import { describeTimeLimit, fullDateOfStamp, fullDateText } from '../../options/time-limits.ts';
+import { fullDateOfStamp, fullDateText } from '../../cards/full-date.ts';
 import { shortKeyType } from '../github/key-changes.ts';
 import { containerOrVm } from '../grants/granted-guest.ts';
 import type { QueuedAccess } from '../grants/queue.ts';
 import { expiryInKeyOptions, grantMarker } from '../grants/steps.ts';
+import { describeTimeLimit } from '../grants/time-limit.ts';
 import type { OwnerKeys } from './owner-keys.ts';
 import { describeSudo } from './sudo.ts';
 

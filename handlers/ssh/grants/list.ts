@@ -3,8 +3,8 @@ import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
-import { describeTimeLimit } from '../../options/time-limits.ts';
 import { filterVisibleAccess, queuedForGrant, queuedWithoutGrant, readHeldAccess } from './plan-revoke.ts';
+import { describeTimeLimit } from './time-limit.ts';
 
 const QUEUED = { grant: ', new access is queued', revoke: ', removal is queued', keys: ', new keys are queued' };
 

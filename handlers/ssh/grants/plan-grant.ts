@@ -22,7 +22,6 @@ import { guestTarget } from '../../cards/change-cards.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { locksThatPass, requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
 import { describePeriod, type Period } from '../../options/period.ts';
-import { describeTimeLimit, noExpiryDangers, requireTimeLimit, withFixedAccess } from '../../options/time-limits.ts';
 import type { GithubLinkIntent } from '../../person/link/plan.ts';
 import { readAllowedAccounts } from '../accounts/guest-accounts.ts';
 import {
@@ -52,6 +51,7 @@ import {
   type PlannedGrant,
   toGrantRecord,
 } from './steps.ts';
+import { describeTimeLimit, noExpiryDangers, requireTimeLimit, withFixedAccess } from './time-limit.ts';
 
 /** Everything that was read and decided for a grant, whether its container runs or not. */
 interface GrantFacts {

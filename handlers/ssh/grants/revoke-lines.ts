@@ -1,7 +1,7 @@
 import { parseStamp } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
-import { fullDateOfStamp } from '../../options/time-limits.ts';
+import { fullDateOfStamp } from '../../cards/full-date.ts';
 import { describeKeptSudo, uncheckedSudoFacts } from '../accounts/sudo.ts';
 import { kindAndVmid, onceItIsBack } from './granted-guest.ts';
 import { type HeldAccess, queuedWithoutGrant, type Revocation } from './plan-revoke.ts';
