@@ -41,7 +41,7 @@ import {
   restoredFileNames,
 } from './restore/restorable.ts';
 import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
-import { type NamedVersion, nameVersionByTime } from './versions/by-time.ts';
+import { type NamedVersion, nameVersionByTime } from './versions/by-time-or-label.ts';
 import { shownVersionName } from './versions/open-on-node.ts';
 import { withTypedLabel } from './versions/version.ts';
 

@@ -20,9 +20,9 @@ import { type FileContents, readFileVersion } from './contents/read.ts';
 import { findStorageObstacle, findWriteObstacle, obstacleLines, refuseForObstacle } from './restore/obstacles.ts';
 import { restoreOffers, versionOptions } from './restore/offers.ts';
 import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
-import { nameVersionByTime } from './versions/by-time.ts';
+import { nameVersionByTime } from './versions/by-time-or-label.ts';
 import { openVersionOnNode } from './versions/open-on-node.ts';
-import { whileOpening } from './versions/opening.ts';
+import { whileOpening } from './versions/opening-progress.ts';
 import { type PickedVersion, pickFileVersion } from './versions/pick.ts';
 import { withTypedLabel } from './versions/version.ts';
 

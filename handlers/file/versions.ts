@@ -14,7 +14,7 @@ import { requirePastTime } from '../options/past-time.ts';
 import { findWriteObstacle, obstacleLines, withoutRefusedRestores } from './restore/obstacles.ts';
 import { restoreOffers, versionOptions } from './restore/offers.ts';
 import { fileInBindMountLines, mayHoldSecrets } from './versions/bind-mounts.ts';
-import { searchVersions } from './versions/by-time.ts';
+import { searchVersions } from './versions/by-time-or-label.ts';
 import { type FoundVersions, olderVersionsCommand, refuseWithoutVersions } from './versions/find.ts';
 import {
   damagedVersionLines,

@@ -6,7 +6,6 @@ import { IGNORED_KEY_CHANGE_RECORDS } from '../../src/core/store/kept-records.ts
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { personOption } from '../options/index.ts';
-import { fetchConfirmedKeyChanges, requireGrantHolder } from './github/grant-holder.ts';
 import {
   isCoveredByKeepDecision,
   keepDecisionFor,
@@ -14,6 +13,7 @@ import {
   keyDiffLines,
   listGrantedPlaces,
 } from './github/key-changes.ts';
+import { fetchConfirmedKeyChanges, requireGrantHolder } from './github/sync-preconditions.ts';
 import { filterVisibleAccess } from './grants/plan-revoke.ts';
 
 type KeepIntent = {

@@ -16,7 +16,7 @@ import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { displayPath, pathForPlan, pathToBytes, typedPath } from '../../guest/file-paths.ts';
 import { backupVersionName, isHardLink } from '../versions/backups.ts';
-import { whileOpening } from '../versions/opening.ts';
+import { whileOpening } from '../versions/opening-progress.ts';
 import type { PickedVersion } from '../versions/pick.ts';
 import type { SourcedVersion } from '../versions/version.ts';
 import { octalMode } from '../vm/contents.ts';

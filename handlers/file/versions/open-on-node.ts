@@ -6,7 +6,7 @@ import type { FilePath, FileVersions } from '../../../src/core/node-program/node
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatDuration, formatPercent } from '../../../src/core/text/format.ts';
 import { backupVersionName, isVzdumpFile } from './backups.ts';
-import { type OpeningContext, whileOpening } from './opening.ts';
+import { type OpeningContext, whileOpening } from './opening-progress.ts';
 
 /** The node program gives up after half an hour, and says so. This limit is for a node that never does. */
 const TIME_LIMIT = 35 * MINUTE;

@@ -14,7 +14,7 @@ import { refuseForObstacle } from '../restore/obstacles.ts';
 import { versionOptions } from '../restore/offers.ts';
 import { backupVersionName } from '../versions/backups.ts';
 import type { FileReadContext } from '../versions/find.ts';
-import { whileOpening } from '../versions/opening.ts';
+import { whileOpening } from '../versions/opening-progress.ts';
 import { downloadByHand, restoreAsCopy } from './alternatives.ts';
 import { type CurrentVmFile, readCurrentVmFile } from './current.ts';
 import {

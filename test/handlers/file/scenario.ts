@@ -1,5 +1,5 @@
 import { expect } from 'vitest';
-import { searchVersions } from '../../../handlers/file/versions/by-time.ts';
+import { searchVersions } from '../../../handlers/file/versions/by-time-or-label.ts';
 import { type SourcedVersion, toSourcedVersion } from '../../../handlers/file/versions/version.ts';
 import type { FilePath } from '../../../src/core/backups/archive-source.ts';
 import type { Backup } from '../../../src/core/backups/backups.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { findVersionsInBackups } from '../../../../handlers/file/versions/backups.ts';
-import { searchVersions } from '../../../../handlers/file/versions/by-time.ts';
+import { searchVersions } from '../../../../handlers/file/versions/by-time-or-label.ts';
 import { locateOnReplica, refuseWithoutVersions } from '../../../../handlers/file/versions/find.ts';
 import type { ZfsVolume } from '../../../../src/core/node-program/nodes.ts';
 import { backup, job, prunable, snapshot } from '../../../support/commands/fake-cluster-reader.ts';

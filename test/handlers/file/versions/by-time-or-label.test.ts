@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { nameVersionByTime } from '../../../../handlers/file/versions/by-time.ts';
+import { nameVersionByTime } from '../../../../handlers/file/versions/by-time-or-label.ts';
 import { snapshot } from '../../../support/commands/fake-cluster-reader.ts';
 import { fileVersion } from '../../../support/commands/fake-files.ts';
 import { has, refused, silent } from '../../../support/commands/outcomes.ts';
