@@ -21,13 +21,3 @@ test('tokens are reported before they expire, and one that has expired is not bl
   }
   expect(await world.oscar.reads('API token REFUSED by cluster off', 'has not expired')).not.toContain('power');
 });
-
-test('a changed certificate is named in the title, with its whole fingerprint', async () => {
-  const { world, checks, passes } = await openSite({ cluster: { fingerprints: ['AB'.repeat(32)] } });
-  for (let poll = 0; poll < 5; poll++) {
-    passes(50);
-    await world.polls();
-  }
-  await world.oscar.reads('Certificate CHANGED: cluster off', world.simulator.fingerprint, 'bascule init');
-  expect(await checks()).toEqual([]);
-});

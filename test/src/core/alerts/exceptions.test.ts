@@ -1,26 +1,17 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { acceptedStates, subjectOfAlert } from '../../../../src/core/alerts/exception-choice.ts';
 import { applyExceptions, type Exception } from '../../../../src/core/alerts/exceptions.ts';
-import { SILENCE_RECORDS } from '../../../../src/core/alerts/incident.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { HOUR, toMs } from '../../../../src/core/basics/time-units.ts';
+import { expectedReason } from '../../../../src/incidents/muting/stages.ts';
+import { backup, lived, node } from '../../incidents/grouping/sample-news.ts';
 import { openMultiClusterAlerting } from '../../incidents/several-clusters.ts';
+import { BRIMFUL, declare, FAILED, FULL, type Said } from './silenced-site.ts';
 
-type Said = Partial<News>;
 const alertOf = (...all: Said[]) => ({
   news: all.map((one) => ({ severity: 'warning', phase: 'opens', at: 100, ...one }) as News),
 });
 const silence = (more: Partial<Exception>): Exception => ({ source: 'silence', reason: '', since: 0, ...more });
-
-const FULL: Said = { kind: 'storage-full', incident: 'storage/nas', text: 'Full', facts: { storage: 'nas' } };
-const BRIMFUL: Said = { ...FULL, severity: 'critical', parts: ['full'], text: 'Brimful' };
-const FAILED: Said = {
-  kind: 'backup-failed',
-  incident: 'backup/j',
-  node: 'b',
-  text: 'Failed',
-  facts: { storage: 'pbs' },
-};
 const BLIND: Said = { kind: 'cluster-blind', incident: 'blind', severity: 'critical' };
 const REPLICA: Said = { kind: 'replication-failed', incident: 'replication/1-0', from: 'a', to: 'b' };
 const SERVER: Said = { kind: 'storage-offline', incident: 'storage/pbs:main', facts: { server: 'main' } };
@@ -99,13 +90,6 @@ test('a silence for some hours only puts a problem off', () => {
   expect(applyExceptions([silence({ storage: 'nas', until: toMs(HOUR) })], alertOf(FULL))?.verdict).toBe('put-off');
 });
 
-async function declare(site: Awaited<ReturnType<typeof openMultiClusterAlerting>>, subject: object | null) {
-  const value = subject && { id: 's', cluster: 'a', reason: 'known', by: 'oscar', ...subject };
-  await site.store.writeRecord({ shelf: SILENCE_RECORDS, key: 's', value, run: 'r', at: toMs(site.seconds()) }, []);
-  site.notified.length = 0;
-  await site.pass(1);
-}
-
 test('a storage with the silence of an earlier release pages when it is full', async () => {
   const site = await openMultiClusterAlerting();
   await site.report(['a'], () => ({ ...FULL, severity: 'warning' }));
@@ -114,27 +98,48 @@ test('a storage with the silence of an earlier release pages when it is full', a
   expect(site.notified.map(({ by }) => by)).toEqual(['chat', 'pager']);
 });
 
-test('a silence resolves the page of a posted alert and stops its reminders, until it is undone', async () => {
-  const site = await openMultiClusterAlerting();
-  await site.report(['a'], () => BRIMFUL);
-  await declare(site, { storage: 'nas' });
-  await site.pass(60);
-  expect(site.pages).toEqual(['phone alerting: Brimful', 'phone ok: Expected: Brimful']);
-  expect(site.notified).toEqual([]);
-  await declare(site, null);
-  expect(site.notified.map(({ by }) => by)).toEqual(['chat', 'pager']);
-});
+describe('silences', () => {
+  const silence = { id: 's1', source: 'silence', reason: 'new RAM', by: 'oscar' } as const;
+  const of = (...news: News[]) => lived([[0, ...news]]).all[0]!;
 
-test('a failed backup can be closed by hand, and the next failure is posted', async () => {
-  const site = await openMultiClusterAlerting();
-  await site.report(['a'], () => FAILED);
-  const [alert] = await site.store.incidents({});
-  await declare(site, { alerts: [FAILED.incident], closes: alert!.id });
-  expect(site.titles()[0]).toBe('Closed: Failed');
-  await site.pass(1);
-  await site.report(['a'], () => ({ ...FAILED, phase: 'goes-on', text: 'Failed again' }));
-  await site.pass(20);
-  expect(site.notified).toHaveLength(1);
-  expect(await site.store.incidents({ states: ['open'] })).toHaveLength(1);
-  expect(await site.store.keptRecords(SILENCE_RECORDS)).toEqual([]);
+  test('a node, a guest or a kind, each for itself and together', () => {
+    expect(expectedReason(of(node()), [{ ...silence, node: 'ovh2' }])).toBe('silenced: node ovh2, “new RAM”');
+    expect(expectedReason(of(node()), [{ ...silence, node: 'ovh3' }])).toBeUndefined();
+    expect(expectedReason(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-failed' }])).toBeDefined();
+    expect(expectedReason(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-too-old' }])).toBeUndefined();
+  });
+
+  test('a storage that may be away, but not the backups that fail for it', () => {
+    const away = (incident: string) =>
+      of({
+        ...backup(0),
+        kind: 'storage-offline',
+        incident,
+        facts: { storage: incident.split('/').at(-1) },
+        guests: [],
+      });
+    const nas = [{ ...silence, storage: 'nas' }];
+    expect(expectedReason(away('storage/nas'), nas)).toBe('silenced: storage nas, “new RAM”');
+    expect(expectedReason(away('storage/ovh1/nas'), nas)).toBeDefined();
+    expect(expectedReason(away('storage/nas2'), nas)).toBeUndefined();
+    expect(expectedReason(of(backup(103, { facts: { storage: 'nas' } })), nas)).toBeUndefined();
+  });
+
+  test('a group is silent only when all of it is', () => {
+    const both = of(backup(103), backup(117));
+    expect(expectedReason(both, [{ ...silence, vmid: 103 }])).toBeUndefined();
+    expect(
+      expectedReason(both, [
+        { ...silence, vmid: 103 },
+        { ...silence, vmid: 117 },
+      ]),
+    ).toBeDefined();
+    const run = backup(0, {
+      guests: [
+        { vmid: 103, result: 'failed' },
+        { vmid: 117, result: 'ok' },
+      ],
+    });
+    expect(expectedReason(of(run), [{ ...silence, vmid: 103 }])).toBeDefined();
+  });
 });

@@ -1,23 +1,8 @@
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { EXPECTED_LABEL } from '../../../../src/core/alerts/expected-offer.ts';
-import type { News } from '../../../../src/core/alerts/news.ts';
 import { RUN_IT } from '../../../../src/core/text/common-words.ts';
-import type { World } from '../../../support/fakes/bot-world.ts';
-import { openFleetWorld } from '../../../support/fakes/fleet-world.ts';
 import { openPlatformWorld, PLATFORMS } from '../../../support/fakes/platform-world.ts';
-import { site } from '../../../support/fakes/policy-questions.ts';
-import { HOUR, MINUTE, news, open } from '../../incidents/news-world.ts';
-
-const full = (percent: number, more: Partial<News> = {}) =>
-  news({
-    kind: 'storage-full',
-    severity: 'warning',
-    incident: 'space/storage/nas',
-    parts: [`${percent}`],
-    facts: { storage: 'nas' },
-    text: `Storage ${percent} % full: nas`,
-    ...more,
-  });
+import { full } from './sample-news.ts';
 
 test.each(Object.keys(PLATFORMS))(
   'over %s, alert show leads to the form and to a silence with an end',
@@ -35,99 +20,3 @@ test.each(Object.keys(PLATFORMS))(
     expect(await bot.incidents.silences('off')).toMatchObject([{ reason: 'archive', until: expect.any(Number) }]);
   },
 );
-
-describe('on the card', () => {
-  async function ask(world: World, reason: string) {
-    await world.oscar.fills(EXPECTED_LABEL, { reason });
-    return (await world.becomes('waiting', 'alert silence')).id;
-  }
-  async function confirm(world: World, id: string) {
-    await world.oscar.runsIt(id);
-    await world.becomes('done', 'alert silence');
-    world.clock.passes(2 * MINUTE);
-    await world.bot.incidents.tick();
-    await world.settled();
-  }
-
-  test('one declaration lasts when the state comes back, is renewed when it is worse, and can be undone', async () => {
-    const { world, take, tick, at, cards, firstOpenAlert } = await open();
-    await take(full(92, { at: at() + 200 }));
-    await confirm(world, await ask(world, 'archive'));
-    const posts = cards().length;
-    await take(full(50, { kind: 'storage-ok', severity: 'info', phase: 'ends' }));
-    world.clock.passes(2 * HOUR);
-    await take(full(92, { at: at() }));
-    expect(await firstOpenAlert()).toMatchObject({ heldFor: 'silenced' });
-    expect(cards().length).toBeLessThanOrEqual(posts + 1);
-    await world.oscar.says(`alert silence id:${(await firstOpenAlert()).id} reason:again`);
-    await world.oscar.reads('already silenced');
-
-    await take(full(98, { phase: 'goes-on', severity: 'error', at: at() }));
-    await world.oscar.reads('98 % full');
-    await confirm(world, await ask(world, 'still an archive'));
-    expect(await firstOpenAlert()).toMatchObject({ heldFor: 'silenced' });
-    const silences = await world.bot.incidents.silences('off');
-    expect(silences).toMatchObject([{ reason: 'still an archive' }]);
-
-    await world.oscar.says(`alert unsilence ${silences[0]!.id}`);
-    await world.oscar.runsIt('end the silence');
-    await world.becomes('done', 'alert unsilence');
-    await tick();
-    expect((await firstOpenAlert()).heldFor).toBeUndefined();
-  });
-
-  test('a failed backup is closed, but neither the next failure nor one that came after the plan', async () => {
-    const { world, take, tick, at, firstOpenAlert } = await open();
-    const fails = (phase: News['phase']) => {
-      world.clock.passes(4 * MINUTE);
-      return take(news({ phase, startedAt: at(), endedAt: at() + 190 }));
-    };
-    await fails('opens');
-    await confirm(world, await ask(world, 'wrong storage'));
-    await world.oscar.reads('Closed: “Backup FAILED');
-    expect(await firstOpenAlert()).toBeUndefined();
-
-    await fails('goes-on');
-    expect((await firstOpenAlert()).heldFor).toBeUndefined();
-    const request = await ask(world, 'once more');
-    await fails('goes-on');
-    await world.oscar.runsIt(request);
-    await world.oscar.reads('changed since this request');
-    await tick();
-    expect(await firstOpenAlert()).toMatchObject({ state: 'open' });
-  });
-
-  test('the rules about its guests hold, and nobody accepts the problem of a hidden guest', async () => {
-    const directory = site({
-      'site.cedar': `@id("site.hidden") forbid (principal == Person::"oscar", action == Action::"guest.see", resource is Guest) when { resource.vmid == 104 };
-       @id("site.loud") @says("The wiki stays monitored") forbid (principal, action == Action::"alert.silence", resource is Guest) when { resource.vmid == 117 };`,
-    });
-    const { world, take } = await open({}, { policy: { directory } });
-    await take(news({ guests: [{ vmid: 104 }, { vmid: 117 }] }));
-    await world.oscar.fills(EXPECTED_LABEL, { reason: 'scratch' });
-    await world.oscar.reads('not only about your guests');
-    await world.nina.fills(EXPECTED_LABEL, { reason: 'scratch' });
-    await world.nina.reads('The wiki stays monitored');
-    expect(await world.store.requests({ states: ['waiting', 'done'] })).toEqual([]);
-  });
-});
-
-test('with one cluster, a silence names a Backup Server, a datastore or a job, also while the server is off', async () => {
-  const fleet = await openFleetWorld({ at: '2027-01-12T20:00', clusters: ['s1'], isTidy: true, automations: [] });
-  onTestFinished(() => fleet.close());
-  await fleet.startBot();
-  await fleet.passes(10, 5);
-  await fleet.fleet.switchBackupServer(false);
-  const datastore = fleet.fleet.backupServer.datastores[0]!.name;
-  const [job] = fleet.fleet.cluster('s1').world.state.backupJobs.keys();
-  for (const [typed, answer] of [
-    ['storage:Central for:1h', 'silence backup server central on cluster s1, for 1 h'],
-    ['storage:pbs cluster:all for:2h', 'silence backup server central on cluster s1, for 2 h'],
-    [`storage:${datastore} for:3h`, `silence backup server central, datastore ${datastore}`],
-    [`job:${job} for:3h`, `silence job ${job}`],
-    ['storage:tape for:3h', 'There is no storage tape'],
-  ] as const) {
-    await fleet.alice.says(`alert silence ${typed}`);
-    expect(await fleet.alice.reads(answer)).toContain(answer);
-  }
-});

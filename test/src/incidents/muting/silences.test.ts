@@ -3,6 +3,7 @@ import { SILENCE_RECORDS } from '../../../../src/core/alerts/incident.ts';
 import { followUpEndpoints } from '../../../../src/monitoring/detectors/detector-list.ts';
 import { blankDetectorMemory, detectNews } from '../../../../src/monitoring/detectors/index.ts';
 import { lastSeenIn } from '../../../../src/monitoring/last-seen.ts';
+import { declare, FAILED } from '../../core/alerts/silenced-site.ts';
 import { openMultiClusterAlerting } from '../several-clusters.ts';
 
 function taskRow(type: string, starttime: number, status = 'OK') {
@@ -44,4 +45,18 @@ test.each([
   if (hasHeir) see('/cluster/resources', rows);
   await site.pass(1);
   expect(await site.store.keptRecords(SILENCE_RECORDS)).toHaveLength(left);
+});
+
+test('a failed backup can be closed by hand, and the next failure is posted', async () => {
+  const site = await openMultiClusterAlerting();
+  await site.report(['a'], () => FAILED);
+  const [alert] = await site.store.incidents({});
+  await declare(site, { alerts: [FAILED.incident], closes: alert!.id });
+  expect(site.titles()[0]).toBe('Closed: Failed');
+  await site.pass(1);
+  await site.report(['a'], () => ({ ...FAILED, phase: 'goes-on', text: 'Failed again' }));
+  await site.pass(20);
+  expect(site.notified).toHaveLength(1);
+  expect(await site.store.incidents({ states: ['open'] })).toHaveLength(1);
+  expect(await site.store.keptRecords(SILENCE_RECORDS)).toEqual([]);
 });

@@ -1,8 +1,11 @@
 import { expect, test } from 'vitest';
 import type { Incident } from '../../../../src/core/alerts/incident.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
+import { NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
 import { isReminderDue } from '../../../../src/incidents/notifying/reminders.ts';
+import { OPS } from '../../../support/fakes/bot-world.ts';
 import { failover, T } from '../failover/failover-samples.ts';
+import { HOUR, MINUTE, open, openQuiet } from '../news-world.ts';
 import { openStorageAlerting } from '../storage-alerting.ts';
 
 test('reminders count from when it became critical, and stop when it no longer is', async () => {
@@ -28,4 +31,47 @@ test('reminders wait for 15 minutes, an hour and four, and end there', () => {
   expect(due({ ...failover, acknowledged: { by: 'x', at: 0 } }, 60)).toBe(false);
   expect(due({ ...failover, severity: 'error' }, 60)).toBe(false);
   expect(due({ ...failover, reminders: 3, remindedAt: T * 1000 }, 6000)).toBe(false);
+});
+
+test('a critical is not reminded of in the moment it is told after quiet hours', async () => {
+  const { world, take, tick, lost, cards } = await openQuiet();
+  await take(lost());
+  world.clock.passes(2 * HOUR);
+  for (let n = 0; n < 3; n += 1) await tick();
+  expect(cards()).toEqual([expect.stringContaining(`${NODE_UNREACHABLE}: ovh2`)]);
+  world.clock.passes(16 * MINUTE);
+  await tick();
+  await world.oscar.reads('STILL OPEN', `${NODE_UNREACHABLE}: ovh2`);
+});
+
+test('a critical is not reminded of in the moment it is told after Slack was away', async () => {
+  const { world, tick, lost, cards } = await open({ alerts: [{ slack: OPS, digest: false }] });
+  world.slack.failNext(
+    '*',
+    ...Array.from({ length: 5000 }, () => ({ kind: 'http', status: 503, stored: false }) as const),
+  );
+  await world.bot.incidents.take('off', [lost()]);
+  world.clock.passes(16 * MINUTE);
+  await world.bot.incidents.tick();
+  world.slack.heals();
+  await world.oscar.seesAlert('node-lost', 'ovh2');
+  await tick();
+  expect(cards()).toHaveLength(1);
+  world.clock.passes(16 * MINUTE);
+  await tick();
+  await world.oscar.reads('STILL OPEN after 32 min', `${NODE_UNREACHABLE}: ovh2`);
+});
+
+test('where only criticals go, a node that is lost a minute after it fell silent is called again with the others', async () => {
+  const { world, take, tick, lost } = await open({
+    alerts: [{ slack: OPS }, { slack: 'C000CRIT', severity: 'critical' }],
+  });
+  world.slack.channel('C000CRIT');
+  await take(lost({ severity: 'warning' }));
+  world.clock.passes(MINUTE);
+  await take(lost({ phase: 'goes-on', text: `${NODE_UNREACHABLE}: ovh2, for 1 min` }));
+  world.clock.passes(15 * MINUTE);
+  await tick();
+  const calls = world.slack.messages('C000CRIT').map((one) => world.slack.visibleText(one));
+  expect(calls.filter((text) => text.includes('STILL OPEN'))).toHaveLength(1);
 });

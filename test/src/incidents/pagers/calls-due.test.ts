@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
+import { BRIMFUL, declare } from '../../core/alerts/silenced-site.ts';
+import { openMultiClusterAlerting } from '../several-clusters.ts';
 import { openWithPhone } from './pager-world.ts';
 
 test('a critical alert calls once, and the service hears that somebody took it up and that it is over', async () => {
@@ -44,4 +46,15 @@ test('what is only an error, silenced or snoozed wakes nobody', async () => {
   world.clock.passes(3_600_000);
   await world.bot.pagers.pass();
   expect(phone.got.map(({ state }) => state)).toEqual(['alerting']);
+});
+
+test('a silence resolves the page of a posted alert and stops its reminders, until it is undone', async () => {
+  const site = await openMultiClusterAlerting();
+  await site.report(['a'], () => BRIMFUL);
+  await declare(site, { storage: 'nas' });
+  await site.pass(60);
+  expect(site.pages).toEqual(['phone alerting: Brimful', 'phone ok: Expected: Brimful']);
+  expect(site.notified).toEqual([]);
+  await declare(site, null);
+  expect(site.notified.map(({ by }) => by)).toEqual(['chat', 'pager']);
 });

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { replay } from '../../../../src/cli/replay.ts';
 import type { News, Observation } from '../../../../src/core/alerts/news.ts';
 import { MONITORING_STARTED } from '../../../../src/core/text/common-words.ts';
+import { openSite } from '../../health/self-monitored-site.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
 import { openMonitoredWorld, runClusterFor } from '../monitored-world.ts';
 import { three } from '../node-timelines.ts';
@@ -180,4 +181,14 @@ test('a token that may no longer look at the cluster makes the bot blind, and th
   await goesOn(world, 200);
   expect(news.filter(({ kind }) => kind === 'cluster-blind')).toHaveLength(1);
   await world.alice.reads('NO ANSWER from cluster off', 'Sys.Audit');
+});
+
+test('a changed certificate is named in the title, with its whole fingerprint', async () => {
+  const { world, checks, passes } = await openSite({ cluster: { fingerprints: ['AB'.repeat(32)] } });
+  for (let poll = 0; poll < 5; poll++) {
+    passes(50);
+    await world.polls();
+  }
+  await world.oscar.reads('Certificate CHANGED: cluster off', world.simulator.fingerprint, 'bascule init');
+  expect(await checks()).toEqual([]);
 });
