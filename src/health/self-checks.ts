@@ -4,11 +4,11 @@ import { HOUR, MINUTE } from '../core/basics/time-units.ts';
 import type { ClusterConnection } from '../core/cluster/cluster.ts';
 import type { Github } from '../core/people/github.ts';
 import type { DoctorFinding, SelfCheck } from '../core/site/doctor-finding.ts';
-import { examineCertificates, examineClusterToken, examinePbsToken } from './api-expiry.ts';
 import type { ChatHealth } from './chat-health.ts';
 import { examineOwnClock } from './clocks.ts';
 import { githubLoginCheck } from './github-logins.ts';
 import { secondCopyFindings } from './second-copy.ts';
+import { examineCertificates, examineClusterToken, examinePbsToken } from './tokens-and-certificates.ts';
 
 export interface SelfCheckParts extends Pick<BasicParts, 'config' | 'chats' | 'store' | 'clock'> {
   readonly chatHealth: ChatHealth;

@@ -31,7 +31,7 @@ import { KeepOffOrders } from './keep-off-orders.ts';
 import { readExceptions } from './muting/exception-sources.ts';
 import { reviewMutes, withRepeats } from './muting/mutes.ts';
 import { overdueRebootNews, readPlannedDowntimes } from './muting/planned-downtime.ts';
-import { deleteSpentSilences, newsOfClosings } from './muting/silences.ts';
+import { deleteSpentSilences, newsOfClosings } from './muting/spent-silences.ts';
 import { findHold } from './muting/stages.ts';
 import { AlertSaver } from './notifying/alert-saver.ts';
 import { CatchUp } from './notifying/catch-up-after-start.ts';

@@ -3,7 +3,7 @@ import { readEnvFileOf } from '../../config/env-file.ts';
 import { isSameTokenSeries } from '../../core/pve/token-series.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { idOfToken, type ProxmoxProduct } from '../../core/site/monitoring-rights.ts';
-import { UsersWithTokens } from '../../health/api-expiry.ts';
+import { UsersWithTokens } from '../../health/tokens-and-certificates.ts';
 import { oldSecretFindings } from '../init/replace/old-secrets.ts';
 import { REPLACED_VARIABLE } from '../init/replace/storage.ts';
 import { openConfigDraft } from '../init/write-config.ts';

@@ -6,7 +6,7 @@ import { systemClock } from '../../../core/clock.ts';
 import { makeLog } from '../../../core/log.ts';
 import { hasReadingTokenName } from '../../../core/pve/token-series.ts';
 import { idOfToken, type ProxmoxProduct } from '../../../core/site/monitoring-rights.ts';
-import { USER_LISTS, UsersWithTokens } from '../../../health/api-expiry.ts';
+import { USER_LISTS, UsersWithTokens } from '../../../health/tokens-and-certificates.ts';
 import { readPastedToken } from '../pasted-token.ts';
 import { explainInitError, tokenScriptFor } from '../proxmox.ts';
 import { hostOfUrl } from '../root-scripts.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { DAY } from '../../../src/core/basics/time-units.ts';
-import { examineCertificates, examineClusterToken } from '../../../src/health/api-expiry.ts';
+import { examineCertificates, examineClusterToken } from '../../../src/health/tokens-and-certificates.ts';
 
 const answer = { cluster: 'off', at: 100 * DAY, via: 'ovh1', endpoint: '/', status: 200 };
 
