@@ -116,3 +116,11 @@ describe('help', () => {
     expect((await help('quorum')).title).toBe('/pve quorum');
   });
 });
+
+test.each([
+  ['top', 'node list'],
+  ['df', 'storage space'],
+  ['ls', 'list'],
+])('help for the habit %s names %s first', async (command, label) => {
+  expect((await answerOf('help', { command }, fourNodes())).facts?.[0]).toMatchObject({ label });
+});

@@ -296,6 +296,7 @@ test.each<Row>([
   ['options win, and tags add up', { cores: '4', protection: 'no', tags: 'web,chatops' }, { 'sent cores': 4, 'sent protection': 0, 'sent tags': 'chatops;web' }],
   ['a privileged one gets no nesting', {}, { 'sent unprivileged': 0, 'sent features': undefined, 'sent onboot': 0, 'sent tags': undefined }, plain, ssh({})],
   ['empty settings are not sent', {}, { 'sent nameserver': undefined, 'sent searchdomain': undefined, 'sent pool': undefined }, config({ nameserver: '', searchdomain: '', pool: '' })],
+  ['a failure removes it again', {}, { 'step create': having({ undo: expect.arrayContaining([having({ call: having({ method: 'DELETE', path: '/nodes/ovh1/lxc/100' }) })]) }) }],
   ['the start can be undone', {}, { 'step start': having({ undo: [having({ call: having({ path: '/nodes/ovh1/lxc/100/status/stop' }) })] }) }],
   ['it may have all memory of its node', { memory: '64G' }, { risks: [] }],
   ['more is a danger', { memory: '65G' }, { risks: [text('more-memory-than-node')] }],

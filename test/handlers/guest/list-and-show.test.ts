@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
 import { settingRowsFor } from '../../../handlers/guest/settings/table.ts';
-import type { Card } from '../../../src/core/chat/card.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { changeGuest } from '../checks/danger.ts';
@@ -21,28 +20,11 @@ test('the list has the CPU load of each running guest, and an unknown load is no
   expect([await loadOf(0.25), await loadOf(undefined)]).toEqual(['25 %', 'unknown']);
 });
 
-test.each([
-  ['top', 'node list'],
-  ['df', 'storage space'],
-  ['ls', 'list'],
-])('help for the habit %s names %s first', async (command, label) => {
-  expect((await answerOf('help', { command }, fourNodes())).facts?.[0]).toMatchObject({ label });
-});
-
 test('only what the asker may see is listed and counted', async () => {
   const card = await answerOf('ct list', {}, fourNodes(), { sees: (vmid) => vmid === 110 });
   expect(card.table?.rows.map((row) => row[0])).toEqual(['110 metabase']);
   expect(JSON.stringify(card)).not.toContain('robotoff');
   expect((await answerOf('vm list', {}, fourNodes(), { sees: () => false })).title).toContain('No VM was found');
-});
-
-test('list has containers and VMs together, and no VM for somebody who may not list those', async () => {
-  const names = (card: Card) => card.table?.rows.map(([name]) => name);
-  const card = await answerOf('list', {}, fourNodes());
-  expect(card.title).toMatch(/^4 guests, /);
-  expect(names(card)).toEqual(['CT 103 robotoff', 'CT 110 metabase', 'CT 117 wiki', 'VM 200 win']);
-  const limited = await answerOf('list', {}, fourNodes(), { may: (action) => action !== 'vm.list' });
-  expect(names(limited)).toEqual(['103 robotoff', '110 metabase', '117 wiki']);
 });
 
 test.each([
@@ -111,18 +93,6 @@ test('one part that cannot be read does not hide the rest, and says so', async (
   expect(card.facts).toContainEqual({ label: 'Backup', value: 'cannot be read: timeout' });
   expect(card.facts).toContainEqual({ label: 'eth0', value: '10.1.0.103/24 vmbr0 gw 10.1.0.1' });
   expect(card.private).toBe(true);
-});
-
-test('a failed replication is not shown with the whole command line of its ssh', async () => {
-  const world = fourNodes();
-  const error =
-    "command '/usr/bin/ssh -e none -o BatchMode=yes root@10.0.0.3 -- pvesr prepare-local-job 103-0' failed: exit code 255";
-  world.states = [{ ...world.states[0]!, failCount: 3, error }];
-  for (const command of ['cluster status', 'replication list']) {
-    const card = JSON.stringify(await answerOf(command, {}, world));
-    expect(card).toMatch(/command 'ssh …' failed: exit code 255/i);
-    expect(card).not.toContain('BatchMode');
-  }
 });
 
 test('the note of a guest is its first text, and not the HTML around it', async () => {

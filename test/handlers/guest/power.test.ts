@@ -56,6 +56,14 @@ test('a production tag and a cluster without a spare node are dangers of a stop'
   expect(dangerCodes(await planOf('ct stop', { vmid: '117' }, world))).toEqual(['prod-tag', 'quorum-margin-0']);
 });
 
+test('a start resumes a paused VM', () =>
+  expectPlan(
+    'vm start',
+    { steps: [{ call: { path: /resume$/ } }] },
+    typed({ vmid: '200' }),
+    guest(200, { status: 'paused' }),
+  ));
+
 const runs = (type: string, vmid = 103) => world({ tasks: [{ ...createTask(vmid, type), exit: undefined }] });
 
 test.each<Row>([

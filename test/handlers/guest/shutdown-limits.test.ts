@@ -29,6 +29,10 @@ test.each([
   expect((await atTheEnd(command, ha)).endsWith(says)).toBe(true);
 });
 
+test('a VM has three minutes to shut down', async () => {
+  expect(await atTheEnd('vm shutdown', undefined)).toContain('waits 3 minutes');
+});
+
 test.each([
   ['1m', '1 minute'],
   ['90s', '1 minute 30 seconds'],

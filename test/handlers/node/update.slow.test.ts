@@ -6,6 +6,7 @@ import { offerPackage, packagesOf } from '../../../adapters/simulator/systems/pa
 import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { approve } from './approve.ts';
+import { places, reboots } from './places-and-reboots.ts';
 
 let world: World;
 async function open(options: WorldOptions = {}): Promise<void> {
@@ -14,9 +15,6 @@ async function open(options: WorldOptions = {}): Promise<void> {
 
 const packages = (node: string) => packagesOf(world.simulator.world, node);
 const effects = (kind: string) => world.simulator.effects.all.filter((effect) => effect.kind === kind);
-const reboots = () => world.writes().flatMap((call) => /^POST \/nodes\/(\w+)\/status$/.exec(call)?.[1] ?? []);
-const places = () =>
-  [...world.simulator.world.state.guests.values()].map(({ vmid, node, running }) => [vmid, node, running]);
 
 async function reaches(step: string, state: string): Promise<void> {
   const { id } = await world.request('node update');
@@ -54,7 +52,7 @@ async function timePassesUntilItFails(): Promise<void> {
 test('on 8.4 four nodes are updated with one approval, and after the third has failed a button goes on', async () => {
   await open({ pve: '8.4' });
   world.guest(115)!.config['onboot'] = 0;
-  const before = places();
+  const before = places(world);
   packages('ovh3').failsOnce = 'download';
   packages('ovh2').editedConfigs = ['/etc/ssl/openssl.cnf'];
   await world.oscar.says('update list');
@@ -76,11 +74,11 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
   expect(failed).toContain('ovh3: installation failed, no package was changed');
   expect(failed).toContain('ovh4: not begun');
   expect(failed).toContain('ovh2 keeps its own /etc/ssl/openssl.cnf');
-  expect(reboots()).toEqual(['ovh1', 'ovh2']);
+  expect(reboots(world)).toEqual(['ovh1', 'ovh2']);
   await world.oscar.clicks('Return ovh3');
   await world.nina.clicks('Approve', 'return node ovh3');
   await world.oscar.reads('Returned: ovh3');
-  expect(places()).toEqual(before);
+  expect(places(world)).toEqual(before);
 
   for (const node of ['ovh3', 'ovh4'])
     packages(node).needrestart = { services: ['cron.service'], oldMicrocode: false, failed: null };
@@ -90,8 +88,8 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
   expect(done).toContain('ovh4: 3 packages updated, no reboot');
   expect(done).toMatch(/(?<!ovh3, )ovh4: old libraries are still in use by cron/);
   delete packages('ovh4').needrestart;
-  expect(reboots()).toEqual(['ovh1', 'ovh2', 'ovh3']);
-  expect(places()).toEqual(before);
+  expect(reboots(world)).toEqual(['ovh1', 'ovh2', 'ovh3']);
+  expect(places(world)).toEqual(before);
   await world.oscar.says('update list');
   await world.oscar.reads('Up to date: cluster off');
 });
@@ -106,7 +104,7 @@ test('Stop lets dpkg end, and neither reboots that node nor begins the next', as
   world.tasks.release();
   const card = await world.oscar.reads('Stopped in part', 'ovh2: 5 packages updated, reboot still due');
   expect(card).toContain('To go on with the rest: /pve node update ovh2,ovh3');
-  expect(reboots()).toEqual([]);
+  expect(reboots(world)).toEqual([]);
   expect(effects('update.install')).toHaveLength(1);
 });
 
@@ -121,7 +119,7 @@ test('a guest that the plan does not name keeps its node from rebooting, and nod
   await reaches('check-ovh3', 'intent');
   await timePassesUntilItFails();
   await world.oscar.reads('FAILED in part', '115 matomo still on ovh3', 'its guests are not all back');
-  expect(reboots()).toEqual([]);
+  expect(reboots(world)).toEqual([]);
   await world.oscar.clicks('Return ovh3');
   await world.nina.clicks('Approve', 'return node ovh3');
   await world.oscar.reads('Returned: ovh3');
@@ -135,7 +133,7 @@ test('a planned reboot raises no alarm, but a node that does not come back does,
   // What is found soon after the start of monitoring is not posted anyway.
   await timePasses(20);
   // A real drain lasts for several polls.
-  world.tasks.hold(() => reboots().length > 0);
+  world.tasks.hold(() => reboots(world).length > 0);
   await approve(world, 'node update ovh2,ovh3', 'update 2 nodes');
   await reaches('reboot-ovh2', 'intent');
   await timePasses(0.25);
@@ -223,14 +221,14 @@ test('packages that change after the approval are not installed', async () => {
 
 test('a reboot that turns out not to be due is left out, and the guests come home', async () => {
   await open();
-  const before = places();
+  const before = places(world);
   world.tasks.hold(() => effects('update.install').length > 0);
   await approve(world, 'node update ovh2', 'update node ovh2');
   await reaches('install-ovh2', 'intent');
   packages('ovh2').pinnedKernel = packages('ovh2').runningKernel;
   world.tasks.release();
   await world.oscar.reads('Updated: ovh2', 'ovh2: 5 packages updated, no reboot');
-  expect([reboots(), places()]).toEqual([[], before]);
+  expect([reboots(world), places(world)]).toEqual([[], before]);
 });
 
 test('the refusal of a major version has a button that runs the checker of Proxmox', async () => {
@@ -271,78 +269,23 @@ test('a single host names the guests that go down, and starts them again', async
     backupJobs: [],
   };
   await open({ simulator: { world: alone } });
-  const before = places();
+  const before = places(world);
   await world.oscar.says('node update all down:no');
   await world.oscar.reads('ovh1 cannot reboot', 'There is no other node', 'add down:yes');
   expect(await approve(world, 'node update all', 'update node ovh1')).toContain(
     'Offline while ovh1 reboots: 101 proxy',
   );
   await world.oscar.reads('Updated: ovh1', 'rebooted');
-  expect(places()).toEqual(before);
+  expect(places(world)).toEqual(before);
   expect(world.writes().filter((call) => call.endsWith('/start'))).toEqual(['POST /nodes/ovh1/lxc/102/status/start']);
   expect(world.oscar.sees().join()).not.toMatch(/quorum|\bHA\b|replication|Ceph|none of them moves/);
-});
-
-function openTwoNodes(): Promise<void> {
-  const spec = demoWorld('9.2');
-  const guests = spec.guests?.filter(({ vmid }) => vmid === 101 || vmid === 102);
-  const pair = { ...spec, nodes: spec.nodes.slice(0, 2), guests, replication: [], ha: [], haRules: [], backupJobs: [] };
-  return open({ simulator: { world: pair } });
-}
-
-test.each([
-  ['node update all', 'update 2 nodes', 'Updated: 2 nodes'],
-  ['node reboot ovh1', 'reboot node ovh1', 'Rebooted: ovh1'],
-])(
-  'on two nodes without HA, %s warns about quorum, and moves the guests away and home',
-  async (line, title, result) => {
-    await openTwoNodes();
-    const before = places();
-    expect(await approve(world, line, title)).toContain('Without ovh1 the cluster has no quorum');
-    await world.oscar.reads(result, 'All guests that moved are home again');
-    expect(world.writes().filter((call) => call.endsWith('/migrate'))).toHaveLength(4);
-    expect(places()).toEqual(before);
-  },
-);
-
-test('a guest that cannot leave one of two nodes is named, and the printed way reboots the node all the same', async () => {
-  await openTwoNodes();
-  world.guest(102)!.config['mp0'] = '/srv/media,mp=/media';
-  const before = places();
-  await world.oscar.says('node reboot ovh1');
-  await world.oscar.reads('ovh1 was not rebooted', '102', 'node drain node:ovh1 down:yes');
-  expect(world.writes()).toEqual([]);
-  await approve(world, 'node drain node:ovh1 down:yes', 'empty node ovh1');
-  await world.becomes('done', 'node drain');
-  expect([world.guest(101)?.node, world.guest(102)?.running]).toEqual(['ovh2', false]);
-  await approve(world, 'node reboot ovh1', 'reboot node ovh1');
-  await world.becomes('done', 'node reboot');
-  await approve(world, 'node return ovh1', 'return node ovh1');
-  await world.becomes('done', 'node return');
-  expect(places()).toEqual(before);
-});
-
-test('a reboot that ends with its guests on the other node offers to bring them home', async () => {
-  await openTwoNodes();
-  const before = places();
-  world.tasks.hold(() => reboots().length > 0);
-  await approve(world, 'node reboot ovh1', 'reboot node ovh1');
-  await world.slack.waitFor(() => reboots().length > 0, 'the reboot');
-  const { id } = await world.request('node reboot');
-  await world.oscar.says(`run cancel ${id}`);
-  await world.slack.waitFor(() => world.store.stopAsked(id), 'the stop');
-  world.tasks.release();
-  await world.oscar.clicks('Return ovh1');
-  await world.nina.clicks('Approve', 'return node ovh1');
-  await world.oscar.reads('Returned: ovh1', '2 guests moved home');
-  expect(places()).toEqual(before);
 });
 
 test('the maintenance of a node that comes back is never posted, also where monitoring sees its end after the run', async () => {
   await open({ watch: true });
   await world.polls();
   await timePasses(20);
-  world.tasks.hold(() => reboots().length > 0);
+  world.tasks.hold(() => reboots(world).length > 0);
   await approve(world, 'node update ovh2', 'update node ovh2');
   await reaches('reboot-ovh2', 'intent');
   await timePasses(0.25);

@@ -83,3 +83,15 @@ test('replication list takes the cause from the log', () =>
       replicationLogs: { '103-0': ['2026-11-15 14:00:03 103-0: cannot receive incremental stream: out of space'] },
     }),
   ));
+
+test('a failed replication is not shown with the whole command line of its ssh', async () => {
+  const world = fourNodes();
+  const error =
+    "command '/usr/bin/ssh -e none -o BatchMode=yes root@10.0.0.3 -- pvesr prepare-local-job 103-0' failed: exit code 255";
+  world.states = [{ ...world.states[0]!, failCount: 3, error }];
+  for (const command of ['cluster status', 'replication list']) {
+    const card = JSON.stringify(await answerOf(command, {}, world));
+    expect(card).toMatch(/command 'ssh …' failed: exit code 255/i);
+    expect(card).not.toContain('BatchMode');
+  }
+});

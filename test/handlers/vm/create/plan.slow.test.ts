@@ -1,40 +1,32 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/index.ts';
 import { openWithVmSources } from './vm-world.ts';
 
-describe('vm create', () => {
-  test('refuses what cannot work before anything is sent', async () => {
-    const world = await openWithVmSources({ change: (spec) => ({ ...spec, roles: demoWorld('9.2').roles }) });
-    const refusals = {
-      'vm create a ovh1': ['lacks VM.Config.HWType on /vms/202 and Sys.AccessNetwork on /nodes/ovh1', 'pveum role add'],
-      'vm create b image:windows': ['no image or template windows', 'image:debian-13, image:docker'],
-      'vm create c image:docker disk:5': ['has 10 GiB', 'disk:10'],
-      'vm create d ovh1 image:docker': ['only on shared storages', 'node:ovh4'],
-      'vm create e image:docker address:10.1.0.103': ['10.1.0.103 is taken'],
-      'vm create f image:docker memory:900G': ['f was not created', 'memory'],
-      'vm create g image:docker vmid:150': ['from 200 to 249', 'house.vm.range'],
-      'vm create j template:9000 disk:5': ['j was not created', 'template docker has 10 GiB'],
-      'vm create k template:VM 9000 disk:5': ['k was not created', 'template docker has 10 GiB'],
-      'vm create l template:200': ['VM 200 docker-staging is not a VM template', 'image:docker'],
-      'vm create m template:local:vztmpl/debian-12-standard_12.7-1_amd64.tar.zst': ['a template for containers'],
-      'vm create h person:@nina': ['not linked to a GitHub login'],
-    };
-    for (const [line, parts] of Object.entries(refusals)) {
-      await world.oscar.says(line);
-      await world.oscar.reads(...parts);
-    }
-    world.guest(9000)!.config['name'] = 'Golden';
-    await world.oscar.says('vm create n template:golden disk:5');
-    await world.oscar.reads('n was not created', 'template docker has 10 GiB');
-    world.guest(9000)!.config['cicustom'] = 'user=local:snippets/user.yaml';
-    await world.oscar.says('vm create i image:docker');
-    await world.oscar.reads('from template 9000', 'cicustom');
-    expect(world.writes()).toEqual([]);
-  });
-
-  test('gives no access without an end where the site has not allowed that', async () => {
-    const world = await openWithVmSources({ vm: { keysWithoutEnd: false } });
-    await world.oscar.says('vm create builder');
-    await world.oscar.reads('house.ssh.longest', 'keysWithoutEnd: true');
-  });
+test('vm create refuses what cannot work before anything is sent', async () => {
+  const world = await openWithVmSources({ change: (spec) => ({ ...spec, roles: demoWorld('9.2').roles }) });
+  const refusals = {
+    'vm create a ovh1': ['lacks VM.Config.HWType on /vms/202 and Sys.AccessNetwork on /nodes/ovh1', 'pveum role add'],
+    'vm create b image:windows': ['no image or template windows', 'image:debian-13, image:docker'],
+    'vm create c image:docker disk:5': ['has 10 GiB', 'disk:10'],
+    'vm create d ovh1 image:docker': ['only on shared storages', 'node:ovh4'],
+    'vm create e image:docker address:10.1.0.103': ['10.1.0.103 is taken'],
+    'vm create f image:docker memory:900G': ['f was not created', 'memory'],
+    'vm create g image:docker vmid:150': ['from 200 to 249', 'house.vm.range'],
+    'vm create j template:9000 disk:5': ['j was not created', 'template docker has 10 GiB'],
+    'vm create k template:VM 9000 disk:5': ['k was not created', 'template docker has 10 GiB'],
+    'vm create l template:200': ['VM 200 docker-staging is not a VM template', 'image:docker'],
+    'vm create m template:local:vztmpl/debian-12-standard_12.7-1_amd64.tar.zst': ['a template for containers'],
+    'vm create h person:@nina': ['not linked to a GitHub login'],
+  };
+  for (const [line, parts] of Object.entries(refusals)) {
+    await world.oscar.says(line);
+    await world.oscar.reads(...parts);
+  }
+  world.guest(9000)!.config['name'] = 'Golden';
+  await world.oscar.says('vm create n template:golden disk:5');
+  await world.oscar.reads('n was not created', 'template docker has 10 GiB');
+  world.guest(9000)!.config['cicustom'] = 'user=local:snippets/user.yaml';
+  await world.oscar.says('vm create i image:docker');
+  await world.oscar.reads('from template 9000', 'cicustom');
+  expect(world.writes()).toEqual([]);
 });

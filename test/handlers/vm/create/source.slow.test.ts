@@ -5,6 +5,13 @@ import { create, openWithVmSources, remains } from './vm-world.ts';
 
 const images = (world: World) => world.simulator.world.volumes.filter(({ content }) => content === 'import');
 
+test('a template without a cloud-init drive is refused', async () => {
+  const world = await openWithVmSources();
+  delete world.guest(9000)!.config['ide2'];
+  await world.oscar.says('vm create builder image:docker');
+  await world.oscar.reads('The template has no cloud-init drive');
+});
+
 describe('a vm create that fails', () => {
   test('on an image with another checksum leaves neither file nor VM', async () => {
     const image = { ...DEMO_VM_SETTINGS.images['debian-13'], checksum: 'a'.repeat(128) };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { chooseFreeKey } from '../../../handlers/disk/changes/new-place.ts';
-import type { GuestDetail, GuestType } from '../../../src/core/cluster/guests.ts';
-import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
+import { chooseFreeKey } from '../../../../handlers/disk/changes/new-place.ts';
+import type { GuestDetail, GuestType } from '../../../../src/core/cluster/guests.ts';
+import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
 
 describe('a new disk', () => {
   const keys = (bus: string, count: number) => Array.from({ length: count }, (_, place) => `${bus}${place}`);

@@ -1,0 +1,60 @@
+import { expect, test } from 'vitest';
+import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { approve } from '../approve.ts';
+import { places, reboots } from '../places-and-reboots.ts';
+
+function openTwoNodes() {
+  const spec = demoWorld('9.2');
+  const guests = spec.guests?.filter(({ vmid }) => vmid === 101 || vmid === 102);
+  const pair = { ...spec, nodes: spec.nodes.slice(0, 2), guests, replication: [], ha: [], haRules: [], backupJobs: [] };
+  return openTestWorld({ ssh: true, simulator: { speed: 1000, world: pair } });
+}
+
+test.each([
+  ['node update all', 'update 2 nodes', 'Updated: 2 nodes'],
+  ['node reboot ovh1', 'reboot node ovh1', 'Rebooted: ovh1'],
+])(
+  'on two nodes without HA, %s warns about quorum, and moves the guests away and home',
+  async (line, title, result) => {
+    const world = await openTwoNodes();
+    const before = places(world);
+    expect(await approve(world, line, title)).toContain('Without ovh1 the cluster has no quorum');
+    await world.oscar.reads(result, 'All guests that moved are home again');
+    expect(world.writes().filter((call) => call.endsWith('/migrate'))).toHaveLength(4);
+    expect(places(world)).toEqual(before);
+  },
+);
+
+test('a guest that cannot leave one of two nodes is named, and the printed way reboots the node all the same', async () => {
+  const world = await openTwoNodes();
+  world.guest(102)!.config['mp0'] = '/srv/media,mp=/media';
+  const before = places(world);
+  await world.oscar.says('node reboot ovh1');
+  await world.oscar.reads('ovh1 was not rebooted', '102', 'node drain node:ovh1 down:yes');
+  expect(world.writes()).toEqual([]);
+  await approve(world, 'node drain node:ovh1 down:yes', 'empty node ovh1');
+  await world.becomes('done', 'node drain');
+  expect([world.guest(101)?.node, world.guest(102)?.running]).toEqual(['ovh2', false]);
+  await approve(world, 'node reboot ovh1', 'reboot node ovh1');
+  await world.becomes('done', 'node reboot');
+  await approve(world, 'node return ovh1', 'return node ovh1');
+  await world.becomes('done', 'node return');
+  expect(places(world)).toEqual(before);
+});
+
+test('a reboot that ends with its guests on the other node offers to bring them home', async () => {
+  const world = await openTwoNodes();
+  const before = places(world);
+  world.tasks.hold(() => reboots(world).length > 0);
+  await approve(world, 'node reboot ovh1', 'reboot node ovh1');
+  await world.slack.waitFor(() => reboots(world).length > 0, 'the reboot');
+  const { id } = await world.request('node reboot');
+  await world.oscar.says(`run cancel ${id}`);
+  await world.slack.waitFor(() => world.store.stopAsked(id), 'the stop');
+  world.tasks.release();
+  await world.oscar.clicks('Return ovh1');
+  await world.nina.clicks('Approve', 'return node ovh1');
+  await world.oscar.reads('Returned: ovh1', '2 guests moved home');
+  expect(places(world)).toEqual(before);
+});
