@@ -14,7 +14,7 @@ import { estimateUpdateSeconds, updatePlanFacts } from './update/facts.ts';
 import type { NodeUpdateIntent, NodeUpdateRequest } from './update/intent.ts';
 import { orderNodesForUpdate } from './update/order.ts';
 import { updatePreview } from './update/plan-card.ts';
-import { updateProgress } from './update/progress.ts';
+import { updateProgress } from './update/progress-and-failure.ts';
 import { updateResult } from './update/result-card.ts';
 import { planSettling } from './update/settled.ts';
 import { planUpdateStage, type UpdateStage } from './update/stage.ts';

@@ -3,7 +3,7 @@ import { ADD_REPLICATION } from '../../src/core/operations/replication.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { guestOption, optional, rateOption, scheduleOption, targetOption } from '../options/index.ts';
-import { type NewReplicationIntent, planReplicationJob } from './jobs/plan-new-job.ts';
+import { type NewReplicationIntent, planReplicationJob } from './jobs/plan-add.ts';
 
 export const replicationAdd = defineCommand({
   name: 'replication add',

@@ -12,7 +12,7 @@ import { nodeUpdateOffer } from '../../update/packages/words.ts';
 import { nodeReturnOffer } from '../drain/last-drain.ts';
 import { startedByBootLines } from '../maintenance/after-boot.ts';
 import type { NodeUpdateIntent } from './intent.ts';
-import { readTurnStates, turnStateLines } from './progress.ts';
+import { readTurnStates, turnStateLines } from './progress-and-failure.ts';
 
 export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): CardWithOffers {
   const states = readTurnStates(plan, run);

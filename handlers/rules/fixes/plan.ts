@@ -16,7 +16,7 @@ import { guestTarget } from '../../cards/change-cards.ts';
 import { assertDisksOnItsNode } from '../../guest/missing-disks.ts';
 import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
 import { defaultReplicationTarget } from '../../replication/jobs/obstacle.ts';
-import { planNewReplicationJob } from '../../replication/jobs/plan-new-job.ts';
+import { planNewReplicationJob } from '../../replication/jobs/plan-add.ts';
 import { checkFirstCopy, readDisksToReplicate } from '../../replication/safeguards/first-copy.ts';
 import { assertNoOldDisks } from '../../replication/safeguards/newer-data.ts';
 import { checkGuestRulesWithObstacles, type GuestRulesReport, hasGuestRules } from '../breaches/all-guests.ts';
