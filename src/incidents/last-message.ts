@@ -9,10 +9,10 @@ import { quoted } from '../core/text/parts.ts';
 import { placeKey } from '../messages/places.ts';
 import { groupNews } from './grouping/grouping.ts';
 import { buildPagerMessage } from './pagers/message.ts';
+import { routeQuietUntil } from './quiet-hours.ts';
 import {
   type AdminLookup,
   clusterAlertRoutes,
-  routeQuietUntil,
   routesForIncident,
   whyRouteRejects,
   withRouteMentions,

@@ -24,7 +24,8 @@ import { PagerFailures } from './pagers/failures.ts';
 import { buildPagerMessage } from './pagers/message.ts';
 import type { Pager, PagerMessage } from './pagers/services/format.ts';
 import type { IncidentMessagesParts } from './parts.ts';
-import { routeQuietUntil, whyRouteRejects } from './routes.ts';
+import { routeQuietUntil } from './quiet-hours.ts';
+import { whyRouteRejects } from './routes.ts';
 
 export interface PagersParts extends Pick<IncidentMessagesParts, 'marks'>, Pick<BasicParts, 'clock' | 'log'> {
   readonly config: Pick<Config, 'pagers' | 'clusters'>;

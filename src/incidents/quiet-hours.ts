@@ -1,4 +1,5 @@
 import { DateTime } from 'luxon';
+import type { Severity } from '../core/alerts/news.ts';
 import { occurrences } from './daylight-saving.ts';
 
 /** `from` and `to` are times such as `22:00` in the cluster's zone. If `to` is not later, the hours span midnight. */
@@ -9,6 +10,12 @@ export interface QuietHours {
   readonly days?: readonly number[] | undefined;
   /** Whether critical alerts are posted all the same. */
   readonly breakThrough: boolean;
+}
+
+/** Returns until when the route's quiet hours hold back that severity, or undefined if it may be posted now. */
+export function routeQuietUntil({ quiet }: { quiet?: QuietHours }, severity: Severity, zone: string, now: number) {
+  if (!quiet || (severity === 'critical' && quiet.breakThrough)) return undefined;
+  return quietHoursEnd(quiet, zone, now);
 }
 
 /**

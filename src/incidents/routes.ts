@@ -9,7 +9,7 @@ import type { ChatService, Platform } from '../core/chat/platforms.ts';
 import type { GuestType } from '../core/cluster/guests.ts';
 import { noticePlaces, placeKey, placeOfSetting } from '../messages/places.ts';
 import { hasSeverityAtLeast } from './kinds.ts';
-import { type QuietHours, quietHoursEnd } from './quiet-hours.ts';
+import type { QuietHours } from './quiet-hours.ts';
 
 /** A route is one entry of a cluster's `alerts:` in the config. It says which incidents go to which place. */
 export interface AlertRoute {
@@ -113,17 +113,6 @@ function acceptsGuests({ tags, pools }: RouteFilters, incident: Incident, findGu
 export function matchesKindPattern(pattern: string, kind: string): boolean {
   if (pattern.endsWith('*')) return kind.startsWith(pattern.slice(0, -1));
   return pattern === kind;
-}
-
-/** Returns until when the route's quiet hours hold back that severity, or undefined if it may be posted now. */
-export function routeQuietUntil(
-  { quiet }: Pick<AlertRoute, 'quiet'>,
-  severity: Severity,
-  zone: string,
-  now: number,
-): number | undefined {
-  if (!quiet || (severity === 'critical' && quiet.breakThrough)) return undefined;
-  return quietHoursEnd(quiet, zone, now);
 }
 
 /** Lists the accounts and groups by which the admins are mentioned on a platform. */

@@ -1,7 +1,8 @@
 import { applyExceptions, type Exception } from '../../core/alerts/exceptions.ts';
 import { describeSilence, type Incident } from '../../core/alerts/incident.ts';
 import { inQuotes } from '../../core/text/parts.ts';
-import { type AlertRoute, routeQuietUntil } from '../routes.ts';
+import { routeQuietUntil } from '../quiet-hours.ts';
+import type { AlertRoute } from '../routes.ts';
 import { recurringReason } from './mutes.ts';
 
 /**

@@ -19,12 +19,12 @@ import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { findMessageHold, type MessageFacts } from '../muting/stages.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
+import { routeQuietUntil } from '../quiet-hours.ts';
 import {
   type AlertRoute,
   clusterAlertRoutes,
   joinRoutes,
   reachesSamePeople,
-  routeQuietUntil,
   routesForIncident,
   withRouteMentions,
 } from '../routes.ts';

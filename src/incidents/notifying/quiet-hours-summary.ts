@@ -9,7 +9,8 @@ import { placeKey } from '../../messages/places.ts';
 import { failoverCostLines } from '../failover/card.ts';
 import { hasEndedWithoutProof } from '../grouping/ending.ts';
 import type { IncidentParts } from '../parts.ts';
-import { clusterAlertRoutes, routeQuietUntil } from '../routes.ts';
+import { routeQuietUntil } from '../quiet-hours.ts';
+import { clusterAlertRoutes } from '../routes.ts';
 import type { IncidentMessages } from './messages.ts';
 
 /** Quiet hours last a day at most, and the bot may have been away at their end. */

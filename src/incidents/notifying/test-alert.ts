@@ -6,7 +6,8 @@ import { incidentCardKey } from '../../messages/keys.ts';
 import { placeKey } from '../../messages/places.ts';
 import { openIncident } from '../grouping/grouping.ts';
 import type { IncidentParts } from '../parts.ts';
-import { routeQuietUntil, withRouteMentions } from '../routes.ts';
+import { routeQuietUntil } from '../quiet-hours.ts';
+import { withRouteMentions } from '../routes.ts';
 import type { IncidentMessages } from './messages.ts';
 
 /** Posts the alert in each channel where a real one would go. Each result is known after the first try there. */
