@@ -70,3 +70,7 @@ describe('system show', () => {
     expect(linesOf(await show('vpn', seeing([], ['vpn'])))).toEqual(['The config has vpn in systems.ignore.']);
   });
 });
+
+test('only the asker sees the reply, since it contains addresses', () => {
+  expect(commandNamed('system show')).toMatchObject({ private: true });
+});

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
 import { startService } from './pagers/pager-calls.ts';
 import { openWithPagers, openWithPhone } from './pagers/pager-world.ts';
+import { openStorageAlerting } from './storage-alerting.ts';
 
 test('a critical test alert rings too, and says so', async () => {
   const { phone, world } = await openWithPhone();
@@ -38,4 +39,12 @@ test('a chat gets errors too, worse news as a new message, and only the kinds an
   expect(titles(asleep)).toEqual([]);
   await waitFor(4 * 3_600_000);
   expect(titles(asleep)).toEqual([`${BACKUP_FAILED} again: 117`, `${NODE_UNREACHABLE}: ovh2`]);
+});
+
+test('the quiet hours of a channel hold back no page', async () => {
+  const { alerting, disks } = await openStorageAlerting({
+    alerts: [{ web: 'ops', quiet: { from: '22:00', to: '07:00' } }],
+  });
+  await alerting.hears(disks(1));
+  expect(alerting.told()).toEqual({ chat: [], phone: [expect.stringContaining('DOWN')] });
 });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { quietHoursEnd } from '../../../src/incidents/quiet-hours.ts';
+import { quietHoursEnd, routeQuietUntil } from '../../../src/incidents/quiet-hours.ts';
 import { HOUR, MINUTE, news, openQuiet } from './news-world.ts';
 
 const PARIS = 'Europe/Paris';
@@ -84,4 +84,10 @@ test('quiet hours hold back all but what may break through, and tell at their en
   await tick();
   await world.oscar.seesAlert('node-lost', 'ovh2');
   expect(cards().join()).not.toContain('Backup');
+});
+
+test('only a critical alert breaks through, and only where the config says so', () => {
+  const isHeld = (severity: 'error' | 'critical', breakThrough: boolean) =>
+    routeQuietUntil({ quiet: { ...night, breakThrough } }, severity, PARIS, Date.UTC(2026, 10, 21)) !== undefined;
+  expect([isHeld('critical', true), isHeld('error', true), isHeld('critical', false)]).toEqual([false, true, true]);
 });

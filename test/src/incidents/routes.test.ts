@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { expectedReason } from '../../../src/incidents/muting/stages.ts';
-import { type AlertRoute, routesForIncident } from '../../../src/incidents/routes.ts';
+import { type AlertRoute, routesForIncident, withRouteMentions } from '../../../src/incidents/routes.ts';
 import { news, of } from './failover/failover-samples.ts';
 
 describe('routes', () => {
@@ -40,6 +40,13 @@ describe('routes', () => {
     const rules = [route({ ...at('r'), kinds: ['replication-*'] })];
     expect(to(rules)).toEqual(['r']);
     expect(to(rules, of(news({ kind: 'storage-full', severity: 'warning', incident: 'storage/a' })))).toEqual([]);
+  });
+
+  test('a channel mentions its own people always, and the admins for what is critical', () => {
+    const onCall = route({ mentions: ['S1'], mentionAdmins: true });
+    const mentioned = (severity: AlertRoute['severity']) =>
+      withRouteMentions({ title: 'Down', tone: 'bad' }, onCall, severity, () => ['U1']).mentions;
+    expect([mentioned('error'), mentioned('critical')]).toEqual([['S1'], ['S1', 'U1']]);
   });
 
   test('a guest nobody can look up just now is told to all who ask for tags', () => {

@@ -1,8 +1,6 @@
 import { expect, test } from 'vitest';
 import { configSchema } from '../../../src/config/schema.ts';
-import { noticePlaces } from '../../../src/messages/places.ts';
-
-});
+import { coversAllGuests, noticePlaces } from '../../../src/messages/places.ts';
 
 test('alerts go where the config says, or else to the cluster’s first channel, or nowhere', () => {
   const at = (cluster: object, chats: object = {}) =>
@@ -29,4 +27,13 @@ test('alerts go where the config says, or else to the cluster’s first channel,
   expect(at({ alerts: [{ slack: 'C1' }, { slack: 'C1', severity: 'critical' }] })).toEqual([
     { platform: 'slack', channel: 'C1' },
   ]);
+});
+
+test('a list of all guests goes to no channel that filters by tag or pool', () => {
+  const alerts = [
+    { slack: 'C1', tags: ['dev'] },
+    { slack: 'C2', pools: ['web'] },
+  ];
+  const config = configSchema.parse({ clusters: { off: { urls: ['https://a'], token: 'x', alerts } } });
+  expect(noticePlaces(config, 'off', coversAllGuests)).toEqual([]);
 });

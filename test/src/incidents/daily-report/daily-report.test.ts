@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { OPS } from '../../../support/fakes/bot-world.ts';
 import { HOUR, news, open } from '../news-world.ts';
 
 test('the first daily report counts from the first day on', async () => {
@@ -56,4 +57,12 @@ test('a daily report that was missed while the bot was away waits until it has l
   await take();
   await tick();
   await world.oscar.reads('Daily report, cluster off', 'Backups: 1 guest OK');
+});
+
+test('a channel with digest: false gets no daily report', async () => {
+  const { world, tick, cards } = await open({ alerts: [{ slack: OPS, digest: false }] });
+  await tick();
+  world.clock.passes(25 * HOUR);
+  await tick();
+  expect(cards()).toEqual([]);
 });

@@ -3,7 +3,7 @@ import { worded } from '../../../../src/core/alerts/advice.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { dailyReportCard } from '../../../../src/incidents/daily-report/card.ts';
-import { addToDailyNotes, emptyDailyNotes } from '../../../../src/incidents/daily-report/notes.ts';
+import { addToDailyNotes, dailyNoteLines, emptyDailyNotes } from '../../../../src/incidents/daily-report/notes.ts';
 import { news, of, T } from '../failover/failover-samples.ts';
 
 test('the report counts the backups since the one before: those that failed once, and those beside them that did not', () => {
@@ -44,4 +44,9 @@ test('the report says once that backups have warnings, and what they say, and co
   });
   const [long] = report({ ...warned, ...worded('Backup done with warnings', ['many words '.repeat(60)]) }).details!;
   expect(long).toMatch(/^Backup done with warnings: (many words )+(many )?…$/);
+});
+
+test('the report mentions a test of the webhook', () => {
+  const notes = addToDailyNotes(emptyDailyNotes(0), [news({ kind: 'test', severity: 'info', text: 'Test arrived' })]);
+  expect(dailyNoteLines(notes, 'details')).toEqual(['Test arrived']);
 });

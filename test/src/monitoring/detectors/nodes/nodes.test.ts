@@ -7,7 +7,7 @@ import { die, powerLoss, three } from '../../node-timelines.ts';
 import { newsOfCase } from '../../recorded-cases.ts';
 import { NOW } from '../../sample-resources.ts';
 import { T0, type Timeline } from '../../timeline.ts';
-import { cluster, lastOf, replayed } from '../ha/ha-timelines.ts';
+import { cluster, lastOf, newsOf, replayed } from '../ha/ha-timelines.ts';
 
 /** When the outage of ovh2 is over. It began ten minutes ago, and unless a case says otherwise the node is online now. */
 
@@ -170,4 +170,9 @@ test('a node that was taken out of the cluster is no longer missed', () => {
   const news = newsOfCase('30');
   expect(news.map(({ kind, phase }) => `${kind} ${phase}`)).toEqual(['node-lost goes-on', 'node-back ends']);
   expect(news[1]!.text).toBe('old3 is no longer a member of the cluster');
+});
+
+test('an unreachable node is a warning at first, and then critical', () => {
+  const lost = newsOf(powerLoss(three())).filter(({ kind }) => kind === LOST);
+  expect([...new Set(lost.map(({ severity }) => severity))]).toEqual(['warning', 'critical']);
 });
