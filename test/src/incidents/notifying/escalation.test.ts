@@ -90,3 +90,20 @@ test('an alert that an earlier release stored is not posted again when its advic
   await alerting.hears(withAdvice('replace'));
   expect(alerting.told().chat).toEqual([expect.stringContaining('replace it.')]);
 });
+
+test('an acknowledged alert that gets worse is posted again', async () => {
+  const { alerting, disks } = await openStorageAlerting();
+  await alerting.hears(disks(1, { severity: 'warning', text: 'Ceph is slow' }));
+  await alerting.acknowledges();
+  await alerting.passes(1);
+  await alerting.hears(disks(1));
+  expect(alerting.told().chat.at(-1)).toContain('WORSE: Ceph');
+});
+
+test('after two changes in a day, further ones are collected in one message', async () => {
+  const { alerting, disks } = await openStorageAlerting();
+  for (const down of [1, 2, 3, 4, 5]) await alerting.hears(disks(down));
+  expect(alerting.told().chat).toHaveLength(3);
+  await alerting.passes(1);
+  expect(alerting.told().chat).toHaveLength(1);
+});
