@@ -2,7 +2,7 @@ import type { ClusterConfig } from '../../config/schema.ts';
 import { DAY, toMs } from '../../core/basics/time-units.ts';
 import { systemClock } from '../../core/clock.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
-import { fetchServerCertificate } from '../init/proxmox-server.ts';
+import { fetchServerCertificate } from '../init/probe-address.ts';
 
 /** Proxmox renews a certificate two weeks before its end, and one of ACME 30 days before it (PVE 9.2, source). */
 const RENEWAL_WARNING_MS = toMs(60 * DAY);

@@ -6,6 +6,7 @@ import { explainMonitoringGap, findMonitoringGaps, readRightsTable } from '../..
 import { isServerOf } from '../../monitoring/known-backups/backup-server.ts';
 import { type ClusterInDraft, readDraftClusters, withDraftCluster } from './habits/index.ts';
 import { readPastedToken } from './pasted-token.ts';
+import { BACKUP_SERVER_PORT, fetchServerCertificate, parseProxmoxAddress, sameFingerprint } from './probe-address.ts';
 import {
   clustersInDraft,
   confirmCertificate,
@@ -15,8 +16,7 @@ import {
   printFingerprintLine,
   tokenVariableFor,
   typableName,
-} from './proxmox.ts';
-import { BACKUP_SERVER_PORT, fetchServerCertificate, parseProxmoxAddress, sameFingerprint } from './proxmox-server.ts';
+} from './proxmox-questions.ts';
 import { hostOfUrl } from './root-scripts.ts';
 import type { ConfigDraft, InitRun, InitStep, Prompter } from './types.ts';
 

@@ -24,7 +24,7 @@ import {
   offerToMakeToken,
   tokenVariableFor,
   typableName,
-} from './proxmox.ts';
+} from './proxmox-questions.ts';
 import { askHowMuchBotMayDo } from './scope.ts';
 import type { ConfigDraft, InitRun, InitStep, Prompter } from './types.ts';
 import { keepScriptsOnTheirCluster, takeUsualSettings } from './usual-settings.ts';

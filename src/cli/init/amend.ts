@@ -1,7 +1,7 @@
 import { firstSetUpService, SERVICE_SETUPS } from './chat-services.ts';
 import { addPager, hasPagers } from './pager.ts';
 import { addColleague, mayChange, workAlone } from './people.ts';
-import { clustersInDraft } from './proxmox.ts';
+import { clustersInDraft } from './proxmox-questions.ts';
 import type { ConfigDraft, InitStep, MeantCluster, Prompter } from './types.ts';
 
 /** When all is set up, `bascule init` offers to add a colleague or a server, and to take back what was answered earlier. */

@@ -1,5 +1,5 @@
 import { fail } from '../../core/failure.ts';
-import { explainInitError } from './proxmox.ts';
+import { explainInitError } from './proxmox-questions.ts';
 import type { InitQuestion, Prompter } from './types.ts';
 
 /** People know a person or channel by its name, and the config knows it by its id. */

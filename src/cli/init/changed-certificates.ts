@@ -6,8 +6,8 @@ import { readConfig } from '../../config/read.ts';
 import { systemClock } from '../../core/clock.ts';
 import { Failed } from '../../core/failure.ts';
 import { discoverCluster } from './discover-cluster.ts';
-import { explainInitError } from './proxmox.ts';
-import { fetchServerCertificate, namesFingerprint, type ServerCertificate, sameFingerprint } from './proxmox-server.ts';
+import { fetchServerCertificate, namesFingerprint, type ServerCertificate, sameFingerprint } from './probe-address.ts';
+import { explainInitError } from './proxmox-questions.ts';
 import type { ConfigDraft, InitStep, Prompter } from './types.ts';
 
 /** A node may have renewed its certificate, or the cluster its CA. `init` takes the new one once somebody has compared it. */

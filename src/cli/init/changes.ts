@@ -14,14 +14,14 @@ import {
 } from './habits/index.ts';
 import { commandNeedsOf, type RightsForHabits } from './habits/rights.ts';
 import { envVariableAt, isSecretMissing } from './missing-secrets.ts';
+import { fetchServerCertificate } from './probe-address.ts';
 import {
   askForProxmoxToken,
   clustersInDraft,
   explainInitError,
   offerToMakeToken,
   privilegeProblem,
-} from './proxmox.ts';
-import { fetchServerCertificate } from './proxmox-server.ts';
+} from './proxmox-questions.ts';
 import { saveNewSecret } from './replace/storage.ts';
 import type { ConfigDraft, InitStep, MeantCluster, Prompter } from './types.ts';
 

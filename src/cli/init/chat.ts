@@ -3,7 +3,7 @@ import { firstSetUpService, SERVICE_SETUPS } from './chat-services.ts';
 import { isSecretMissing } from './missing-secrets.ts';
 import { askForPager } from './pager.ts';
 import { addPerson, hasPeople } from './people.ts';
-import { clustersInDraft } from './proxmox.ts';
+import { clustersInDraft } from './proxmox-questions.ts';
 import type { ConfigDraft, InitStep } from './types.ts';
 import { usualAlertRoutes } from './usual-settings.ts';
 

@@ -12,7 +12,7 @@ import { fail } from '../../core/failure.ts';
 import { commandRegistryFor } from '../setup/registry.ts';
 import { askByName } from './ask-by-name.ts';
 import { envVariableAt, isSecretMissing } from './missing-secrets.ts';
-import { explainInitError } from './proxmox.ts';
+import { explainInitError } from './proxmox-questions.ts';
 import type { ChatSetupResult, ConfigDraft, Prompter } from './types.ts';
 
 /** Sets up the bot, its server and its commands there, the channel for alerts and the first admin. */

@@ -4,7 +4,7 @@ import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
 import { naturalOrder } from '../../core/text/order.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
-import { fetchServerCertificate, isLoopbackUrl } from './proxmox-server.ts';
+import { fetchServerCertificate, isLoopbackUrl } from './probe-address.ts';
 
 /** What the first node knows of the cluster. It is asked with the token, over a certificate that was compared. */
 export interface DiscoveredCluster {

@@ -13,7 +13,7 @@ import { assertRootFor, installService } from '../systemd/install.ts';
 import { findInstalledService, serviceWithConfig } from '../systemd/installed.ts';
 import { isSystemdRunning, SERVICE_NAME, servicePlaces } from '../systemd/places.ts';
 import { restartService } from '../systemd/restart.ts';
-import type { SwitchOver } from './replace/switch-over.ts';
+import type { SwitchOver } from './replace/restart-bot.ts';
 import type { InitStep } from './types.ts';
 
 /** After the questions, `bascule init` checks the config and starts the bot: here, or as a service. */

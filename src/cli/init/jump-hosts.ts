@@ -2,7 +2,7 @@ import { logInOverSsh } from '../../../adapters/ssh/login.ts';
 import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { systemClock } from '../../core/clock.ts';
-import { explainInitError } from './proxmox.ts';
+import { explainInitError } from './proxmox-questions.ts';
 import type { Prompter, RootScripts } from './types.ts';
 
 /** This file asks for the jump hosts between the bot and the nodes, and between people and their containers. */

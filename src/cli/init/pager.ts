@@ -5,7 +5,7 @@ import { CHAT_SERVICES, PLATFORMS } from '../../core/chat/platforms.ts';
 import type { PagerTarget } from '../../incidents/pagers/services/format.ts';
 import { isServiceSetUp } from './chat-services.ts';
 import { type PagerTrial, tryPager } from './pager-trial.ts';
-import { freeName } from './proxmox.ts';
+import { freeName } from './proxmox-questions.ts';
 import type { ConfigDraft, InitStep, Prompter } from './types.ts';
 
 const ADD_LATER = 'You can add one later: bascule init --wake';

@@ -1,7 +1,7 @@
 import { CHAT_SERVICES, PLATFORMS } from '../../core/chat/platforms.ts';
 import { askByName, type NamedChatEntity, type NameQuestion } from './ask-by-name.ts';
 import { firstSetUpService, SERVICE_SETUPS } from './chat-services.ts';
-import { clustersInDraft } from './proxmox.ts';
+import { clustersInDraft } from './proxmox-questions.ts';
 import type { ChatSetupResult, ConfigDraft, InitStep, Prompter } from './types.ts';
 
 /** This file sets up who may ask the bot, and who approves. */

@@ -9,7 +9,7 @@ import { openClusterSsh } from '../connect-ssh.ts';
 import { commandReadingBotFile, howToCall } from '../how-to-call.ts';
 import { jumpDestination } from '../setup/root-login.ts';
 import { hostKeyIn, type JumpHost } from './jump-hosts.ts';
-import { explainInitError } from './proxmox.ts';
+import { explainInitError } from './proxmox-questions.ts';
 import type { Prompter, RootScripts } from './types.ts';
 
 /** This file gets the set-up script run on the nodes, takes the host keys that it prints, and tries the bot's login. */

@@ -1,7 +1,7 @@
 import type { InitValues } from './flags.ts';
 import { envVariableAt } from './missing-secrets.ts';
-import { clustersInDraft } from './proxmox.ts';
-import { parseProxmoxAddress } from './proxmox-server.ts';
+import { parseProxmoxAddress } from './probe-address.ts';
+import { clustersInDraft } from './proxmox-questions.ts';
 import type { RevertibleDraft } from './write-config.ts';
 
 /**

@@ -12,9 +12,9 @@ import { HABITS, type Habit } from './habits/types.ts';
 import { readWrittenHabits } from './habits/written.ts';
 import { readPastedToken } from './pasted-token.ts';
 import { rolesOf } from './people.ts';
+import { namesFingerprint } from './probe-address.ts';
 import { readSecretFile } from './prompter.ts';
-import { clustersInDraft } from './proxmox.ts';
-import { namesFingerprint } from './proxmox-server.ts';
+import { clustersInDraft } from './proxmox-questions.ts';
 import type { ConfigDraft, InitRun } from './types.ts';
 import type { RevertibleDraft } from './write-config.ts';
 

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { CHAT_SERVICES } from '../../core/chat/platforms.ts';
 import type { InitValues } from './flags.ts';
-import { clustersInDraft } from './proxmox.ts';
+import { clustersInDraft } from './proxmox-questions.ts';
 import type { ConfigDraft, Prompter } from './types.ts';
 
 /** This file fits a new cluster in among those that the config has. */

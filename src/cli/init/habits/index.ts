@@ -6,7 +6,7 @@ import { systemClock } from '../../../core/clock.ts';
 import type { ClusterConnection } from '../../../core/cluster/cluster.ts';
 import { Failed } from '../../../core/failure.ts';
 import { makeLog } from '../../../core/log.ts';
-import { clustersInDraft, explainInitError } from '../proxmox.ts';
+import { clustersInDraft, explainInitError } from '../proxmox-questions.ts';
 import type { ConfigDraft, InitStep, Prompter } from '../types.ts';
 import { askForHabits, type HabitAnswerSources } from './ask.ts';
 import { splitTypedList } from './evidence.ts';

@@ -4,7 +4,7 @@ import { checkNetworkRights } from '../../../../handlers/guest/placement/network
 import { commands } from '../../../../handlers/index.ts';
 import type { ClusterConnection } from '../../../core/cluster/cluster.ts';
 import { PRIVILEGES_IF_REPLICATED, withoutReplicationPrivileges } from '../../../core/operations/privileges.ts';
-import { explainInitError } from '../proxmox.ts';
+import { explainInitError } from '../proxmox-questions.ts';
 import { hostOfUrl } from '../root-scripts.ts';
 import type { Prompter, RootScripts } from '../types.ts';
 

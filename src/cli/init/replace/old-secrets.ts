@@ -1,10 +1,10 @@
 import type { DoctorFinding } from '../../../core/site/doctor-finding.ts';
 import { findingLine, okFinding } from '../../doctor/run-and-print.ts';
-import { explainInitError } from '../proxmox.ts';
+import { explainInitError } from '../proxmox-questions.ts';
 import type { ConfigDraft, InitRun, InitStep } from '../types.ts';
 import { kindOfSecret } from './kinds.ts';
+import type { SwitchOver } from './restart-bot.ts';
 import { type ReplacedSecret, readReplacedSecrets, writeReplacedSecrets } from './storage.ts';
-import type { SwitchOver } from './switch-over.ts';
 import { isAcceptedTrial } from './trials.ts';
 import type { SecretPlace, SecretTrial } from './types.ts';
 

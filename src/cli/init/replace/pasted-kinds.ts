@@ -18,7 +18,7 @@ import { systemClock } from '../../../core/clock.ts';
 import { Failed } from '../../../core/failure.ts';
 import { requestStatus } from '../../../core/network/http.ts';
 import { sendTestAlert } from '../pager-trial.ts';
-import { explainInitError } from '../proxmox.ts';
+import { explainInitError } from '../proxmox-questions.ts';
 import { configWithSecret, currentSecret, referenceIn } from './storage.ts';
 import { trialFromStatus, whyNotAccepted, whyNotNew } from './trials.ts';
 import type { Replacing, SecretKind, SecretPlace, SecretTrial } from './types.ts';

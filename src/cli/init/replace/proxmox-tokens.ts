@@ -8,7 +8,7 @@ import { hasReadingTokenName } from '../../../core/pve/token-series.ts';
 import { idOfToken, type ProxmoxProduct } from '../../../core/site/monitoring-rights.ts';
 import { USER_LISTS, UsersWithTokens } from '../../../health/tokens-and-certificates.ts';
 import { readPastedToken } from '../pasted-token.ts';
-import { explainInitError, tokenScriptFor } from '../proxmox.ts';
+import { explainInitError, tokenScriptFor } from '../proxmox-questions.ts';
 import { hostOfUrl } from '../root-scripts.ts';
 import { currentSecret } from './storage.ts';
 import { isAcceptedTrial, trialFromStatus, whyNotAccepted, whyNotNew } from './trials.ts';

@@ -11,7 +11,7 @@ import { systemClock } from '../../../core/clock.ts';
 import { fail } from '../../../core/failure.ts';
 import { howToCall } from '../../how-to-call.ts';
 import { findNodeScripts } from '../node-script-files.ts';
-import { explainInitError } from '../proxmox.ts';
+import { explainInitError } from '../proxmox-questions.ts';
 import type { RootScript } from '../types.ts';
 import { placesSharingSecret } from './settings.ts';
 import { BOT_KEY_FILE, currentSecret } from './storage.ts';

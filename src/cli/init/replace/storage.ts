@@ -11,7 +11,7 @@ import { serviceWithConfig } from '../../systemd/installed.ts';
 import { isInside } from '../../systemd/places.ts';
 import { neededBy, otherConfigsBeside } from '../../systemd/secret-files.ts';
 import { envVariableAt } from '../missing-secrets.ts';
-import { freeName } from '../proxmox.ts';
+import { freeName } from '../proxmox-questions.ts';
 import type { ConfigDraft, Prompter } from '../types.ts';
 import { withSetting } from '../yaml-text.ts';
 import type { SecretPlace } from './types.ts';

@@ -12,7 +12,7 @@ import { explainMonitoringGap, findMonitoringGaps, rightsTableFrom } from '../..
 import type { VmRules } from '../../core/site/vm-rules.ts';
 import { withRoot } from '../../core/text/card-text.ts';
 import { readPastedToken } from './pasted-token.ts';
-import { fetchServerCertificate, namesFingerprint, parseProxmoxAddress, whyNotProxmox } from './proxmox-server.ts';
+import { fetchServerCertificate, namesFingerprint, parseProxmoxAddress, whyNotProxmox } from './probe-address.ts';
 import { hostOfUrl } from './root-scripts.ts';
 import type { ConfigDraft, InitRun, Prompter } from './types.ts';
 

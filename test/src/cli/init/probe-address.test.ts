@@ -2,7 +2,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { expect, test } from 'vitest';
 import { makeCertificate } from '../../../../adapters/simulator/certificate.ts';
-import { parseProxmoxAddress } from '../../../../src/cli/init/proxmox-server.ts';
+import { parseProxmoxAddress } from '../../../../src/cli/init/probe-address.ts';
 import { closedPort } from '../../../support/fakes/closed-port.ts';
 import { openScriptedInit, refusal } from './scripted-init.ts';
 
