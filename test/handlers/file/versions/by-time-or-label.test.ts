@@ -28,6 +28,12 @@ test.each<Row>([
   ['means the newest saved version', {}, { name: 'old', unchecked: [] }],
   ['includes the first second of a day', { typed, versions: [old({ taken: first })] }, { name: 'old' }],
   ['includes its last second', { typed, backups: [onServer(2, { at: last })] }, { name: pbsName(2) }],
+  [
+    'with an hour means the last one by then',
+    { typed: { from: '2026-11-14 12:00' }, versions: [old({ taken: first })], backups: [onServer(2, { at: last })] },
+    { name: 'old' },
+  ],
+  ['may be a label of the list instead', { typed: { from: 'older 1' } }, { name: 'old' }],
   ['includes no other day', { typed, versions: [old({ taken: last + 1 }), old({ taken: first - 1 })] }, none],
   [
     'spends no opening on later backups',

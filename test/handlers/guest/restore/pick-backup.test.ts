@@ -27,3 +27,9 @@ test('a backup that only another node can read is restored there', async () => {
   expect((await restoring({}, world)).title).toContain('Restore a copy of CT 103 robotoff on ovh3');
   expect((await refusal({ node: 'ovh1' }, world)).why).toContain('ovh1 has no backup of CT 103 robotoff');
 });
+
+test('without from:, a newer backup that is damaged is passed over', async () => {
+  const world = backedUp();
+  world.backups = world.backups.map((one) => (one.volid === NEWEST ? { ...one, verified: 'failed' } : one));
+  expect(sent(await restoring({}, world))['ostemplate']).toBe(OLDER);
+});

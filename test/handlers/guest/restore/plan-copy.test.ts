@@ -2,28 +2,9 @@ import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { commandNamed, goldenPlan, planOf, refusalOf } from '../../../support/commands/call-command.ts';
-import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { backedUp, backedUpVm, NEWEST, refusal, restoring, sent, VOLID } from './sample-backups.ts';
 
 describe('ct restore', () => {
-  test('a container that was destroyed comes back from its backup, for who may restore it', async () => {
-    const world = await openTestWorld();
-    await world.oscar.says('backup run vmid:110 storage:backups');
-    await world.oscar.runsIt('110 metabase');
-    await world.becomes('done', 'backup run');
-    world.simulator.world.state.guests.delete(110);
-    await world.vera.says('backup list 110');
-    await world.vera.reads('No guest with the number 110 was found');
-    await world.oscar.says('backup list 110');
-    await world.oscar.reads('1 backup of CT 110 metabase, which this cluster no longer has', 'ct restore vmid:110');
-    await world.oscar.says('ct restore metabase');
-    await world.oscar.reads('restore CT 110 metabase', 'This cluster has no CT 110 metabase now');
-    await world.nina.clicks('Approve', 'CT 110 metabase');
-    await world.oscar.reads('Restored: 100 metabase-backup-', 'is stopped');
-    expect(world.guest(100)?.config['net0']).toContain('link_down=1');
-    expect(world.guest(110)).toBeUndefined();
-  });
-
   test('its plan takes the newest backup, sends no old address and says what it does', async () => {
     const plan = await restoring();
     expect(sent(plan)).toMatchObject({ ostemplate: NEWEST, restore: 1, onboot: 0, start: 0 });

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import {
   BACKUP_CHECK_SCRIPT,
@@ -29,4 +30,13 @@ test.each<[unknown, string[]]>([
 
 test('a backup that failed its test is inspected by restoring that guest', () => {
   expect(howToInspectBackup(103)).toContain('ct restore vmid:103');
+});
+
+test.each([
+  ['pg_isready', 'PostgreSQL'],
+  ['mysqladmin', 'MySQL or MariaDB'],
+])('a backup test fails if %s gets no answer', (tool, name) => {
+  const tools = `PATH=/nonexistent; systemctl() { :; }; ${tool}() { :; }; timeout() { return 124; }`;
+  const { status, stderr } = spawnSync('sh', ['-c', `${tools}\n${BACKUP_CHECK_SCRIPT}`], { encoding: 'utf8' });
+  expect([status, stderr]).toEqual([1, expect.stringContaining(`${name} does NOT answer`)]);
 });

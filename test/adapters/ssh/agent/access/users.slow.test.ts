@@ -100,6 +100,13 @@ describe('ct.user.ensure and ct.user.remove', () => {
     expect(node.read('root/etc/passwd')).not.toContain('alice');
   });
 
+  test('end the sessions of an account before it goes, and keep its home', async () => {
+    await result('ct.user.ensure', alice);
+    await result('ct.user.remove', { vmid: 103, user: 'alice', home: 'keep' });
+    const words = node.calls().flatMap(({ argv }) => argv);
+    expect(words.join(' ')).toMatch(/--expiredate 1 .*bascule-kill .*userdel -- alice/s);
+  });
+
   test('remove an account of ours with its sudo line, and removing it twice is no failure', async () => {
     await result('ct.user.ensure', alice);
     expect(await result('ct.user.remove', { vmid: 103, user: 'alice', home: 'remove' }, 'probe')).toMatchObject({

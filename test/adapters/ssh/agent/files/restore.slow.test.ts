@@ -1,4 +1,14 @@
-import { closeSync, existsSync, ftruncateSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  closeSync,
+  existsSync,
+  ftruncateSync,
+  mkdirSync,
+  openSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { eachTestHasContainer, node } from '../container.ts';
@@ -12,6 +22,7 @@ import {
   failing,
   type Given,
   give,
+  node as guarded,
   inContainer,
   instead,
   link,
@@ -106,6 +117,14 @@ describe('guards', () => {
     ['a snapshot that cannot be mounted for a privileged container is told', { ...PRIVILEGED, ...LOSING_SNAPSHOT }, RESTORE, 'unavailable: @s1 cannot be mounted'],
     ['an archive that cannot be unpacked is not reported as restored', {}, UNPACK, 'refused: it could not be copied'],
   ])('%s', (_name, given, call, refusal) => expectFailure(call, refusal, given));
+
+  test('a file comes back with its old mode and time', async () => {
+    const old = join(guarded.folder, SNAPSHOT, path);
+    chmodSync(old, 0o604);
+    utimesSync(old, 1000, 1000);
+    await resultOf(...RESTORE);
+    expect(statSync(guarded.inside('etc/app.conf'))).toMatchObject({ mode: 0o100604, mtimeMs: 1_000_000 });
+  });
 
   test('a privileged container with BusyBox gets its file back by the tools of the node', async () => {
     await give({ ...PRIVILEGED, 'tools/lxc-attach': failing("cp: unrecognized option '--version'") });

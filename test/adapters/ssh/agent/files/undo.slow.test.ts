@@ -161,6 +161,7 @@ describe('guards', () => {
     // biome-ignore format: this is a table
     test.each<Row>([
       ['nothing is undone after 24 hours', hoursAgo(24.01), UNDO, 'conflict: more than 24 hours have passed'],
+      ['a file that was changed since is not undone', { 'root/etc/app.conf': 'new work' }, UNDO, 'changed: was changed or moved since'],
       ['nothing is undone of a restore that has not ended', inState('begun'), UNDO, 'in-doubt: recorded as begun'],
       ['nothing is undone in a locked container', config('lock: backup'), UNDO, 'conflict: is locked (backup)'],
       ['nothing is undone on a full volume', volume('yes', 0), UNDO, 'conflict: the volume is full'],

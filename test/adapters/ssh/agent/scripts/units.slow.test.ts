@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { all, allow, eachTestHasBoth, request } from '../both.ts';
-import { type Call, eachTestHasNode, expectRefusal, type Given, type Row } from '../scenario.ts';
-import { SCRIPT_AND_UNIT, vmid } from './script-and-unit.ts';
+import { type Call, eachTestHasNode, expectRefusal, type Given, give, type Row, resultOf } from '../scenario.ts';
+import { run, SCRIPT_AND_UNIT, vmid } from './script-and-unit.ts';
 
 describe('the program and its twin refuse', () => {
   /** Units need systemd, and are tried in test/system/emulated-node. */
@@ -25,6 +25,12 @@ describe('guards', () => {
 
   eachTestHasNode(SCRIPT_AND_UNIT);
   const LOG: Call = ['unit.log', { vmid, unit: 'nginx', lines: 10 }];
+
+  test.each(['active', 'failed'])('a restart reports whether the unit is %s a moment later', async (state) => {
+    const shown = `Restart=0\nActiveState=active\n\nActiveState=${state}\n`;
+    await give({ 'tools/lxc-attach': `echo 'bascule exit 0 ${shown.length}'; echo ${btoa(shown)}` });
+    expect(await resultOf('unit.restart', { vmid, run, unit: 'nginx' })).toMatchObject({ active: state === 'active' });
+  });
 
   // biome-ignore format: this is a table
   test.each<Row>([
