@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { answerOf, noRecords } from '../../support/commands/call-command.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { historyOfStop } from '../approval/sample-history.ts';
 
 test('the audit shows every record with its place in the chain', async () => {
@@ -10,4 +11,14 @@ test('the audit shows every record with its place in the chain', async () => {
   await expect(answerOf('audit show', { id: 'r-2' }, fourNodes(), { records: noRecords })).rejects.toThrow(
     /No audit records of r-2/,
   );
+});
+
+test('the audit is searched by person, guest, command and time', async () => {
+  const { alice, oscar, becomes } = await openTestWorld();
+  await oscar.says('ct stop 120');
+  await becomes('waiting', 'ct stop');
+  await alice.says('ct reboot 103');
+  await becomes('waiting', 'ct reboot');
+  await alice.says('audit show person:oscar vmid:staging action:ct.stop since:1h');
+  expect(await alice.reads('1 request in the audit')).toContain('CT 120');
 });

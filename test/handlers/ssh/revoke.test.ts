@@ -357,3 +357,13 @@ test.each<AccessRefusal>([
   ['nobody of that name to revoke', 'ssh revoke', { person: '@zoe', vmid: '103' }, nothing, 'not-found', /zoe has no access to guest 103/, /ssh who/],
   ['removing an account that somebody else made', 'ssh revoke', { ...ask, account: 'remove' }, foreignAccount, 'conflict', /The bot did not make the account alice-hub/, /account:keep/],
 ])('%s: %s is refused', expectAccessRefused);
+
+test('a revoke names and cancels the open request that would give the access', async () => {
+  const { world } = await openGrantsWorld();
+  await world.oscar.says('ssh grant person:@oscar vmid:103');
+  const { id } = await world.becomes('waiting', 'ssh grant');
+  await world.alice.says('ssh revoke person:@oscar');
+  expect(await world.nina.reads('remove SSH access: oscar')).toContain(id);
+  await world.nina.clicks('Approve', 'remove SSH access: oscar');
+  await world.becomes('withdrawn', 'ssh grant');
+});

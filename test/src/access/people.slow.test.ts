@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { People } from '../../../src/access/people.ts';
 import { WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
 import { PEOPLE } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
@@ -61,4 +62,11 @@ describe('a Slack group that somebody deleted', () => {
     await world.mallory.says('ct stop 120');
     await world.mallory.reads(`ct stop ${WAS_NOT_RUN}`, 'group roles are unknown (operator)');
   });
+});
+
+test('the accounts of one entry in the config are one person', async () => {
+  const accounts = { slack: 'U000ALICE', discord: '234567890123456789' };
+  const { config } = await openTestWorld({ config: { people: { alice: { ...accounts, roles: ['admin'] } } } });
+  const people = new People(config, []);
+  expect(Object.entries(accounts).map((account) => people.currentId(account.join(':')))).toEqual(['alice', 'alice']);
 });

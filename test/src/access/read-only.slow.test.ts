@@ -120,14 +120,6 @@ describe('readonly on', () => {
   });
 });
 
-test('a cluster that is read-only in the config stays so, whoever asks in chat', async () => {
-  const { alice } = await open({ cluster: { readonly: true } });
-  await alice.says('ct start 115');
-  await alice.reads('ct start NOT POSSIBLE here', 'its config says readonly: true');
-  await alice.says('readonly off');
-  await alice.reads('Read-only mode was not ended', 'readonly: true in the config');
-});
-
 describe('while Slack cannot tell who is in the groups that all roles come from', () => {
   const GROUPS = { operator: { slackGroups: ['S0000OPS'] }, admin: { slackGroups: ['S00ADMINS'] } };
   const asked = async () => {

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { configSchema } from '../../../src/config/schema.ts';
 import { coversAllGuests, noticePlaces } from '../../../src/messages/places.ts';
+import { OPS, PEOPLE } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('alerts go where the config says, or else to the cluster’s first channel, or nowhere', () => {
   const at = (cluster: object, chats: object = {}) =>
@@ -36,4 +38,14 @@ test('a list of all guests goes to no channel that filters by tag or pool', () =
   ];
   const config = configSchema.parse({ clusters: { off: { urls: ['https://a'], token: 'x', alerts } } });
   expect(noticePlaces(config, 'off', coversAllGuests)).toEqual([]);
+});
+
+test('a request from a direct message also appears in the channel of its cluster', async () => {
+  const world = await openTestWorld({ cluster: { channels: [OPS] } });
+  const { slack } = PEOPLE.oscar;
+  await world.slack
+    .user(slack)
+    .says('/pve ct stop 120', { channel: `D${slack}` })
+    .acked();
+  expect(await world.nina.seesRequest('stop CT 120')).toContain('[Approve]');
 });

@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { Removals } from '../../../src/requests/removals.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('an old removal costs one read for each call, and a late request is cancelled within a minute', async () => {
   let now = 1_795_000_000_000;
@@ -25,4 +26,19 @@ test('an old removal costs one read for each call, and a late request is cancell
   expect(cancel).not.toHaveBeenCalled();
   await removals.apply();
   expect(cancel).toHaveBeenCalledWith('late', 'bot', [], 'the access of oscar was removed');
+});
+
+test('a removal locks the person out, ends their requests, and takes back their approvals', async () => {
+  const { alice, nina, oscar, becomes } = await openTestWorld();
+  await alice.says('ct reboot 103 at:22:00');
+  await oscar.clicks('Approve');
+  await becomes('approved', 'ct reboot');
+  await oscar.says('ct stop 120');
+  await becomes('waiting', 'ct stop');
+  await alice.says('person remove @oscar');
+  await nina.clicks('Approve', 'remove all access');
+  await becomes('withdrawn', 'ct stop');
+  expect(await becomes('waiting', 'ct reboot')).toMatchObject({ votes: [] });
+  await oscar.says('ct list');
+  await oscar.reads('Your access was removed');
 });

@@ -22,3 +22,11 @@ when { resource.tags.contains("db") } unless { principal in Role::"admin" && con
   expect(await offered('alice', 'C000LOBBY')).toEqual(['103']);
   expect(await offered('alice', OPS)).toEqual(['103', '104']);
 });
+
+test('a guest is suggested for the start of its name, or a part of it', async () => {
+  const { bot } = await openTestWorld();
+  const actor = { platform: 'slack', id: PEOPLE.vera.slack, name: 'vera' } as const;
+  const query = { actor, place: { platform: 'slack', channel: OPS }, command: 'ct show', option: 'vmid' } as const;
+  for (const typed of ['stag', 'aging'])
+    expect(await bot.receiver.complete({ ...query, typed, options: {}, limit: 25 })).toMatchObject([{ value: '120' }]);
+});

@@ -1,5 +1,3 @@
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { renderEmbedMessage } from '../../../../adapters/discord/render.ts';
 import { renderCard } from '../../../../adapters/slack/render.ts';
@@ -7,35 +5,12 @@ import { render } from '../../../../adapters/web/render.ts';
 import type { Card } from '../../../../src/core/chat/card.ts';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import { rankOf } from '../../../../src/core/plans/dangers.ts';
-import type { Plan } from '../../../../src/core/plans/plan.ts';
 import { cardTextAsString, withRoot } from '../../../../src/core/text/card-text.ts';
 import { bold } from '../../../../src/core/text/parts.ts';
 import { cardWithPrefix } from '../../../../src/messages/command-prefix.ts';
-import { requestCard } from '../../../../src/requests/cards/cards.ts';
 import { commandNamed } from '../../../support/commands/call-command.ts';
 import { visibleText } from '../../../support/platforms/slack-text.ts';
-import { START } from '../../runs/scripted.ts';
-import { approvals, sample } from '../samples.ts';
-
-/** Every golden plan, as each chat shows it while it waits. */
-
-const golden = join(import.meta.dirname, '../../../fixtures/golden');
-const plans = ['plans', 'plans-replace'].flatMap((folder) =>
-  readdirSync(join(golden, folder)).map((name) => {
-    const { plan } = JSON.parse(readFileSync(join(golden, folder, name), 'utf8')) as { plan: Plan };
-    return [`${folder}/${name}`, plan] as const;
-  }),
-);
-const planOf = (name: string) => plans.find(([, { command }]) => command === name)![1];
-
-function waitingCard(plan: Plan): Card {
-  const command = commandNamed(plan.command) as ChangeCommand;
-  const card = requestCard(sample({ command: plan.command, risk: command.risk, plan }), {
-    ...{ requester: 'alice', nameOf: (id) => id, approvers: (role) => role, zone: 'UTC', now: START, root: '/pve ' },
-    ...{ verdict: { needs: [approvals()], why: '' }, steps: [], command },
-  });
-  return cardWithPrefix(card, '/pve ');
-}
+import { planOf, plans, waitingCard } from './golden-cards.ts';
 
 const onSlack = (card: Card) => visibleText(renderCard(card) as never);
 
@@ -83,15 +58,6 @@ test.each([
   ['ct destroy', 'bad'],
 ])('the plan of %s is %s', (name, tone) => {
   expect(waitingCard(planOf(name)).tone).toBe(tone);
-});
-
-test('the emergency override is behind Details, unless a guest of a failed node is brought back', () => {
-  const mainButtons = (name: string) =>
-    waitingCard(planOf(name))
-      .actions?.flatMap(({ isInDetails, label }) => (isInDetails ? [] : `[${label}]`))
-      .join(' ');
-  expect(mainButtons('ct recover')).toBe('[Approve] [Deny] [Cancel request] [Emergency override…]');
-  expect(mainButtons('ct reboot')).toBe('[Approve] [Deny] [Cancel request]');
 });
 
 test('bold reaches every chat, and its words stay text', () => {

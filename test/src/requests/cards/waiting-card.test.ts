@@ -5,6 +5,7 @@ import type { PlanDangerCode } from '../../../../src/core/plans/danger-codes.ts'
 import { approvals, guest, vote } from '../samples.ts';
 import { approved, reads } from './card-as-read.ts';
 import { type Case, facts, previews, type Scenario, shows, votes } from './card-cases.ts';
+import { planOf, waitingCard } from './golden-cards.ts';
 import { draw, planFor, planned } from './planned-cards.ts';
 
 const LOSS = /\b(lost|loses?|delet(e|es|ed)|destroys?|overwrit\w+)\b/i;
@@ -187,3 +188,12 @@ describe('waiting', () => test.each<Case>([
   ['with too many details', previews({ details: Array(16).fill('x'.repeat(99)) }), { lines: [ASKS], details: [/shortened/, ...Array(12).fill(/^x{99}$/), /4 more lines/] }],
   ['with too much text', previews({ code: [Array(40).fill('x'.repeat(99)).join('\n')] }), { code: [/^(x{99}\n){8}.*32 more lines/] }],
 ])('%s', shows('waiting')));
+
+test('the emergency override is behind Details, unless a guest of a failed node is brought back', () => {
+  const mainButtons = (name: string) =>
+    waitingCard(planOf(name))
+      .actions?.flatMap(({ isInDetails, label }) => (isInDetails ? [] : `[${label}]`))
+      .join(' ');
+  expect(mainButtons('ct recover')).toBe('[Approve] [Deny] [Cancel request] [Emergency override…]');
+  expect(mainButtons('ct reboot')).toBe('[Approve] [Deny] [Cancel request]');
+});
