@@ -1,4 +1,4 @@
-import { verdictForCommand } from '../access/explain-policy.ts';
+import { verdictForCommand } from '../access/command-verdict.ts';
 import { type PolicyGuest, policyQuestion } from '../access/policy-questions.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { ChangeCommand } from '../core/commands/command.ts';

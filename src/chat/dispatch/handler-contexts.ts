@@ -1,4 +1,4 @@
-import { plainGuestResource, verdictForCommand } from '../../access/explain-policy.ts';
+import { plainGuestResource, verdictForCommand } from '../../access/command-verdict.ts';
 import { firstVisibleRows } from '../../access/first-visible.ts';
 import { listKnownPeople, personFinder, recordsWithCurrentIds } from '../../access/github-links.ts';
 import {

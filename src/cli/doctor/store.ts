@@ -5,7 +5,7 @@ import { openAudit } from '../../../adapters/store/audit-reader.ts';
 import { checkFileCanBeCreated, examineStore } from '../../../adapters/store/doctor.ts';
 import { enrolmentsFile } from '../../../adapters/store/enrolments.ts';
 import { explainPostgresError } from '../../../adapters/store/postgres-problems.ts';
-import { plainGuestResource } from '../../access/explain-policy.ts';
+import { plainGuestResource } from '../../access/command-verdict.ts';
 import { policyQuestion, requestResource } from '../../access/policy-questions.ts';
 import { auditSealer, commandsForPolicies, loadJudge, openSecondFactors } from '../../app.ts';
 import type { Config } from '../../config/schema.ts';

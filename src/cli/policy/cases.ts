@@ -1,7 +1,6 @@
 import { DateTime } from 'luxon';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
-import { configuredRolesOfPerson, type PolicyExplanationInput } from '../../access/explain-policy.ts';
 import { planAspects } from '../../access/plan-aspects.ts';
 import { initialCircumstances, policyQuestion } from '../../access/policy-questions.ts';
 import { EFFECT_NAMES } from '../../core/changes/change-effects.ts';
@@ -10,6 +9,7 @@ import { fail } from '../../core/failure.ts';
 import { describePolicyNeed, type PolicyResource, type PolicyVerdict } from '../../core/people/policy.ts';
 import type { PlanDangerCode } from '../../core/plans/danger-codes.ts';
 import { describeUnknownDangerCode, isPlanDangerCode } from '../../core/plans/dangers.ts';
+import { configuredRolesOfPerson, type PolicyExplanationInput } from './explain.ts';
 
 const guestSchema = z.strictObject({
   vmid: z.int().default(100),

@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import { commands } from '../../../handlers/index.ts';
-import { expandRoles } from '../../../policies/index.ts';
-import { type AssumedCircumstances, policyExplanationLines } from '../../../src/access/explain-policy.ts';
-import { roleTable } from '../../../src/access/people.ts';
-import { loadJudge } from '../../../src/app.ts';
-import { configSchema } from '../../../src/config/schema.ts';
-import { failureNow } from '../../support/fakes/failures.ts';
+import { commands } from '../../../../handlers/index.ts';
+import { expandRoles } from '../../../../policies/index.ts';
+import { roleTable } from '../../../../src/access/people.ts';
+import { loadJudge } from '../../../../src/app.ts';
+import { type AssumedCircumstances, policyExplanationLines } from '../../../../src/cli/policy/explain.ts';
+import { configSchema } from '../../../../src/config/schema.ts';
+import { failureNow } from '../../../support/fakes/failures.ts';
 
 function explained(command: string, imagined: AssumedCircumstances = {}, more: Record<string, unknown> = {}): string {
   return policyExplanationLines({ ...explaining(more), command, imagined }).join('\n');
