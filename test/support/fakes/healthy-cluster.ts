@@ -18,7 +18,9 @@ const STORAGES = [
   { storage: 'backups', content: 'backup', disk: 3e12, maxdisk: 8e12, shared: 1, plugintype: 'nfs' },
 ];
 
-const RIGHTS = ['Sys.Audit', 'VM.Audit', 'VM.Backup', 'Datastore.Audit', 'Datastore.AllocateSpace'];
+const RIGHTS_TO_READ = ['Sys.Audit', 'VM.Audit', 'VM.Backup', 'Datastore.Audit', 'Datastore.AllocateSpace'];
+const RIGHTS_TO_TEST_BACKUPS = ['SDN.Use', 'VM.Allocate', 'VM.Config.Options', 'VM.Config.Network', 'VM.PowerMgmt'];
+const RIGHTS = [...RIGHTS_TO_READ, ...RIGHTS_TO_TEST_BACKUPS];
 
 function estate({ type, ...size }: Size) {
   const nodes = Array.from({ length: size.nodes }, (_, n) => `node${n + 1}`);
@@ -210,6 +212,7 @@ const ofNode: Record<string, (own: readonly Guest[], now: number, all: SpreadBot
         iowait: 0.001,
         pressureiofull: 0.1,
       })),
+    network: () => [{ iface: 'vmbr0', type: 'bridge', active: 1 }],
     time: (_own, now) => ({ time: now, localtime: now, timezone: 'UTC' }),
     netstat: (own, now) => own.map(({ vmid }) => ({ vmid: `${vmid}`, dev: 'net0', in: `${now}`, out: `${now}` })),
     'disks/zfs': () => [{ name: 'rpool', health: 'ONLINE', size: 9e11, alloc: 4e11, free: 5e11, frag: 9, dedup: 1 }],
