@@ -155,13 +155,14 @@ function findByNetworkFault(known: readonly Incident[], news: News): Incident | 
 const topicOf = ({ incident, kind, phase, guest, node, jobId, from }: News): string =>
   canonicalJson([incident, kind, phase, guest?.vmid ?? null, node ?? null, jobId ?? null, from ?? null]);
 
-/** The time at which each was reported does not count. */
-const isSameNews = (a: News, b: News): boolean =>
-  a.text === b.text &&
-  a.startedAt === b.startedAt &&
-  a.endedAt === b.endedAt &&
-  topicOf(a) === topicOf(b) &&
-  ALERT_SUBJECTS.every((subject) => subject.observationOf?.(a) === subject.observationOf?.(b));
+/** The time at which each was reported does not count. A problem can get worse in the same words, as an expiry nears. */
+const isSameNews = (earlier: News, news: News): boolean =>
+  earlier.text === news.text &&
+  earlier.startedAt === news.startedAt &&
+  earlier.endedAt === news.endedAt &&
+  severityRank(earlier.severity) >= severityRank(news.severity) &&
+  topicOf(earlier) === topicOf(news) &&
+  ALERT_SUBJECTS.every((subject) => subject.observationOf?.(earlier) === subject.observationOf?.(news));
 
 /** News without a start, such as those of a webhook, differ only in their time when a problem returns. */
 const happensAgain = (earlier: News, news: News): boolean =>

@@ -91,9 +91,9 @@ test('an alert that an earlier release stored is not posted again when its advic
   expect(alerting.told().chat).toEqual([expect.stringContaining('replace it.')]);
 });
 
-test('an acknowledged alert that gets worse is posted again', async () => {
+test('an acknowledged alert that gets worse is posted again, even in the same words', async () => {
   const { alerting, disks } = await openStorageAlerting();
-  await alerting.hears(disks(1, { severity: 'warning', text: 'Ceph is slow' }));
+  await alerting.hears(disks(1, { severity: 'warning' }));
   await alerting.acknowledges();
   await alerting.passes(1);
   await alerting.hears(disks(1));
