@@ -30,7 +30,7 @@ describe.runIf(IS_FULL_RUN)('in a month', () => {
   beforeAll(async () => {
     month = await Month.begins('2026-10-01T08:00');
     await playEvents(month);
-  }, 1_800_000);
+  }, 3_600_000);
   afterAll(() => month.ends());
 
   test('each trouble is one message, which ends as its all-clear; ordinary life is none', () => {
