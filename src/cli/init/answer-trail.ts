@@ -1,3 +1,5 @@
+import { readTerminalAnswer, type TerminalStreams } from './terminal-input.ts';
+
 /** The trail holds what a person has answered in this run, so that each answer can be taken back. */
 
 /** Somebody typed `back`. The step of the answer before begins again, and asks that question anew. */
@@ -66,5 +68,22 @@ export class AnswerTrail {
     this.#toRepeat = this.#given.filter(({ step }) => step === last.step);
     this.#given = this.#given.filter(({ step }) => step < last.step);
     return new WentBack(last.step);
+  }
+}
+
+export interface Conversation {
+  readonly terminal: TerminalStreams;
+  readonly say: (text: string) => void;
+  readonly trail: AnswerTrail;
+}
+
+export async function readAnswer({ terminal, say, trail }: Conversation, prompt: string, isSecret = false) {
+  trail.stopRepeating();
+  for (;;) {
+    const typed = (await readTerminalAnswer(terminal, prompt, isSecret)).trim();
+    if (typed.toLowerCase() !== 'back') return typed;
+    const wentBack = trail.takeBack();
+    if (wentBack) throw wentBack;
+    say('This is the first question of this run. For earlier answers, press Ctrl-C and type the same command again.');
   }
 }

@@ -1,7 +1,7 @@
-import { type AnswerTrail, WentBack } from './answer-trail.ts';
+import { type AnswerTrail, type Conversation, WentBack } from './answer-trail.ts';
 import { initFlags } from './flags.ts';
 import type { SavedAnswers } from './saved-answers.ts';
-import { askYesOrNo, type Conversation } from './terminal-questions.ts';
+import { askYesOrNo } from './terminal-questions.ts';
 import type { InitStep, Prompter } from './types.ts';
 import type { RevertibleDraft } from './write-config.ts';
 

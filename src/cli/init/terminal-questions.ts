@@ -1,25 +1,7 @@
-import type { AnswerTrail } from './answer-trail.ts';
-import { readTerminalAnswer, type TerminalStreams } from './terminal-input.ts';
+import { type Conversation, readAnswer } from './answer-trail.ts';
 import type { InitChoice, InitQuestion } from './types.ts';
 
 /** This file asks a person at a terminal until the answer is fine. At each question, `back` throws WentBack. */
-
-export interface Conversation {
-  readonly terminal: TerminalStreams;
-  readonly say: (text: string) => void;
-  readonly trail: AnswerTrail;
-}
-
-async function readAnswer({ terminal, say, trail }: Conversation, prompt: string, isSecret = false): Promise<string> {
-  trail.stopRepeating();
-  for (;;) {
-    const typed = (await readTerminalAnswer(terminal, prompt, isSecret)).trim();
-    if (typed.toLowerCase() !== 'back') return typed;
-    const wentBack = trail.takeBack();
-    if (wentBack) throw wentBack;
-    say('This is the first question of this run. For earlier answers, press Ctrl-C and type the same command again.');
-  }
-}
 
 function promptFor({ asks, example, canBeLeft }: InitQuestion, forEnter: string | undefined): string {
   if (forEnter !== undefined) return `\n${asks} (Enter for ${forEnter}): `;

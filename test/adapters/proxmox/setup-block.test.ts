@@ -1,77 +1,9 @@
-import { spawnSync } from 'node:child_process';
-import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { beforeEach, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { pveSetupScript } from '../../../adapters/proxmox/setup-block.ts';
 import { commands } from '../../../handlers/index.ts';
 import { readPastedToken } from '../../../src/cli/init/pasted-token.ts';
 import { withoutReplicationPrivileges } from '../../../src/core/operations/privileges.ts';
-import { openTempFolder } from '../../support/temp-folder.ts';
-
-/** The block that people paste into a root shell, run by a real bash. The programs of the node write down what they are asked. */
-
-const SECRET = '12345678-9abc-def0-1234-56789abcdef0';
-let node: string;
-beforeEach(() => {
-  node = openTempFolder().folder;
-});
-
-const program = (name: string, text: string) => {
-  writeFileSync(join(node, name), `#!/bin/bash\nprintf '%s\\n' "${name} $*" >> '${node}/calls'\n${text}\n`);
-  chmodSync(join(node, name), 0o755);
-};
-
-/** Types the block at an interactive bash, as somebody who pastes it does. */
-function paste(
-  block: string,
-  {
-    pve = '9.2.11',
-    users = [] as string[],
-    tokens = [] as string[],
-    roles = '',
-    inRole = ['VM.Audit'],
-    acl = [] as object[],
-    nodes = ['pve'],
-    options = {},
-  } = {},
-) {
-  const json = (value: unknown) => `echo '${JSON.stringify(value)}'`;
-  program(
-    'pveum',
-    `case "$*" in
-    'user list'*) ${json(users.map((userid) => ({ userid })))} ;;
-    'user token list'*) ${json(tokens.map((tokenid) => ({ expire: 0, privsep: 1, tokenid })))} ;;
-    'acl list'*) ${json(acl)} ;;
-    'user token add'*) ${json({ 'full-tokenid': 'x', info: { privsep: '1' }, value: SECRET })} ;;
-    'role add ${roles} '*) echo "role '${roles}' already exists" >&2; exit ${roles ? 255 : 0} ;;
-    esac`,
-  );
-  program('pveversion', `echo pve-manager/${pve}/14a22df3`);
-  const privileges = json(Object.fromEntries(inRole.map((privilege) => [privilege, 1])));
-  const nodeRows = nodes.map((name) => ({ id: `node/${name}`, node: name, type: 'node' }));
-  program(
-    'pvesh',
-    `case "$2" in /cluster/options) ${json(options)} ;; /nodes) ${json(nodeRows)} ;; /access/roles/${roles}) ${privileges} ;; *) echo 'no such role' >&2; exit 2 ;; esac`,
-  );
-  const { stdout, stderr } = spawnSync('bash', ['--norc', '-i'], {
-    input: `set -H\n${block}\nexit\n`,
-    encoding: 'utf8',
-    env: { PATH: `${node}:${process.env['PATH']}`, HOME: node },
-  });
-  return { stdout, stderr, calls: readFileSync(join(node, 'calls'), 'utf8').split('\n') };
-}
-
-test.each([
-  [{ 'max-lifetime': '7776000', 'require-expiry': 1 }, 90],
-  [{ 'require-expiry': 1 }, 365],
-  [{ 'require-expiry': 0, 'require-privilege-separation': 1 }, undefined],
-])('under the token policy %j, the token lasts %s days', (policy, days) => {
-  const { calls, stderr } = paste(pveSetupScript([]), { pve: '9.3.1', options: { 'token-policy': policy } });
-  const [, end] = /token add .* --expire (\d+) /.exec(calls.join('\n')) ?? [];
-  const now = Number(spawnSync('date', ['+%s']).stdout);
-  expect(end && Math.round((Number(end) - now) / 86_400)).toBe(days);
-  expect(/^The new token expires on /m.test(stderr)).toBe(days !== undefined);
-});
+import { paste, SECRET } from './pasted-block.ts';
 
 test('it makes a token with nothing but the roles that look', () => {
   const { stdout, calls } = paste(pveSetupScript([]));

@@ -1,6 +1,7 @@
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { whySecretFileIsUnsafe } from '../../../src/config/file-permissions.ts';
 import { readConfig } from '../../../src/config/read.ts';
 import type { Failed } from '../../../src/core/failure.ts';
 import { openTempFolder } from '../../support/temp-folder.ts';
@@ -52,4 +53,11 @@ describe.skipIf(process.getuid === undefined)('what every account of the machine
     for (const path of ['bascule.yaml', 'rules/site.cedar'])
       expect(refusedWith(path, 0o666, { container: 'docker' })).toContain(join('/home', path));
   });
+});
+
+test('a file with secrets is unsafe if every account can read it', () => {
+  const { folder, put } = openTempFolder();
+  chmodSync(folder, 0o755);
+  expect(whySecretFileIsUnsafe(put('open.env', '', 0o644))).toContain('can read');
+  expect(whySecretFileIsUnsafe(put('closed.env', '', 0o600))).toBeUndefined();
 });

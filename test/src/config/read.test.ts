@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { readScript } from '../../../src/config/load-site-files.ts';
-import { readConfig, readConfigWithRemarks } from '../../../src/config/read.ts';
+import { parseConfig, readConfig, readConfigWithRemarks } from '../../../src/config/read.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { failureNow } from '../../support/fakes/failures.ts';
 import { openTempFolder } from '../../support/temp-folder.ts';
@@ -158,4 +158,9 @@ describe('config snippets that people wrote', () => {
 test('an empty file is called empty', () => {
   expect(saidOf('')).toMatch(/refused: .*bascule\.yaml: is empty/);
   expect(saidOf('# all of it is a comment\n')).toMatch(/is empty/);
+});
+
+test('no config is read while certificate checks are turned off', () => {
+  const file = 'bascule.yaml';
+  expect(() => parseConfig('clusters: {}', file, { NODE_TLS_REJECT_UNAUTHORIZED: '0' })).toThrow('turns off the check');
 });

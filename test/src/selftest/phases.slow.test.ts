@@ -89,3 +89,12 @@ test('the terminal of a demo names what is left, and nothing to type into a chat
   expect(terminal.screen()).toMatch(/STILL THERE: .*\nThe demo ends now/);
   expect(terminal.screen()).not.toContain('Next:');
 });
+
+test('a selftest that nobody starts within ten minutes ends without a change', async () => {
+  const world = await openSelftestWorld();
+  const terminal = atTerminal(world);
+  await expect.poll(terminal.screen, { timeout: 30_000 }).toContain('Waiting in chat');
+  world.clock.passes(601_000);
+  expect(JSON.stringify((await terminal.ended).progress)).toContain('not-started');
+  expect(world.writes()).toEqual([]);
+});

@@ -2,7 +2,6 @@ import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseConfig } from '../../../../src/config/read.ts';
 import { BUNDLED_MAIN } from '../../../support/bundled-main.ts';
 import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { useRealTime } from '../../../support/setup/time.ts';
@@ -112,13 +111,12 @@ test('certificate authorities and a store that are out of reach are lines among 
 });
 
 test('a config that is refused is one line for each fault, with what to do', async () => {
-  const { file, examined } = await openSite();
+  const { examined } = await openSite();
   const { sound, lines } = await examined({ clusters: { off: { urls: ['http://x'], tokn: 'a' } } });
   expect(sound).toBe(false);
   expect(lines.length).toBeGreaterThan(1);
   for (const line of lines) expect(line).toMatch(/^FAIL {2}config: .+ → /);
   expect(lines.join('\n')).toContain('did you mean token');
-  expect(() => parseConfig('clusters: {}', file, { NODE_TLS_REJECT_UNAUTHORIZED: '0' })).toThrow('turns off the check');
 });
 
 test.each([

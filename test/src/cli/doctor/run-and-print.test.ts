@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { runDoctorChecks } from '../../../../src/cli/doctor/run-and-print.ts';
+import { briefReport, runDoctorChecks } from '../../../../src/cli/doctor/run-and-print.ts';
 import { fail } from '../../../../src/core/failure.ts';
+import { outputOf } from '../command-line.ts';
 
 test('what cannot be looked at is one line with a remedy, and the rest is still looked at', async () => {
   const lines: string[] = [];
@@ -25,4 +26,13 @@ test('what nobody thought of is one line as well, and no stack', async () => {
     expect.stringMatching(/^FAIL {2}store: connect ECONNREFUSED → .+$/),
     expect.stringMatching(/^FAIL {2}store: EHOSTDOWN → .+$/),
   ]);
+});
+
+test('without --all, the gravest findings come first, and passed checks are only counted', async () => {
+  const { said } = await outputOf(() => {
+    const { report, finish } = briefReport();
+    for (const state of ['ok', 'off', 'warning', 'wrong'] as const) report(state, { about: '', says: '', state });
+    finish();
+  }, {});
+  expect(said).toMatch(/^wrong\nwarning\noff\nok +1 check passed: .*--all.*\n$/);
 });

@@ -1,9 +1,5 @@
 import { rmSync } from 'node:fs';
-import { expect, onTestFinished, test } from 'vitest';
-import { connectClusters } from '../../../../src/app.ts';
-import { readConfig } from '../../../../src/config/read.ts';
-import { systemClock } from '../../../../src/core/clock.ts';
-import { makeLog } from '../../../../src/core/log.ts';
+import { expect, test } from 'vitest';
 import { openScriptedInit } from './scripted-init.ts';
 
 test('one address and a token are enough: the other nodes are found through the first', async () => {
@@ -17,24 +13,6 @@ test('one address and a token are enough: the other nodes are found through the 
     readonly: true,
   });
   expect(terminal.secrets()).toContain(`PVE_TOKEN=${simulator.token('bascule@pve!watch')}`);
-});
-
-test('a node that renews its certificate is still asked', async () => {
-  const { simulator, terminal, connects } = await openScriptedInit();
-  await connects();
-  simulator.renewCertificates();
-  const [connection] = connectClusters(readConfig(terminal.file, {}), systemClock, makeLog('silent'));
-  onTestFinished(() => connection!.close());
-  expect(await connection!.reader().version()).toMatchObject({ major: 9 });
-});
-
-test('where the cluster shows no authority, the fingerprints are written, and what a renewal then takes is said', async () => {
-  const { simulator, connects } = await openScriptedInit();
-  simulator.failNext({ path: '/nodes/ovh1/certificates/info' }, { status: 500, reason: 'no such file' });
-  const { draft, said } = await connects();
-  expect(draft.get(['clusters', 'off'])).toMatchObject({ urls: simulator.urls, fingerprints: [simulator.fingerprint] });
-  expect(draft.get(['clusters', 'off', 'ca'])).toBeUndefined();
-  expect(said).toContain('After a renewal, bascule init shows the new one');
 });
 
 test('a clock that is wrong is told at once, with the line that mends it', async () => {

@@ -1,4 +1,8 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { connectClusters } from '../../../../src/app.ts';
+import { readConfig } from '../../../../src/config/read.ts';
+import { systemClock } from '../../../../src/core/clock.ts';
+import { makeLog } from '../../../../src/core/log.ts';
 import { openScriptedInit } from './scripted-init.ts';
 
 test('a node that is off is left out and named', async () => {
@@ -7,4 +11,22 @@ test('a node that is off is left out and named', async () => {
   const { draft, said } = await connects();
   expect(draft.get(['clusters', 'off', 'urls'])).toHaveLength(3);
   expect(said).toContain('ovh3 is unreachable now.');
+});
+
+test('a node that renews its certificate is still asked', async () => {
+  const { simulator, terminal, connects } = await openScriptedInit();
+  await connects();
+  simulator.renewCertificates();
+  const [connection] = connectClusters(readConfig(terminal.file, {}), systemClock, makeLog('silent'));
+  onTestFinished(() => connection!.close());
+  expect(await connection!.reader().version()).toMatchObject({ major: 9 });
+});
+
+test('where the cluster shows no authority, the fingerprints are written, and what a renewal then takes is said', async () => {
+  const { simulator, connects } = await openScriptedInit();
+  simulator.failNext({ path: '/nodes/ovh1/certificates/info' }, { status: 500, reason: 'no such file' });
+  const { draft, said } = await connects();
+  expect(draft.get(['clusters', 'off'])).toMatchObject({ urls: simulator.urls, fingerprints: [simulator.fingerprint] });
+  expect(draft.get(['clusters', 'off', 'ca'])).toBeUndefined();
+  expect(said).toContain('After a renewal, bascule init shows the new one');
 });

@@ -10,3 +10,12 @@ test('nodes that do not answer lead to the option for a jump host', async () => 
     /If only another host can reach them, .* init --ssh --ssh-jump USER@HOST/,
   );
 });
+
+test('skip goes on without a node that is down', async () => {
+  const { simulator, terminal, stepWith, hostKeys } = await openSshConversation();
+  const [down, ...others] = simulator.nodes;
+  await simulator.sshd(down!).goDark('refuse');
+  const answers = { 'ssh-jump': 'none', 'people-jump': 'none', 'ssh-host-keys': [hostKeys(), 'skip'] };
+  await terminal.runs(stepWith({}), answers);
+  expect(Object.keys(terminal.draft().get(['clusters', 'off', 'shell', 'nodes']) ?? {})).toEqual(others);
+});

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { describeMissingTemplate } from '../../../../../src/cli/init/habits/propose-disks-and-template.ts';
-import { node, proposed, siteOf } from './surveyed-sites.ts';
+import { ct, node, proposed, siteOf } from './surveyed-sites.ts';
 
 test('a template is not called missing on a storage that could not be read', () => {
   const site = siteOf([], { nodes: [node('a', { templates: [], unread: ['nas'] })] });
@@ -17,4 +17,9 @@ test('a missing template comes with the line that gets it', () => {
   expect(proposed(site)['template']).toBe('debian-13-standard');
   expect(describeMissingTemplate(site, 'debian-13-standard')).toContain(`pveam download local ${offered[1]}`);
   expect(describeMissingTemplate({ ...site, offered: [] }, 'debian-13-standard')).toContain('pveam update');
+});
+
+test('the storage of most containers is proposed', () => {
+  const guests = ['tank', 'local', 'local'].map((id, n) => ct(100 + n, 'ip=dhcp', 'a', { rootfs: `${id}:disk-${n}` }));
+  expect(proposed(siteOf(guests))['storage']).toBe('local');
 });
