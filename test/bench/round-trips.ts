@@ -64,8 +64,9 @@ const PLANS = [
   'vm restore 200',
   'vm shutdown 200',
 ];
+/** Examples are left out if they name an ID, a version or a cluster that the demo lacks. */
 const LISTS = commands.flatMap(({ risk, examples }) =>
-  risk === 'read' ? examples.filter((line) => !/\b(id|from):|\boff$/.test(line)) : [],
+  risk === 'read' ? examples.filter((line) => !/\b(id|from):|^task show|\boff$/.test(line)) : [],
 );
 const PLANNED = new RegExp(`^(${APPROVAL_NEEDED}|Confirm)`);
 const ANSWERED = new RegExp(String.raw`^(?!.*(\bwas not\b|${NOT_ALLOWED}|not understood))`);
