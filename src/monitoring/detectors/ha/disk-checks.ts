@@ -1,9 +1,9 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import { vmidOfService } from '../../../core/ha/ha-moves.ts';
 import { GUEST_CONFIG_PATH } from '../resources.ts';
-import { readFailoverDisks } from './data-loss.ts';
 import { reportHaError } from './errors.ts';
 import { refineLossOfMove, reportFailover } from './failover.ts';
+import { readFailoverDisks } from './failover-disks.ts';
 import {
   guestTypeInSid,
   type HaContext,

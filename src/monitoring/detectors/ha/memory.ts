@@ -6,7 +6,7 @@ import type { HaGroupRow, HaResourceRow, HaRuleRow, HaSchedulerOptions } from '.
 import type { FailedTask } from '../failed-task.ts';
 import type { StartedTask } from '../task-rows.ts';
 import type { HaServiceRow } from './answers.ts';
-import type { FailoverDisk } from './data-loss.ts';
+import type { FailoverDisk } from './failover-disks.ts';
 
 /**
  * What monitoring stores about nodes and HA services. It is plain JSON. Times are epoch seconds, by the bot's
