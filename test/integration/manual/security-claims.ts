@@ -182,7 +182,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'If a node’s SSH host key changes, the bot sends it nothing and raises an alert',
-    file: 'test/handlers/ssh/ssh.test.ts',
+    file: 'test/src/messages/host-key-notice.test.ts',
     test: 'another host key',
   },
   {

@@ -33,7 +33,7 @@ describe('scheduled snapshots', () => {
   test('of a guest that another run holds wait, and those of the others do not wait with it', async () => {
     const plan = await keep(three(), { reserved: ['lock:guest/off/301'] });
     expect(plan.locks).toEqual(['guest/off/300', 'guest/off/302']);
-    expect(plan.observations[0]?.value).toContain('CT 301 ct301: another run works on it, or its result is unknown');
+    expect(plan.observations[0]?.value).toContain('CT 301 ct1: another run works on it, or its result is unknown');
   });
 
   test('are asked for without the guests of runs in doubt', async () => {
