@@ -50,7 +50,8 @@ const onLoopback = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
   // Tests wait for the network half of their time. A worker takes up to a gigabyte and a half.
   maxWorkers: Math.min(2 * availableParallelism(), 8),
-  testTimeout: 40_000,
+  // At full size, a property test tries ten times as many inputs.
+  testTimeout: IS_FULL_RUN ? 400_000 : 40_000,
   hookTimeout: 40_000,
 };
 
