@@ -19,6 +19,8 @@ const isAllBack = (message: Message): boolean => titleOf(message).startsWith('Al
 const alerts = (month: Month) => posted(month, OPS).filter((one) => !isReport(one) && !isAllBack(one));
 const KEEP_OFF =
   'Do not start or reconnect pve2. Failover from pve2: 104 mail and 108 monitor DOWN, 103 db starts on pve3';
+/** Nobody has announced this shutdown, and it lasts an hour instead of 15 minutes. */
+const OVERDUE = 'pve3 was shut down: 105 wiki and 106 builder DOWN, 202 erp runs on pve1';
 /** The bot tries the addresses in turn, so it may reach any node first. */
 const ANSWERS_AGAIN = expect.stringMatching(/^Resolved: Cluster off answers again, through pve[123]$/);
 /** The month begins with a Backup Server whose prune job has yet to run for the first time. */
@@ -37,6 +39,8 @@ describe.runIf(IS_FULL_RUN)('in a month', () => {
     expect(alerts(month).map((one) => [titleOf(one, 0), titleOf(one)])).toEqual([
       [PENDING, PENDING],
       ['pve3 was shut down: 202 erp starts on pve1', 'Resolved: pve3 is back after its shutdown'],
+      [`WORSE: ${OVERDUE}`, 'Resolved: pve3 is back after its shutdown'],
+      [`STILL OPEN after 15 min: ${OVERDUE}`, 'Resolved: pve3 is back after its shutdown'],
       [
         'Certificate expires on 2026-10-20: shop.example.org',
         'Resolved: A renewed certificate is served for shop.example.org',
@@ -74,12 +78,18 @@ describe.runIf(IS_FULL_RUN)('in a month', () => {
     expect(told.at).toBeLessThanOrEqual(Date.parse('2026-10-19T13:00+02:00'));
   });
 
-  test('people on call are woken by the node that died, by the order to keep it off, and by the silent cluster', () => {
+  test('people on call are woken by the overdue node, the node that died, the order to keep it off, and the silent cluster', () => {
     expect(
       posted(month, ONCALL)
         .filter(woke)
         .map((one) => titleOf(one, 0)),
-    ).toEqual([`${NODE_UNREACHABLE}: pve2`, KEEP_OFF, 'NO ANSWER from cluster off']);
+    ).toEqual([
+      OVERDUE,
+      `STILL OPEN after 15 min: ${OVERDUE}`,
+      `${NODE_UNREACHABLE}: pve2`,
+      KEEP_OFF,
+      'NO ANSWER from cluster off',
+    ]);
   });
 
   test('every morning has its report, which tells of reboots, moves and updates that were no alarm', () => {
