@@ -27,6 +27,11 @@ const damaged = (hours: number) => onServer(hours, { verified: 'failed' });
 test.each<Row>([
   ['means the newest saved version', {}, { name: 'old', unchecked: [] }],
   ['includes the first second of a day', { typed, versions: [old({ taken: first })] }, { name: 'old' }],
+  [
+    'means the last version of a day',
+    { typed, versions: [old({ taken: first })], backups: [onServer(2, { at: last })] },
+    { name: pbsName(2) },
+  ],
   ['includes its last second', { typed, backups: [onServer(2, { at: last })] }, { name: pbsName(2) }],
   [
     'with an hour means the last one by then',

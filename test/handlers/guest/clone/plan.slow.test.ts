@@ -12,7 +12,11 @@ function leftovers(world: World, original: number) {
 test('the copy of a VM loses its fixed address, names its owner, and is known as a copy at its start', async () => {
   const world = await openTestWorld();
   const owner = 'SSH keys of oscar (GitHub oscar-hub)';
-  Object.assign(world.guest(200)!.config, { ipconfig0: 'ip=10.1.0.200/24', description: `hunter2\n${owner}` });
+  Object.assign(world.guest(200)!.config, {
+    onboot: 1,
+    ipconfig0: 'ip=10.1.0.200/24',
+    description: `hunter2\n${owner}`,
+  });
   world.guest(200)!.config['net1'] = 'virtio=BC:24:11:00:02:01,bridge=vmbr0';
   await approve(world, 'qm clone 200 210 --full --name trial');
   expect(JSON.stringify(await world.becomes('done'))).not.toContain('hunter2');
@@ -20,6 +24,7 @@ test('the copy of a VM loses its fixed address, names its owner, and is known as
   const { config } = world.guest(210)!;
   expect(config).toMatchObject({ name: 'trial', ipconfig0: 'ip=dhcp', net0: expect.stringContaining('link_down=1') });
   expect(config['description']).toContain(owner);
+  expect(Number(config['onboot'])).toBe(0);
   await approve(world, 'set trial network:yes', 'trial');
   await world.becomes('done', 'set');
   await world.oscar.says('start trial');
