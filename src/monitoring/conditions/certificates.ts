@@ -3,7 +3,7 @@ import { worded } from '../../core/alerts/advice.ts';
 import { NO_LONGER_SEEN, PROVEN_WELL, type Severity } from '../../core/alerts/news.ts';
 import { DAY, toMs } from '../../core/basics/time-units.ts';
 import type { Advice, CardText } from '../../core/chat/card.ts';
-import { maybe, num } from '../../core/pve/answers/fields.ts';
+import { epochSeconds, maybe } from '../../core/pve/answers/fields.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { quoted } from '../../core/text/parts.ts';
 import { isWebhookEndpoint, readNotification } from '../detectors/notification-text.ts';
@@ -28,7 +28,11 @@ interface Told {
 
 const CERTIFICATES_PATH = /^\/nodes\/([^/]+)\/certificates\/info$/;
 const FileRow = z.object({ filename: strictName });
-const CertificateRow = FileRow.extend({ notafter: num, subject: maybe(strictText), fingerprint: maybe(strictName) });
+const CertificateRow = FileRow.extend({
+  notafter: epochSeconds,
+  subject: maybe(strictText),
+  fingerprint: maybe(strictName),
+});
 type CertificateRow = z.output<typeof CertificateRow>;
 
 /** Proxmox renews its own certificate by itself, once a day from two weeks before it expires (PVE 9.2, source). */

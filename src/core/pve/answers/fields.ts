@@ -20,6 +20,11 @@ const numberAsText = z
 /** This reads a number, also when it arrives as text. */
 export const num = z.union([z.number(), numberAsText], 'no number');
 
+/** The last second whose year has four digits. */
+const LATEST_TIME = 253_402_300_799;
+/** A time that can be written as a date. */
+export const epochSeconds = num.refine((time) => time >= 0 && time <= LATEST_TIME, 'no time');
+
 export const vmid = num.refine((value) => Number.isInteger(value) && value > 0, 'no vmid');
 
 /** True is 1, "1" or true. False is 0, "0", "" or false. Anything else is unreadable, not false (PVE 9.2). */

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { maybe, num } from '../../../core/pve/answers/fields.ts';
+import { epochSeconds, maybe } from '../../../core/pve/answers/fields.ts';
 import { readableRows, strictName, strictText } from '../read-answers.ts';
 import type { BackupDamage } from './memory.ts';
 import { formatPbsSnapshotName, parseKnownSnapshotName, parsePbsSnapshotName } from './snapshots.ts';
@@ -52,13 +52,10 @@ export function clearDamagedBackups(
   damage.later = damage.later.filter((backup) => !matches(backup));
 }
 
-/** The last second whose year has four digits. */
-const LATEST_TIME = 253_402_300_799;
-
 const SnapshotRow = z.object({
   'backup-type': strictName,
   'backup-id': z.union([strictName, z.number().transform(String)]),
-  'backup-time': num.refine((time) => time >= 0 && time <= LATEST_TIME),
+  'backup-time': epochSeconds,
   verification: maybe(z.object({ state: strictText, upid: maybe(strictText) })),
 });
 

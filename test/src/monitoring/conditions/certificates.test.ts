@@ -15,6 +15,7 @@ test('a certificate that its node no longer lists is no longer seen; one whose r
   watch.sees(of('ovh1'), [OWN, custom(5)], NOW);
   expect(watch.sees(of('ovh1'), [], NOW + 60)).toEqual([]);
   expect(watch.sees(of('ovh1'), [OWN, { filename: 'pveproxy-ssl.pem' }], NOW + 120)).toEqual([]);
+  for (const days of [-1e9, 1e9]) expect(watch.sees(of('ovh1'), [OWN, custom(days)], NOW + 150)).toEqual([]);
   expect(watch.sees(of('ovh1'), [OWN], NOW + 180)).toMatchObject([{ phase: 'ends', unseen: true }]);
 });
 
