@@ -16,7 +16,13 @@ export const NODES = {
     ['A node has booted unseen, and its tasks cannot be read.', 'warning', AFTER_A_DAY],
   ],
   'node-reboot': [['A node reboots. After 15 min it counts as unreachable.', ['notice', 'warning'], NODE_IS_BACK]],
-  'node-shutdown': [['A node was shut down.', ['notice', 'warning'], NODE_IS_BACK]],
+  'node-shutdown': [
+    [
+      'A node was shut down. This is critical if guests are still down after 15 min.',
+      ['notice', 'critical'],
+      NODE_IS_BACK,
+    ],
+  ],
   'node-maintenance': [['A node is in maintenance mode.', 'notice', 'Maintenance mode ends.']],
   'node-fencing-started': [['Proxmox reports by webhook that it is fencing a node.', 'critical', WITH_NODE]],
   'node-fenced': [['Proxmox reports by webhook that it has fenced a node.', 'critical', WITH_NODE]],
