@@ -92,10 +92,17 @@ test.concurrent.for(SITES)(
       await expect
         .poll(started, { timeout: 20_000 })
         .toEqual([expect.stringMatching(new RegExp(`^${MONITORING_STARTED}`))]);
+      const unseenMoves = () =>
+        [...demo.simulator.world.state.guests.values()].filter(({ vmid, node, running }) => {
+          const seen = demo.bot.poller.memory('demo')?.world.guests[vmid];
+          return running && (seen?.node !== node || seen.status !== 'running');
+        });
       let person = 'alice';
       for (const [index, step] of steps.entries()) {
         expect(done(), `before: ${step.title}`).toBe(index);
         person = step.person ?? person;
+        // The alert names the guests of the last poll, and the update has only just brought them home.
+        if (step.title === 'Turn off pve2') await expect.poll(unseenMoves, { timeout: 60_000 }).toEqual([]);
         if (step.flip) await deliver('/api/flip', { switch: step.flip.id, on: step.flip.on });
         if (step.send) await deliver('/api/say', { person, channel: 'ops', input: { text: step.send } });
         if (step.press)
