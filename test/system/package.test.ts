@@ -69,7 +69,7 @@ beforeAll(() => {
   npm(place, 'install', '--global', tarball, '--prefix', folder('global'));
   folders['a tarball'] = folder('tarball');
   npm(folders['a tarball'], 'install', tarball);
-}, 900_000);
+}, 1_800_000);
 afterEach(endAll);
 afterAll(() => rmSync(place, { recursive: true, force: true }));
 

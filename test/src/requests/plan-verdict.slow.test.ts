@@ -60,65 +60,61 @@ test.each([
   ['the examples of the manual', 'team', examples.join('\n')],
   ['the policies of a released site', 'strict', read('../../compatibility/site.cedar')],
   ['rules that a list could evade', 'solo', AGAINST_LISTS],
-])(
-  'under %s, several guests get the strictest verdict that one of them gets alone',
-  async (_, preset, rules) => {
-    const config = configSchema.parse({
-      slack: { botToken: 'x', appToken: 'x' },
-      clusters: { off: { urls: ['https://192.0.2.1:8006'], token: 'x' } },
-      people: { alice: { roles: ['admin'] } },
-      roles: {
-        sre: { includes: ['operator'] },
-        shop: { includes: ['operator'] },
-        dba: {},
-        dev: { includes: ['viewer'] },
-      },
-      policy: { preset, directory: site({ 'site.cedar': rules }) },
-    });
-    const judge = loadJudge(config);
-    const random = new SeededRandom(SEED);
-    const patterns = Object.keys(JOINT_CASES);
-    let disagreements = 0;
-    for (let round = 0; round < sweepSize(330); round++) {
-      const pattern = patterns[round % patterns.length]!;
-      const traits = Array.from({ length: 2 + random.below(3) }, () => ({
-        type: random.pick(['lxc', 'qemu'] as const),
-        tags: ['prod', 'db', 'dev'].filter(() => random.chance(0.3)),
-        pool: random.pick([undefined, 'shop', 'shop', 'shop', 'customers']),
-      }));
-      const asked = severalGuests(pattern, traits);
-      const [joint, singles] = [await asked.together(), await asked.alone()];
-      const judgingFor = (id: string) => {
-        const person = { id, name: id, roles: random.pick(ROLES), accounts: {} };
-        const now = NOW + random.below(168) * 3_600_000;
-        const scene: PolicyScene = { person, place: joint.place, now, zone: 'UTC', readonly: false };
-        return { commands, config, judge, scene, label: guestLabel };
-      };
-      const compare = (what: string, ask: (request: RequestRecord) => PolicyVerdict) => {
-        const [together, alone] = [ask(joint), singles.map(ask)];
-        expect(together.answer, `${what} ${pattern}, round ${round}`).toBe(strictest(alone));
-        if (alone.some(({ answer }) => answer !== together.answer)) disagreements += 1;
-        return { together, alone };
-      };
+])('under %s, several guests get the strictest verdict that one of them gets alone', async (_, preset, rules) => {
+  const config = configSchema.parse({
+    slack: { botToken: 'x', appToken: 'x' },
+    clusters: { off: { urls: ['https://192.0.2.1:8006'], token: 'x' } },
+    people: { alice: { roles: ['admin'] } },
+    roles: {
+      sre: { includes: ['operator'] },
+      shop: { includes: ['operator'] },
+      dba: {},
+      dev: { includes: ['viewer'] },
+    },
+    policy: { preset, directory: site({ 'site.cedar': rules }) },
+  });
+  const judge = loadJudge(config);
+  const random = new SeededRandom(SEED);
+  const patterns = Object.keys(JOINT_CASES);
+  let disagreements = 0;
+  for (let round = 0; round < sweepSize(330); round++) {
+    const pattern = patterns[round % patterns.length]!;
+    const traits = Array.from({ length: 2 + random.below(3) }, () => ({
+      type: random.pick(['lxc', 'qemu'] as const),
+      tags: ['prod', 'db', 'dev'].filter(() => random.chance(0.3)),
+      pool: random.pick([undefined, 'shop', 'shop', 'shop', 'customers']),
+    }));
+    const asked = severalGuests(pattern, traits);
+    const [joint, singles] = [await asked.together(), await asked.alone()];
+    const judgingFor = (id: string) => {
+      const person = { id, name: id, roles: random.pick(ROLES), accounts: {} };
+      const now = NOW + random.below(168) * 3_600_000;
+      const scene: PolicyScene = { person, place: joint.place, now, zone: 'UTC', readonly: false };
+      return { commands, config, judge, scene, label: guestLabel };
+    };
+    const compare = (what: string, ask: (request: RequestRecord) => PolicyVerdict) => {
+      const [together, alone] = [ask(joint), singles.map(ask)];
+      expect(together.answer, `${what} ${pattern}, round ${round}`).toBe(strictest(alone));
+      if (alone.some(({ answer }) => answer !== together.answer)) disagreements += 1;
+      return { together, alone };
+    };
 
-      const [votes, asking] = [drawVotes(random), judgingFor('alice')];
-      const { together, alone } = compare('ask for', (request) => judgePlan(request, votes, asking));
-      for (const [n, { plan }] of membersOfPlan(joint.plan).entries()) {
-        expect(together.why.includes(`${plan.target.vmid} ${plan.target.name}`)).toBe(alone[n]!.answer === 'denied');
-        expect(judgePlan(requestForPart(joint, plan, commands), votes, asking)).toEqual({
-          ...alone[n],
-          policies: expect.arrayContaining([...alone[n]!.policies]),
-        });
-      }
-      for (const action of ['approve', 'deny', 'withdraw', 'run.cancel', 'break-glass']) {
-        const [given, deciding] = [
-          { secondFactor: random.chance(0.5) },
-          judgingFor(random.pick(['alice', 'ben', 'ben'])),
-        ];
-        compare(action, (request) => judgeDecision(action, request, given, deciding));
-      }
+    const [votes, asking] = [drawVotes(random), judgingFor('alice')];
+    const { together, alone } = compare('ask for', (request) => judgePlan(request, votes, asking));
+    for (const [n, { plan }] of membersOfPlan(joint.plan).entries()) {
+      expect(together.why.includes(`${plan.target.vmid} ${plan.target.name}`)).toBe(alone[n]!.answer === 'denied');
+      expect(judgePlan(requestForPart(joint, plan, commands), votes, asking)).toEqual({
+        ...alone[n],
+        policies: expect.arrayContaining([...alone[n]!.policies]),
+      });
     }
-    expect(disagreements).toBeGreaterThan(0);
-  },
-  180_000,
-);
+    for (const action of ['approve', 'deny', 'withdraw', 'run.cancel', 'break-glass']) {
+      const [given, deciding] = [
+        { secondFactor: random.chance(0.5) },
+        judgingFor(random.pick(['alice', 'ben', 'ben'])),
+      ];
+      compare(action, (request) => judgeDecision(action, request, given, deciding));
+    }
+  }
+  expect(disagreements).toBeGreaterThan(0);
+});
