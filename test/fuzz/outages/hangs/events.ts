@@ -158,7 +158,12 @@ export async function allIsMended(world: HangingWorld): Promise<void> {
   await world.settles();
   for (const service of Object.values(state.ha.manager.services))
     if (service.state === 'error') service.state = 'stopped';
+  const isStartedByHa = (vmid: number) =>
+    Object.keys(state.ha.manager.services).some((sid) => sid.endsWith(`:${vmid}`));
+  // On one host, `spare` is among the guests that the reboot should have started.
+  const wasRebooted = world.scenario.troubles.some((trouble) => 'task' in trouble && trouble.task === 'startall');
+  const staysOff = wasRebooted && world.simulator.nodes.length === 1 ? undefined : GUESTS.spare;
   for (const guest of state.guests.values())
-    if (!guest.running && guest.vmid !== GUESTS.spare && guest.vmid !== GUESTS.shop) starts(world, guest);
+    if (!guest.running && guest.vmid !== staysOff && !isStartedByHa(guest.vmid)) starts(world, guest);
   await world.settles();
 }
