@@ -7,6 +7,8 @@ import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 export const CONF = '/etc/nginx/nginx.conf';
 export const OLD = 'manual-by-admin';
+/** With a released node program a plan takes dozens of calls, and the volumes are copied for each. */
+const PLAN_WITHIN_MS = 180_000;
 
 /** A bot and the real files of CT 103, which runs on ovh2, is replicated to ovh3, and has snapshots and backups. */
 export async function openFilesWorld(options: WorldOptions = {}) {
@@ -43,10 +45,14 @@ export async function openRestoreRequests() {
   async function asks(line: string) {
     const command = line.split(' ').slice(0, 2).join(' ');
     await world.oscar.says(line);
-    const request = await world.slack.waitFor(async () => {
-      const found = await world.request(command).catch(() => undefined);
-      return found?.state === 'waiting' && found.id !== newest ? found : undefined;
-    }, line);
+    const request = await world.slack.waitFor(
+      async () => {
+        const found = await world.request(command).catch(() => undefined);
+        return found?.state === 'waiting' && found.id !== newest ? found : undefined;
+      },
+      line,
+      PLAN_WITHIN_MS,
+    );
     newest = request.id;
     const card = await world.oscar.reads(request.id);
     const isGrant = request.plan.guests?.some(({ actions }) => actions.some(({ action }) => action === 'ssh.grant'));
