@@ -45,11 +45,11 @@ import { requireNode } from '../operations/preconditions.ts';
 import { choiceOption } from '../options/define.ts';
 import { nodeOption, optional, poolOption, tagOption } from '../options/index.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
-import { NOT_RESPONDING, readAgentCheck, readUnresponsiveVmids } from './agent-check.ts';
 import { volumesNotBackedUp } from './backups.ts';
 import { splitNotes } from './bot-notes.ts';
 import { readAgentAddressFacts, readNetworkFacts } from './network-facts.ts';
 import { showSettings } from './settings/shown.ts';
+import { NOT_RESPONDING, readAgentCheck, readUnresponsiveVmids } from './unresponsive-vms.ts';
 
 /** This file answers `list` and `show` for containers and VMs, which differ in little. */
 

@@ -37,7 +37,7 @@ import { AlertSaver } from './notifying/alert-saver.ts';
 import { CatchUp } from './notifying/catch-up-after-start.ts';
 import { changeOf, judgeNews, withoutPendingMessages } from './notifying/escalation.ts';
 import { IncidentMessages } from './notifying/messages.ts';
-import { QuietSummary } from './notifying/quiet-hours-summary.ts';
+import { QuietSummary } from './notifying/resolved-in-quiet-hours.ts';
 import { postTestAlert, testIncident } from './notifying/test-alert.ts';
 import { currentOutcomes } from './outcomes/current-outcomes.ts';
 import { UncoveredOutcomes } from './outcomes/uncovered-outcomes.ts';
