@@ -19,8 +19,8 @@ import {
   drainDangers,
   interruptedFirst,
   interruptionFacts,
-} from './drain/consequences.ts';
-import { whyNodeMustStayOn } from './drain/must-stay-on.ts';
+} from './drain/guest-downtime.ts';
+import { whyNodeMustStayOn } from './drain/no-longer-safe.ts';
 import { drainSilenceStep } from './drain/silence.ts';
 import { planDrainSteps } from './drain/steps.ts';
 import {

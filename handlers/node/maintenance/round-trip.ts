@@ -3,7 +3,7 @@ import type { PlanBody, PlanContext } from '../../../src/core/commands/command.t
 import { fail } from '../../../src/core/failure.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { chooseDrainTargets } from '../drain/choose-targets.ts';
-import { describeDrainMove, drainDangers, interruptionFacts, stuckReasons } from '../drain/consequences.ts';
+import { describeDrainMove, drainDangers, interruptionFacts, stuckReasons } from '../drain/guest-downtime.ts';
 import { asRequiredStep, planDrainSteps } from '../drain/steps.ts';
 import { assertGuestsCanReturn, planWayBack } from '../update/way-back.ts';
 import { factPerGuest, type NodeGuests } from './guests.ts';

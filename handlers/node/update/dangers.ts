@@ -1,6 +1,6 @@
 import { mergeDangersOfStages } from '../../../src/core/changes/stages.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
-import { nameStuckGuests, type StayingGuest } from '../drain/consequences.ts';
+import { nameStuckGuests, type StayingGuest } from '../drain/guest-downtime.ts';
 import type { NodeGuests } from '../maintenance/guests.ts';
 import type { UpdateStage } from './stage.ts';
 

@@ -6,7 +6,7 @@ import type { CephSummary } from '../../../src/core/systems/ceph.ts';
 import { formatDuration } from '../../../src/core/text/format.ts';
 import { estimateMovingSeconds, summarizeDowntime } from '../../guest/migration/downtime.ts';
 import { mostImportantPackagesFirst } from '../../update/packages/words.ts';
-import { interruptionFacts } from '../drain/consequences.ts';
+import { interruptionFacts } from '../drain/guest-downtime.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import { factPerGuest } from '../maintenance/guests.ts';
 import { rebootNooutFacts } from '../maintenance/noout.ts';

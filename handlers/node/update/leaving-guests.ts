@@ -5,7 +5,7 @@ import { hostsBot } from '../../../src/core/site/hosts-bot.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { chooseDrainTargets } from '../drain/choose-targets.ts';
-import { type StayingGuest, stuckReasons } from '../drain/consequences.ts';
+import { type StayingGuest, stuckReasons } from '../drain/guest-downtime.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import type { NodeGuests } from '../maintenance/guests.ts';
 import type { NodeUpdateIntent, TurnSetting } from './intent.ts';

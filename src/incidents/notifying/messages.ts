@@ -13,7 +13,7 @@ import { leadOf, withAllAlerts, withClusterLabels } from '../across-clusters/sha
 import { incidentOffers } from '../cards/buttons.ts';
 import { incidentCard } from '../cards/card.ts';
 import { escalationCard, isEscalationCurrent, outdatedEscalationCard, supersedes } from '../cards/escalation-card.ts';
-import { offersFromConfig } from '../cards/script-buttons.ts';
+import { offersFromConfig } from '../cards/script-and-restart-buttons.ts';
 import { newsForThread, threadLineCard, threadLineHash } from '../cards/thread-cards.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';

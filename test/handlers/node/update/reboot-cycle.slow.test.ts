@@ -11,7 +11,7 @@ import {
   installs,
   openWithCeph,
   packages,
-} from '../ceph-world.ts';
+} from '../maintenance-world.ts';
 
 test('a node is emptied before apt, has noout for its turn, and names the guest that its boot starts', async () => {
   const { world, nooutAtReboots } = await openWithCeph();

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { configSchema } from '../../../../src/config/schema.ts';
 import { worded } from '../../../../src/core/alerts/advice.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
-import { offersFromConfig } from '../../../../src/incidents/cards/script-buttons.ts';
+import { offersFromConfig } from '../../../../src/incidents/cards/script-and-restart-buttons.ts';
 
 const cluster = { urls: ['https://192.0.2.1:8006'], token: 'x' };
 const units = [{ guests: [101], restart: ['php-fpm', 'nginx.service', 'redis'], log: ['nginx'] }];
