@@ -61,6 +61,14 @@ export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data,
   }
 }
 
+/** The status is kept, since a container that has just moved is listed as stopped until its new node reports (PVE 9.2). */
+export function* updateGuestNodes({ guests }: WorldMemory, list: unknown): Stepwise<void> {
+  for (const { vmid, node } of yield* guestRows.inSteps(list)) {
+    const known = guests[vmid];
+    if (known && known.node !== node) guests[vmid] = { ...known, node };
+  }
+}
+
 function updateNodeRam(world: WorldMemory, data: unknown): void {
   const ramByNode = new Map<string, { used: number; total: number }>();
   for (const { node, mem, maxmem } of nodeRows(data)) {

@@ -12,6 +12,7 @@ import {
   systemQuestionsToAsk,
 } from '../detectors/index.ts';
 import { unansweredDetector } from '../detectors/unanswered/index.ts';
+import { updateGuestNodes } from '../detectors/world.ts';
 import { monitoringLimitsOf } from '../from-config.ts';
 import { readDetectorMemory } from '../stored-memory/index.ts';
 import { NODE_ANSWER_STATUS, nodeQuestionEndpoint } from '../systems/readings.ts';
@@ -65,6 +66,14 @@ export class ClusterMemory {
       (memory, onDefect) => detectNewsInSteps(memory, observation, this.#limits, onDefect),
       observation,
     );
+  }
+
+  /** Takes from a list of guests only where they are. No detector sees it. */
+  seeMoves(list: Observation): Promise<void> {
+    return this.#withMemoryLock(async () => {
+      this.#dirty = true;
+      await runGivingWay(updateGuestNodes(this.loaded.world, list.data));
+    });
   }
 
   /** Lets the detectors see that time has passed, since silence is news too. */

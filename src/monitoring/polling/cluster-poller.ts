@@ -1,6 +1,6 @@
 import type { MonitoringRules } from '../../config/schema.ts';
 import type { Observation } from '../../core/alerts/news.ts';
-import { toSeconds } from '../../core/basics/time-units.ts';
+import { toMs, toSeconds } from '../../core/basics/time-units.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { createPacer } from '../../core/waiting/give-way.ts';
 import { corosyncPollInterval, hasCorosyncCuts } from '../conditions/corosync-links.ts';
@@ -41,6 +41,8 @@ import { SystemPoller } from './system-poller.ts';
 const MAX_FOLLOW_UP_DEPTH = 3;
 /** This many follow-up questions are asked at a time, and one more for each node. */
 const MAX_FOLLOW_UPS = 20;
+/** Within these seconds of a poll, neither HA nor a person has taken a guest from a node that failed after it. */
+const NO_RECOVERY_WITHIN = 45;
 
 /** Monitors one cluster: it asks the questions that are due, and hands the answers to the detectors. */
 export class ClusterPoller {
@@ -142,7 +144,7 @@ export class ClusterPoller {
   async #pollStatus(): Promise<boolean> {
     const firstAnswer = await this.#connection.observe(CLUSTER_STATUS_PATH);
     await this.#missingNodes.askIfAnyMissing(firstAnswer);
-    await this.#readHaConfigIfNodeLeft(firstAnswer);
+    await this.#readAheadIfNodeLeft(firstAnswer);
     const before = this.#known.nodes;
     const answer = await this.#processAnswer(firstAnswer);
     const { nodes } = this.#known;
@@ -152,13 +154,23 @@ export class ClusterPoller {
     return answer.status === 200;
   }
 
-  /** The answer that first misses a node opens its alert, which already has to say what HA will do. */
-  async #readHaConfigIfNodeLeft({ endpoint, status, data }: Observation): Promise<void> {
+  /** The answer that first misses a node opens its alert, which already has to name its guests and say what HA will do. */
+  async #readAheadIfNodeLeft({ endpoint, status, data, via }: Observation): Promise<void> {
     if (endpoint !== CLUSTER_STATUS_PATH || status !== 200) return;
     const { nodes, quorate } = readClusterStatus(data);
-    if (!quorate || !nodes.some(({ name, online }) => !online && this.#known.nodes[name])) return;
+    if (!nodes.some(({ name, online }) => !online && this.#known.nodes[name])) return;
+    await this.#late.inOrder([['moves', () => this.#readLastMoves(via)]]);
+    if (!quorate) return;
     const paths = haConfigToAsk(memoryOf(this.#memory.loaded.parts, haDetector), this.#nowInSeconds(), true);
     await this.#askAll(paths.map((path) => ({ endpoint: path })));
+  }
+
+  /** A node that had quorum at the last poll knows every migration since the last list, even if it has none now. */
+  async #readLastMoves(via: string): Promise<void> {
+    const isRecent = this.#parts.clock.now() - this.counts.seenAt <= toMs(NO_RECOVERY_WITHIN);
+    if (!isRecent || !this.#known.nodes[via] || this.#memory.loaded.quorate[via] === false) return;
+    const list = await this.#connection.observe('/cluster/resources');
+    if (list.status === 200 && list.via === via && !this.#ended) await this.#memory.seeMoves(list);
   }
 
   async #pollDueQuestions(): Promise<void> {
@@ -257,7 +269,7 @@ export class ClusterPoller {
     while (tried.length <= Object.keys(this.#known.nodes).length + 1) {
       const answer = await this.#connection.observe(frozen.endpoint, { not: tried });
       if (answer.status === 0 || tried.includes(answer.via)) return undefined;
-      await this.#readHaConfigIfNodeLeft(answer);
+      await this.#readAheadIfNodeLeft(answer);
       await this.#memory.see(answer);
       if (this.#isCurrent(answer)) return answer;
       tried.push(answer.via);

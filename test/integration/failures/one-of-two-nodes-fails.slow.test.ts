@@ -19,12 +19,13 @@ async function passes(world: World, polls: number, seconds = 20): Promise<void> 
   await world.settled();
 }
 
-async function withDeadNode(ssh: boolean): Promise<World> {
+async function withDeadNode(ssh: boolean, afterLastPoll?: (world: World) => Promise<void>): Promise<World> {
   const simulator = { world: { ...SITE_WORLDS['two-nodes']('9.2'), ...basculeRights('9.2') }, ownAddresses: true };
   const cluster = { house: { ct: { replicateTo: ['pve1', 'pve2'] }, rules: { replication: true } } };
   const world = await openTestWorld({ watch: true, ssh, automations: [], simulator, cluster });
   world.simulator.backups.addRunOfEachJob(Math.floor(world.tasks.now() / 1000) - 600);
   await passes(world, 3, 60);
+  await afterLastPoll?.(world);
   await world.simulator.unplug('pve2');
   await passes(world, 3);
   return world;
@@ -60,6 +61,21 @@ test('the cards lead from the death of one of two nodes to its return with empty
   expect(await oscar.reads('Left to do', 'came back without the disks of 101')).not.toContain('are kept');
   await oscar.says('replication keep pve2');
   await oscar.reads('No lost changes');
+});
+
+test('the alerts know of the migrations between the last poll and the death of a node', async () => {
+  const world = await withDeadNode(true, async ({ oscar, nina, becomes }) => {
+    for (const [guest, node] of Object.entries({ homeassistant: 'pve2', docker: 'pve1' })) {
+      await oscar.says(`migrate ${guest} ${node}`);
+      await nina.clicks('Approve', guest);
+      await becomes('done');
+    }
+  });
+  expect(await world.oscar.reads('NO quorum', '100 homeassistant was on pve2')).not.toContain('101 docker was');
+
+  world.simulator.world.expect(1);
+  await passes(world, 4);
+  expect(await world.oscar.reads('UNREACHABLE: pve2', 'Start 100 elsewhere')).not.toContain('lost changes');
 });
 
 test('with a token alone quorum comes before the lines to type, and a standby is no problem', async () => {

@@ -101,7 +101,7 @@ test.concurrent.for(SITES)(
       for (const [index, step] of steps.entries()) {
         expect(done(), `before: ${step.title}`).toBe(index);
         person = step.person ?? person;
-        // The alert names the guests of the last poll, and the update has only just brought them home.
+        // The alert names the guests that ran at the last poll, and the update has only just restarted some.
         if (step.title === 'Turn off pve2') await expect.poll(unseenMoves, { timeout: 60_000 }).toEqual([]);
         if (step.flip) await deliver('/api/flip', { switch: step.flip.id, on: step.flip.on });
         if (step.send) await deliver('/api/say', { person, channel: 'ops', input: { text: step.send } });
