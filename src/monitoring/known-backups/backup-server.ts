@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { BackupStorage } from '../../core/backups/backups.ts';
 import type { PbsConnection } from '../../core/backups/pbs.ts';
+import { epochSeconds } from '../../core/pve/answers/fields.ts';
 import { type StorageContentRow, UNFINISHED_BACKUP_SIZE } from '../../core/pve/answers/storage.ts';
 import { mayAudit, parseRightsTable } from '../../core/site/monitoring-rights.ts';
 import { inSlices } from '../../core/waiting/slices.ts';
@@ -17,7 +18,7 @@ export interface ConfiguredBackupServer {
 const Snapshot = z.object({
   'backup-type': z.string(),
   'backup-id': z.string(),
-  'backup-time': z.number(),
+  'backup-time': epochSeconds,
   size: z.number().default(UNFINISHED_BACKUP_SIZE),
   comment: z.string().optional(),
   protected: z.boolean().default(false),

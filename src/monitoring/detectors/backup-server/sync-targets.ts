@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { DAY, HOUR, WEEK } from '../../../core/basics/time-units.ts';
-import { maybe, num } from '../../../core/pve/answers/fields.ts';
+import { epochSeconds, maybe, num } from '../../../core/pve/answers/fields.ts';
 import { isAclPathWithin } from '../../../core/site/monitoring-rights.ts';
 import { readableRows, strictName } from '../read-answers.ts';
 import { type BackupsOfOwner, type PbsDatastore, type PbsJobState, type PbsMemory, pbsDatastoreKey } from './memory.ts';
@@ -15,7 +15,7 @@ const BACKUP_TAKES = 6 * HOUR;
 const LONGEST_PAUSE = 32 * DAY;
 const STEPS_KEPT = 8;
 
-const SnapshotRow = z.object({ 'backup-time': num, owner: maybe(strictName), size: maybe(num) });
+const SnapshotRow = z.object({ 'backup-time': epochSeconds, owner: maybe(strictName), size: maybe(num) });
 
 export function notePbsContent(
   { contents }: PbsMemory,
