@@ -3,8 +3,7 @@ import { CONFIGURE_GUEST } from '../../src/core/operations/guest/config.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { guestOption } from '../options/index.ts';
-import { type ExceptionIntent, planRuleException } from './exceptions/plan.ts';
-import { houseRuleOption } from './exceptions/rule-option.ts';
+import { type ExceptionIntent, houseRuleOption, planRuleException } from './exceptions/plan.ts';
 
 export const rulesEnforce = defineCommand({
   name: 'rules enforce',

@@ -7,8 +7,7 @@ import { quoted } from '../../src/core/text/parts.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { expiresOption, guestOption, optional, reasonOption, untilTimeOption } from '../options/index.ts';
 import { endFromNow, type PeriodOptions, readPeriod } from '../options/period.ts';
-import { type ExceptionIntent, planRuleException } from './exceptions/plan.ts';
-import { houseRuleOption } from './exceptions/rule-option.ts';
+import { type ExceptionIntent, houseRuleOption, planRuleException } from './exceptions/plan.ts';
 
 export const rulesExcept = defineCommand({
   name: 'rules except',

@@ -3,11 +3,6 @@ import type { Card } from '../../src/core/chat/card.ts';
 import { answerOf } from '../support/commands/call-command.ts';
 import { fourNodes } from '../support/commands/fake-cluster-reader.ts';
 
-test.each([true, false])('list has containers, and VMs only for who may list them: %s', async (mayListVms) => {
-  const { table } = await answerOf('list', {}, fourNodes(), { may: (action) => action !== 'vm.list' || mayListVms });
-  expect(['robotoff', 'win'].map((name) => JSON.stringify(table).includes(name))).toEqual([true, mayListVms]);
-});
-
 test('list has containers and VMs together, and no VM for somebody who may not list those', async () => {
   const names = (card: Card) => card.table?.rows.map(([name]) => name);
   const card = await answerOf('list', {}, fourNodes());

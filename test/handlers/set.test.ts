@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { goldenPlan } from '../support/commands/call-command.ts';
 import { expectPlan, type Row, typed } from '../support/commands/command-cases.ts';
-import { off, underHa } from '../support/commands/scenario.ts';
-import { PLANNED, plan, refusal, stopped, usual, without, worldWith } from './guest/set/cases.ts';
+import { off } from '../support/commands/scenario.ts';
+import { PLANNED, plan, refusal, usual, without, worldWith } from './guest/set/cases.ts';
 
 test('several settings make one plan, in which each step has its undo and the pool comes last', async () => {
   const options = { tags: 'edge,-web', notes: 'Asks the shop team', onboot: 'no', pool: 'data' };
@@ -30,7 +30,4 @@ test.each<Row>([
   ['needs the node of the guest', { refused: 'unavailable', what: /not changed/ }, typed({ tags: 'a' }), off('ovh1')],
   ['is tied to this very guest', { intent: { node: 'ovh1' }, target: { identity: 'BC:24:11:00:01:03', protected: false }, reserves: [], dangers: [] }, typed({ tags: 'a' })],
   ['does not need that right for a pool', PLANNED, typed({ pool: 'web' }), without('VM.Config.Options')],
-  ['shows a single change as the summary', { title: /^Change tags of/, preview: { summary: /added: a$/, lines: [] }, result: { lines: [/added: a$/], offers: undefined } }, typed({ tags: 'a' })],
-  ['switches it off for a stopped guest without a danger', { sent: [{ onboot: '0' }], steps: [{ call: { replaces: { value: '1' } } }], dangers: [] }, typed({ onboot: 'no' }), stopped],
-  ['says that HA ignores it', { preview: { lines: [/^HA: .*ignores/] } }, typed({ onboot: 'no' }), underHa(103)],
 ])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, ...given));

@@ -22,6 +22,8 @@ const same: Readonly<Record<string, string>> = {
   'pct stop 103': 'ct stop vmid:103',
   'pct reboot 103': 'ct reboot vmid:103',
   'qm destroy 200': 'vm destroy vmid:200',
+  'qm reset 200': 'vm reboot vmid:200 force:yes',
+  'qm clone 200 210 --full --name trial': 'clone vmid:200 newid:210 hostname:trial',
   'qm set 200 --name builder': 'vm rename vmid:200 hostname:builder',
   'pct destroy 103': 'ct destroy vmid:103',
   'pct migrate 102 ovh2': 'ct migrate vmid:102 target:ovh2',

@@ -3,11 +3,14 @@ import { fail } from '../../../src/core/failure.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
 import { fillPlaceholders, type PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import type { GuestRule } from '../../../src/core/site/house-rules.ts';
+import { GUEST_RULES, type GuestRule } from '../../../src/core/site/house-rules.ts';
 import { exceptionTag, notesWithException, type RuleException } from '../../../src/core/site/rule-exceptions.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
+import { choiceOption } from '../../options/index.ts';
 import { unchosenRulesFacts } from '../breaches/unchosen-rules.ts';
+
+export const houseRuleOption = choiceOption(GUEST_RULES, { summary: 'Which house rule', example: 'rule:swap' });
 
 /** `reason` is null where an exception ends, and `until` also where it has no last day. */
 export type ExceptionIntent = {

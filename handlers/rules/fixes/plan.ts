@@ -1,9 +1,11 @@
 import type { Fact } from '../../../src/core/chat/card.ts';
-import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import type { Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
+import { type GuestSettings, settingAtNextStart } from '../../../src/core/cluster/guest-settings.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
+import { type SizeSettings, settingsStep } from '../../../src/core/operations/guest/settings.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
-import { type PlanTarget, withPlanDefaults } from '../../../src/core/plans/plan.ts';
+import { type PlannedStep, type PlanTarget, withPlanDefaults } from '../../../src/core/plans/plan.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { type Defaults, GUEST_RULES, type GuestRule } from '../../../src/core/site/house-rules.ts';
@@ -23,7 +25,6 @@ import { checkGuestRulesWithObstacles, type GuestRulesReport, hasGuestRules } fr
 import { type Breach, type CheckedGuest, canFixBreach, DEFAULT_SWAP_MIB } from '../breaches/of-guest.ts';
 import { unchosenRulesFacts, withUnchosenRules } from '../breaches/unchosen-rules.ts';
 import { describeBreaches } from '../report/cards.ts';
-import { fixSettingsStep } from './settings-step.ts';
 
 /** This file plans `rules fix`: all that can be fixed of one guest, or one rule for all guests. */
 
@@ -282,5 +283,24 @@ async function backupPart(uncovered: readonly CheckedGuest[], context: PlanConte
     // By these the next plan chooses the same job and node again.
     intent: { job: intent.job, through: intent.through ?? null },
     says: vmids.map((vmid) => ({ vmid, text })),
+  };
+}
+
+/** The step sets what the rules say. All values are absolute and take effect at once, so a repeat changes nothing. */
+function fixSettingsStep(guest: GuestDetail, breaches: readonly Breach[], settings: GuestSettings): PlannedStep {
+  const values = breaches.flatMap(({ set }) => set ?? []);
+  const after: SizeSettings = Object.fromEntries(values.map(({ key, value }) => [key, value]));
+  const before: SizeSettings = Object.fromEntries(
+    values.map(({ key }) => {
+      const old = settingAtNextStart(settings, key);
+      return [key, old === undefined ? null : Number(old)];
+    }),
+  );
+  // Nothing of it waits for a restart, so there is nothing to wait for either.
+  const { settle: _settle, ...step } = settingsStep('sizes', guest, after, before);
+  return {
+    ...step,
+    name: `settings-${guest.vmid}`,
+    says: `Setting ${values.map(({ key }) => key).join(', ')} of ${guestLabel(guest)}`,
   };
 }

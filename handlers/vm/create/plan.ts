@@ -22,14 +22,13 @@ import { missingReplicaFacts, planReplicationJob, whyNoReplicaIsNeeded } from '.
 import { addressReservation } from '../../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../../guest/hostname-and-vmid.ts';
 import { readUsedVmids } from '../../guest/used-vmids.ts';
-import { requireRights } from '../../operations/token-rights.ts';
+import { type NeededRight, requireRights } from '../../operations/token-rights.ts';
 import { chooseCpuType, chooseVmDns } from './cpu-and-dns.ts';
 import { planDiscardUndo } from './discard.ts';
 import type { VmCreateIntent } from './intent.ts';
 import type { VM_CREATE_OPTIONS } from './options.ts';
 import { resolveVmOwner } from './owner.ts';
 import { chooseVmPlacement } from './placement.ts';
-import { rightsForImage } from './rights.ts';
 import { planNewVmSettings } from './settings.ts';
 import { planVmSetup } from './setup.ts';
 import { requireVmRules, resolveVmSource, type VmSource } from './source.ts';
@@ -179,4 +178,14 @@ function sourceIntent(source: VmSource): VmCreateIntent['source'] {
   const { name } = source;
   if (source.kind === 'image') return { kind: 'image', name, url: source.image.url, checksum: source.image.checksum };
   return { kind: 'template', name, vmid: source.template.vmid, digest: source.template.digest };
+}
+
+/** These cannot wait for the checks, because planning already makes the node ask for the size of the image. */
+function rightsForImage({ intent: { node, pool, vmid }, rules, source }: NewVm): readonly NeededRight[] {
+  if (source.kind === 'template') return [];
+  return [
+    { privilege: 'VM.Config.HWType', path: `/vms/${vmid}`, pool: pool ?? undefined },
+    { privilege: 'Sys.AccessNetwork', path: `/nodes/${node}` },
+    { privilege: 'Datastore.AllocateTemplate', path: `/storage/${rules.importStorage}` },
+  ];
 }

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { settingRowsFor } from '../../../handlers/guest/settings/table.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
-import { changeGuest } from '../checks/danger.ts';
+import { guest, scenarioWith } from '../../support/commands/scenario.ts';
 
 test('guests of a dead node are unknown, not running', async () => {
   const card = await answerOf('ct list', {}, withNodesOff(fourNodes(), 'ovh2'));
@@ -32,26 +32,20 @@ test.each([
   [0, /^0 %/],
   [undefined, /^unknown$/],
 ])('the card of a guest shows a CPU load of %s as %s', async (cpu, shown) => {
-  const world = fourNodes();
-  world.guests[0] = { ...world.guests[0]!, cpu };
+  const { world } = scenarioWith(guest(103, { cpu }));
   const { facts } = await answerOf('ct show', { vmid: '103' }, world);
   expect(facts).toContainEqual({ label: 'CPU', value: expect.stringMatching(shown) });
 });
 
-test('lists narrow by node and tag', async () => {
-  const ids = async (options: Record<string, string>) =>
-    (await answerOf('ct list', options, fourNodes())).table?.rows.map((row) => row[0]);
-  expect(await ids({ node: 'OVH1' })).toEqual(['103 robotoff', '110 metabase']);
-  expect(await ids({ tag: 'PROD' })).toEqual(['117 wiki']);
-});
-
 test.each([
+  [{ node: 'OVH1' }, ['103 robotoff', '110 metabase']],
+  [{ tag: 'PROD' }, ['117 wiki']],
   [{ status: 'stopped' }, ['110 metabase', '117 wiki']],
   [{ status: 'Running' }, ['103 robotoff', '117 wiki']],
   [{ pool: 'WEB' }, ['103 robotoff', '110 metabase']],
   [{ pool: 'web', status: 'running' }, ['103 robotoff']],
   [{ pool: 'none' }, ['117 wiki']],
-])('%j lists %j, since an unknown status may be any', async (filter, names) => {
+])('%j lists %j, where an unknown status may be any', async (filter, names) => {
   const world = fourNodes();
   world.permissions['/pool'] = ['Pool.Audit'];
   Object.assign(world.guests[0]!, { status: 'running', pool: 'web' });
@@ -79,8 +73,7 @@ test('a guest’s card has its unusual and pending settings, and its details hav
 });
 
 test('the whole notes are only for those who may change them', async () => {
-  const world = fourNodes();
-  Object.assign(world.guests[0]!, { description: 'Wiki\nAsk before a reboot' });
+  const { world } = scenarioWith(guest(103, { description: 'Wiki\nAsk before a reboot' }));
   expect(JSON.stringify(await answerOf('ct show', { vmid: '103' }, world))).toContain('Ask before');
   expect(JSON.stringify(await answerOf('ct show', { vmid: '103' }, world, { menu: [] }))).not.toContain('Ask before');
 });
@@ -98,8 +91,11 @@ test('one part that cannot be read does not hide the rest, and says so', async (
 test('the note of a guest is its first text, and not the HTML around it', async () => {
   const description =
     "<div align='center'>\n  <a href='https://example.org'>\n<img src='a.png'/></a>\n<h2>Pi-hole LXC</h2>";
-  const world = fourNodes();
-  changeGuest(world, 103, { description });
+  const { world } = scenarioWith(guest(103, { description }));
   const { facts } = await answerOf('ct show', { vmid: '103' }, world);
   expect(facts).toContainEqual({ label: 'Note', value: 'Pi-hole LXC' });
+});
+
+test('the card of a guest names its last backup', async () => {
+  expect(JSON.stringify(await answerOf('ct show', { vmid: '110' }, fourNodes()))).toMatch(/ackup.*10 h/);
 });

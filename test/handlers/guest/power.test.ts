@@ -3,8 +3,7 @@ import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { commandNamed, planOf } from '../../support/commands/call-command.ts';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
-import { createTask } from '../../support/commands/killed-create.ts';
-import { dangerCodes } from '../../support/commands/outcomes.ts';
+import { among, dangerCodes } from '../../support/commands/outcomes.ts';
 import {
   asIs,
   expectRefusedWithAdvice,
@@ -13,7 +12,9 @@ import {
   type RefusalRow,
   twoOff,
 } from '../../support/commands/refusal-cases.ts';
-import { guest, underHa, world } from '../../support/commands/scenario.ts';
+import { guest, scenarioWith, underHa } from '../../support/commands/scenario.ts';
+
+const FORCED = { vmid: '103', force: 'yes' };
 
 // biome-ignore format: this is a table
 test.each<RefusalRow>([
@@ -56,24 +57,14 @@ test('a production tag and a cluster without a spare node are dangers of a stop'
   expect(dangerCodes(await planOf('ct stop', { vmid: '117' }, world))).toEqual(['prod-tag', 'quorum-margin-0']);
 });
 
-test('a start resumes a paused VM', () =>
-  expectPlan(
-    'vm start',
-    { steps: [{ call: { path: /resume$/ } }] },
-    typed({ vmid: '200' }),
-    guest(200, { status: 'paused' }),
-  ));
+// biome-ignore format: this is a table
+test.each<[command: string, ...Row]>([
+  ['vm start', 'resumes a paused VM', { steps: [{ call: { path: /resume$/ } }] }, typed({ vmid: '200' }), guest(200, { status: 'paused' })],
+  ['ct reboot', 'with force stops and starts', { steps: [{ name: 'stop' }, { name: 'start' }], dangers: [] }, typed(FORCED)],
+  ['ct reboot', 'with force takes no timeout', { refused: 'bad-input' }, typed({ ...FORCED, timeout: '2m' })],
+])('%s %s', (command, _name, ...row) => expectPlan(command, ...row));
 
-const runs = (type: string, vmid = 103) => world({ tasks: [{ ...createTask(vmid, type), exit: undefined }] });
-
-test.each<Row>([
-  ['with force stops and starts', { steps: [{ name: 'stop' }, { name: 'start' }], dangers: [] }],
-  ['with force takes no timeout', { refused: 'bad-input' }, typed({ timeout: '2m' })],
-  ['names the task of somebody else', { risks: [{ says: /root@pam.*task stop id:\w+$/ }] }, runs('vzshutdown')],
-  ['does not offer to end a shutdown by HA', { risks: [{ says: /^HA is/ }] }, runs('vzshutdown'), underHa(103)],
-  ['names the task behind a lock', { why: /root@pam.*locked/ }, runs('vzdump'), guest(103, { lock: 'backup' })],
-  ['ignores an open console', { dangers: [] }, runs('vncproxy')],
-  ['ignores the task of another guest', { dangers: [] }, runs('vzshutdown', 104)],
-])('ct reboot %s', (_name, expected, ...given) =>
-  expectPlan('ct reboot', expected, typed({ vmid: '103', force: 'yes' }), ...given),
-);
+test('a forced reboot also works under HA, and is judged as a stop and a start too', async () => {
+  const { guests } = await planOf('ct reboot', FORCED, scenarioWith(underHa(103)).world);
+  expect(guests?.[0]?.actions.map(({ action }) => action)).toEqual(among('ct.stop', 'ct.start'));
+});

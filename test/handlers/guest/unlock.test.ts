@@ -13,3 +13,8 @@ test('an older node program is told how to update and allow it', async () => {
   const { next } = await refusal(locked('backup'), { nodes: nodesAllowing('ct.unlock') });
   expect(next).toContain('bascule node update, then bascule setup node --verbs guest.unlock');
 });
+
+test('the node removes the lock, which needs SSH access', async () => {
+  expect((await plan(locked('backup'))).steps).toMatchObject([{ call: { verb: 'guest.unlock' } }]);
+  expect((await refusal(locked('backup'), {})).why).toContain('SSH access');
+});

@@ -2,8 +2,9 @@ import { expect, test } from 'vitest';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 
-test('nodes show who is down and that their guests are unknown', async () => {
+test('nodes show their load, or that they are down and their guests are unknown', async () => {
   const card = await answerOf('node list', {}, withNodesOff(fourNodes(), 'ovh2'));
   expect(card.title).toBe('1 of 4 nodes UNREACHABLE: ovh2');
   expect(card.table?.rows[1]).toEqual(['ovh2', 'UNREACHABLE', '', '', '', '1 unknown']);
+  expect(card.table?.rows[0]?.join()).toMatch(/^ovh1,up,\d+ %,.*64 GiB/);
 });

@@ -4,30 +4,32 @@ import { fail } from '../../../src/core/failure.ts';
 import type { NodeLogins } from '../../../src/core/node-program/nodes.ts';
 import { isApiCall } from '../../../src/core/plans/plan.ts';
 import { answerOf, defaults, planOf } from '../../support/commands/call-command.ts';
-import { backup, backupJob, card, type FakeWorld, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
+import { backup, backupJob, card, type FakeWorld, job } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { type Given, guest, itsJob, off, scenarioWith, underHa } from '../../support/commands/scenario.ts';
 
 /** Three containers and a VM, all as the house rules say. */
-function asRuled(change: (world: FakeWorld) => void = () => {}): FakeWorld {
-  const world = fourNodes();
-  world.guests = world.guests.map((guest) => ({ ...guest, protection: true }));
-  world.jobs = [
+function asRuled(...given: Given[]): FakeWorld {
+  const jobs = [
     job('103-0', 'ovh1', 'ovh3'),
     job('110-0', 'ovh1', 'ovh3'),
     job('117-0', 'ovh2', 'ovh3'),
     job('200-0', 'ovh3', 'ovh4'),
   ];
-  world.backupJobs = [backupJob('nightly', [103, 110, 117, 200])];
-  change(world);
-  return world;
+  const vmids = [103, 110, 117, 200];
+  const protect = vmids.map((vmid) => guest(vmid, { protection: true }));
+  const ruled: Given = ({ world }) => Object.assign(world, { jobs, backupJobs: [backupJob('nightly', vmids)] });
+  return scenarioWith(...protect, ruled, ...given).world;
 }
 
+const check = (...given: Given[]): Promise<CardWithOffers> => answerOf('rules check', {}, asRuled(...given));
+const spoilt = guest(103, { swap: 512, protection: false });
+const answerWith = (rules: object) =>
+  answerOf('rules check', {}, asRuled(spoilt), { defaults: { ...defaults, rules } });
+
 test('guests that are as the rules say are only counted', async () => {
-  const answer = await answerOf('rules check', {}, asRuled());
-  expect(answer).toMatchObject({
-    title: '4 guests checked, no house rule is broken: cluster off',
-    tone: 'good',
-  });
+  const answer = await check();
+  expect(answer).toMatchObject({ title: '4 guests checked, no house rule is broken: cluster off', tone: 'good' });
   expect(answer.table).toBeUndefined();
 });
 
@@ -39,27 +41,18 @@ test('rules that are switched off are named where all others are followed', asyn
 });
 
 test('without quorum no fix is offered', async () => {
-  const world = fourNodes();
-  world.nodes = world.nodes.map((node) => ({ ...node, online: node.name === 'ovh1' }));
-  const answer: CardWithOffers = await answerOf('rules check', {}, world);
+  const answer = await check(spoilt, off('ovh2', 'ovh3', 'ovh4'));
   expect(answer.offers).toEqual([]);
   expect(answer.lines).toContain('Nothing can be fixed until the cluster has quorum again.');
 });
 
 test('no fix is offered that would be refused, and the card says why', async () => {
   const disk = { key: 'rootfs', storage: 'local-zfs', volid: 'local-zfs:subvol-103-disk-0', replicate: true };
-  const world = asRuled((it) => {
-    it.jobs = it.jobs.filter(({ guest }) => guest === 200);
+  const world = asRuled(({ world: it }) => {
+    it.jobs = it.jobs.filter((each) => each.guest === 200);
     it.guests[0] = { ...it.guests[0]!, volumes: [disk, { key: 'mp0', volid: '/mnt/data', replicate: true }] };
-    const old = {
-      volid: 'local-zfs:subvol-110-disk-0',
-      content: 'rootdir',
-      vmid: 110,
-      size: 1,
-      at: 0,
-      protected: false,
-    };
-    it.contents = { 'ovh3/local-zfs': [old] };
+    const volid = 'local-zfs:subvol-110-disk-0';
+    it.contents = { 'ovh3/local-zfs': [{ volid, content: 'rootdir', vmid: 110, size: 1, at: 0, protected: false }] };
     it.backupJobs = [backupJob('nightly', [103, 110, 117])];
   });
   const { details, lines, offers }: CardWithOffers = await answerOf('rules check', {}, world);
@@ -73,13 +66,13 @@ test('no fix is offered that would be refused, and the card says why', async () 
 });
 
 test('every difference is named, the worst guest first, with a button for what a plan can mend', async () => {
-  const world = asRuled((it) => {
+  const world = asRuled(({ world: it }) => {
     it.permissions['/']!.push('Sys.Modify');
     it.guests[0] = { ...it.guests[0]!, swap: 512 };
     const wrong = { onboot: false, protection: false, networks: [card('10.1.0.171/24')] };
     it.guests[2] = { ...it.guests[2]!, ...wrong };
     it.guests[3] = { ...it.guests[3]!, protection: false, swap: 0 };
-    it.jobs = it.jobs.filter(({ guest }) => guest !== 117);
+    it.jobs = it.jobs.filter((each) => each.guest !== 117);
     it.backupJobs = [backupJob('nightly', [103, 110, 200])];
     it.settings = { 117: { net0: { now: 'name=eth0,bridge=vmbr0,gw=10.1.0.1,ip=10.1.0.171/24,type=veth' } } };
   });
@@ -105,7 +98,7 @@ test('every difference is named, the worst guest first, with a button for what a
 });
 
 test('no line for an address that another guest has, and no buttons for who may not change guests', async () => {
-  const world = asRuled((it) => {
+  const world = asRuled(({ world: it }) => {
     it.guests[0] = { ...it.guests[0]!, networks: [card('10.1.0.117/24')] };
     it.guests[2] = { ...it.guests[2]!, networks: [card('10.1.0.103/24')], protection: false };
     it.settings = { 103: { net0: { now: 'name=eth0,ip=10.1.0.117/24' } } };
@@ -117,22 +110,11 @@ test('no line for an address that another guest has, and no buttons for who may 
 });
 
 test('a rule can be off', async () => {
-  const world = asRuled((it) => {
-    it.guests[0] = { ...it.guests[0]!, swap: 512, protection: false };
-  });
-  const rules = { ...defaults.rules, swap: false };
-  const answer = await answerOf('rules check', {}, world, { defaults: { ...defaults, rules } });
+  const answer = await answerWith({ ...defaults.rules, swap: false });
   expect(answer.table?.rows).toEqual([['103 robotoff', 'protection is off']]);
 });
 
 describe('a site that chose no rule', () => {
-  const answerWith = (rules: object) => {
-    const world = asRuled((it) => {
-      it.guests[0] = { ...it.guests[0]!, swap: 512, protection: false };
-    });
-    return answerOf('rules check', {}, world, { defaults: { ...defaults, rules } });
-  };
-
   test('by saying nothing gets those that need no value when it asks, and hears how to choose', async () => {
     const answer = await answerWith({});
     expect(answer.table?.rows).toEqual([['103 robotoff', 'protection is off']]);
@@ -153,12 +135,9 @@ describe('a site that chose no rule', () => {
 });
 
 test('an exception needs its tag and a reason, and ends on its day', async () => {
-  const tagged = (description: string) =>
-    asRuled((it) => {
-      it.guests[0] = { ...it.guests[0]!, swap: 2048, tags: ['except-swap'], description };
-    });
-  const differs = async (description: string) => (await answerOf('rules check', {}, tagged(description))).details?.[0];
-  const answer = await answerOf('rules check', {}, tagged('A bot.\n\nexcept-swap until 2026-11-15: loads models'));
+  const tagged = (description: string) => check(guest(103, { swap: 2048, tags: ['except-swap'], description }));
+  const differs = async (description: string) => (await tagged(description)).details?.[0];
+  const answer = await tagged('A bot.\n\nexcept-swap until 2026-11-15: loads models');
   expect(answer.tone).toBe('good');
   expect(answer.details).toEqual([
     'Exception for 103 robotoff, until 2026-11-15: swap 2 GiB, not 256 MiB. Reason: loads models',
@@ -186,28 +165,17 @@ test('a restored copy follows no rule until somebody starts it', async () => {
 });
 
 test('what is off may be off on purpose, and a disabled replication is for people to decide', async () => {
-  const world = asRuled((it) => {
-    it.guests[1] = { ...it.guests[1]!, status: 'stopped', onboot: false };
-    it.jobs = it.jobs.map((each) => (each.guest === 103 ? { ...each, disabled: true } : each));
-  });
-  const answer: CardWithOffers = await answerOf('rules check', {}, world);
+  const answer = await check(guest(110, { status: 'stopped', onboot: false }), itsJob({ disabled: true }));
   expect(answer.table?.rows).toEqual([['103 robotoff', 'replication 103-0 is disabled']]);
   expect(answer.offers).toEqual([]);
 });
 
 test('what HA starts need not start at boot', async () => {
-  const world = asRuled((it) => {
-    it.guests[0] = { ...it.guests[0]!, onboot: false };
-    it.services = [{ sid: 'ct:103', node: 'ovh1', state: 'started' }];
-  });
-  expect((await answerOf('rules check', {}, world)).tone).toBe('good');
+  expect((await check(guest(103, { onboot: false }), underHa(103, { state: 'started' }))).tone).toBe('good');
 });
 
 test('a node without an answer is no clean bill', async () => {
-  const world = asRuled((it) => {
-    it.nodes[1] = { ...it.nodes[1]!, online: false };
-  });
-  const answer = await answerOf('rules check', {}, world);
+  const answer = await check(off('ovh2'));
   expect(answer.lines).toEqual(['1 guest could not be checked: no answer from the node.']);
   expect(answer.tone).toBe('warning');
 });

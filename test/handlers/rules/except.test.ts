@@ -32,8 +32,7 @@ describe('exceptions from house rules', () => {
     ]);
   });
 
-  const reason = 'test';
-  const given = { vmid: '117', rule: 'swap', reason };
+  const given = { vmid: '117', rule: 'swap', reason: 'test' };
 
   test('keeps other tags and notes, and the day that was approved', async () => {
     const four = fourNodes();
@@ -42,6 +41,7 @@ describe('exceptions from house rules', () => {
     expect(intent).toMatchObject({ until: '2030-01-10' });
     await expect(planOf('rules except', { ...given, until: '18:00' }, four)).rejects.toThrow(/whole days/);
     const plan = await planOf('rules except', { ...given, for: '2d' }, four);
+    expect(plan.intent).toMatchObject({ until: '2026-11-17' });
     const { text, file } = goldenPlan('rules except', plan);
     await expect(text).toMatchFileSnapshot(file);
     const ends = goldenPlan('rules enforce', await planOf('rules enforce', { vmid: '117', rule: 'swap' }, four));

@@ -15,9 +15,10 @@ describe.each(PVE_VERSIONS)('the tasks of Proxmox VE %s', (pve) => {
   });
 
   test('a viewer who pastes a UPID gets the cause, but not the log', async () => {
-    const { backup, answer } = await openWithPastTasks(pve);
+    const { world, backup, answer } = await openWithPastTasks(pve);
     const card = await answer('vera', backup.slice(0, -1), 'No space left', 'only to those who may read files');
     expect(card).not.toContain('DB_PASSWORD');
+    expect(world.alice.sees().join()).not.toContain('No space left');
   });
 
   test('somebody who sees one guest learns nothing of the others', async () => {

@@ -1,12 +1,16 @@
-import { expect, test } from 'vitest';
-import { planOf } from '../../support/commands/call-command.ts';
-import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { test } from 'vitest';
+import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { nodesAllowing } from '../../support/commands/fake-nodes.ts';
 import { createTask } from '../../support/commands/killed-create.ts';
+import { around, world } from '../../support/commands/scenario.ts';
 
-test('stopping a task of an unknown type warns that its remains are unknown', async () => {
-  const task = { ...createTask(103, 'vzconvert'), exit: undefined };
-  const world = Object.assign(fourNodes(), { tasks: [task] });
-  const { risks } = await planOf('task stop', { id: task.upid }, world, { nodes: nodesAllowing('task.stop') });
-  expect(risks).toMatchObject([{ code: 'half-written', says: expect.stringContaining('does not know') }]);
-});
+const task = { ...createTask(103, 'vzconvert'), exit: undefined };
+const allowed = around({ nodes: nodesAllowing('task.stop') });
+
+test.each<Row>([
+  ['warns of a task of an unknown type', { risks: [{ code: 'half-written', says: /does not know/ }] }, allowed],
+  ['has the node end the task of somebody else', { steps: [{ call: { verb: 'task.stop' } }] }, allowed],
+  ['needs SSH access for that', { why: /SSH access/ }],
+])('task stop %s', (_name, ...row) =>
+  expectPlan('task stop', ...row, typed({ id: task.upid }), world({ tasks: [task] })),
+);

@@ -26,35 +26,33 @@ describe.each(PVE_VERSIONS)('vm create on %s', (pve) => {
   });
 });
 
-describe('vm create', () => {
-  test('says so when the VM runs and does not answer', async () => {
-    const world = await openWithVmSources({ ssh: true });
-    world.tasks.hold(() => world.guest(202) !== undefined);
-    await approve(world, 'vm create builder ovh1 replicate:no');
-    await expect.poll(() => world.guest(202)).toBeDefined();
-    world.guest(202)!.dropsPings = true;
-    world.tasks.release();
-    await expect.poll(() => world.guest(202)?.running).toBe(true);
-    world.clock.passes(100_000);
-    expect((await endOfRun(world)).state).toBe('done');
-    await world.oscar.reads('NO answer yet', 'did not answer pings from ovh1');
-  });
+test('vm create says so when the VM runs and does not answer', async () => {
+  const world = await openWithVmSources({ ssh: true });
+  world.tasks.hold(() => world.guest(202) !== undefined);
+  await approve(world, 'vm create builder ovh1 replicate:no');
+  await expect.poll(() => world.guest(202)).toBeDefined();
+  world.guest(202)!.dropsPings = true;
+  world.tasks.release();
+  await expect.poll(() => world.guest(202)?.running).toBe(true);
+  world.clock.passes(100_000);
+  expect((await endOfRun(world)).state).toBe('done');
+  await world.oscar.reads('NO answer yet', 'did not answer pings from ovh1');
+});
 
-  test('is followed by person remove naming the VM, by vm rename, and by vm destroy', async () => {
-    const world = await openWithVmSources();
-    await create(world, 'vm create builder ovh1 start:no protection:no replicate:no');
-    await world.alice.says('person remove person:@oscar');
-    await world.alice.reads('their keys in VM 202 builder', 'their line (Notes)', 'can do nothing in Bascule');
-    await world.oscar.says('rename builder runner');
-    await world.oscar.reads('new SSH host keys');
-    await world.oscar.runsIt('runner');
-    await world.becomes('done', 'vm rename');
-    expect(world.guest(202)?.config['name']).toBe('runner');
-    await world.alice.says('destroy runner');
-    await world.alice.confirms('202');
-    await world.oscar.clicks('Approve', 'runner');
-    await world.becomes('done', 'vm destroy');
-    await world.alice.reads('VM 202 runner is destroyed');
-    expect(remains(world)).toEqual([]);
-  });
+test('vm create is followed by person remove naming the VM, by vm rename, and by vm destroy', async () => {
+  const world = await openWithVmSources();
+  await create(world, 'vm create builder ovh1 start:no protection:no replicate:no');
+  await world.alice.says('person remove person:@oscar');
+  await world.alice.reads('their keys in VM 202 builder', 'their line (Notes)', 'can do nothing in Bascule');
+  await world.oscar.says('rename builder runner');
+  await world.oscar.reads('new SSH host keys');
+  await world.oscar.runsIt('runner');
+  await world.becomes('done', 'vm rename');
+  expect(world.guest(202)?.config['name']).toBe('runner');
+  await world.alice.says('destroy runner');
+  await world.alice.confirms('202');
+  await world.oscar.clicks('Approve', 'runner');
+  await world.becomes('done', 'vm destroy');
+  await world.alice.reads('VM 202 runner is destroyed');
+  expect(remains(world)).toEqual([]);
 });

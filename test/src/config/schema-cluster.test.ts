@@ -70,3 +70,8 @@ test('a key and an agent, or neither; a host key that is no fingerprint; a durat
     'must be a number with its unit: min, h, d, w, mo',
   );
 });
+
+test('a snapshot counts as forgotten after 30 days', () => {
+  const { clusters } = configSchema.parse({ clusters: { off: { urls: ['https://a:8006'], token: 't' } } });
+  expect(clusters['off']?.house.maxSnapshotAge).toBe(30 * 86_400);
+});

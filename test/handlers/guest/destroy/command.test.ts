@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { isApiCall, type Plan } from '../../../../src/core/plans/plan.ts';
 import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { expectPlan, typed } from '../../../support/commands/command-cases.ts';
 import { fourNodes, job, NOW } from '../../../support/commands/fake-cluster-reader.ts';
 import { dangerCodes } from '../../../support/commands/outcomes.ts';
 import { asIs, expectRefusedWithAdvice, ofGuest, type RefusalRow } from '../../../support/commands/refusal-cases.ts';
+import { guest, scenarioWith } from '../../../support/commands/scenario.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
 import { withRounds } from '../../../support/fakes/replication-rounds.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
@@ -22,6 +24,9 @@ describe('the plan to destroy a container', () => {
       'DELETE /nodes/ovh1/lxc/110',
     ]);
   });
+
+  test('keeps its backups', () =>
+    expectPlan('ct destroy', { result: { lines: [/^The backups are kept/] } }, typed({ vmid: '110' })));
 
   test('with the target of a replica off, it is refused, and leaving the replica is offered', async () => {
     const world = fourNodes();
@@ -60,8 +65,7 @@ describe('the plan to destroy a container', () => {
   });
 
   test('what a cut-off create has left is shown and deleted', async () => {
-    const world = fourNodes();
-    world.guests[1] = { ...world.guests[1]!, volumes: [] };
+    const { world } = scenarioWith(guest(110, { volumes: [] }));
     world.strays = { 110: ['local-zfs:subvol-110-disk-0'] };
     const plan = await destroying(world);
     expect(plan.observations[0]).toEqual({ label: 'Disks', value: 'local-zfs:subvol-110-disk-0' });
@@ -69,9 +73,8 @@ describe('the plan to destroy a container', () => {
   });
 
   test('a disk with another number is not called deleted', async () => {
-    const world = fourNodes();
     const data = { key: 'mp0', storage: 'tank', volid: 'tank:subvol-999-disk-0', owner: 999, replicate: true };
-    world.guests[1] = { ...world.guests[1]!, volumes: [{ ...data, notBackedUp: true }] };
+    const { world } = scenarioWith(guest(110, { volumes: [{ ...data, notBackedUp: true }] }));
     const { observations, risks } = await destroying(world);
     expect(observations[0]).toEqual({ label: 'Disks', value: 'none' });
     expect(observations).toContainEqual({ label: 'mp0 is not deleted', value: `${data.volid} has another number` });
@@ -89,10 +92,9 @@ describe('the plan to destroy a container', () => {
   });
 
   test('a disk that no backup holds is a danger', async () => {
-    const world = fourNodes();
     const data = { key: 'mp0', storage: 'tank', volid: 'tank:subvol-110-disk-1', replicate: true, mountpoint: '/srv' };
     const bind = { key: 'mp1', volid: '/mnt/nas', replicate: false, mountpoint: '/nas', notBackedUp: true } as const;
-    world.guests[1] = { ...world.guests[1]!, volumes: [{ ...data, notBackedUp: true }, bind] };
+    const { world } = scenarioWith(guest(110, { volumes: [{ ...data, notBackedUp: true }, bind] }));
     const says = (await destroying(world)).risks.map((risk) => risk.says);
     expect(says).toContain('Backups leave out mp0 /srv: that data is lost.');
   });
@@ -106,10 +108,9 @@ describe('destroying a replicated container', () => {
   async function destroy() {
     world = await openTestWorld();
     const { state } = world.simulator.world;
-    const guest = state.guests.get(115)!;
-    guest.running = false;
-    const target = guest.node === 'ovh3' ? 'ovh4' : 'ovh3';
-    state.jobs.set('115-0', { id: '115-0', guest: 115, jobnum: 0, source: guest.node, target, schedule: '*/5' });
+    const { node: source } = Object.assign(state.guests.get(115)!, { running: false });
+    const target = source === 'ovh3' ? 'ovh4' : 'ovh3';
+    state.jobs.set('115-0', { id: '115-0', guest: 115, jobnum: 0, source, target, schedule: '*/5' });
     for (const volume of copies()) world.simulator.world.volumes.push({ ...volume, node: target });
     expect(copies().map(({ node }) => node)).toContain(target);
     await world.alice.says('ct destroy 115');
@@ -119,6 +120,7 @@ describe('destroying a replicated container', () => {
 
   test('leaves no copy on any node', async () => {
     await destroy();
+    expect((await world.request()).risk).toBe('destructive');
     await withRounds(world.simulator, world.alice.reads('CT 115 matomo is destroyed'));
     expect(copies()).toEqual([]);
     expect(world.simulator.world.state.jobs.has('115-0')).toBe(false);

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Storage, Volume } from '../../../../src/core/cluster/cluster.ts';
+import { refusalOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import { CT, having } from '../placement/configured-guests.ts';
 import { places, possible, why } from './judged-targets.ts';
 
 const disk = (more: Partial<Volume> = {}): Volume => ({
@@ -48,4 +50,14 @@ test('a running VM cannot take snapshots along; a container on ZFS can, on LVM i
   expect(why(await places(110, { volumes: world.snapshotVolumes[110]! }, world), 'ovh2')).toEqual([
     'The guest has snapshots on thin, which cannot be moved',
   ]);
+});
+
+test.each([
+  ['local-zfs:basevol-900-disk-0/subvol-103-disk-1', 'is a linked clone'],
+  ['local-zfs:900/base-900-disk-0.qcow2/103/vm-103-disk-1.qcow2', 'is a linked clone'],
+  ['local-zfs:subvol-999-disk-0', 'belongs to the number 999'],
+])('a disk %s does not move, be it in use or pending', async (volid, why) => {
+  const mp0 = `${volid},mp=/data,size=1G`;
+  expect((await refusalOf('ct migrate', CT, having(103, { mp0 }))).why).toContain(why);
+  expect((await refusalOf('ct migrate', CT, having(103, {}, { mp0 }))).why).toContain(why);
 });

@@ -29,3 +29,10 @@ test('a plan to move tells the time by the last copy between the two nodes, once
     'robotoff will be offline for about 11 min while its disks are copied (6 GiB), as fast as last time.',
   );
 });
+
+test.each([
+  ['ct migrate', '103', /offline for about 20 s. Only its latest changes/],
+  ['vm migrate', '200', /keeps running.*pauses for a moment/],
+])('%s %s is hardly noticed', async (command, vmid, says) => {
+  expect((await planOf(command, { vmid }, fourNodes())).observations[0]?.value).toMatch(says);
+});

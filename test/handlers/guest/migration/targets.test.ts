@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { fourNodes, GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
+import { placed, ruled, scenarioWith } from '../../../support/commands/scenario.ts';
 import { names, places, possible, why } from './judged-targets.ts';
 
 describe('where a guest can go', () => {
@@ -11,6 +12,11 @@ describe('where a guest can go', () => {
       [undefined, 8 * GIB],
       [undefined, 8 * GIB],
     ]);
+  });
+
+  test('to the node that HA prefers, even before its replica', async () => {
+    const { world } = scenarioWith(ruled(103, { ovh4: 2, ovh3: 1 }), placed({ failback: false }));
+    expect(possible(await places(103, {}, world))).toEqual(['ovh4', 'ovh3', 'ovh2']);
   });
 
   test('not to a replica that may have data which is nowhere else, as after a failover', async () => {

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
+import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
 import { places, possible, risks, why } from '../migration/judged-targets.ts';
+import { CT, having, says, VM } from './configured-guests.ts';
 
 test('a VM with hardware of its node stays; with a mapped device it goes only while it is off', async () => {
   expect(why(await places(200, { devices: [{ key: 'hostpci0' }] }), 'ovh1')).toEqual(['hostpci0 is hardware of ovh3']);
@@ -19,4 +21,12 @@ test('a node without enough free memory is refused, one that may run short is na
     'ovh2 has 4 GiB of memory free, and it may use up to 8 GiB.',
   ]);
   expect(possible(await places(200, { memoryTotal: 8 * GIB, status: 'stopped' }, world))).toHaveLength(3);
+});
+
+test('a VM goes to no node with fewer cores than its sockets have together; a container does', async () => {
+  const many = { sockets: '4', cores: '16' };
+  expect((await refusalOf('vm migrate', VM, having(200, many))).why).toMatch(
+    /^The guest has 64 cores, and ovh2 has only \d+/,
+  );
+  expect(says(await planOf('ct migrate', CT, having(103, { cores: '64' })))).toBe('');
 });

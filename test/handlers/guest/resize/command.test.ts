@@ -5,20 +5,6 @@ import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { machine } from './sample-vm.ts';
 
 describe('ct resize', () => {
-  test('gives a running container more memory, cores and disk, which it has at once', async () => {
-    const world = await openTestWorld();
-    await world.oscar.says('ct resize 120 memory:4096 cores:4 disk:+10G');
-    const asked = await world.oscar.reads('resize CT 120 staging: 4 cores, memory 4 GiB, rootfs 18 GiB');
-    expect(asked).toContain('staging keeps running, and gets the new sizes immediately.');
-    expect(asked).toContain('Growing rootfs cannot be undone.');
-    await world.oscar.runsIt('resize CT 120');
-    await world.becomes('done', 'ct resize');
-    await world.oscar.reads('Resized: CT 120 staging has 4 cores, memory 4 GiB, rootfs 18 GiB');
-    expect(world.guest(120)).toMatchObject({ running: true, config: { cores: 4, memory: 4096 } });
-    expect(world.guest(120)!.config['rootfs']).toContain('size=18G');
-    expect(world.writes()).toEqual(['PUT /nodes/ovh4/lxc/120/config', 'PUT /nodes/ovh4/lxc/120/resize']);
-  });
-
   test('is understood as it is typed on a node', async () => {
     const world = await openTestWorld();
     await world.oscar.says('pct resize 120 rootfs +5G');

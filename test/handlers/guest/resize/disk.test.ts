@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { goldenPlan, planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import { guest, scenarioWith } from '../../../support/commands/scenario.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { machine } from './sample-vm.ts';
 
@@ -19,9 +20,8 @@ describe('ct resize', () => {
   });
 
   test('of several disks one must be named, by its key or by where it is mounted', async () => {
-    const world = fourNodes();
     const root = { ...data, key: 'rootfs', volid: 'local-zfs:subvol-103-disk-0', size: '8G', mountpoint: '/' };
-    world.guests[0] = { ...world.guests[0]!, volumes: [root, data] };
+    const { world } = scenarioWith(guest(103, { volumes: [root, data] }));
     const refusal = await refusalOf('ct resize', { vmid: '103', disk: '+1G' }, world);
     expect(refusal.next).toBe('say which one: volume:rootfs 8G, /; volume:mp0 100G, /srv');
     const plan = await planOf('ct resize', { vmid: '103', disk: '+1G', volume: '/srv' }, world);

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../../support/commands/command-cases.ts';
 import { card } from '../../../support/commands/fake-cluster-reader.ts';
-import { all, answering, guest, world } from '../../../support/commands/scenario.ts';
+import { all, answering, guest, vmHas, world } from '../../../support/commands/scenario.ts';
 import {
   actions,
   CARD,
@@ -35,6 +35,7 @@ const AWAITS_NOTHING = { steps: [expect.not.objectContaining({ settle: expect.an
 
 // biome-ignore format: this is a table
 test.each<Row>([
+  ['gives a VM its address through cloud-init', { sent: [{ ipconfig0: /^ip=10.1.0.240/ }] }, moved, typed({ vmid: '200' }), vmHas({ net0: 'virtio,bridge=vmbr0', ide2: 'local-zfs:vm-200-cloudinit,media=cdrom' })],
   ['needs a network card', NO_CARD, moved, world({ settings: {} })],
   ['needs it on a bridge', NO_CARD, moved, setting('net0', 'name=eth0')],
   ['takes a container of a known system', PLANNED, moved, setting('ostype', 'debian')],

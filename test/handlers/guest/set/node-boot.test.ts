@@ -1,22 +1,14 @@
 import { expect, test } from 'vitest';
-import { expectPlan, typed } from '../../../support/commands/command-cases.ts';
-import { guest } from '../../../support/commands/scenario.ts';
-import { codes, plan, usual, worldWith } from './cases.ts';
+import { expectPlan, type Row, typed } from '../../../support/commands/command-cases.ts';
+import { guest, underHa } from '../../../support/commands/scenario.ts';
+import { codes, plan, stopped, usual, worldWith } from './cases.ts';
 
-test('set switches the start at boot on without a danger', () =>
-  expectPlan(
-    'set',
-    {
-      sent: [{ onboot: '1' }],
-      steps: [{ call: { replaces: { value: '0' } } }],
-      dangers: [],
-      facts: [],
-      preview: { summary: /yes$/ },
-    },
-    usual,
-    typed({ onboot: 'yes' }),
-    guest(103, { onboot: false }),
-  ));
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['switches the start at boot on without a danger', { sent: [{ onboot: '1' }], steps: [{ call: { replaces: { value: '0' } } }], dangers: [], facts: [], preview: { summary: /yes$/ } }, typed({ onboot: 'yes' }), guest(103, { onboot: false })],
+  ['switches it off for a stopped guest without a danger', { sent: [{ onboot: '0' }], steps: [{ call: { replaces: { value: '1' } } }], dangers: [] }, typed({ onboot: 'no' }), stopped],
+  ['says that HA ignores it', { preview: { lines: [/^HA: .*ignores/] } }, typed({ onboot: 'no' }), underHa(103)],
+])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, ...given));
 
 test('without start at boot a running guest stays off, unless HA manages it', async () => {
   expect(codes(await plan({ onboot: 'no' }, worldWith({ onboot: true })))).toEqual(['stays-off']);

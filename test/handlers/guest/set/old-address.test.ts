@@ -29,6 +29,7 @@ function access(address: string, more: Partial<Grant> = {}): Given {
 
 // biome-ignore format: this is a table
 test.each<Row>([
+  ['offers to update a site of the old address', { dangers: ['sites-left'], result: { lines: [/^Address/, /s0.example.org/], offers: [{ options: { domain: 's0.example.org', vmid: '103', port: '80' } }] } }, sites([OLD, 103])],
   ['counts sites without a guest, and offers three', { result: { offers: [{}, {}, {}] } }, sites([OLD], [OLD], [OLD], [OLD])],
   ['takes an address to which its own site leads', { dangers: [] }, sites([NEW, 103])],
   ['warns of one to which another site leads', { dangers: ['address-still-routed'] }, sites([NEW, 110])],
@@ -42,23 +43,6 @@ test.each<Row>([
   ['warns if the guest is one of the DNS servers', { dangers: ['nameserver-left'] }, ct({ nameserver: `10.1.0.53 ${OLD}` })],
   ['does without a DNS server', { dangers: [] }, ct({ nameserver: undefined })],
 ])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, net(V4), stopped, moved, ...given));
-
-test('set offers to update a site of the old address', () =>
-  expectPlan(
-    'set',
-    {
-      dangers: ['sites-left'],
-      result: {
-        lines: [/^Address/, /s0.example.org/],
-        offers: [{ options: { domain: 's0.example.org', vmid: '103', port: '80' } }],
-      },
-    },
-    usual,
-    net(V4),
-    stopped,
-    moved,
-    sites([OLD, 103]),
-  ));
 
 test('a change of address names what still leads to the old one, and says so if the proxy cannot be read', async () => {
   const site = { domain: 'a.example.org', guest: 103, address: '10.1.0.103', port: 80, marker: '', https: true };

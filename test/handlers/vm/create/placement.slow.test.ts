@@ -23,3 +23,10 @@ describe('a template on a shared storage', () => {
     expect(remains(world)).toEqual([]);
   });
 });
+
+test('an image needs a storage with the content type Import', async () => {
+  const world = await openWithVmSources();
+  world.simulator.world.state.storages.get('local')!.content = ['iso'];
+  await world.oscar.says('vm create builder ovh1');
+  await world.oscar.reads('takes no images to import', 'pvesm set local --content iso,import');
+});

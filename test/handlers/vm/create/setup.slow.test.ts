@@ -28,7 +28,7 @@ async function open({ ssh = true, hasRange = true, isAllowed = true, agent = '1'
 
 async function approve() {
   await world.oscar.says(`${LINE} ${SETUP}`);
-  await world.oscar.seesRequest('cannot see whether docker has it', 'destroyed again');
+  await world.oscar.seesRequest('cannot see whether docker has it', 'at most 20 min', '15 min for', 'destroyed again');
   await world.alice.clicks('Approve');
 }
 

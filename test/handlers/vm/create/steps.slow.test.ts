@@ -39,28 +39,26 @@ describe('a vm create that fails', () => {
   });
 });
 
-describe('vm create', () => {
-  test.each([
-    ['debian-13', /download-url/],
-    ['debian-13', /qemu$/],
-    ['debian-13', /resize/],
-    ['docker', /clone/],
-    ['docker', /202\/config/],
-  ])('from %s makes one VM although the answer to %s is lost', async (image, path) => {
-    const world = await openWithVmSources();
-    world.simulator.loseAnswer({ method: /resize|config/.test(path.source) ? 'PUT' : 'POST', path });
-    expect((await create(world, `vm create builder image:${image} node:ovh4 replicate:no`)).state).toBe('done');
-    expect(volumesOf(world, 202)).toHaveLength(2);
-    expect(world.guest(202)?.config['ciuser']).toBe('oscar-hub');
-  });
+test.each([
+  ['debian-13', /download-url/],
+  ['debian-13', /qemu$/],
+  ['debian-13', /resize/],
+  ['docker', /clone/],
+  ['docker', /202\/config/],
+])('vm create from %s makes one VM although the answer to %s is lost', async (image, path) => {
+  const world = await openWithVmSources();
+  world.simulator.loseAnswer({ method: /resize|config/.test(path.source) ? 'PUT' : 'POST', path });
+  expect((await create(world, `vm create builder image:${image} node:ovh4 replicate:no`)).state).toBe('done');
+  expect(volumesOf(world, 202)).toHaveLength(2);
+  expect(world.guest(202)).toMatchObject({ running: true, config: { ciuser: 'oscar-hub' } });
+});
 
-  test('goes on after a restart of the bot during the clone', async () => {
-    const world = await openWithVmSources();
-    world.tasks.hold(() => world.guest(202)?.lock === 'clone');
-    await approve(world, 'vm create builder image:docker replicate:no');
-    await expect.poll(() => world.guest(202)?.lock).toBe('clone');
-    await world.restart(() => world.tasks.release());
-    expect((await endOfRun(world)).state).toBe('done');
-    expect(volumesOf(world, 202)).toHaveLength(2);
-  });
+test('vm create goes on after a restart of the bot during the clone', async () => {
+  const world = await openWithVmSources();
+  world.tasks.hold(() => world.guest(202)?.lock === 'clone');
+  await approve(world, 'vm create builder image:docker replicate:no');
+  await expect.poll(() => world.guest(202)?.lock).toBe('clone');
+  await world.restart(() => world.tasks.release());
+  expect((await endOfRun(world)).state).toBe('done');
+  expect(volumesOf(world, 202)).toHaveLength(2);
 });

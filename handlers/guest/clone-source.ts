@@ -1,18 +1,18 @@
-import type { ArchivedGuest } from '../../../src/core/backups/backups.ts';
-import { GIB } from '../../../src/core/basics/byte-units.ts';
-import type { CardText } from '../../../src/core/chat/card.ts';
-import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
-import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { fail } from '../../../src/core/failure.ts';
-import { newDiskFormat } from '../../../src/core/pve/disk-formats.ts';
-import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
-import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
-import { formatBytes } from '../../../src/core/text/format.ts';
-import { requireRights } from '../../operations/token-rights.ts';
-import { bytesKnownToBeIn, judgeDiskCopies, readListedSizes, sizeOfCopy } from '../placement/disk-copies.ts';
-import { whyTokenCannotRestore } from '../restore/root-commands.ts';
-import { chooseDiskStorage, leavesTooLittleRoom } from '../restore/storage.ts';
+import type { ArchivedGuest } from '../../src/core/backups/backups.ts';
+import { GIB } from '../../src/core/basics/byte-units.ts';
+import type { CardText } from '../../src/core/chat/card.ts';
+import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
+import type { PlanContext } from '../../src/core/commands/command.ts';
+import { fail } from '../../src/core/failure.ts';
+import { newDiskFormat } from '../../src/core/pve/disk-formats.ts';
+import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
+import { isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
+import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { formatBytes } from '../../src/core/text/format.ts';
+import { requireRights } from '../operations/token-rights.ts';
+import { bytesKnownToBeIn, judgeDiskCopies, readListedSizes, sizeOfCopy } from './placement/disk-copies.ts';
+import { whyTokenCannotRestore } from './restore/root-commands.ts';
+import { chooseDiskStorage, leavesTooLittleRoom } from './restore/storage.ts';
 
 /** What a clone needs of its original and of the storages (pve-container and qemu-server of 8.4 and 9.2, source). */
 

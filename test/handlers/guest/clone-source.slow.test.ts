@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
-import { GIB } from '../../../../src/core/basics/byte-units.ts';
-import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { GIB } from '../../../src/core/basics/byte-units.ts';
+import { expectPlan, typed } from '../../support/commands/command-cases.ts';
+import { guest } from '../../support/commands/scenario.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('what cannot be cloned is refused before approval', async () => {
   const world = await openTestWorld();
@@ -15,6 +17,7 @@ test('what cannot be cloned is refused before approval', async () => {
     [200, { scsi1: `local-zfs:vm-200-disk-1,size=${storages.get('local-zfs')!.total / GIB}G` }, 'The copy can take'],
     [200, { hostpci0: '01:00' }, 'a device of its node (hostpci0)'],
     [200, { tpmstate0: 'local-zfs:vm-200-disk-2,size=4M' }, 'TPM state of a running VM'],
+    [200, { ide2: 'cdrom,media=cdrom' }, 'empty or detach that drive'],
   ] as const) {
     Object.assign(world.guest(vmid)!.config, settings);
     await refuses(`clone ${vmid} trial`, why);
@@ -28,4 +31,9 @@ test('what cannot be cloned is refused before approval', async () => {
   role.privs = role.privs.filter((name) => name !== 'VM.Clone');
   await refuses('clone 117 trial', 'lacks VM.Clone');
   expect(await world.store.requests({ limit: 1 })).toEqual([]);
+});
+
+test('a container with lxc.net lines is not cloned', () => {
+  const rawLines = [{ key: 'lxc.net.1.type', value: 'phys' }];
+  return expectPlan('clone', { why: /keep the lxc.net lines/ }, typed({ vmid: '103' }), guest(103, { rawLines }));
 });

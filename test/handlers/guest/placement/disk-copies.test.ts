@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import { changeGuest } from '../../checks/danger.ts';
+import { CT, having, says } from './configured-guests.ts';
+
+test('a disk without a limit counts with what it holds', async () => {
+  const world = having(103, { rootfs: 'local-zfs:subvol-103-disk-0,size=0T' });
+  changeGuest(world, 103, { disk: 600 * GIB });
+  expect((await refusalOf('ct migrate', CT, world)).why).toContain('The disks need 600 GiB');
+});
+
+test('a disk without a size counts with what its storage lists, or nothing is promised', async () => {
+  const volid = 'local-zfs:subvol-103-disk-1';
+  const world = having(103, { mp0: `${volid},mp=/data` });
+  const unknown = await planOf('ct migrate', CT, world);
+  expect(unknown.observations[0]?.value).toContain('The time for that cannot be estimated');
+  expect(says(unknown)).toContain('The size of mp0 is unknown');
+  world.contents = { 'ovh1/local-zfs': [{ volid, content: 'rootdir', size: 92 * GIB, at: 0, protected: false }] };
+  expect((await planOf('ct migrate', CT, world)).observations[0]?.value).toContain('up to 100 GiB');
+});
