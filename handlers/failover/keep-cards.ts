@@ -1,9 +1,9 @@
 import { nextStep } from '../../src/core/alerts/advice.ts';
-import { doNotRejoinText, returnSecondLines } from '../../src/core/alerts/keep-off.ts';
+import { doNotRejoinText } from '../../src/core/alerts/keep-off.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import type { CardWithOffers } from '../../src/core/commands/command.ts';
 import { isCopyKept, type JudgedCopy, mayHoldChanges } from '../../src/core/ha/endangered-copy.ts';
-import { judgeRejoin, type Rejoin } from '../../src/core/ha/rejoin.ts';
+import { judgeRejoin, type Rejoin, returnSecondLines } from '../../src/core/ha/rejoin.ts';
 import { HA_SWITCH_NAMES } from '../../src/core/operations/ha.ts';
 import { type OldCopiesReport, oldCopiesAfter } from '../../src/core/operations/old-copies.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';

@@ -1,5 +1,5 @@
 import { toSeconds } from '../../src/core/basics/time-units.ts';
-import type { Guest, Node, ReplicationJob } from '../../src/core/cluster/cluster.ts';
+import type { Guest, ReplicationJob } from '../../src/core/cluster/cluster.ts';
 import { REBOOT_LOSES_QUORUM } from '../../src/core/cluster/regain-quorum.ts';
 import type { PlanBody, PlanContext } from '../../src/core/commands/command.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
@@ -8,15 +8,11 @@ import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node
 import { thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import type { NodeCall, PlanDanger, PlannedStep } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { copiedDisks, diskCopyStatusOf } from '../../src/core/systems/zfs-copies.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { formatAge, formatClockTime } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
-import { asOptional, involve } from '../../src/core/waiting/bystanders.ts';
+import { involve } from '../../src/core/waiting/bystanders.ts';
 import { guestTarget } from '../cards/change-cards.ts';
-import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
-import { chooseBestReplica } from './best-copy.ts';
-import { linesToStart } from './by-hand.ts';
 import { type HaHold, pauseStep } from './keep-steps.ts';
 import { setupOfLostGuest } from './lost-guest.ts';
 import {
@@ -26,7 +22,7 @@ import {
   requireProofNodeIsOff,
   requireQuorum,
 } from './proof.ts';
-import { type GuestReplica, readReplicaOn } from './replicas.ts';
+import { chooseCopy, type GuestReplica } from './replicas.ts';
 
 /** This file plans to start the guest of a node that is off on another node, from what was replicated there. */
 
@@ -110,112 +106,6 @@ export function assertNoJobBeingRemoved(jobs: readonly ReplicationJob[], from: s
     what,
     why: `Replication ${job.id} is being removed. Once the guest runs elsewhere, that deletes its newest data on ${from}`,
     next: cardText`remove only the job and keep all disks, on a node that is up: ${asCode(`pvesr delete ${job.id} --force 1`)}, then ask again`,
-  });
-}
-
-/** Returns the copy to start from, and the risk that another one is newer. */
-async function chooseCopy(
-  guest: Guest,
-  wanted: string | undefined,
-  jobs: readonly ReplicationJob[],
-  nodes: readonly Node[],
-  what: string,
-  context: PlanContext<RecoverIntent>,
-): Promise<{ readonly copy: GuestReplica; readonly newer: readonly PlanDanger[] }> {
-  const { node: from } = guest;
-  const named = wanted === undefined ? undefined : requireNode(nodes, wanted, what, 'target');
-  const others = nodes.filter(({ name }) => name !== from);
-  if (named) requireNodeOnline(named, others, what, 'target');
-  const up = nodes.filter((node) => node.online).map(({ name }) => name);
-  const replicas = jobs.map(({ target }) => target).filter((name) => up.includes(name));
-  const usual = replicas.length > 0 ? replicas : up;
-  const candidates = named ? [named.name] : [...new Set(usual)].sort();
-  if (!candidates.some((name) => context.nodes.has(name))) refuseWithoutSsh(guest, jobs, candidates, what);
-  // A node that people have approved is waited for, however slow it is.
-  if (context.previous) involve([context.previous.intent.to]);
-  const copies = await readCopies([...new Set([...candidates, ...replicas])], candidates, guest, context);
-  const possible = copies.filter(({ node }) => candidates.includes(node));
-  const complete = possible.filter(({ missing }) => missing.length === 0);
-  const best = await chooseBestReplica(guest, complete, copies, what, context);
-  if (best) return { copy: best, newer: newerCopyDangers(best, copies, jobs, from) };
-  const lacks = possible.map(({ node, missing }) => `${node} lacks ${missing.join(', ')}`);
-  const zfsCopy = diskCopyStatusOf(copiedDisks(guest, context.copies), toSeconds(context.clock.now()));
-  if (zfsCopy)
-    return fail('conflict', {
-      what,
-      why: `The bot starts only replicas of Proxmox, and this guest has none. By zfs send: ${zfsCopy.says}`,
-      next: cardText`bring ${from} back; if that is impossible, ${asCode('{root}recovery plan')} says what to type`,
-      needs: [from],
-      otherwise: cardText`${asCode('{root}recovery plan')} says what to type.`,
-    });
-  return fail('conflict', {
-    what,
-    why: `No other node has a copy of all its disks: ${lacks.join('; ')}`,
-    next: cardText`bring ${from} back; if that is impossible, restore its last backup: ${asCode('{root}backup list')}`,
-    needs: [from],
-    otherwise: cardText`You can restore its last backup: ${asCode('{root}backup list')}`,
-  });
-}
-
-/**
- * A node that cannot be read does not prevent a start from another one. It throws if none of `required` can be read.
- */
-async function readCopies(
-  nodes: readonly string[],
-  required: readonly string[],
-  { node: from, vmid, type }: Guest,
-  context: PlanContext,
-): Promise<readonly GuestReplica[]> {
-  const copies: GuestReplica[] = [];
-  const failures: Failed[] = [];
-  const reached = nodes.filter((name) => context.nodes.has(name));
-  // With a single node to start from, that one is no bystander.
-  if (required.length === 1) involve(required);
-  await Promise.all(
-    reached.map(async (name) => {
-      try {
-        copies.push(await asOptional(() => readReplicaOn(name, { vmid, type, from }, context)));
-      } catch (error) {
-        if (!(error instanceof Failed)) throw error;
-        if (required.includes(name)) failures.push(error);
-      }
-    }),
-  );
-  if (failures[0] && !copies.some(({ node }) => required.includes(node))) throw failures[0];
-  return copies.sort((a, b) => a.node.localeCompare(b.node, 'en'));
-}
-
-/** Shared disks have one state. Of replicas, another node may have a newer one, and may be off or unread. */
-function newerCopyDangers(
-  { node, taken }: GuestReplica,
-  copies: readonly GuestReplica[],
-  jobs: readonly ReplicationJob[],
-  from: string,
-): readonly PlanDanger[] {
-  if (taken === undefined) return [];
-  const others = [...new Set(jobs.map(({ target }) => target))].filter((name) => name !== node && name !== from).sort();
-  const says = others.flatMap((name) => {
-    const other = copies.find((copy) => copy.node === name);
-    if (!other) return [`${name} may have a newer copy: it cannot be checked now.`];
-    const isNewer = other.missing.length === 0 && (other.taken ?? 0) > taken;
-    return isNewer ? [`${name} has a newer copy.`] : [];
-  });
-  if (says.length === 0) return [];
-  return [{ code: 'newer-copy', says: says.join(' ') }];
-}
-
-function refuseWithoutSsh(
-  { node, vmid, type }: Guest,
-  jobs: readonly ReplicationJob[],
-  candidates: readonly string[],
-  what: string,
-): never {
-  const to = candidates[0] ?? 'the other node';
-  const lines = linesToStart({ vmid, type, from: node, to, jobs: jobs.map(({ id }) => id) });
-  return fail('unavailable', {
-    what,
-    why: `The bot has no SSH access to ${candidates.join(' or ') || 'any node that is up'}, and Proxmox has no API call for this`,
-    next: cardText`if you have seen that ${node} is off, on ${to}: ${asCode(lines.join(' && '))}`,
   });
 }
 

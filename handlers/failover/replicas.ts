@@ -1,10 +1,20 @@
-import type { Storage } from '../../src/core/cluster/cluster.ts';
+import { toSeconds } from '../../src/core/basics/time-units.ts';
+import type { Guest, Node, ReplicationJob, Storage } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
+import { Failed, fail } from '../../src/core/failure.ts';
 import type { LostGuest, LostGuestArgs, ZfsSnapshot } from '../../src/core/node-program/nodes.ts';
+import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
-import { setupOfLostGuest } from './lost-guest.ts';
+import { copiedDisks, diskCopyStatusOf } from '../../src/core/systems/zfs-copies.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
+import { asOptional, involve } from '../../src/core/waiting/bystanders.ts';
+import { scoreBackupHarm } from '../backup/losses/harm-by-node.ts';
+import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
+import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
+import { linesToStart } from './by-hand.ts';
+import { checkCanBeRecoveredOn, setupOfLostGuest } from './lost-guest.ts';
 
-/** This file reads what other nodes have of a guest whose node is off. */
+/** This file reads what other nodes have of a guest whose node is off, and chooses the copy to start from. */
 
 export interface GuestReplica {
   readonly node: string;
@@ -76,5 +86,158 @@ function disksOf(guest: LostGuest) {
   return setupOfLostGuest(guest).volumes.flatMap(({ key, storage, volid }) => {
     if (storage === undefined || isCdOrCloudInit(volid) || key.startsWith('unused')) return [];
     return [{ key, storage, volume: volid.split(/[:/]/).at(-1)! }];
+  });
+}
+
+/** Returns the copy to start from, and the risk that another one is newer. */
+export async function chooseCopy(
+  guest: Guest,
+  wanted: string | undefined,
+  jobs: readonly ReplicationJob[],
+  nodes: readonly Node[],
+  what: string,
+  context: PlanContext<{ readonly to: string }>,
+): Promise<{ readonly copy: GuestReplica; readonly newer: readonly PlanDanger[] }> {
+  const { node: from } = guest;
+  const named = wanted === undefined ? undefined : requireNode(nodes, wanted, what, 'target');
+  const others = nodes.filter(({ name }) => name !== from);
+  if (named) requireNodeOnline(named, others, what, 'target');
+  const up = nodes.filter((node) => node.online).map(({ name }) => name);
+  const replicas = jobs.map(({ target }) => target).filter((name) => up.includes(name));
+  const usual = replicas.length > 0 ? replicas : up;
+  const candidates = named ? [named.name] : [...new Set(usual)].sort();
+  if (!candidates.some((name) => context.nodes.has(name))) refuseWithoutSsh(guest, jobs, candidates, what);
+  // A node that people have approved is waited for, however slow it is.
+  if (context.previous) involve([context.previous.intent.to]);
+  const copies = await readCopies([...new Set([...candidates, ...replicas])], candidates, guest, context);
+  const possible = copies.filter(({ node }) => candidates.includes(node));
+  const complete = possible.filter(({ missing }) => missing.length === 0);
+  const best = await chooseBestReplica(guest, complete, copies, what, context);
+  if (best) return { copy: best, newer: newerCopyDangers(best, copies, jobs, from) };
+  const lacks = possible.map(({ node, missing }) => `${node} lacks ${missing.join(', ')}`);
+  const zfsCopy = diskCopyStatusOf(copiedDisks(guest, context.copies), toSeconds(context.clock.now()));
+  if (zfsCopy)
+    return fail('conflict', {
+      what,
+      why: `The bot starts only replicas of Proxmox, and this guest has none. By zfs send: ${zfsCopy.says}`,
+      next: cardText`bring ${from} back; if that is impossible, ${asCode('{root}recovery plan')} says what to type`,
+      needs: [from],
+      otherwise: cardText`${asCode('{root}recovery plan')} says what to type.`,
+    });
+  return fail('conflict', {
+    what,
+    why: `No other node has a copy of all its disks: ${lacks.join('; ')}`,
+    next: cardText`bring ${from} back; if that is impossible, restore its last backup: ${asCode('{root}backup list')}`,
+    needs: [from],
+    otherwise: cardText`You can restore its last backup: ${asCode('{root}backup list')}`,
+  });
+}
+
+/**
+ * Chooses among the `candidates`: first a node where the guest can run and may stay, then the newest copy, then the
+ * approved node, then the one where its backups are safest. An obstacle refuses that node only if another one has the same data, or newer, and
+ * can run the guest. `copies` are all that were read.
+ */
+async function chooseBestReplica(
+  guest: Guest,
+  candidates: readonly GuestReplica[],
+  copies: readonly GuestReplica[],
+  what: string,
+  context: PlanContext<{ readonly to: string }>,
+): Promise<GuestReplica | undefined> {
+  const { everything, nodes } = context;
+  const [first] = candidates;
+  if (!first) return undefined;
+  const up = (await everything.nodes()).filter(({ name, online }) => online && nodes.has(name)).map(({ name }) => name);
+  const [verdicts, emptied, harm] = await Promise.all([
+    checkCanBeRecoveredOn(up, guest, first.guest, everything),
+    readEmptiedNodes(context),
+    candidates.length > 1 ? scoreBackupHarm([guest], context) : undefined,
+  ]);
+  const harmOn = (node: string) => harm?.get(guest.vmid)?.get(node) ?? 0;
+  const obstaclesOn = (node: string) => verdicts.get(node)?.against ?? [];
+  const approved = context.previous?.intent.to;
+  const [best = first] = candidates.toSorted(
+    (a, b) =>
+      obstaclesOn(a.node).length - obstaclesOn(b.node).length ||
+      Number(emptied.has(a.node)) - Number(emptied.has(b.node)) ||
+      (b.taken ?? 0) - (a.taken ?? 0) ||
+      Number(b.node === approved) - Number(a.node === approved) ||
+      harmOn(a.node) - harmOn(b.node),
+  );
+  const { taken } = best;
+  const hasSameData = (node: string) =>
+    taken === undefined ||
+    copies.some((copy) => copy.node === node && copy.missing.length === 0 && (copy.taken ?? 0) >= taken);
+  const better = up.filter((node) => hasSameData(node) && obstaclesOn(node).length === 0 && !emptied.has(node));
+  if (obstaclesOn(best.node).length === 0 || better.length === 0) return best;
+  return fail('conflict', {
+    what,
+    why: obstaclesOn(best.node)
+      .map(({ why }) => why)
+      .join('\n'),
+    next: `choose ${better.map((node) => `target:${node}`).join(' or ')}`,
+  });
+}
+
+/**
+ * A node that cannot be read does not prevent a start from another one. It throws if none of `required` can be read.
+ */
+async function readCopies(
+  nodes: readonly string[],
+  required: readonly string[],
+  { node: from, vmid, type }: Guest,
+  context: PlanContext,
+): Promise<readonly GuestReplica[]> {
+  const copies: GuestReplica[] = [];
+  const failures: Failed[] = [];
+  const reached = nodes.filter((name) => context.nodes.has(name));
+  // With a single node to start from, that one is no bystander.
+  if (required.length === 1) involve(required);
+  await Promise.all(
+    reached.map(async (name) => {
+      try {
+        copies.push(await asOptional(() => readReplicaOn(name, { vmid, type, from }, context)));
+      } catch (error) {
+        if (!(error instanceof Failed)) throw error;
+        if (required.includes(name)) failures.push(error);
+      }
+    }),
+  );
+  if (failures[0] && !copies.some(({ node }) => required.includes(node))) throw failures[0];
+  return copies.sort((a, b) => a.node.localeCompare(b.node, 'en'));
+}
+
+/** Shared disks have one state. Of replicas, another node may have a newer one, and may be off or unread. */
+function newerCopyDangers(
+  { node, taken }: GuestReplica,
+  copies: readonly GuestReplica[],
+  jobs: readonly ReplicationJob[],
+  from: string,
+): readonly PlanDanger[] {
+  if (taken === undefined) return [];
+  const others = [...new Set(jobs.map(({ target }) => target))].filter((name) => name !== node && name !== from).sort();
+  const says = others.flatMap((name) => {
+    const other = copies.find((copy) => copy.node === name);
+    if (!other) return [`${name} may have a newer copy: it cannot be checked now.`];
+    const isNewer = other.missing.length === 0 && (other.taken ?? 0) > taken;
+    return isNewer ? [`${name} has a newer copy.`] : [];
+  });
+  if (says.length === 0) return [];
+  return [{ code: 'newer-copy', says: says.join(' ') }];
+}
+
+function refuseWithoutSsh(
+  { node, vmid, type }: Guest,
+  jobs: readonly ReplicationJob[],
+  candidates: readonly string[],
+  what: string,
+): never {
+  const to = candidates[0] ?? 'the other node';
+  const lines = linesToStart({ vmid, type, from: node, to, jobs: jobs.map(({ id }) => id) });
+  return fail('unavailable', {
+    what,
+    why: `The bot has no SSH access to ${candidates.join(' or ') || 'any node that is up'}, and Proxmox has no API call for this`,
+    next: cardText`if you have seen that ${node} is off, on ${to}: ${asCode(lines.join(' && '))}`,
   });
 }

@@ -1,6 +1,6 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { quorum } from '../../handlers/quorum.ts';
-import { adviceOf, worded } from '../../src/core/alerts/advice.ts';
+import { adviceOf } from '../../src/core/alerts/advice.ts';
 import type { AlertReader, Incident } from '../../src/core/alerts/incident.ts';
 import type { Card } from '../../src/core/chat/card.ts';
 import { describeVoteCount, isSingleNode, type Membership } from '../../src/core/cluster/membership.ts';
@@ -42,14 +42,6 @@ describe('quorum', () => {
     });
   });
 
-  test('all is well with five nodes and no sites', async () => {
-    const world = fourNodes();
-    world.nodes.push({ name: 'ovh5', online: true });
-    const card = await ask(world);
-    expect(card.tone).toBe('good');
-    expect(text(card)).toContain('can lose 2 more nodes');
-  });
-
   test('needs a single look at the cluster', async () => {
     const world = fourNodes();
     await ask(world, sites);
@@ -71,14 +63,6 @@ describe('quorum', () => {
     );
   });
 
-  test('names nodes that answer but are cut off', async () => {
-    const world = withNodesOff(fourNodes(), 'ovh4');
-    world.membership = { cutOff: ['ovh4'] };
-    expect(text(await ask(world))).toContain(
-      'Cut off: ovh4. A node without quorum still answers, but with outdated data.',
-    );
-  });
-
   describe('with access to a node', () => {
     const onNodes = (facts: () => Promise<QuorumFacts>, given: Record<string, string> = {}) =>
       answerOf('quorum', given, fourNodes(), { nodes: fakeNodes(['ovh2'], { quorumFacts: facts }) });
@@ -93,49 +77,6 @@ describe('quorum', () => {
       const more = await onNodes(async () => quorumFacts(), { details: 'yes' });
       expect(more.table?.rows).toContainEqual(['ovh1 (asked)', '1', 'A,V,NMW']);
       expect(more.table?.rows).toContainEqual(['Qdevice', '1', '-']);
-    });
-
-    const withLink = (...cut: number[]) =>
-      quorumFacts({
-        links: [0, 1].map((link) => ({
-          link,
-          peers: [1, 3, 4].map((nodeid) => ({ nodeid, connected: link === 0 || !cut.includes(nodeid) })),
-        })),
-      });
-
-    test.each([
-      [[1], 'Corosync link 1 is down between ovh2 and ovh1.'],
-      [[1, 3, 4], 'Corosync link 1 is down between ovh2 and every other node.'],
-    ])('a link that is down to %j is shown, and the card is not green', async (cut, says) => {
-      const card = await onNodes(async () => withLink(...cut));
-      expect(card).toMatchObject({ title: expect.stringContaining('but 1 link DOWN'), tone: 'warning' });
-      expect(card.lines).toEqual(expect.arrayContaining([says, 'Next: repair link 1 before another one fails too']));
-    });
-
-    test('links that work need no word, and those that no node tells are unknown', async () => {
-      const whole = await onNodes(async () => withLink());
-      expect([whole.tone, text(whole).includes('link')]).toEqual(['good', false]);
-      expect(text(await onNodes(async () => quorumFacts()))).toContain('corosync links is unknown');
-    });
-
-    test.each([
-      ['ovh3–ovh4', 'warning'],
-      ['ovh2–ovh4', 'good'],
-    ])('an open alert of the link %s counts only where the asked node cannot know better', async (pair, tone) => {
-      const facts = { link: 1, between: [pair] };
-      const news = [
-        { kind: 'link-down', incident: 'link/1', phase: 'opens', ...worded('Corosync link 1 DOWN'), facts },
-      ];
-      const alerts = { ...noAlerts, list: async () => [{ news } as unknown as Incident] };
-      const nodes = fakeNodes(['ovh2'], { quorumFacts: async () => withLink() });
-      expect((await answerOf('quorum', {}, fourNodes(), { nodes, alerts })).tone).toBe(tone);
-    });
-
-    test('activity blocked is the decisive fact, whatever the API believes', async () => {
-      const card = await onNodes(async () => quorumFacts({ quorate: false, blocked: true, total: 2, flags: [] }));
-      expect(card.tone).toBe('bad');
-      expect(card.title).toBe('NO quorum on ovh2: cluster off');
-      expect(text(card)).toContain('ovh2 blocks everything that needs quorum.');
     });
 
     test('a node that fails or hangs takes nothing from the answer, and is named only in details', async () => {
@@ -153,126 +94,6 @@ describe('quorum', () => {
       expect(hanging.title).toBe(title);
       expect(hanging.details?.join()).toContain('did not answer in time');
     });
-
-    test('where the config names the sites a node is asked at once, and another one when that is down', async () => {
-      const asked: string[] = [];
-      const nodes = fakeNodes(['ovh2', 'ovh3'], {
-        quorumFacts: async (node) => {
-          asked.push(node);
-          return quorumFacts();
-        },
-      });
-      const card = await answerOf('quorum', {}, withNodesOff(fourNodes(), 'ovh2'), { nodes, sites });
-      expect(asked).toEqual(['ovh2', 'ovh3']);
-      expect(card.details?.join()).toContain('Corosync on ovh3');
-    });
-
-    test('without it, details say what it would give', async () => {
-      const details = async (given = {}) => (await answerOf('quorum', given, fourNodes())).details?.join();
-      expect(await details()).not.toContain('SSH');
-      expect(await details({ details: 'yes' })).toContain('With SSH access to a node');
-    });
-  });
-
-  test('the side with the majority survives a cut', async () => {
-    const uneven = [
-      { name: 'Roubaix', nodes: ['OVH1', 'ovh2', 'ovh3'] },
-      { name: 'Strasbourg', nodes: ['ovh4'] },
-    ];
-    expect(text(await ask(fourNodes(), uneven))).toContain(
-      'If the link Roubaix–Strasbourg fails, Roubaix keeps quorum. Strasbourg loses it, and nodes with active HA guests reset within 60 s there.',
-    );
-  });
-
-  test('with a QDevice one side survives, and nobody knows which from here', async () => {
-    const world = fourNodes();
-    world.membership = {
-      expected: 5,
-      present: 5,
-      needed: 3,
-      qdevice: { state: 'Connected', votes: 1, connected: true },
-    };
-    const card = text(await ask(world, sites));
-    expect(card).toContain('only the side that the QDevice can reach keeps quorum: Roubaix or Strasbourg.');
-    expect(card).toContain('can lose 2 more nodes');
-    expect(card).toContain('QDevice connected, 1 vote.');
-  });
-
-  test('a QDevice that is not connected helps nobody', async () => {
-    const world = fourNodes();
-    world.membership = {
-      expected: 5,
-      present: 4,
-      needed: 3,
-      qdevice: { state: 'Disconnected', votes: 1, connected: false },
-    };
-    const card = await ask(world, sites);
-    expect(card.tone).toBe('warning');
-    expect(text(card)).toContain('both sides lose quorum');
-    expect(text(card)).toContain('The QDevice is not connected, so the cluster lacks its 1 vote.');
-  });
-
-  test('a cut is harmless when only one side is up, and three sites are all lost', async () => {
-    const world = fourNodes();
-    world.nodes.push({ name: 'ovh5', online: true });
-    const three = [...sites, { name: 'Paris', nodes: ['ovh5'] }];
-    expect(text(await ask(world, three))).toContain(
-      'If the links between Roubaix, Strasbourg, Paris fail, all sides lose quorum',
-    );
-    const one = [
-      { name: 'Roubaix', nodes: ['ovh1', 'ovh2', 'ovh3'] },
-      { name: 'Strasbourg', nodes: ['ovh4'] },
-    ];
-    expect(text(await ask(withNodesOff(fourNodes(), 'ovh4'), one))).toContain(
-      'fails, nothing changes: only Roubaix is up.',
-    );
-  });
-
-  test('uneven votes count, heaviest first; assumed votes are said to be assumed', async () => {
-    const world = fourNodes();
-    const votes = { ovh1: 3, ovh2: 1, ovh3: 1, ovh4: 1 };
-    world.membership = {
-      members: Object.entries(votes).map(([name, vote]) => ({ name, online: true, votes: vote })),
-      expected: 6,
-      present: 6,
-      needed: 4,
-      votesKnown: false,
-    };
-    const card = text(await ask(world));
-    expect(card).toContain('can lose NO more nodes');
-    expect(card).toContain('6 of 6 votes, 4 needed (ovh1 has 3).');
-    expect(card).toContain('The list of votes cannot be read: one vote per node is assumed.');
-  });
-
-  test('a QDevice that could not be asked about is unknown, not missing', async () => {
-    const world = fourNodes();
-    world.membership = { qdeviceUnknown: true };
-    const card = text(await ask(world));
-    expect(card).toContain('Whether there is a QDevice is unknown.');
-    expect(card).not.toContain('No QDevice');
-  });
-
-  test('a QDevice whose service has stopped on one node is there, and that node is named', async () => {
-    const world = fourNodes();
-    world.membership = { qdevice: { state: 'Connected', votes: 1, connected: true, stoppedOn: 'ovh1' } };
-    expect(text(await ask(world))).toContain('QDevice connected, 1 vote. Its service has stopped on ovh1.');
-    const nodes = fakeNodes(['ovh2'], { quorumFacts: async () => quorumFacts() });
-    const known = text(await answerOf('quorum', {}, fourNodes(), { nodes }));
-    expect(known).toContain('There is a QDevice, but its service has stopped on ovh1.');
-  });
-
-  test('a single node that knows of no QDevice is no proof that there is none', async () => {
-    const world = fourNodes();
-    world.membership = { qdeviceUnconfirmed: true };
-    expect(text(await ask(world))).toContain('ovh1 knows of no QDevice.');
-  });
-
-  test('a stand-alone host has nothing to lose', async () => {
-    const world = fourNodes();
-    world.nodes = [world.nodes[0]!];
-    const card = await ask(world, sites);
-    expect(card.tone).toBe('good');
-    expect(text(card)).toContain('Quorum OK, this host is alone');
   });
 });
 
@@ -352,14 +173,19 @@ const [ASKED, NEXT, UNCHECKED] = [/^Asked ovh1/, /^Next/, /links are not checked
 
 // biome-ignore format: this is a table
 test.each<Row>([
+  ['is brief when all is well', { title: /^Quorum OK, can lose 1/, tone: 'good', nodes: 'any', summary: '4 of 4 votes, 3 needed. No QDevice.', lines: [], details: [ASKED, /3 needed; flags none$/], table: undefined }],
+  ['can lose two of five nodes', { tone: 'good', title: /can lose 2 more nodes/ }, votes([...FOUR, 1]), noSsh],
+  ['is lost with half of the votes', { tone: 'bad', title: /^NO quorum:/, lines: [/Nothing can be changed/, /Only ovh1/, NEXT], advice: { id: 'check-network', needs: [] } }, votes([1, 1, -1, -1]), noSsh, inSites('12 34')],
+  ['lists the votes on request', { details: [ASKED, /^Corosync/], table: { columns: ['Node', 'Votes', 'QDevice'], rows: [['10.0.0.2 (asked)', '1', '-']] } }, details, corosync({ members: members.slice(1, 2) })],
+  ['reckons with the loss of the heaviest node', { title: /can lose NO more nodes/, summary: /^6 of 6 votes, 4 needed \(ovh1 has 3\)\./ }, votes([3, 1, 1, 1])],
   ['names heavy nodes', { summary: /\(ovh2 has 2\)/ }, votes([1, 2, 1, 1])],
-  ['has nothing to add for a host alone', { tone: 'good', title: /alone/, summary: /needed\.$/, lines: [] }, votes([1]), noSsh],
+  ['has nothing to add for a host alone', { tone: 'good', title: /Quorum OK, this host is alone/, summary: /needed\.$/, lines: [] }, votes([1]), noSsh, inSites('12 34')],
   ['warns of a node that is down, even with one to spare', { tone: 'warning', summary: /Unreachable: ovh5\./, advice: { id: 'start-node', needs: ['ovh5'] } }, votes([1, 1, 1, 1, -1])],
-  ['warns of a node that is cut off', { tone: 'warning', lines: [/Cut off: ovh4/, NEXT], advice: { id: 'check-network', needs: ['ovh4'] } }, votes(FOUR, { cutOff: ['ovh4'] })],
-  ['says when votes are assumed', { lines: [/assumed/] }, votes(FOUR, { votesKnown: false })],
+  ['warns of a node that is cut off', { tone: 'warning', lines: ['Cut off: ovh4. A node without quorum still answers, but with outdated data.', NEXT], advice: { id: 'check-network', needs: ['ovh4'] } }, votes(FOUR, { cutOff: ['ovh4'] })],
+  ['says when votes are assumed', { lines: ['The list of votes cannot be read: one vote per node is assumed.'] }, votes(FOUR, { votesKnown: false })],
   ['speaks only for a node that is isolated', { title: /^ovh1 has NO/ }, votes([1, -1]), noSsh],
   ['does not call a host alone isolated', { title: /^NO quorum:/ }, votes([1], { quorate: false }), noSsh],
-  ['is lost if corosync blocks', { tone: 'bad', lines: [/blocks/, NEXT] }, corosync({ blocked: true })],
+  ['is lost if corosync blocks', { tone: 'bad', title: 'NO quorum on ovh1: cluster off', lines: [/ovh1 blocks everything that needs quorum/, NEXT] }, corosync({ blocked: true })],
   ['is lost if corosync says so', { tone: 'bad', lines: [/blocks/, NEXT] }, corosync({ quorate: false })],
   ['says if corosync counts other votes', { lines: [/counts 3 of 4/] }, corosync({ total: 3 })],
   ['says if corosync expects other votes', { lines: [/counts 4 of 5/] }, corosync({ expected: 5 })],
@@ -371,65 +197,25 @@ test.each<Row>([
   ['rules it out with three nodes', { lines: [UNCHECKED] }, votes([1, 1, 0]), noSsh],
   ['rules it out with a QDevice', { lines: [UNCHECKED] }, votes([1, 1], device(false)), noSsh],
   ['need not guess it once a node is down', { lines: [UNCHECKED, /A reboot undoes/, NEXT] }, votes([1, -1], { quorate: true }), noSsh],
-  ['counts a connected QDevice', { tone: 'good', summary: /connected, 1 vote\.$/ }, votes(FOUR, device(true))],
-  ['warns of one that is not connected', { tone: 'warning', summary: /not connected/ }, votes(FOUR, device(false))],
-  ['says where its service has stopped', { summary: /stopped on ovh2/ }, votes(FOUR, device(true, 1, 'ovh2'))],
-  ['finds one that only corosync knows', { summary: /stopped on ovh1/, details: [ASKED, /QDevice 3; /] }, withDeviceFlags()],
+  ['counts a connected QDevice', { tone: 'good', title: /can lose 2 more nodes/, summary: /QDevice connected, 1 vote\.$/ }, votes(FOUR, device(true))],
+  ['warns of one that is not connected', { tone: 'warning', summary: /The QDevice is not connected, so the cluster lacks its 1 vote/ }, votes(FOUR, device(false))],
+  ['says where its service has stopped', { summary: /QDevice connected, 1 vote\. Its service has stopped on ovh2/ }, votes(FOUR, device(true, 1, 'ovh2'))],
+  ['finds one that only corosync knows', { summary: /There is a QDevice, but its service has stopped on ovh1/, details: [ASKED, /QDevice 3; /] }, withDeviceFlags()],
   ['explains the flags of a voting one', { details: [ASKED, /3 \(alive, votes\)/] }, withDeviceFlags('A,V,NMW')],
   ['explains the flags of a dead one', { details: [ASKED, /not alive, does not vote/] }, withDeviceFlags('NA,NV,NMW')],
-  ['does not deny one that is unknown', { summary: /unknown/ }, votes(FOUR, { qdeviceUnknown: true })],
-  ['does not deny one on the word of one node', { summary: /knows of no/ }, votes(FOUR, { qdeviceUnconfirmed: true }), noSsh],
+  ['does not deny one that is unknown', { summary: /needed\. Whether there is a QDevice is unknown\.$/ }, votes(FOUR, { qdeviceUnknown: true })],
+  ['does not deny one on the word of one node', { summary: /ovh1 knows of no QDevice/ }, votes(FOUR, { qdeviceUnconfirmed: true }), noSsh],
   ['denies one on the word of corosync', { summary: /No QDevice/ }, votes(FOUR, { qdeviceUnconfirmed: true })],
-  ['says on request that SSH would show more', { details: [ASKED, /SSH/] }, details, noSsh],
+  ['says on request that SSH would show more', { details: [ASKED, /With SSH access to a node/] }, details, noSsh],
+  ['otherwise leaves that out', { details: [ASKED] }, noSsh],
   ['says on request why the node failed', { details: [ASKED, /ovh1: timeout/] }, details, silent],
   ['otherwise says only that the links are unknown', { title: /lose 1 more/, lines: [/links is unknown/], details: [ASKED] }, silent],
+  ['stays with the larger site after a cut', { lines: ['If the link A–B fails, A keeps quorum. B loses it, and nodes with active HA guests reset within 60 s there.'] }, around({ sites: [{ name: 'A', nodes: ['OVH1', 'ovh2', 'ovh3'] }, { name: 'B', nodes: ['ovh4'] }] })],
   ['asks the first node of the config, and only once', { asked: ['ovh3'], lines: [/link A–B/], details: [ASKED, /A 2, B 2$/, /on ovh3/] }, inSites('34 12')],
   ['skips a node of the config without SSH', { asked: ['ovh2'], lines: [] }, inSites('92134')],
   ['asks another if that one is down', { asked: ['ovh1', 'ovh2'], details: [ASKED, /on ovh2/] }, inSites('1234'), votes([-1, 1, 1, 1])],
   ['asks one node without sites', { asked: ['ovh1'] }],
 ])('quorum %s', (_name, expected, ...given) => expectOutcome(ask, expected, usual, ...given));
-
-test('quorum is brief when all is well', () =>
-  expectOutcome(
-    ask,
-    {
-      title: /^Quorum OK, can lose 1/,
-      tone: 'good',
-      nodes: 'any',
-      summary: '4 of 4 votes, 3 needed. No QDevice.',
-      lines: [],
-      details: [ASKED, /3 needed; flags none$/],
-      table: undefined,
-    },
-    usual,
-  ));
-
-test('quorum is lost with half of the votes', () =>
-  expectOutcome(
-    ask,
-    {
-      tone: 'bad',
-      title: /^NO quorum:/,
-      lines: [/Nothing can be changed/, /Only ovh1/, NEXT],
-      advice: { id: 'check-network', needs: [] },
-    },
-    usual,
-    votes([1, 1, -1, -1]),
-    noSsh,
-    inSites('12 34'),
-  ));
-
-test('quorum lists the votes on request', () =>
-  expectOutcome(
-    ask,
-    {
-      details: [ASKED, /^Corosync/],
-      table: { columns: ['Node', 'Votes', 'QDevice'], rows: [['10.0.0.2 (asked)', '1', '-']] },
-    },
-    usual,
-    details,
-    corosync({ members: members.slice(1, 2) }),
-  ));
 
 /** Each list has the peers that one link does not reach. */
 const links = (cuts: number[][], peers = [2, 3, 4], more: Partial<QuorumFacts> = {}) =>
@@ -458,14 +244,17 @@ const LAST_SEEN = /Link 1, as last seen/;
 
 // biome-ignore format: this is a table
 test.each<Row>([
+  ['says nothing of links that work', { tone: 'good', title: /more node: cluster/, lines: [] }, links([[], []])],
+  ['names the peer of a link by its address', { tone: 'warning', title: /but 1 link DOWN/, lines: ['Corosync link 1 is down between ovh1 and ovh3.', 'Next: repair link 1 before another one fails too'], advice: { id: 'repair-link', needs: [] } }, links([[], [3]])],
   ['names two of three peers', { lines: [/and ovh2, ovh3\./, NEXT] }, links([[], [2, 3]])],
   ['names the only peer', { lines: [/and ovh2\./, NEXT] }, links([[], [2]], [2])],
-  ['sums up all peers that are reached otherwise', { lines: [/every other node/, NEXT] }, links([[4], [2, 3, 4]])],
+  ['sums up all peers that are reached otherwise', { lines: ['Corosync link 1 is down between ovh1 and every other node.', NEXT] }, links([[4], [2, 3, 4]])],
   ['numbers a peer without a name', { lines: [/and node 9\./, NEXT] }, links([[], [9]], [9])],
   ['keeps the name of a peer that the API lacks', { lines: [/and 10.0.0.4\./, NEXT] }, links([[], [4]]), votes([1, 1, 1])],
-  ['does not vouch for links that an old program leaves out', { lines: [/unknown/] }, corosync({ links: undefined })],
+  ['does not vouch for links that an old program leaves out', { lines: [/corosync links is unknown/] }, corosync({ links: undefined })],
   ['then believes an alert about that node', { lines: [LAST_SEEN, /repair link 1/] }, corosync({ links: undefined }), alerted(down(1, 'ovh1–ovh2'))],
-  ['otherwise believes the node', { lines: [] }, alerted(down(1, 'ovh1–ovh2', 'ovh3–ovh4'))],
+  ['believes an alert about two other nodes', { tone: 'warning' }, links([[], []]), alerted(down(1, 'ovh3–ovh4'))],
+  ['otherwise believes the node', { tone: 'good', lines: [] }, alerted(down(1, 'ovh1–ovh2', 'ovh3–ovh4'))],
   ['believes an alert that names no nodes', { lines: [LAST_SEEN, NEXT] }, alerted({ ...down(1), facts: undefined })],
   ['counts a link once', { title: /1 link DOWN/ }, links([[], [2]]), alerted(down(1, 'ovh3–ovh4'))],
   ['adds another link from an alert', { title: /2 links DOWN/ }, links([[2], []]), alerted(down(1, 'ovh3–ovh4'))],
@@ -473,16 +262,3 @@ test.each<Row>([
   ['ignores other alerts', { lines: [] }, alerted({ ...down(1), kind: 'node-down' })],
   ['answers if the alerts cannot be read', { title: /^Quorum OK/ }, around({ alerts: { ...noAlerts, list: async () => failure() } })],
 ])('quorum %s', (_name, expected, ...given) => expectOutcome(ask, expected, usual, ...given));
-
-test('quorum names the peer of a link by its address', () =>
-  expectOutcome(
-    ask,
-    {
-      tone: 'warning',
-      title: /1 link DOWN/,
-      lines: [/link 1 .* and ovh3\./, /repair link 1/],
-      advice: { id: 'repair-link', needs: [] },
-    },
-    usual,
-    links([[], [3]]),
-  ));

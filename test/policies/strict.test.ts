@@ -21,6 +21,8 @@ test.each<[string, string, object, string]>([
   ['olga', 'ssh.revoke', { riskCodes: ['others-access'] }, ONE],
   ['olga', 'ssh.revoke', { riskCodes: ['others-access'], confirmed: true, typed: true }, ONE],
   ['olga', 'ssh.revoke', { riskCodes: ['others-access'], ...votesOf(1) }, 'allowed'],
+  ['olga', 'replication.disable', { keepsLostChanges: true }, 'confirmation'],
+  ['olga', 'ha.set', { keepsLostChanges: true }, ONE],
   ['olga', 'ssh.grant', {}, ONE],
   ['olga', 'person.add', {}, ONE_OR_PROOF],
   ['olga', 'person.add', votesOf(1), 'allowed'],

@@ -4,7 +4,7 @@ import type { SystemReport } from '../systems/systems.ts';
 import { cardText, cardTextAsString, cardTextParts } from '../text/card-text.ts';
 import { joinText, nodePart, nodesIn } from '../text/parts.ts';
 import { stated } from '../text/stated.ts';
-import { adviceLines, adviceOf, nextStep, type Wording, worded } from './advice.ts';
+import { adviceOf, nextStep, type Wording, worded } from './advice.ts';
 import type { News } from './news.ts';
 
 /** While an alert says that a node must not rejoin, advice that needs this node gives way to that order on every card. */
@@ -102,17 +102,6 @@ function applyOrdersToLine(line: CardText, orders: NodeOrders): CardText {
 
 export const doNotRejoinText = (node: string, beginsSentence = false): CardText =>
   stated.rejoin({ kind: 'rejoin', node, isSafe: false }, beginsSentence);
-
-/** Says that other absent nodes should return before this one. It is no order, since they may be gone for good. */
-export function returnSecondLines(node: string, after: readonly string[]): CardText[] {
-  const names = nodePart(after);
-  const risk = `If ${node} returns first, HA may start the waiting guests there without their newest changes.`;
-  const says = cardText`bring ${names} back before ${node}, if you can.`;
-  return [
-    cardText`A failover waits for ${after.join(', ')}. ${risk}`,
-    ...adviceLines({ id: 'other-node-first', says, needs: after }),
-  ];
-}
 
 /** Why a node must not rejoin although HA has not taken its guests yet. */
 export const SOON_AT_RISK =

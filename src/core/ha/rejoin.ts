@@ -1,3 +1,7 @@
+import { adviceLines } from '../alerts/advice.ts';
+import type { CardText } from '../chat/card.ts';
+import { cardText } from '../text/card-text.ts';
+import { nodePart } from '../text/parts.ts';
 import { forbidsRejoin, type JudgedCopy } from './endangered-copy.ts';
 import { type HaView, haFailoverOf, vmidOfService } from './ha-moves.ts';
 
@@ -19,6 +23,17 @@ export function judgeRejoin(copies: readonly JudgedCopy[], others: OtherCopies =
   const after = [...new Set(away.flatMap(({ awaited = [] }) => awaited))].sort();
   if (after.length > 0) return { is: 'second', after };
   return { is: others === 'unknown' || copies.some(({ state }) => state === 'unknown') ? 'unknown' : 'safe' };
+}
+
+/** Says that other absent nodes should return before this one. It is no order, since they may be gone for good. */
+export function returnSecondLines(node: string, after: readonly string[]): CardText[] {
+  const names = nodePart(after);
+  const risk = `If ${node} returns first, HA may start the waiting guests there without their newest changes.`;
+  const says = cardText`bring ${names} back before ${node}, if you can.`;
+  return [
+    cardText`A failover waits for ${after.join(', ')}. ${risk}`,
+    ...adviceLines({ id: 'other-node-first', says, needs: after }),
+  ];
 }
 
 interface Whereabouts {

@@ -1,9 +1,9 @@
 import { adviceLines } from '../../core/alerts/advice.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
-import { keepOffText, NO_ORDERS, type NodeOrders, returnSecondLines } from '../../core/alerts/keep-off.ts';
+import { keepOffText, NO_ORDERS, type NodeOrders } from '../../core/alerts/keep-off.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { isCopyAtRisk } from '../../core/ha/endangered-copy.ts';
-import { judgeRejoin } from '../../core/ha/rejoin.ts';
+import { judgeRejoin, returnSecondLines } from '../../core/ha/rejoin.ts';
 import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { copyStateLines } from '../../core/text/copy-states.ts';
 import { stated } from '../../core/text/stated.ts';

@@ -1,19 +1,35 @@
 import { expect, test } from 'vitest';
 import { planOf } from '../../support/commands/call-command.ts';
-import { nodesAllowing } from '../../support/commands/fake-nodes.ts';
+import { type FakeWorld, job } from '../../support/commands/fake-cluster-reader.ts';
+import { nodesAllowing, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import { api } from '../ha/managed-guests.ts';
 
-test('a guest that HA has put on a node without its disks is started where they are, without any proof', async () => {
-  const world = { ...api(), disksOn: { 110: ['ovh3'] } };
-  world.permissions['/']!.push('VM.Config.Disk', 'VM.PowerMgmt');
+function recover(more: Partial<FakeWorld> = {}) {
+  const world = { ...api(), disksOn: { 110: ['ovh3'] }, ...more };
+  world.permissions['/']!.push('VM.Config.Disk', 'VM.PowerMgmt', 'VM.Replicate', 'Datastore.Allocate');
   world.services = [{ sid: 'ct:110', node: 'ovh1', crmState: 'error', state: 'error' }];
   const config = { rootfs: 'local-zfs:subvol-110-disk-0,size=8G' };
-  const nodes = { ...nodesAllowing('guest.rehome'), lostGuest: async () => ({ quorate: true, member: true, config }) };
-  const { title, steps } = await planOf('ct recover', { vmid: '110' }, world, { nodes });
+  const zfsSnapshots = async (node: string) =>
+    zfsOf([zfsSnapshot('__replicate_110-0_1__', node === 'ovh4' ? 1 : 2, { volume: 'subvol-110-disk-0' })], 110);
+  const lostGuest = async () => ({ quorate: true, member: true, config });
+  const nodes = { ...nodesAllowing('guest.rehome'), lostGuest, zfsSnapshots };
+  return planOf('ct recover', { vmid: '110' }, world, { nodes });
+}
+
+test('a guest that HA has put on a node without its disks is started where they are, without any proof', async () => {
+  const { title, steps, observations } = await recover();
   expect(title).toBe('Start CT 110 metabase on ovh3, which has its disks');
+  expect(observations).toMatchObject([{ value: 'the disks themselves, not a replica' }]);
   expect(steps.map(({ call }) => call)).toMatchObject([
     { params: { state: 'disabled' } },
     { verb: 'guest.rehome', args: { to: 'ovh3' } },
     { path: '/nodes/ovh3/lxc/110/status/start' },
   ]);
+});
+
+test('of two replicas the plan takes the newer, says its age, and disables replication before the move', async () => {
+  const jobs = [job('110-0', 'ovh1', 'ovh3'), job('110-1', 'ovh1', 'ovh4')];
+  const { steps, observations } = await recover({ jobs, disksOn: { 110: ['ovh3', 'ovh4'] } });
+  expect(observations).toMatchObject([{ label: 'Disks on ovh4', value: expect.stringContaining('1 h ago') }]);
+  expect(steps.map(({ name }) => name)).toEqual(['disable', 'pause-110-0', 'pause-110-1', 'move', 'start']);
 });

@@ -1,10 +1,9 @@
 import { expect, test } from 'vitest';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
-import { disabled, openWithReplica, place, SEEN } from './replicated-guests.ts';
+import { approveRecovery, disabled, openWithOvh2Off, openWithReplica, place, SEEN } from './replicated-guests.ts';
 
 test('the guest of a node that is off runs from its replica, and its replication waits for a person', async () => {
-  const world = await openWithReplica();
-  await world.simulator.unplug('ovh2');
+  const world = await openWithOvh2Off();
   await world.oscar.says(`ct recover 104 ${SEEN}`);
   const plan = await world.nina.reads('start CT 104 mongodb on ovh1 instead of ovh2');
   expect(plan).toContain('oscar saw: power is off in the panel');
@@ -28,8 +27,7 @@ test('a guest that a backup held is moved, and its card says how to start it', a
   const world = await openWithReplica();
   world.guest(104)!.lock = 'backup';
   await world.simulator.unplug('ovh2');
-  await world.oscar.says(`ct recover 104 ${SEEN}`);
-  await world.nina.clicks('Approve', 'mongodb');
+  await approveRecovery(world);
   await world.becomes('done', 'ct recover');
   expect(await world.oscar.reads('NOT started yet: CT 104 mongodb')).toContain('ct unlock vmid:104');
   expect(place(world)).toEqual({ node: 'ovh1', running: false });

@@ -3,7 +3,27 @@ import { defaults, goldenPlan, planOf, refusalOf } from '../../support/commands/
 import { fourNodes, job, NOW, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
-import { disabled, nodesWithReplicas, openWithReplica, place, SEEN, withOvh3Off } from './replicated-guests.ts';
+import {
+  approveRecovery,
+  disabled,
+  nodesWithReplicas,
+  openWithOvh2Off,
+  openWithReplica,
+  place,
+  withOvh3Off,
+} from './replicated-guests.ts';
+
+function recoverWiki(config: Record<string, string>, around = {}) {
+  const world = withNodesOff(fourNodes(), 'ovh2');
+  world.jobs = [job('117-0', 'ovh2', 'ovh4')];
+  const wiki = { ...config, rootfs: 'local-zfs:subvol-117-disk-0,size=8G' };
+  const nodes = fakeNodes(['ovh4'], {
+    lostGuest: async () => ({ quorate: true, member: false, config: wiki }),
+    zfsSnapshots: async () => zfsOf([zfsSnapshot('__replicate_117-0_1__', 1, { volume: 'subvol-117-disk-0' })], 117),
+    dryRun: async () => ({ would: [] }),
+  });
+  return planOf('ct recover', { vmid: '117', seen: 'power is off in the panel' }, world, { ...around, nodes });
+}
 
 describe('the plan', () => {
   test('takes the newest copy, and HA’s fencing as proof', async () => {
@@ -15,17 +35,7 @@ describe('the plan', () => {
   });
 
   test('of a container says who saw that its node is off, and how old the copy is', async () => {
-    const world = withNodesOff(fourNodes(), 'ovh2');
-    world.jobs = [job('117-0', 'ovh2', 'ovh4')];
-    const wiki = { hostname: 'wiki', rootfs: 'local-zfs:subvol-117-disk-0,size=8G' };
-    const given = fakeNodes(['ovh4'], {
-      lostGuest: async () => ({ quorate: true, member: false, config: wiki }),
-      zfsSnapshots: async () => zfsOf([zfsSnapshot('__replicate_117-0_1__', 1, { volume: 'subvol-117-disk-0' })], 117),
-      dryRun: async () => ({ would: [] }),
-    });
-    const plan = await planOf('ct recover', { vmid: '117', seen: 'power is off in the panel' }, world, {
-      nodes: given,
-    });
+    const plan = await recoverWiki({ hostname: 'wiki' });
     expect(plan.observations).toContainEqual({
       label: 'Why ovh2 is off',
       value: 'Alice saw: power is off in the panel',
@@ -45,36 +55,17 @@ describe('the plan', () => {
       await said(planOf('vm recover', { vmid: '200', seen }, withOvh3Off(), { ...around, nodes: nodesWithReplicas() })),
     ).toContain('Guests on ovh3 use the gateway 10.1.0.3, and those on ovh4 10.1.0.4');
 
-    const world = withNodesOff(fourNodes(), 'ovh2');
-    world.jobs = [job('117-0', 'ovh2', 'ovh4')];
-    const wiki = {
-      rootfs: 'local-zfs:subvol-117-disk-0,size=8G',
-      net0: 'name=eth0,bridge=vmbr0,ip=10.1.0.117/24,gw=10.1.0.2',
-    };
-    const given = fakeNodes(['ovh4'], {
-      lostGuest: async () => ({ quorate: true, member: false, config: wiki }),
-      zfsSnapshots: async () => zfsOf([zfsSnapshot('__replicate_117-0_1__', 1, { volume: 'subvol-117-disk-0' })], 117),
-      dryRun: async () => ({ would: [] }),
-    });
-    expect(await said(planOf('ct recover', { vmid: '117', seen }, world, { ...around, nodes: given }))).toContain(
+    expect(await said(recoverWiki({ net0: 'name=eth0,bridge=vmbr0,ip=10.1.0.117/24,gw=10.1.0.2' }, around))).toContain(
       'keeps its gateway 10.1.0.2, but guests on ovh4 use 10.1.0.4',
     );
   });
 
-  test('is refused while the node answers the bot, or a lock says that its disks may be half changed', async () => {
+  test('is refused while a lock says that its disks may be half changed', async () => {
     const given = { vmid: '200', seen: 'it is off in the panel' };
     const world = withOvh3Off();
     expect(
       (await refusalOf('vm recover', given, world, { nodes: nodesWithReplicas({ lock: 'rollback' }) })).why,
     ).toContain('rollback');
-    world.answering = ['ovh3'];
-    expect((await refusalOf('vm recover', given, world, { nodes: nodesWithReplicas() })).why).toContain(
-      'ovh3 is still running',
-    );
-    const { next } = await refusalOf('vm recover', given, { ...world, jobs: [] }, { nodes: nodesWithReplicas() });
-    expect(next).toContain('only if all its disks are on shared storage: switch ovh3 off');
-    for (const seen of ['yes', '"  .    ,   .  "', 'off       !'])
-      await expect(refusalOf('vm recover', { vmid: '200', seen }, world)).rejects.toThrow(/does not say what you saw/);
   });
 
   test('is refused while a replication is being removed, which would delete the newest data', async () => {
@@ -86,61 +77,19 @@ describe('the plan', () => {
     expect(why).toContain('deletes its newest data on ovh3');
     expect(next).toContain('pvesr delete 200-1 --force 1');
   });
-
-  test('warns of a newer copy on a node that cannot be asked, or that was not chosen', async () => {
-    const given = { vmid: '200', seen: 'its power light is dark' };
-    const says = async (more: Readonly<Record<string, string>>, reached = nodesWithReplicas()) =>
-      (await planOf('vm recover', { ...given, ...more }, withOvh3Off(), { nodes: reached })).risks.map(
-        (risk) => risk.says,
-      );
-    expect(await says({})).not.toContainEqual(expect.stringContaining('ewer copy'));
-    expect(await says({ target: 'ovh1' })).toContain('ovh4 has a newer copy.');
-    const half = { ...nodesWithReplicas(), has: (name: string) => name === 'ovh1' };
-    expect(await says({}, half)).toContain('ovh4 may have a newer copy: it cannot be checked now.');
-  });
-});
-
-test('ct recover is refused while its node is online, for a guest under HA, and for one without a copy', async () => {
-  const world = await openWithReplica();
-  await world.oscar.says(`ct recover 104 ${SEEN}`);
-  await world.oscar.reads('The guest’s node ovh2 is online');
-  await world.simulator.unplug('ovh2');
-  await world.oscar.says(`ct recover 103 ${SEEN}`);
-  await world.oscar.reads('HA manages this guest, and starts it on another node once ovh2 is fenced');
-  await world.simulator.unplug('ovh4');
-  await world.oscar.says(`ct recover 104 ${SEEN}`);
-  expect(await world.oscar.reads('The cluster has no quorum')).toContain('pvecm expected 1');
-});
-
-test('ct recover is refused without a copy of its disks', async () => {
-  const world = await openWithReplica();
-  await world.simulator.unplug('ovh4');
-  await world.oscar.says(`ct recover 120 ${SEEN}`);
-  await world.oscar.reads('No other node has a copy of all its disks', 'lacks rootfs');
 });
 
 test('a start that fails gives the guest back to its node, and its replication stays disabled', async () => {
   const world = await openWithReplica();
   world.guest(104)!.startFails = 'no such device';
   await world.simulator.unplug('ovh2');
-  await world.oscar.says(`ct recover 104 ${SEEN}`);
-  await world.nina.clicks('Approve', 'mongodb');
+  await approveRecovery(world);
   await world.becomes('failed', 'ct recover');
   expect(await world.oscar.reads('Replication 104-0 stays disabled')).toContain('startup for container');
   expect(place(world)).toEqual({ node: 'ovh2', running: false });
   expect(disabled(world)).toBe(true);
 });
 
-async function openWithOvh2Off() {
-  const world = await openWithReplica();
-  await world.simulator.unplug('ovh2');
-  return world;
-}
-
-async function asked(world: World): Promise<void> {
-  await world.oscar.says('ct recover 104 seen:"power is off in the panel"');
-  await world.nina.clicks('Approve', 'mongodb');
-}
 const starts = (world: World) => world.simulator.effects.all.filter(({ kind, id }) => kind === 'start' && id === '104');
 const moves = (world: World) =>
   world.simulator.effects.all.filter(({ kind, id }) => kind === 'guest.moved' && id === '104');
@@ -148,7 +97,7 @@ const moves = (world: World) =>
 test('an answer that is lost when the guest is moved: it moves once, and starts once', async () => {
   const world = await openWithOvh2Off();
   world.simulator.onSsh({ verb: 'guest.adopt', mode: 'run' }, { kind: 'lose-answer' });
-  await asked(world);
+  await approveRecovery(world);
   await world.becomes('done', 'ct recover');
   expect([moves(world).length, starts(world).length]).toEqual([1, 1]);
   expect(world.guest(104)).toMatchObject({ node: 'ovh1', running: true });
@@ -164,9 +113,14 @@ async function diesBeforeTheStart(world: World, meanwhile: () => Promise<void> |
     await write(step, entries);
     died = step.name === 'take' && step.state === 'done';
   };
-  await asked(world);
+  await approveRecovery(world);
   await expect.poll(() => died).toBe(true);
   await world.restart(meanwhile);
+}
+
+async function bootCutOff(world: World): Promise<void> {
+  world.simulator.partition(['ovh2'], ['ovh1', 'ovh3', 'ovh4']);
+  await world.simulator.plug('ovh2');
 }
 
 test('its node, only cut off, is there again while the bot waits for a lost answer: the guest is not started twice', async () => {
@@ -177,48 +131,33 @@ test('its node, only cut off, is there again while the bot waits for a lost answ
     await write(step, entries);
     if (step.name !== 'take' || step.state !== 'done') return;
     world.clock.passes(2 * 60_000);
-    world.simulator.partition(['ovh2'], ['ovh1', 'ovh3', 'ovh4']);
-    await world.simulator.plug('ovh2');
+    await bootCutOff(world);
   };
-  await asked(world);
+  await approveRecovery(world);
   await world.becomes('failed', 'ct recover');
   await world.oscar.reads('not done, ovh2 still runs');
   expect(starts(world)).toEqual([]);
   expect(world.guest(104)!.node).toBe('ovh2');
 });
 
-test('its node is back before a restarted bot goes on: the guest is given back, with its newest data', async () => {
+// biome-ignore format: this is a table
+test.each<[string, (world: World) => Promise<void> | void, string, string]>([
+  ['its node is back', (world) => world.simulator.plug('ovh2'), 'ovh2 is back', 'Replication 104-0 stays disabled'],
+  ['its node answers', bootCutOff, 'ovh2 still runs', 'Replication 104-0 stays disabled'],
+  ['nobody knows what its node did', (world) => world.clock.passes(10 * 60_000), 'the bot was away for 10 min', 'ovh2 may have been on meanwhile'],
+])('a restarted bot gives the guest back, and does not start it, if %s', async (_, meanwhile, why, also) => {
   const world = await openWithOvh2Off();
-  await diesBeforeTheStart(world, () => world.simulator.plug('ovh2'));
+  await diesBeforeTheStart(world, () => meanwhile(world));
   await world.becomes('failed', 'ct recover');
-  await world.oscar.reads('not done, ovh2 is back', 'Replication 104-0 stays disabled');
+  await world.oscar.reads(`not done, ${why}`, also);
   expect(starts(world)).toEqual([]);
   expect(world.guest(104)!.node).toBe('ovh2');
-});
-
-test('its node answers before a restarted bot goes on: nothing is started', async () => {
-  const world = await openWithOvh2Off();
-  await diesBeforeTheStart(world, async () => {
-    world.simulator.partition(['ovh2'], ['ovh1', 'ovh3', 'ovh4']);
-    await world.simulator.plug('ovh2');
-  });
-  await world.becomes('failed', 'ct recover');
-  await world.oscar.reads('not done, ovh2 still runs');
-  expect(starts(world)).toEqual([]);
-});
-
-test('nobody knows what its node did while the bot was away: it is not started', async () => {
-  const world = await openWithOvh2Off();
-  await diesBeforeTheStart(world, () => world.clock.passes(10 * 60_000));
-  await world.becomes('failed', 'ct recover');
-  await world.oscar.reads('not done, the bot was away for 10 min', 'ovh2 may have been on meanwhile');
-  expect(starts(world)).toEqual([]);
 });
 
 test('a bot that ends while the guest starts: the next one goes on, and nothing is done twice', async () => {
   const world = await openWithOvh2Off();
   world.tasks.hold();
-  await asked(world);
+  await approveRecovery(world);
   await expect.poll(() => world.writes(), { timeout: 10_000 }).toContain('POST /nodes/ovh1/lxc/104/status/start');
   await world.restart(() => world.tasks.release());
   await world.becomes('done', 'ct recover');

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { NOW } from '../../support/commands/fake-cluster-reader.ts';
-import { nodesWithReplicas, openWithReplica, place, SEEN, withOvh3Off } from './replicated-guests.ts';
+import { nodesWithReplicas, openWithOvh2Off, openWithReplica, place, SEEN, withOvh3Off } from './replicated-guests.ts';
 
 describe('the plan', () => {
   test('does not take the words of the example for what somebody saw', async () => {
@@ -9,6 +9,25 @@ describe('the plan', () => {
     const refusal = await refusalOf('vm recover', { vmid: '200', seen }, withOvh3Off(), { nodes: nodesWithReplicas() });
     expect(refusal.why).toBe('These are the words of the example, not yours');
     expect(refusal.next).toContain('check whether ovh3 is off');
+  });
+
+  test('is refused while the node answers the bot, or with words that say nothing', async () => {
+    const given = { vmid: '200', seen: 'it is off in the panel' };
+    const world = withOvh3Off();
+    world.answering = ['ovh3'];
+    expect((await refusalOf('vm recover', given, world, { nodes: nodesWithReplicas() })).why).toContain(
+      'ovh3 is still running',
+    );
+    const { next } = await refusalOf('vm recover', given, { ...world, jobs: [] }, { nodes: nodesWithReplicas() });
+    expect(next).toContain('only if all its disks are on shared storage: switch ovh3 off');
+    for (const seen of ['yes', '"  .    ,   .  "', 'off       !'])
+      await expect(refusalOf('vm recover', { vmid: '200', seen }, world)).rejects.toThrow(/does not say what you saw/);
+  });
+
+  test('needs no witness once HA has fenced the node', async () => {
+    const around = { nodes: nodesWithReplicas(), outage: { fencedAt: NOW / 1000 - 600 } };
+    const { intent } = await planOf('vm recover', { vmid: '200' }, withOvh3Off(), around);
+    expect(intent).toMatchObject({ proof: expect.stringContaining('fenced') });
   });
 
   test('made again before its run, it does not rely on what was seen of another node, or before this one was back', async () => {
@@ -33,8 +52,7 @@ describe('the plan', () => {
 });
 
 test('ct recover is refused without proof that the node is off', async () => {
-  const world = await openWithReplica();
-  await world.simulator.unplug('ovh2');
+  const world = await openWithOvh2Off();
   await world.oscar.says('ct recover 104');
   const told = await world.oscar.reads('was not started on another node');
   expect(told).toContain('Nothing proves that ovh2 is off');
@@ -52,4 +70,16 @@ test('ct recover is refused while the node is only cut off, whatever somebody sa
   await world.oscar.reads('ovh2 still answers at');
   expect(place(world)).toEqual({ node: 'ovh2', running: true });
   expect(world.writes()).toEqual([]);
+});
+
+test('ct recover is refused while its node is online, for a guest under HA, and without quorum', async () => {
+  const world = await openWithReplica();
+  await world.oscar.says(`ct recover 104 ${SEEN}`);
+  await world.oscar.reads('The guest’s node ovh2 is online');
+  await world.simulator.unplug('ovh2');
+  await world.oscar.says(`ct recover 103 ${SEEN}`);
+  await world.oscar.reads('HA manages this guest, and starts it on another node once ovh2 is fenced');
+  await world.simulator.unplug('ovh4');
+  await world.oscar.says(`ct recover 104 ${SEEN}`);
+  expect(await world.oscar.reads('The cluster has no quorum')).toContain('pvecm expected 1');
 });

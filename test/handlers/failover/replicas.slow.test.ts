@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
-import { nodesWithReplicas, volume, withOvh3Off } from './replicated-guests.ts';
+import { nodesWithReplicas, openWithReplica, SEEN, volume, withOvh3Off } from './replicated-guests.ts';
 
 test('the plan tells apart disks of one name on two storages, and copies of different times', async () => {
   const given = { vmid: '200', seen: 'its power light is dark' };
@@ -21,4 +21,23 @@ test('the plan tells apart disks of one name on two storages, and copies of diff
     (await planOf('vm recover', given, withOvh3Off(), { nodes: two(['rpool/data', 1], ['tank', hours]) })).risks;
   expect((await plan(1)).map(({ code }) => code)).not.toContain('uneven-copy');
   expect((await plan(2)).find(({ code }) => code === 'uneven-copy')?.says).toContain('copied at different times');
+});
+
+test('the plan takes the newest copy, and warns of a newer one on a node that cannot be asked, or that was not chosen', async () => {
+  const given = { vmid: '200', seen: 'its power light is dark' };
+  const says = async (more: Readonly<Record<string, string>>, reached = nodesWithReplicas()) =>
+    (await planOf('vm recover', { ...given, ...more }, withOvh3Off(), { nodes: reached })).risks.map(
+      (risk) => risk.says,
+    );
+  expect(await says({})).not.toContainEqual(expect.stringContaining('ewer copy'));
+  expect(await says({ target: 'ovh1' })).toContain('ovh4 has a newer copy.');
+  const half = { ...nodesWithReplicas(), has: (name: string) => name === 'ovh1' };
+  expect(await says({}, half)).toContain('ovh4 may have a newer copy: it cannot be checked now.');
+});
+
+test('ct recover is refused without a copy of its disks', async () => {
+  const world = await openWithReplica();
+  await world.simulator.unplug('ovh4');
+  await world.oscar.says(`ct recover 120 ${SEEN}`);
+  await world.oscar.reads('No other node has a copy of all its disks', 'lacks rootfs');
 });

@@ -35,3 +35,14 @@ export async function openWithReplica() {
 
 export const place = (world: World) => ({ node: world.guest(104)!.node, running: world.guest(104)!.running });
 export const disabled = (world: World) => world.simulator.world.state.jobs.get('104-0')!.disable === true;
+
+export async function openWithOvh2Off() {
+  const world = await openWithReplica();
+  await world.simulator.unplug('ovh2');
+  return world;
+}
+
+export async function approveRecovery(world: World): Promise<void> {
+  await world.oscar.says(`ct recover 104 ${SEEN}`);
+  await world.nina.clicks('Approve', 'mongodb');
+}

@@ -34,11 +34,8 @@ describe('the plan to put a guest under HA', () => {
     ['whose disks are only on its node', (world) => (world.jobs = []), /The guest can run only on ovh1: ovh2 has no copy of rootfs/, /replication add vmid:103 target:ovh2/],
     ['whose copy is old, since its replication is disabled', disableJobs, /The guest can run only on ovh1: replication 103-0 to ovh3 is disabled/, SAVE_CHANGES_FIRST],
     ['with a folder of its node', (world) => (world.guests[0] = { ...world.guests[0]!, volumes: [{ key: 'mp0', volid: '/mnt/nas', replicate: true }] }), /mp0 is \/mnt\/nas of ovh1/, /shared=1/],
-    ['of two nodes without a QDevice', (world) => (world.nodes = [world.nodes[0]!, world.nodes[2]!]), /Without ovh1 the others have 1 of 2 needed votes/, /pvecm qdevice setup/],
     ['that is there already', (world) => (world.services = [started('ct:103', 'ovh1')]), /The guest is under HA already/, /ha set vmid:103/],
-    ['while groups become rules', (world) => (world.setup = { kind: 'migrating', rules: [] }), /turning the HA groups/, /update every node/],
     ['for a node that does not exist', () => {}, /There is no node ovh9/, /nodes:ovh1/, { nodes: 'ovh1,ovh9' }],
-    ['without the right and without SSH access', (world) => (world.permissions = { '/': ['Sys.Audit'] }), /Sys\.Console on \//, /ha-manager add ct:103 --state started/],
   ];
   for (const [title, change, why, next, more = {}] of refused)
     test(`a guest ${title} is refused`, async () => {

@@ -106,16 +106,6 @@ describe('the plan to keep lost changes', () => {
     expect(text).toContain('Do not start or reconnect ovh3');
   });
 
-  test.for<[string, string, ...Given[]]>([
-    ['once the job has run', 'No lost changes', state({ lastSync: 1 })],
-    ['for a guest that HA leaves on the node', 'No lost changes', notYetTaken, underHa(103, { requested: 'ignored' })],
-    ['when all is done', 'kept already', itsJob({ disabled: true })],
-    ['for a job that is being removed', 'pvesr delete 103-0 --force 1', itsJob({ removing: true })],
-  ])('is refused %s', async ([, why, ...given]) => {
-    const { world, around } = afterFailover(...given);
-    expect((await refusalOf('replication keep', { node: 'ovh3' }, world, around)).why).toContain(why);
-  });
-
   test('is refused with a line that an alert may print, once only the part without SSH is left', async () => {
     const scenario = afterFailover(prefersOld, around({ nodes: fakeNodes([], {}) }), itsJob({ disabled: true }));
     const refusal = await refusalOf('replication keep', { node: 'ovh3' }, scenario.world, scenario.around);
@@ -223,45 +213,21 @@ test.each<Row>([
   ['is about the guest if there is one', { target: { kind: 'guest', vmid: 103 }, locks: [/103/], notes: undefined, steps: [{ observes: { nodes: ['ovh3'], vmids: [103] } }] }],
   ['is about the node if there are two', { target: { kind: 'node', id: 'ovh3' }, locks: [/103/, /150/] }, secondGuest(0)],
   ['takes only the guests that were named', { intent: { vmids: [150], jobs: ['150-0'] } }, secondGuest(0), typed({ vmid: '150' })],
+  ['names the jobs that it disables', { preview: { lines: [/keep it offline/], dangers: [{ code: 'caution', says: /103-0/ }] }, result: { lines: expect.arrayContaining([expect.stringMatching(/103-0 is disabled/)]) } }],
+  ['warns of no job if it only holds HA', { preview: { dangers: expect.not.arrayContaining([expect.objectContaining({ says: expect.stringMatching(/disables replication/) })]) } }, prefersOld, itsJob({ disabled: true })],
+  ['then names none in its result either', { result: { lines: expect.not.arrayContaining([expect.stringMatching(/is disabled/)]) } }, prefersOld, itsJob({ disabled: true })],
   ['promises nothing without a last look', { result: { tone: 'warning', title: /NOT all safe/ } }],
   ['disables the job even if HA cannot be read', { intent: { jobs: ['103-0'], holds: [] } }, unanswered('haPlacements')],
   ['warns of a removal that it cannot stop', { notes: [/pvesr delete 103-0/] }, secondGuest(0), itsJob({ removing: true })],
-  ['can do nothing about a removal alone', { refused: 'conflict', next: /replication list/ }, itsJob({ removing: true })],
-  ['has nothing to keep after a run', { refused: 'conflict', next: /replication list/ }, state({ lastSync: 1 })],
-  ['has nothing to do twice', { refused: 'conflict' }, itsJob({ disabled: true })],
+  ['can do nothing about a removal alone', { refused: 'conflict', why: /pvesr delete 103-0 --force 1/, next: /replication list/ }, itsJob({ removing: true })],
+  ['has nothing to keep after a run', { refused: 'conflict', why: /No lost changes/, next: /replication list/ }, state({ lastSync: 1 })],
+  ['has nothing to keep of a guest that HA leaves on the node', { why: /No lost changes/ }, notYetTaken, underHa(103, { requested: 'ignored' })],
+  ['has nothing to do twice', { refused: 'conflict', why: /kept already/ }, itsJob({ disabled: true })],
   ['cannot hold HA without SSH', { refused: 'unavailable' }, prefersOld, itsJob({ disabled: true }), around({ nodes: fakeNodes([]) })],
   ['offers the nodes if the name is unknown', { next: /node:ovh1/ }, typed({ node: 'ovh9' })],
 ])('replication keep %s', (_name, expected, ...given) =>
   expectPlan('replication keep', expected, failedOver, typed({ node: 'ovh3' }), ...given),
 );
-
-test('replication keep names the jobs that it disables', () =>
-  expectPlan(
-    'replication keep',
-    {
-      preview: { lines: [/keep it offline/], dangers: [{ code: 'caution', says: /103-0/ }] },
-      result: { lines: expect.arrayContaining([expect.stringMatching(/103-0 is disabled/)]) },
-    },
-    failedOver,
-    typed({ node: 'ovh3' }),
-  ));
-
-test('replication keep names none if it only holds HA', () =>
-  expectPlan(
-    'replication keep',
-    {
-      preview: {
-        dangers: expect.not.arrayContaining([
-          expect.objectContaining({ says: expect.stringMatching(/disables replication/) }),
-        ]),
-      },
-      result: { lines: expect.not.arrayContaining([expect.stringMatching(/is disabled/)]) },
-    },
-    failedOver,
-    typed({ node: 'ovh3' }),
-    prefersOld,
-    itsJob({ disabled: true }),
-  ));
 
 test('with the guest’s new node away too, the result asks for that node first, as the alert does', async () => {
   const bothAway = afterFailover(itsJob({ disabled: true }), off('ovh1'));
