@@ -7,7 +7,7 @@ import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { gatewayOnNode, gatewaysOfRule } from '../../src/core/site/address-rule.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
-import { setupOfLostGuest } from '../failover/lost-guest.ts';
+import { setupOfLostGuest } from '../failover/guest-config.ts';
 import { connectedCards, gatewaysOfCard } from './network/cards.ts';
 import { nodeHasAddress, readNodeAddresses } from './network/neighbours.ts';
 

@@ -13,8 +13,8 @@ import { formatAge, formatClockTime } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { involve } from '../../src/core/waiting/bystanders.ts';
 import { guestTarget } from '../cards/change-cards.ts';
+import { setupOfLostGuest } from './guest-config.ts';
 import { type HaHold, pauseStep } from './keep-steps.ts';
-import { setupOfLostGuest } from './lost-guest.ts';
 import {
   type NodeSeenOff,
   requireNodeUnreachable,

@@ -12,7 +12,7 @@ import { scoreBackupHarm } from '../backup/losses/harm-by-node.ts';
 import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { linesToStart } from './by-hand.ts';
-import { checkCanBeRecoveredOn, setupOfLostGuest } from './lost-guest.ts';
+import { checkCanBeRecoveredOn, setupOfLostGuest } from './guest-config.ts';
 
 /** This file reads what other nodes have of a guest whose node is off, and chooses the copy to start from. */
 

@@ -13,7 +13,7 @@ import { type CommandScenario, contextOf, expectOutcome, type Row, typed } from 
 import { type FakeWorld, fourNodes, withNodesOff } from '../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, quorumFacts } from '../support/commands/fake-nodes.ts';
 import { all, around, failure, type Given, ssh, world } from '../support/commands/scenario.ts';
-import { device, FOUR, membershipOf, sitesOf } from './cluster/quorum/memberships.ts';
+import { device, FOUR, membershipOf, sitesOf, standbyAlerts } from './cluster/quorum/memberships.ts';
 
 const sites: readonly ClusterSite[] = [
   { name: 'Roubaix', nodes: ['ovh1', 'ovh2'] },
@@ -184,6 +184,7 @@ test.each<Row>([
   ['warns of a node that is cut off', { tone: 'warning', lines: ['Cut off: ovh4. A node without quorum still answers, but with outdated data.', NEXT], advice: { id: 'check-network', needs: ['ovh4'] } }, votes(FOUR, { cutOff: ['ovh4'] })],
   ['says when votes are assumed', { lines: ['The list of votes cannot be read: one vote per node is assumed.'] }, votes(FOUR, { votesKnown: false })],
   ['speaks only for a node that is isolated', { title: /^ovh1 has NO/ }, votes([1, -1]), noSsh],
+  ['is neither a problem nor green while a standby is off', { title: /^No quorum, as expected/, tone: 'plain' }, votes([1, -1]), noSsh, around({ alerts: standbyAlerts })],
   ['does not call a host alone isolated', { title: /^NO quorum:/ }, votes([1], { quorate: false }), noSsh],
   ['is lost if corosync blocks', { tone: 'bad', title: 'NO quorum on ovh1: cluster off', lines: [/ovh1 blocks everything that needs quorum/, NEXT] }, corosync({ blocked: true })],
   ['is lost if corosync says so', { tone: 'bad', lines: [/blocks/, NEXT] }, corosync({ quorate: false })],

@@ -13,6 +13,7 @@ test.each([
 
 test.each<[string, string, object, string]>([
   ['olga', 'ct.start', { confirmed: true }, 'allowed'],
+  ['olga', 'ha.set', { keepsLostChanges: true, confirmed: true }, 'allowed'],
   ['olga', 'file.restore', {}, 'confirmation'],
   ['olga', 'file.restore', { riskCodes: ['overwrites'] }, ONE],
   ['olga', 'file.restore', { riskCodes: ['overwrites'], confirmed: true, typed: true }, ONE],

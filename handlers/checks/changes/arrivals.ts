@@ -2,7 +2,7 @@ import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { GuestSetup } from '../../../src/core/cluster/cluster.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
-import { checkCanBeRecoveredOn } from '../../failover/lost-guest.ts';
+import { checkCanBeRecoveredOn } from '../../failover/guest-config.ts';
 import type { MigrationFacts } from '../../guest/migration/facts.ts';
 import {
   assumeNodeEmptied,

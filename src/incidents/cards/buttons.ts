@@ -8,7 +8,11 @@ import { DAY, toMs, toSeconds } from '../../core/basics/time-units.ts';
 import type { CommandOffer } from '../../core/chat/card.ts';
 import { ACKNOWLEDGE_LABEL } from '../../core/text/common-words.ts';
 import type { JudgeOffer } from '../../messages/offer-checks.ts';
-import { disableReplicationOffer, moveHomeOffer, offersForCopies } from '../../monitoring/detectors/ha/copy-text.ts';
+import {
+  disableReplicationOffer,
+  moveHomeOffer,
+  offersForCopies,
+} from '../../monitoring/detectors/ha/lost-changes-advice.ts';
 import { logBeforeBootOffer } from '../../monitoring/systems/hosts/crashes.ts';
 import { failedBackupOffers, withoutBackedUpGuests } from '../backups/failed-backups.ts';
 import { copiesOfAlert } from '../failover/alert-copies.ts';

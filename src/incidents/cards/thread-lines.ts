@@ -3,7 +3,7 @@ import type { AdviceLine, Incident } from '../../core/alerts/incident.ts';
 import { applyOrdersToNews, NO_ORDERS, type NodeOrders } from '../../core/alerts/keep-off.ts';
 import type { News } from '../../core/alerts/news.ts';
 import type { CardText } from '../../core/chat/card.ts';
-import { adviceToKeepCopies } from '../../monitoring/detectors/ha/copy-text.ts';
+import { adviceToKeepCopies } from '../../monitoring/detectors/ha/lost-changes-advice.ts';
 import { copiesOfAlert } from '../failover/alert-copies.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
 import { bodyOf } from '../news-text.ts';

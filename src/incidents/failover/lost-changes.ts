@@ -7,7 +7,11 @@ import { judgeRejoin, returnSecondLines } from '../../core/ha/rejoin.ts';
 import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { copyStateLines } from '../../core/text/copy-states.ts';
 import { stated } from '../../core/text/stated.ts';
-import { adviceForCopies, describeWorkLeft, switchedOffLines } from '../../monitoring/detectors/ha/copy-text.ts';
+import {
+  adviceForCopies,
+  describeWorkLeft,
+  switchedOffLines,
+} from '../../monitoring/detectors/ha/lost-changes-advice.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
 import { clockWithZone, linkToAlert } from '../news-text.ts';
 import { copiesOfAlert } from './alert-copies.ts';

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
+import { standbyAlerts } from './quorum/memberships.ts';
 
 test('the cluster at a glance names HA errors and failing replication', async () => {
   const world = fourNodes();
@@ -44,4 +45,10 @@ test('what HA and replication do on a node that is down is not called well', asy
     label: 'Replication',
     value: '0 of 1 job OK; 103-0 unknown',
   });
+});
+
+test('a standby that is off, and takes the quorum along, is neither a problem nor green', async () => {
+  const world = withNodesOff({ ...fourNodes(), nodes: fourNodes().nodes.slice(0, 2), jobs: [], states: [] }, 'ovh2');
+  const card = await answerOf('cluster status', {}, world, { alerts: standbyAlerts });
+  expect(card).toMatchObject({ title: expect.stringContaining('No quorum, as expected'), tone: 'plain' });
 });

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { answerOf, refusalOf } from '../../support/commands/call-command.ts';
 import { withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
-import { linesIn, markdownOf, partOf, world } from './sample-cluster.ts';
+import { linesIn, markdownOf, pageOf, partOf, world } from './sample-cluster.ts';
 
-test('the page says for every node what starts by itself, which lines start the rest, and what must wait', async () => {
+test('the card counts for every node what starts by itself, by hand or not at all, and has the page as files', async () => {
   const card = await answerOf('recovery plan', {}, world());
   expect(card.title).toBe('Recovery plan: cluster off');
   expect(card.lines?.[0]).toBe(
@@ -16,16 +16,12 @@ test('the page says for every node what starts by itself, which lines start the 
     ['ovh4', '0', '0', '0'],
   ]);
   expect(card.files?.map(({ name }) => name)).toEqual(['recovery-plan-off.html', 'recovery-plan-off.md']);
-  await expect(markdownOf(card)).toMatchFileSnapshot('../../fixtures/golden/recovery-plan.md');
 });
 
 test('its lines are those that `ct recover` gives where the bot has no SSH access', async () => {
   const four = world();
-  const page = partOf(markdownOf(await answerOf('recovery plan', {}, four)), 'If ovh1 fails');
-  const down = {
-    ...four,
-    nodes: four.nodes.map((node) => (node.name === 'ovh1' ? { ...node, online: false } : node)),
-  };
+  const page = partOf(await pageOf(four), 'If ovh1 fails');
+  const down = withNodesOff(four, 'ovh1');
   const { next } = await refusalOf('ct recover', { vmid: '103', seen: 'the power cable lies on the floor' }, down);
   const [lines = ''] = linesIn(page);
   expect(next).toContain(`on ovh3: ${lines.replaceAll(/\s*\n\s*/g, ' ')}`);
@@ -47,21 +43,7 @@ test('while a node is away the page knows what replication and HA say of its gue
 });
 
 test('whoever sees some guests only gets a page that says so', async () => {
-  const page = markdownOf(await answerOf('recovery plan', {}, world(), { sees: (vmid) => vmid === 103 }));
+  const page = await pageOf(world(), { sees: (vmid) => vmid === 103 });
   expect(page).toContain('with the guests that Alice may see');
   expect(page).not.toContain('wiki');
-});
-
-test('a backup on a USB disk is listed, but no other node is told to restore from its own disk', async () => {
-  const usb = world();
-  for (const [node, own] of Object.entries(usb.storages))
-    usb.storages[node] = own.map((one) => ({
-      ...one,
-      shared: false,
-      disabled: one.id === 'backups' && node !== 'ovh2' ? true : undefined,
-    }));
-  const page = markdownOf(await answerOf('recovery plan', {}, usb));
-  expect(page).toContain('| 117 wiki | Sun 15 Nov 04:02 in backups, attached to ovh2 |');
-  expect(page).toContain('It was backed up only to local storage: backups on ovh2.');
-  expect(page).not.toContain('pct restore');
 });

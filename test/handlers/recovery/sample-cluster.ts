@@ -1,4 +1,5 @@
 import type { Card } from '../../../src/core/chat/card.ts';
+import { answerOf } from '../../support/commands/call-command.ts';
 import {
   anywhere,
   backup,
@@ -34,6 +35,8 @@ export function world(): FakeWorld {
 }
 
 export const markdownOf = ({ files = [] }: Card): string => files.find(({ name }) => name.endsWith('.md'))!.text;
+export const pageOf = async (cluster: FakeWorld, around?: Parameters<typeof answerOf>[3]): Promise<string> =>
+  markdownOf(await answerOf('recovery plan', {}, cluster, around));
 export const partOf = (markdown: string, heading: string): string =>
   markdown.split(/^(?=## )/m).find((part) => part.startsWith(`## ${heading}`)) ?? '';
 export const linesIn = (markdown: string): readonly string[] =>

@@ -168,6 +168,10 @@ test('what is off may be off on purpose, and a disabled replication is for peopl
   const answer = await check(guest(110, { status: 'stopped', onboot: false }), itsJob({ disabled: true }));
   expect(answer.table?.rows).toEqual([['103 robotoff', 'replication 103-0 is disabled']]);
   expect(answer.offers).toEqual([]);
+  world.states = [{ ...world.states[0]!, lastSync: 0 }];
+  const afterFailover = await answerOf('rules check', {}, world);
+  expect(afterFailover.table).toBeUndefined();
+  expect(afterFailover.lines).toContain('Not counted: disabled replication that may keep lost changes (103-0).');
 });
 
 test('what HA starts need not start at boot', async () => {

@@ -16,7 +16,7 @@ import {
   observeCopy,
   wasJobRemoved,
 } from './copy-state.ts';
-import { switchedOffLines } from './copy-text.ts';
+import { switchedOffLines } from './lost-changes-advice.ts';
 import { type FailoverAftermath, type HaContext, type HaMemory, sidOfVmid } from './memory.ts';
 import { haViewOf } from './view.ts';
 

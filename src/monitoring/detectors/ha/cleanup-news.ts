@@ -11,7 +11,7 @@ import {
   offersForCopies,
   switchedOffLines,
   withSwitchOff,
-} from './copy-text.ts';
+} from './lost-changes-advice.ts';
 import type { FailoverAftermath, HaContext } from './memory.ts';
 
 /** Writes the alert about what a failover has left to do once the node is back. It stays open until that is done. */

@@ -13,7 +13,7 @@ import { formatDuration } from '../../../core/text/format.ts';
 import { agePart, guestPart, timePart } from '../../../core/text/parts.ts';
 import { guestList } from '../guest-names.ts';
 import { copiesOfPresentOutage } from '../ha/aftermath.ts';
-import { adviceToKeepCopies } from '../ha/copy-text.ts';
+import { adviceToKeepCopies } from '../ha/lost-changes-advice.ts';
 import { type HaContext, isRequestedToRun, type NodeMemory, type NodeOutageMemory } from '../ha/memory.ts';
 import { haOutlookLines } from './ha-outlook.ts';
 

@@ -1,4 +1,7 @@
+import { worded } from '../../../../src/core/alerts/advice.ts';
+import type { AlertReader, Incident } from '../../../../src/core/alerts/incident.ts';
 import type { Membership } from '../../../../src/core/cluster/membership.ts';
+import { noAlerts } from '../../../support/commands/call-command.ts';
 
 /** Each number is the votes of one node, from ovh1 on. A node that is down has a minus. */
 export function membershipOf(votes: readonly number[], more: Partial<Membership> = {}): Membership {
@@ -33,3 +36,13 @@ export const sitesOf = (layout: string) =>
     .split(' ')
     .map((digits, index) => ({ name: 'ABC'.charAt(index), nodes: [...digits].map((digit) => `ovh${digit}`) }));
 export const FOUR = [1, 1, 1, 1];
+
+const lost = { kind: 'quorum-lost', incident: 'quorum', phase: 'opens', facts: { missingNodes: ['ovh2'] } };
+const alert = { key: 'quorum', cluster: 'off', news: [{ ...lost, ...worded('NO quorum') }] } as unknown as Incident;
+/** Quorum is lost for want of ovh2, whose absence the team has called expected. */
+export const standbyAlerts: AlertReader = {
+  ...noAlerts,
+  list: async () => [alert],
+  outcomes: async () => [{ question: 'guest-runs', state: 'unknown', why: '', isAccepted: true, awaitsQuorum: true }],
+  exceptions: async () => [{ source: 'silence', node: 'ovh2', reason: 'standby', nodeBackFor: 0 }],
+};

@@ -1,14 +1,15 @@
 import { expect, test } from 'vitest';
 import { answerOf } from '../../../support/commands/call-command.ts';
 import { anywhere, type FakeGuest } from '../../../support/commands/fake-cluster-reader.ts';
-import { markdownOf, partOf, world } from '../sample-cluster.ts';
+import { markdownOf, pageOf, partOf, world } from '../sample-cluster.ts';
 
 test('a site that fails takes the copies within it along, and perhaps the quorum', async () => {
   const sites = [
     { name: 'Paris', nodes: ['ovh1', 'ovh3'] },
     { name: 'Lyon', nodes: ['ovh2', 'ovh4'] },
   ];
-  const page = markdownOf(await answerOf('recovery plan', {}, world(), { sites }));
+  const page = await pageOf(world(), { sites });
+  expect(partOf(page, 'If ovh1 fails')).toMatch(/HA starts these.*104 shop\*\* on ovh3.*Type on ovh3.*pct start 103/s);
   const paris = partOf(page, 'If all of Paris fails: ovh1, ovh3');
   expect(paris).toContain('**The other nodes lose quorum** (2 of 3 needed votes).');
   expect(paris).toContain(
@@ -27,14 +28,14 @@ test('guests are started in the order in which their node would start them', asy
   four.nodes = four.nodes.slice(0, 2);
   four.storages['ovh2'] = four.storages['ovh2']!.map((storage) => ({ ...storage, content: ['rootdir'] }));
   four.guests = [guest(101), guest(102, 2), guest(103, 1), guest(105)];
-  const page = partOf(markdownOf(await answerOf('recovery plan', {}, four)), 'If ovh1 fails');
+  const page = partOf(await pageOf(four), 'If ovh1 fails');
   expect([...page.matchAll(/pct start (\d+)/g)].map(([, vmid]) => vmid)).toEqual(['103', '102', '101', '105']);
 });
 
 test('a job that has not run since a failover leaves old disks, from which HA may start the guest', async () => {
   const reversed = world();
   reversed.states = reversed.states.map((state) => ({ ...state, lastSync: 0 }));
-  expect(markdownOf(await answerOf('recovery plan', {}, reversed))).toContain(
+  expect(await pageOf(reversed)).toContain(
     'has not finished a copy yet. HA moves it all the same, and there it starts with old data, or not at all.',
   );
 });

@@ -4,12 +4,16 @@ import { recoveryPlanCard } from '../../../../handlers/recovery/page/card.ts';
 import { buildRecoveryPlan } from '../../../../handlers/recovery/page/page.ts';
 import { answerOf, BOT, planContext } from '../../../support/commands/call-command.ts';
 import { fourNodes, NOW } from '../../../support/commands/fake-cluster-reader.ts';
-import { markdownOf, partOf, world } from '../sample-cluster.ts';
+import { markdownOf, pageOf, partOf, world } from '../sample-cluster.ts';
+
+test('the page has the logins, what HA starts, the lines that start the rest, and where the backups are', async () => {
+  await expect(await pageOf(world())).toMatchFileSnapshot('../../../fixtures/golden/recovery-plan.md');
+});
 
 test('a copy that is not kept current says of when it is', async () => {
   const four = world();
   four.states = [{ ...four.states[0]!, failCount: 3, lastSync: NOW / 1000 - 86_400 }];
-  const page = partOf(markdownOf(await answerOf('recovery plan', {}, four)), 'If ovh1 fails');
+  const page = partOf(await pageOf(four), 'If ovh1 fails');
   expect(page).toContain('**CT 103 robotoff** (late: last copied Sat 14 Nov 14:02)');
 });
 
@@ -36,4 +40,18 @@ test('a cluster without HA gets a plan that does not speak of it', async () => {
   const card = await answerOf('recovery plan', {}, { ...world(), services: [], homes: [] }, { sites });
   expect(card.lines?.[0]).toContain('you start 2 guests by hand');
   expect(JSON.stringify(card)).not.toMatch(/\bHA\b/);
+});
+
+test('a backup on a USB disk is listed, but no other node is told to restore from its own disk', async () => {
+  const usb = world();
+  for (const [node, own] of Object.entries(usb.storages))
+    usb.storages[node] = own.map((one) => ({
+      ...one,
+      shared: false,
+      disabled: one.id === 'backups' && node !== 'ovh2' ? true : undefined,
+    }));
+  const page = await pageOf(usb);
+  expect(page).toContain('| 117 wiki | Sun 15 Nov 04:02 in backups, attached to ovh2 |');
+  expect(page).toContain('It was backed up only to local storage: backups on ovh2.');
+  expect(page).not.toContain('pct restore');
 });

@@ -4,6 +4,7 @@ import type { HaPlacement } from '../../../../src/core/ha/ha.ts';
 import type { HaView } from '../../../../src/core/ha/ha-moves.ts';
 import { type CopyFacts, judgeCopy } from '../../../../src/core/ha/judge-copy.ts';
 import { has } from '../../../support/commands/outcomes.ts';
+import { afterFailover, DISABLED, OutageCards } from '../../incidents/outage-cards.ts';
 
 const PLACE = { vmid: 100, node: 'old', nodeIs: 'joined' } as const;
 const FACTS: CopyFacts = { seen: 'untouched', jobs: [], hosts: ['new'], dueAt: 500 };
@@ -59,4 +60,19 @@ test.each<[string, CopyPlace['nodeIs'], Partial<CopyFacts>, HaView, object]>([
   ['a failback is uncertain until HA has chosen a node', 'away', { hosts: ['new', 'third'] }, haWith({ nodes }), { state: 'unknown', doubt: has('failback is on') }],
 ])('%s', (_, nodeIs, facts, ha, expected) => {
   expect(judgeCopy({ ...PLACE, nodeIs }, { ...FACTS, ...facts }, ha)).toMatchObject(expected);
+});
+
+test.each([
+  ['is still running', { pid: 7 }],
+  ['broke off its transfer', { fail_count: 2, error: "command 'pvesm export local-zfs:subvol-103-disk-0' failed" }],
+])('a disabled job that %s is not said to have kept anything', (_, job) => {
+  const outage = afterFailover().rejoins();
+  expect(outage.sets({ ...DISABLED, ...job, last_try: outage.at }).card().state).toBe('unknown');
+});
+
+test('a transfer that failed before the outage casts no doubt on its lost changes', () => {
+  const outage = new OutageCards();
+  const failed = { fail_count: 1, last_try: outage.at - 600, error: "command 'pvesm export local-zfs:x' failed" };
+  outage.failsOver().sets({ ...DISABLED, ...failed });
+  expect(outage.card().state).toBe('kept');
 });

@@ -1,43 +1,14 @@
 import { expect, test } from 'vitest';
 import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
 import { incidentCard } from '../../../../src/incidents/cards/card.ts';
-import { threadLineHash } from '../../../../src/incidents/cards/thread-cards.ts';
 import { ordersOfAlerts } from '../../../../src/incidents/keep-off-orders.ts';
 import { visibleIncident } from '../../../../src/incidents/visible-incident.ts';
 import type { HaMemory } from '../../../../src/monitoring/detectors/ha/memory.ts';
 import { blankDetectorMemory } from '../../../../src/monitoring/detectors/index.ts';
 import { die, recover } from '../../monitoring/node-timelines.ts';
-import { OutageCards } from '../outage-cards.ts';
+import { afterFailover, DISABLED, ENABLE, HOME, KEEP, OutageCards, PREFERS_HOME, RESTORE } from '../outage-cards.ts';
 
-/** What the cards say of the changes that only a failed node has, from Proxmox's answers to the buttons. */
-
-const KEEP = 'Keep lost changes';
-const RESTORE = 'Restore a file of 103…';
-const ENABLE = 'Enable replication 103-0';
-const HOME = 'Move 103 home to ovh2';
 const LOG = 'Log of ovh2 before the outage';
-const PREFERS_HOME = { rule: { nodes: 'ovh2:2,ovh3:1' } };
-const BALANCES = { crs: { ha: 'dynamic', 'ha-auto-rebalance': 1 } };
-const DISABLED = { disable: 1 };
-
-const afterFailover = (setup: object = {}) => Object.assign(new OutageCards(), setup).failsOver();
-
-// biome-ignore format: this is a table
-test.each<[string, object, object, object, string, string[]]>([
-  ['an enabled job', {}, {}, {}, 'to-be-overwritten', [KEEP]],
-  ['a disabled job and equal priorities', {}, DISABLED, {}, 'kept', []],
-  ['a disabled job and a preferred node', PREFERS_HOME, DISABLED, {}, 'to-be-overwritten', [KEEP]],
-  ['failback switched off as well', PREFERS_HOME, DISABLED, { failback: 0 }, 'kept', []],
-  ['only failback switched off', PREFERS_HOME, {}, { failback: 0 }, 'to-be-overwritten', [KEEP]],
-  ['the load balancer', BALANCES, DISABLED, { failback: 0 }, 'unknown', [KEEP]],
-  ['the balancer switched off for the guest', BALANCES, DISABLED, { 'auto-rebalance': 0 }, 'kept', []],
-  ['a balancer without that switch', { ...BALANCES, settings: { failback: 1 } }, DISABLED, {}, 'unknown', ['Take 103 out of HA']],
-  ['a rule of an unknown kind', { rule: { type: 'rack-affinity' } }, DISABLED, {}, 'unknown', ['Take 103 out of HA']],
-  ['a disabled job that is being removed', {}, { ...DISABLED, remove_job: 'full' }, {}, 'to-be-overwritten', []],
-])('the node may rejoin only if the changes are kept: %s', (_, setup, job, settings, state, buttons) => {
-  const card = afterFailover(setup).sets(job, settings).card();
-  expect(card).toMatchObject({ state, buttons, mayRejoin: state === 'kept' });
-});
 
 test('a job that failed while the node was away leaves five minutes, and only its run ends the hope', () => {
   const outage = afterFailover();
@@ -57,55 +28,12 @@ test('a job that failed while the node was away leaves five minutes, and only it
   expect(outage.card('failover/ovh2')).toMatchObject({ tone: 'good', state: 'overwritten', buttons: [HOME] });
 });
 
-test('a job that is enabled and disabled again before it runs has deleted nothing', () => {
-  const outage = afterFailover().sets(DISABLED).rejoins().sets({ disable: 0 });
-  expect(outage.card()).toMatchObject({ state: 'to-be-overwritten', buttons: [KEEP] });
-  expect(outage.sets(DISABLED).card('failover/ovh2')).toMatchObject({ state: 'kept', buttons: [RESTORE, ENABLE] });
-});
-
-test.each([
-  ['is still running', { pid: 7 }],
-  ['broke off its transfer', { fail_count: 2, error: "command 'pvesm export local-zfs:subvol-103-disk-0' failed" }],
-])('a disabled job that %s is not said to have kept anything', (_, job) => {
-  const outage = afterFailover().rejoins();
-  expect(outage.sets({ ...DISABLED, ...job, last_try: outage.at }).card().state).toBe('unknown');
-});
-
-test('after the return the card leads to the files, and then undoes all that was switched off', () => {
-  const outage = afterFailover({ ...PREFERS_HOME, ...BALANCES });
-  outage.sets(DISABLED, { failback: 0, 'auto-rebalance': 0 }).rejoins();
-  expect(outage.card()).toMatchObject({ tone: 'warning', state: 'kept', buttons: [RESTORE, ENABLE] });
-  expect(outage.replicates().card().buttons).toEqual(['Allow failback of 103', 'Allow rebalancing of 103']);
-  expect(outage.sets({}, { failback: 1, 'auto-rebalance': 1 }).card()).toMatchObject({ tone: 'good', buttons: [] });
-});
-
-test('the thread of the cleanup gets a line only when something else is left to do', () => {
-  const outage = afterFailover(PREFERS_HOME).sets(DISABLED, { failback: 0 }).rejoins();
-  const lineOf = ({ alerts }: OutageCards) =>
-    threadLineHash([...alerts.values()].find(({ key }) => key === 'failover/ovh2')!.news.at(-1)!);
-  const [disabled, enabled] = [lineOf(outage), lineOf(outage.sets({ disable: 0 }))];
-  expect(enabled).not.toBe(disabled);
-  expect([lineOf(outage.sets({ pid: 7 })), lineOf(outage.replicates())]).toEqual([enabled, enabled]);
-});
-
 test('a move home is offered only once its plan is known to stand', () => {
   const outage = afterFailover().rejoins().replicates();
   const alert = [...outage.alerts.values()].find(({ key }) => key === 'node/ovh2')!;
   const buttons = (verdict: 'stands' | 'pending') =>
     incidentOffers(alert, { now: outage.at * 1000 }, Boolean, () => verdict).map(({ label }) => label);
   expect([buttons('pending'), buttons('stands')]).toEqual([[LOG], [HOME, LOG]]);
-});
-
-test('nobody is asked to allow a failback that was off before the outage', () => {
-  const outage = afterFailover({ ...PREFERS_HOME, settings: { failback: 0 } });
-  expect(outage.sets(DISABLED).rejoins().replicates().card()).toMatchObject({ tone: 'good', buttons: [HOME] });
-});
-
-test('a move home overwrites the changes although the job is disabled', () => {
-  const outage = afterFailover(PREFERS_HOME).sets(DISABLED).rejoins();
-  expect(outage.card().buttons).toEqual([KEEP, RESTORE, ENABLE]);
-  outage.service('ct:103', { node: 'ovh2' }).minutes();
-  expect(outage.card()).toMatchObject({ state: 'overwritten', buttons: [ENABLE] });
 });
 
 test('what is done in a later outage leaves the card of the first as it is', () => {
@@ -139,12 +67,6 @@ test.each([
   const outage = Object.assign(new OutageCards(), setup).minutes().sets(job);
   die(outage, 'ovh2');
   expect(outage.minutes(2).card().mayRejoin).toBe(mayRejoin);
-});
-
-test('a node may not rejoin while a run from before the job was disabled still tries to reach it', () => {
-  const outage = afterFailover().sets({ ...DISABLED, pid: 4711 });
-  expect(outage.card()).toMatchObject({ state: 'to-be-overwritten', mayRejoin: false });
-  expect(outage.sets({ pid: undefined }).card()).toMatchObject({ state: 'kept', mayRejoin: true });
 });
 
 test.each(['Trying to fence', 'Successfully fenced'])(
@@ -258,50 +180,12 @@ test('what an earlier release stored promises nothing, until the first poll brin
   expect(outage.replicates().card('failover/ovh2').buttons).toEqual(['Allow failback of 103']);
 });
 
-test('a node is not cleared to start once the node to which its guest moved is away too', () => {
-  const outage = afterFailover({ rule: { nodes: 'ovh2,ovh3', strict: 1 } }).sets(DISABLED);
-  expect(outage.card().mayRejoin).toBe(true);
-  die(outage, 'ovh3');
-  const { text, mayRejoin } = outage.minutes().card();
-  expect(mayRejoin).toBeUndefined();
-  expect(text).toMatch(/^Failover from ovh2: 103 shop UNREACHABLE on ovh3\n/);
-  expect(text).toMatch(
-    /A failover waits for ovh3. If ovh2 returns first, HA may start.*\nNext: bring ovh3 back before/,
-  );
-  outage.minutes().service('ct:103', { crm: 'recovery', state: 'recovery' }).minutes(2);
-  expect(outage.card().text).toContain('A failover waits for ovh3');
-  expect(outage.rejoins('ovh3').card().mayRejoin).toBe(true);
-});
-
-test('the return of a node need not wait for a guest that HA may not run there', () => {
-  const outage = afterFailover({ rule: { nodes: 'ovh3', strict: 1 } }).sets(DISABLED);
-  die(outage, 'ovh3');
-  expect(outage.minutes().card().mayRejoin).toBe(true);
-});
-
 test('without quorum, no card says that a guest runs or that a node may be started', () => {
   const outage = afterFailover().sets(DISABLED);
   die(outage, 'ovh3');
   const { text, mayRejoin } = outage.node('ovh1', { quorate: false }).minutes(2).card();
   expect(mayRejoin).toBeUndefined();
   expect(text).toMatch(/103 shop was started on ovh3.*has no quorum.*bring it back before ovh2/s);
-});
-
-test('a guest that HA restarts on its kept disks has lost what it wrote since the first outage', () => {
-  const outage = afterFailover().sets(DISABLED).rejoins().minutes(5).failsOver('ovh3', 'ovh2');
-  // Eleven minutes lie between the two failures, and a node fails within 10 s of its last sign of life.
-  expect(outage.card('node/ovh3').text).toContain('103 shop lost up to 11 min 10 s of changes');
-});
-
-test('a transfer that failed before the outage casts no doubt on its lost changes', () => {
-  const outage = new OutageCards();
-  const failed = { fail_count: 1, last_try: outage.at - 600, error: "command 'pvesm export local-zfs:x' failed" };
-  expect(
-    outage
-      .failsOver()
-      .sets({ ...DISABLED, ...failed })
-      .card().state,
-  ).toBe('kept');
 });
 
 test('after the return, the steps stand on the card of the cleanup, to which that of the node links', () => {

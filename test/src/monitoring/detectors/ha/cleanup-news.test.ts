@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { threadLineHash } from '../../../../../src/incidents/cards/thread-cards.ts';
 import { endFailoverCleanup } from '../../../../../src/monitoring/detectors/ha/cleanup-news.ts';
+import { afterFailover, DISABLED, type OutageCards, PREFERS_HOME } from '../../../incidents/outage-cards.ts';
 import { type AlertState, alertStateAfter, NOW, reportedBy, worldWith } from '../../alert-state.ts';
 
 test.each<[string, object, AlertState]>([
@@ -32,4 +34,14 @@ test.each([
     endedAt: NOW,
     offers,
   });
+});
+
+test('the thread of the cleanup gets a line only when something else is left to do', () => {
+  const outage = afterFailover(PREFERS_HOME).sets(DISABLED, { failback: 0 }).rejoins();
+  expect(outage.card('failover/ovh2').text).toMatch(/^Left to do after the outage of ovh2: replication of 103/);
+  const lineOf = ({ alerts }: OutageCards) =>
+    threadLineHash([...alerts.values()].find(({ key }) => key === 'failover/ovh2')!.news.at(-1)!);
+  const [disabled, enabled] = [lineOf(outage), lineOf(outage.sets({ disable: 0 }))];
+  expect(enabled).not.toBe(disabled);
+  expect([lineOf(outage.sets({ pid: 7 })), lineOf(outage.replicates())]).toEqual([enabled, enabled]);
 });

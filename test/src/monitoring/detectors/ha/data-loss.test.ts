@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { cardTextAsString } from '../../../../../src/core/text/card-text.ts';
 import { describeDataLoss } from '../../../../../src/monitoring/detectors/ha/data-loss.ts';
+import { afterFailover, DISABLED } from '../../../incidents/outage-cards.ts';
 import { lose, recover } from '../../node-timelines.ts';
 import { told } from '../../timeline.ts';
 import { failoverWith } from './failover-with-disks.ts';
@@ -78,4 +79,10 @@ test('a loss of hours is rounded up', () => {
   expect(cardTextAsString(describeDataLoss(103, { basis: 'job', seconds: [0, 3601] }))).toBe(
     'lost up to 1 h 1 min of changes',
   );
+});
+
+test('a guest that HA restarts on its kept disks has lost what it wrote since the first outage', () => {
+  const outage = afterFailover().sets(DISABLED).rejoins().minutes(5).failsOver('ovh3', 'ovh2');
+  // Eleven minutes lie between the two failures, and a node fails within 10 s of its last sign of life.
+  expect(outage.card('node/ovh3').text).toContain('103 shop lost up to 11 min 10 s of changes');
 });

@@ -1,0 +1,10 @@
+import { expect, test } from 'vitest';
+import { adviceForOneOfTwo } from '../../../../src/core/cluster/regain-quorum.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
+import { membershipOf } from '../../../handlers/cluster/quorum/memberships.ts';
+
+test('only the survivor of two nodes is told how to go on alone', () => {
+  const steps = cardTextAsString(adviceForOneOfTwo(membershipOf([1, -1]))!.says);
+  expect(steps).toMatch(/ovh2 is really off.*on ovh1: pvecm expected 1.*recover.*A reboot undoes/s);
+  expect(adviceForOneOfTwo(membershipOf([1, -1, -1]))).toBeUndefined();
+});
