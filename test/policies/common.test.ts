@@ -3,10 +3,24 @@ import { commands } from '../../handlers/index.ts';
 import { describePolicyNeed, type PolicyVerdict } from '../../src/core/people/policy.ts';
 import { ask, asksItself, judge, request, robotoff, someActions, votesOf } from '../support/fakes/policy-questions.ts';
 
-test('only admins read the audit, and help is for everyone', () => {
-  expect(judge().decide(ask('olga', 'audit.show', { type: 'Bot' })).answer).toBe('denied');
-  expect(judge().decide(ask('ada', 'audit.show', { type: 'Bot' })).answer).toBe('allowed');
-  expect(judge().decide(ask('nobody', 'whoami', { type: 'Bot' })).answer).toBe('allowed');
+test.each([
+  ['help', 'nobody'],
+  ['whoami', 'nobody'],
+  ['ct.start', 'olga'],
+  ['ct.create', 'olga'],
+  ['readonly.on', 'olga'],
+  ['ct.destroy', 'ada'],
+  ['audit.show', 'ada'],
+  ['node.log', 'ada'],
+])('%s is for the role of %s and higher ones', (action, lowest) => {
+  const people = ['nobody', 'vera', 'olga', 'ada'];
+  const isChange = action.startsWith('ct.');
+  const resource = isChange ? robotoff : ({ type: 'Bot' } as const);
+  const given = isChange ? { confirmed: true, typed: true, ...votesOf(1) } : {};
+  const judged = judge({ actions: commands });
+  const allowed = people.filter((who) => judged.decide(ask(who, action, resource, given)).answer !== 'denied');
+  expect(allowed).toEqual(people.slice(people.indexOf(lowest)));
+  expect(judged.allows(ask(lowest, action, resource, given))).toBe(true);
 });
 
 describe('deciding about requests', () => {
@@ -26,11 +40,12 @@ describe('deciding about requests', () => {
     }
   });
 
-  test('operators approve and deny what others asked for, viewers do not', () => {
-    expect(judge().allows(ask('otto', 'approve', request()))).toBe(true);
-    expect(judge().allows(ask('otto', 'deny', request()))).toBe(true);
-    expect(judge().allows(ask('vera', 'approve', request()))).toBe(false);
-    expect(judge().allows(ask('vera', 'deny', request()))).toBe(false);
+  test.each(['approve', 'deny', 'break-glass.review'])('%s is for operators, not for viewers', (action) => {
+    expect(['otto', 'vera'].map((who) => judge().allows(ask(who, action, request())))).toEqual([true, false]);
+  });
+
+  test('the requester does not review the override', () => {
+    expect(judge().decide(ask('olga', 'break-glass.review', request())).policies).toEqual(['common.own-review']);
   });
 
   test('a request is withdrawn by who asked or by an operator, not by a bystander', () => {
@@ -53,6 +68,7 @@ describe('read-only mode', () => {
       expect(verdict.why).toContain('read-only mode');
     }
     expect(judge().allows(ask('ada', 'approve', request(), frozen))).toBe(false);
+    expect(judge().allows(ask('ada', 'break-glass', request({ action: 'ct.stop' }), frozen))).toBe(false);
   });
 
   test('still lets people look, deny, withdraw, stop a run and end it', () => {
@@ -78,6 +94,11 @@ describe.each(['team', 'strict', 'solo'] as const)('preset %s', (preset) => {
       expect(decide(ask('olga', action)).answer).toBe('allowed');
       expect(decide(ask('ada', action)).answer).toBe('allowed');
     }
+  });
+
+  test('whoever asks to destroy must type the name, however many approve', () => {
+    const given = { confirmed: true, secondFactor: true, ...votesOf(5) };
+    expect(decide(ask('ada', 'ct.destroy', robotoff, given)).policies).toEqual(['common.destroys-typed']);
   });
 
   test('key-drift ends keys that were taken away, and can do nothing else', () => {
@@ -172,12 +193,8 @@ describe.each(['team', 'strict', 'solo'] as const)('preset %s', (preset) => {
 
   test('operators and up acknowledge, snooze and test with one click; viewers only look', () => {
     for (const action of ['alert.ack', 'alert.snooze', 'alert.test']) {
-      expect([may([], action), may(['viewer'], action), may(['operator'], action), may(['admin'], action)]).toEqual([
-        'denied',
-        'denied',
-        'allowed',
-        'allowed',
-      ]);
+      const answers = [[], ['viewer'], ['operator'], ['admin']].map((roles) => may(roles, action));
+      expect(answers).toEqual(['denied', 'denied', 'allowed', 'allowed']);
       expect(may(['operator'], action, { readonly: true })).toBe('allowed');
     }
     expect(may(['viewer'], 'alert.list')).toBe('allowed');

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ask, judge, robotoff, votesOf } from '../support/fakes/policy-questions.ts';
-import { answer, answersByRole, ONE, ONE_OR_PROOF, TYPED } from './preset-answers.ts';
+import { answer, answersByRole, ONE, ONE_OR_PROOF, TYPED, TYPED_ALONE } from './preset-answers.ts';
 
 test.each([
   ['ct.list', 'allowed', 'allowed', 'allowed'],
@@ -23,6 +23,8 @@ test.each<[string, string, object, string]>([
   ['olga', 'ssh.revoke', { riskCodes: ['others-access'], ...votesOf(1) }, 'allowed'],
   ['olga', 'replication.disable', { keepsLostChanges: true }, 'confirmation'],
   ['olga', 'ha.set', { keepsLostChanges: true }, ONE],
+  ['ada', 'ssh.revoke', { riskCodes: ['others-access'], ...TYPED_ALONE }, 'allowed'],
+  ['ada', 'person.remove', TYPED_ALONE, 'allowed'],
   ['olga', 'ssh.grant', {}, ONE],
   ['olga', 'person.add', {}, ONE_OR_PROOF],
   ['olga', 'person.add', votesOf(1), 'allowed'],

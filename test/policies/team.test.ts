@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ask, judge, robotoff, votesOf } from '../support/fakes/policy-questions.ts';
-import { answer, answersByRole, ONE, ONE_OR_PROOF, TYPED } from './preset-answers.ts';
+import { answer, answersByRole, ONE, ONE_OR_PROOF, TYPED, TYPED_ALONE } from './preset-answers.ts';
 
 test.each([
   ['ct.list', 'allowed', 'allowed', 'allowed'],
@@ -22,6 +22,8 @@ test.each<[string, string, object, string]>([
   ['olga', 'ssh.revoke', { riskCodes: ['others-access'] }, ONE],
   ['olga', 'ssh.revoke', { riskCodes: ['others-access'], confirmed: true, typed: true }, ONE],
   ['olga', 'ssh.revoke', { riskCodes: ['others-access'], ...votesOf(1) }, 'allowed'],
+  ['ada', 'ssh.revoke', { riskCodes: ['others-access'], ...TYPED_ALONE }, 'allowed'],
+  ['ada', 'person.remove', TYPED_ALONE, 'allowed'],
   ['olga', 'ssh.grant', {}, ONE],
   ['olga', 'person.add', {}, ONE_OR_PROOF],
   ['olga', 'person.add', votesOf(1), 'allowed'],

@@ -1,4 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_TASK_POLLING } from '../../../adapters/proxmox/tasks.ts';
+import { ProxmoxWriter } from '../../../adapters/proxmox/writer.ts';
 import { destroyStep } from '../../../src/core/operations/guest/destroy.ts';
 import { rebootStep, shutdownStep, startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
 import {
@@ -6,7 +8,8 @@ import {
   removeReplicationStep,
   switchReplicationStep,
 } from '../../../src/core/operations/replication.ts';
-import type { PlannedStep, Probe } from '../../../src/core/plans/plan.ts';
+import type { ApiCall, PlannedStep, Probe } from '../../../src/core/plans/plan.ts';
+import { fastClock } from '../../support/fakes/bot-world.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { create, created, ofCreate, openWriter, params, run } from './writer-on-cluster.ts';
 
@@ -241,5 +244,31 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
     world.sim.withdrawToken('bascule@pve!operate');
     expect(JSON.stringify(await failureOf(cluster.reader().guests()))).not.toContain(secret);
     expect(JSON.stringify(world.events)).not.toContain(secret);
+  });
+});
+
+describe('a task that a call should have started', () => {
+  const writer = (data: unknown) =>
+    new ProxmoxWriter(
+      {
+        send: async () => ({ data, url: 'https://ovh1:8006' }),
+        attempt: (read: { path: string }) => ({ cluster: 'off', method: 'GET', path: read.path, token: 'a@b!c=d' }),
+      } as never,
+      fastClock,
+      DEFAULT_TASK_POLLING,
+    );
+  const create: ApiCall = { method: 'POST', path: '/nodes/ovh1/lxc', params: { vmid: 100 } };
+
+  test.each([null, '', 'OK', 'UPID:ovh1:something else', 7, { upid: 'x' }])(
+    'is in doubt when the answer %j does not name it',
+    async (data) => {
+      expect(await failureOf(writer(data).send(create))).toMatchObject({ kind: 'in-doubt', sent: 'unknown' });
+    },
+  );
+
+  test('is not expected of a change of settings or of replication', async () => {
+    expect(await writer(null).send({ method: 'PUT', path: '/nodes/ovh1/lxc/100/config', params: {} })).toEqual({});
+    expect(await writer(null).send({ method: 'POST', path: '/cluster/replication', params: {} })).toEqual({});
+    expect(await writer(null).send({ method: 'DELETE', path: '/cluster/replication/100-0', params: {} })).toEqual({});
   });
 });

@@ -122,7 +122,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'by changing its plan',
-    file: 'test/integration/ssh-access/requested-access.slow.test.ts',
+    file: 'test/handlers/ssh/grants/open-requests.slow.test.ts',
     test: 'nobody stalls their own removal',
   },
   {

@@ -12,7 +12,6 @@ import { makeLog } from '../../../src/core/log.ts';
 import { createAuditSealer } from '../../../src/core/store/audit-chain.ts';
 import { WAS_NOT_RUN } from '../../../src/core/text/common-words.ts';
 import { AuditAnchors, parseAuditAnchor, readAuditAnchors } from '../../../src/health/audit-anchors.ts';
-import { runSignature } from '../../../src/runs/writers/signature.ts';
 import { OPS, openWorld, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 
 const key = createAuditSealer(Buffer.alloc(32, 7));
@@ -108,21 +107,6 @@ test('who asked and who approved stands in what Proxmox keeps, whatever they are
   expect([...world.simulator.world.state.jobs.values()].find((job) => job.guest === 100)?.comment).toBe(
     `bascule:${id} ${by}`,
   );
-});
-
-// biome-ignore format: this is a table
-test.each([
-  ['Ada',                              ['Bo', 'Cy'],               'by Ada, approved by Bo and Cy'],
-  ['Ada',                              [],                         'by Ada'],
-  ['',                                 ['\u202e\u200b'],           'by somebody, approved by somebody'],
-  ['{run} {{guestname}}',              [],                         'by run guestname'],
-  ['www.evil.example',                 [],                         'by www evil example'],
-  ['J. R. O’Neill-Smith',              [],                         'by J. R. O’Neill-Smith'],
-  ['李小龍',                            ['A', 'B', 'C', 'D', 'E'],  'by 李小龍, approved by A and B and C and 2 more'],
-  ['slack:U123',                       [],                         'by slack U123'],
-  [`z${'\u0301'.repeat(500)}`,         [],                         `by ${`z${'\u0301'.repeat(4)}`.normalize('NFC')}`],
-])('the name %j with the approvers %j is written safely', (name, approvers, text) => {
-  expect(runSignature(name, approvers)).toBe(text);
 });
 
 describe('what was not done', () => {

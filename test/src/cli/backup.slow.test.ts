@@ -83,6 +83,7 @@ test('the keys go into a file of their own that only their owner reads, and come
   const store = { file: fresh('store.sqlite') };
   await (await openStore(store)).close();
   const key = openKeyFile(keys, 'audit');
+  const factorKey = openKeyFile(keys, 'factor');
   const file = fresh('backup.gz');
   await backUpStore(file, { store, keys }, quiet);
   expect(statSync(file).mode & 0o77).toBe(0);
@@ -92,6 +93,7 @@ test('the keys go into a file of their own that only their owner reads, and come
   const elsewhere = { store: { file: fresh('store.sqlite') }, keys: fresh('keys') };
   await restoreStore(file, elsewhere, quiet);
   expect(openKeyFile(elsewhere.keys, 'audit', true)).toEqual(key);
+  expect(openKeyFile(elsewhere.keys, 'factor', true)).toEqual(factorKey);
 
   const other = { store: { file: fresh('store.sqlite') }, keys: fresh('keys') };
   openKeyFile(other.keys, 'audit');

@@ -12,4 +12,7 @@ test('bascule readmit lifts a removal while the bot runs, and the channel is tol
   await readmit('vera', world.config);
   world.clock.passes(5000);
   await world.nina.reads('Readmitted at the bot’s terminal: vera');
+  expect(await world.store.auditFrom(0, 100)).toContainEqual(
+    expect.objectContaining({ kind: 'readmitted', who: 'vera' }),
+  );
 });

@@ -2,8 +2,13 @@ import { expect, test } from 'vitest';
 import { configSchema } from '../../../src/config/schema.ts';
 import { parseSite, shell, siteProblems } from './sample-configs.ts';
 
-const read = (alerts: unknown) =>
-  configSchema.parse({ clusters: { off: { urls: ['https://a:8006'], token: 't', alerts } } }).clusters['off']!.alerts;
+const clusterWith = (more: object) =>
+  configSchema.parse({ clusters: { off: { urls: ['https://a:8006'], token: 't', ...more } } }).clusters['off']!;
+const read = (alerts: unknown) => clusterWith({ alerts }).alerts;
+
+test('by default, a request gets a reminder after 10 minutes and is posted again after 30', () => {
+  expect(clusterWith({}).approvals).toMatchObject({ remind: 600, escalate: 1800 });
+});
 
 test('the setting alerts keeps the simple list, and takes rules', () => {
   expect(read([{ slack: 'C1' }])[0]).toMatchObject({ slack: 'C1', severity: 'warning', kinds: [], digest: true });

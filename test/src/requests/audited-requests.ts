@@ -48,7 +48,7 @@ export function auditedRequests(answer: string, more: Partial<RequestRecord> = {
   const command = { name: 'ct start', action: 'ct.start', risk: 'routine' } as never;
   const submitter = { person: { id: 'alice' } as never, actor: actorOf('alice'), place: PLACE };
   const submit = (plan: Plan = PLAN, extra = {}) =>
-    requests.submit(command, { vmid: '103' }, plan, { ...submitter, ...extra });
+    requests.submit(command, { vmid: '103', reason: 'hangs' }, plan, { ...submitter, ...extra });
   return { ...desk, requests, request, verdict, submit };
 }
 

@@ -4,7 +4,7 @@ import { START } from '../runs/scripted.ts';
 import { auditedRequests, briefly } from './audited-requests.ts';
 import { actorOf, PLACE, PLAN, sample } from './samples.ts';
 
-const asked = { command: 'ct start', cluster: 'off', options: { vmid: '103' } };
+const asked = { command: 'ct start', cluster: 'off', options: { vmid: '103', reason: 'hangs' } };
 
 test.each([
   ['needs', 'waiting', undefined, []],

@@ -73,11 +73,12 @@ test('an admin uses the emergency override with a reason: all are notified, it r
   expect((await world.store.auditOf(id)).filter(({ kind }) => kind === 'review')).toMatchObject([{ who: 'nina' }]);
 });
 
-test('a chat account alone destroys nothing: that takes a second factor, and the answer says how to get one', async () => {
-  const { alice } = await open();
+test.each(['team', 'strict'])('%s: a chat account alone destroys nothing', async (preset) => {
+  const { alice } = await open({ config: { policy: { preset } } });
   await alice.says('ct destroy 115');
   await alice.clicks('Emergency override…');
   await alice.reads('you have no second factor', 'bascule enrol alice');
+  expect(await world.request()).toMatchObject({ state: 'waiting', votes: [] });
   await world.settled();
   expect(world.writes()).toEqual([]);
   expect(messages('EMERGENCY OVERRIDE')).toEqual([]);
@@ -181,14 +182,5 @@ test('the override ends nobody’s second factor: one stolen account could take 
   expect(told).toContain(`Emergency override ${NOT_ALLOWED}`);
   expect(told).toContain('bascule enrol');
   await world.settled();
-  expect(await world.request()).toMatchObject({ state: 'waiting', votes: [] });
-});
-
-test('the override calls nobody where policy wants a second factor and who broke it has none', async () => {
-  world = await openTestWorld({ config: { policy: { preset: 'strict' } }, watch: true });
-  const { alice } = world;
-  await alice.says('ct destroy 115');
-  await alice.clicks('Emergency override…');
-  await alice.reads('you have no second factor', 'bascule enrol alice');
   expect(await world.request()).toMatchObject({ state: 'waiting', votes: [] });
 });

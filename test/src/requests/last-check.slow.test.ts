@@ -5,6 +5,7 @@ import { OPS, PEOPLE, TWO_OTHERS, type World } from '../../support/fakes/bot-wor
 import { site } from '../../support/fakes/policy-questions.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { openWithRules } from '../access/site-rules.ts';
+import { openWithDestroy, openWithRequest, openWithStop, queueShutdown } from './waiting-requests.ts';
 
 /** Somebody else makes a container by hand. */
 function madeByHand(world: World, vmid: number, name: string, address = `10.9.9.${vmid}`) {
@@ -18,15 +19,18 @@ function madeByHand(world: World, vmid: number, name: string, address = `10.9.9.
   guests.set(vmid, { ...copy, vmid });
 }
 
+function putUnderHa({ simulator }: World) {
+  simulator.world.state.ha.resources.set('ct:120', { sid: 'ct:120', type: 'ct', state: 'started' });
+  simulator.haRound();
+}
+
 const byHostname = (world: World, hostname: string) =>
   [...world.simulator.world.state.guests.values()].filter((guest) => guest.config['hostname'] === hostname);
 
 describe('the plan changed before it ran', () => {
   test('the number was taken: a new card with another number asks again, and the old button does nothing', async () => {
-    const world = await openTestWorld();
+    const world = await openWithRequest('ct create hostname:fresh node:ovh1', ['create CT 100 fresh', '10.1.0.100/24']);
     const { oscar, alice } = world;
-    await oscar.says('ct create hostname:fresh node:ovh1');
-    await oscar.reads('create CT 100 fresh', '10.1.0.100/24');
     const old = alice.screen('create CT 100 fresh');
     madeByHand(world, 100, 'squatter');
     await alice.clicks('Approve');
@@ -43,10 +47,8 @@ describe('the plan changed before it ran', () => {
   });
 
   test('the address was taken: a new card with another one asks again', async () => {
-    const world = await openTestWorld();
+    const world = await openWithRequest('ct create hostname:fresh node:ovh1', ['10.1.0.100/24']);
     const { oscar, alice } = world;
-    await oscar.says('ct create hostname:fresh node:ovh1');
-    await oscar.reads('10.1.0.100/24');
     madeByHand(world, 300, 'squatter', '10.1.0.100');
     await alice.clicks('Approve');
     await oscar.reads('create CT 105 fresh', '10.1.0.105/24', 'must be approved again');
@@ -55,10 +57,8 @@ describe('the plan changed before it ran', () => {
   });
 
   test('the number was asked for and taken: it is not run, and says why', async () => {
-    const world = await openTestWorld();
+    const world = await openWithRequest('ct create hostname:fresh node:ovh1 vmid:150', ['create CT 150 fresh']);
     const { oscar, alice } = world;
-    await oscar.says('ct create hostname:fresh node:ovh1 vmid:150');
-    await oscar.reads('create CT 150 fresh');
     madeByHand(world, 150, 'squatter');
     await alice.clicks('Approve');
     await oscar.reads('FAILED, nothing changed: create CT 150 fresh on ovh1', 'The number 150 is taken');
@@ -68,10 +68,8 @@ describe('the plan changed before it ran', () => {
   });
 
   test('the node went down: it is not run, and says why', async () => {
-    const world = await openTestWorld();
+    const world = await openWithRequest('ct create hostname:fresh node:ovh2', ['create CT 100 fresh on ovh2']);
     const { oscar, alice } = world;
-    await oscar.says('ct create hostname:fresh node:ovh2');
-    await oscar.reads('create CT 100 fresh on ovh2');
     await world.simulator.unplug('ovh2');
     await alice.clicks('Approve');
     await oscar.reads('FAILED, nothing changed: create CT 100 fresh on ovh2', 'ovh2 is offline');
@@ -93,16 +91,17 @@ describe('the plan changed before it ran', () => {
     expect(world.writes()).toEqual([]);
   });
 
-  test('a new danger: HA took the guest over, so a new card says what HA will do', async () => {
-    const world = await openTestWorld();
+  test('a new danger: HA took the guest over, so a new card says what HA will do, and the old audit names it', async () => {
+    const world = await openWithStop();
     const { oscar, alice } = world;
-    await oscar.says('ct stop 120');
     const before = await oscar.reads('stop CT 120 staging', 'Approve');
     expect(before).not.toContain('HA keeps the guest off');
-    world.simulator.world.state.ha.resources.set('ct:120', { sid: 'ct:120', type: 'ct', state: 'started' });
-    world.simulator.haRound();
+    const { id } = await world.request();
+    putUnderHa(world);
     await alice.clicks('Approve');
     await oscar.seesRequest('stop CT 120 staging', 'HA keeps the guest off', 'new since the last plan');
+    const outcome = (await world.store.auditOf(id)).find((entry) => entry.kind === 'outcome');
+    expect(outcome?.body).toMatchObject({ state: 'superseded', by: (await world.request()).id });
     await world.settled();
     expect(world.writes()).toEqual([]);
   });
@@ -110,8 +109,7 @@ describe('the plan changed before it ran', () => {
   test('a danger that went away needs no new card', async () => {
     const world = await openTestWorld();
     const { oscar, alice } = world;
-    world.simulator.world.state.ha.resources.set('ct:120', { sid: 'ct:120', type: 'ct', state: 'started' });
-    world.simulator.haRound();
+    putUnderHa(world);
     await oscar.says('ct stop 120');
     await oscar.reads('stop CT 120 staging', 'HA keeps the guest off');
     world.simulator.world.state.ha.resources.delete('ct:120');
@@ -124,10 +122,8 @@ describe('the plan changed before it ran', () => {
   });
 
   test('the guest is another one by now: the destroy does not run', async () => {
-    const world = await openTestWorld();
+    const world = await openWithDestroy();
     const { alice, oscar } = world;
-    await alice.says('ct destroy 115');
-    await alice.confirms('115');
     await alice.seesRequest('DESTROY CT 115 matomo');
     const guest = world.guest(115)!;
     guest.config['net0'] = String(guest.config['net0']).replace(/hwaddr=[^,]+/, 'hwaddr=BC:24:11:AA:BB:CC');
@@ -165,10 +161,8 @@ describe('votes that no longer qualify', () => {
   });
 
   test('who lost the role in the config loses the vote', async () => {
-    const world = await openTestWorld({ config: { policy: TWO_OTHERS } });
+    const world = await openWithDestroy({ config: { policy: TWO_OTHERS } });
     const { alice, oscar, nina } = world;
-    await alice.says('ct destroy 115');
-    await alice.confirms('115');
     await nina.clicks('Approve');
     await alice.reads('1 more approval');
     (world.config.people['nina']!.roles as string[]).splice(0);
@@ -179,10 +173,8 @@ describe('votes that no longer qualify', () => {
   });
 
   test('a requester who lost the role does not run it any more', async () => {
-    const world = await openTestWorld();
+    const world = await openWithDestroy();
     const { alice, oscar } = world;
-    await alice.says('ct destroy 115');
-    await alice.confirms('115');
     await alice.seesRequest();
     (world.config.people['alice']!.roles as string[]).splice(0, 1, 'operator');
     await oscar.clicks('Approve');
@@ -194,20 +186,12 @@ describe('votes that no longer qualify', () => {
 
   test('while Slack cannot say who is in the group right before the run, it waits with its votes and says why', async () => {
     const world = await openTestWorld({ config: { roles: { sre: { slackGroups: [GROUP] } } } });
-    const { oscar, alice } = world;
     world.slack.group(GROUP, []);
-    await oscar.says('ct reboot 120');
-    await oscar.seesRequest('reboot CT 120');
-    world.tasks.hold();
-    await alice.clicks('Approve', 'reboot CT 120');
-    await world.becomes('running', 'ct reboot');
-    await oscar.says('ct shutdown 120');
-    await alice.clicks('Approve', 'shut down CT 120');
-    await oscar.reads('shut down CT 120', 'Waits for run');
+    await queueShutdown(world);
     world.clock.passes(11_000);
     world.slack.failNext('usergroups.users.list', { kind: 'error', error: 'internal_error' });
     world.tasks.release();
-    await oscar.reads('CT 120 staging is shut down on ovh4', 'approved by alice');
+    await world.oscar.reads('CT 120 staging is shut down on ovh4', 'approved by alice');
     await world.settled();
     const audit = await world.store.auditOf((await world.request('ct shutdown')).id);
     expect(JSON.stringify(audit)).toContain('group roles are unknown');
@@ -220,9 +204,8 @@ describe('roles that changed', () => {
       'site.cedar':
         '@id("site.stop")\nforbid (principal, action == Action::"ct.stop", resource) unless { context.approvals.admin >= 1 };\n',
     });
-    const world = await openTestWorld({ config: { policy: { preset: 'team', directory } } });
+    const world = await openWithStop({ config: { policy: { preset: 'team', directory } } });
     const { oscar, alice } = world;
-    await oscar.says('ct stop 120');
     await oscar.reads('stop CT 120', `. alice ${CAN_APPROVE_UNTIL}`);
     // Alice may still approve, but by the time of the last look her vote no longer counts as an admin's.
     const { bot } = world;
@@ -242,35 +225,18 @@ describe('roles that changed', () => {
   });
 
   test('who asked under an account that is somebody else’s by now does not get it run', async () => {
-    const world = await openTestWorld();
-    const { oscar, alice } = world;
-    await oscar.says('ct stop 120');
-    await oscar.seesRequest('stop CT 120');
+    const world = await openWithStop();
     const { people } = world.config;
     people['alice']!.slack = 'U000OSCAR';
     delete people['oscar'];
     people['nina']!.roles = ['admin'];
     await world.nina.clicks('Approve');
-    await alice.reads(
+    await world.alice.reads(
       'FAILED, nothing changed: stop CT 120 staging on ovh4',
       'The account that asked belonged to oscar',
     );
     expect(world.writes()).toEqual([]);
   });
-});
-
-test('a request that was replaced says so in its own audit', async () => {
-  const world = await openTestWorld();
-  const { oscar, alice } = world;
-  await oscar.says('ct stop 120');
-  await oscar.reads('stop CT 120', 'Approve');
-  const { id } = await world.request();
-  world.simulator.world.state.ha.resources.set('ct:120', { sid: 'ct:120', type: 'ct', state: 'started' });
-  world.simulator.haRound();
-  await alice.clicks('Approve');
-  await oscar.reads('new since the last plan');
-  const outcome = (await world.store.auditOf(id)).find((entry) => entry.kind === 'outcome');
-  expect(outcome?.body).toMatchObject({ state: 'superseded', by: (await world.request()).id });
 });
 
 const APPROVED_IN_OPS = `// What is asked for anywhere is approved in #ops.

@@ -69,6 +69,7 @@ async function check(scenario: Scenario, steps?: number[]): Promise<string> {
     factor: async () => (typeof enrolledAt === 'number' ? { at: enrolledAt } : undefined),
     store: {
       audit: async () => {},
+      reserved: async () => new Set(),
       auditOf: async () => [{ kind: 'vote' }, { kind: 'request', body: earlierPlans-- > 0 ? { replaces: 'r0' } : {} }],
     },
     people: {
@@ -112,6 +113,8 @@ const schedule = {
   request: { actor: { platform: 'bot', id: 'alice', name: 'nightly' } },
   now: { locks: ['x'] },
 } as const;
+const revoke = { action: 'ssh.revoke' };
+const removal = { request: revoke, command: revoke, approved: { intent: { left: [] } }, now: { locks: ['x'] } };
 const [noRole, unsure] = [{ roles: [] }, { doubt: 'Slack is silent' }];
 
 // biome-ignore format: this is a table
@@ -134,6 +137,9 @@ test.each<[string, Scenario, RegExp]>([
   ['it is of an earlier version', { approved: { guests: undefined }, now: { guests: [] } }, /^superseded: .*update of Bascule/],
   ['the new plan is refused', { now: { locks: ['x'] }, isNewPlanRefused: true }, /^forbidden: night/],
   ['a person’s plan has changed ten times', { now: { locks: ['x'] }, earlierPlans: 10 }, /^superseded/],
+  ['a removal’s has changed once', removal, /^superseded/],
+  ['a removal’s has twice', { ...removal, earlierPlans: 1 }, /^go$/],
+  ['a removal’s has by its set time', { ...removal, approved: { ...removal.approved, reserves: [], at: { epochMs: START, zone: 'UTC' } } }, /^go$/],
   ['a schedule’s has nine times', { ...schedule, earlierPlans: 9 }, /^superseded/],
   ['a schedule’s has ten times', { ...schedule, earlierPlans: 10 }, /^changed: .*each time it is made$/],
   ['a policy forbids it now', { isDenied: true }, /^forbidden: night$/],

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { CAN_APPROVE_UNTIL } from '../../../src/core/text/common-words.ts';
 import { OPS, PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { openWithStop } from './waiting-requests.ts';
 
 /** Nobody answers: who is called when, and how often. */
 
@@ -13,10 +14,8 @@ const messages = (...parts: string[]) =>
 const called = (...parts: string[]) => messages(...parts).map((one) => world.slack.liveMarkup(one).mentions);
 
 test('after ten minutes those who could approve are called once, after thirty the card comes again; a restart repeats nothing', async () => {
-  world = await openTestWorld({ cluster: { alerts: [{ slack: OPS }], approvals: { escalateTo: ['S000ONCALL'] } } });
-  const { oscar, nina } = world;
-  await oscar.says('ct stop 120');
-  await oscar.seesRequest('stop CT 120 staging');
+  world = await openWithStop({ cluster: { alerts: [{ slack: OPS }], approvals: { escalateTo: ['S000ONCALL'] } } });
+  const { nina } = world;
   world.clock.passes(9 * MINUTES);
   await world.restart();
   await world.settled();
@@ -70,6 +69,8 @@ test('where a role comes from a group of the platform, the group is called: for 
 describe('what is asked in a direct message with the bot', () => {
   const DIRECT = `D${PEOPLE.oscar.slack}`;
   const ELSEWHERE = 'C0000WEB';
+  const ofPool = { slack: ELSEWHERE, pools: ['web'] };
+  const byGuest = { alerts: [ofPool, { slack: OPS, tags: ['dev'] }] };
   const asks = async () => {
     await world.slack.user(PEOPLE.oscar.slack).says('/pve ct stop 120', { channel: DIRECT }).acked();
     await world.becomes('waiting', 'ct stop');
@@ -80,15 +81,7 @@ describe('what is asked in a direct message with the bot', () => {
   test.each([
     ['the channel of the cluster', { channels: [OPS] }],
     ['where alerts go, if it has none', { alerts: [{ slack: OPS }] }],
-    [
-      'where alerts about that guest go',
-      {
-        alerts: [
-          { slack: ELSEWHERE, pools: ['web'] },
-          { slack: OPS, tags: ['dev'] },
-        ],
-      },
-    ],
+    ['where alerts about that guest go', byGuest],
     [
       'the channel of the cluster, though another platform is named',
       { channels: [OPS], approvals: { shownIn: [{ web: 'x' }] } },
@@ -111,14 +104,7 @@ describe('what is asked in a direct message with the bot', () => {
   });
 
   test('comes again where alerts about that guest go, and nowhere else', async () => {
-    world = await openTestWorld({
-      cluster: {
-        alerts: [
-          { slack: ELSEWHERE, pools: ['web'] },
-          { slack: OPS, tags: ['dev'] },
-        ],
-      },
-    });
+    world = await openTestWorld({ cluster: byGuest });
     await asks();
     world.clock.passes(31 * MINUTES);
     await world.slack.waitFor(() => messages('stop CT 120', 'Approve').length === 2, 'the card again');

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { openWithStop, queueShutdown } from './waiting-requests.ts';
 
 /** Votes, denials and time: what a crash, a long night or a race must not turn into a run. */
 
@@ -8,9 +9,7 @@ const MINUTES = 60_000;
 
 /** The bot cannot count: Alice's vote is stored and nothing follows, as if it was killed right there. */
 async function openWithUncountedVote(): Promise<World> {
-  const world = await openTestWorld();
-  await world.oscar.says('ct stop 120');
-  await world.oscar.seesRequest('stop CT 120');
+  const world = await openWithStop();
   world.bot.requests.reassess = async () => undefined;
   await world.alice.clicks('Approve');
   await world.slack.waitFor(async () => (await world.request()).votes.length === 1, 'the vote');
@@ -43,14 +42,11 @@ describe('a vote that was stored right before the bot died', () => {
 });
 
 test('a click after the hour is over counts for nothing, even before anybody has looked at the clock', async () => {
-  const world = await openTestWorld();
-  const { oscar, alice } = world;
-  await oscar.says('ct stop 120');
-  await oscar.seesRequest('stop CT 120');
+  const world = await openWithStop();
   world.bot.requests.expire = async () => undefined;
   world.clock.passes(61 * MINUTES);
-  await alice.clicks('Approve');
-  await alice.reads('Not counted: the request is expired');
+  await world.alice.clicks('Approve');
+  await world.alice.reads('Not counted: the request is expired');
   await world.settled();
   expect(world.writes()).toEqual([]);
   expect((await world.request()).state).toBe('expired');
@@ -58,28 +54,17 @@ test('a click after the hour is over counts for nothing, even before anybody has
 
 test('approved, but its guest stays held: after five minutes it asks again, and in the end it expires', async () => {
   const world = await openTestWorld();
-  const { oscar, alice } = world;
-  await oscar.says('ct reboot 120');
-  await oscar.seesRequest('reboot CT 120');
-  world.tasks.hold();
-  await alice.clicks('Approve', 'reboot CT 120');
-  await world.becomes('running', 'ct reboot');
-  await oscar.says('ct shutdown 120');
-  await alice.clicks('Approve', 'shut down CT 120');
-  await oscar.reads('shut down CT 120', 'Waits for run');
+  await queueShutdown(world);
   world.clock.passes(6 * MINUTES);
-  await oscar.seesRequest('shut down CT 120', 'approved too long ago');
+  await world.oscar.seesRequest('shut down CT 120', 'approved too long ago');
   world.clock.passes(60 * MINUTES);
   await world.becomes('expired', 'ct shutdown');
 });
 
 describe('a denial', () => {
   test('holds when the bot dies right after it was stored', async () => {
-    const world = await openTestWorld();
-    const { oscar, alice, nina } = world;
-    await oscar.says('ct stop 120');
-    await oscar.seesRequest('stop CT 120');
-    const { store } = world;
+    const world = await openWithStop();
+    const { alice, nina, store } = world;
     const vote = store.vote.bind(store);
     store.vote = async (...given) => {
       await vote(...given);
@@ -95,11 +80,8 @@ describe('a denial', () => {
   });
 
   test('that came first wins over an approval that is being counted', async () => {
-    const world = await openTestWorld();
-    const { oscar, alice, nina } = world;
-    await oscar.says('ct stop 120');
-    await oscar.seesRequest('stop CT 120');
-    const { store } = world;
+    const world = await openWithStop();
+    const { alice, nina, store } = world;
     const move = store.changeRequestState.bind(store);
     let approved: Promise<unknown> | undefined;
     // Nina approves in the moment between Alice's denial and what follows from it.
@@ -121,10 +103,8 @@ describe('a denial', () => {
 });
 
 test('the audit of a click names the policies that let it count', async () => {
-  const world = await openTestWorld();
+  const world = await openWithStop();
   const { oscar, alice } = world;
-  await oscar.says('ct stop 120');
-  await oscar.seesRequest('stop CT 120');
   await alice.clicks('Approve');
   await oscar.reads('CT 120 staging is stopped');
   await oscar.says('ct start 120');
@@ -137,9 +117,7 @@ test('the audit of a click names the policies that let it count', async () => {
 });
 
 test('a restart with a card waiting: it can still be approved, and its buttons still count', async () => {
-  const world = await openTestWorld();
-  await world.oscar.says('ct stop 120');
-  await world.oscar.seesRequest();
+  const world = await openWithStop();
   await world.restart();
   await world.alice.clicks('Approve');
   await world.oscar.reads('CT 120 staging is stopped on ovh4', 'approved by alice');

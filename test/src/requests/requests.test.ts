@@ -3,10 +3,10 @@ import { plainFailure } from '../../../src/core/failure.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { Requests } from '../../../src/requests/requests.ts';
 import { TWO_OTHERS, type World } from '../../support/fakes/bot-world.ts';
-import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { NODE_CALL, START } from '../runs/scripted.ts';
 import { auditedRequests, briefly } from './audited-requests.ts';
 import { actorOf, PLACE, PLAN, sample, vote } from './samples.ts';
+import { openWithDestroy, openWithRequest, openWithStop } from './waiting-requests.ts';
 
 /** From which state a request goes to which, and what the audit keeps of it. */
 
@@ -213,6 +213,14 @@ test.each<[Partial<RequestRecord>, object, string]>([
   );
 });
 
+test('a request with a set time expires then, if that is before its hours are over', async () => {
+  const { request } = await auditedRequests('needs').submit({
+    ...PLAN,
+    at: { epochMs: START + 5_400_000, zone: 'UTC' },
+  });
+  expect(request?.expiresAt).toBe(START + 5_400_000);
+});
+
 test('a vote for a request that is gone says so', async () => {
   const { requests, request } = auditedRequests('needs', {}, { request: () => undefined, vote: () => false });
   const failure = { kind: 'conflict', what: expect.stringMatching(/is gone$/), why: '', next: '' };
@@ -224,10 +232,8 @@ const approvers = async (world: World) =>
 
 describe('clicks that come more than once', () => {
   test('two people at once: both are counted, it runs once', async () => {
-    const world = await openTestWorld({ config: { policy: TWO_OTHERS } });
+    const world = await openWithDestroy({ config: { policy: TWO_OTHERS } });
     const { alice, oscar, nina } = world;
-    await alice.says('ct destroy 115');
-    await alice.confirms('115');
     await alice.reads('This needs 2 approvals');
     await Promise.all([oscar.clicks('Approve'), nina.clicks('Approve')]);
     await alice.reads('CT 115 matomo is destroyed');
@@ -238,10 +244,8 @@ describe('clicks that come more than once', () => {
   });
 
   test('two people at once where one is enough: it runs once, and the other is told', async () => {
-    const world = await openTestWorld();
+    const world = await openWithStop();
     const { oscar, nina, alice } = world;
-    await oscar.says('ct stop 120');
-    await oscar.seesRequest();
     await Promise.all([alice.clicks('Approve'), nina.clicks('Approve')]);
     await oscar.reads('CT 120 staging is stopped');
     await world.settled();
@@ -252,10 +256,8 @@ describe('clicks that come more than once', () => {
   });
 
   test('the same person twice counts once', async () => {
-    const world = await openTestWorld({ config: { policy: TWO_OTHERS } });
+    const world = await openWithDestroy({ config: { policy: TWO_OTHERS } });
     const { alice, oscar } = world;
-    await alice.says('ct destroy 115');
-    await alice.confirms('115');
     await alice.reads('This needs 2 approvals');
     const screen = oscar.screen('This needs 2 approvals');
     await Promise.all([oscar.clicks('Approve', screen), oscar.clicks('Approve', screen)]);
@@ -266,10 +268,8 @@ describe('clicks that come more than once', () => {
   });
 
   test('the same delivery twice is one click', async () => {
-    const world = await openTestWorld({ config: { policy: TWO_OTHERS } });
+    const world = await openWithDestroy({ config: { policy: TWO_OTHERS } });
     const { alice, oscar } = world;
-    await alice.says('ct destroy 115');
-    await alice.confirms('115');
     await alice.reads('This needs 2 approvals');
     const exchange = world.slack.user('U000OSCAR').clicks(oscar.screen('This needs 2 approvals'), 'Approve');
     await exchange.acked();
@@ -284,10 +284,8 @@ describe('clicks that come more than once', () => {
 
 describe('saying no', () => {
   test('deny ends it for everybody and names who', async () => {
-    const world = await openTestWorld();
+    const world = await openWithStop();
     const { oscar, nina, alice } = world;
-    await oscar.says('ct stop 120');
-    await oscar.seesRequest();
     const old = alice.screen('can approve until');
     await nina.denies('an import runs\nuntil 15:00');
     await oscar.reads(
@@ -303,23 +301,18 @@ describe('saying no', () => {
   });
 
   test('withdraw by who asked ends it, and frees what it reserved', async () => {
-    const world = await openTestWorld();
-    const { oscar } = world;
-    await oscar.says('ct create hostname:fresh node:ovh1');
-    await oscar.reads('fresh', 'Approve');
+    const world = await openWithRequest('ct create hostname:fresh node:ovh1', ['fresh', 'Approve']);
     expect((await world.store.reserved('off')).size).toBeGreaterThan(0);
-    await oscar.clicks('Cancel request');
-    await oscar.reads('Cancelled by oscar');
+    await world.oscar.clicks('Cancel request');
+    await world.oscar.reads('Cancelled by oscar');
     expect((await world.store.reserved('off')).size).toBe(0);
-    await oscar.says('ct create hostname:fresh node:ovh1');
-    await oscar.seesRequest('fresh');
+    await world.oscar.says('ct create hostname:fresh node:ovh1');
+    await world.oscar.seesRequest('fresh');
   });
 
   test('what nobody decides within the hour expires, and its buttons do nothing', async () => {
-    const world = await openTestWorld();
+    const world = await openWithStop();
     const { oscar, alice } = world;
-    await oscar.says('ct stop 120');
-    await oscar.seesRequest();
     const old = alice.screen('can approve until');
     world.clock.passes(59 * 60_000);
     await world.bot.requests.expire();

@@ -1,36 +1,23 @@
 import { describe, expect, test } from 'vitest';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { openWithStop } from '../../requests/waiting-requests.ts';
 
 const OWN = 'You asked for this yourself; someone else has to approve it.';
 
 describe('nobody approves their own request', () => {
-  test('an operator who asked is told so, and nothing runs', async () => {
+  test.each(['oscar', 'alice'] as const)('%s is told so, whether operator or admin, and nothing runs', async (who) => {
     const world = await openTestWorld();
-    const { oscar } = world;
-    await oscar.says('ct stop 120');
-    await oscar.clicks('Approve');
-    await oscar.reads('NOT ALLOWED', OWN);
+    await world[who].says('ct stop 120');
+    await world[who].clicks('Approve');
+    await world[who].reads('NOT ALLOWED', OWN, 'common.own-request');
     await world.settled();
     expect(await world.request()).toMatchObject({ state: 'waiting', votes: [] });
-    expect(world.simulator.effects.count('stop', 120)).toBe(0);
-  });
-
-  test('an admin who asked is no exception', async () => {
-    const world = await openTestWorld();
-    const { alice } = world;
-    await alice.says('ct stop 120');
-    await alice.clicks('Approve');
-    await alice.reads('NOT ALLOWED', OWN, 'common.own-request');
-    expect((await world.request()).state).toBe('waiting');
     expect(world.writes()).toEqual([]);
   });
 
   test('another display name makes nobody another person', async () => {
-    const world = await openTestWorld();
-    const { oscar } = world;
-    await oscar.says('ct stop 120');
-    await oscar.seesRequest();
+    const world = await openWithStop();
     const { id } = await world.request();
     const ref = `${id}.approve.${(await world.request()).fingerprint.slice(0, 8)}`;
     const said: string[] = [];
@@ -49,19 +36,20 @@ describe('nobody approves their own request', () => {
   });
 });
 
-test('solo: only the requester can type the confirmation', async () => {
+test('solo: only the requester can type the confirmation, and the audit has who else tried', async () => {
   const world = await openTestWorld({ config: { policy: { preset: 'solo' } } });
   const { alice, oscar } = world;
   await alice.says('ct stop 120');
   await oscar.clicks('Run it…');
   await oscar.reads('Only the person who asked can confirm');
+  const audit = await world.store.auditOf((await world.request()).id);
+  expect(audit.find(({ kind }) => kind === 'refused')).toMatchObject({ who: 'oscar', body: { button: 'confirm' } });
   expect(world.writes()).toEqual([]);
 });
 
 test('a viewer’s click is refused, privately', async () => {
-  const world = await openTestWorld();
+  const world = await openWithStop();
   const { oscar, vera } = world;
-  await oscar.says('ct stop 120');
   await vera.clicks('Approve');
   await vera.reads('approve', 'NOT ALLOWED', 'Next: ask an operator (alice or nina) to approve it');
   expect(oscar.sees().join('\n')).not.toContain('NOT ALLOWED');
@@ -76,9 +64,8 @@ test('a viewer’s click is refused, privately', async () => {
 });
 
 test('a stranger sees no more than a refusal, whatever is pressed or typed', async () => {
-  const world = await openTestWorld();
+  const world = await openWithStop();
   const { oscar, mallory } = world;
-  await oscar.says('ct stop 120');
   await mallory.clicks('Approve');
   await mallory.reads('approve', 'NOT ALLOWED');
   await mallory.clicks('Cancel request');

@@ -20,9 +20,9 @@ export const plans = ['plans', 'plans-replace'].flatMap((folder) =>
 );
 export const planOf = (name: string) => plans.find(([, { command }]) => command === name)![1];
 
-export function waitingCard(plan: Plan): Card {
+export function waitingCard(plan: Plan, more: object = {}): Card {
   const command = commandNamed(plan.command) as ChangeCommand;
-  const card = requestCard(sample({ command: plan.command, risk: command.risk, plan }), {
+  const card = requestCard(sample({ command: plan.command, risk: command.risk, plan, ...more }), {
     ...{ requester: 'alice', nameOf: (id) => id, approvers: (role) => role, zone: 'UTC', now: START, root: '/pve ' },
     ...{ verdict: { needs: [approvals()], why: '' }, steps: [], command },
   });

@@ -60,6 +60,11 @@ test.each([
   expect(waitingCard(planOf(name)).tone).toBe(tone);
 });
 
+test('the reason stands above the buttons', () => {
+  const card = waitingCard(planOf('ct reboot'), { options: { reason: 'hangs' } });
+  expect(aboveButtons(card)[0]).toContain('Reason: hangs');
+});
+
 test('bold reaches every chat, and its words stay text', () => {
   const card = cardWithPrefix({ title: 'Plan', tone: 'plain', lines: [['It is', bold(' *off* '), 'now']] }, '/pve ');
   expect(JSON.stringify(renderCard(card))).toContain('"text":" *off* ","style":{"bold":true}');

@@ -1,12 +1,12 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { setIdentity } from '../../../adapters/simulator/cluster/identity.ts';
-import type { RequestState } from '../../../src/core/plans/request.ts';
-import { RUN_IT } from '../../../src/core/text/common-words.ts';
-import type { Name, World, WorldOptions } from '../../support/fakes/bot-world.ts';
-import { site } from '../../support/fakes/policy-questions.ts';
-import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { setIdentity } from '../../../../adapters/simulator/cluster/identity.ts';
+import type { RequestState } from '../../../../src/core/plans/request.ts';
+import { RUN_IT } from '../../../../src/core/text/common-words.ts';
+import type { Name, World, WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { site } from '../../../support/fakes/policy-questions.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 /** Ending access also ends the requests that would give it. Each story begins on Wednesday at 10:10. */
 

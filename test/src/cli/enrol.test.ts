@@ -1,0 +1,19 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { openSecondFactors } from '../../../src/app.ts';
+import { listEnrolments, removeEnrolment } from '../../../src/cli/enrol.ts';
+import { systemClock } from '../../../src/core/clock.ts';
+import { enrolled } from '../../support/fakes/authenticator.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
+
+test('a new phone replaces the lost one, and is listed until it is removed', async () => {
+  const { at } = openTempFolder();
+  const config = { store: { file: at('bascule.sqlite') }, keys: at('keys') };
+  const phones = [await enrolled(config, 'alice', systemClock), await enrolled(config, 'alice', systemClock)];
+  const factors = openSecondFactors(config);
+  onTestFinished(() => factors.close());
+  const checks = phones.map((phone) => factors.check('alice', phone.code(), systemClock.now()));
+  expect(await Promise.all(checks)).toEqual([undefined, expect.any(Number)]);
+  expect(await listEnrolments(factors)).toEqual([expect.stringMatching(/^alice +since .*, by bascule$/)]);
+  await removeEnrolment(factors, 'alice', systemClock, 'root');
+  expect(await listEnrolments(factors)).toEqual([expect.stringContaining('Nobody has a second factor')]);
+});
