@@ -1,6 +1,6 @@
 import { visibleLine } from '../../src/core/text/untrusted.ts';
 import { type SlackApi, slackErrorCode } from './api.ts';
-import { withSlack } from './new-app.ts';
+import { withSlack } from './token-checks.ts';
 
 /** Finds channels and people by name for `bascule init`, so that nobody has to look for an id. */
 

@@ -6,7 +6,7 @@ import {
   identifySlackBot,
   newAppLink,
   type SlackSelf,
-} from '../../../adapters/slack/new-app.ts';
+} from '../../../adapters/slack/token-checks.ts';
 import type { Config } from '../../config/schema.ts';
 import { commandRegistryFor } from '../setup/registry.ts';
 import { askByName } from './ask-by-name.ts';

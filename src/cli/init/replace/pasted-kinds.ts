@@ -8,7 +8,7 @@ import {
   DEAD_TOKEN_CODE,
   identifySlackBot,
   withSlack,
-} from '../../../../adapters/slack/new-app.ts';
+} from '../../../../adapters/slack/token-checks.ts';
 import { tryPostgresLogin } from '../../../../adapters/store/postgres-login.ts';
 import { lazyKubernetesConnection } from '../../../app.ts';
 import { readCaCertificate } from '../../../config/file-permissions.ts';

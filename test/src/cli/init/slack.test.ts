@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { slackManifest } from '../../../../adapters/slack/manifest.ts';
-import { newAppLink } from '../../../../adapters/slack/new-app.ts';
+import { newAppLink } from '../../../../adapters/slack/token-checks.ts';
 import { chatStep } from '../../../../src/cli/init/chat.ts';
 import { commandRegistryFor } from '../../../../src/cli/setup/registry.ts';
 import { manifestProblems, manifestSchemaPresent } from '../../../support/oracles/manifest.ts';

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createDiscordSetupClient } from '../../../../adapters/discord/setup-client.ts';
 import { type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
-import { appTokenProblem } from '../../../../adapters/slack/new-app.ts';
+import { appTokenProblem } from '../../../../adapters/slack/token-checks.ts';
 import { explainTlsError } from '../../../../src/core/text/tls-problem.ts';
 
 /** A proxy that opens TLS, as companies have: here any HTTPS server whose certificate nobody vouches for. */

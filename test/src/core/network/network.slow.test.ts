@@ -3,7 +3,7 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { openGatewayRelay } from '../../../../adapters/discord/gateway-relay.ts';
 import { GithubHttp } from '../../../../adapters/github/http.ts';
-import { appTokenProblem } from '../../../../adapters/slack/new-app.ts';
+import { appTokenProblem } from '../../../../adapters/slack/token-checks.ts';
 import { missingTokensStep } from '../../../../src/cli/init/changes.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
 import { requestAnswer } from '../../../../src/core/network/http.ts';
