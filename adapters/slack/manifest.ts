@@ -81,3 +81,15 @@ export interface SlackManifest {
   readonly oauth_config: { readonly scopes: { readonly bot: readonly string[] } };
   readonly settings: Readonly<Record<string, unknown>>;
 }
+
+/** Some proxies refuse longer addresses. */
+const LONGEST_LINK = 8000;
+
+/**
+ * The link opens Slack's page for new apps with the manifest filled in; undefined where it would be too long for a
+ * link.
+ */
+export function newAppLink(manifest: SlackManifest): string | undefined {
+  const link = `https://api.slack.com/apps?new_app=1&manifest_json=${encodeURIComponent(JSON.stringify(manifest))}`;
+  return link.length > LONGEST_LINK ? undefined : link;
+}

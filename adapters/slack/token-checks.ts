@@ -1,21 +1,9 @@
 import { Failed, plainFailure } from '../../src/core/failure.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { type SlackApi, slackApi, slackErrorCode } from './api.ts';
-import { OPTIONAL_SCOPES, REQUIRED_SCOPES, type SlackManifest } from './manifest.ts';
+import { OPTIONAL_SCOPES, REQUIRED_SCOPES } from './manifest.ts';
 
-/** What `bascule init` needs to make the app: a link with the manifest in it, and the tokens tried one by one. */
-
-/** Some proxies refuse longer addresses. */
-const LONGEST_LINK = 8000;
-
-/**
- * The link opens Slack's page for new apps with the manifest filled in; undefined where it would be too long for a
- * link.
- */
-export function newAppLink(manifest: SlackManifest): string | undefined {
-  const link = `https://api.slack.com/apps?new_app=1&manifest_json=${encodeURIComponent(JSON.stringify(manifest))}`;
-  return link.length > LONGEST_LINK ? undefined : link;
-}
+/** `bascule init` tries each pasted token, and says what is wrong with it. */
 
 /** An app-level token holds the id of its app. */
 export const appIdIn = (appToken: string): string | undefined => /^xapp-\d+-(A[A-Z0-9]+)-/.exec(appToken)?.[1];

@@ -16,13 +16,7 @@ import {
 } from './syntax/pasted-values.ts';
 import { quantitySetting } from './syntax/quantities.ts';
 import { secretSetting } from './syntax/secret.ts';
-import {
-  hasRawSignInPassword,
-  namesSeveralHosts,
-  RAW_SIGN_MESSAGE,
-  SEVERAL_HOSTS_MESSAGE,
-  UNVERIFIED_MESSAGE,
-} from './syntax/store-url.ts';
+import { LOOPBACK, storeUrlSetting } from './syntax/store-url.ts';
 
 /**
  * The config is one YAML file, which is read once at the start. This schema is the single source of the defaults, the
@@ -48,30 +42,12 @@ const pbs = z
   })
   .describe('One Proxmox Backup Server.');
 
-const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|\[?::1\]?)$/;
-
 /** Secrets or people's keys go to this address, so nobody may be able to listen in. */
 const secureUrl = z
   .url({ protocol: /^https?$/ })
   .refine((text) => text.startsWith('https:') || !URL.canParse(text) || LOOPBACK.test(new URL(text).hostname), {
     message: 'must be https://, since keys and tokens go there',
   });
-
-/**
- * Whether no other server can pass for this database: it is on this machine, or its certificate is verified. The URL is
- * read as the driver reads it: parameters override what stands before the ?, and the last of two equal ones counts.
- */
-function isVerifiedOrLocalDatabase(url: string): boolean {
-  const text = url.replace('@/', '@localhost/');
-  if (!URL.canParse(text)) return false;
-  const { hostname, pathname, protocol, searchParams } = new URL(text);
-  // The driver never uses TLS on a socket.
-  if (protocol === 'socket:') return pathname.startsWith('/');
-  const parameters = Object.fromEntries(searchParams) as Record<string, string | undefined>;
-  const { host = hostname.replace(/^%2f/i, '/'), ssl, sslmode } = parameters;
-  if (sslmode === 'verify-full') return true;
-  return (LOOPBACK.test(host) || host.startsWith('/')) && sslmode !== 'no-verify' && ssl !== 'no-verify';
-}
 
 const slack = z
   .strictObject({
@@ -280,21 +256,9 @@ export const configSchema = z.strictObject({
     .meta({ 'x-default': DEFAULT_REQUEST_HOURS })
     .describe('Hours after which a request without approval expires. If unset, one with a set time waits until then.'),
   store: z
-    .union(
-      [
-        z.strictObject({ file: z.string() }),
-        z.strictObject({
-          url: secretSetting('PostgreSQL URL, with ?sslmode=verify-full unless it is on this machine.')
-            .refine((url) => !namesSeveralHosts(url), SEVERAL_HOSTS_MESSAGE)
-            .refine((url) => namesSeveralHosts(url) || isVerifiedOrLocalDatabase(url), {
-              error: ({ input }) => (hasRawSignInPassword(String(input)) ? RAW_SIGN_MESSAGE : UNVERIFIED_MESSAGE),
-            }),
-        }),
-      ],
-      {
-        error: 'must be file: with a path, or url: with a PostgreSQL URL',
-      },
-    )
+    .union([z.strictObject({ file: z.string() }), z.strictObject({ url: storeUrlSetting })], {
+      error: 'must be file: with a path, or url: with a PostgreSQL URL',
+    })
     .default({ file: 'var/bascule.sqlite' })
     .describe('Where the bot stores its data: a file, or a PostgreSQL URL if it must survive the loss of its machine.'),
   spread: z

@@ -50,9 +50,7 @@ describe.skipIf(reasonToSkip())('the admin’s own login', () => {
   }
 
   function type(line: string, more = {}) {
-    const person = openTerminal(line.split(' '), folder, { ...env, ...more });
-    onTestFinished(() => void person.kill());
-    return person;
+    return openTerminal(line.split(' '), folder, { ...env, ...more });
   }
   const unattended = (line: string) =>
     spawnSync(process.execPath, [BUNDLED_MAIN, ...line.split(' ')], { cwd: folder, env, encoding: 'utf8' });

@@ -86,7 +86,6 @@ test.skipIf(reasonToSkip() || !CAN_INSTALL_SERVICE)(
       ).drop();
 
     const admin = openTerminal(['init'], folder, env);
-    onTestFinished(() => void admin.kill());
     await admin.answers('What do you want to change?', 'secret');
     await admin.answers('Which secret?', 'clusters.off.shell.key');
     await admin.answers('Run it as root on ovh1?', 'yes');

@@ -1,10 +1,9 @@
 import { joinChannel, slackChannels, slackPeople } from '../../../adapters/slack/directory.ts';
-import { slackManifest } from '../../../adapters/slack/manifest.ts';
+import { newAppLink, slackManifest } from '../../../adapters/slack/manifest.ts';
 import {
   appSettingsLink,
   appTokenProblem,
   identifySlackBot,
-  newAppLink,
   type SlackSelf,
 } from '../../../adapters/slack/token-checks.ts';
 import type { Config } from '../../config/schema.ts';

@@ -89,14 +89,7 @@ test('the log says at the start which channels of the config take no messages', 
   const channels = [discord.channel('ops'), forum];
   const chat = createDiscord({ botToken, guildId, apiUrl, channels, log: (event) => events.push(event) });
   await chat.start(scriptedDesk());
-  await expect
-    .poll(() => events)
-    .toEqual([
-      {
-        level: 'warn',
-        says: `Discord: channel ${forum}: #cases is a forum, where only threads can be posted`,
-        next: NAMED,
-      },
-    ]);
+  const says = `Discord: channel ${forum}: #cases is a forum, where only threads can be posted`;
+  await expect.poll(() => events).toEqual([{ level: 'warn', says, next: NAMED }]);
   await chat.stop();
 });

@@ -10,14 +10,9 @@ import type { AdapterEvent } from '../../../src/core/log.ts';
 import { menu, scriptedDesk } from '../../contract/scripted-receiver.ts';
 import { closedPort } from '../../support/fakes/closed-port.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
+import { openDiscord } from '../../support/fakes/local-servers.ts';
 import { startDiscord } from '../../support/platforms/discord.ts';
 import { openRoom, registered } from './server-with-bot.ts';
-
-async function server() {
-  const discord = await startDiscord();
-  onTestFinished(() => discord.stop());
-  return discord;
-}
 
 function bot(options: { botToken: string; guildId: string; apiUrl: string }) {
   const events: AdapterEvent[] = [];
@@ -28,7 +23,7 @@ function bot(options: { botToken: string; guildId: string; apiUrl: string }) {
 
 describe('connecting to Discord', () => {
   test('a wrong token is told in words, and never repeated', async () => {
-    const { guildId, apiUrl } = await server();
+    const { guildId, apiUrl } = await openDiscord();
     const { chat, events } = bot({ botToken: 'MTIz.hidden.hidden', guildId, apiUrl });
     const failed = await failureOf(chat.start(scriptedDesk()));
     expect(failed).toMatchObject({ kind: 'refused', why: 'Discord does not know this bot token' });
@@ -36,7 +31,7 @@ describe('connecting to Discord', () => {
   });
 
   test('a server the bot is not in is told with the link that invites it', async () => {
-    const { token: botToken, apiUrl, applicationId } = await server();
+    const { token: botToken, apiUrl, applicationId } = await openDiscord();
     const { chat } = bot({ botToken, guildId: '100000000000000001', apiUrl });
     const failed = await failureOf(chat.start(scriptedDesk()));
     expect(failed).toMatchObject({ kind: 'not-found', why: expect.stringContaining('100000000000000001') });
@@ -45,7 +40,7 @@ describe('connecting to Discord', () => {
   });
 
   test('Discord being down fails the start, and a later start of the same bot works', async () => {
-    const discord = await server();
+    const discord = await openDiscord();
     registered(discord, menu);
     const down = { kind: 'http', status: 503, stored: false } as const;
     discord.failNext('get-gateway', down, down, down, down);
@@ -56,6 +51,7 @@ describe('connecting to Discord', () => {
     discord.user('alice').uses('ct list');
     await discord.shows('ops', 'echo ct list');
     expect(discord.calls('callback')).toHaveLength(1);
+    expect(discord.gateway.sessions, 'no privileged intent is needed').toMatchObject([{ intents: 1 }]);
   });
 
   test('nobody listening at the address is told as such', async () => {

@@ -38,16 +38,13 @@ test('the roles of a person are unknown when Discord does not answer, which is n
   expect(await failureOf(room.chat.groupsOf('../@me', []))).toMatchObject({ kind: 'bad-input' });
 });
 
+const lookupWith = (member: () => Promise<unknown>, clock: ReturnType<typeof handClock>) =>
+  createRoleLookup({ member } as unknown as DiscordApi, '100000000000000001', clock);
+
 test('a membership is asked for again once it is ten seconds old, counted from the question', async () => {
   const clock = handClock();
   let asked = 0;
-  const calls = {
-    member: async () => {
-      asked++;
-      return { roles: [`${asked}`] };
-    },
-  } as unknown as DiscordApi;
-  const { groupsOf } = createRoleLookup(calls, '100000000000000001', clock);
+  const { groupsOf } = lookupWith(async () => ({ roles: [`${++asked}`] }), clock);
   const ask = () => groupsOf('100000000000000002', ['1', '2']);
   expect(await ask()).toEqual(['1']);
   await clock.turn(10_000);
@@ -66,11 +63,7 @@ test('the roles Discord told last are remembered for a week, and until it says t
     if (next instanceof Error) throw next;
     return next;
   };
-  const { groupsOf, lastKnownGroupsOf } = createRoleLookup(
-    { member } as unknown as DiscordApi,
-    '100000000000000001',
-    clock,
-  );
+  const { groupsOf, lastKnownGroupsOf } = lookupWith(member, clock);
   const who = '100000000000000002';
   expect(lastKnownGroupsOf(who, ['1'])).toEqual([]);
   await groupsOf(who, ['1']);

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { slackManifest } from '../../../adapters/slack/index.ts';
+import { newAppLink, slackManifest } from '../../../adapters/slack/manifest.ts';
 import { menu } from '../../contract/scripted-receiver.ts';
 import { manifestProblems, manifestSchemaPresent } from '../../support/oracles/manifest.ts';
 
@@ -19,4 +19,10 @@ describe.skipIf(!manifestSchemaPresent)('the app manifest', () => {
     const text = JSON.stringify(slackManifest(menu, '/pve', { url: 'https://b.example.org/slack/events' }));
     expect([...text.matchAll(/https:\/\/b\.example\.org\/slack\/events/g)]).toHaveLength(4);
   });
+});
+
+test('a manifest that is too long for a link is to be pasted instead', () => {
+  const long = Array.from({ length: 400 }, (_, n) => ({ ...menu[0]!, name: `${'é'.repeat(20)}-${n} do` }));
+  expect(newAppLink(slackManifest(long, '/pve', { socket: true }))).toBeUndefined();
+  expect(newAppLink(slackManifest(menu, '/lab', { socket: true }))).toContain(encodeURIComponent('"command":"/lab"'));
 });

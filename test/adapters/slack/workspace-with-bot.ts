@@ -6,8 +6,8 @@ import { slackDriver } from '../../contract/slack-driver.ts';
 export const card = (title: string): Card => ({ title, tone: 'plain' });
 
 /** A workspace with a started adapter, whose commands go to a scripted desk. */
-export async function openWorkspace() {
-  const driver = await slackDriver('socket');
+export async function openWorkspace(mode: 'socket' | 'http' = 'socket') {
+  const driver = await slackDriver(mode);
   onTestFinished(async () => {
     await driver.chat.stop();
     await driver.close();

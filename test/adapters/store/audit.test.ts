@@ -2,13 +2,8 @@ import { expect, test } from 'vitest';
 import { onEachEngine, said, store } from './sample-records.ts';
 
 await onEachEngine(() => {
-  const fill = async (count = 6) => {
-    for (let n = 1; n <= count; n += 1)
-      await store.audit([said(`r${n}`, 'read', { n, deep: { b: 1, a: [null, 'é'] } })]);
-  };
-
   test('the audit chain is whole as it was written, also over more than one page', async () => {
-    await fill(3);
+    for (const n of [1, 2, 3]) await store.audit([said(`r${n}`, 'read', { n, deep: { b: 1, a: [null, 'é'] } })]);
     await store.audit(Array.from({ length: 1100 }, (_, n) => said('many', 'read', { n })));
     expect(await store.brokenLink()).toBeUndefined();
     const first = await store.auditFrom(0, 2);

@@ -135,7 +135,6 @@ test.each([
     // test/system/package.test.ts runs the first two.
     expect(COMMANDS).toEqual(['npm ci', 'npm install --global --install-links .', 'bascule init']);
     const terminal = openTerminal(['init'], folder, { ...machine, PATH: `${login.bin}:${machine.PATH}` });
-    onTestFinished(() => void terminal.kill());
     const questions: Workplace['questions'] = [
       ['Address of any Proxmox node', simulator.urls[0]!],
       ['How much may the bot do?', 'everything'],

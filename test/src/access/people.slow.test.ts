@@ -142,3 +142,9 @@ describe('while Slack cannot tell who is in the groups that all roles come from'
     await alice.reads(`readonly on ${WAS_NOT_RUN}`, 'group roles are unknown');
   });
 });
+
+test.each(['none', 'viewer'] as const)('somebody who is not listed has the role of everyone: %s', async (everyone) => {
+  const people = new People({ people: {}, roles: {}, everyone }, []);
+  const { person } = await people.identify({ platform: 'slack', id: 'U0MALLORY', name: 'mallory' });
+  expect([...person.roles].join() || 'none').toBe(everyone);
+});

@@ -1,11 +1,11 @@
-import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { copyFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { afterAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { openKeyFile } from '../../../adapters/key-files/index.ts';
 import { loadStore } from '../../../adapters/store/backup.ts';
 import { openStore } from '../../../adapters/store/index.ts';
+import { migrate } from '../../../adapters/store/migrations.ts';
+import { openSqlite } from '../../../adapters/store/sqlite.ts';
 import { openSecondFactors } from '../../../src/app.ts';
 import { backUpStore, restoreStore } from '../../../src/cli/backup.ts';
 import { enrolled } from '../../support/fakes/authenticator.ts';
@@ -14,11 +14,8 @@ import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { openTempFolder } from '../../support/temp-folder.ts';
 
 /** `bascule backup` and `bascule restore`, in the middle of the work. */
-const folder = mkdtempSync(join(tmpdir(), 'bascule-backup-'));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const quiet = () => undefined;
-let n = 0;
-const fresh = (name: string) => join(folder, `${++n}-${name}`);
+const fresh = (name: string) => openTempFolder().at(name);
 
 /** Somebody waits for an approval, and a run stands in the middle of its step. */
 async function busy(): Promise<World> {
@@ -36,40 +33,16 @@ async function busy(): Promise<World> {
   return world;
 }
 
-test('what was backed up while a run was under way goes on after it is restored, and an approval still counts', async () => {
+test.each([
+  ['a restored backup', (file: string, config: World['config']) => restoreStore(file, config, quiet)],
+  ['a store of the version before this one', loadAsOlderStore],
+])('with %s, a run that was under way goes on, and an approval still counts', async (_, restore) => {
   const { alice, becomes, config, guest, restart, tasks } = await busy();
   const file = fresh('backup.gz');
   await backUpStore(file, config, quiet);
   await restart(async () => {
-    const { store } = config;
-    if (!('file' in store)) throw new Error('this world has its store in a file');
-    for (const end of ['', '-wal', '-shm']) rmSync(`${store.file}${end}`, { force: true });
-    await restoreStore(file, config, quiet);
-  });
-  tasks.release();
-  await becomes('done', 'ct stop');
-  expect(guest(120)?.running).toBe(false);
-  await alice.clicks('Approve', 'waiting');
-  await becomes('done', 'ct create');
-});
-
-test('a store of the version before this one is taken over in the middle of the work', async () => {
-  const { alice, becomes, config, guest, restart, tasks } = await busy();
-  const file = fresh('backup.gz');
-  await backUpStore(file, config, quiet);
-  const [head, ...lines] = gunzipSync(readFileSync(file)).toString().trimEnd().split('\n');
-  const before = JSON.parse(head!).schema - 1;
-  await restart(async () => {
-    const { store } = config as { store: { file: string } };
-    for (const end of ['', '-wal', '-shm']) rmSync(`${store.file}${end}`, { force: true });
-    const old = await columnsOf(before);
-    const rows = lines.slice(0, -1).map((line) => JSON.parse(line) as { table: string; row: object });
-    const known = rows.flatMap(({ table, row }) => {
-      const columns = old.get(table);
-      if (!columns) return [];
-      return [{ table, row: Object.fromEntries(Object.entries(row).filter(([name]) => columns.has(name))) }];
-    });
-    await loadStore(store, each([{ bascule: 'store', schema: before }, ...known, { rows: known.length }]));
+    for (const end of ['', '-wal', '-shm']) rmSync(`${(config.store as { file: string }).file}${end}`, { force: true });
+    await restore(file, config);
   });
   tasks.release();
   await becomes('done', 'ct stop');
@@ -141,41 +114,34 @@ async function* each(rows: readonly object[]): AsyncGenerator<string> {
   for (const row of rows) yield JSON.stringify(row);
 }
 
-/** Tables and columns of an older schema. */
-async function columnsOf(version: number): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
-  const { openSqlite } = await import('../../../adapters/store/sqlite.ts');
-  const { migrate } = await import('../../../adapters/store/migrations.ts');
-  const { sql } = await import('kysely');
+/** Loads a backup with only the tables and columns of the schema before its own. */
+async function loadAsOlderStore(file: string, { store }: World['config']): Promise<void> {
+  const [head, ...lines] = gunzipSync(readFileSync(file)).toString().trimEnd().split('\n');
+  const schema = JSON.parse(head!).schema - 1;
   const db = openSqlite(':memory:');
-  try {
-    await migrate(db, 'sqlite', version);
-    const { rows } = await sql<{
-      t: string;
-      c: string;
-    }>`select m.name as t, p.name as c from sqlite_master m, pragma_table_info(m.name) p where m.type = 'table'`.execute(
-      db,
-    );
-    const found = new Map<string, Set<string>>();
-    for (const { t, c } of rows) found.set(t, (found.get(t) ?? new Set()).add(c));
-    return found;
-  } finally {
-    await db.destroy();
-  }
+  await migrate(db, 'sqlite', schema);
+  const tables = await db.introspection.getTables().finally(() => db.destroy());
+  const known = lines.slice(0, -1).flatMap((line) => {
+    const { table, row } = JSON.parse(line);
+    const columns = tables.find(({ name }) => name === table)?.columns;
+    return columns ? [{ table, row: Object.fromEntries(columns.map(({ name }) => [name, row[name]])) }] : [];
+  });
+  await loadStore(store, each([{ bascule: 'store', schema }, ...known, { rows: known.length }]));
 }
 
 test('a backup of yesterday does not bring back the phone that was exchanged today', async () => {
-  const { folder } = openTempFolder();
-  const config = { store: { file: join(folder, 'bascule.sqlite') }, keys: join(folder, 'keys') };
+  const { at } = openTempFolder();
+  const config = { store: { file: at('bascule.sqlite') }, keys: at('keys') };
   const clock = { now: () => now, wait: async () => undefined };
   let now = Date.now();
   await (await openStore(config.store)).close();
   await enrolled(config, 'alice', clock);
   await enrolled(config, 'oscar', clock);
-  await backUpStore(join(folder, 'backup.gz'), config, () => undefined);
+  await backUpStore(at('backup.gz'), config, quiet);
   now += 24 * 3_600_000;
   const phone = await enrolled(config, 'alice', clock);
   for (const end of ['', '-wal', '-shm']) rmSync(`${config.store.file}${end}`, { force: true });
-  await restoreStore(join(folder, 'backup.gz'), config, () => undefined);
+  await restoreStore(at('backup.gz'), config, quiet);
   const factors = openSecondFactors(config);
   expect(await factors.check('alice', phone.code(), now)).toBeDefined();
   expect((await factors.list()).map(({ person }) => person)).toEqual(['alice', 'oscar']);

@@ -1,10 +1,10 @@
-import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { BUNDLED_MAIN } from '../../../support/bundled-main.ts';
 import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { useRealTime } from '../../../support/setup/time.ts';
+import { run } from '../../../system/clean-install.ts';
 import { openOfflineSite } from '../setup/offline-site.ts';
 import { openSite } from './examined-site.ts';
 
@@ -141,20 +141,17 @@ test('doctor looks on after a failure, gives a remedy for each, and ends with 1'
 });
 
 test('doctor finds a sound cluster sound, and misses nothing but a chat', async () => {
-  const { config } = await openOfflineSite();
+  const { folder, config } = await openOfflineSite();
   const simulator = await openSimulator({ taskMs: 20 });
   const token = simulator.token('bascule@pve!operate');
   writeFileSync(
     config,
     `clusters:\n  off: { urls: ['${simulator.urls[0]}'], token: '${token}', fingerprints: ['${simulator.fingerprint}'] }\n`,
   );
+  const env = process.env as Record<string, string>;
   // The simulator lives in this process, so this one must not stand still meanwhile.
-  const child = spawn(process.execPath, [BUNDLED_MAIN, 'doctor', '--all', '--config', config]);
-  let said = '';
-  child.stdout.setEncoding('utf8').on('data', (text: string) => {
-    said += text;
-  });
-  const code = await new Promise((resolve) => child.on('close', resolve));
+  const doctor = run([process.execPath, BUNDLED_MAIN, 'doctor', '--all', '--config', config], { cwd: folder, env });
+  const [code, said] = [await doctor.ended, doctor.out()];
   expect(said).toContain('ok    off: quorum: 4 of 4 votes, 3 needed');
   expect([code, said.match(/^FAIL.*$/gm)]).toEqual([1, [expect.stringContaining('no chat platform')]]);
   expect(said).toMatch(/^OFF {3}off: .*ssh grant.* → .*bascule init --ssh$/m);

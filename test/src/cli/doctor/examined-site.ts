@@ -8,8 +8,7 @@ import { configSchema } from '../../../../src/config/schema.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
 import { makeLog } from '../../../../src/core/log.ts';
 import { serveWebhooks } from '../../../../src/monitoring/webhooks.ts';
-import { openSimulator, openSlackWithApp } from '../../../support/fakes/local-servers.ts';
-import { startDiscord } from '../../../support/platforms/discord.ts';
+import { openDiscord, openSimulator, openSlackWithApp } from '../../../support/fakes/local-servers.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
 
 /** A sound site with a cluster, both chats and webhooks, for `bascule doctor` to examine. */
@@ -17,11 +16,8 @@ export async function openSite() {
   const { folder, at } = openTempFolder();
   const file = at('bascule.yaml');
   const secret = 'a-secret-of-hooks-0123';
-  const [simulator, slack, discord] = await Promise.all([
-    openSimulator({ taskMs: 20 }),
-    openSlackWithApp(),
-    startDiscord(),
-  ]);
+  const simulator = await openSimulator({ taskMs: 20 });
+  const [slack, discord] = [await openSlackWithApp(), await openDiscord()];
   slack.channel('C000OPS');
   const hooks = await serveWebhooks({
     config: configSchema.parse({
@@ -38,7 +34,7 @@ export async function openSite() {
     clock: systemClock,
     log: makeLog('silent'),
   });
-  onTestFinished(async () => void (await Promise.all([discord.stop(), hooks.stop()])));
+  onTestFinished(() => hooks.stop());
 
   const site = () => ({
     slack: { botToken: slack.botToken, appToken: slack.appToken, apiUrl: slack.apiUrl },

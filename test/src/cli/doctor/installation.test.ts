@@ -5,7 +5,6 @@ import manifest from '../../../../package.json' with { type: 'json' };
 import { installationChecks } from '../../../../src/cli/doctor/installation.ts';
 import { findingLine } from '../../../../src/cli/doctor/run-and-print.ts';
 import { installCommand } from '../../../../src/cli/systemd/program.ts';
-import { restartService } from '../../../../src/cli/systemd/restart.ts';
 import { MOVED_NOTICE } from '../../../../src/cli/systemd/retire-originals.ts';
 import { versionWithBuild } from '../../../../src/cli/systemd/version.ts';
 import { readConfig } from '../../../../src/config/read.ts';
@@ -118,9 +117,4 @@ test.each([
 ])('doctor judges the version by a journal with %s', async (_, journal, line) => {
   put('.', { journal });
   expect(await doctorOn('version')).toMatch(line);
-});
-
-test('a restart fails if the old program comes up again', async () => {
-  put('.', { journal: readyAs() });
-  await expect(restartService()).rejects.toThrow(/NOT with this program.*0\.4\.0 or older/s);
 });

@@ -35,7 +35,6 @@ test('the token of a Backup Server is made through a login of its own, which is 
   writeFileSync(join(folder, 'login/node/proxmox-backup-manager'), manager, { mode: 0o755 });
   const words = ['init', '--no-start', '--pbs-address', server.url];
   const person = openTerminal(words, folder, { PATH: `${login.bin}:${process.env['PATH']}` });
-  onTestFinished(() => void person.kill());
   await person.answers('Run it as root on', 'yes');
   await person.answers('Your SSH login', 'bob via bob@gate.invalid');
   await person.sees('Connected to Backup Server');

@@ -1,13 +1,15 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
+import { amendStep } from '../../../../src/cli/init/amend.ts';
+import { chatStep } from '../../../../src/cli/init/chat.ts';
 import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { openTerminal } from '../../../support/fakes/terminal.ts';
 import { openLaterInit } from './later-init.ts';
+import { openSlackConversation } from './slack-conversation.ts';
 
 test('the menu adds a cluster, and goes on to its containers and an approver', async () => {
   const { folder, config } = await openLaterInit();
   const namesake = await openSimulator({ speed: 0, ownAddresses: true });
   const person = openTerminal(['init', '--no-start'], folder);
-  onTestFinished(() => void person.kill());
   await person.sees('add a Proxmox Backup Server');
   await person.answers('What do you want to change?', 'cluster');
   await person.answers('Address of any Proxmox node', namesake.urls[0]!);
@@ -20,4 +22,17 @@ test('the menu adds a cluster, and goes on to its containers and an approver', a
   await person.answers('Who else may approve changes?', 'nobody');
   expect(await person.ended, person.said()).toBe(0);
   expect(config().clusters['nice']).toMatchObject({ readonly: false, alerts: [{ slack: 'C000OPS' }] });
+});
+
+test.each([
+  ['colleague', ['people', 'alicia.jones', 'roles'], ['viewer']],
+  ['channel', ['clusters', 'home', 'alerts'], [{ slack: 'C0PRIVATE', mentionAdmins: true }]],
+  ['read-only', ['clusters', 'home', 'readonly'], true],
+])('the choice %s changes %j', async (amend, path, value) => {
+  const { slack, terminal, answers } = await openSlackConversation();
+  await terminal.runs(chatStep, answers());
+  slack.channel('C0PRIVATE');
+  const menu = amendStep({ cluster: chatStep, backupServer: chatStep, secret: chatStep });
+  await terminal.runs(menu, { amend, colleague: 'alicia.jones', role: 'viewer', 'slack-channel': 'night-shift' });
+  expect(terminal.draft().get(path)).toEqual(value);
 });

@@ -1,11 +1,10 @@
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { standInForSystemd } from '../systemd/systemd-stand-ins.ts';
 import { openFirstInit } from './first-init.ts';
 
 test('every answer can be taken back: within a step, into the step before, and after a stop', async () => {
-  const { simulator, folder, config, start, init, address } = await openFirstInit();
+  const { simulator, folder, read, config, start, init, address } = await openFirstInit();
   const first = init('--fingerprint', simulator.fingerprint);
   await first.answers('Address of any Proxmox node', address());
   await first.answers('How much may the bot do?', 'change');
@@ -17,7 +16,7 @@ test('every answer can be taken back: within a step, into the step before, and a
   await first.answers('Chat wakes nobody at night.', 'back');
   await first.sees('Paste the last line that it prints (Enter for your answer before): ');
   expect(config()).not.toContain('clusters');
-  expect(readFileSync(join(folder, 'bascule.env'), 'utf8')).not.toContain('PVE_TOKEN');
+  expect(read('bascule.env')).not.toContain('PVE_TOKEN');
   first.press('\r');
   await first.answers('Chat wakes nobody at night.', 'y');
   await first.sees('(Enter to leave it)');

@@ -1,12 +1,11 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { TOTP } from 'otpauth';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { openStore } from '../../../../adapters/store/index.ts';
 import { openFirstInit } from './first-init.ts';
 
 test('later, one answer each lets the bot change things and log in to the nodes', async () => {
-  const { simulator, folder, config, start, init, address } = await openFirstInit();
+  const { simulator, folder, put, read, config, start, init, address } = await openFirstInit();
   const first = init('--pve-address', address(), '--fingerprint', simulator.fingerprint);
   await first.answers('How much may the bot do?', '');
   await first.answers('Run it as root on', 'no');
@@ -21,23 +20,15 @@ test('later, one answer each lets the bot change things and log in to the nodes'
   await changes.answers('Paste the last line', simulator.token('bascule@pve!operate'));
   await changes.sees('People may now ask for changes on off.');
   await changes.answers('Who else may approve changes?', 'Oscar');
-  await changes.answers('Set up a second factor for alice now?', '');
-  await changes.answers('Code that the app shows now', 'abc');
-  await changes.sees('Wrong code.');
-  const secret = /(?:[A-Z2-7]{4} ){7}[A-Z2-7]{4}/.exec(changes.said())![0].replaceAll(' ', '');
-  await changes.answers('Code that the app shows now', new TOTP({ secret }).generate());
-  await changes.sees('Done: alice has a second factor.');
+  await changes.answers('Set up a second factor for alice now?', 'n');
   await changes.sees('pveum user token remove bascule@pve watch');
   await changes.answers('Run it as root on', 'no');
   await changes.sees('it STILL WORKS');
   expect(await changes.ended).toBe(0);
-  expect(changes.said()).not.toContain('nobody who may use the emergency override');
-  for (const file of readdirSync(folder, { recursive: true, withFileTypes: true }).filter((one) => one.isFile()))
-    expect(readFileSync(join(file.parentPath, file.name), 'latin1')).not.toContain(secret);
   expect(config()).toContain('readonly: false');
-  expect(readFileSync(join(folder, 'bascule.env'), 'utf8')).toContain(simulator.token('bascule@pve!operate'));
+  expect(read('bascule.env')).toContain(simulator.token('bascule@pve!operate'));
 
-  writeFileSync(join(folder, 'bascule_ed25519'), simulator.sshKey, { mode: 0o600 });
+  put('bascule_ed25519', simulator.sshKey);
   const ssh = init('--ssh');
   await ssh.answers('Through which node do people log in to containers?', '');
   await ssh.answers('Run it as root on', 'no');
@@ -51,19 +42,16 @@ test('later, one answer each lets the bot change things and log in to the nodes'
   await ssh.sees('The bot can log in to ovh1, ovh2, ovh3, ovh4.');
   await ssh.answers('Run it as root on', 'no');
   expect(await ssh.ended, ssh.said()).toBe(0);
-  expect(readFileSync(join(folder, 'bascule-node.sh'), 'utf8')).toMatch(/"scripts": \[\s+"[0-9a-f]{64}"/);
+  expect(read('bascule-node.sh')).toMatch(/"scripts": \[\s+"[0-9a-f]{64}"/);
   expect(readdirSync(folder).filter((name) => name.includes('.old'))).toEqual(['bascule.yaml.old']);
 
   const running = await openStore({ file: join(folder, 'var/bascule.sqlite') });
-  try {
-    const beside = start();
-    await beside.answers('What do you want to change?', 'colleague');
-    await beside.answers('Name of the colleague', 'oscar');
-    await beside.sees('Oscar is listed already.');
-    await beside.answers('Run it as root on', 'no');
-    await beside.sees('The bot runs already, with the config as it was');
-    expect(await beside.ended).toBe(1);
-  } finally {
-    await running.close();
-  }
+  onTestFinished(() => running.close());
+  const beside = start();
+  await beside.answers('What do you want to change?', 'colleague');
+  await beside.answers('Name of the colleague', 'oscar');
+  await beside.sees('Oscar is listed already.');
+  await beside.answers('Run it as root on', 'no');
+  await beside.sees('The bot runs already, with the config as it was');
+  expect(await beside.ended).toBe(1);
 });

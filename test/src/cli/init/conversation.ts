@@ -7,13 +7,15 @@ export type Typed = Readonly<Record<string, string | boolean | readonly (string 
 
 /** Somebody at a terminal, with a config in a folder of its own. */
 export function openConversation() {
-  const { at, read } = openTempFolder();
+  const { at, put, read } = openTempFolder();
   const file = at('bascule.yaml');
   const env: NodeJS.ProcessEnv = {};
   /** A new process reads the files again. */
   const draft = () => openConfigDraft(file, env, () => undefined);
   return {
     file,
+    at,
+    put,
     draft,
     config: () => read('bascule.yaml'),
     secrets: () => read('bascule.env'),

@@ -17,6 +17,7 @@ beforeEach(async () => {
   discord.user('alice');
 });
 
+const registered = () => discord.world.commands.guild.map(({ name }) => name);
 const answers = (more: Typed = {}): Typed => ({
   chat: 'Discord',
   'discord-bot-token': [discord.token],
@@ -26,7 +27,7 @@ const answers = (more: Typed = {}): Typed => ({
   ...more,
 });
 
-test('one token and two names are all it takes: server, application and commands are found or made', async () => {
+test('one token and two names are all it takes: server, application and short menu are found or made', async () => {
   const shown = await terminal.runs(chatStep, answers());
   expect(shown).toContain('Alerts go to #ops, and alice is an admin of the bot.');
   const draft = terminal.draft();
@@ -38,21 +39,18 @@ test('one token and two names are all it takes: server, application and commands
   });
   expect(draft.get(['clusters', 'home', 'alerts'])).toEqual([{ discord: discord.channel('ops'), mentionAdmins: true }]);
   expect(draft.get(['clusters', 'home', 'approvals'])).toEqual({ remind: '0min' });
-  expect(discord.world.commands.guild.map(({ name }) => name)).toContain('quorum');
+  expect(registered()).toContain('quorum');
+  expect(registered()).not.toContain('factor');
   expect(terminal.config() + shown).not.toContain(discord.token);
   expect(chatStep.isDone(draft)).toBe(true);
 });
 
-test.each([
-  ['a new set-up gets the short menu', false],
-  ['a server that the config already names keeps every command', true],
-])('%s', async (_, isKnown) => {
+test('a server that the config already names keeps every command', async () => {
   const draft = terminal.draft();
-  if (isKnown) draft.set(['discord', 'guild'], discord.guildId);
-  draft.save();
-  await terminal.runs(chatStep, answers());
-  expect(terminal.draft().get(['discord', 'shortMenu'])).toBe(isKnown ? undefined : true);
-  expect(discord.world.commands.guild.some(({ name }) => name === 'factor')).toBe(isKnown);
+  draft.set(['discord', 'guild'], discord.guildId);
+  await terminal.runs(chatStep, answers(), draft);
+  expect(terminal.draft().get(['discord', 'shortMenu'])).toBeUndefined();
+  expect(registered()).toContain('factor');
 });
 
 test('a bot on no server yet gets its invitation, with the rights it needs, and then the server is found', async () => {

@@ -1,8 +1,9 @@
 import { expect, vi } from 'vitest';
-import { checkAndStart } from '../../../../src/cli/init/finish.ts';
+import { checkAndStart, serviceQuestionStep } from '../../../../src/cli/init/finish.ts';
 import type { OptionValues } from '../../../../src/cli/option-values.ts';
 import { useRealTime } from '../../../support/setup/time.ts';
 import { openMachine, test } from '../systemd/machine.ts';
+import { openConversation } from './conversation.ts';
 
 // The service gets nothing of this process's environment.
 useRealTime();
@@ -19,3 +20,13 @@ test('init --service ends by saying so if the bot may not have its new secret', 
   await install();
   await expect(end('etc/bascule', 'failed')).rejects.toThrow('may not be running with the new secret');
 }, 120_000);
+
+test('init offers the service until it is installed, and with --no-start only says how to start the bot', async () => {
+  const { setUpAtTerminal, bascule, install } = await openMachine();
+  await (await setUpAtTerminal()).close();
+  const isOffered = () => !serviceQuestionStep(vi.fn()).isDone(openConversation().draft());
+  expect(isOffered()).toBe(true);
+  expect((await bascule('init --no-start')).said).toMatch(/Now it is checked.*All is well. To start the bot/s);
+  await install();
+  expect(isOffered()).toBe(false);
+});

@@ -1,5 +1,4 @@
 import { stripVTControlCharacters } from 'node:util';
-import { onTestFinished } from 'vitest';
 import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
 import { openSimulator, openSlackWithApp } from '../../../support/fakes/local-servers.ts';
 import { openTerminal } from '../../../support/fakes/terminal.ts';
@@ -25,15 +24,22 @@ people:
   );
   put('bascule.env', `SLACK_BOT_TOKEN=${slack.botToken}\nSLACK_APP_TOKEN=${slack.appToken}\n`);
   const config = () => read('bascule.yaml');
-  function start(args: string[] = [], env = {}) {
-    const person = openTerminal(['init', ...args], folder, env);
-    onTestFinished(() => void person.kill());
-    return person;
-  }
+  const start = (args: string[] = [], env = {}) => openTerminal(['init', ...args], folder, env);
   /** With the chat settled. */
   const init = (...args: string[]) =>
     start(['--no-start', '--slack-channel', '#ops', '--slack-person', 'Alice Martin', ...args]);
   const address = () => simulator.urls[0]!.replace('https://', '');
+
+  /** Answers what is asked about a cluster that the bot may change. Alice is the admin, and Oscar approves. */
+  async function allowsChanges(cluster = simulator) {
+    const flags = ['--pve-address', cluster.urls[0]!, '--fingerprint', cluster.fingerprint];
+    const person = init(...flags, '--no-wake', '--approver', 'Oscar');
+    await person.answers('How much may the bot do?', 'change');
+    await person.answers('Run it as root on', 'no');
+    await person.answers('Paste the last line', cluster.token('bascule@pve!operate'));
+    await person.answers('Take these?', '');
+    return person;
+  }
 
   /** What is on the screen, without what differs from run to run. */
   const plain = (screen: string) =>
@@ -45,5 +51,5 @@ people:
       .replaceAll(/(?<=^|at )\d\d:\d\d:\d\d/gm, '08:00:00')
       .replaceAll(/all \d+ read-only/g, 'all read-only')
       .replaceAll(/(manifest_json=).*/g, '$1…');
-  return { simulator, slack, folder, config, start, init, address, plain };
+  return { simulator, slack, folder, put, read, config, start, init, allowsChanges, address, plain };
 }

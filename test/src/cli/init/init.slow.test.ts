@@ -1,11 +1,12 @@
-import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { MONITORING_STARTED, QUORUM_OK } from '../../../../src/core/text/common-words.ts';
 import { openSimulator, openSlackWithApp } from '../../../support/fakes/local-servers.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
+import { run } from '../../../system/clean-install.ts';
 import { openFirstInit } from './first-init.ts';
+import { openLaterInit } from './later-init.ts';
 
 test('eleven answers and one pasted script lead from nothing to a bot that says how many nodes may fail', async () => {
   const { simulator, slack, folder, config, start, address, plain } = await openFirstInit();
@@ -84,30 +85,21 @@ test('one command with all its answers ends with a bot that has said what it see
     'slack-person': 'alice.martin',
   };
   const words = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value]);
-  const bot = spawn(process.execPath, ['bin/bascule.cjs', 'init', ...words], { cwd: ROOT });
-  let shown = '';
-  for (const stream of [bot.stdout, bot.stderr])
-    stream.on('data', (chunk) => {
-      shown += chunk;
-    });
-  const ended = new Promise((resolve) => bot.once('exit', resolve));
-  try {
-    const first = slack.waitFor(
-      () => slack.messages('C00PUBLIC').find((one) => slack.visibleText(one).includes('The bot sees 4 nodes')),
-      'the first message',
-      90_000,
-    );
-    await Promise.race([first, ended.then((code) => Promise.reject(new Error(`init ended with ${code}:\n${shown}`)))]);
-    alice.says('/pve quorum', { channel: 'C00PUBLIC' });
-    await slack.waitFor(
-      () => slack.messages('C00PUBLIC', { as: 'U00ALICE' }).find((one) => slack.visibleText(one).includes(QUORUM_OK)),
-      'the answer',
-      30_000,
-    );
-    expect(readFileSync(config, 'utf8')).toMatch(/^# ours\n/);
-    for (const secret of [slack.botToken, slack.appToken]) expect(shown).not.toContain(secret);
-  } finally {
-    bot.kill('SIGTERM');
-    await ended;
-  }
+  const env = process.env as Record<string, string>;
+  const bot = run([process.execPath, 'bin/bascule.cjs', 'init', ...words], { cwd: ROOT, env });
+  onTestFinished(async () => void (bot.child.kill() && (await bot.ended)));
+  const channel = (as?: string) => slack.messages('C00PUBLIC', { as }).map(slack.visibleText).join();
+  const first = slack.waitFor(() => channel().includes('The bot sees 4 nodes'), 'the first message', 90_000);
+  await Promise.race([first, bot.ended.then((code) => expect.fail(`init ended with ${code}:\n${bot.out()}`))]);
+  alice.says('/pve quorum', { channel: 'C00PUBLIC' });
+  await slack.waitFor(() => channel('U00ALICE').includes(QUORUM_OK), 'the answer', 30_000);
+  expect(readFileSync(config, 'utf8')).toMatch(/^# ours\n/);
+  for (const secret of [slack.botToken, slack.appToken]) expect(bot.out()).not.toContain(secret);
 }, 150_000);
+
+test('a script can run the same line twice, and is told a missing answer, such as which cluster it means', async () => {
+  const { lyon, adding, init } = await openLaterInit();
+  await init(adding(lyon));
+  expect(await init(adding(lyon))).toMatch(/not added again.*exit 0$/s);
+  expect(await init('--changes')).toMatch(/--cluster is missing.*exit 1$/s);
+});

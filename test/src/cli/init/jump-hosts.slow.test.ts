@@ -1,5 +1,3 @@
-import { writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { generateBotKey } from '../../../../adapters/ssh/replace-key.ts';
 import { publicKeyOf } from '../../../../adapters/ssh/setup-text.ts';
@@ -32,8 +30,8 @@ test('nodes that only another host reaches are set up through it, and people pas
   expect(gate.logins).toBeGreaterThan(1);
 
   // A second run keeps the jump host, the node that it skips, and a key that has replaced the one in the first file.
-  writeFileSync(join(dirname(terminal.file), 'bascule_ed25519'), generateBotKey());
-  writeFileSync(join(dirname(terminal.file), 'bascule_ed25519-2'), simulator.sshKey, { mode: 0o600 });
+  terminal.put('bascule_ed25519', generateBotKey());
+  terminal.put('bascule_ed25519-2', simulator.sshKey);
   const draft = terminal.draft();
   draft.set(['clusters', 'off', 'shell', 'key'], '${file:bascule_ed25519-2}');
   draft.save();

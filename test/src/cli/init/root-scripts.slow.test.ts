@@ -1,12 +1,14 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, expect, onTestFinished, test } from 'vitest';
+import { beforeEach, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { Simulator } from '../../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
+import { rootScriptsFor } from '../../../../src/cli/init/root-scripts.ts';
 import { openSimulator, openSlackWithApp } from '../../../support/fakes/local-servers.ts';
 import { openTerminal } from '../../../support/fakes/terminal.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
+import { openConversation } from './conversation.ts';
 import { standInForOwnLogin } from './own-login.ts';
 
 /** `bascule init` runs its scripts through the admin's own login, and not everything goes well. */
@@ -28,9 +30,7 @@ beforeEach(async () => {
 
 function init({ bin }: { bin: string }, ...more: string[]) {
   const words = ['init', '--no-start', '--no-wake', '--slack-channel', 'ops', '--pve-address', simulator.urls[0]!];
-  const person = openTerminal([...words, ...more], folder, { PATH: `${bin}:${process.env['PATH']}` });
-  onTestFinished(() => void person.kill());
-  return person;
+  return openTerminal([...words, ...more], folder, { PATH: `${bin}:${process.env['PATH']}` });
 }
 const cluster = () => parse(readFileSync(join(folder, 'bascule.yaml'), 'utf8')).clusters?.off;
 
@@ -97,4 +97,8 @@ test('no token goes to a certificate that the node does not confirm, and an earl
   await second.sees('Does the node print the same?');
   expect(login.calls()).toHaveLength(1);
   expect(cluster()).toBeUndefined();
+});
+
+test('without a terminal, init logs in nowhere', () => {
+  expect(rootScriptsFor({ login: 'root' }, new Set(), false, openConversation().draft())).toBeUndefined();
 });

@@ -1,10 +1,10 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openFirstInit } from './first-init.ts';
 
 test('who stops in the middle goes on there, and is warned when the certificate is another one since', async () => {
-  const { simulator, folder, init, address } = await openFirstInit();
+  const { simulator, put, read, init, address } = await openFirstInit();
   const first = init();
   await first.answers('Address of any Proxmox node', address());
   await first.sees('How much may the bot do?');
@@ -23,9 +23,8 @@ test('who stops in the middle goes on there, and is warned when the certificate 
   second.press('\u0003');
   expect(await second.ended).toBe(130);
 
-  const kept = join(folder, 'bascule.init.json');
   const other = simulator.fingerprint.replace(/^../, (pair) => (pair === '00' ? '01' : '00'));
-  writeFileSync(kept, readFileSync(kept, 'utf8').replace(simulator.fingerprint, other));
+  put('bascule.init.json', read('bascule.init.json').replace(simulator.fingerprint, other));
   const third = init();
   await third.answers('Keep these answers?', '');
   await third.sees(`You answered ${other} before. This is not the certificate of`);

@@ -1,8 +1,5 @@
 import { expect, test } from 'vitest';
-import { slackManifest } from '../../../../adapters/slack/manifest.ts';
-import { newAppLink } from '../../../../adapters/slack/token-checks.ts';
 import { chatStep } from '../../../../src/cli/init/chat.ts';
-import { commandRegistryFor } from '../../../../src/cli/setup/registry.ts';
 import { manifestProblems, manifestSchemaPresent } from '../../../support/oracles/manifest.ts';
 import { openSlackConversation } from './slack-conversation.ts';
 
@@ -40,68 +37,6 @@ test.skipIf(!manifestSchemaPresent)('the link holds the manifest, and Slack take
   expect(manifestProblems(manifest)).toEqual([]);
   expect(manifest.settings.socket_mode_enabled).toBe(true);
   expect(manifest.features.slash_commands[0].command).toBe('/pve');
-});
-
-test('a manifest that is too long for a link is to be pasted instead', () => {
-  const [first] = commandRegistryFor({ clusters: {} }).menu;
-  const menu = Array.from({ length: 400 }, (_, n) => ({
-    ...first!,
-    name: `${'é'.repeat(20)}-${n} do`,
-  }));
-  expect(newAppLink(slackManifest(menu, '/pve', { socket: true }))).toBeUndefined();
-});
-
-test('each token is told what it is when it is another one', async () => {
-  const { slack, terminal, answers } = await openSlackConversation();
-  const shown = await terminal.runs(
-    chatStep,
-    answers({
-      'slack-app-token': [
-        slack.botToken,
-        slack.signingSecret.replace(/[^0-9a-f]/g, '0'),
-        'A000000001',
-        'xapp-1-A000000001-9-x',
-        slack.appToken,
-      ],
-      'slack-bot-token': [slack.appToken, 'xoxp-1-2-3', 'hello', 'xoxb-1-2-old', slack.botToken],
-    }),
-  );
-  expect(shown).toContain('This is the bot token. Here the app-level token is needed, which begins with xapp-');
-  expect(shown).toContain('This is the client secret or the signing secret.');
-  expect(shown).toContain('This is the id of the app.');
-  expect(shown).toContain(
-    'Slack does not know this token. Copy it again: https://api.slack.com/apps/A000000001/general',
-  );
-  expect(shown).toContain('This is the app-level token. Here the bot token is needed, which begins with xoxb-');
-  expect(shown).toContain('This is a user token, which acts as a person.');
-  expect(shown).toContain('This is not a whole token.');
-  expect(shown).toContain('Install the app and copy it again: https://api.slack.com/apps/A000000001/install-on-team');
-});
-
-test('a missing scope is named with the page to add it', async () => {
-  const { slack, terminal, answers } = await openSlackConversation();
-  const all = slack.world.scopes;
-  slack.world.scopes = new Set([...all].filter((scope) => scope !== 'usergroups:read'));
-  const reinstalled = () => {
-    slack.world.scopes = all;
-    return slack.botToken;
-  };
-  const shown = await terminal.runs(chatStep, answers({ 'slack-bot-token': [slack.botToken, reinstalled] }));
-  expect(shown).toContain(
-    'The app lacks usergroups:read. Add this under Bot Token Scopes, press Reinstall, and copy the token again: https://api.slack.com/apps/A000000001/oauth',
-  );
-});
-
-test('tokens of two different apps are noticed: commands would never arrive', async () => {
-  const { slack, terminal, answers } = await openSlackConversation();
-  const own = slack.world.appId;
-  slack.world.appId = 'A0ANOTHER1';
-  const right = () => {
-    slack.world.appId = own;
-    return slack.botToken;
-  };
-  const shown = await terminal.runs(chatStep, answers({ 'slack-bot-token': [slack.botToken, right] }));
-  expect(shown).toContain('This token belongs to another app than the first one.');
 });
 
 test('whoever waits for an admin to approve the app goes on with the second token', async () => {

@@ -1,5 +1,3 @@
-import { writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
 import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
 import type { InitValues } from '../../../../src/cli/init/flags.ts';
 import { sshStep } from '../../../../src/cli/init/ssh.ts';
@@ -14,7 +12,7 @@ export async function openSshConversation() {
   const token = simulator.token('bascule@pve!operate');
   draft.set(['clusters', 'off'], { urls: simulator.urls, fingerprints: [simulator.fingerprint], token });
   draft.save();
-  writeFileSync(join(dirname(terminal.file), 'bascule_ed25519'), simulator.sshKey, { mode: 0o600 });
+  terminal.put('bascule_ed25519', simulator.sshKey);
 
   const stepWith = (flags: InitValues) =>
     sshStep({ file: terminal.file, flags, canAsk: true, usedFlags: new Set(), meant: {} });

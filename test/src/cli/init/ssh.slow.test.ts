@@ -1,12 +1,15 @@
 import { execSync } from 'node:child_process';
+import { rmSync, statSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { findNodeScripts } from '../../../../src/cli/init/node-script-files.ts';
 import { openSshConversation } from './ssh-conversation.ts';
 
-test('one screen says what the script does, and its lines show the two parts and check the program', async () => {
+test('the key is made, and one screen says what the script does, shows its two parts and checks the program', async () => {
   const { terminal, stepWith } = await openSshConversation();
+  rmSync(terminal.at('bascule_ed25519'));
   const answers = { 'ssh-jump': 'none', 'people-jump': 'none', 'ssh-host-keys': 'skip' };
   const shown = await terminal.runs(stepWith({ 'ssh-vms': '200-299' }), answers);
+  expect(statSync(terminal.at('bascule_ed25519')).mode & 0o777).toBe(0o600);
   const screen = /On each node.*to check that: [^\n]*/s.exec(shown)![0];
   expect(screen.split('\n').length).toBeLessThanOrEqual(24);
   expect(screen).toContain('and in the VMs 200-299');

@@ -1,14 +1,13 @@
-import { appendFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openLaterInit, watch } from './later-init.ts';
 
-test('--no-changes for a new cluster leaves the others as they are, and so does a script that ran on the only one', async () => {
-  const { first, lyon, folder, put, config, files, adding, init } = await openLaterInit();
+test('a new cluster gets the channels of the others but not their scripts, and --no-changes leaves them as they are', async () => {
+  const { first, lyon, put, config, files, adding, init } = await openLaterInit();
   put('bascule.env', files()['bascule.env']!.replace(watch(first), first.token('bascule@pve!operate')));
-  put('bascule.yaml', files()['bascule.yaml']!.replace('    readonly: true\n', ''));
+  const scripts = 'scripts:\n  tidy: { file: tidy.sh, summary: Tidies up, nodes: all }\n';
+  put('bascule.yaml', files()['bascule.yaml']!.replace('    readonly: true\n', '') + scripts);
   put('tidy.sh', '#!/bin/sh\ntrue\n');
-  appendFileSync(join(folder, 'bascule.yaml'), 'scripts:\n  tidy: { file: tidy.sh, summary: Tidies up, nodes: all }\n');
   expect(await init(`${adding(lyon)} --no-changes`)).toContain('Script tidy still runs only on off.');
   expect(config()).toMatchObject({ clusters: { off: { readonly: false } }, scripts: { tidy: { clusters: ['off'] } } });
+  expect(config().clusters['lyon']!.alerts).toEqual(config().clusters['off']!.alerts);
 });

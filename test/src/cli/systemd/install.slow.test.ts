@@ -64,3 +64,14 @@ test('a hand-made service keeps its unit, and can read a key that init has made'
   expect(serviceCan('-r', at('etc/bascule/secrets/app'))).toBe(true);
   expect(statSync(at('etc/bascule/bascule.env')).mode & 0o777).toBe(0o600);
 });
+
+test('init --service, typed again, updates the unit and lets the service read an added file', async () => {
+  const { at, read, put, setUpAtTerminal, install } = await openMachine();
+  await (await setUpAtTerminal()).close();
+  await install();
+  const unit = read('etc/systemd/system/bascule.service');
+  put('etc/systemd/system/bascule.service', `${unit}Nice=1\n`);
+  const added = put('etc/bascule/tidy.sh', 'true\n');
+  await installService(at('etc/bascule/bascule.yaml'), () => undefined);
+  expect([read('etc/systemd/system/bascule.service'), serviceCan('-r', added)]).toEqual([unit, true]);
+});

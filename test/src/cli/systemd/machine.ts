@@ -79,29 +79,11 @@ export async function openMachine() {
 
   function shellWithKey(name: string) {
     put(`root/bot/${name}`, SSH_KEY);
-    return {
-      shell: {
-        key: `\${file:${name}}`,
-        nodes: { ovh1: { host: '127.0.0.1', hostKeys: [`SHA256:${'A'.repeat(43)}`] } },
-      },
-    };
+    const nodes = { ovh1: { host: '127.0.0.1', hostKeys: [`SHA256:${'A'.repeat(43)}`] } };
+    return { shell: { key: `\${file:${name}}`, nodes } };
   }
-  return {
-    simulator,
-    slack,
-    root,
-    home,
-    at,
-    read,
-    put,
-    configText,
-    secretsText,
-    setUpAtTerminal,
-    bascule,
-    install,
-    markIn,
-    shellWithKey,
-  };
+  const files = { root, home, at, read, put, configText, secretsText };
+  return { ...files, simulator, slack, setUpAtTerminal, bascule, install, markIn, shellWithKey };
 }
 
 /** The same machine with a service whose unit a person has written. */
