@@ -1,4 +1,4 @@
-import { describeCoverage } from '../../src/core/alerts/exception-choice.ts';
+import { describeCoverage } from '../../src/core/alerts/exception-text.ts';
 import { readSilenceRecords, SILENCE_RECORDS, type Silence, serverOfSilence } from '../../src/core/alerts/incident.ts';
 import type { Fact } from '../../src/core/chat/card.ts';
 import { ALL_CLUSTERS, defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';

@@ -78,6 +78,9 @@ const settings = z.strictObject({
     .describe('Who is mentioned in Telegram, Matrix or Mattermost: @alice, @alice:example.org, @room, @channel.'),
 });
 
+export const leastSeverityOf = ({ severity, service }: Pick<z.output<typeof settings>, 'severity' | 'service'>) =>
+  severity ?? (isOneWayChat(service) ? 'warning' : 'critical');
+
 const REQUIRED_FIELDS: Partial<Record<PagerService, string>> = {
   pagerduty: 'routing_key',
   telegram: 'chat_id',

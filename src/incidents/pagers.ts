@@ -1,5 +1,6 @@
 import type { BasicParts } from '../config/basic-parts.ts';
 import type { Config } from '../config/schema.ts';
+import { leastSeverityOf } from '../config/schema-pagers.ts';
 import { cardIdOf, type Escalation, type Incident, type TestAlertResult } from '../core/alerts/incident.ts';
 import type { Severity } from '../core/alerts/news.ts';
 import { severityRank } from '../core/alerts/severity.ts';
@@ -12,7 +13,6 @@ import { hasSeverityAtLeast } from './kinds.ts';
 import type { PagerResult } from './pager-call.ts';
 import {
   type LastPagerCall,
-  leastSeverityOf,
   nextPagerCall,
   type PagerCall,
   type PagerNews,

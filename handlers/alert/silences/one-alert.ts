@@ -1,4 +1,5 @@
-import { acceptedStates, isAboutPastEvent, subjectOfAlert } from '../../../src/core/alerts/exception-choice.ts';
+import { isAboutPastEvent } from '../../../src/core/alerts/closing.ts';
+import { acceptedStates, subjectOfAlert } from '../../../src/core/alerts/exception-choice.ts';
 import { type Incident, withoutAges } from '../../../src/core/alerts/incident.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
 import { problemsOfAlert } from '../../../src/core/alerts/problems.ts';

@@ -1,8 +1,20 @@
 import type { CardText } from '../chat/card.ts';
 import { worded } from './advice.ts';
-import { withoutAge } from './incident.ts';
+import { type Incident, withoutAge } from './incident.ts';
+import { openMembers } from './members.ts';
 import { type News, NO_LONGER_SEEN } from './news.ts';
 import type { ClosedFor } from './news-facts.ts';
+import { hasTrait, isKind } from './news-kinds.ts';
+
+/** Whether it reports something that happened once, so that it can be closed by hand. */
+export const isAboutPastEvent = (alert: Pick<Incident, 'news'>): boolean =>
+  openMembers(alert).every(
+    ({ kind, facts }) =>
+      facts?.isUncheckable ||
+      hasTrait(kind, 'failedRun') ||
+      isKind(kind, 'backup-succeeded-with-warnings', 'guest-out-of-memory') ||
+      (hasTrait(kind, 'oneOff') && facts?.disk === undefined && !facts?.stillDown),
+  );
 
 /**
  * Ends a problem that no detector will end. Its page is resolved, its card turns grey and gives the reason, and nobody is

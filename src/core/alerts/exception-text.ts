@@ -2,8 +2,9 @@ import type { CardText } from '../chat/card.ts';
 import { cardEndTime, cardText, commandText } from '../text/card-text.ts';
 import { listAtMost } from '../text/format.ts';
 import { quoted } from '../text/parts.ts';
-import type { Exception } from './exception-record.ts';
-import { describeSilence } from './incident.ts';
+import type { Exception, ExceptionSubject } from './exception-record.ts';
+import { allowsAbsentNode, allowsAbsentStorage } from './exceptions.ts';
+import { describeSilence, serverOfSilence } from './incident.ts';
 import { KINDS } from './news-kinds.ts';
 
 type Listed = Exception & { readonly shownCluster?: string };
@@ -47,4 +48,26 @@ function howToEnd({ source, id = '', vmid = 0 }: Exception): CardText {
   if (source === 'rule') return cardText`. To undo: ${commandText('rules enforce', { vmid, rule: 'backup' })}`;
   if (source === 'tag') return '. To undo, remove the tag.';
   return source === 'config' ? '. To undo, remove the entry from the config.' : '. It ends by itself.';
+}
+
+/** Both are phrases, to follow `Not posted:` and `Still posted:`. */
+export function describeCoverage(subject: ExceptionSubject, hasEnd: boolean): { hidden: string; posted: string } {
+  const name = describeSilence({ ...subject, kind: undefined });
+  const later = hasEnd ? 'whatever is still wrong at the end' : 'any state that gets worse';
+  if (allowsAbsentNode(subject)) {
+    const isAll = hasEnd && !subject.kind;
+    return {
+      hidden: `${isAll ? `alerts about ${name}` : `that ${name} is off`}, and what its absence does to quorum, guests, links and replication`,
+      posted: `a loss of quorum that makes HA reset a node, ${isAll ? '' : 'failovers, new faults while it runs, '}and ${later}`,
+    };
+  }
+  if (!allowsAbsentStorage(subject))
+    return {
+      hidden: subject.alerts ? 'this alert, also when it comes back' : `alerts about ${describeSilence(subject)}`,
+      posted: `all other problems, and ${later}`,
+    };
+  const hidden = `that ${name} is ${subject.kind ? '' : 'almost full or '}unreachable`;
+  if (hasEnd && serverOfSilence(subject) && !subject.kind && !subject.datastore)
+    return { hidden: `${hidden}, and the backups that fail because of it`, posted: later };
+  return { hidden, posted: `backups that fail or become too old, and ${later}` };
 }

@@ -1,5 +1,5 @@
 import type { CommandOffer } from '../chat/card.ts';
-import { isAboutPastEvent } from './exception-choice.ts';
+import { isAboutPastEvent } from './closing.ts';
 import type { Incident } from './incident.ts';
 
 export const EXPECTED_LABEL = 'This is expected…';

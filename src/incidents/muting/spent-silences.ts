@@ -1,5 +1,4 @@
-import { closingNews } from '../../core/alerts/closing.ts';
-import { isAboutPastEvent } from '../../core/alerts/exception-choice.ts';
+import { closingNews, isAboutPastEvent } from '../../core/alerts/closing.ts';
 import type { Exception } from '../../core/alerts/exceptions.ts';
 import { type Incident, SILENCE_RECORDS, type Silence } from '../../core/alerts/incident.ts';
 import { openMembers } from '../../core/alerts/members.ts';

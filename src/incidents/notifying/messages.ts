@@ -31,8 +31,7 @@ import {
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { CardDeliveries } from './card-deliveries.ts';
 import { isEscalationAnswered, tellersOf } from './escalation.ts';
-import { reminderCard } from './reminder-card.ts';
-import { FIRST_REMINDER_MS, remindersLeft } from './reminders.ts';
+import { FIRST_REMINDER_MS, reminderCard, remindersLeft } from './reminders.ts';
 
 /** What the card of an alert shows at one place. Mostly that is the alert alone. */
 interface CardView {

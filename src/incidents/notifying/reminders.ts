@@ -1,7 +1,13 @@
-import type { Incident } from '../../core/alerts/incident.ts';
+import { type Incident, withoutAges } from '../../core/alerts/incident.ts';
 import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
-import { silentClusters } from '../across-clusters/shared-card.ts';
+import type { Card } from '../../core/chat/card.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { countOf, formatDuration } from '../../core/text/format.ts';
+import { sharedTitle, silentClusters } from '../across-clusters/shared-card.ts';
+import { incidentCard } from '../cards/card.ts';
 import { isAtLeastNow } from '../grouping/points.ts';
+import { linkToAlert } from '../news-text.ts';
+import type { AlertCardContext } from '../subjects/subject.ts';
 
 const FIRST_DELAY = 15 * MINUTE;
 /** The first delay counts from the opening of the alert, and each other from the reminder before. No more follow. */
@@ -38,7 +44,31 @@ const newestCriticalEscalation = ({ escalations = [] }: Incident) =>
   escalations.findLast(({ severity }) => severity === 'critical');
 
 /** Counts up to the last reminder, from when the alert became critical: a disk may have been a warning for days before. */
-export function secondsUnanswered({ openedAt, remindedAt = openedAt, escalations = [] }: Incident): number {
+function secondsUnanswered({ openedAt, remindedAt = openedAt, escalations = [] }: Incident): number {
   const critical = escalations.findLast(({ severity, at }) => severity === 'critical' && at < remindedAt);
   return toSeconds(remindedAt - (critical?.at ?? openedAt));
+}
+
+/** `alerts` are all those on the card of `incident`. */
+export function reminderCard(incident: Incident, alerts: readonly Incident[], scene: AlertCardContext): Card {
+  const { title: ownTitle, tone } = incidentCard(withoutAges(incident), scene);
+  const title = sharedTitle(ownTitle, incident, alerts);
+  const detailsLine = cardText`Details: ${linkToAlert(incident.id)}`;
+  if (incident.state === 'resolved') {
+    if (tone === 'warning')
+      return { title, tone, lines: ['The problem has ended, but something is left to do', detailsLine] };
+    return { title, tone, lines: [detailsLine] };
+  }
+  if (incident.acknowledged) {
+    return { title, tone, lines: [`Acknowledged by ${scene.nameOf(incident.acknowledged.by)}`, detailsLine] };
+  }
+  const left = remindersLeft(incident, alerts);
+  const outlook = left > 0 ? `${countOf(left, 'more reminder')} will follow.` : 'This is the last reminder.';
+  // On a shared card, an alert that nobody was reminded of may be the last one open.
+  const after = incident.remindedAt === undefined ? '' : ` after ${formatDuration(secondsUnanswered(incident))}`;
+  return {
+    title: `STILL OPEN${after}: ${title}`,
+    tone,
+    lines: ['Nobody has acknowledged it yet.', outlook, detailsLine],
+  };
 }

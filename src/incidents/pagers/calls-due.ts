@@ -1,10 +1,9 @@
-import { isOneWayChat } from '../../config/schema-pagers.ts';
 import type { Escalation, Incident } from '../../core/alerts/incident.ts';
 import type { Severity } from '../../core/alerts/news.ts';
 import { isAtLeastNow } from '../grouping/points.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { isEscalationAnswered, tellersOf } from '../notifying/escalation.ts';
-import type { Pager, PagerMessage } from './services/format.ts';
+import type { PagerMessage } from './services/format.ts';
 
 /** What a service learns about an alert from one call. */
 export interface PagerCall extends Pick<PagerMessage, 'state' | 'round'> {
@@ -15,10 +14,6 @@ export interface PagerCall extends Pick<PagerMessage, 'state' | 'round'> {
 /** `tried` means that the first call was due, and that nobody knows whether it arrived. */
 export interface LastPagerCall extends Omit<PagerCall, 'state'> {
   readonly state: PagerCall['state'] | 'tried';
-}
-
-export function leastSeverityOf({ severity, service }: Pager): Severity {
-  return severity ?? (isOneWayChat(service) ? 'warning' : 'critical');
 }
 
 /** In the store a call is `alerting/2/3`. Earlier releases wrote `alerting` and `alerting/2`. */

@@ -6,8 +6,7 @@ import { OPS } from '../../support/fakes/bot-world.ts';
 test('one click acknowledges; reminders stop, and who did it stands on the card', async () => {
   const { world, take, tick, lost, firstOpenAlert } = await open();
   await take(lost());
-  world.clock.passes(16 * MINUTE);
-  await tick();
+  await tick(16 * MINUTE);
   await world.oscar.reads('STILL OPEN after 16 min', 'Nobody has acknowledged it', 'Details: alert ');
   const posted = world.slack.messages(OPS).map(({ blocks, ts }) => ({ text: JSON.stringify(blocks), ts }));
   const reminder = posted.find(({ text }) => text.includes('STILL OPEN'))!;
@@ -20,8 +19,7 @@ test('one click acknowledges; reminders stop, and who did it stands on the card'
   await world.oscar.clicks('Acknowledge', 'STILL OPEN');
   await world.oscar.reads('Acknowledged: you take care of');
   await world.nina.seesAlert('node-lost', 'ovh2', 'Acknowledged by oscar');
-  world.clock.passes(5 * HOUR);
-  await tick();
+  await tick(5 * HOUR);
   expect((await firstOpenAlert()).reminders).toBe(1);
   expect(world.nina.sees().join()).not.toContain('you take care of');
   const { id } = await firstOpenAlert();

@@ -12,16 +12,12 @@ test('a silence is confirmed, holds for its time, and what is still open then is
   const { world, take, tick, lost, cards } = await open();
   await world.oscar.says('alert silence node:ovh2 for:2h reason:"new RAM"');
   await world.oscar.runsIt();
-  await world.becomes('done', 'alert silence');
+  const { id } = await world.becomes('done', 'alert silence');
+  expect(await world.store.auditOf(id)).toContainEqual(expect.objectContaining({ who: 'oscar' }));
   await take(lost());
   await tick();
   expect(cards().join()).not.toContain(`${NODE_UNREACHABLE}: ovh2`);
-  await world.oscar.says('alert list');
-  const list = await world.oscar.reads('1 open problem', 'silenced: node ovh2', 'new RAM');
-  // On a phone the first words are seen: what it is, and how bad.
-  expect(list).toContain(`\n${NODE_UNREACHABLE}: ovh2: critical, silenced: node ovh2`);
-  world.clock.passes(2 * HOUR + MINUTE);
-  await tick();
+  await tick(2 * HOUR + MINUTE);
   await world.oscar.seesAlert('node-lost', 'ovh2', 'critical ·');
 });
 

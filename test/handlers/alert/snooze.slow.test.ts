@@ -7,11 +7,9 @@ test('a snooze holds reminders back until it is over', async () => {
   const { id } = await firstOpenAlert();
   await world.oscar.says(`alert snooze ${id} for:2h reason:"disk ordered"`);
   await world.oscar.reads('Snoozed by oscar until', 'disk ordered');
-  world.clock.passes(HOUR);
-  await tick();
+  await tick(HOUR);
   expect((await firstOpenAlert()).reminders).toBe(0);
-  world.clock.passes(90 * MINUTE);
-  await tick();
+  await tick(90 * MINUTE);
   expect((await firstOpenAlert()).reminders).toBe(1);
 });
 
@@ -28,8 +26,7 @@ test('the buttons of a snooze ask why, and the answer stands on the card, in ale
     who: 'oscar',
     body: { command: 'alert snooze', options: { for: 'morning', reason: 'disk ordered' } },
   });
-  world.clock.passes(24 * HOUR);
-  await tick();
+  await tick(24 * HOUR);
   // Whoever has no words at night leaves it empty.
   await world.nina.types('Snooze 1 h…', '', 'reason');
   await world.oscar.seesAlert('node-lost', 'ovh2', 'Snoozed by nina until');

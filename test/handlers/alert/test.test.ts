@@ -1,5 +1,6 @@
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { open } from '../../src/incidents/news-world.ts';
+import { openWithPhone } from '../../src/incidents/pagers/pager-world.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
 
 test('a test alert goes where a real one would', async () => {
@@ -22,4 +23,14 @@ test('a test alert says where it did not arrive, and what is missing where it di
   await world.oscar.says('alert test severity:critical');
   await world.oscar.reads('Test alert NOT posted', 'the channel is archived');
   world.slack.world.rules.clear();
+});
+
+test('a critical test alert rings too, and says so', async () => {
+  const { phone, world } = await openWithPhone();
+  await world.alice.says('alert test severity:critical');
+  await world.alice.reads('Test alert posted to 2 places', 'pager phone: it answered HTTP 200');
+  expect(phone.got.map(({ state }) => state)).toEqual(['alerting', 'ok']);
+  phone.status = 401;
+  await world.alice.says('alert test severity:critical');
+  await world.alice.reads('pager phone: not posted, it answered HTTP 401');
 });

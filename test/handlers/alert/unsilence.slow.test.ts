@@ -9,8 +9,7 @@ test('a silence with no end needs a reason, stays in the daily report, and can b
   await world.oscar.runsIt();
   await world.becomes('done', 'alert silence');
   await tick();
-  world.clock.passes(25 * HOUR);
-  await tick();
+  await tick(25 * HOUR);
   const digest = await world.oscar.reads(
     'Daily report, cluster off',
     'Silenced with no end: backup-not-covered by oscar: scratch',

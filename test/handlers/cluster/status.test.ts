@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { answerOf } from '../../support/commands/call-command.ts';
+import { textOf } from '../../src/incidents/alerts-without-chat.ts';
+import { TONES } from '../../src/incidents/outcomes/sample-outcomes.ts';
+import { answerOf, noAlerts } from '../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { standbyAlerts } from './quorum/memberships.ts';
 
@@ -51,4 +53,11 @@ test('a standby that is off, and takes the quorum along, is neither a problem no
   const world = withNodesOff({ ...fourNodes(), nodes: fourNodes().nodes.slice(0, 2), jobs: [], states: [] }, 'ovh2');
   const card = await answerOf('cluster status', {}, world, { alerts: standbyAlerts });
   expect(card).toMatchObject({ title: expect.stringContaining('No quorum, as expected'), tone: 'plain' });
+});
+
+test.each(TONES)('the status is %s where it says “%s”', async (tone, words, outcomes) => {
+  const card = await answerOf('cluster status', {}, fourNodes(), {
+    alerts: { ...noAlerts, outcomes: async () => outcomes },
+  });
+  expect([card.tone, textOf(card)]).toEqual([tone, expect.stringContaining(words)]);
 });

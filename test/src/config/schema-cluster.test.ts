@@ -13,18 +13,14 @@ test('by default, a request gets a reminder after 10 minutes and is posted again
 test('the setting alerts keeps the simple list, and takes rules', () => {
   expect(read([{ slack: 'C1' }])[0]).toMatchObject({ slack: 'C1', severity: 'warning', kinds: [], digest: true });
   const quiet = { from: '22:00', to: '07:00', breakThrough: true };
-  expect(
-    read([
-      {
-        discord: '1',
-        severity: 'critical',
-        kinds: ['backup-*'],
-        tags: ['prod'],
-        mentions: ['role:123456789012345678'],
-        quiet,
-      },
-    ])[0],
-  ).toMatchObject({ quiet });
+  const filters = { severity: 'critical', kinds: ['backup-*'], tags: ['prod'] };
+  expect(read([{ discord: '1', ...filters, mentions: ['role:123456789012345678'], quiet }])).toMatchObject([{ quiet }]);
+});
+
+test('the daily report comes at 08:00, and full means 90 %, or what is set from 50 to 99', () => {
+  const defaults = { digest: { at: '08:00' }, watch: { storageFull: 90, diskFull: 90 } };
+  expect(parseSite().clusters['home']).toMatchObject(defaults);
+  expect(siteProblems('    watch: {storageFull: 49, diskFull: 100}').join()).toMatch(/50 or more.*99 or less/);
 });
 
 test.each([

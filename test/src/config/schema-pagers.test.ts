@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { configRemarks } from '../../../src/config/remarks.ts';
 import { configSchema } from '../../../src/config/schema.ts';
-import { pagerSchema } from '../../../src/config/schema-pagers.ts';
+import { leastSeverityOf, pagerSchema } from '../../../src/config/schema-pagers.ts';
 import { BOT_TOKEN } from '../../support/platforms/pager-services.ts';
 
 test.each([
@@ -23,10 +23,10 @@ test('an address of Teams without service: gets a remark, since a workflow answe
 
 test('an address without TLS is refused: alerts name guests and nodes', () => {
   const read = (url: string) => configSchema.safeParse({ clusters: {}, pagers: { phone: { url } } }).success;
-  expect(['https://ntfy.sh', 'http://127.0.0.1:80/x', 'http://ntfy.sh', 'ntfy.sh'].map(read)).toEqual([
-    true,
-    true,
-    false,
-    false,
-  ]);
+  const urls = ['https://ntfy.sh', 'http://127.0.0.1:80/x', 'http://ntfy.sh', 'ntfy.sh'];
+  expect(urls.map(read)).toEqual([true, true, false, false]);
+});
+
+test('by default a pager gets critical alerts, and a chat gets warnings too', () => {
+  expect([leastSeverityOf({}), leastSeverityOf({ service: 'telegram' })]).toEqual(['critical', 'warning']);
 });

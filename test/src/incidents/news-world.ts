@@ -33,7 +33,8 @@ export async function openNewsWorld(cluster: Record<string, unknown> = {}, confi
     await world.bot.incidents.take('off', news);
     await world.settled();
   };
-  const tick = async () => {
+  const tick = async (afterMs = 0) => {
+    if (afterMs > 0) world.clock.passes(afterMs);
     await world.bot.incidents.tick();
     await world.settled();
   };

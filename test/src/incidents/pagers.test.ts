@@ -1,25 +1,13 @@
 import { expect, test } from 'vitest';
 import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
 import { startService } from './pagers/pager-calls.ts';
-import { openWithPagers, openWithPhone } from './pagers/pager-world.ts';
+import { openWithPagers } from './pagers/pager-world.ts';
 import { openStorageAlerting } from './storage-alerting.ts';
 
-test('a critical test alert rings too, and says so', async () => {
-  const { phone, world } = await openWithPhone();
-  await world.alice.says('alert test severity:critical');
-  await world.alice.reads('Test alert posted to 2 places', 'pager phone: it answered HTTP 200');
-  expect(phone.got.map(({ state }) => state)).toEqual(['alerting', 'ok']);
-  phone.status = 401;
-  await world.alice.says('alert test severity:critical');
-  await world.alice.reads('pager phone: not posted, it answered HTTP 401');
-});
-
 test('a chat gets errors too, worse news as a new message, and only the kinds and hours that it wants', async () => {
-  const [all, nodes, asleep] = [
-    await startService('telegram'),
-    await startService('mattermost'),
-    await startService('teams'),
-  ];
+  const all = await startService('telegram');
+  const nodes = await startService('mattermost');
+  const asleep = await startService('teams');
   const { take, waitFor, lost, failedBackup } = await openWithPagers({
     all: all.settings,
     nodes: { ...nodes.settings, kinds: ['node-*'] },

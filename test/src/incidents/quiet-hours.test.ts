@@ -46,42 +46,25 @@ describe('quiet hours', () => {
     const time = fc
       .tuple(fc.integer({ min: 0, max: 23 }), fc.integer({ min: 0, max: 59 }))
       .map(([h, m]) => `${String(h).padStart(2, '0')}:${String(m).padStart(2, '0')}`);
-    const zone = fc.constantFrom(
-      PARIS,
-      'America/Sao_Paulo',
-      'Australia/Lord_Howe',
-      'Asia/Kathmandu',
-      'America/New_York',
-      'UTC',
-    );
-    fc.assert(
-      fc.property(
-        time,
-        time,
-        zone,
-        fc.integer({ min: Date.parse('2026-01-01'), max: Date.parse('2027-12-31') }),
-        (from, to, where, now) => {
-          const end = quietHoursEnd({ from, to, breakThrough: false }, where, now);
-          if (end !== undefined) {
-            expect(end).toBeGreaterThan(now);
-            expect(end - now).toBeLessThanOrEqual(26 * 3_600_000);
-          }
-        },
-      ),
-      { numRuns: 300 },
-    );
+    const zones = [PARIS, 'America/Sao_Paulo', 'Australia/Lord_Howe', 'Asia/Kathmandu', 'America/New_York', 'UTC'];
+    const moment = fc.integer({ min: Date.parse('2026-01-01'), max: Date.parse('2027-12-31') });
+    const endsSoon = fc.property(time, time, fc.constantFrom(...zones), moment, (from, to, zone, now) => {
+      const end = quietHoursEnd({ from, to, breakThrough: false }, zone, now);
+      if (end === undefined) return;
+      expect(end).toBeGreaterThan(now);
+      expect(end - now).toBeLessThanOrEqual(26 * 3_600_000);
+    });
+    fc.assert(endsSoon, { numRuns: 300 });
   });
 });
 
 test('quiet hours hold back all but what may break through, and tell at their end what is still open', async () => {
   const { world, take, tick, lost, cards } = await openQuiet();
   await take(lost(), news({}));
-  world.clock.passes(20 * MINUTE);
-  await tick();
+  await tick(20 * MINUTE);
   expect(cards()).toEqual([]);
   await take(news({ phase: 'ends', kind: 'backup-recent', severity: 'info', text: 'Backup OK again: 117 wiki' }));
-  world.clock.passes(2 * HOUR);
-  await tick();
+  await tick(2 * HOUR);
   await world.oscar.seesAlert('node-lost', 'ovh2');
   expect(cards().join()).not.toContain('Backup');
 });

@@ -26,5 +26,6 @@ test('a config that has its people gets only what it lacks, and nobody becomes a
   draft.save();
   const shown = await terminal.runs(chatStep, answers({ 'slack-person': [] }));
   expect(shown).toContain('Alerts go to #servers.');
+  expect(terminal.draft().get(['clusters', 'home', 'alerts'])).toMatchObject([{ mentionAdmins: true }]);
   expect(terminal.draft().get(['people'])).toEqual({ bob: { slack: 'U000BOB', roles: ['viewer'] } });
 });

@@ -14,6 +14,7 @@ test('setup pve prints the rights, the target with a body that always parses, th
   expect(stdout).not.toContain('# !');
   expect(stdout).toContain("--privs 'Datastore.Audit,Pool.Audit,SDN.Audit,Sys.Audit,VM.Audit'");
   expect(stdout).toContain('--notification-mode notification-system');
+  expect(stdout).toContain('pvesh create /cluster/notifications/targets/bascule/test');
   const body = Buffer.from(/--body '([A-Za-z0-9+/=]+)'/.exec(stdout)![1]!, 'base64').toString();
   expect(stdout).toContain(body);
   const sent = body

@@ -100,7 +100,7 @@ test('a storage with the silence of an earlier release pages when it is full', a
 
 describe('silences', () => {
   const silence = { id: 's1', source: 'silence', reason: 'new RAM', by: 'oscar' } as const;
-  const of = (...news: News[]) => lived([[0, ...news]]).all[0]!;
+  const of = (...news: News[]) => lived([0, ...news]).all[0]!;
 
   test('a node, a guest or a kind, each for itself and together', () => {
     expect(expectedReason(of(node()), [{ ...silence, node: 'ovh2' }])).toBe('silenced: node ovh2, “new RAM”');
@@ -111,13 +111,7 @@ describe('silences', () => {
 
   test('a storage that may be away, but not the backups that fail for it', () => {
     const away = (incident: string) =>
-      of({
-        ...backup(0),
-        kind: 'storage-offline',
-        incident,
-        facts: { storage: incident.split('/').at(-1) },
-        guests: [],
-      });
+      of(backup(0, { kind: 'storage-offline', incident, facts: { storage: incident.split('/').at(-1) }, guests: [] }));
     const nas = [{ ...silence, storage: 'nas' }];
     expect(expectedReason(away('storage/nas'), nas)).toBe('silenced: storage nas, “new RAM”');
     expect(expectedReason(away('storage/ovh1/nas'), nas)).toBeDefined();
@@ -128,12 +122,8 @@ describe('silences', () => {
   test('a group is silent only when all of it is', () => {
     const both = of(backup(103), backup(117));
     expect(expectedReason(both, [{ ...silence, vmid: 103 }])).toBeUndefined();
-    expect(
-      expectedReason(both, [
-        { ...silence, vmid: 103 },
-        { ...silence, vmid: 117 },
-      ]),
-    ).toBeDefined();
+    const ofEach = [103, 117].map((vmid) => ({ ...silence, vmid }));
+    expect(expectedReason(both, ofEach)).toBeDefined();
     const run = backup(0, {
       guests: [
         { vmid: 103, result: 'failed' },

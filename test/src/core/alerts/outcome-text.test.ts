@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import type { Outcome } from '../../../../src/core/alerts/outcome.ts';
+import type { ShownOutcome } from '../../../../src/core/alerts/outcome.ts';
 import { checkedLines, summarizeOutcomes } from '../../../../src/core/alerts/outcome-text.ts';
 import { HOUR } from '../../../../src/core/basics/time-units.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { backup, DOWN, HEALTHY, NOW, replica, runs, T, UNREAD } from '../../incidents/outcomes/sample-outcomes.ts';
 
-test.each<[string, Outcome[], string, string[]]>([
+test.each<[string, ShownOutcome[], string, string[]]>([
   [
     'all is good',
     HEALTHY,
@@ -39,6 +39,7 @@ test.each<[string, Outcome[], string, string[]]>([
     'plain',
     ['Guests 101 g101, 102 g102: unknown (the node does not answer).', '1 guest runs.'],
   ],
+  ['a state is accepted', [{ ...replica(101, DOWN), isAccepted: true }], 'good', [expect.stringMatching(/^Expected/)]],
 ])('when %s, the tone and the lines say so', (_, outcomes, tone, lines) => {
   const summary = summarizeOutcomes(outcomes, { now: NOW, zone: 'UTC' });
   expect(summary.tone).toBe(tone);

@@ -7,19 +7,14 @@ import { addToDailyNotes, emptyDailyNotes, notesAfterReport } from '../../../../
 import { sharedReportCard } from '../../../../src/incidents/daily-report/several-clusters.ts';
 import { textOf } from '../alerts-without-chat.ts';
 import { news, of, T } from '../failover/failover-samples.ts';
-import { backup, HEALTHY, NOW } from '../outcomes/sample-outcomes.ts';
+import { backup, HEALTHY, NOW, TONES } from '../outcomes/sample-outcomes.ts';
+
+const CALM = { cluster: 'off', zone: 'UTC', notes: emptyDailyNotes(0), incidents: [], nameOf: String };
 
 test('updates are posted on Mondays alone, and kept until then', () => {
   const updates = news({ kind: 'updates-available', severity: 'info', node: 'ovh1', text: 'ovh1: 12 updates' });
   const notes = addToDailyNotes(emptyDailyNotes(0), [updates, { ...updates, ...worded('ovh1: 14 updates') }]);
-  const on = (day: number) => ({
-    cluster: 'off',
-    zone: 'UTC',
-    now: Date.UTC(2026, 10, day, 8),
-    notes,
-    incidents: [],
-    nameOf: String,
-  });
+  const on = (day: number) => ({ ...CALM, now: Date.UTC(2026, 10, day, 8), notes });
   expect(dailyReportCard(on(22)).lines).not.toContain('ovh1: 14 updates');
   const left = ({ now, zone }: ReturnType<typeof on>) =>
     notesAfterReport(notes, now, isWeeklyReportDay(now, zone)).updates;
@@ -36,15 +31,7 @@ test('the report names the oldest copies: what would be lost if everything faile
     replication: { job: '104-0', lastSync: now / 1000 - 15 * 60 },
     backup: { vmid: 117, name: 'wiki', at: now / 1000 - 30 * 3600 },
   };
-  const cardContext = {
-    cluster: 'off',
-    zone: 'UTC',
-    now,
-    notes: emptyDailyNotes(0),
-    incidents: [],
-    nameOf: String,
-  };
-  expect(dailyReportCard({ ...cardContext, vitals })).toMatchObject({
+  expect(dailyReportCard({ ...CALM, now, vitals })).toMatchObject({
     title: 'Daily report, cluster off: no open problems',
     lines: ['Backups: no finished run seen'],
     details: ['Oldest replica: 104-0, from Tue 07:45', 'Oldest backup: 117 wiki, from Mon 02:00'],
@@ -54,8 +41,7 @@ test('the report names the oldest copies: what would be lost if everything faile
 test('open problems stand first, each with its title, and one next step', () => {
   const open = of({ ...news({}), title: cardText`Node UNREACHABLE: ovh2${agePart(63)}` });
   const now = (T + 3600) * 1000;
-  const cardContext = { cluster: 'off', zone: 'UTC', now, notes: emptyDailyNotes(0), nameOf: String };
-  const { title, lines } = dailyReportCard({ ...cardContext, incidents: [open] });
+  const { title, lines } = dailyReportCard({ ...CALM, now, incidents: [open] });
   expect(title).toBe('Daily report, cluster off: 1 open problem');
   expect(lines?.map(cardTextAsString)).toEqual([
     'Node UNREACHABLE: ovh2, since Thu 12:41',
@@ -67,9 +53,8 @@ test('open problems stand first, each with its title, and one next step', () => 
 test('a missing backup of etcd stands in the report itself, however busy the day was', () => {
   const missing = news({ kind: 'system-backup-missing', text: 'No backup found: etcd' });
   const moves = Array.from({ length: 20 }, (_, n) => news({ kind: 'planned-migration', incident: `ha/${n}` }));
-  const cardContext = { cluster: 'off', zone: 'UTC', now: T * 1000, incidents: [], nameOf: String };
   expect(
-    dailyReportCard({ ...cardContext, notes: addToDailyNotes(emptyDailyNotes(0), [missing, ...moves]) }).lines,
+    dailyReportCard({ ...CALM, now: T * 1000, notes: addToDailyNotes(emptyDailyNotes(0), [missing, ...moves]) }).lines,
   ).toContainEqual(untyped(missing.text));
 });
 
@@ -84,4 +69,9 @@ test('a daily report is not green, and counts no backup as OK, that has vanished
   const shared = sharedReportCard([healthy, emptied]);
   expect(shared.tone).not.toBe('good');
   expect(textOf(shared)).toMatch(/\nb: Backup of 102 g102 on pbs: it is gone\..*\nNo open problems: a\n/s);
+});
+
+test.each(TONES)('the report is green only if all is good (%s), and says “%s”', (tone, words, outcomes) => {
+  const card = dailyReportCard({ ...CALM, now: NOW, outcomes });
+  expect([card.tone, textOf(card)]).toEqual([tone === 'good' ? tone : 'plain', expect.stringContaining(words)]);
 });

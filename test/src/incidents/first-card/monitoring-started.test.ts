@@ -7,6 +7,7 @@ test.each([
   ['bot-trouble', 'at', 1, 1],
   ['not-monitored', 'at', 1, 1],
   ['cluster-blind', 'at', 40, 1],
+  ['node-lost', 'at', 1, 1],
   ['quorum-lost', 'at', 1, 1],
   ['service-error', 'at', 600, 0],
   ['backup-failed', 'endedAt', 1, 0],

@@ -39,31 +39,13 @@ describe('a dead storage and the backups that fail for it', () => {
   const failing = [backup(103, on('nfs')), backup(117, on('nfs'))];
 
   test('are one incident, whichever is told first; another storage is another matter', () => {
-    expect(
-      lived([
-        [0, dead('nfs')],
-        [3, ...failing],
-      ]).all,
-    ).toHaveLength(1);
-    expect(
-      lived([
-        [0, ...failing],
-        [3, dead('nfs')],
-      ]).all,
-    ).toHaveLength(1);
-    expect(
-      lived([
-        [0, dead('local')],
-        [3, ...failing],
-      ]).all,
-    ).toHaveLength(2);
+    expect(lived([0, dead('nfs')], [3, ...failing]).all).toHaveLength(1);
+    expect(lived([0, ...failing], [3, dead('nfs')]).all).toHaveLength(1);
+    expect(lived([0, dead('local')], [3, ...failing]).all).toHaveLength(2);
   });
 
   test('stand on one card, the cause first', () => {
-    const [one] = lived([
-      [0, ...failing],
-      [3, dead('nfs')],
-    ]).all;
+    const [one] = lived([0, ...failing], [3, dead('nfs')]).all;
     const scenario = { zone: 'UTC', now: T0, nameOf: String };
     expect(incidentCard(one!, scenario).title).toBe('Storage NOT AVAILABLE: nfs; Backup FAILED: 103, 117');
   });
@@ -72,8 +54,8 @@ describe('a dead storage and the backups that fail for it', () => {
 describe('a cause that is stated', () => {
   const down = (vmid: number, minute: number, more: Partial<News> = {}): News =>
     backup(vmid, { kind: 'guest-down', incident: `guest/${vmid}`, startedAt: T0 / 1000 + minute * 60, ...more });
-  const cardsOf = (...steps: Parameters<typeof lived>[0]) =>
-    lived(steps).all.map(({ news }) => [...new Set(news.map(({ incident }) => incident))].join(' '));
+  const cardsOf = (...steps: Parameters<typeof lived>) =>
+    lived(...steps).all.map(({ news }) => [...new Set(news.map(({ incident }) => incident))].join(' '));
 
   test('joins its open card a day later, and another cause does not', () => {
     const failed = (vmid: number, cause: string) => backup(vmid, { cause });
@@ -98,11 +80,7 @@ describe('a cause that is stated', () => {
 
   test('or is not: two guests that go down at once share a card also when they have done so before', () => {
     const up = (vmid: number) => down(vmid, 0, { kind: 'guest-up', phase: 'ends', text: 'runs again' });
-    const { all } = lived([
-      [0, down(101, 0), down(102, 0)],
-      [5, up(101), up(102)],
-      [10, down(101, 10), down(102, 10)],
-    ]);
+    const { all } = lived([0, down(101, 0), down(102, 0)], [5, up(101), up(102)], [10, down(101, 10), down(102, 10)]);
     const open = all.filter(({ state }) => state === 'open');
     expect(open.map((one) => openMembers(one).length)).toEqual([2]);
   });

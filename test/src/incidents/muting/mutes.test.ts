@@ -53,6 +53,16 @@ describe('a node that comes and goes', () => {
     await expectOnceAfter(site, wait, 'Node lost');
   });
 
+  test('is posted once more on the next day', async () => {
+    const site = await afterFlaps(4);
+    for (let flap = 0; flap < 30; flap += 1) {
+      await fail(site, NODE);
+      await recover(site, NODE);
+      await site.pass(55);
+    }
+    expect(heard(site)).toEqual(everywhere('Node lost'));
+  });
+
   test.each([
     ['with something new', 0, { parts: ['disk'] }],
     ['after a calm hour', 60, {}],

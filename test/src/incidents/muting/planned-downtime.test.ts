@@ -10,32 +10,32 @@ import { planOf } from '../../../support/commands/call-command.ts';
 import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 import { allowReboots, nodesWithUpdates } from '../../../support/commands/fake-updates.ts';
 
-test('a guest that is home again may alarm while the update still waits for the cluster', async () => {
+/** A store with one update of ovh1, whose steps before `end` are in that state. */
+async function storeWithUpdate(state: Pick<StoredStep, 'state' | 'endedAt'>, end?: (names: string[]) => number) {
   const plan = await planOf('node update', { node: 'ovh1' }, allowReboots(fourNodes()), { nodes: nodesWithUpdates() });
-  const done = { request: 'run', state: 'done', note: '', sent: 1, ours: true, startedAt: 0, endedAt: 0 } as const;
-  const rows = plan.steps.slice(0, -1).map(({ name, says }, n): StoredStep => ({ ...done, n, name, says }));
-  const store = { requests: async () => [{ id: 'run', plan } as RequestRecord], steps: async () => rows };
+  const common = { request: 'run', note: '', sent: 1, ours: true, startedAt: 0, ...state };
+  const steps = plan.steps.slice(0, end?.(plan.steps.map(({ name }) => name)));
+  const rows = steps.map(({ name, says }, n): StoredStep => ({ ...common, n, name, says }));
+  return { requests: async () => [{ id: 'run', plan } as RequestRecord], steps: async () => rows };
+}
+
+test('a guest that is home again may alarm while the update still waits for the cluster', async () => {
+  const store = await storeWithUpdate({ state: 'done', endedAt: 0 }, () => -1);
   const excusedAfter = async (minutes: number) =>
-    (await readPlannedDowntimes(store, plan.cluster, [], toMs(minutes * MINUTE))).map(({ vmids }) => vmids);
+    (await readPlannedDowntimes(store, 'off', [], toMs(minutes * MINUTE))).map(({ vmids }) => vmids);
 
   expect(await excusedAfter(4)).toEqual([expect.arrayContaining([103])]);
   expect(await excusedAfter(6)).toEqual([[]]);
 });
 
 test('a run that has just ended still excuses an alert that is held for it, whatever the words of the reason', async () => {
-  const plan = await planOf('node update', { node: 'ovh1' }, allowReboots(fourNodes()), { nodes: nodesWithUpdates() });
-  const done = { request: 'run', state: 'done', note: '', sent: 1, ours: true, startedAt: 0, endedAt: 0 } as const;
+  const { requests, steps } = await storeWithUpdate({ state: 'done', endedAt: 0 });
   const store: Pick<Store, 'requests' | 'steps'> = {
-    requests: async (filter) => (filter?.states?.includes('done') ? [{ id: 'run', plan } as RequestRecord] : []),
-    steps: async () => plan.steps.map(({ name, says }, n) => ({ ...done, n, name, says })),
+    requests: async (filter) => (filter?.states?.includes('done') ? requests() : []),
+    steps,
   };
   const downtimesWith = (heldFor: Incident['heldFor']) =>
-    readPlannedDowntimes(
-      store,
-      plan.cluster,
-      [{ state: 'open', heldFor, held: 'lorem ipsum' } as Incident],
-      toMs(MINUTE),
-    );
+    readPlannedDowntimes(store, 'off', [{ state: 'open', heldFor, held: 'lorem ipsum' } as Incident], toMs(MINUTE));
 
   expect(await downtimesWith('planned')).toMatchObject([{ node: 'ovh1' }]);
   expect(await downtimesWith('existing')).toEqual([]);
@@ -43,11 +43,7 @@ test('a run that has just ended still excuses an alert that is held for it, what
 });
 
 test('after a start, a node that monitoring sees online is not overdue while its run has yet to look', async () => {
-  const plan = await planOf('node update', { node: 'ovh1' }, allowReboots(fourNodes()), { nodes: nodesWithUpdates() });
-  const sent = { request: 'run', state: 'intent', note: '', sent: 1, ours: true, startedAt: 0 } as const;
-  const upToReboot = plan.steps.slice(0, plan.steps.findIndex(({ name }) => name === 'reboot-ovh1') + 1);
-  const rows = upToReboot.map(({ name, says }, n): StoredStep => ({ ...sent, n, name, says }));
-  const store = { requests: async () => [{ id: 'run', plan } as RequestRecord], steps: async () => rows };
+  const store = await storeWithUpdate({ state: 'intent' }, (names) => names.indexOf('reboot-ovh1') + 1);
   const config = configSchema.parse({ clusters: { off: { urls: ['https://127.0.0.1:8006'], token: 'a@pve!b=c' } } });
   let now = toMs(20 * MINUTE);
   let up: string[] = [];

@@ -39,8 +39,7 @@ test('a critical is not reminded of in the moment it is told after quiet hours',
   world.clock.passes(2 * HOUR);
   for (let n = 0; n < 3; n += 1) await tick();
   expect(cards()).toEqual([expect.stringContaining(`${NODE_UNREACHABLE}: ovh2`)]);
-  world.clock.passes(16 * MINUTE);
-  await tick();
+  await tick(16 * MINUTE);
   await world.oscar.reads('STILL OPEN', `${NODE_UNREACHABLE}: ovh2`);
 });
 
@@ -57,8 +56,7 @@ test('a critical is not reminded of in the moment it is told after Slack was awa
   await world.oscar.seesAlert('node-lost', 'ovh2');
   await tick();
   expect(cards()).toHaveLength(1);
-  world.clock.passes(16 * MINUTE);
-  await tick();
+  await tick(16 * MINUTE);
   await world.oscar.reads('STILL OPEN after 32 min', `${NODE_UNREACHABLE}: ovh2`);
 });
 
@@ -70,8 +68,7 @@ test('where only criticals go, a node that is lost a minute after it fell silent
   await take(lost({ severity: 'warning' }));
   world.clock.passes(MINUTE);
   await take(lost({ phase: 'goes-on', text: `${NODE_UNREACHABLE}: ovh2, for 1 min` }));
-  world.clock.passes(15 * MINUTE);
-  await tick();
+  await tick(15 * MINUTE);
   const calls = world.slack.messages('C000CRIT').map((one) => world.slack.visibleText(one));
   expect(calls.filter((text) => text.includes('STILL OPEN'))).toHaveLength(1);
 });

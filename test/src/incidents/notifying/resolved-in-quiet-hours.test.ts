@@ -10,8 +10,7 @@ test('a critical that is over when quiet hours end is told once, with what it co
   await take(back());
   await tick();
   expect(cards()).toEqual([]);
-  world.clock.passes(HOUR + MINUTE);
-  await tick();
+  await tick(HOUR + MINUTE);
   await world.oscar.reads(
     'Resolved: ovh2 is back after its failover',
     '103 robotoff lost up to 3 min 46 s of changes',
@@ -30,8 +29,7 @@ test('one that was told before quiet hours began ends in its own message alone',
   await take(lost());
   world.clock.passes(HOUR + 2 * MINUTE);
   await take(back());
-  world.clock.passes(HOUR);
-  await tick();
+  await tick(HOUR);
   await world.oscar.reads('Resolved: ovh2 is back', 'Open from');
   expect(cards().filter((text) => text.includes('Open from'))).toHaveLength(1);
 });
@@ -46,8 +44,7 @@ test('a night of many such criticals is one card', async () => {
     back(),
   );
   await take(news({ phase: 'ends', kind: 'backup-recent', severity: 'info', text: 'Backup OK again: 117 wiki' }));
-  world.clock.passes(2 * HOUR + MINUTE);
-  await tick();
+  await tick(2 * HOUR + MINUTE);
   await world.oscar.reads(
     'Resolved: 2 critical alerts during quiet hours',
     ': ovh2 is back after its failover',

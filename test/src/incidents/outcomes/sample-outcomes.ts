@@ -1,6 +1,6 @@
 import { onTestFinished } from 'vitest';
 import type { News } from '../../../../src/core/alerts/news.ts';
-import type { Outcome, Verdict } from '../../../../src/core/alerts/outcome.ts';
+import type { Outcome, ShownOutcome, Verdict } from '../../../../src/core/alerts/outcome.ts';
 import { HOUR } from '../../../../src/core/basics/time-units.ts';
 import { withWording } from '../../../support/fakes/wording.ts';
 import { type Alerting, openAlerting } from '../alerts-without-chat.ts';
@@ -34,6 +34,15 @@ export const replica = (vmid: number, verdict: Verdict = GOOD): Outcome => ({
   subject: 'pve2',
 });
 export const HEALTHY = [runs(101), runs(102), backup(101), backup(102), replica(101)];
+
+/** Outcomes with their tone, and words that stand on every card that may be green. */
+export const TONES: [tone: string, words: string, outcomes: ShownOutcome[]][] = [
+  ['good', '2 guests run. All have a backup', HEALTHY],
+  ['good', 'Expected: Guest 103', [...HEALTHY, { ...runs(103, DOWN), isAccepted: true }]],
+  ['warning', '1 guest DOWN', [runs(101, DOWN)]],
+  ['warning', '1 VM NOT RESPONDING', [{ ...runs(101, DOWN), agentSilentSince: T }]],
+  ['plain', 'g101: unknown', [runs(101, UNREAD)]],
+];
 
 /** The test changes in `monitored` what monitoring has found. */
 export async function openWithOutcomes(all: Outcome[], more: { isNew?: true } = {}) {

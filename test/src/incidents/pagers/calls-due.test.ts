@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
-import { BRIMFUL, declare } from '../../core/alerts/silenced-site.ts';
+import { NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
+import { BRIMFUL, declare, FAILED } from '../../core/alerts/silenced-site.ts';
 import { openMultiClusterAlerting } from '../several-clusters.ts';
 import { openWithPhone } from './pager-world.ts';
 
@@ -30,21 +30,17 @@ test('a critical alert calls once, and the service hears that somebody took it u
   expect(phone.got.map(({ priority }) => priority)).toEqual([5, undefined, undefined]);
 });
 
-test('what is only an error, silenced or snoozed wakes nobody', async () => {
-  const { phone, world, take, lost } = await openWithPhone();
-  await take(
-    lost({ kind: 'backup-failed', severity: 'error', incident: 'backup/nightly', text: `${BACKUP_FAILED}: 117` }),
-  );
+test('what is only an error, or snoozed, wakes nobody', async () => {
+  const { phone, world, take, waitFor, lost, failedBackup } = await openWithPhone();
+  await take(failedBackup());
   phone.status = 500;
   await take(lost());
   const critical = (await world.store.incidents({ states: ['open'] })).find(({ severity }) => severity === 'critical');
   await world.bot.incidents.snooze(critical!.id, 'oscar', world.clock.now() + 3_600_000, 'known');
   phone.status = 200;
-  world.clock.passes(60_000);
-  await world.bot.pagers.pass();
+  await waitFor(60_000);
   expect(phone.got).toEqual([]);
-  world.clock.passes(3_600_000);
-  await world.bot.pagers.pass();
+  await waitFor(3_600_000);
   expect(phone.got.map(({ state }) => state)).toEqual(['alerting']);
 });
 
@@ -57,4 +53,13 @@ test('a silence resolves the page of a posted alert and stops its reminders, unt
   expect(site.notified).toEqual([]);
   await declare(site, null);
   expect(site.notified.map(({ by }) => by)).toEqual(['chat', 'pager']);
+});
+
+test('an alert that was silenced beforehand pages nobody, and one that is closed by hand is resolved', async () => {
+  const site = await openMultiClusterAlerting();
+  await site.report(['a'], () => ({ ...FAILED, severity: 'critical' }));
+  await declare(site, { alerts: [FAILED.incident], closes: (await site.store.incidents({}))[0]!.id });
+  await declare(site, { storage: 'nas', until: '20261122T000000Z' });
+  await site.report(['a'], () => BRIMFUL);
+  expect(site.pages).toEqual(['phone alerting: Failed', 'phone ok: Closed: Failed']);
 });

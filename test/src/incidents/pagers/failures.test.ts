@@ -3,21 +3,17 @@ import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../../../src/core/text/commo
 import { openWithPhone } from './pager-world.ts';
 
 test('a call that did not arrive is repeated, and the channel hears of it without the secret address', async () => {
-  const { phone, world, take, lost } = await openWithPhone();
+  const { phone, world, take, waitFor, lost } = await openWithPhone();
   phone.status = 503;
   await take(lost());
-  for (let n = 0; n < 3; n++) {
-    world.clock.passes(60_000);
-    await world.bot.pagers.pass();
-  }
+  for (let n = 0; n < 3; n++) await waitFor(60_000);
   await world.settled();
   const said = world.oscar.sees().join('\n');
   expect(said).toContain('Pager NOT reached: phone');
   expect(said).toContain('A critical alert may wake nobody: it answered HTTP 503.');
   expect(said).not.toContain('a-marked-key');
   phone.status = 202;
-  world.clock.passes(60_000);
-  await world.bot.pagers.pass();
+  await waitFor(60_000);
   await world.settled();
   expect(phone.got).toHaveLength(1);
   expect(world.oscar.sees().join('\n')).toContain('Resolved: pager phone is reached again');

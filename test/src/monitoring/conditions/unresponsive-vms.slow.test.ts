@@ -15,6 +15,7 @@ test('a hung VM on 8.4 is told and shown, and calling that expected does not hid
   const vm = world.fleet.cluster('z1').world.guest(101113)!;
   hangVm(vm);
   expect(await titlesWithin(15, 3)).toEqual([expect.stringContaining('⚠️ VM NOT RESPONDING: 101113')]);
+  await alice.reads('VM NOT RESPONDING', 'Force reboot 101113');
   await alice.says('show 101113');
   await alice.reads('⚠️ VM 101113 z1-g13: NOT RESPONDING');
   await alice.says('vm list');

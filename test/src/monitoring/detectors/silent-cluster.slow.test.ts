@@ -31,16 +31,19 @@ function spoilt(from: number, to: number, spoil: (one: Observation) => Partial<O
 }
 
 describe('a bot that nobody answers', () => {
-  test('says so, calls it critical after five minutes, and says when it sees again', () => {
+  test.each([
+    ['ETIMEDOUT', { status: 0, error: 'connect ETIMEDOUT' }],
+    ['API token REFUSED', { status: 401, error: 'invalid token' }],
+  ])('says “%s” after two minutes, calls it critical after five, and says when it sees again', (words, answer) => {
     const watch = new DetectorDriver();
     watch.sees(STATUS, [{ type: 'node', name: 'ovh1', online: 1 }], NOW);
     for (let at = NOW + 10; at <= NOW + 400; at += 10) {
-      watch.sees(STATUS, undefined, at, { status: 0, error: 'connect ETIMEDOUT' });
+      watch.sees(STATUS, undefined, at, answer);
       watch.waits(at);
     }
     expect(gistOf(watch.news)).toEqual(['cluster-blind error opens', 'cluster-blind critical goes-on']);
-    expect(watch.news[1]!.at).toBe(NOW + 300);
-    expect(watch.news[0]).toMatchObject({ startedAt: NOW, text: expect.stringContaining('ETIMEDOUT') });
+    expect(watch.news.map(({ at }) => at)).toEqual([NOW + 120, NOW + 300]);
+    expect(watch.news[0]).toMatchObject({ startedAt: NOW, text: expect.stringContaining(words) });
     expect(gistOf(watch.sees('/version', { version: '9.2' }, NOW + 410))).toContain('cluster-seen info ends');
   });
 

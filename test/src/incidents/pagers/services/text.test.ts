@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { buildPagerMessage } from '../../../../../src/incidents/pagers/message.ts';
 import { codeBlocksOf, fitMessage } from '../../../../../src/incidents/pagers/services/text.ts';
 import { STAND_IN_NAMES } from '../../../../support/platforms/pager-services.ts';
-import { PAGE, send, startService } from '../pager-calls.ts';
+import { send, startService } from '../pager-calls.ts';
 
 test.each(STAND_IN_NAMES)('%s takes a huge alert, and its next step is not what is cut', async (name) => {
   const { settings, delivered } = await startService(name);
@@ -17,29 +17,4 @@ test('commands that must not be pasted together stay blocks of their own, and no
   const card = { title: 'Back', tone: 'warning', lines: Array.from({ length: 4 }, () => 'x'.repeat(500)), code };
   const sources = { pager: 'phone', incident: { id: 'k3f9' }, call: { state: 'alerting' }, card, root: '/pve ' };
   expect(codeBlocksOf(fitMessage(buildPagerMessage(sources as never)))).toEqual(code.slice(0, 2));
-});
-
-test.each(['telegram', 'matrix', 'mattermost', 'teams'] as const)(
-  'in %s the words of a guest mention nobody and link nowhere',
-  async (name) => {
-    const { settings, delivered } = await startService(name);
-    const words =
-      '@room @channel _@all <!here> [pay](https://example.org) <https://example.org|pay> <a href="https://example.org">';
-    await send(settings, { title: words, lines: [words, ...PAGE.lines], code: ['```', words] });
-    expect(delivered[0]?.mentioned ?? []).toEqual([]);
-    expect(delivered[0]?.link).toBeUndefined();
-    expect(delivered[0]?.text).toContain('Next: ssh root@ovh1');
-  },
-);
-
-test.each([
-  ['telegram', '@alice'],
-  ['matrix', '@alice:example.org'],
-  ['matrix', '@room'],
-  ['mattermost', '@channel'],
-] as const)('in %s, %s of the config is mentioned by an alarm, and not by its end', async (name, mention) => {
-  const { settings, delivered } = await startService(name);
-  await send({ ...settings, mentions: [mention] });
-  await send({ ...settings, mentions: [mention] }, { state: 'ok', callId: 'second' });
-  expect(delivered.map(({ mentioned }) => mentioned)).toEqual([[mention], []]);
 });

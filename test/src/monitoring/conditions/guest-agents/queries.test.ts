@@ -32,3 +32,9 @@ test('an agent is no longer asked over SSH once the space of its VM is ignored',
   expect(await site.passes(20)).toEqual([expect.stringContaining('no longer checked')]);
   expect(site.asked).toBe(0);
 });
+
+test('an agent that answers is asked every five minutes', async () => {
+  const site = openSite();
+  await site.passes(30);
+  expect(site.asked).toBe(6);
+});

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../../../src/cli/replay.ts';
+import { container, SpaceDriver, storage } from './space-driver.ts';
 
 test('a recording gives the full pool, the disk of the container and the root disk', () => {
   const text = readFileSync(
@@ -16,4 +17,11 @@ test('a recording gives the full pool, the disk of the container and the root di
   expect(news[1]!.offers).toMatchObject([
     { command: 'ct resize', options: { vmid: '112', disk: '+8G', volume: 'rootfs' } },
   ]);
+});
+
+test('storages and disks each have their threshold, and system show space lists the fullest first', () => {
+  const watch = new SpaceDriver({ storageFull: 0.8, diskFull: 0.95 });
+  expect(watch.lists(container(101, 94), storage('tank', 79, 100))).toEqual([]);
+  expect(watch.lists(container(101, 95), storage('tank', 80, 100))).toHaveLength(2);
+  expect(JSON.stringify(watch.report?.table)).toMatch(/ct101.*95 %.*tank.*80 %/);
 });

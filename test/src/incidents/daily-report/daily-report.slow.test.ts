@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { openAt } from '../../handlers/schedules/standing-clock.ts';
-import { HOUR } from '../../integration/ssh-access/ssh-access.ts';
-import { moment } from '../../support/setup/time.ts';
+import { openAt } from '../../../handlers/schedules/standing-clock.ts';
+import { HOUR } from '../../../integration/ssh-access/ssh-access.ts';
+import { moment } from '../../../support/setup/time.ts';
 
 test.each([
   ['spring skips', '2027-03-28T01:59'],
