@@ -54,11 +54,11 @@ import {
   networkCardLine,
   networkIntent,
   readAddressesFor,
+  resolveNetworkRequest,
   vmidPatterns,
   withAddressWait,
 } from './create/network.ts';
 import { findNetworkDangers } from './create/network-dangers.ts';
-import { resolveNetworkRequest } from './create/network-request.ts';
 import { chooseContainerPlacement } from './create/placement.ts';
 import { missingReplicaFacts, planReplicationJob, whyNoReplicaIsNeeded } from './create/replication.ts';
 import {

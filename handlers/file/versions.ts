@@ -1,6 +1,6 @@
 import { backupClaims } from '../../src/core/backups/usable-backups.ts';
 import { toMs, toSeconds } from '../../src/core/basics/time-units.ts';
-import type { CardText, CommandOffer } from '../../src/core/chat/card.ts';
+import type { CardText } from '../../src/core/chat/card.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import type { FilePath } from '../../src/core/node-program/nodes.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
@@ -12,7 +12,7 @@ import { displayPath, typedPath } from '../guest/file-paths.ts';
 import { guestOption, optional, pastTimeOption, pathOption } from '../options/index.ts';
 import { requirePastTime } from '../options/past-time.ts';
 import { findWriteObstacle, obstacleLines, withoutRefusedRestores } from './restore/obstacles.ts';
-import { restoreOffers, versionOptions } from './restore/offers.ts';
+import { versionOffers } from './restore/offers.ts';
 import { fileInBindMountLines, mayHoldSecrets } from './versions/bind-mounts.ts';
 import { searchVersions } from './versions/by-time-or-label.ts';
 import { type FoundVersions, olderVersionsCommand, refuseWithoutVersions } from './versions/find.ts';
@@ -153,38 +153,6 @@ function searchLines(found: FoundVersions): readonly CardText[] {
   lines.push(...linesAtMost(troubles, 3));
   for (const source of found.missing) lines.push(cardText`Not checked: ${source}`);
   return lines;
-}
-
-/** So many older contents get buttons. There may be many, and the newest are asked for most. */
-const MAX_OFFERED = 2;
-
-/** The buttons compare and restore the newest older contents, and open each row that is not opened yet. */
-function versionOffers(
-  rows: readonly Row[],
-  { guest, isDeleted = false, obstacle, failure }: FoundVersions,
-  { path, mayReadContents }: { readonly path: FilePath; readonly mayReadContents: boolean },
-  { mayRun, nodes }: ReadContext,
-): readonly CommandOffer[] {
-  const older = rows.filter(([{ source }, label]) => source !== 'live' && label !== '');
-  // What is known to differ comes before what may not even hold the file.
-  const offered = older
-    .filter(([version]) => !damageOfVersion(version))
-    .toSorted(([a], [b]) => Number(isUnopened(a)) - Number(isUnopened(b)))
-    .slice(0, MAX_OFFERED);
-  const hasCurrent = rows[0]?.[0].source === 'live';
-  const canRestore = !obstacle && !failure && nodes.has(guest.node) && mayRun('file restore');
-  const offers: CommandOffer[] = [];
-  for (const row of older.filter((one) => offered.includes(one) || (isUnopened(one[0]) && !damageOfVersion(one[0])))) {
-    const [version, rowLabel] = row;
-    const label = older.length > 1 ? rowLabel : undefined;
-    const options = versionOptions(guest, path, version.name);
-    if ((isUnopened(version) || version.type === 'directory') && mayRun('file show'))
-      offers.push({ label: `Open ${rowLabel}`, command: 'file show', options });
-    else if (mayReadContents && hasCurrent)
-      offers.push({ label: label ? `Compare ${label}` : 'Show difference', command: 'file show', options });
-    if (canRestore && offered.includes(row)) offers.push(...restoreOffers(options, isDeleted, label));
-  }
-  return [...offers, ...(obstacle?.offers ?? []).filter(({ command }) => mayRun(command))];
 }
 
 /** Each content has one row, which says where to take it from. A version that cannot be compared has its own. */

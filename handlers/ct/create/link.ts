@@ -4,7 +4,7 @@ import { gatewayOnNode } from '../../../src/core/site/address-rule.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { checkCanBeCreatedOn } from '../../guest/placement/new-guest.ts';
-import { ADDRESS_KEYS, type NetworkRequest } from './network-request.ts';
+import { ADDRESS_KEYS, type NetworkRequest } from './network.ts';
 import type { NetworkReaders } from './networks-in-sight.ts';
 
 /** This file checks that a node can connect a new container: to its bridge, with its VLAN tag, and to a gateway. */

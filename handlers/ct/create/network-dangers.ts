@@ -16,8 +16,7 @@ import { attempt } from '../../cluster/reading/attempt.ts';
 import { type GuestAddress, isInSameNetwork } from '../../guest/address.ts';
 import { type TakenAddresses, withoutReadForApproval } from '../../guest/taken-addresses.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
-import { type ChosenAddress, type ContainerNetwork, fixedAddressesOf } from './network.ts';
-import { ADDRESS_KEYS, describeLink } from './network-request.ts';
+import { ADDRESS_KEYS, type ChosenAddress, type ContainerNetwork, describeLink, fixedAddressesOf } from './network.ts';
 import {
   findNeighbourCards,
   fixedSubnetsOf,

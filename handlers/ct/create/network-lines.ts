@@ -4,7 +4,7 @@ import { canonicalIp } from '../../../src/core/network/ip-addresses.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import type { CtCreateIntent, NetworkIntent } from './intent.ts';
-import { describeLink } from './network-request.ts';
+import { describeLink } from './network.ts';
 
 const LEASE_WORDS: Readonly<Record<string, string>> = { dhcp: 'DHCP', auto: 'SLAAC' };
 

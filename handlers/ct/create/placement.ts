@@ -16,7 +16,7 @@ import type { CtCreateIntent } from './intent.ts';
 import { type CheckedLink, requireLinkOn } from './link.ts';
 import { assertDefaultStorageExists, withTemplateAdvice } from './missing-defaults.ts';
 import { assertMountHidesNoDisk, requireMountOn } from './mount.ts';
-import type { NetworkRequest } from './network-request.ts';
+import type { NetworkRequest } from './network.ts';
 import { chooseReplica, type ReplicaPlacement } from './replication.ts';
 import { chooseTemplate } from './template.ts';
 

@@ -4,16 +4,13 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Plan, PlanGuard } from '../../../src/core/plans/plan.ts';
 import { checkCalendarEvent } from '../../../src/core/pve/calendar-event.ts';
+import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { involve } from '../../../src/core/waiting/bystanders.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
-import { configuredTargets, defaultReplicationTarget } from '../../replication/jobs/obstacle.ts';
-import {
-  freeReplicationJobId,
-  requireReplicableStorage,
-  requireReplicationTarget,
-} from '../../replication/safeguards/new-job.ts';
+import { requireReplicableStorage, requireReplicationTarget } from '../../replication/jobs/obstacle.ts';
+import { freeReplicationJobId } from '../../replication/jobs/plan-add.ts';
 import type { CtCreateIntent } from './intent.ts';
 
 export interface ReplicaPlacement {
@@ -121,4 +118,16 @@ export const missingReplicaLines = ({ observations }: Plan): readonly string[] =
 export function whyNoReplicaIsNeeded(place: ReplicaPlacement): Pick<CtCreateIntent, 'needsNoReplica'> {
   if (place.isOnlyNode) return { needsNoReplica: 'single-node' };
   return place.storage.shared ? { needsNoReplica: 'shared-storage' } : {};
+}
+
+type Site = Pick<Defaults, 'ct'>;
+
+const configuredTargets = ({ ct }: Site, node: string): readonly string[] =>
+  ct.replicateTo.filter((name) => name.toLowerCase() !== node.toLowerCase());
+
+/** Takes the one planned before, else the first that is up. If all are off, it returns one, for the refusal to name. */
+export function defaultReplicationTarget(site: Site, node: string, nodes: readonly Node[], planned?: string | null) {
+  const targets = configuredTargets(site, node);
+  const up = targets.filter((target) => findByName(nodes, target, ({ name }) => name)?.online !== false);
+  return up.find((name) => name.toLowerCase() === planned?.toLowerCase()) ?? up[0] ?? targets[0];
 }

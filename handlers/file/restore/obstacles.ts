@@ -10,9 +10,15 @@ import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { normalizeMountpoint } from '../../guest/bind-mounts.ts';
 import { findMountOfPath, locateOnVolume, pathToBytes } from '../../guest/file-paths.ts';
 import { howToUnlock } from '../../operations/preconditions.ts';
-import type { RestoreObstacle } from './offers.ts';
 
 /** What keeps the bot from a container's files. Lists and refusals say it in the same words. */
+
+/** Why no file can be restored into a guest now, and what works instead. */
+export interface RestoreObstacle {
+  readonly why: string;
+  readonly next: CardText;
+  readonly offers?: readonly CommandOffer[];
+}
 
 type Sources = Pick<ReadContext, 'reader' | 'nodes'>;
 

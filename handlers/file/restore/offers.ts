@@ -1,13 +1,9 @@
-import type { CardText, CommandOffer } from '../../../src/core/chat/card.ts';
+import type { CommandOffer } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import type { ReadContext } from '../../../src/core/commands/command.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
-
-/** Why no file can be restored into a guest now, and what works instead. */
-export interface RestoreObstacle {
-  readonly why: string;
-  readonly next: CardText;
-  readonly offers?: readonly CommandOffer[];
-}
+import type { FoundVersions } from '../versions/find.ts';
+import { damageOfVersion, isUnopened, type Row } from '../versions/version.ts';
 
 export const versionOptions = ({ vmid }: Guest, path: FilePath, from: string): CommandOffer['options'] => ({
   vmid: String(vmid),
@@ -23,4 +19,36 @@ export function restoreOffers(options: CommandOffer['options'], isDeleted: boole
     { label: label ? `Replace with ${label}` : 'Replace', command, options: { ...options, overwrite: 'yes' } },
     { label: label ? `Save a copy of ${label}` : 'Save a copy', command, options: { ...options, overwrite: 'no' } },
   ];
+}
+
+/** So many older contents get buttons. There may be many, and the newest are asked for most. */
+const MAX_OFFERED = 2;
+
+/** The buttons compare and restore the newest older contents, and open each row that is not opened yet. */
+export function versionOffers(
+  rows: readonly Row[],
+  { guest, isDeleted = false, obstacle, failure }: FoundVersions,
+  { path, mayReadContents }: { readonly path: FilePath; readonly mayReadContents: boolean },
+  { mayRun, nodes }: ReadContext,
+): readonly CommandOffer[] {
+  const older = rows.filter(([{ source }, label]) => source !== 'live' && label !== '');
+  // What is known to differ comes before what may not even hold the file.
+  const offered = older
+    .filter(([version]) => !damageOfVersion(version))
+    .toSorted(([a], [b]) => Number(isUnopened(a)) - Number(isUnopened(b)))
+    .slice(0, MAX_OFFERED);
+  const hasCurrent = rows[0]?.[0].source === 'live';
+  const canRestore = !obstacle && !failure && nodes.has(guest.node) && mayRun('file restore');
+  const offers: CommandOffer[] = [];
+  for (const row of older.filter((one) => offered.includes(one) || (isUnopened(one[0]) && !damageOfVersion(one[0])))) {
+    const [version, rowLabel] = row;
+    const label = older.length > 1 ? rowLabel : undefined;
+    const options = versionOptions(guest, path, version.name);
+    if ((isUnopened(version) || version.type === 'directory') && mayRun('file show'))
+      offers.push({ label: `Open ${rowLabel}`, command: 'file show', options });
+    else if (mayReadContents && hasCurrent)
+      offers.push({ label: label ? `Compare ${label}` : 'Show difference', command: 'file show', options });
+    if (canRestore && offered.includes(row)) offers.push(...restoreOffers(options, isDeleted, label));
+  }
+  return [...offers, ...(obstacle?.offers ?? []).filter(({ command }) => mayRun(command))];
 }

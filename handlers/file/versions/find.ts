@@ -11,8 +11,12 @@ import { describeNodeRefusal } from '../../cards/node-refusals.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { displayPath, locateOnVolume, type PathOnVolume, typedPath } from '../../guest/file-paths.ts';
 import { snapshotMadeBy } from '../../guest/snapshots.ts';
-import { findStorageObstacle, refuseForObstacle, stoppedContainerObstacle } from '../restore/obstacles.ts';
-import type { RestoreObstacle } from '../restore/offers.ts';
+import {
+  findStorageObstacle,
+  type RestoreObstacle,
+  refuseForObstacle,
+  stoppedContainerObstacle,
+} from '../restore/obstacles.ts';
 import { type BackupFileVersions, findVersionsInBackups } from './backups.ts';
 import {
   type ReplicaVersions,

@@ -6,8 +6,8 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { withoutOtherClusters } from '../../backup/inventory/owners.ts';
 import { isBackupOfType } from '../../guest/restore/pick-backup.ts';
-import { refuseForObstacle } from '../restore/obstacles.ts';
-import { type RestoreObstacle, versionOptions } from '../restore/offers.ts';
+import { type RestoreObstacle, refuseForObstacle } from '../restore/obstacles.ts';
+import { versionOptions } from '../restore/offers.ts';
 import { backupVersionName, listPbsBackups, nodeForBackupQueries } from '../versions/backups.ts';
 
 /** Only single files come back into a VM, and only from a Backup Server. These say what works for all else. */

@@ -9,7 +9,7 @@ import { asCode, cardText, commandText } from '../../../src/core/text/card-text.
 import { capitalize } from '../../../src/core/text/format.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { displayPath } from '../../guest/file-paths.ts';
-import type { RestoreObstacle } from '../restore/offers.ts';
+import type { RestoreObstacle } from '../restore/obstacles.ts';
 
 type Nodes = Pick<ReadContext, 'nodes'>;
 

@@ -15,18 +15,16 @@ import type { CtRules } from '../../../src/core/site/house-rules.ts';
 import { areOnSameNetwork } from '../../checks/network/cards.ts';
 import { requireLinkOn } from '../../ct/create/link.ts';
 import {
+  ADDRESS_KEYS,
+  type AddressRequest,
   type ChosenAddress,
   chooseContainerNetwork,
   fixedAddressesOf,
+  type NetworkOptions,
   readAddressesFor,
+  resolveAddressRequest,
 } from '../../ct/create/network.ts';
 import { findNetworkDangers } from '../../ct/create/network-dangers.ts';
-import {
-  ADDRESS_KEYS,
-  type AddressRequest,
-  type NetworkOptions,
-  resolveAddressRequest,
-} from '../../ct/create/network-request.ts';
 import { addressReservation } from '../free-address.ts';
 import type { TakenAddresses } from '../taken-addresses.ts';
 import { findWhatLeadsTo, type LeadsToGuest, oldAddressDangers } from './old-address.ts';

@@ -1,22 +1,90 @@
-import type { ClusterReader, GuestDetail, Node } from '../../../src/core/cluster/cluster.ts';
-import type { Defaults } from '../../../src/core/site/house-rules.ts';
+import type { ClusterReader, GuestDetail, Node, Storage } from '../../../src/core/cluster/cluster.ts';
+import { fail } from '../../../src/core/failure.ts';
+import type { PlanGuard } from '../../../src/core/plans/plan.ts';
+import { volumeLabel } from '../../../src/core/pve/guest-label.ts';
+import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
-import { requireReplicableStorage, requireReplicationTarget, storagesToReplicate } from '../safeguards/new-job.ts';
 import { assertNoOldDisks } from '../safeguards/newer-data.ts';
 
-type Site = Pick<Defaults, 'ct'>;
+/** A replication job needs another node, and the same ZFS storage id on both sides. */
 
-export const configuredTargets = ({ ct }: Site, node: string): readonly string[] =>
-  ct.replicateTo.filter((name) => name.toLowerCase() !== node.toLowerCase());
+/** Returns the target as Proxmox spells it, and the guard that it is up. It must be another node than the source. */
+export function requireReplicationTarget(
+  nodes: readonly Node[],
+  wanted: string,
+  source: string,
+  what: string,
+  option: string,
+): { readonly name: string; readonly guard: PlanGuard } {
+  const target = findByName(nodes, wanted, ({ name }) => name);
+  if (target?.online && target.name !== source) return { name: target.name, guard: `node-online:${target.name}` };
+  const others = nodes.filter((node) => node.name !== source && node.online).map((node) => `${option}:${node.name}`);
+  const next = others.length > 0 ? `choose another node: ${others.join(', ')}` : 'no other node is up to replicate to';
+  if (!target) return fail('not-found', { what, why: `There is no node ${wanted} here`, next });
+  if (target.name === source) return fail('bad-input', { what, why: `The guest is on ${source} itself`, next });
+  return fail('unavailable', { what, why: `${target.name} is offline`, next, nodes: [target.name] });
+}
 
-/** Takes the one planned before, else the first that is up. If all are off, it returns one, for the refusal to name. */
-export function defaultReplicationTarget(site: Site, node: string, nodes: readonly Node[], planned?: string | null) {
-  const targets = configuredTargets(site, node);
-  const up = targets.filter((target) => findByName(nodes, target, ({ name }) => name)?.online !== false);
-  return up.find((name) => name.toLowerCase() === planned?.toLowerCase()) ?? up[0] ?? targets[0];
+/** Refuses with the reason where `storage` cannot replicate between the two nodes. */
+export function requireReplicableStorage(
+  storage: string,
+  sides: readonly { readonly node: string; readonly storages: readonly Storage[] }[],
+  what: string,
+  next: string,
+): PlanGuard {
+  for (const { node, storages } of sides) {
+    const found = storages.find((candidate) => candidate.id === storage);
+    if (!found) {
+      return fail('conflict', {
+        what,
+        why: `${node} has no storage ${storage}; both sides need the same storage id`,
+        next,
+      });
+    }
+    if (found.type !== 'zfspool') {
+      return fail('conflict', {
+        what,
+        why: `Storage ${storage} of ${node} is ${found.type}; only ZFS (zfspool) can replicate`,
+        next,
+      });
+    }
+    if (!found.active) return fail('unavailable', { what, why: `Storage ${storage} is not active on ${node}`, next });
+  }
+  const names = sides.map(({ node }) => node);
+  return `replicates:${names.join('+')}/${storage}`;
+}
+
+/** Returns the storages of the volumes that a job would copy. It refuses what makes Proxmox refuse the whole job. */
+export function storagesToReplicate(
+  detail: GuestDetail,
+  storages: readonly Storage[],
+  what: string,
+): readonly string[] {
+  const toReplicate = new Set<string>();
+  for (const volume of detail.volumes) {
+    if (!volume.replicate || isCdOrCloudInit(volume.volid)) continue;
+    if (volume.storage === undefined) {
+      if (!volume.volid.startsWith('/')) continue;
+      fail('conflict', {
+        what,
+        why: `${volumeLabel(volume)} is a bind or device mount (${volume.volid}), which cannot be replicated`,
+        next: `exclude it first: on ${detail.node}, set replicate=0 on ${volumeLabel(volume)}`,
+      });
+    }
+    const storage = storages.find((candidate) => candidate.id === volume.storage);
+    // Every node sees a shared storage already, and Proxmox skips it silently.
+    if (storage?.shared) continue;
+    toReplicate.add(volume.storage);
+  }
+  if (toReplicate.size > 0) return [...toReplicate].sort();
+  return fail('conflict', {
+    what,
+    why: 'None of its disks needs a copy: all are on shared storage or excluded',
+    next: 'nothing to do',
+  });
 }
 
 /** Nothing speaks against a replica, but the bot's token may add none. */

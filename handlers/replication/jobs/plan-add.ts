@@ -15,13 +15,8 @@ import { guestTarget } from '../../cards/change-cards.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
 import { readVolumesWithSnapshots } from '../safeguards/first-copy.ts';
-import {
-  freeReplicationJobId,
-  requireReplicableStorage,
-  requireReplicationTarget,
-  storagesToReplicate,
-} from '../safeguards/new-job.ts';
 import { adviceToEnableJob } from '../status/job-states.ts';
+import { requireReplicableStorage, requireReplicationTarget, storagesToReplicate } from './obstacle.ts';
 
 export interface NewReplicationRequest extends ReplicationSettings {
   readonly vmid: string;
@@ -147,4 +142,17 @@ function whyJobIsInTheWay({ id, target, disabled, removing }: ReplicationJob): O
   if (disabled) return { why: `Job ${id} to that node is disabled`, next: adviceToEnableJob(id, target) };
   const next = 'nothing to do, or give another schedule:, rate: or target:';
   return { why: `Job ${id} already copies the guest there`, next, needless: true };
+}
+
+/** The first free job id of a guest; a job marked for removal keeps its number until it is gone. */
+export function freeReplicationJobId(
+  vmid: number,
+  jobs: readonly ReplicationJob[],
+  reserved: ReadonlySet<string>,
+  cluster: string,
+): string {
+  for (let number = 0; ; number += 1) {
+    const id = `${vmid}-${number}`;
+    if (!jobs.some((job) => job.id === id) && !reserved.has(`replication/${cluster}/${id}`)) return id;
+  }
 }

@@ -22,8 +22,9 @@ import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../../src/core/text/format.ts';
 import { allInSlices } from '../../../src/core/waiting/slices.ts';
 import { type Attempt, attempt } from '../../cluster/reading/attempt.ts';
+import { defaultReplicationTarget } from '../../ct/create/replication.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
-import { defaultReplicationTarget, ONLY_BY_HAND, whyCannotReplicate } from '../jobs/obstacle.ts';
+import { ONLY_BY_HAND, whyCannotReplicate } from '../jobs/obstacle.ts';
 
 /** A guest that another node could not start with its current data. */
 export interface GuestWithoutCopy {

@@ -4,7 +4,8 @@ import type { ZfsCopyReport } from '../../../src/core/systems/zfs-copies.ts';
 import { allInSlices } from '../../../src/core/waiting/slices.ts';
 import { canTakeAnyGuest } from '../../backup/job-changes/add-guests.ts';
 import { tokenMayChangeJob } from '../../backup/job-changes/steps.ts';
-import { defaultReplicationTarget, whyCannotReplicate } from '../../replication/jobs/obstacle.ts';
+import { defaultReplicationTarget } from '../../ct/create/replication.ts';
+import { whyCannotReplicate } from '../../replication/jobs/obstacle.ts';
 import type { Breach, CheckedGuest } from '../breaches/of-guest.ts';
 
 export type RulesContext = Pick<ReadContext, 'reader' | 'nodes' | 'defaults' | 'clock' | 'zone'> & {

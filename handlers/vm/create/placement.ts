@@ -11,7 +11,7 @@ import { countOf } from '../../../src/core/text/format.ts';
 import { asOptional, involve } from '../../../src/core/waiting/bystanders.ts';
 import { type NodeRefusal, nodeRefusalLines } from '../../cards/node-refusals.ts';
 import { requireLinkOn } from '../../ct/create/link.ts';
-import type { NetworkRequest } from '../../ct/create/network-request.ts';
+import type { NetworkRequest } from '../../ct/create/network.ts';
 import { chooseReplica } from '../../ct/create/replication.ts';
 import { freeMemoryOf } from '../../guest/placement/hardware.ts';
 import { nodesTooOldFor, tooOldObstacle } from '../../guest/placement/identity.ts';

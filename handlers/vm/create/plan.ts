@@ -14,10 +14,10 @@ import {
   fixedAddressesOf,
   networkIntent,
   readAddressesFor,
+  resolveNetworkRequest,
   vmidPatterns,
 } from '../../ct/create/network.ts';
 import { findNetworkDangers } from '../../ct/create/network-dangers.ts';
-import { resolveNetworkRequest } from '../../ct/create/network-request.ts';
 import { missingReplicaFacts, planReplicationJob, whyNoReplicaIsNeeded } from '../../ct/create/replication.ts';
 import { addressReservation } from '../../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../../guest/hostname-and-vmid.ts';

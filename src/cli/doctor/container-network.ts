@@ -1,6 +1,6 @@
 import { requireLinkOn } from '../../../handlers/ct/create/link.ts';
+import { resolveNetworkRequest } from '../../../handlers/ct/create/network.ts';
 import { checkAddressFits } from '../../../handlers/ct/create/network-dangers.ts';
-import { resolveNetworkRequest } from '../../../handlers/ct/create/network-request.ts';
 import { deriveAddress, toGuestAddress } from '../../../handlers/guest/address.ts';
 import { readTakenAddresses } from '../../../handlers/guest/taken-addresses.ts';
 import type { ClusterReader } from '../../core/cluster/cluster.ts';

@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import { requireLinkOn } from '../../../../handlers/ct/create/link.ts';
-import { resolveNetworkRequest } from '../../../../handlers/ct/create/network-request.ts';
+import { resolveNetworkRequest } from '../../../../handlers/ct/create/network.ts';
 import { off, unanswered } from '../../../support/commands/scenario.ts';
 import { bridges, DHCP, interfaces } from './network-cases.ts';
 import { type Context, createOnOvh1, expectDecision, type Row, refused, right } from './scenario.ts';
