@@ -17,22 +17,12 @@ import {
   twoOff,
 } from '../../support/commands/refusal-cases.ts';
 import { around, node, ssh } from '../../support/commands/scenario.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { paramsOf } from '../plan-parts.ts';
 import { config, createOnOvh1, expectDecision, having, planNewbie, type Row, text } from './create/scenario.ts';
 import { plain, simple } from './create/ssh-cases.ts';
 
 describe('ct create', () => {
-  test('more memory than the node has is a risk', async () => {
-    expect((await planNewbie({ memory: '4G' })).risks).toEqual([]);
-    const { risks } = await planNewbie({ node: 'ovh1', memory: '900G' });
-    expect(risks).toEqual([
-      {
-        code: 'more-memory-than-node',
-        says: expect.stringMatching(/^The new guest may use 900 GiB of memory, but ovh1 has only/),
-      },
-    ]);
-  });
-
   test('planning again keeps number, node and template although better ones appeared', async () => {
     const world = fourNodes();
     const before = await planNewbie({}, world);
@@ -234,11 +224,6 @@ describe('ct create with people, Docker and a script', () => {
     const filled = fillPlaceholders(call, { run: 'r1', approvedAt: 0 }) as { args: { script: string; run: string } };
     expect(filled.args).toMatchObject({ script: scripts.base.text, run: 'r1' });
   });
-
-  test('Docker in a privileged container is refused', async () => {
-    const privileged = { ...defaults, ct: { ...defaults.ct, unprivileged: false } };
-    expect((await refused({ docker: 'yes' }, { defaults: privileged })).why).toContain('would give access to the node');
-  });
 });
 
 const newbie = { hostname: 'newbie', node: 'ovh1' };
@@ -294,12 +279,13 @@ test('what the asker may not see is refused without being named', async () => {
 // biome-ignore format: this is a table
 test.each<Row>([
   ['options win, and tags add up', { cores: '4', protection: 'no', tags: 'web,chatops' }, { 'sent cores': 4, 'sent protection': 0, 'sent tags': 'chatops;web' }],
+  ['so do typed sizes', { memory: '4G', disk: '20' }, { 'sent memory': 4096, 'sent rootfs': text('local-zfs:20'), risks: [] }],
   ['a privileged one gets no nesting', {}, { 'sent unprivileged': 0, 'sent features': undefined, 'sent onboot': 0, 'sent tags': undefined }, plain, ssh({})],
   ['empty settings are not sent', {}, { 'sent nameserver': undefined, 'sent searchdomain': undefined, 'sent pool': undefined }, config({ nameserver: '', searchdomain: '', pool: '' })],
   ['a failure removes it again', {}, { 'step create': having({ undo: expect.arrayContaining([having({ call: having({ method: 'DELETE', path: '/nodes/ovh1/lxc/100' }) })]) }) }],
   ['the start can be undone', {}, { 'step start': having({ undo: [having({ call: having({ path: '/nodes/ovh1/lxc/100/status/stop' }) })] }) }],
   ['it may have all memory of its node', { memory: '64G' }, { risks: [] }],
-  ['more is a danger', { memory: '65G' }, { risks: [text('more-memory-than-node')] }],
+  ['more is a danger', { memory: '65G' }, { risks: [text('more-memory-than-node: The new guest may use 65 GiB of memory, but ovh1 has only')] }],
   ['unless the node does not tell its own', { memory: '65G' }, { risks: [] }, node('ovh1', { memoryTotal: undefined })],
   ['with SSH the bot offers to clear a lock', {}, { 'step create': having({ byHand: expect.arrayContaining([text('{root}ct unlock 100'), text('pct destroy')]) }) }],
   ['without it there are only shell commands', {}, { 'step create': having({ byHand: expect.not.arrayContaining([text(/^(?!ssh )/)]) }) }, around({ nodes: fakeNodes([]) })],
@@ -330,3 +316,25 @@ test('the settings of a new container: the config gives them', () =>
     simple,
     config({ searchdomain: 'lan' }),
   ));
+
+test.each(['8.4', '9.2'] as const)('on PVE %s an approved container runs, once, as the config says', async (pve) => {
+  const world = await openTestWorld({ pve });
+  await world.oscar.says('ct create hostname:robotoff2 node:ovh1');
+  const card = await world.alice.seesRequest('robotoff2');
+  expect(card).toContain('Approve');
+  await world.alice.clicks('Approve');
+  await world.oscar.reads('robotoff2', 'approved by alice', 'ovh3');
+  await world.bot.runner.settled();
+  await world.bot.outbox.settled();
+  const created = [...world.simulator.world.state.guests.values()].filter(
+    (guest) => guest.config['hostname'] === 'robotoff2',
+  );
+  expect(created).toHaveLength(1);
+  const ct = created[0]!;
+  expect(ct.running).toBe(true);
+  expect(ct.config).toMatchObject({ swap: 256, unprivileged: 1, onboot: 1, protection: 1 });
+  expect(String(ct.config['net0'])).toContain(`ip=10.1.0.${ct.vmid}/24`);
+  expect([...world.simulator.world.state.jobs.values()].filter((job) => job.guest === ct.vmid)).toMatchObject([
+    { target: 'ovh3', schedule: '*/5' },
+  ]);
+});

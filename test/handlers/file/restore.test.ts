@@ -6,7 +6,7 @@ import { type Around, answerOf, commandNamed, planOf, refusalOf } from '../../su
 import { NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { filesOn, fileVersion } from '../../support/commands/fake-files.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
-import { CONF, daily, files, now, replicate, VOLID, withBackups } from '../../support/commands/nginx-conf.ts';
+import { CONF, daily, files, now, VOLID, withBackups } from '../../support/commands/nginx-conf.ts';
 import { argsOfCall } from '../../support/commands/node-run.ts';
 import { among, failing, has, lacks, refused, without } from '../../support/commands/outcomes.ts';
 import {
@@ -14,7 +14,6 @@ import {
   expectFileOutcome,
   FOLDER,
   LIVE,
-  listingOf,
   mounted,
   ON_LVM,
   old,
@@ -23,7 +22,6 @@ import {
   REPLACE,
   type Row,
   restore,
-  unopened,
 } from './scenario.ts';
 
 describe('file restore', () => {
@@ -249,21 +247,6 @@ describe('file restore', () => {
     const hourly = fileVersion('hourly', 2, 'timeout 2;\n');
     const having = (...saved: (typeof now)[]) => ({ nodes: filesOn({ versions: { ovh1: [now, ...saved] } }) });
 
-    test.each([
-      ['latest', 'hourly'],
-      ['yesterday', daily.from],
-      ['2026-11-14', daily.from],
-      ['2026-11-14 02:30', 'pbs:2026-11-14T01:00:01Z'],
-      ['2026-11-15T09:00+01:00', daily.from],
-      ['3h', daily.from],
-    ])('from:%s is %s', async (from, name) => {
-      expect((await restore({ from }, having(replicate, hourly, daily))).intent['from']).toBe(name);
-    });
-
-    test('a day without a version is refused, though there are older ones', async () => {
-      expect((await refused({ from: 'today' }, having(daily))).why).toContain('No saved version');
-    });
-
     test('a damaged backup is marked, is neither chosen nor offered, and is a risk when it is named', async () => {
       const world = withBackups();
       Object.assign(world.backups.find(({ volid }) => volid === VOLID)!, { verified: 'failed' });
@@ -276,11 +259,6 @@ describe('file restore', () => {
       expect(JSON.stringify(card.offers)).not.toContain('pbs:');
     });
 
-    test('a snapshot that is called like a time is meant by its name', async () => {
-      const plan = await restore({ from: 'latest' }, having(hourly, fileVersion('latest', 90, 'x')));
-      expect(plan.intent['from']).toBe('latest');
-    });
-
     test('the approved version stays when a newer one appears', async () => {
       const previous = await restore({ from: 'latest' }, having(daily));
       const again = await restore({ from: 'latest' }, { ...having(hourly, daily), previous });
@@ -288,43 +266,14 @@ describe('file restore', () => {
     });
   });
 
+  test('without from: lists the versions', () => {
+    expect(commandNamed('file restore')).toMatchObject({ listsChoices: { option: 'from', command: 'file versions' } });
+  });
+
   test('a name with braces is no hole', async () => {
     const plan = await restore({ path: '/etc/{run}' });
     expect(argsOfCall(callOf(plan))['path']).toBeUndefined();
     expect(Buffer.from(String(argsOfCall(callOf(plan))['pathBase64']), 'base64').toString()).toBe('/etc/{run}');
-  });
-
-  test('says that a file holds keys, and weighs a folder', async () => {
-    expect((await restore({ path: '/etc/shadow' })).risks.map(({ code }) => code)).toEqual(['protected-data']);
-    const folder = filesOn({
-      versions: {
-        ovh1: [
-          { ...now, type: 'directory' },
-          { ...daily, type: 'directory' },
-        ],
-      },
-    });
-    expect((await restore({}, { nodes: folder })).observations).toContainEqual({
-      label: 'Type',
-      value: 'folder, 12 names, 4 KiB',
-    });
-  });
-
-  test.each([
-    ['live', {}, 'bad-input', 'That is the current version'],
-    ['nope', {}, 'not-found', 'has no snapshot nope'],
-    [replicate.from, { overwrite: 'yes' }, 'conflict', 'has not changed since'],
-  ])('from:%s %j is refused: %s', async (from, given, kind, why) => {
-    const failure = await refused({ from, ...given });
-    expect([failure.kind, failure.why]).toEqual([kind, expect.stringContaining(why)]);
-  });
-
-  test('through a link in that snapshot says where it really leads', async () => {
-    const nodes = filesOn({
-      versions: { ovh1: [now] },
-      troubles: [{ from: daily.from, why: 'it goes through a symbolic link', real: '/srv/x' }],
-    });
-    expect((await refused({}, { nodes })).next).toBe('use the real path: path:/srv/x');
   });
 
   test('of a locked container, without access, or of a VM is refused', async () => {
@@ -345,15 +294,6 @@ describe('a restore from a snapshot', () => {
     preview: { details: expect.not.arrayContaining([has('Only root')]) },
   };
   const checksRecordOnly = { step: { restore: { byHand: [has('/restores/')] } } };
-  const troubles = (real?: string) => ({
-    versions: [LIVE],
-    listing: {
-      troubles: [
-        { from: 'other', why: 'unread' },
-        { from: 'old', why: 'a link', real },
-      ],
-    },
-  });
   test.each<Row>([
     [
       'saves a copy that only root can read',
@@ -437,7 +377,7 @@ describe('a restore from a snapshot', () => {
     [
       'does not replace a file by itself',
       { versions: [LIVE, old({ identity: LIVE.identity })], typed: REPLACE },
-      refused('conflict', 'not changed'),
+      refused('conflict', 'has not changed since'),
     ],
     [
       'replaces a folder, whose contents may have changed',
@@ -445,7 +385,7 @@ describe('a restore from a snapshot', () => {
       {
         warns: [has('whole folder')],
         intent: { rootOnly: true },
-        fact: { Type: has('folder, 12 names, 4'), 'Current version': has('folder, changed') },
+        fact: { Type: 'folder, 12 names, 4 KiB', 'Current version': has('folder, changed') },
       },
     ],
     ['keeps the owners inside the copy of a folder', folders, { intent: { keeps: has('Owner, mode') } }],
@@ -506,44 +446,9 @@ describe('a restore from a snapshot', () => {
       (from): Row => [
         `takes ${from} for the current version`,
         { typed: { from } },
-        refused('bad-input', 'current version'),
+        refused('bad-input', 'That is the current version'),
       ],
     ),
-    [
-      'takes the own node before the name, in any case',
-      { typed: { from: 'OVH1:old' } },
-      { call: { args: { from: 'old' } }, intent: without('chosen') },
-    ],
-    [
-      'takes a colon that follows no node for part of the name',
-      { typed: { from: 'at:ovh3:00' }, versions: [old({ from: 'at:ovh3:00' })] },
-      { call: { args: { from: 'at:ovh3:00' } } },
-    ],
-    [
-      'opens a snapshot that must be mounted',
-      { versions: [LIVE], listing: { unopened: [unopened('other', 1), unopened('old', 5)] } },
-      { intent: { from: 'old' } },
-    ],
-    ['names where a link leads', troubles('/real'), refused('bad-input', 'a link', 'path:/real')],
-    ['says so where that is unknown', troubles(), refused('bad-input', 'a link', 'inside the container')],
-    [
-      'suggests three names that begin alike',
-      {
-        typed: { from: 'LIVx' },
-        versions: [LIVE, old(), old({ from: 'Liv1' })],
-        listing: { unopened: ['liv2', 'liv3', 'liv4'].map((name) => unopened(name, 1)) },
-      },
-      refused('not-found', 'LIVx', 'mean from:Liv1 or from:liv2 or from:liv3?'),
-    ],
-    [
-      'does not suggest the snapshot that lacks the file',
-      {
-        versions: [LIVE],
-        listing: { unopened: [unopened('old', 5)] },
-        nodes: { openVersion: async () => listingOf([LIVE], { unopened: [unopened('old', 5)] }) },
-      },
-      refused('not-found', 'old', 'lists what there is'),
-    ],
     ['notices a version that came after the list', { listing: { versions: [LIVE] } }, refused('changed', 'just now')],
     [
       'keeps the version that latest meant at the approval',

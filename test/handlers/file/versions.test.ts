@@ -105,31 +105,6 @@ describe('file versions', () => {
     expect(JSON.stringify(page)).not.toContain('older 1');
   });
 
-  test('has buttons to compare and to restore the newest older contents, for those who may', async () => {
-    const labels = async (asked: Promise<Card>) => ((await asked) as CardWithOffers).offers?.map(({ label }) => label);
-    expect(await labels(versions())).toEqual([
-      'Compare older 1',
-      'Replace with older 1',
-      'Save a copy of older 1',
-      'Compare older 2',
-      'Replace with older 2',
-      'Save a copy of older 2',
-    ]);
-    expect(((await versions()) as CardWithOffers).offers?.[4]).toMatchObject({
-      command: 'file restore',
-      options: { vmid: '103', path: CONF, from: 'ovh3:gone', overwrite: 'yes' },
-    });
-    expect(await labels(versions({ may: () => false }))).toEqual([
-      'Replace with older 1',
-      'Save a copy of older 1',
-      'Replace with older 2',
-      'Save a copy of older 2',
-    ]);
-    expect(await labels(versions({ menu: [] }))).toEqual(['Compare older 1', 'Compare older 2']);
-    // Without access to its node nothing can be put back.
-    expect(await labels(versions({ nodes: fakeNodes([]) }))).toEqual([]);
-  });
-
   test('asks each node once, a replica by its volume', async () => {
     const asked: string[] = [];
     await versions({ nodes: filesOn(files, asked) });

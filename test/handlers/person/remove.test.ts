@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { GITHUB_LINK_RECORDS } from '../../../src/core/store/kept-records.ts';
-import { planOf } from '../../support/commands/call-command.ts';
+import { commandNamed, parse, planOf } from '../../support/commands/call-command.ts';
 import {
   access,
   accessGranted,
@@ -13,10 +14,11 @@ import {
   user,
 } from '../../support/commands/fake-access.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { dangerCodes } from '../../support/commands/outcomes.ts';
+import { among, dangerCodes } from '../../support/commands/outcomes.ts';
 import { cardsOf, leaver, nodeCalls, verbNames, verbs } from '../ssh/access-plans.ts';
 import { type AccessRefusal, expectAccessRefused, nothing } from '../ssh/access-refusals.ts';
 import { openGrantsWorld } from '../ssh/access-world.ts';
+import { contextOf, HAS_ACCESS } from '../ssh/scenario.ts';
 
 describe('person remove', () => {
   test('takes everything away in one plan, what cannot be reached now is queued', async () => {
@@ -101,6 +103,16 @@ describe('person remove', () => {
       stands: 'among-dangers',
     });
   });
+});
+
+test('ending access of a leaver covers every cluster', async () => {
+  const context = contextOf({ ...HAS_ACCESS, grants: [{}, { cluster: 'lab' }] });
+  const clusters = ['off', 'lab'].map((name) => ({ ...context.clusters[0]!, name }));
+  const command = commandNamed('person remove') as ChangeCommand;
+  const { steps } = await command.plan(parse(command, { person: '@alice' }), { ...context, clusters });
+  expect(steps.map(({ call }) => call)).toEqual(
+    among(...clusters.map(({ name }) => expect.objectContaining({ key: `${name}/103/alice-hub`, value: null }))),
+  );
 });
 
 test('ending access of a leaver tells of grants on clusters that are out of sight', async () => {

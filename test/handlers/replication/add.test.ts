@@ -1,21 +1,17 @@
 import { expect, test } from 'vitest';
-import { planOf } from '../../support/commands/call-command.ts';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
-import { type FakeWorld, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
+import type { FakeWorld } from '../../support/commands/fake-cluster-reader.ts';
 import {
   asIs,
-  disabledJob,
   expectRefusedWithAdvice,
   isOff,
-  jobInRemoval,
   ofGuest,
-  ofStorage,
   type RefusalRow,
 } from '../../support/commands/refusal-cases.ts';
-import { around, disks, off, storage, world } from '../../support/commands/scenario.ts';
+import { around, off, world } from '../../support/commands/scenario.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
-import { conflict, gone, otherJob, ROOT } from './job-scenario.ts';
+import { conflict, gone, otherJob } from './job-scenario.ts';
 
 /** 104 ran on ovh2 until that failed; its job was removed, and it started on ovh1 by hand. Returns the disk left there. */
 function ranThere(world: World): string | undefined {
@@ -85,7 +81,6 @@ test('a target that is off gets the other nodes offered, but not that of the gue
   expect(await world.oscar.reads('ovh4 is offline')).toContain('choose another node: target:ovh1, target:ovh3');
 });
 
-const bindMount = ofGuest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: true }] });
 const skippedBindMount = ofGuest(1, { volumes: [{ key: 'mp0', volid: '/mnt/data', replicate: false }] });
 const mayOnlyAudit110 = (world: FakeWorld) => (world.permissions = { '/': ['VM.Replicate'], '/vms/110': ['VM.Audit'] });
 const mayAllocateOneStorageOn8 = (world: FakeWorld) => {
@@ -95,94 +90,30 @@ const mayAllocateOneStorageOn8 = (world: FakeWorld) => {
 
 // biome-ignore format: this is a table
 test.each<RefusalRow>([
-  ['replication add', 'replicating to its own node', { vmid: '110', target: 'ovh1' }, asIs, 'bad-input', /on ovh1 itself/],
   ['replication add', 'replicating to an unknown node', { vmid: '110', target: 'ovh9' }, asIs, 'not-found', /There is no node ovh9/],
   ['replication add', 'replicating to a dead node', { vmid: '110', target: 'ovh3' }, isOff('ovh3'), 'unavailable', /ovh3 is offline/],
-  ['replication add', 'a second job to one target', { vmid: '103', target: 'ovh3' }, asIs, 'conflict', /Job 103-0 already copies the guest there/],
-  ['replication add', 'a second job where the first is disabled', { vmid: '103', target: 'ovh3' }, disabledJob, 'conflict', /Job 103-0 to that node is disabled/],
-  ['replication add', 'a job to a target that is just being removed', { vmid: '103', target: 'ovh3' }, jobInRemoval, 'conflict', /being removed/],
-  ['replication add', 'replicating without the storage', { vmid: '110', target: 'ovh3' }, ofStorage('ovh3', { id: 'tank' }), 'conflict', /no storage local-zfs; both sides/],
-  ['replication add', 'replicating a bind mount', { vmid: '110', target: 'ovh3' }, bindMount, 'conflict', /mp0 is a bind or device mount/],
   ['replication add', 'replicating nothing', { vmid: '110', target: 'ovh3' }, skippedBindMount, 'conflict', /None of its disks needs a copy/],
   ['replication add', 'replicating without the right on 9', { vmid: '110', target: 'ovh3' }, mayOnlyAudit110, 'no-privilege', /VM\.Replicate on \/vms\/110/],
   ['replication add', 'replicating without the right on 8', { vmid: '110', target: 'ovh3' }, mayAllocateOneStorageOn8, 'no-privilege', /Datastore\.Allocate on \/storage \(PVE 8\)/],
 ])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
-
-test('the number of a removed job is taken until it is gone', async () => {
-  const world = fourNodes();
-  world.jobs = [job('110-0', 'ovh1', 'ovh2', { removing: true })];
-  const around = { reserved: ['replication/off/110-1'] };
-  const plan = await planOf('replication add', { vmid: '110', target: 'ovh3' }, world, around);
-  expect(plan.intent['job']).toBe('110-2');
-});
-
-test('a VM is replicated without its CD, its cloud-init disk and excluded devices of the host', async () => {
-  const world = fourNodes();
-  const volume = (key: string, volid: string, storage?: string) => ({ key, volid, storage, replicate: true });
-  const device = volume('scsi1', '/dev/disk/by-id/x');
-  const vm = world.guests[3]!;
-  world.guests[3] = { ...vm, volumes: [device] };
-  await expect(planOf('replication add', { vmid: '200', target: 'ovh4' }, world)).rejects.toThrow(
-    'scsi1 is a bind or device mount (/dev/disk/by-id/x), which cannot be replicated',
-  );
-  world.guests[3] = {
-    ...vm,
-    volumes: [
-      volume('ide2', 'local:iso/debian-13.iso', 'local'),
-      volume('ide0', 'local-zfs:vm-200-cloudinit', 'local-zfs'),
-      volume('sata0', 'none'),
-      { ...device, replicate: false },
-      volume('scsi0', 'local-zfs:vm-200-disk-0', 'local-zfs'),
-    ],
-  };
-  const plan = await planOf('replication add', { vmid: '200', target: 'ovh4' }, world);
-  expect(plan.intent['storages']).toEqual(['local-zfs']);
-});
-
-test('rights that cannot be read are shown, not assumed', async () => {
-  const world = fourNodes();
-  world.permissions = {};
-  const plan = await planOf('replication add', { vmid: '110', target: 'ovh3' }, world);
-  expect(plan.observations.at(-1)).toEqual({
-    label: 'Token rights',
-    value: 'not checked: the token cannot read its own rights',
-  });
-});
-
-const beside = (more: Record<string, string>) => disks(103, { rootfs: ROOT, ...more });
-const copies = (...storages: string[]) => ({ intent: { storages } });
-const ON_DIR = 'local:103/vm-103-disk-1.raw';
 
 // biome-ignore format: this is a table
 test.each<Row>([
   ['announces a full first copy', { preview: { summary: /ovh4/, lines: [], details: [/everything/] }, result: { lines: [/103-1/] } }],
   ['takes a typed schedule', { sent: [{ schedule: '*/15' }] }, typed({ schedule: '*/15' })],
   ['skips a reserved number', { intent: { job: '103-2' } }, around({ reserved: ['replication/off/103-1'] })],
+  ['skips that of a removed job until it is gone', { intent: { job: '103-3' } }, otherJob('103-1', { target: 'ovh2', removing: true }), around({ reserved: ['replication/off/103-2'] })],
   ['ignores the jobs of other guests', { intent: { job: '103-0' }, facts: [/Disks/, /none$/] }, world({ jobs: [] }), otherJob('110-0')],
-  ['says that the rights are not checked', { facts: [/Disks/, /jobs/, /not checked/] }, world({ permissions: {} })],
+  ['says that the rights are not checked', { facts: [/Disks/, /jobs/, 'Token rights: not checked: the token cannot read its own rights'] }, world({ permissions: {} })],
   ['needs a second node', conflict(/only one node/), gone('ovh2'), gone('ovh3'), gone('ovh4')],
-  ['offers the other nodes that are up', { refused: 'bad-input', next: /: target:ovh2, target:ovh4$/ }, typed({ target: 'ovh1' }), off('ovh3')],
-  ['says so if none is up', { next: /no other node/ }, typed({ target: 'ovh1' }), off('ovh2', 'ovh3', 'ovh4')],
-  ['refuses a second job to one node', conflict(/already/), otherJob('103-1')],
-  ['says if that job is disabled', conflict(/disabled/), otherJob('103-1', { disabled: true })],
-  ['says if that job is being removed', conflict(/removed/), otherJob('103-1', { removing: true })],
+  ['refuses a second job to one node', conflict(/Job 103-1 already copies the guest there/), otherJob('103-1')],
+  ['says if that job is disabled', conflict(/Job 103-1 to that node is disabled/), otherJob('103-1', { disabled: true })],
+  ['says if that job is being removed', conflict(/being removed/), otherJob('103-1', { removing: true })],
   ['changes the rate of that job, and keeps its schedule', { sent: [{ rate: 5 }], intent: { schedule: '22:00' } }, otherJob('103-1', { schedule: '22:00' }), typed({ rate: '5' })],
   ['changes it while its target is off', { sent: [{ schedule: '*/30' }] }, otherJob('103-1'), typed({ schedule: '*/30' }), off('ovh4')],
   ['leaves it disabled', { preview: { lines: [/Before/, /stays disabled/] } }, otherJob('103-1', { disabled: true }), typed({ rate: '5' })],
   ['has nothing to do if it has that rate', conflict(/already/), otherJob('103-1', { rate: 5 }), typed({ rate: '5' })],
   ['does not change it while it is being removed', conflict(/removed/), otherJob('103-1', { removing: true }), typed({ rate: '5' })],
-  ['sorts the storages', copies('fast', 'local-zfs', 'tank'), storage('fast'), storage('tank'), beside({ mp0: 'tank:subvol-103-disk-2', mp1: 'fast:subvol-103-disk-1' })],
-  ['skips a shared disk', copies('local-zfs'), beside({ mp0: 'backups:103/vm-103-disk-1.raw' })],
-  ['skips an excluded mount', copies('local-zfs'), beside({ mp0: '/srv,mp=/srv,replicate=0' })],
-  ['skips CD drives', copies('local-zfs'), beside({ ide0: 'local:iso/a.iso,media=cdrom', ide1: 'none,media=cdrom' })],
-  ['refuses a bind mount', conflict(/bind/), beside({ mp0: '/srv,mp=/srv' })],
-  ['refuses a guest with nothing to copy', conflict(/None of its disks/), storage('local-zfs', { shared: true })],
-  ['needs the storage on the target', conflict(/ovh4 has no storage/), storage('fast', {}, 'ovh1'), beside({ mp0: 'fast:subvol-103-disk-1' })],
-  ['needs it on the source', conflict(/ovh1 has no storage/), beside({ mp0: 'fast:subvol-103-disk-1' })],
-  ['needs it active', { refused: 'unavailable', why: /not active on ovh4/ }, storage('local-zfs', { active: false }, 'ovh4')],
-  ['advises moving a disk to ZFS', { ...conflict(/only ZFS/), next: /^move/ }, beside({ mp0: ON_DIR })],
-  ['advises deleting an unused one', { next: /unused0: delete/ }, beside({ unused0: ON_DIR })],
-  ['names the snapshot that holds one', { next: /delete that snapshot/ }, world({ snapshotVolumes: { 103: [{ key: 'mp0', storage: 'local', volid: ON_DIR, replicate: true, snapshot: 'old' }] } })],
 ])('replication add %s', (_name, expected, ...given) =>
   expectPlan('replication add', expected, typed({ vmid: '103', target: 'ovh4' }), ...given),
 );

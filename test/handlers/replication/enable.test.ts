@@ -3,10 +3,10 @@ import { planOf } from '../../support/commands/call-command.ts';
 import { expectPlan } from '../../support/commands/command-cases.ts';
 import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { dangerCodes } from '../../support/commands/outcomes.ts';
-import { asIs, expectRefusedWithAdvice, type RefusalRow } from '../../support/commands/refusal-cases.ts';
 import { conflict, disabled, LAST_COPY, theJob } from './job-scenario.ts';
 
-test('replication enable refuses an enabled job', () => expectPlan('replication enable', conflict(/already/), theJob));
+test('replication enable refuses an enabled job', () =>
+  expectPlan('replication enable', conflict(/already enabled/), theJob));
 
 test('replication enable warns that the copy is overwritten', () =>
   expectPlan(
@@ -23,10 +23,6 @@ test('replication enable warns that the copy is overwritten', () =>
     theJob,
     disabled,
   ));
-
-test.each<RefusalRow>([
-  ['replication enable', 'enabling twice', { job: '103-0' }, asIs, 'conflict', /already enabled/],
-])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
 
 test('enabling a job that has not run from this side warns that it overwrites the target', async () => {
   const world = fourNodes();

@@ -29,8 +29,8 @@ export const otherJob =
 export const theJob = typed({ job: '103-0' });
 export const disabled = itsJob({ disabled: true });
 export const LAST_COPY = 'Last copy: 3 min ago';
-export const conflict = (why: RegExp) => ({ refused: 'conflict', why });
-export const needs = (node: string) => ({ refused: 'unavailable', nodes: [node] });
+export const conflict = (why: RegExp) => ({ refused: 'conflict', what: /./, why, next: /./ });
+export const needs = (node: string) => ({ refused: 'unavailable', what: /./, next: /./, nodes: [node] });
 export const gone =
   (name: string): Given =>
   ({ world }) => {

@@ -1,11 +1,7 @@
-import { expect, test } from 'vitest';
-import { planOf } from '../../support/commands/call-command.ts';
-import { expectPlan, type Row } from '../../support/commands/command-cases.ts';
-import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
-import { dangerCodes } from '../../support/commands/outcomes.ts';
-import { asIs, expectRefusedWithAdvice, jobInRemoval, type RefusalRow } from '../../support/commands/refusal-cases.ts';
-import { guest, off, underHa, world } from '../../support/commands/scenario.ts';
-import { gone, LAST_COPY, needs, otherJob, theJob } from './job-scenario.ts';
+import { test } from 'vitest';
+import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
+import { guest, itsJob, off, underHa, world } from '../../support/commands/scenario.ts';
+import { conflict, gone, LAST_COPY, needs, otherJob, theJob } from './job-scenario.ts';
 
 for (const [verb, title, refusal] of [
   ['remove', /^Remove/, /removed$/],
@@ -38,14 +34,10 @@ for (const [verb, title, refusal] of [
     ));
 }
 
-test.each<RefusalRow>([
-  ['replication remove', 'an unknown job', { job: '104-0' }, asIs, 'not-found', /No such replication job was found/],
-  ['replication remove', 'removing twice', { job: '103-0' }, jobInRemoval, 'conflict', /already being removed/],
-])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
-
-test('removing the last copy says so, removing one of two does not', async () => {
-  const world = fourNodes();
-  expect(dangerCodes(await planOf('replication remove', { job: '103-0' }, world))).toEqual(['last-replica']);
-  world.jobs.push(job('103-1', 'ovh1', 'ovh4'));
-  expect(dangerCodes(await planOf('replication remove', { job: '103-0' }, world))).toEqual([]);
-});
+test.each<Row>([
+  ['deletes the job', { steps: [{ call: { method: 'DELETE', path: '/cluster/replication/103-0' } }] }],
+  ['needs one', { refused: 'not-found', why: /No such replication job was found/, next: /./ }, typed({ job: '104-0' })],
+  ['does not remove it twice', conflict(/already being removed/), itsJob({ removing: true })],
+])('replication remove %s', (_name, expected, ...given) =>
+  expectPlan('replication remove', expected, theJob, ...given),
+);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
-import { disabledJob, expectRefusedWithAdvice, isOff, type RefusalRow } from '../../support/commands/refusal-cases.ts';
+import { expectRefusedWithAdvice, isOff } from '../../support/commands/refusal-cases.ts';
 import { guest, hidden, itsJob, off, world } from '../../support/commands/scenario.ts';
 import { ago, conflict, disabled, gone, LAST_COPY, needs, otherJob, state, theJob } from './job-scenario.ts';
 
@@ -19,12 +19,12 @@ test.each<Row>([
   ['says that a vmid has no job', { refused: 'not-found', why: /replication job/ }, typed({ job: '999' })],
   ['does not choose between two jobs', { refused: 'bad-input', next: /job:103-1, job:103-0/ }, typed({ job: '103' }), otherJob('103-1')],
   ['refuses a job that is being removed', conflict(/removed/), itsJob({ removing: true })],
-  ['refuses a disabled job', { ...conflict(/disabled/), next: /enable job:103-0/ }, disabled],
-  ['refuses a running job', conflict(/right now/), state({ running: true })],
+  ['refuses a disabled job', { ...conflict(/The job is disabled/), next: /enable job:103-0/ }, disabled],
+  ['refuses a running job', conflict(/The job is copying right now/), state({ running: true })],
   ['does not mind another running job', FOUND, otherJob('110-0', {}, { running: true })],
   ['refuses to wait behind one that has run for five minutes', conflict(/^Job 110-0 .* on ovh1 for 5 min/), otherJob('110-0', {}, { running: true, lastTry: ago(300) })],
   ['does not name that job if its guest is hidden', conflict(/^Another job/), otherJob('110-0', {}, { running: true, lastTry: ago(300) }), hidden(110)],
-  ['needs its target online', needs('ovh3'), off('ovh3')],
+  ['needs its target online', { ...needs('ovh3'), why: /target ovh3 is offline/ }, off('ovh3')],
   ['needs its target in the cluster', needs('ovh3'), gone('ovh3')],
   ['advises renewing a copy without a common snapshot', { refused: 'conflict', next: /renew job:103-0/ }, state({ error: 'No common base snapshot on volume' })],
   ['waits for the scheduler and two minutes', waits(90 + 120)],
@@ -51,10 +51,5 @@ test('replication run copies from the node of the guest', () =>
     theJob,
   ));
 
-// biome-ignore format: this is a table
-test.each<RefusalRow>([
-  ['replication run', 'running a disabled job', { job: '103-0' }, disabledJob, 'conflict', /The job is disabled/],
-  ['replication run', 'running a job that runs', { job: '103-0' }, (world) => (world.states = world.states.map((state) => ({ ...state, running: true }))), 'conflict', /The job is copying right now/],
-  ['replication run', 'running a job to a dead node', { job: '103-0' }, isOff('ovh3'), 'unavailable', /target ovh3 is offline/],
-  ['replication run', 'running a job from a dead node', { job: '103-0' }, isOff('ovh1'), 'unavailable', /ovh1 is offline/],
-])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
+test('replication run needs its source online', () =>
+  expectRefusedWithAdvice('replication run', '', { job: '103-0' }, isOff('ovh1'), 'unavailable', /ovh1 is offline/));

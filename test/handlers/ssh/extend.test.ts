@@ -1,11 +1,9 @@
 import { expect, test } from 'vitest';
 import { parseStamp } from '../../../src/core/plans/placeholders.ts';
-import { planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { planOf } from '../../support/commands/call-command.ts';
 import {
-  access,
   accessGranted,
   around,
-  type FakeAccess,
   granted,
   key,
   keyOf,
@@ -15,48 +13,21 @@ import {
 } from '../../support/commands/fake-access.ts';
 import { card, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { among, dangerCodes, has, refused } from '../../support/commands/outcomes.ts';
-import { ask, lines, stopped, verbs } from './access-plans.ts';
+import { ask, lines, verbs } from './access-plans.ts';
 import { account, expectSshPlan, GRANTED_KEY, HAS_ACCESS, NO_LIMIT, onGithub, type Row, stampIn } from './scenario.ts';
-
-const extend = (there: FakeAccess, expires = '1d', world = fourNodes()) =>
-  planOf('ssh extend', { ...ask, for: expires }, world, around(there));
-const why = async (there: FakeAccess, expires = '1d', world = fourNodes()) =>
-  (await refusalOf('ssh extend', { ...ask, for: expires }, world, around(there))).why;
 
 test('ssh extend writes the same keys with a later end, in the container and on the jump node', async () => {
   const there = accessGranted();
   there.github['alice-hub'] = seen('Alice-Hub', 7, ['alice']);
-  const plan = await extend(there);
+  const plan = await planOf('ssh extend', { ...ask, for: '1d' }, fourNodes(), around(there));
   expect(verbs(plan)).toEqual(['ovh1 ct.keys.set', 'ovh1 jump.keys.set']);
   expect(lines(plan, 'ct.keys.set')).toEqual([`expiry-time="{expiry:86400}" ${keyOf('alice').line} bascule:r-1`]);
   expect(dangerCodes(plan)).toEqual([]);
 });
 
-test('ssh extend says when GitHub has other keys by now', async () => {
-  expect(dangerCodes(await extend(accessGranted()))).toEqual(['keys-changed']);
-  const down = accessGranted();
-  down.github = {};
-  expect(dangerCodes(await extend(down))).toEqual(['stale-keys']);
-});
-
-test('ssh extend refuses what ended, what lasts longer, what is another guest and what is to end', async () => {
-  expect(await why(accessGranted({ until: '20261115T120000Z' }))).toContain('The access ended');
-  expect(await why(accessGranted(), '1h')).toContain('The access already lasts longer');
-  expect(await why(accessGranted({ identity: 'BC:24:11:FF:FF:FF' }))).toContain('Another container');
-  expect(await why(access())).toContain('has no access to this guest');
-  expect(await why(accessGranted(), '60d')).toContain('longer than the config allows');
-  expect(await why(accessGranted(), '1d', stopped())).toContain('is stopped');
-  const ending = accessGranted();
-  ending.kept.push(queueEntry('revoke', granted()));
-  expect(await why(ending)).toContain('Removing that access was approved');
-  const gone = accessGranted();
-  gone.users[103] = [];
-  expect(await why(gone)).toContain('The account alice-hub no longer exists');
-});
-
 const done = { steps: ['keys', 'jump', 'book'] };
 const needsGrant = (why: string) => refused('conflict', why, 'ssh grant person:@alice vmid:103');
-const lastsLonger = refused('conflict', 'lasts longer', 'person:alice vmid:103 for:…');
+const lastsLonger = refused('conflict', 'The access already lasts longer', 'person:alice vmid:103 for:…');
 const forever = { typed: { for: 'never' }, config: NO_LIMIT };
 const two = { grants: [{}, { user: 'second', sudo: true }], users: [account(), user('second')] };
 const grantedAt = parseStamp(granted().from);
@@ -88,16 +59,16 @@ test.each<Row>([
     },
   ],
   ['finds somebody who is no longer listed by their id', { there: { people: [] } }, done],
-  ['needs a grant', { grants: [] }, needsGrant('no access')],
-  ['needs a running guest', { guest: { status: 'stopped' } }, refused('conflict', 'stopped')],
+  ['needs a grant', { grants: [] }, needsGrant('has no access to this guest')],
+  ['needs a running guest', { guest: { status: 'stopped' } }, refused('conflict', 'is stopped')],
   ['works in the last second', { grants: [{ until: stampIn(1) }] }, done],
-  ['does not work at the end', { grants: [{ until: stampIn(0), adopted: true }] }, needsGrant('ended')],
+  ['does not work at the end', { grants: [{ until: stampIn(0), adopted: true }] }, needsGrant('The access ended')],
   ['may add one second', { grants: [{ until: stampIn(28_799) }] }, done],
   ['must add something', { grants: [{ until: stampIn(28_800) }] }, lastsLonger],
   ['does not shorten access that has no end', { grants: [{ until: undefined }] }, lastsLonger],
   ['gives imported access an end', { grants: [{ until: undefined, adopted: true }] }, done],
   ['has nothing to add to imported access', { ...forever, grants: [{ until: undefined, adopted: true }] }, lastsLonger],
-  ['needs the account', { users: [user('other')] }, needsGrant('no longer exists')],
+  ['needs the account', { users: [user('other')] }, needsGrant('The account alice-hub no longer exists')],
   [
     'covers all their accounts, and names the sudo of any',
     two,
@@ -106,7 +77,7 @@ test.each<Row>([
   [
     'stops for the queued removal of any of them',
     { ...two, records: [queueEntry('revoke', granted({ user: 'second' }))] },
-    needsGrant('waits'),
+    needsGrant('Removing that access was approved'),
   ],
   [
     'does not keep a former address open',
@@ -123,6 +94,9 @@ test.each<Row>([
     { guest: { networks: [card('dhcp')] }, world: { broken: { containerInterfaces: 'no answer' } } },
     { risks: ['leased-address'], warns: [has('not a fixed address')] },
   ],
+  ['needs the same guest', { grants: [{ identity: 'BC:24:11:FF:FF:FF' }] }, { why: has('Another container') }],
+  ['keeps to the longest time', { typed: { for: '60d' } }, refused('bad-input', 'longer than the config allows')],
+  ['warns if GitHub has other keys by now', onGithub(7, 'alice', 'alice-old'), { risks: ['keys-changed'] }],
   ['warns while GitHub is down', { there: { github: {} } }, { risks: ['stale-keys'] }],
   ['refuses a login that has passed to another account', onGithub(6, 'alice'), refused('conflict', 'account 6')],
   [

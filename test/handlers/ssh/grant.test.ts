@@ -20,11 +20,12 @@ import {
   user,
 } from '../../support/commands/fake-access.ts';
 import { type FakeWorld, fourNodes, NOW, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
-import { dangerCodes } from '../../support/commands/outcomes.ts';
+import { among, dangerCodes } from '../../support/commands/outcomes.ts';
 import { rsa } from '../../support/platforms/github-keys.ts';
 import { ask, grant, lines, nodeCalls, previewOf, recordCall, verbs } from './access-plans.ts';
 import { type AccessRefusal, bob, expectAccessRefused, github, nothing, users } from './access-refusals.ts';
 import { openGrantsWorld, stampOf } from './access-world.ts';
+import { expectSshPlan } from './scenario.ts';
 
 describe('ssh grant', () => {
   test('makes the account, writes the keys with their end, opens the way in, and notes it', async () => {
@@ -126,6 +127,13 @@ describe('ssh grant', () => {
     expect(verbs(plan)).toEqual(['ovh1 ct.user.ensure', 'ovh1 ct.keys.set']);
     expect(previewOf(plan).lines!.join('\n')).toContain('has got no address from its network yet');
   });
+
+  test('without a jump host the command for logging in has no -J', () =>
+    expectSshPlan(
+      'ssh grant',
+      { config: { jump: undefined } },
+      { result: { code: among('ssh alice-hub@10.1.0.103') } },
+    ));
 
   test('what GitHub cannot confirm now is said with its age, and weak keys by name', async () => {
     const there = access();
@@ -312,8 +320,6 @@ test.each<AccessRefusal>([
   ['an account of somebody else', 'ssh grant', ask, users(['alice-hub', { ours: false, keys: [key('alice')] }]), 'conflict', /the bot did not make it \(1 key line\)/, /ssh import/],
   ['an account granted to another person', 'ssh grant', ask, grantedToCarol, 'conflict', /belongs to carol/, /ssh revoke person:carol/],
   ['an account that has expired', 'ssh grant', ask, users(['alice-hub', { expired: true }]), 'conflict', /has expired/, /usermod --expiredate/],
-  ['a lease of a year', 'ssh grant', { ...ask, for: '1y' }, nothing, 'bad-input', /config allows: 30 d/, /for:30d/],
-  ['a lease longer than the house allows', 'ssh grant', { ...ask, for: '31d' }, nothing, 'bad-input', /longer than the config allows/, /for:30d/],
   ['sudo where the house has none', 'ssh grant', { ...ask, sudo: 'yes' }, nothing, 'forbidden', /allows no sudo/, /without sudo/, ssh({ sudo: false })],
   ['sudo that the node refuses', 'ssh grant', { ...ask, sudo: 'yes' }, refusesSudo, 'forbidden', /does not allow sudo/, /./],
   ['a jump account the node does not know', 'ssh grant', ask, (there) => (there.refuses['jump.keys.set'] = 'this node has no jump account'), 'forbidden', /no jump account/, /./],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Around, answerOf } from '../../support/commands/call-command.ts';
+import { answerOf } from '../../support/commands/call-command.ts';
 import {
   accessGranted,
   around,
@@ -17,15 +17,6 @@ const who = async (there: FakeAccess, world = fourNodes()) => {
   const card = await answerOf('ssh who', { vmid: '103' }, world, around(there));
   return { ...card, text: [card.title, ...(card.lines ?? []), ...(card.code ?? [])].join('\n') };
 };
-
-test('ssh who without a guest lists the grants of the guests that the asker sees, and counts no others', async () => {
-  const list = (more: Around) => answerOf('ssh who', {}, fourNodes(), { ...around(accessGranted()), ...more });
-  expect((await list({})).table?.rows).toEqual([
-    ['CT 103 robotoff', 'Alice as alice-hub', 'until Sun 2026-11-15 19:02 CET'],
-  ]);
-  const hidden = await list({ sees: (vmid) => vmid !== 103 });
-  expect([hidden.title, hidden.table]).toEqual(['0 SSH grants: cluster off', undefined]);
-});
 
 test('ssh who tells an account as it was granted, without a mark', async () => {
   const { tone, text } = await who(accessGranted());

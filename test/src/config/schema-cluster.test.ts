@@ -40,6 +40,7 @@ test('durations are seconds, and a first one has sound defaults', () => {
   expect(home?.shell).toMatchObject({ user: 'bascule', nodes: { ovh1: { host: '10.0.0.1', port: 22 } } });
   expect(home?.shell?.key).toContain('never shown');
   expect(home?.house.ssh).toEqual({ lease: 28_800, longest: 7_776_000, sudo: true, removedKeys: 'ask' });
+  expect(home?.house.ct.replicateSchedule).toBe('*/5');
   expect(home?.house.snapshots).toEqual([]);
 });
 

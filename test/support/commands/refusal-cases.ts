@@ -1,6 +1,6 @@
 import { expect } from 'vitest';
 import { type Around, commandNamed, parse, refusalOf } from './call-command.ts';
-import { type FakeWorld, fourNodes, job, snapshot } from './fake-cluster-reader.ts';
+import { type FakeWorld, fourNodes, snapshot } from './fake-cluster-reader.ts';
 
 export type RefusalRow = [
   command: string,
@@ -26,8 +26,6 @@ export const twoOff = (world: FakeWorld) => {
   isOff('ovh3')(world);
   isOff('ovh4')(world);
 };
-export const disabledJob = (world: FakeWorld) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })]);
-export const jobInRemoval = (world: FakeWorld) => (world.jobs = [job('103-0', 'ovh1', 'ovh3', { removing: true })]);
 export const halfSnapshot = (world: FakeWorld) => world.snapshots[103]!.push(snapshot('v3', 1, { usable: false }));
 
 export async function expectRefusedWithAdvice(...[command, , options, arrange, kind, why, around]: RefusalRow) {

@@ -18,7 +18,7 @@ const script = (content: string) => house({ scripts: { base: { text: content, sh
 test.each<Row>([
   ['Docker is allowed before the start', { docker: 'yes' }, { steps: 'create, features, start', 'step features': calling({ vmid: 100, nesting: true, keyctl: true }, { goesWith: 'create' }) }],
   ['it needs no start', { docker: 'yes', start: 'no' }, { steps: 'create, features' }],
-  ['it needs an unprivileged container', { docker: 'yes' }, refused('conflict', 'privileged'), plain],
+  ['it needs an unprivileged container', { docker: 'yes' }, refused('conflict', 'privileged', 'would give access to the node'), plain],
   ['it needs SSH', { docker: 'yes' }, refused('unavailable', /^docker: needs SSH/, 'leave it out'), around({ nodes: fakeNodes([]) })],
   ['so does a script', { docker: 'yes', ...BASE }, refused('unavailable', /^setup:, docker: need SSH/, 'leave them out'), around({ nodes: fakeNodes([]) })],
   ['a script is measured in bytes', BASE, { setup: { name: 'base', sha256: 'ab', bytes: 5, minutes: 20 }, 'step setup': calling({ script: '#!/é', run: '{run}' }) }, script('#!/é')],

@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 import { withoutRefusedRestores } from '../../../../handlers/file/restore/obstacles.ts';
 import { restoreOffers, versionOptions } from '../../../../handlers/file/restore/offers.ts';
+import type { CardWithOffers } from '../../../../src/core/commands/command.ts';
+import { type Around, answerOf } from '../../../support/commands/call-command.ts';
+import { filesOn } from '../../../support/commands/fake-files.ts';
+import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
+import { CONF, files, withBackups } from '../../../support/commands/nginx-conf.ts';
 import { silent } from '../../../support/commands/outcomes.ts';
 import { asking, expectFileOutcome, mounted, PATH, type Row } from '../scenario.ts';
 
@@ -30,4 +35,36 @@ test('the buttons of a version: only put a deleted file back', () => {
   expect(restoreOffers({ from: 'old' }, true)).toEqual([
     { label: 'Put back', command: 'file restore', options: { from: 'old' } },
   ]);
+});
+
+test('the list has buttons to compare and to restore the newest older contents, for those who may', async () => {
+  const offers = async (around: Around = {}) => {
+    const card: CardWithOffers = await answerOf('file versions', { vmid: '103', path: CONF }, withBackups(), {
+      nodes: filesOn(files),
+      ...around,
+    });
+    return card.offers;
+  };
+  const labels = async (around?: Around) => (await offers(around))?.map(({ label }) => label);
+  expect(await labels()).toEqual([
+    'Compare older 1',
+    'Replace with older 1',
+    'Save a copy of older 1',
+    'Compare older 2',
+    'Replace with older 2',
+    'Save a copy of older 2',
+  ]);
+  expect((await offers())?.[4]).toMatchObject({
+    command: 'file restore',
+    options: { vmid: '103', path: CONF, from: 'ovh3:gone', overwrite: 'yes' },
+  });
+  expect(await labels({ may: () => false })).toEqual([
+    'Replace with older 1',
+    'Save a copy of older 1',
+    'Replace with older 2',
+    'Save a copy of older 2',
+  ]);
+  expect(await labels({ menu: [] })).toEqual(['Compare older 1', 'Compare older 2']);
+  // Without access to its node nothing can be put back.
+  expect(await labels({ nodes: fakeNodes([]) })).toEqual([]);
 });

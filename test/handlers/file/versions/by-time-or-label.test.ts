@@ -1,7 +1,9 @@
 import { expect, test } from 'vitest';
 import { nameVersionByTime } from '../../../../handlers/file/versions/by-time-or-label.ts';
+import { planOf } from '../../../support/commands/call-command.ts';
 import { snapshot } from '../../../support/commands/fake-cluster-reader.ts';
-import { fileVersion } from '../../../support/commands/fake-files.ts';
+import { filesOn, fileVersion } from '../../../support/commands/fake-files.ts';
+import { CONF, daily, now, replicate, withBackups } from '../../../support/commands/nginx-conf.ts';
 import { has, refused, silent } from '../../../support/commands/outcomes.ts';
 import {
   asking,
@@ -39,6 +41,11 @@ test.each<Row>([
     { name: 'old' },
   ],
   ['may be a label of the list instead', { typed: { from: 'older 1' } }, { name: 'old' }],
+  [
+    'does not take an older version for that of today',
+    { typed: { from: 'today' }, versions: [old({ taken: last })] },
+    none,
+  ],
   ['includes no other day', { typed, versions: [old({ taken: last + 1 }), old({ taken: first - 1 })] }, none],
   [
     'spends no opening on later backups',
@@ -97,3 +104,16 @@ test.each<Row>([
   ],
   ['names no such cause if only the time is wrong', { typed, listing: { stopped: true } }, none],
 ])('a time in from: %s', (_name, ...row) => expectFileOutcome(choose, ...row));
+
+test.each([
+  ['latest', 'hourly'],
+  ['yesterday', daily.from],
+  ['2026-11-14', daily.from],
+  ['2026-11-14 02:30', 'pbs:2026-11-14T01:00:01Z'],
+  ['2026-11-15T09:00+01:00', daily.from],
+  ['3h', daily.from],
+])('on 15 November at 14:02, from:%s is %s', async (from, name) => {
+  const nodes = filesOn({ versions: { ovh1: [now, replicate, fileVersion('hourly', 2, 'x'), daily] } });
+  const plan = await planOf('file restore', { vmid: '103', path: CONF, from }, withBackups(), { nodes });
+  expect(plan.intent['from']).toBe(name);
+});

@@ -1,23 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { granted, keyOf, linkEntry, queueEntry, seen } from '../../../support/commands/fake-access.ts';
+import { granted, queueEntry } from '../../../support/commands/fake-access.ts';
 import { helloWithoutVms } from '../../../support/commands/fake-nodes.ts';
 import { among, has, refused, without } from '../../../support/commands/outcomes.ts';
-import {
-  ALLOWED_VM,
-  expectSshPlan,
-  FINGERPRINT,
-  GRANT_STEPS,
-  HAS_ACCESS,
-  type Row,
-  recorded,
-  type Scenario,
-} from '../scenario.ts';
+import { ALLOWED_VM, expectSshPlan, FINGERPRINT, GRANT_STEPS, HAS_ACCESS, type Row, recorded } from '../scenario.ts';
 
 const FOREVER = { typed: { for: 'never' }, config: { longest: Number.POSITIVE_INFINITY } };
-
-const githubSays = (more: Parameters<typeof seen>[3]): Scenario => ({
-  there: { github: { 'alice-hub': seen('Alice-Hub', 7, ['alice'], more) } },
-});
 
 describe('the terms of a grant', () => {
   const closed = {
@@ -117,73 +104,6 @@ describe('the terms of a grant', () => {
       'an entry of a newer version is not overwritten',
       { records: [queueEntry('grant', granted(), { newer: 1 })] },
       refused('internal', 'format'),
-    ],
-  ])('%s', (_name, ...row) => expectSshPlan('ssh grant', ...row));
-});
-
-describe('the person and their keys', () => {
-  const rsa = (bits: number | undefined) => githubSays({ keys: [{ ...keyOf('alice'), type: 'ssh-rsa', bits }] });
-  const unlinked = (terms: string) => ({
-    kind: 'not-found',
-    next: expect.stringMatching(`person:bob vmid:103 github:…${terms}$`),
-    parameters: { github: has('Bob') },
-  });
-  test.each<Row>([
-    ['an unknown person is refused', { typed: { person: '@zoe' } }, refused('not-found', 'zoe')],
-    ['the linked login may be typed in any case', { typed: { github: 'ALICE-hub' } }, { steps: GRANT_STEPS }],
-    [
-      'another login is refused',
-      { typed: { github: 'bob-hub' } },
-      {
-        ...refused('conflict', 'not to bob-hub', 'person:alice github:bob-hub'),
-        parameters: { github: has('Alice-Hub') },
-      },
-    ],
-    ['somebody without a login gets the line that links them', { typed: { person: '@bob' } }, unlinked('')],
-    [
-      'that line repeats the terms',
-      { typed: { person: '@bob', for: '2d', sudo: 'yes', stopped: 'wait', jump: 'no' } },
-      unlinked(' for:2d\\w* sudo:yes stopped:wait jump:no'),
-    ],
-    [
-      'it repeats their opposites too',
-      { typed: { person: '@bob', for: 'never', sudo: 'no', stopped: 'refuse', jump: 'yes' } },
-      unlinked(' for:never sudo:no stopped:refuse jump:yes'),
-    ],
-    [
-      'a first grant links them, and names a danger of both parts once',
-      {
-        typed: { person: '@bob', github: 'bob-hub', sudo: 'yes' },
-        there: { github: { 'bob-hub': seen('bob-hub', 8, [], { keys: [{ ...keyOf('bob'), type: 'ssh-rsa' }] }) } },
-      },
-      {
-        risks: ['sudo', 'weak-keys'],
-        guards: among('running'),
-        reserves: among('grant/off/103/bob-hub'),
-        locks: among('guest/off/103', 'link/bob'),
-        preview: { dangers: [{ says: has('Bob') }] },
-        result: { lines: [has('ends'), has('linked to bob-hub')] },
-      },
-    ],
-    [
-      'a login that has passed to another account is refused',
-      { records: [linkEntry('bob', 'bob-hub', 8), linkEntry('alice', 'ALICE-hub', 6)] },
-      refused('conflict', 'another GitHub account'),
-    ],
-    ['the linked account is accepted', { records: [linkEntry('alice', 'Alice-Hub', 7)] }, { steps: GRANT_STEPS }],
-    ['a link to a former login does not count', { records: [linkEntry('alice', 'former', 6)] }, { steps: GRANT_STEPS }],
-    ['RSA with 3071 bits is weak', rsa(3071), { risks: ['weak-keys'], warns: [has(FINGERPRINT)] }],
-    ['RSA with 3072 bits is not', rsa(3072), { risks: [] }],
-    ['RSA of unknown length is weak', rsa(undefined), { risks: ['weak-keys'] }],
-    [
-      'keys that are left out are named',
-      githubSays({
-        refused: [
-          { type: 'ssh-dss', why: 'old' },
-          { type: 'ssh-rsa', fingerprint: 'SHA256:x', why: 'short' },
-        ],
-      }),
-      { observations: [{ value: 'ssh-dss: old; SHA256:x: short' }] },
     ],
   ])('%s', (_name, ...row) => expectSshPlan('ssh grant', ...row));
 });

@@ -79,6 +79,14 @@ test('setup node allows VMs only with --vms, which alone installs nothing and ta
   });
 });
 
+test('setup node --binds allows each dataset that is named', async () => {
+  const { bascule, written } = await openOfflineSite();
+  written('');
+  expect(bascule('setup', 'node', '--binds', 'tank/photos,tank/mail').stdout).toMatch(
+    /"binds": \[\s*"tank\/photos",\s*"tank\/mail"/,
+  );
+});
+
 describe('the limits of a node', () => {
   const SCRIPT = '#!/bin/sh\necho é\n';
   const TEMPLATE = readFileSync(new URL('../../../../adapters/simulator/demo-site.conf', import.meta.url), 'utf8');

@@ -29,7 +29,7 @@ import {
   type Row,
   resultOf,
 } from '../scenario.ts';
-import { FILE_IN_SNAPSHOT, path, RECORD, RESTORE, SNAPSHOT, UNPACK } from './file-in-snapshot.ts';
+import { FILE_IN_SNAPSHOT, path, RECORD, RESTORE, SNAPSHOT, stamp, UNPACK } from './file-in-snapshot.ts';
 import { addVolumes } from './zfs-volumes.ts';
 
 describe('file.restore', () => {
@@ -124,6 +124,14 @@ describe('guards', () => {
     utimesSync(old, 1000, 1000);
     await resultOf(...RESTORE);
     expect(statSync(guarded.inside('etc/app.conf'))).toMatchObject({ mode: 0o100604, mtimeMs: 1_000_000 });
+  });
+
+  test.each([
+    ['before-restore', true],
+    ['restored', false],
+  ])('the copy NAME.%s-TIME is closed to others', async (kind, overwrite) => {
+    await resultOf('file.restore', { ...RESTORE[1], overwrite });
+    expect(statSync(guarded.inside(`etc/app.conf.${kind}-${stamp}`)).mode & 0o077).toBe(0);
   });
 
   test('a privileged container with BusyBox gets its file back by the tools of the node', async () => {

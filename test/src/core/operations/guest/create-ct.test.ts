@@ -1,4 +1,5 @@
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
+import { createCtStep } from '../../../../../src/core/operations/guest/create-ct.ts';
 import { failure, guest } from '../../../../support/commands/scenario.ts';
 import {
   apiFails,
@@ -70,3 +71,8 @@ test.each<Row>([
   ['takes a guest elsewhere without the mark for that of another', created, byTask('already'), creation(OK), arrived],
   ['takes a VM with the number for that of another', created, is('already'), guest(103, { type: 'qemu' })],
 ])('the probe ct-created %s', (_name, ...row) => expectProbeAnswer(...row));
+
+test('the undo of a creation destroys the container', () => {
+  const { undo } = createCtStep('ovh1', 100, 'newbie', {}, 'local-zfs');
+  expect(undo?.at(-1)?.call).toMatchObject({ method: 'DELETE', path: '/nodes/ovh1/lxc/100' });
+});
