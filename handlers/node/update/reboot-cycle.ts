@@ -1,12 +1,16 @@
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
+import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { reasonsNodeIsNeeded, usesHa } from '../../../src/core/pve/node-needed.ts';
-import { cardText } from '../../../src/core/text/card-text.ts';
+import { hostsBot } from '../../../src/core/site/hosts-bot.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { bringsIdentities } from '../../guest/placement/identity.ts';
+import { chooseDrainTargets } from '../drain/choose-targets.ts';
 import { readEmptiedNodes } from '../drain/emptied-nodes.ts';
-import { drainDangers, type StayingGuest } from '../drain/guest-downtime.ts';
+import { drainDangers, type StayingGuest, stuckReasons } from '../drain/guest-downtime.ts';
 import { readLastDrain } from '../drain/last-drain.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import { asRequiredStep, planDrainSteps } from '../drain/steps.ts';
@@ -22,7 +26,6 @@ import { planPowerSteps } from '../maintenance/power-steps.ts';
 import { prefetchForDrainMoves, prefetchForNodeChecks } from '../maintenance/prefetch.ts';
 import type { NodeToUpdate } from './choose-nodes.ts';
 import { type NodeUpdateIntent, type TurnSetting, updateStepName } from './intent.ts';
-import { assertMayGoDownWithNode, placeGuestsForReboot } from './leaving-guests.ts';
 import { assertGuestsCanReturn, planWayBack } from './way-back.ts';
 
 /** A node is emptied, rebooted and filled again, by the steps of `node drain`, `node reboot` and `node return`. */
@@ -140,4 +143,46 @@ async function assertNodeMayReboot(node: string, context: PlanContext, what: str
   if (need)
     fail('conflict', { what, why: need.why, next: 'fix that first, or install without a reboot: add reboot:no' });
   return { isSole: membership.members.length === 1, losesQuorum: needs.length > 0, wasEmptied: emptied.has(node) };
+}
+
+/**
+ * Says where each running guest is during the reboot. Guests that are off stay, since the node is back within minutes.
+ * With `whyNoneMoves`, all go down with it.
+ */
+async function placeGuestsForReboot(
+  node: string,
+  guests: NodeGuests,
+  { whyNoneMoves, updated, upgraded }: TurnSetting & { readonly whyNoneMoves: string | undefined },
+  context: PlanContext<NodeUpdateIntent>,
+): Promise<Pick<RebootCycle, 'moves' | 'stuck'>> {
+  if (whyNoneMoves === undefined) {
+    const approved = context.previous?.intent.nodes.find((turn) => turn.node === node)?.moves ?? [];
+    return chooseDrainTargets(node, { ...guests, stopped: [] }, approved, context, updated, upgraded);
+  }
+  const details = await mapWithLimit(guests.running, (guest) => context.everything.guestDetail(guest));
+  const stuck = details.map((guest) => ({ guest, managed: guests.services.has(guest.vmid), why: whyNoneMoves }));
+  return { moves: [], stuck };
+}
+
+function assertMayGoDownWithNode(
+  stuck: readonly StayingGuest[],
+  guests: NodeGuests,
+  isDownAllowed: boolean,
+  { what, bot }: Pick<PlanContext, 'bot'> & { readonly what: string },
+): void {
+  if (stuck.length === 0) return;
+  const why = stuckReasons(stuck, guests).join('\n');
+  const withoutReboot = 'or install without a reboot: add reboot:no';
+  if (stuck.some(({ managed }) => managed))
+    fail('conflict', { what, why, next: `guests of HA must be able to move: change that, ${withoutReboot}` });
+  if (!isDownAllowed)
+    fail('conflict', { what, why, next: `add down:yes, and they go down with their node; ${withoutReboot}` });
+  const staysOffWithBot = ({ name, networks, onboot }: GuestDetail) => hostsBot(bot, name, networks) && !onboot;
+  const botGuest = stuck.find(({ guest }) => staysOffWithBot(guest));
+  if (botGuest)
+    fail('conflict', {
+      what,
+      why: `Bascule seems to run in ${guests.named([botGuest.guest])}, which does not start at boot: the update could not continue`,
+      next: cardText`run ${commandText('set', { vmid: botGuest.guest.vmid, onboot: 'yes' })}, ${withoutReboot}`,
+    });
 }

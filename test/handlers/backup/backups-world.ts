@@ -9,3 +9,8 @@ export async function asks(world: World, line: string, title: string): Promise<v
   await world.oscar.says(line);
   await world.oscar.runsIt(title);
 }
+
+export async function makeBackup(world: World, vmid: number): Promise<void> {
+  await asks(world, `backup run vmid:${vmid} storage:backups`, `${vmid} `);
+  await world.becomes('done', 'backup run');
+}

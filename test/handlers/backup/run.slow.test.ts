@@ -11,35 +11,16 @@ const backUp = (world: World) => asks(world, 'backup run 102', 'back up CT 102')
 const made = (world: World, vmid: number) =>
   world.simulator.world.volumes.filter((volume) => volume.content === 'backup' && volume.vmid === vmid);
 
-/** Puts a backup on the storage `backups`, so many hours old. */
-function there(world: World, vmid: number, hours: number, more: object = {}): void {
-  const ctime = Math.floor(Date.now() / 1000 - hours * 3600);
-  world.simulator.world.volumes.push({
-    volid: `backups:backup/vzdump-lxc-${vmid}-${ctime}.tar.zst`,
-    storage: 'backups',
-    vmid,
-    content: 'backup',
-    format: 'tar.zst',
-    size: 3 * 1024 ** 3,
-    used: 3 * 1024 ** 3,
-    ctime,
-    ...more,
-  });
-}
-
 describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
   test('a guest is backed up to the storage of its job, and the list knows it at once', async () => {
     const world = await open({ pve });
-    there(world, 103, 40, { protected: true });
+    const ctime = Math.floor(Date.now() / 1000 - 40 * 3600);
+    const old = { vmid: 103, volid: `backups:backup/vzdump-lxc-103-${ctime}.tar.zst`, ctime, protected: true };
+    const file = { storage: 'backups', content: 'backup', format: 'tar.zst', size: 3e9, used: 3e9 } as const;
+    world.simulator.world.volumes.push({ ...file, ...old });
     await world.vera.says('backup list');
-    await world.vera.reads(
-      'no backup job: cluster off',
-      'No backup found: ',
-      '103 nutrition',
-      'overdue',
-      'protected',
-      'no backup job',
-    );
+    const rows = ['103 nutrition', 'overdue', 'protected', 'no backup job'];
+    await world.vera.reads('no backup job: cluster off', 'No backup found: ', ...rows);
     await backUp(world);
     const run = await endOf(world, 'backup run');
     expect(run.state).toBe('done');

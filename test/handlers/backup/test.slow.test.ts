@@ -5,8 +5,10 @@ import { backup, backupJob, fourNodes, GIB, NOW } from '../../support/commands/f
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { backedUpVm } from '../guest/restore/sample-backups.ts';
 
 const VOLID = 'backups:backup/vzdump-lxc-103-2026_11_15-02_30_00.tar.zst';
+const backedUp = () => ({ ...fourNodes(), backups: [backup(103, 11, { volid: VOLID })] });
 
 describe('backup test', () => {
   let world: World;
@@ -99,6 +101,7 @@ describe('backup test', () => {
     await world.settled();
     expect(await world.oscar.reads('CT 110 metabase', 'modules.service')).toMatch(said);
     expect(card).toContain('ip=manual');
+    expect(card).toContain('link_down=1');
   });
 
   test('fails when nothing listens in the copy on a port that the original has open', async () => {
@@ -154,9 +157,13 @@ describe('backup test', () => {
     expect([guests().length, copies()]).toEqual([before.length, []]);
   });
 
+  test('of a VM only starts its copy', async () => {
+    const { steps } = await planOf('backup test', { vmid: '200' }, backedUpVm(), { nodes: fakeNodes(['ovh3'], {}) });
+    expect(steps.map(({ name }) => name).slice(-3)).toEqual(['start', 'stop', 'destroy']);
+  });
+
   test('is refused right before a backup job that would take the copy as well', async () => {
-    const view = fourNodes();
-    view.backups = [backup(103, 11, { volid: VOLID })];
+    const view = backedUp();
     view.backupJobs = [backupJob('nightly', [], { all: true, nextRun: NOW / 1000 + 600 })];
     const { why } = await refusalOf('backup test', { vmid: '103' }, view);
     expect(why).toBe('Backup job nightly begins in 10 min and would back up the copy as well');
@@ -165,8 +172,7 @@ describe('backup test', () => {
   });
 
   test('is refused where the copy might fill the storage', async () => {
-    const view = fourNodes();
-    view.backups = [backup(103, 11, { volid: VOLID })];
+    const view = backedUp();
     const disk = { key: 'rootfs', storage: 'local-zfs', mountpoint: '/', size: 500 * GIB, held: true, rest: '' };
     view.archived = { [VOLID]: { disks: [disk] } };
     const { why } = await refusalOf('backup test', { vmid: '103' }, view);
@@ -174,8 +180,7 @@ describe('backup test', () => {
   });
 
   test('looks at the services where the node lets it, and says where it does not', async () => {
-    const view = fourNodes();
-    view.backups = [backup(103, 11, { volid: VOLID })];
+    const view = backedUp();
     const nodes = fakeNodes(['ovh1'], { dryRun: async () => null, ports: async () => [22, 443] });
     const plan = await planOf('backup test', { vmid: '103' }, view, { nodes });
     expect(plan.steps.map(({ name }) => name)).toEqual(['restore', 'start', 'check', 'ports', 'stop', 'destroy']);

@@ -5,6 +5,7 @@ import { noRecords, planOf, refusalOf } from '../../support/commands/call-comman
 import { fourNodes, job, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { approve, openNodes } from './maintenance-world.ts';
 
 describe('emptying a node and bringing everybody home', () => {
   let world: World;
@@ -29,11 +30,9 @@ describe('emptying a node and bringing everybody home', () => {
   });
 
   test('each guest goes where its disks are, and the card says that the node may go off', async () => {
-    await world.oscar.says('node drain ovh2 for:4h');
-    const plan = await world.oscar.seesRequest('empty node ovh2');
+    const plan = await approve(world, 'node drain ovh2 for:4h', 'empty node ovh2');
     expect(plan).toContain('to ovh1, down for about 20 s: its replica is there (104-0)');
     expect(plan).toContain('to ovh3, down for about 20 s: HA prefers it next, and takes it home when ovh2 returns');
-    await world.nina.clicks('Approve', 'empty node ovh2');
     const card = await world.oscar.reads('Empty, safe to switch off: ovh2');
     expect(card).toContain('node return ovh2');
     expect(card).toContain('104 mongodb: now on ovh1');
@@ -162,8 +161,7 @@ test('stopped half way, the card says who has moved and who has not', async () =
   world.simulator.world.state.options.max_workers = 1;
   const moved = () => world.simulator.effects.count('migrate', 104) > 0;
   world.tasks.hold(moved);
-  await world.oscar.says('node drain ovh2');
-  await world.nina.clicks('Approve', 'empty node ovh2');
+  await approve(world, 'node drain ovh2', 'empty node ovh2');
   await world.slack.waitFor(moved, '104 to have moved');
   await world.oscar.clicks('Stop here', 'empty node ovh2');
   world.tasks.release();
@@ -185,13 +183,10 @@ describe('emptying a node without HA', () => {
   test('a guest that is off and does not move keeps nobody, and the card says that none runs there', async () => {
     world.guest(104)!.running = false;
     world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'no space left' });
-    await world.oscar.says('node drain ovh2');
-    expect(await world.oscar.seesRequest('empty node ovh2')).toContain('104 mongodb: to ovh1, stays off');
-    await world.nina.clicks('Approve', 'empty node ovh2');
+    expect(await approve(world, 'node drain ovh2', 'empty node ovh2')).toContain('104 mongodb: to ovh1, stays off');
     const card = await world.oscar.reads('partly done: empty node ovh2', 'No guest ran on ovh2 when this ended');
     expect(card).toContain('no space left');
-    await world.oscar.says('node return ovh2');
-    await world.nina.clicks('Approve', 'return node ovh2');
+    await approve(world, 'node return ovh2', 'return node ovh2');
     await world.oscar.reads('Returned: ovh2 takes guests again');
   });
 
@@ -203,8 +198,7 @@ describe('emptying a node without HA', () => {
     const moving = () =>
       simulator.tasks.of('ovh2').filter(({ status, type }) => type === 'vzmigrate' && status !== 'stopped');
     tasks.hold(() => moving().length === 2);
-    await world.oscar.says('node drain ovh2');
-    await world.nina.clicks('Approve', 'empty node ovh2');
+    await approve(world, 'node drain ovh2', 'empty node ovh2');
     await world.slack.waitFor(() => moving().length === 2, 'both to move at once');
     await world.restart();
     tasks.release();
@@ -225,8 +219,7 @@ describe('emptying a node that does not come to its end', () => {
 
   test('after a move that failed nobody else is interrupted', async () => {
     world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'no space left' });
-    await world.oscar.says('node drain ovh2');
-    await world.nina.clicks('Approve', 'empty node ovh2');
+    await approve(world, 'node drain ovh2', 'empty node ovh2');
     const card = await world.oscar.reads('FAILED in part: empty node ovh2');
     expect(card).toContain('no space left');
     expect(card).toContain('not tried, since an earlier step did not work');
@@ -235,8 +228,7 @@ describe('emptying a node that does not come to its end', () => {
 
   test('when it must stay on, the card says that its maintenance goes on, and how it ends', async () => {
     world.tasks.hold(() => nodeStatus() === 'maintenance');
-    await world.oscar.says('node drain ovh2');
-    await world.nina.clicks('Approve', 'empty node ovh2');
+    await approve(world, 'node drain ovh2', 'empty node ovh2');
     await world.slack.waitFor(() => nodeStatus() === 'maintenance', 'the maintenance to begin');
     await world.simulator.unplug('ovh4');
     world.tasks.release();
@@ -255,7 +247,7 @@ describe('emptying a node that does not come to its end', () => {
 describe('a node that cannot count as empty', () => {
   let world: World;
   beforeEach(async () => {
-    world = await openTestWorld({ ssh: true, simulator: { speed: 1000 } });
+    world = await openNodes();
   });
 
   /** Then the time that it may take can pass. */
@@ -269,8 +261,7 @@ describe('a node that cannot count as empty', () => {
   test('since HA cannot move a guest says which one, and why', async () => {
     const fail = 'No space left on ovh3';
     world.simulator.onTask({ type: 'vzmigrate', id: '103', times: 1000 }, { fail, stage: 'copying' });
-    await world.oscar.says('node drain ovh2');
-    await world.nina.clicks('Approve', 'empty node ovh2');
+    await approve(world, 'node drain ovh2', 'empty node ovh2');
     await begins('maintenance');
     const failed = () => world.simulator.tasks.of('ovh2').some(({ exitstatus }) => exitstatus === 'migration aborted');
     await world.slack.waitFor(failed, 'HA to try');
@@ -284,10 +275,9 @@ describe('a node that cannot count as empty', () => {
   });
 
   test('since somebody is moving another guest, perhaps to it, must stay on', async () => {
-    world.tasks.hold(() => world.simulator.world.state.ha.manager.nodeStatus['ovh2'] === 'maintenance');
-    await world.oscar.says('node drain ovh2');
-    await world.nina.clicks('Approve', 'empty node ovh2');
     const isEmptied = () => world.simulator.world.state.ha.manager.nodeStatus['ovh2'] === 'maintenance';
+    world.tasks.hold(isEmptied);
+    await approve(world, 'node drain ovh2', 'empty node ovh2');
     await world.slack.waitFor(isEmptied, 'the maintenance to begin');
     world.guest(102)!.lock = 'migrate';
     world.tasks.release();

@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest';
-import { demoWorld } from '../../../adapters/simulator/cluster/demo-world.ts';
 import { replicationStateOn } from '../../../adapters/simulator/cluster/replication.ts';
 import { addCeph, cephOf, setCephDisk } from '../../../adapters/simulator/systems/ceph.ts';
-import { offerPackage, packagesOf } from '../../../adapters/simulator/systems/packages.ts';
-import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
-import { openTestWorld } from '../../support/fakes/test-world.ts';
-import { approve } from './approve.ts';
-import { places, reboots } from './places-and-reboots.ts';
+import { offerPackage } from '../../../adapters/simulator/systems/packages.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import {
+  approve,
+  approveAndHoldInApt,
+  installs,
+  openNodes,
+  packages,
+  places,
+  reboots,
+  returnByButton,
+} from './maintenance-world.ts';
 
 let world: World;
-async function open(options: WorldOptions = {}): Promise<void> {
-  world = await openTestWorld({ ssh: true, ...options, simulator: { speed: 1000, ...options.simulator } });
-}
-
-const packages = (node: string) => packagesOf(world.simulator.world, node);
-const effects = (kind: string) => world.simulator.effects.all.filter((effect) => effect.kind === kind);
 
 async function reaches(step: string, state: string): Promise<void> {
   const { id } = await world.request('node update');
@@ -50,11 +50,11 @@ async function timePassesUntilItFails(): Promise<void> {
 
 // The story of the demo does the same on 9.2.
 test('on 8.4 four nodes are updated with one approval, and after the third has failed a button goes on', async () => {
-  await open({ pve: '8.4' });
+  world = await openNodes({ pve: '8.4' });
   world.guest(115)!.config['onboot'] = 0;
   const before = places(world);
-  packages('ovh3').failsOnce = 'download';
-  packages('ovh2').editedConfigs = ['/etc/ssl/openssl.cnf'];
+  packages(world, 'ovh3').failsOnce = 'download';
+  packages(world, 'ovh2').editedConfigs = ['/etc/ssl/openssl.cnf'];
   await world.oscar.says('update list');
   await world.oscar.reads('18 updates (4 security) for 4 nodes');
   const plan = await approve(world, 'node update all', 'update 4 nodes');
@@ -75,19 +75,17 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
   expect(failed).toContain('ovh4: not begun');
   expect(failed).toContain('ovh2 keeps its own /etc/ssl/openssl.cnf');
   expect(reboots(world)).toEqual(['ovh1', 'ovh2']);
-  await world.oscar.clicks('Return ovh3');
-  await world.nina.clicks('Approve', 'return node ovh3');
-  await world.oscar.reads('Returned: ovh3');
+  await returnByButton(world, 'ovh3');
   expect(places(world)).toEqual(before);
 
   for (const node of ['ovh3', 'ovh4'])
-    packages(node).needrestart = { services: ['cron.service'], oldMicrocode: false, failed: null };
+    packages(world, node).needrestart = { services: ['cron.service'], oldMicrocode: false, failed: null };
   await world.oscar.clicks('Go on with the rest');
   await world.nina.clicks('Approve', 'update 2 nodes');
   const done = await world.oscar.reads('Updated: 2 nodes');
   expect(done).toContain('ovh4: 3 packages updated, no reboot');
   expect(done).toMatch(/(?<!ovh3, )ovh4: old libraries are still in use by cron/);
-  delete packages('ovh4').needrestart;
+  delete packages(world, 'ovh4').needrestart;
   expect(reboots(world)).toEqual(['ovh1', 'ovh2', 'ovh3']);
   expect(places(world)).toEqual(before);
   await world.oscar.says('update list');
@@ -95,21 +93,19 @@ test('on 8.4 four nodes are updated with one approval, and after the third has f
 });
 
 test('Stop lets dpkg end, and neither reboots that node nor begins the next', async () => {
-  await open();
-  world.tasks.hold(() => effects('update.install').length > 0);
-  await approve(world, 'node update ovh2 ovh3', 'update 2 nodes');
-  await reaches('install-ovh2', 'intent');
+  world = await openNodes();
+  await approveAndHoldInApt(world, 'node update ovh2 ovh3', 'update 2 nodes');
   await world.oscar.clicks('Stop here');
   await world.oscar.reads('Stopping', 'ovh2: installing');
   world.tasks.release();
   const card = await world.oscar.reads('Stopped in part', 'ovh2: 5 packages updated, reboot still due');
   expect(card).toContain('To go on with the rest: /pve node update ovh2,ovh3');
   expect(reboots(world)).toEqual([]);
-  expect(effects('update.install')).toHaveLength(1);
+  expect(installs(world)).toBe(1);
 });
 
 test('a guest that the plan does not name keeps its node from rebooting, and node return brings the others home', async () => {
-  await open();
+  world = await openNodes();
   world.guest(115)!.config['onboot'] = 0;
   world.tasks.hold(() => world.guest(110)!.node !== 'ovh3');
   await approve(world, 'node update ovh3', 'update node ovh3');
@@ -120,16 +116,14 @@ test('a guest that the plan does not name keeps its node from rebooting, and nod
   await timePassesUntilItFails();
   await world.oscar.reads('FAILED in part', '115 matomo still on ovh3', 'its guests are not all back');
   expect(reboots(world)).toEqual([]);
-  await world.oscar.clicks('Return ovh3');
-  await world.nina.clicks('Approve', 'return node ovh3');
-  await world.oscar.reads('Returned: ovh3');
+  await returnByButton(world, 'ovh3');
   expect(world.guest(110)).toMatchObject({ node: 'ovh3', running: true });
 });
 
 test('a planned reboot raises no alarm, but a node that does not come back does, and the next is not touched', async () => {
-  await open({ watch: true });
+  world = await openNodes({ watch: true });
   await world.polls();
-  packages('ovh2').rebootFault = 'stays-off';
+  packages(world, 'ovh2').rebootFault = 'stays-off';
   // What is found soon after the start of monitoring is not posted anyway.
   await timePasses(20);
   // A real drain lasts for several polls.
@@ -152,11 +146,11 @@ test('a planned reboot raises no alarm, but a node that does not come back does,
   await timePasses(16);
   const card = await world.oscar.reads('[Return ovh2]', 'ovh2: 5 packages updated, not seen back from its reboot');
   expect(card).toContain('ovh3: not begun');
-  expect(effects('update.install')).toHaveLength(1);
+  expect(installs(world)).toBe(1);
 });
 
 test('a node that comes back without a bridge gets no guest', async () => {
-  await open();
+  world = await openNodes();
   world.tasks.hold(() => !world.simulator.world.node('ovh2').powered);
   await approve(world, 'node update ovh2', 'update node ovh2');
   await world.slack.waitFor(() => !world.simulator.world.node('ovh2').powered, 'ovh2 to go off');
@@ -169,25 +163,21 @@ test('a node that comes back without a bridge gets no guest', async () => {
 });
 
 test('a node that is lost during the turn of another keeps the next from being updated', async () => {
-  await open();
-  world.tasks.hold(() => effects('update.install').length > 0);
-  await approve(world, 'node update ovh1,ovh2 reboot:no', 'update 2 nodes');
-  await reaches('install-ovh1', 'intent');
+  world = await openNodes();
+  await approveAndHoldInApt(world, 'node update ovh1,ovh2 reboot:no', 'update 2 nodes');
   await world.simulator.unplug('ovh4');
   world.tasks.release();
   await reaches('install-ovh1', 'done');
   await timePassesUntilItFails();
   await world.oscar.reads('FAILED in part', 'ovh4 is unreachable', 'ovh2: not begun');
-  expect(effects('update.install')).toHaveLength(1);
+  expect(installs(world)).toBe(1);
 });
 
 test('the next node waits for Ceph, also while its state is unknown, for the master of HA and for replication', async () => {
-  await open();
+  world = await openNodes();
   const { world: cluster } = world.simulator;
   addCeph(cluster);
-  world.tasks.hold(() => effects('update.install').length > 0);
-  await approve(world, 'node update ovh1,ovh2 reboot:no', 'update 2 nodes');
-  await reaches('install-ovh1', 'intent');
+  await approveAndHoldInApt(world, 'node update ovh1,ovh2 reboot:no', 'update 2 nodes');
   setCephDisk(cluster, 'down');
   world.tasks.release();
   await waitsBecause('Not all placement groups of Ceph');
@@ -203,86 +193,22 @@ test('the next node waits for Ceph, also while its state is unknown, for the mas
   addCeph(cluster);
   world.tasks.release();
   await waitsBecause('Replication fails: 103-0');
-  expect(effects('update.install')).toHaveLength(1);
+  expect(installs(world)).toBe(1);
   replication.set('103-0', working);
   await world.oscar.reads('Updated, reboot still DUE: 2 nodes');
 });
 
 test('packages that change after the approval are not installed', async () => {
-  await open();
-  world.tasks.hold(() => effects('update.install').length > 0);
-  await approve(world, 'node update ovh4,ovh2', 'update 2 nodes');
-  await reaches('install-ovh4', 'intent');
-  offerPackage(packages('ovh2'), { name: 'curl', from: '1', to: '2', security: true });
+  world = await openNodes();
+  await approveAndHoldInApt(world, 'node update ovh4,ovh2', 'update 2 nodes');
+  offerPackage(packages(world, 'ovh2'), { name: 'curl', from: '1', to: '2', security: true });
   world.tasks.release();
   await world.oscar.reads('FAILED in part', 'the packages have changed since the approval', 'ovh4: 3 packages updated');
-  expect(effects('update.install')).toHaveLength(1);
-});
-
-test('a reboot that turns out not to be due is left out, and the guests come home', async () => {
-  await open();
-  const before = places(world);
-  world.tasks.hold(() => effects('update.install').length > 0);
-  await approve(world, 'node update ovh2', 'update node ovh2');
-  await reaches('install-ovh2', 'intent');
-  packages('ovh2').pinnedKernel = packages('ovh2').runningKernel;
-  world.tasks.release();
-  await world.oscar.reads('Updated: ovh2', 'ovh2: 5 packages updated, no reboot');
-  expect([reboots(world), places(world)]).toEqual([[], before]);
-});
-
-test('the refusal of a major version has a button that runs the checker of Proxmox', async () => {
-  await open({ pve: '8.4' });
-  offerPackage(packages('ovh4'), { name: 'pve-manager', from: '8.4.21', to: '9.2.11', security: false });
-  packages('ovh4').checker.failures = ['systemd-boot meta-package installed'];
-  await world.oscar.says('node update all');
-  await world.oscar.reads('No node was updated', 'that upgrade is done by hand');
-  expect((await world.store.searchAudit({ limit: 100 })).map(({ kind }) => kind)).toContain('not-planned');
-  await world.oscar.clicks('Run the checker on ovh4');
-  await world.oscar.reads('NOT ready for the next major version: ovh4, 1 failure', 'FAIL: systemd-boot');
-});
-
-test('a node that is not reached, or whose repository is down, is not up to date', async () => {
-  await open();
-  for (const node of ['ovh1', 'ovh2', 'ovh3']) packages(node).offered.install = [];
-  packages('ovh2').repositoryFault = 'down';
-  packages('ovh3').lacksSecurityRepository = true;
-  await world.simulator.unplug('ovh4');
-  await world.oscar.says('update list');
-  const card = await world.oscar.reads('Updates UNKNOWN on ovh2, ovh4; Debian repository NOT found on ovh3');
-  expect(card).toMatch(/ovh2: repository \S+ \S+ is DOWN/);
-  expect(card).toContain('ovh4: not checked, it is unreachable');
-});
-
-test('a single host names the guests that go down, and starts them again', async () => {
-  const spec = demoWorld('9.2');
-  const guests = spec.guests
-    ?.filter(({ node }) => node === 'ovh1')
-    .map((guest) => ({ ...guest, onboot: guest.vmid !== 102 }));
-  const { cluster: _, ...alone } = {
-    ...spec,
-    nodes: spec.nodes.slice(0, 1),
-    guests,
-    replication: [],
-    ha: [],
-    haRules: [],
-    backupJobs: [],
-  };
-  await open({ simulator: { world: alone } });
-  const before = places(world);
-  await world.oscar.says('node update all down:no');
-  await world.oscar.reads('ovh1 cannot reboot', 'There is no other node', 'add down:yes');
-  expect(await approve(world, 'node update all', 'update node ovh1')).toContain(
-    'Offline while ovh1 reboots: 101 proxy',
-  );
-  await world.oscar.reads('Updated: ovh1', 'rebooted');
-  expect(places(world)).toEqual(before);
-  expect(world.writes().filter((call) => call.endsWith('/start'))).toEqual(['POST /nodes/ovh1/lxc/102/status/start']);
-  expect(world.oscar.sees().join()).not.toMatch(/quorum|\bHA\b|replication|Ceph|none of them moves/);
+  expect(installs(world)).toBe(1);
 });
 
 test('the maintenance of a node that comes back is never posted, also where monitoring sees its end after the run', async () => {
-  await open({ watch: true });
+  world = await openNodes({ watch: true });
   await world.polls();
   await timePasses(20);
   world.tasks.hold(() => reboots(world).length > 0);

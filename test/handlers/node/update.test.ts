@@ -20,6 +20,8 @@ test('nodes keep the order in which they were typed, and one with nothing to do 
   expect(orderOf(plan)).toEqual(['ovh4', 'ovh2']);
 });
 
+test('an update can wait for a set time', () => expect(nodeUpdate.atSetTime).toBe(true));
+
 test('the node of the bot comes last, and before it the one with the gateway of guests', async () => {
   const world = cluster();
   const card = (ip: string, gateway?: string) => [{ key: 'net0', name: 'eth0', bridge: 'vmbr0', ip, gateway }];
@@ -42,18 +44,6 @@ test('reboot:no moves no guest, and reboot:yes reboots a node that has nothing t
   expect((await refusalOf('node update', { node: 'ovh4' }, cluster(), around)).what).toBe('Nothing to update: ovh4');
   const reboots = await planOf('node update', { node: 'ovh4', reboot: 'yes' }, cluster(), around);
   expect(reboots.steps.map(({ name }) => name)).toContain('reboot-ovh4');
-});
-
-test('a guest that cannot move is named, and goes down only with down:yes', async () => {
-  const refusal = await refusalOf('node update', { node: 'ovh3', move: 'no' }, cluster(), { nodes });
-  expect(refusal.why).toContain('200 win cannot move');
-  const { risks } = await planOf('node update', { node: 'ovh2,ovh3', down: 'yes', move: 'no' }, cluster(), { nodes });
-  const says = risks.find(({ code }) => code === 'guests-down')?.says;
-  expect(says).toMatch(/Offline while ovh2 reboots: 117 wiki.*Offline while ovh3 reboots: 200 win/);
-  expect(says?.match(/117 wiki|stopped by force and loses unsaved data/g)).toEqual([
-    '117 wiki',
-    'stopped by force and loses unsaved data',
-  ]);
 });
 
 test('no node is updated while placement groups of Ceph are not clean', async () => {

@@ -5,18 +5,15 @@ import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
 import { installReleased } from '../../compatibility/node-programs/install.ts';
 import { hasHistory } from '../../compatibility/node-programs/programs.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
-import { openTestWorld } from '../../support/fakes/test-world.ts';
-import { PROXY, SITE } from './sample-proxy.ts';
+import { openWithProxy, PROXY, siteFile } from './sample-proxy.ts';
 
 /** Sites of VMs and of plain addresses, with several names or a password: the whole bot. */
 let world: World;
 beforeEach(async () => {
   const templates = { password: PROXY.template.replace('.conf', '-password.conf') };
-  const proxy = { ...PROXY, templates, upstreams: ['10.0.0.0/8', '127.0.0.0/8'] };
-  world = await openTestWorld({ ssh: true, cluster: { house: { proxy } } });
+  world = await openWithProxy({ templates, upstreams: ['10.0.0.0/8', '127.0.0.0/8'] });
 });
 
-const file = () => join(world.simulator.files(101), SITE);
 const vm = () => world.simulator.world.guest(200)!;
 
 async function answerTo(line: string, expected: string): Promise<string> {
@@ -29,7 +26,9 @@ test('a VM gets two names and a password; its plans name them, and either name r
   await answerTo('proxy add wiki.example.org,www.example.org 200 80 template:Password', 'and has the password');
   await world.oscar.clicks('Approve', 'wiki.example.org');
   await world.alice.reads('Published: https://wiki.example.org is 200 docker-staging', 'Also under www.example.org');
-  expect(readFileSync(file(), 'utf8')).toMatch(/wiki.example.org www.example.org;.*auth_basic .*10.1.0.77:80;/s);
+  expect(readFileSync(siteFile(world), 'utf8')).toMatch(
+    /wiki.example.org www.example.org;.*auth_basic .*10.1.0.77:80;/s,
+  );
   expect(await answerTo('proxy list', 'Templates: default, password')).toContain('https, password');
   await answerTo('proxy add www.example.org,a.example.org 117 80', 'It is published already, for port 80 of guest 200');
   await answerTo('vm migrate 200 ovh2', 'wiki.example.org, www.example.org: down for as long as the guest is');
@@ -45,7 +44,7 @@ test('a VM gets two names and a password; its plans name them, and either name r
   await answerTo('proxy remove www.example.org', 'wiki.example.org, www.example.org can no longer be opened');
   await world.oscar.clicks('Approve', 'remove wiki.example.org');
   await world.alice.reads('Removed from the proxy: wiki.example.org');
-  expect(existsSync(file())).toBe(false);
+  expect(existsSync(siteFile(world))).toBe(false);
 });
 
 test('the address of a VM without cloud-init comes from its agent, or is typed', async () => {
@@ -97,7 +96,7 @@ test.runIf(hasHistory)(
 
 test('the plan says when a name is taken from a site with a regular expression, or a wildcard at its end', async () => {
   const names = String.raw`~^(?<team>.+)\.teams\.example\.org$ mail.*`;
-  writeFileSync(join(dirname(file()), 'teams.conf'), `server { listen 8080; server_name ${names}; }\n`);
+  writeFileSync(join(dirname(siteFile(world)), 'teams.conf'), `server { listen 8080; server_name ${names}; }\n`);
   await answerTo('proxy add red.teams.example.org 117 80', 'teams.conf may answer for red.teams.example.org');
   await answerTo('proxy add mail.example.org 117 80', 'teams.conf answers for mail.example.org');
   expect(await answerTo('proxy add wiki.example.org 117 80', 'publish wiki.example.org')).not.toContain('takes over');

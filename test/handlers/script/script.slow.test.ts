@@ -6,9 +6,8 @@ import { simulatedScriptsOf } from '../../../adapters/simulator/node-program/sit
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
 import { wantedAllowances } from '../../../src/config/wanted-allowances.ts';
 import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
-import { OPS, PEOPLE, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
+import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { atDiscord } from '../../support/fakes/discord-people.ts';
-import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { startDiscord } from '../../support/platforms/discord.ts';
 import { sitePolicy } from '../site-policy.ts';
 import { openScriptsWorld, SECRET } from './scripts-world.ts';
@@ -46,20 +45,18 @@ describe('a script of the site', () => {
   });
 
   test('offers the whole of a line that is too long for its card', async () => {
-    const { oscar, nina, world } = await open();
+    const { oscar, world, approved } = await open();
     simulatedScriptsOf(world.simulator.world).set('tidy', () => ({ output: `${'x '.repeat(750)}the end\n` }));
-    await oscar.says('script tidy 103 site:a');
-    await nina.clicks('Approve');
+    await approved('script tidy 103 site:a');
     await oscar.reads('Script OK: tidy', 'Long lines are shortened');
     await oscar.clicks('Show output');
     await oscar.reads('Output of', 'the end');
   });
 
   test('runs in a VM', async () => {
-    const { oscar, nina, world } = await open();
+    const { oscar, world, approved } = await open();
     world.guest(200)!.config.agent = '1';
-    await oscar.says('script tidy 200 site:a');
-    await nina.clicks('Approve');
+    await approved('script tidy 200 site:a');
     await oscar.reads('Script OK: tidy in VM 200', 'tidied pages of a');
   });
 
@@ -82,9 +79,8 @@ describe('a script of the site', () => {
   test('shows its output when the guest is gone, but not to whoever gets its number', async () => {
     const rule =
       'permit (principal == Person::"vera", action == Action::"file.contents", resource) when { context.early || (resource is Guest && resource.tags.contains("vera")) };';
-    const { oscar, nina, vera, world, suggest } = await open({ config: sitePolicy(`@id("site.vera") ${rule}`) });
-    await oscar.says('script tidy 102 site:a');
-    await nina.clicks('Approve');
+    const { oscar, vera, world, suggest, approved } = await open({ config: sitePolicy(`@id("site.vera") ${rule}`) });
+    await approved('script tidy 102 site:a');
     const { id } = await world.becomes('done');
     world.guest(102)!.config.tags = 'vera';
     await world.restart();
@@ -122,7 +118,7 @@ describe('a script of the site', () => {
     expect(await suggest('vera', 'service log', 'unit', { vmid: '104' })).toEqual([]);
   });
 
-  test('is refused before any approval for a bad value, another guest, or a node that does not list it', async () => {
+  test('is refused before any approval for a bad value, another or a stopped guest, or a node that does not list it', async () => {
     const { oscar, world } = await open();
     for (const [typed, why] of [
       ['103 site:-rf', 'begins with a dash'],
@@ -136,6 +132,9 @@ describe('a script of the site', () => {
       await oscar.says(`script tidy ${typed}`);
       await expect.poll(() => oscar.sees()[before]).toContain(why);
     }
+    world.guest(102)!.running = false;
+    await oscar.says('script tidy 102 site:a');
+    await oscar.reads('was not run', 'is stopped');
     world.simulator.allowOnNodes({ siteScripts: [], units: [] });
     await oscar.says('script tidy 103 site:a');
     await oscar.reads('does not list the script tidy', 'bascule setup node --allow');
@@ -169,11 +168,10 @@ describe('a script of the site', () => {
     ['late', 'ended at its time limit, after 5 min'],
     ['flood', 'printed too much'],
   ] as const)('that ends as %s has failed, and its last lines are shown', async (end, why) => {
-    const { oscar, nina, world } = await open();
+    const { oscar, world, approved } = await open();
     const output = `${`${'x '.repeat(200)}\n`.repeat(100)}the end\n`;
     simulatedScriptsOf(world.simulator.world).set('tidy', () => ({ output, end }));
-    await oscar.says('script tidy 103 site:a');
-    await nina.clicks('Approve');
+    await approved('script tidy 103 site:a');
     await oscar.reads('Script FAILED: tidy', why, 'the end');
   });
 
@@ -181,11 +179,10 @@ describe('a script of the site', () => {
     [0, 'Script OK: tidy'],
     [4, 'Script FAILED: tidy'],
   ])('that ends with %i while the bot is gone runs once, and the next bot shows its output', async (exit, title) => {
-    const { oscar, nina, world, runs } = await open();
+    const { oscar, world, runs, approved } = await open();
     simulatedScriptsOf(world.simulator.world).set('tidy', () => ({ output: 'last words\n', exit }));
     world.simulator.onSsh({ verb: 'script.run', mode: 'run' }, { kind: 'hang', execute: true });
-    await oscar.says('script tidy 103 site:a');
-    await nina.clicks('Approve');
+    await approved('script tidy 103 site:a');
     await expect.poll(runs).toHaveLength(1);
     await world.restart();
     await oscar.reads(title, `Exit code ${exit}`, 'last words');
@@ -205,9 +202,8 @@ describe('a script of the site', () => {
   });
 
   test('that has left the config leaves requests that still open, and none that runs', async () => {
-    const { oscar, nina, world, runs } = await open();
-    await oscar.says('script tidy 103 site:a');
-    await nina.clicks('Approve');
+    const { oscar, nina, world, runs, approved } = await open();
+    await approved('script tidy 103 site:a');
     const done = await world.becomes('done');
     await oscar.says('script tidy 102 site:a');
     const waiting = await world.becomes('waiting');
@@ -250,24 +246,21 @@ describe('in several guests, or at a set time', () => {
   let world: World;
   let ran: string[];
 
-  const allowOnNodes = () => world.simulator.allowOnNodes(wantedAllowances(world.config, 'off'));
   const timeComes = async () =>
     world.clock.passes((await world.becomes('approved')).plan.at!.epochMs - world.clock.now());
 
-  async function openWithTags(settings: object = {}, { failsIn = 0, policy = '' } = {}): Promise<World> {
+  async function openWithTags(settings: object = {}, { failsIn = 0, policy = '' } = {}) {
     writeFileSync(file, '#!/bin/sh\necho sweeping {run}\n');
-    writeFileSync(join(folder, 'site.cedar'), policy);
     const scripts = { tidy: { summary: 'Tidy up', file, guests: [102, 103, 104], ...settings } };
-    const config = { scripts, ...(policy && { policy: { directory: folder } }) };
-    world = await openTestWorld({ ssh: true, automations: [], config });
-    allowOnNodes();
+    const opened = await openScriptsWorld({ config: { scripts, ...(policy && sitePolicy(policy)) } });
+    world = opened.world;
     for (const vmid of [102, 103, 104]) world.guest(vmid)!.config.tags = `fleet;no${vmid}`;
     ran = [];
     simulatedScriptsOf(world.simulator.world).set('tidy', ({ guest, node, values }) => {
       ran.push([guest?.vmid ?? node, ...values].join(' '));
       return { output: `printed-${guest?.vmid}\n`, exit: guest?.vmid === failsIn ? 3 : 0 };
     });
-    return world;
+    return opened;
   }
 
   test('a script is shown once, runs in each guest with the tag, and keeps its output private', async () => {
@@ -288,9 +281,8 @@ describe('in several guests, or at a set time', () => {
   test('output is shown only of the guests whose files one may read', async () => {
     const policy =
       '@id("site.no") forbid (principal, action == Action::"file.contents", resource is Guest) when { resource.tags.contains("no103") };';
-    const { oscar, nina } = await openWithTags({}, { policy });
-    await oscar.says('script tidy 102,103');
-    await nina.clicks('Approve');
+    const { oscar, approved } = await openWithTags({}, { policy });
+    await approved('script tidy 102,103');
     await oscar.clicks('Show output');
     expect(await oscar.reads('printed-102', 'may not read')).not.toContain('printed-103');
     await oscar.says(`script output ${(await world.request()).id} vmid:103`);
@@ -298,9 +290,8 @@ describe('in several guests, or at a set time', () => {
   });
 
   test.each(['card', 'private'])('a failure stops the rest, with output: %s', async (output) => {
-    const { oscar, nina } = await openWithTags({ output }, { failsIn: 103 });
-    await oscar.says('script tidy 103,102');
-    await nina.clicks('Approve');
+    const { oscar, approved } = await openWithTags({ output }, { failsIn: 103 });
+    await approved('script tidy 103,102');
     const card = await oscar.reads('FAILED, 0 of 2 done', 'Exit code 3', 'Not begun: 102');
     expect(card.includes('printed-103')).toBe(output === 'card');
     expect(card.includes('[Show output]')).toBe(output === 'private');
@@ -308,7 +299,7 @@ describe('in several guests, or at a set time', () => {
   });
 
   test('a requester who may not end a risky script alone still keeps it from the next guest', async () => {
-    const { oscar, nina } = await openWithTags();
+    const { oscar, approved } = await openWithTags();
     const agent = world.simulator.nodeProgram(world.guest(102)!.node);
     const answer = agent.answer.bind(agent);
     const end = Promise.withResolvers<void>();
@@ -317,8 +308,7 @@ describe('in several guests, or at a set time', () => {
       if (ran.length > 0) await end.promise;
       return answered;
     };
-    await oscar.says('script tidy 102,103');
-    await nina.clicks('Approve');
+    await approved('script tidy 102,103');
     await expect.poll(() => ran, { timeout: 10_000 }).toEqual(['102']);
     await oscar.says(`run cancel id:${(await world.request()).id}`);
     await oscar.reads('another operator must stop it too');
@@ -332,9 +322,8 @@ describe('in several guests, or at a set time', () => {
     ['', { guests: [103] }, ['103']],
     ['', { guests: undefined, nodes: ['ovh1'] }, ['ovh1']],
   ])('script tidy %s waits for its time, with %o', async (target, settings, places) => {
-    const { oscar, nina } = await openWithTags(settings);
-    await oscar.says(`script tidy ${target} at:22:00`);
-    await nina.clicks('Approve');
+    const { oscar, approved } = await openWithTags(settings);
+    await approved(`script tidy ${target} at:22:00`);
     await oscar.reads('Approved for');
     expect(ran).toEqual([]);
     await timeComes();
@@ -343,9 +332,8 @@ describe('in several guests, or at a set time', () => {
   });
 
   test('a script that has changed since its approval does not run at its time', async () => {
-    const { oscar, nina } = await openWithTags();
-    await oscar.says('script tidy 102,103 at:22:00');
-    await nina.clicks('Approve');
+    const { oscar, approved, allowOnNodes } = await openWithTags();
+    await approved('script tidy 102,103 at:22:00');
     await oscar.reads('Approved for');
     await world.restart(() => writeFileSync(file, '#!/bin/sh\necho other\n'));
     allowOnNodes();
@@ -358,10 +346,9 @@ describe('in several guests, or at a set time', () => {
   const options = { at: own, tag: own, pool: own };
 
   test('own options named at, tag and pool stay the script’s, also for the rest of a failed run', async () => {
-    const { oscar, nina } = await openWithTags({ options }, { failsIn: 102 });
+    const { oscar, approved } = await openWithTags({ options }, { failsIn: 102 });
     expect(world.slack.visibleText(await oscar.opens('script tidy tag:fleet pool:c'))).toContain('Guest');
-    await oscar.says('script tidy tag:b pool:c at:a vmid:tag:fleet');
-    await nina.clicks('Approve');
+    await approved('script tidy tag:b pool:c at:a vmid:tag:fleet');
     expect(await oscar.reads('FAILED, 0 of 3')).toMatch(/go on with the rest.*at:a/);
     expect(ran).toEqual(['102 a b c']);
   });
@@ -382,10 +369,7 @@ describe('in several guests, or at a set time', () => {
     ['102,nutr', '102,103'],
     ['tag:fl', 'tag:fleet'],
   ])('%s is completed', async (typed, value) => {
-    await openWithTags();
-    const actor = { platform: 'slack', id: PEOPLE.oscar.slack, name: 'oscar' } as const;
-    const place = { platform: 'slack', channel: OPS } as const;
-    const query = { actor, place, command: 'script tidy', option: 'vmid', options: {}, typed, limit: 25 };
-    expect(await world.bot.receiver.complete(query)).toContainEqual(expect.objectContaining({ value }));
+    const { suggest } = await openWithTags();
+    expect(await suggest('oscar', 'script tidy', 'vmid', {}, typed)).toContain(value);
   });
 });

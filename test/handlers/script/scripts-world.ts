@@ -27,13 +27,17 @@ export async function openScriptsWorld({ cluster, ...more }: WorldOptions = {}) 
       await world.polls();
     }
   }
-  async function suggest(name: Name, command: string, option: string, given = {}): Promise<string[]> {
+  async function suggest(name: Name, command: string, option: string, given = {}, typed = ''): Promise<string[]> {
     const actor = { platform: 'slack', id: PEOPLE[name].slack, name } as const;
     const place = { platform: 'slack', channel: OPS } as const;
-    const query = { actor, place, command, option, options: given, typed: '', limit: 25 };
+    const query = { actor, place, command, option, options: given, typed, limit: 25 };
     return (await world.bot.receiver.complete(query)).map(({ value }) => value);
   }
   allowOnNodes();
-  const { oscar, nina, vera } = world;
-  return { world, oscar, nina, vera, allowOnNodes, runs, everythingPosted, minutesPass, suggest };
+  const { alice, oscar, nina, vera } = world;
+  async function approved(line: string): Promise<void> {
+    await oscar.says(line);
+    await nina.clicks('Approve');
+  }
+  return { world, alice, oscar, nina, vera, approved, allowOnNodes, runs, everythingPosted, minutesPass, suggest };
 }

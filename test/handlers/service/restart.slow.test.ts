@@ -37,10 +37,9 @@ test('a listed unit is restarted from the alert of a dead site', async () => {
 });
 
 test('a listed unit that does not come up has failed, and one that is listed only for its log is not restarted', async () => {
-  const { oscar, nina, world, runs } = await openScriptsWorld({ pve: '8.4' });
+  const { oscar, world, runs, approved } = await openScriptsWorld({ pve: '8.4' });
   containerServicesOf(world.guest(104)!).units.set('mongod', 'looping');
-  await oscar.says('service restart mongodb Mongod.service');
-  await nina.clicks('Approve');
+  await approved('service restart mongodb Mongod.service');
   await oscar.reads('Restart FAILED: mongod in CT 104', 'auto-restart');
   await oscar.says('service restart 104 cron');
   await oscar.reads('does not list the unit cron under restart', 'choose mongod; or', 'house.units');

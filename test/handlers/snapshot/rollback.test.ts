@@ -71,6 +71,7 @@ test('a rollback says what is lost, what stops, and that protection does not hel
     'replication-restarts',
   ]);
   expect(plan.target.protected).toBe(true);
+  expect(commandNamed('snapshot rollback').risk).toBe('destructive');
   expect(plan.risks[0]?.says).toContain('since Sun 15 Nov 09:02');
   expect((await roll({ start: 'no' })).steps.map((step) => step.name)).toEqual(['rollback']);
   world.guests[0] = { ...world.guests[0]!, status: 'stopped' };

@@ -1,4 +1,3 @@
-import type { Simulator } from '../../../adapters/simulator/index.ts';
 import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
@@ -7,13 +6,9 @@ export const DELETE = 'DELETE /nodes/ovh4/lxc/120/snapshot/before';
 export const BACK = 'POST /nodes/ovh4/lxc/120/snapshot/before/rollback';
 
 /** The right to roll back is nobody's at first; here it is given, to the user and its token (privsep). */
-function mayRollBack(simulator: Simulator): void {
-  for (const ugid of ['bascule@pve', 'bascule@pve!operate']) simulator.grant(ugid, '/vms', 'BasculeRollback');
-}
-
 export async function openWithRollback(options: WorldOptions = {}): Promise<World> {
   const world = await openTestWorld({ ...options, simulator: { speed: 0, ...options.simulator } });
-  mayRollBack(world.simulator);
+  for (const ugid of ['bascule@pve', 'bascule@pve!operate']) world.simulator.grant(ugid, '/vms', 'BasculeRollback');
   return world;
 }
 
@@ -21,13 +16,8 @@ export async function openWithRollback(options: WorldOptions = {}): Promise<Worl
 export function addSnapshot(world: World, vmid: number, name: string, hours: number, description = ''): void {
   const guest = world.guest(vmid)!;
   const snaptime = Math.floor(Date.now() / 1000 - hours * 3600);
-  guest.snapshots.push({
-    name,
-    description,
-    snaptime,
-    config: { ...guest.config },
-    ...(guest.parent === undefined ? {} : { parent: guest.parent }),
-  });
+  const parent = guest.parent === undefined ? {} : { parent: guest.parent };
+  guest.snapshots.push({ name, description, snaptime, config: { ...guest.config }, ...parent });
   guest.parent = name;
 }
 

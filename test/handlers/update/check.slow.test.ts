@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { offerPackage } from '../../../adapters/simulator/systems/packages.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { openNodes, packages } from '../node/maintenance-world.ts';
 
 test('a program that would mount stopped containers is not asked to check, and all else goes on', async () => {
   const world = await openTestWorld({ ssh: true });
@@ -21,4 +23,15 @@ test('a program that would mount stopped containers is not asked to check, and a
   world.simulator.nodeProgram('ovh1').version = '1.8.0';
   await world.alice.says('update check ovh1');
   await expect.poll(checked).toEqual(['ovh2', 'ovh1']);
+});
+
+test('the refusal of a major version has a button that runs the checker of Proxmox', async () => {
+  const world = await openNodes({ pve: '8.4' });
+  offerPackage(packages(world, 'ovh4'), { name: 'pve-manager', from: '8.4.21', to: '9.2.11', security: false });
+  packages(world, 'ovh4').checker.failures = ['systemd-boot meta-package installed'];
+  await world.oscar.says('node update all');
+  await world.oscar.reads('No node was updated', 'that upgrade is done by hand');
+  expect((await world.store.searchAudit({ limit: 100 })).map(({ kind }) => kind)).toContain('not-planned');
+  await world.oscar.clicks('Run the checker on ovh4');
+  await world.oscar.reads('NOT ready for the next major version: ovh4, 1 failure', 'FAIL: systemd-boot');
 });

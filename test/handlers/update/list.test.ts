@@ -17,6 +17,10 @@ const listOf = (more: Partial<NodeUpdates>) =>
 const LACKS_SECURITY = { missingSuites: ['trixie-security'] };
 const NAMES_THE_GAP = expect.stringContaining("ovh1: No repository was found for Debian's trixie-security");
 
+test('the list counts the pending updates, and those for security', async () => {
+  expect((await listOf(waitingUpdates())).title).toContain('2 updates (1 security)');
+});
+
 test('a node without Debian’s security repository is not up to date', async () => {
   expect((await listOf({})).title).toBe('Up to date: ovh1');
   expect(await listOf(LACKS_SECURITY)).toMatchObject({

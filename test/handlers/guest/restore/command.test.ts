@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { makeBackup } from '../../backup/backups-world.ts';
 
 test('vm restore is what qmrestore leads to', async () => {
   const world = await openTestWorld();
@@ -9,9 +10,7 @@ test('vm restore is what qmrestore leads to', async () => {
 
 test('a container that was destroyed comes back from its backup, for who may restore it', async () => {
   const world = await openTestWorld();
-  await world.oscar.says('backup run vmid:110 storage:backups');
-  await world.oscar.runsIt('110 metabase');
-  await world.becomes('done', 'backup run');
+  await makeBackup(world, 110);
   world.simulator.world.state.guests.delete(110);
   await world.vera.says('backup list 110');
   await world.vera.reads('No guest with the number 110 was found');

@@ -2,15 +2,14 @@ import { expect, test } from 'vitest';
 import { goldenPlan, planOf } from '../../../support/commands/call-command.ts';
 import { GIB } from '../../../support/commands/fake-cluster-reader.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { makeBackup } from '../../backup/backups-world.ts';
 import { backedUp, backedUpVm, NEWEST, restoring, sent, VOLID } from './sample-backups.ts';
 
 test.each(['8.4', '9.2'] as const)(
   'ct restore makes a harmless copy beside the container (Proxmox VE %s)',
   async (pve) => {
     const world = await openTestWorld({ pve });
-    await world.oscar.says('backup run vmid:110 storage:backups');
-    await world.oscar.runsIt('110 metabase');
-    await world.becomes('done', 'backup run');
+    await makeBackup(world, 110);
     const original = structuredClone(world.guest(110));
     await world.oscar.says('ct restore 110');
     expect(await world.oscar.reads('restore a copy of CT 110 metabase')).toContain(
@@ -52,9 +51,7 @@ test.each(['8.4', '9.2'] as const)(
   'vm restore starts a copy without network, on request (Proxmox VE %s)',
   async (pve) => {
     const world = await openTestWorld({ pve });
-    await world.oscar.says('backup run vmid:200 storage:backups');
-    await world.oscar.runsIt('200 docker-staging');
-    await world.becomes('done', 'backup run');
+    await makeBackup(world, 200);
     const original = structuredClone(world.guest(200));
     await world.oscar.says('vm restore vmid:200 start:yes');
     await world.nina.clicks('Approve', 'VM 200 docker-staging');

@@ -1,6 +1,7 @@
 import { beforeEach, expect, test } from 'vitest';
 import type { World } from '../../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { makeBackup } from '../../backup/backups-world.ts';
 
 /** 104 mongodb is gone from ovh2, and ovh1 still has its replica, which is newer than its backup. */
 
@@ -8,9 +9,7 @@ let world: World;
 beforeEach(async () => {
   world = await openTestWorld({ simulator: { speed: 1000 } });
   world.simulator.replicationRound();
-  await world.oscar.says('backup run vmid:104 storage:backups');
-  await world.oscar.runsIt('104 ');
-  await world.becomes('done', 'backup run');
+  await makeBackup(world, 104);
 });
 
 const copies = () => world.simulator.world.volumes.filter(({ vmid, node }) => vmid === 104 && node === 'ovh1');

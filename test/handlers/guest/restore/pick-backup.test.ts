@@ -18,11 +18,8 @@ test('a backup is named as people write it', async () => {
 
 test('a backup that only another node can read is restored there', async () => {
   const world = backedUp();
-  world.backups = [backup(103, 11, { volid: 'local:backup/vzdump-lxc-103-x.tar.zst' })].map((one) => ({
-    ...one,
-    storage: 'local',
-    node: 'ovh3',
-  }));
+  const onItsOwnDisk = { volid: 'local:backup/vzdump-lxc-103-x.tar.zst', storage: 'local', node: 'ovh3' };
+  world.backups = [backup(103, 11, onItsOwnDisk)];
   Object.assign(world.storages['ovh3']!.find(({ id }) => id === 'local')!, { content: ['backup'] });
   expect((await restoring({}, world)).title).toContain('Restore a copy of CT 103 robotoff on ovh3');
   expect((await refusal({ node: 'ovh1' }, world)).why).toContain('ovh1 has no backup of CT 103 robotoff');

@@ -13,16 +13,14 @@ describe('ct restore', () => {
     await expect(text).toMatchFileSnapshot(file);
   });
 
+  test('warns that a connected copy may repeat the work of the original', async () => {
+    expect((await restoring({ network: 'yes' })).risks[0]?.says).toContain('may send mail or change data');
+  });
+
   test('a hook script comes along, so it is not started before root has taken that away', async () => {
     const world = backedUp();
-    world.archived = {
-      [NEWEST]: {
-        setup: {
-          snippets: [{ key: 'hookscript', volid: 'local:snippets/mount-nas.pl', storage: 'local' }],
-          devices: [{ key: 'dev0' }],
-        },
-      },
-    };
+    const snippets = [{ key: 'hookscript', volid: 'local:snippets/mount-nas.pl', storage: 'local' }] as const;
+    world.archived = { [NEWEST]: { setup: { snippets, devices: [{ key: 'dev0' }] } } };
     expect((await refusal({ start: 'yes' }, world)).why).toContain('would share hookscript, dev0 with the original');
     const { preview } = commandNamed('ct restore') as ChangeCommand;
     expect(cardTextAsString(preview(await restoring({}, world)).dangers!.at(-1)!.says)).toContain(

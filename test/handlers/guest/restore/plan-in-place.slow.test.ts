@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { makeBackup } from '../../backup/backups-world.ts';
 
 /** A container or VM is restored in its place, by the whole bot. */
 
@@ -15,9 +16,7 @@ describe('restore in place', () => {
     world = await openTestWorld(options);
     const guest = world.guest(vmid)!;
     const noun = guest.kind === 'lxc' ? 'ct' : 'vm';
-    await world.oscar.says(`backup run vmid:${vmid} storage:backups`);
-    await world.oscar.runsIt(`${vmid} `);
-    await world.becomes('done', 'backup run');
+    await makeBackup(world, vmid);
     guest.running = false;
     guest.config.cores = 9;
     arrange(world);
@@ -61,9 +60,7 @@ describe('restore in place', () => {
     world = await openTestWorld();
     const guest = Object.assign(world.guest(110)!, { running: false });
     guest.config.lxc = 'lxc.cgroup2.devices.allow: c 10:200 rwm\nlxc.environment: KEY=hunter2';
-    await world.oscar.says('backup run vmid:110 storage:backups');
-    await world.oscar.runsIt('110 ');
-    await world.becomes('done', 'backup run');
+    await makeBackup(world, 110);
     await world.alice.says('ct restore vmid:110 overwrite:yes');
     await world.oscar.reads('replace CT 110', 'are not restored', 'lxc.cgroup2.devices.allow: c 10:200 rwm');
     await world.alice.confirms('110');
@@ -89,9 +86,7 @@ describe('restore in place', () => {
     const guest = Object.assign(world.guest(200)!, { running: false });
     world.simulator.world.state.vnets.set('vnet1', { id: 'vnet1', zone: 'z1' });
     guest.config.net0 = String(guest.config.net0).replace('vmbr0', 'vnet1');
-    await world.oscar.says('backup run vmid:200 storage:backups');
-    await world.oscar.runsIt('200 ');
-    await world.becomes('done', 'backup run');
+    await makeBackup(world, 200);
     const line = 'pveum acl modify /sdn/zones/z1/vnet1';
     await world.oscar.says('backup test 200');
     await world.oscar.reads('was not tested', line);
@@ -110,18 +105,9 @@ describe('restore in place', () => {
   });
 
   test('a bot that is killed meanwhile follows the one restore to its end', async () => {
-    let begun = () => {};
-    const unpacking = new Promise<void>((resolve) => {
-      begun = resolve;
-    });
-    await asks({}, ({ simulator, tasks }) => {
-      tasks.hold(() => {
-        const restores = simulator.world.state.guests.get(110)?.lock === 'create';
-        if (restores) begun();
-        return restores;
-      });
-    });
-    await unpacking;
+    const unpacks = () => world.guest(110)?.lock === 'create';
+    await asks({}, ({ tasks }) => tasks.hold(unpacks));
+    await world.slack.waitFor(unpacks, 'the restore to begin');
     await world.restart(() => world.tasks.release());
     await world.alice.reads('Restored: 110 metabase is stopped');
     expect(world.simulator.effects.all.filter(({ kind }) => kind === 'restore')).toHaveLength(1);
@@ -149,9 +135,7 @@ describe('restore in place', () => {
   test('an operator may not ask for it', async () => {
     world = await openTestWorld();
     world.guest(110)!.running = false;
-    await world.oscar.says('backup run vmid:110 storage:backups');
-    await world.oscar.runsIt('110 metabase');
-    await world.becomes('done', 'backup run');
+    await makeBackup(world, 110);
     await world.oscar.says('ct restore vmid:110 overwrite:yes');
     await world.oscar.seesRefusal();
   });

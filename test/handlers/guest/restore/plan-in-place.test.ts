@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
-import { commandNamed, planOf } from '../../../support/commands/call-command.ts';
-import { backup, card, fourNodes, GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
+import { card, GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
 import { backedUp, refusal, replacing, VOLID } from './in-place-plans.ts';
 
 test('snapshots and replicas that go are named', async () => {
@@ -11,26 +9,6 @@ test('snapshots and replicas that go are named', async () => {
   const says = (await replacing(world)).risks.map((risk) => risk.says).join('\n');
   expect(says).toContain('Proxmox deletes the guest’s disks and 2 snapshots first.');
   expect(says).toContain('The replica on ovh3 is deleted and copied again.');
-});
-
-test('a VM keeps the names of its disks, so its replication stops, and the result offers to renew it', async () => {
-  const world = fourNodes();
-  const volid = 'backups:backup/vzdump-qemu-200-2026_11_15-02_30_00.vma.zst';
-  world.backups = [backup(200, 11, { volid })];
-  world.guests = world.guests.map((guest) => (guest.vmid === 200 ? { ...guest, status: 'stopped' } : guest));
-  world.jobs = [job('200-0', 'ovh3', 'ovh4')];
-  const plan = await planOf('vm restore', { vmid: '200', overwrite: 'yes' }, world);
-  expect(plan.steps.map(({ name }) => name)).toEqual(['backup', 'replace']);
-  const { lines, offers } = (commandNamed('vm restore') as ChangeCommand).result(plan, {
-    id: 'r-1',
-    state: 'done',
-    steps: [],
-    left: [],
-  });
-  expect(lines).toContain('Replication 200-0 stops until it is renewed: the copy on ovh4 is of the old disks.');
-  expect(offers).toEqual([
-    { label: 'Renew replication 200-0', command: 'replication renew', options: { job: '200-0' } },
-  ]);
 });
 
 test('a restore in place is refused while it runs, is protected, or HA could start it', async () => {

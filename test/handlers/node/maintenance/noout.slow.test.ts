@@ -1,6 +1,13 @@
 import { expect, test } from 'vitest';
-import { approve } from '../approve.ts';
-import { approveAndHoldInApt, ceph, failsInTimeAfter, hasNoout, openWithCeph, packages } from '../maintenance-world.ts';
+import {
+  approve,
+  approveAndHoldInApt,
+  ceph,
+  failsInTimeAfter,
+  hasNoout,
+  openWithCeph,
+  packages,
+} from '../maintenance-world.ts';
 
 test('noout that somebody sets after the approval stays, and a node with its old kernel is not updated', async () => {
   const { world } = await openWithCeph();

@@ -4,7 +4,7 @@ import { packagesOf } from '../../../../adapters/simulator/systems/packages.ts';
 import { MINUTE, toMs, toSeconds } from '../../../../src/core/basics/time-units.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
-import { approve } from '../approve.ts';
+import { approve, openNodes } from '../maintenance-world.ts';
 
 /** The journal says that the order was about to be sent, and no answer is known, as after a kill of the bot. */
 
@@ -28,7 +28,7 @@ async function botLooksManyTimes(): Promise<void> {
 }
 
 test('an update whose reboot never reached the node says so, and a second approval reboots it once', async () => {
-  world = await openTestWorld({ ssh: true, simulator: { speed: 1000 } });
+  world = await openNodes();
   world.simulator.onRequest(ORDER, { kind: 'drop' });
   await approve(world, 'node update ovh2', 'update node ovh2');
   await minutesPassAfterTheOrder(5);
@@ -45,7 +45,7 @@ test('an update whose reboot never reached the node says so, and a second approv
 });
 
 test('a reboot whose answer is lost is found, and a guest that HA has just moved did not go down with it', async () => {
-  world = await openTestWorld({ ssh: true, simulator: { speed: 1000 } });
+  world = await openNodes();
   world.simulator.loseAnswer(ORDER);
   // A replication to the node fails while it is down. The move home is its next run, so nobody waits for a retry.
   const { world: cluster } = world.simulator;
@@ -60,7 +60,7 @@ test('a reboot whose answer is lost is found, and a guest that HA has just moved
 });
 
 test('a reboot that Proxmox refuses is not blamed on the kernel, and no guest is missed', async () => {
-  world = await openTestWorld({ ssh: true, simulator: { speed: 1000 } });
+  world = await openNodes();
   world.simulator.failNext(ORDER, { status: 403, reason: 'Permission check failed (/nodes/ovh4, Sys.PowerMgmt)' });
   const needrestart = { services: ['pveproxy.service'], oldMicrocode: false, failed: null };
   packagesOf(world.simulator.world, 'ovh4').needrestart = needrestart;

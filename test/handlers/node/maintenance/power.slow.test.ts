@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { approve } from '../maintenance-world.ts';
 
 test('a guest that is started in the last moment goes down with its node, and the card says so', async () => {
   const world = await openTestWorld();
@@ -25,8 +26,7 @@ test('the only node of all can be shut down, and the card says only that it no l
   const alone = { ...spec, nodes: spec.nodes.slice(0, 1), guests: [], replication: [], ha: [], haRules: [] };
   const { cluster: _, ...standalone } = { ...alone, backupJobs: [] };
   const world = await openTestWorld({ simulator: { world: standalone } });
-  await world.oscar.says('node shutdown ovh1');
-  await world.nina.clicks('Approve', 'shut down node ovh1');
+  await approve(world, 'node shutdown ovh1', 'shut down node ovh1');
   const card = await world.oscar.reads('Shut down: ovh1 no longer answers');
   expect(card).toContain('The node powers off within minutes');
   expect(world.simulator.world.node('ovh1').powered).toBe(false);

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
 import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { approve } from '../maintenance-world.ts';
 
 describe('rebooting and switching off a node', () => {
   let world: World;
@@ -26,11 +27,9 @@ describe('rebooting and switching off a node', () => {
     expect(await world.oscar.reads('ovh4 was not shut down')).toContain('120 staging and 200 docker-staging');
     for (const vmid of [120, 200]) delete world.guest(vmid)!.unreported;
     const before = world.simulator.world.node('ovh4').bootedAt;
-    await world.oscar.says('node reboot ovh4 down:yes');
-    expect(await world.oscar.seesRequest('reboot node ovh4')).toContain(
+    expect(await approve(world, 'node reboot ovh4 down:yes', 'reboot node ovh4')).toContain(
       'These guests will be offline until the node is back: 120 staging and 200 docker-staging.',
     );
-    await world.nina.clicks('Approve', 'reboot node ovh4');
     expect(await world.oscar.reads('Rebooted: ovh4 is back after')).toContain('All guests that ran there run again');
     expect(world.simulator.world.node('ovh4').bootedAt).toBeGreaterThan(before);
     expect([world.guest(120)!.running, world.guest(200)!.running]).toEqual([true, true]);
@@ -59,8 +58,7 @@ describe('rebooting and switching off a node', () => {
       world.guest(vmid)!.config['onboot'] = 0;
       world.guest(vmid)!.running = false;
     }
-    await world.oscar.says('node shutdown ovh4');
-    await world.nina.clicks('Approve', 'shut down node ovh4');
+    await approve(world, 'node shutdown ovh4', 'shut down node ovh4');
     expect(await world.oscar.reads('Shut down: ovh4 has left the cluster')).toContain(
       'switch it on at its power button',
     );

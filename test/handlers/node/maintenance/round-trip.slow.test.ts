@@ -1,14 +1,12 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts';
-import { openTestWorld } from '../../../support/fakes/test-world.ts';
-import { approve } from '../approve.ts';
-import { places, reboots } from '../places-and-reboots.ts';
+import { approve, NO_JOBS, openNodes, places, reboots, returnByButton } from '../maintenance-world.ts';
 
 function openTwoNodes() {
   const spec = demoWorld('9.2');
   const guests = spec.guests?.filter(({ vmid }) => vmid === 101 || vmid === 102);
-  const pair = { ...spec, nodes: spec.nodes.slice(0, 2), guests, replication: [], ha: [], haRules: [], backupJobs: [] };
-  return openTestWorld({ ssh: true, simulator: { speed: 1000, world: pair } });
+  const pair = { ...spec, nodes: spec.nodes.slice(0, 2), guests, ...NO_JOBS };
+  return openNodes({ simulator: { world: pair } });
 }
 
 test.each([
@@ -53,8 +51,6 @@ test('a reboot that ends with its guests on the other node offers to bring them 
   await world.oscar.says(`run cancel ${id}`);
   await world.slack.waitFor(() => world.store.stopAsked(id), 'the stop');
   world.tasks.release();
-  await world.oscar.clicks('Return ovh1');
-  await world.nina.clicks('Approve', 'return node ovh1');
-  await world.oscar.reads('Returned: ovh1', '2 guests moved home');
+  expect(await returnByButton(world, 'ovh1')).toContain('2 guests moved home');
   expect(places(world)).toEqual(before);
 });

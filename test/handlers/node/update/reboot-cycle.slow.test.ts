@@ -1,16 +1,22 @@
 import { expect, test } from 'vitest';
+import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts';
 import { setCephDisk } from '../../../../adapters/simulator/systems/ceph.ts';
 import { installReleased } from '../../../compatibility/node-programs/install.ts';
 import { hasHistory } from '../../../compatibility/node-programs/programs.ts';
-import { approve } from '../approve.ts';
 import {
+  approve,
   approveAndHoldInApt,
   ceph,
   failsInTimeAfter,
   hasNoout,
   installs,
+  NO_JOBS,
+  openNodes,
   openWithCeph,
   packages,
+  places,
+  reboots,
+  returnByButton,
 } from '../maintenance-world.ts';
 
 test('a node is emptied before apt, has noout for its turn, and names the guest that its boot starts', async () => {
@@ -35,9 +41,7 @@ test('a failed build and a warning of the boot loader stop the reboot until some
   await world.oscar.seesRequest(...dangers);
   await world.nina.clicks('Approve', 'update node ovh3');
   await world.oscar.reads('Updated: ovh3', 'rebooted', '[Return ovh3]', ...dangers);
-  await world.oscar.clicks('Return ovh3');
-  await world.nina.clicks('Approve', 'return node ovh3');
-  await world.oscar.reads('Returned: ovh3');
+  await returnByButton(world, 'ovh3');
   expect(world.guest(110)).toMatchObject({ node: 'ovh3', running: true });
 });
 
@@ -81,3 +85,32 @@ test.runIf(hasHistory)(
     expect(nooutAtReboots).toEqual([false]);
   },
 );
+
+test('a single host names the guests that go down, and starts them again', async () => {
+  const { cluster: _, ...spec } = demoWorld('9.2');
+  const guests = spec.guests
+    ?.filter(({ node }) => node === 'ovh1')
+    .map((guest) => ({ ...guest, onboot: guest.vmid !== 102 }));
+  const alone = { ...spec, nodes: spec.nodes.slice(0, 1), guests, ...NO_JOBS };
+  const world = await openNodes({ simulator: { world: alone } });
+  const before = places(world);
+  await world.oscar.says('node update all down:no');
+  await world.oscar.reads('ovh1 cannot reboot', 'There is no other node', 'add down:yes');
+  expect(await approve(world, 'node update all', 'update node ovh1')).toContain(
+    'Offline while ovh1 reboots: 101 proxy',
+  );
+  await world.oscar.reads('Updated: ovh1', 'rebooted');
+  expect(places(world)).toEqual(before);
+  expect(world.writes().filter((call) => call.endsWith('/start'))).toEqual(['POST /nodes/ovh1/lxc/102/status/start']);
+  expect(world.oscar.sees().join()).not.toMatch(/quorum|\bHA\b|replication|Ceph|none of them moves/);
+});
+
+test('a reboot that turns out not to be due is left out, and the guests come home', async () => {
+  const world = await openNodes();
+  const before = places(world);
+  await approveAndHoldInApt(world, 'node update ovh2', 'update node ovh2');
+  packages(world, 'ovh2').pinnedKernel = packages(world, 'ovh2').runningKernel;
+  world.tasks.release();
+  await world.oscar.reads('Updated: ovh2', 'ovh2: 5 packages updated, no reboot');
+  expect([reboots(world), places(world)]).toEqual([[], before]);
+});

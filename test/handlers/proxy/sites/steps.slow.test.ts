@@ -1,17 +1,14 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
 import type { World } from '../../../support/fakes/bot-world.ts';
-import { openTestWorld } from '../../../support/fakes/test-world.ts';
-import { PROXY, SITE } from '../sample-proxy.ts';
+import { openWithProxy, siteFile } from '../sample-proxy.ts';
 
 /** What lost answers and a bot that ends in the middle leave of `proxy add` and `proxy remove`. */
 let world: World;
 beforeEach(async () => {
-  world = await openTestWorld({ ssh: true, cluster: { house: { proxy: PROXY } } });
+  world = await openWithProxy();
 });
 
-const site = (): string => join(world.simulator.files(101), SITE);
 const done = (): string[] => world.simulator.effects.all.map(({ kind }) => kind);
 
 async function publish(): Promise<void> {
@@ -29,7 +26,7 @@ test.each([
   await publish();
   await world.becomes('done', 'proxy add');
   expect(done()).toEqual(['proxy.site', 'proxy.certificate', 'proxy.site']);
-  expect(readFileSync(site(), 'utf8')).toContain('ssl_certificate ');
+  expect(readFileSync(siteFile(world), 'utf8')).toContain('ssl_certificate ');
 });
 
 test.each(['proxy.site', 'proxy.certificate'])('a bot that ends during %s: the next one goes on', async (verb) => {
@@ -47,7 +44,7 @@ test('a site that failed is taken away, even if the answer to that is lost', asy
   await publish();
   await world.becomes('failed', 'proxy add');
   await world.alice.reads('FAILED, undone', 'certbot said: no luck');
-  expect(existsSync(site())).toBe(false);
+  expect(existsSync(siteFile(world))).toBe(false);
 });
 
 test('one that is removed while the answer is lost is gone', async () => {

@@ -18,6 +18,7 @@ test.each([
 
 test('a backup test looks for the check of a guest at the documented path', () => {
   expect(BACKUP_CHECK_SCRIPT).toContain('-x /etc/bascule/backup-check');
+  expect(BACKUP_CHECK_SCRIPT).toContain('timeout 120 /etc/bascule/backup-check');
 });
 
 test.each<[unknown, string[]]>([

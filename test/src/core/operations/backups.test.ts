@@ -1,4 +1,5 @@
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
+import { safetyBackupStep } from '../../../../src/core/operations/backups.ts';
 import {
   api,
   apiFails,
@@ -56,3 +57,9 @@ test.each<Row>([
   ['is done once only others are', { ...deleted, volid: 'backups:backup/c' }, is('done'), stored()],
   ['does not take an unread storage for an empty one', deleted, UNANSWERED, apiFails(CONTENT)],
 ])('the probe backup-gone %s', (_name, ...row) => expectProbeAnswer(...row));
+
+test('the backup before an overwrite prunes nothing, is protected, and names the way back', () => {
+  const { call, stays } = safetyBackupStep({ ...CT, name: 'robotoff' }, { storage: 'backups', compress: 'zstd' }, []);
+  expect(call.params).toMatchObject({ remove: 0, protected: 1 });
+  expect(stays).toContain('ct restore vmid:103 from:{made} node:ovh1 overwrite:yes');
+});

@@ -58,6 +58,13 @@ test('a dead job to another site does not hide behind the local one', () => {
   expect(gistOf(watch.waits(NOW + HOUR + 60))).toEqual(['backup-recent info ends']);
 });
 
+test.each([25, 27])('a nightly backup is too old after 26 hours: at %i', (hours) => {
+  const watch = new DetectorDriver();
+  looks(watch, NOW, [job('a', 'local', { vmid: '210' })]);
+  lists(watch, 'local', NOW, [[210, NOW - hours * HOUR]]);
+  expect(watch.waits(NOW + 60).map(({ kind }) => kind)).toEqual(hours > 26 ? ['backup-too-old'] : []);
+});
+
 test('of a guest in a daily and a weekly job to one storage, three days without a backup are too many', () => {
   const watch = new DetectorDriver();
   looks(watch, NOW, [job('a', 'local', { vmid: '210' }), job('b', 'local', { schedule: 'sun 02:00' })]);

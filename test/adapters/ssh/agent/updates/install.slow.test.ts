@@ -10,7 +10,8 @@ const hasDpkgRun = () => existsSync(`${node.folder}/dpkg-ran`);
 
 test('apt’s gate lets the approved upgrade through to dpkg, and no other may follow under the same id', async () => {
   await resultOf(...INSTALL);
-  expect(await resultOf('update.status', { run })).toMatchObject({ state: 'done', touched: true });
+  const logFile = expect.stringContaining(`/var/lib/bascule-updates/runs/${run}.log`);
+  expect(await resultOf('update.status', { run })).toMatchObject({ state: 'done', touched: true, logFile });
   expect(hasDpkgRun()).toBe(true);
   await expectRefusal(['update.install', { run, digest: '0'.repeat(64) }], 'conflict: has begun another upgrade');
 });

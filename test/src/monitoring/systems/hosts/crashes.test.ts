@@ -38,6 +38,8 @@ describe('a node that has booted unseen', () => {
     if (ownAnswer) line.see('ovh1', OWN_TASKS, ownAnswer, shutdowns);
     const news = replayed(line.until(botReturnsAt + 180).observations);
     expect(news.filter(({ kind }) => kind === 'node-crashed').map(({ title }) => title)).toEqual(titles);
+    for (const { offers } of news.filter(({ kind }) => kind === 'node-crashed'))
+      expect(offers).toMatchObject([{ command: 'node log', options: { node: 'ovh3', crash: 'yes' } }]);
   });
 });
 

@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import { OPS, type World } from '../../../support/fakes/bot-world.ts';
+import { approve, openNodes } from '../maintenance-world.ts';
+
+/** The bot looks again every 15 s. */
+function looksAgain(world: World, ...parts: string[]): Promise<string> {
+  world.clock.passes(20_000);
+  return world.oscar.reads(...parts);
+}
+
+test('the card stops saying that a node may go off when that stops being true, and a new message says so', async () => {
+  const world = await openNodes();
+  await approve(world, 'node drain ovh2 for:4h', 'empty node ovh2');
+  await world.oscar.reads('Empty, safe to switch off: ovh2');
+  const showing = (title: string) => world.slack.messages(OPS).filter(({ text }) => text.includes(title)).length;
+  const mustStayOn = () => showing('Must NOT go off: ovh2');
+
+  await world.simulator.unplug('ovh4');
+  await looksAgain(world, 'Must NOT go off: ovh2', 'ovh4 is unreachable');
+  await world.slack.waitFor(() => mustStayOn() === 2, 'the card and a new message to say it');
+  expect(showing('Empty, safe to switch off')).toBe(0);
+  await world.simulator.plug('ovh4');
+  await looksAgain(world, 'Resolved: what kept ovh2 from going off');
+  await world.oscar.reads('Empty, safe to switch off: ovh2');
+
+  await world.restart();
+  world.guest(110)!.node = 'ovh2';
+  await looksAgain(world, 'Must NOT go off: ovh2', '110 metabase runs on ovh2');
+  await world.simulator.unplug('ovh2');
+  await looksAgain(world, 'Guests DOWN with ovh2', '110 metabase');
+});
