@@ -83,7 +83,7 @@ export const clusterStatus = defineCommand({
     const bad = outcomes.tone === 'warning' && outcomes.headline ? `, ${outcomes.headline}` : '';
     const disabled = known.filter((job) => job.disabled);
     const hasBadJob = jobsNotOk.length > describeJobsNotOk(disabled, states, now, zone).length;
-    let tone: Tone = outcomes.tone === 'good' && disabled.length > 0 ? 'plain' : outcomes.tone;
+    let tone: Tone = outcomes.tone === 'good' && (disabled.length > 0 || isAsExpected) ? 'plain' : outcomes.tone;
     if (!membership.quorate && !isAsExpected) tone = 'bad';
     else if (down.length > off.length || troubles.length > 0 || hasBadJob || isPartlyUnread) tone = 'warning';
     const guestsFact = { label: 'Guests', value: guestsText(guests, unreachable) };

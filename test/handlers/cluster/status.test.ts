@@ -53,6 +53,8 @@ test('a standby that is off, and takes the quorum along, is neither a problem no
   const world = withNodesOff({ ...fourNodes(), nodes: fourNodes().nodes.slice(0, 2), jobs: [], states: [] }, 'ovh2');
   const card = await answerOf('cluster status', {}, world, { alerts: standbyAlerts });
   expect(card).toMatchObject({ title: expect.stringContaining('No quorum, as expected'), tone: 'plain' });
+  const unmonitored = { ...standbyAlerts, outcomes: noAlerts.outcomes };
+  expect(await answerOf('cluster status', {}, world, { alerts: unmonitored })).toMatchObject({ tone: 'plain' });
 });
 
 test.each(TONES)('the status is %s where it says “%s”', async (tone, words, outcomes) => {
