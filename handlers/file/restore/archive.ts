@@ -1,7 +1,7 @@
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { fail } from '../../../src/core/failure.ts';
+import { Failed, fail } from '../../../src/core/failure.ts';
 import {
   type FileFacts,
   type FilePath,
@@ -11,6 +11,7 @@ import {
 } from '../../../src/core/node-program/nodes.ts';
 import type { ArchiveSource, BackupSource } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { countOf, formatFileSize, formatIsoDateTime } from '../../../src/core/text/format.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
@@ -135,6 +136,47 @@ export async function planArchiveFromReplica(
       way: `${node}, through Bascule, ${formatFileSize(bytes)}`,
     },
   };
+}
+
+/**
+ * What a node wrote between the last replication and its failure is still on its disk, until the next replication
+ * deletes it. The archive is checked against its SHA-256, so that what is restored is what was approved.
+ */
+export async function planLostChanges(
+  picked: Extract<PickedVersion, { source: 'replica' }>,
+  guest: Guest,
+  what: string,
+  context: PlanContext,
+): Promise<ArchivedVersion> {
+  const { node, path, volume } = picked;
+  const activeJob = (await context.reader.replicationJobs()).find(
+    (job) => job.guest === guest.vmid && job.target === node && !job.disabled,
+  );
+  if (activeJob)
+    fail('conflict', {
+      what,
+      why: `Replication ${activeJob.id} overwrites the current state on ${node} with its next run`,
+      next: cardText`disable it first: ${commandText('replication disable', { job: activeJob.id })}`,
+    });
+  const onReplica = await withRefusalTitle(what, () => context.nodes.versions(node, guest.vmid, path, volume));
+  const live = onReplica.versions.find((candidate) => candidate.from === 'live');
+  if (!live)
+    return fail('not-found', {
+      what,
+      why: `${displayPath(path)} is not on ${node} now`,
+      next: cardText`${asCode('{root}file versions')} lists what there is`,
+    });
+  try {
+    return await planArchiveFromReplica(picked, live, guest, what, context);
+  } catch (error) {
+    // The program of an earlier release packs only snapshots.
+    if (!(error instanceof Failed) || error.failure.kind !== 'bad-input') throw error;
+    return fail('conflict', {
+      what,
+      why: `The program on ${node} is of an earlier release and copies only snapshots`,
+      next: cardText`on ${node}: ${asCode(`zfs snapshot ${onReplica.dataset}@keep`)}, then restore from:${node}:keep`,
+    });
+  }
 }
 
 /** Without SSH access to the container's node, people can still fetch the file from a backup by hand. */

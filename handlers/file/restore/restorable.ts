@@ -2,11 +2,11 @@ import { z } from 'zod';
 import { DAY, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
-import { Failed, fail } from '../../../src/core/failure.ts';
+import { fail } from '../../../src/core/failure.ts';
 import type { FilePath, FileVersion, FileVersions, MountSharing } from '../../../src/core/node-program/nodes.ts';
 import { formatStamp, type NodeCall, type Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
-import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { quoteWord } from '../../../src/core/text/quote-word.ts';
 import { verbLinesByHand } from '../../../src/core/verbs/call.ts';
 import { execInGuest } from '../../../src/core/verbs/verb.ts';
@@ -23,6 +23,7 @@ import {
   type ArchivedVersion,
   planArchiveFromBackup,
   planArchiveFromReplica,
+  planLostChanges,
   refuseRestoreWithoutSsh,
 } from './archive.ts';
 import { findLockObstacle, findStorageObstacle, refuseForObstacle, stoppedContainerObstacle } from './obstacles.ts';
@@ -222,47 +223,6 @@ async function resolveReplicaVersion(
     });
   const same = ownVersions.versions.find((candidate) => candidate.guid !== '' && candidate.guid === version.guid);
   return same ? same.from : planArchiveFromReplica(picked, version, guest, what, context);
-}
-
-/**
- * What a node wrote between the last replication and its failure is still on its disk, until the next replication
- * deletes it. The archive is checked against its SHA-256, so that what is restored is what was approved.
- */
-async function planLostChanges(
-  picked: Extract<PickedVersion, { source: 'replica' }>,
-  guest: Guest,
-  what: string,
-  context: PlanContext,
-): Promise<Omit<RestorableVersion, 'live'>> {
-  const { node, path, volume } = picked;
-  const activeJob = (await context.reader.replicationJobs()).find(
-    (job) => job.guest === guest.vmid && job.target === node && !job.disabled,
-  );
-  if (activeJob)
-    fail('conflict', {
-      what,
-      why: `Replication ${activeJob.id} overwrites the current state on ${node} with its next run`,
-      next: cardText`disable it first: ${commandText('replication disable', { job: activeJob.id })}`,
-    });
-  const onReplica = await withRefusalTitle(what, () => context.nodes.versions(node, guest.vmid, path, volume));
-  const live = onReplica.versions.find((candidate) => candidate.from === 'live');
-  if (!live)
-    return fail('not-found', {
-      what,
-      why: `${displayPath(path)} is not on ${node} now`,
-      next: cardText`${asCode('{root}file versions')} lists what there is`,
-    });
-  try {
-    return await planArchiveFromReplica(picked, live, guest, what, context);
-  } catch (error) {
-    // The program of an earlier release packs only snapshots.
-    if (!(error instanceof Failed) || error.failure.kind !== 'bad-input') throw error;
-    return fail('conflict', {
-      what,
-      why: `The program on ${node} is of an earlier release and copies only snapshots`,
-      next: cardText`on ${node}: ${asCode(`zfs snapshot ${onReplica.dataset}@keep`)}, then restore from:${node}:keep`,
-    });
-  }
 }
 
 const restoredSchema = z.object({ restored: z.string(), kept: z.string().nullish(), undoUntil: z.number() });

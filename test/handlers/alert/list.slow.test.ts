@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
 import { textOf } from '../../src/incidents/alerts-without-chat.ts';
 import { MINUTE, news, open } from '../../src/incidents/news-world.ts';
-import { TONES } from '../../src/incidents/outcomes/sample-outcomes.ts';
+import { runs, TONES, UNREAD } from '../../src/incidents/outcomes/sample-outcomes.ts';
 import { answerOf, noAlerts } from '../../support/commands/call-command.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
@@ -20,7 +20,13 @@ test('alert list begins with the worst and points to it, also behind more than f
   expect(list).toContain(`alert show id:${all.find(({ kind }) => kind === 'node-lost')!.id}`);
 });
 
-test.each(TONES)('the list is %s where it says “%s”', async (tone, words, outcomes) => {
+const WITH_STANDBY_OFF: (typeof TONES)[number] = [
+  'plain',
+  'No open alerts, but checks are paused',
+  [{ ...runs(101, UNREAD), isAccepted: true, awaitsQuorum: true }],
+];
+
+test.each([...TONES, WITH_STANDBY_OFF])('the list is %s where it says “%s”', async (tone, words, outcomes) => {
   const card = await answerOf('alert list', {}, fourNodes(), {
     alerts: { ...noAlerts, outcomes: async () => outcomes },
   });

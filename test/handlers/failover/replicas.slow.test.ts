@@ -3,8 +3,15 @@ import { planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import { nodesWithReplicas, openWithReplica, SEEN, volume, withOvh3Off } from './replicated-guests.ts';
 
+const given = { vmid: '200', seen: 'its power light is dark' };
+
+test('a guest on shared storage needs no replica, and loses nothing', async () => {
+  const nodes = nodesWithReplicas({ scsi0: 'backups:200/vm-200-disk-0.qcow2,size=32G' });
+  const { observations } = await planOf('vm recover', given, { ...withOvh3Off(), jobs: [] }, { nodes });
+  expect(observations.map(({ value }) => value)).toContain('on shared storage, nothing is missing');
+});
+
 test('the plan tells apart disks of one name on two storages, and copies of different times', async () => {
-  const given = { vmid: '200', seen: 'its power light is dark' };
   const two = (...datasets: readonly (readonly [string, number])[]) => ({
     ...nodesWithReplicas({ scsi1: `tank:${volume},size=32G` }),
     zfsSnapshots: async () =>
@@ -24,7 +31,6 @@ test('the plan tells apart disks of one name on two storages, and copies of diff
 });
 
 test('the plan takes the newest copy, and warns of a newer one on a node that cannot be asked, or that was not chosen', async () => {
-  const given = { vmid: '200', seen: 'its power light is dark' };
   const says = async (more: Readonly<Record<string, string>>, reached = nodesWithReplicas()) =>
     (await planOf('vm recover', { ...given, ...more }, withOvh3Off(), { nodes: reached })).risks.map(
       (risk) => risk.says,

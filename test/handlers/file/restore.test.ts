@@ -148,47 +148,6 @@ describe('file restore', () => {
     );
   });
 
-  describe('of what only a node that failed still has', () => {
-    const from = 'ovh3:live';
-    const lost = { ...files.versions, ovh3: [fileVersion('live', 0, 'timeout 99;\n'), daily] };
-    const disabled = () => {
-      const world = withBackups();
-      world.jobs = world.jobs.map((job) => ({ ...job, disabled: true }));
-      return world;
-    };
-
-    test('takes it from there as it is, beside the current one', async () => {
-      const sums = { bytes: 10_240, sha256: 'ab'.repeat(32), sockets: 0 };
-      const nodes = { ...filesOn({ versions: lost }), measureArchive: async () => sums };
-      const plan = await restore({ from }, { nodes }, disabled());
-      const of = { vmid: 103, volume: 'local-zfs:subvol-103-disk-0', from: 'live', path: CONF, bytes: 10_240 };
-      expect(callOf(plan)).toMatchObject({
-        node: 'ovh1',
-        verb: 'file.unpack',
-        args: { from, sha256: sums.sha256, overwrite: false },
-        archive: { kind: 'node', node: 'ovh3', args: of },
-      });
-      expect(plan.observations[0]!.value).toMatch(/^as it is on ovh3, changed /);
-    });
-
-    test('is refused while replication would overwrite it, and the job to disable is named', async () => {
-      const failure = await refused({ from }, { nodes: filesOn({ versions: lost }) });
-      expect(failure.why).toBe('Replication 103-0 overwrites the current state on ovh3 with its next run');
-      expect(failure.next).toBe('disable it first: {root}replication disable job:103-0');
-    });
-
-    test('names the way by a snapshot where the program on the node is older', async () => {
-      const measureArchive = async () =>
-        fail('bad-input', { what: 'nothing was packed', why: 'from is live', next: 'x' });
-      const failure = await refused(
-        { from },
-        { nodes: { ...filesOn({ versions: lost }), measureArchive } },
-        disabled(),
-      );
-      expect(failure.next).toContain('zfs snapshot rpool/data/subvol-103-disk-0@keep, then restore from:ovh3:keep');
-    });
-  });
-
   describe('from a backup', () => {
     const from = 'pbs:2026-11-14T01:00:01Z';
 

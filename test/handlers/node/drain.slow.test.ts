@@ -208,40 +208,30 @@ describe('emptying a node without HA', () => {
   });
 });
 
-describe('emptying a node that does not come to its end', () => {
-  let world: World;
-  beforeAll(async () => {
-    world = await openWorld({ ssh: true, simulator: { speed: 1000 } });
-  });
-  beforeEach(() => world.settled());
-  afterAll(() => world.close());
+test('a failed move ends the drain, a repeat goes on, and a node that must stay on stays in maintenance', async () => {
+  const world = await openNodes();
   const nodeStatus = () => world.simulator.world.state.ha.manager.nodeStatus['ovh2'];
+  world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'no space left' });
+  await approve(world, 'node drain ovh2', 'empty node ovh2');
+  await world.oscar.reads('FAILED in part: empty node ovh2', 'no space left', 'not tried, since an earlier step');
+  expect([world.guest(103)!.node, nodeStatus()]).toEqual(['ovh2', 'online']);
+  await world.settled();
 
-  test('after a move that failed nobody else is interrupted', async () => {
-    world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'no space left' });
-    await approve(world, 'node drain ovh2', 'empty node ovh2');
-    const card = await world.oscar.reads('FAILED in part: empty node ovh2');
-    expect(card).toContain('no space left');
-    expect(card).toContain('not tried, since an earlier step did not work');
-    expect([world.guest(103)!.node, nodeStatus()]).toEqual(['ovh2', 'online']);
-  });
-
-  test('when it must stay on, the card says that its maintenance goes on, and how it ends', async () => {
-    world.tasks.hold(() => nodeStatus() === 'maintenance');
-    await approve(world, 'node drain ovh2', 'empty node ovh2');
-    await world.slack.waitFor(() => nodeStatus() === 'maintenance', 'the maintenance to begin');
-    await world.simulator.unplug('ovh4');
-    world.tasks.release();
-    const stateLater = async () => {
-      world.clock.passes(10_000);
-      return (await world.request('node drain')).state;
-    };
-    await expect.poll(stateLater, { interval: 200 }).toBe('failed');
-    const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', 'ovh4 is unreachable');
-    expect(card).toContain('ovh2 stays in maintenance: HA starts nothing there');
-    expect(card).toContain('To end that: /pve node return node:ovh2');
-    expect(card).not.toContain('written by run');
-  });
+  world.tasks.hold(() => nodeStatus() === 'maintenance');
+  await approve(world, 'node drain ovh2', 'empty node ovh2');
+  await world.slack.waitFor(() => nodeStatus() === 'maintenance', 'the maintenance to begin');
+  expect(world.guest(104)!.node).toBe('ovh1');
+  await world.simulator.unplug('ovh4');
+  world.tasks.release();
+  const stateLater = async () => {
+    world.clock.passes(10_000);
+    return (await world.request('node drain')).state;
+  };
+  await expect.poll(stateLater, { interval: 200 }).toBe('failed');
+  const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', 'ovh4 is unreachable');
+  expect(card).toContain('ovh2 stays in maintenance: HA starts nothing there');
+  expect(card).toContain('To end that: /pve node return node:ovh2');
+  expect(card).not.toContain('written by run');
 });
 
 describe('a node that cannot count as empty', () => {

@@ -38,6 +38,14 @@ test('only the admin who asks sees the end of a long log, masked, and new lines 
   expect(oscar.sees().join()).not.toContain('retry');
 });
 
+test('the log covers the last day, and its pages end after 500 lines', async () => {
+  const { alice } = await open();
+  log(25 * 3600, 'cron', 'too old');
+  log(23 * 3600, 'cron', 'left out', 'first shown', ...Array<string>(499).fill('noise'));
+  await alice.says('node log ovh4 cron back:99');
+  expect(await alice.reads('of 501 lines', 'first shown', 'give an earlier time')).not.toContain('left out');
+});
+
 test.each(['8.4', '9.2'] as const)(
   'on %s, it names the missing right, and asks in the node’s time zone',
   async (pve) => {

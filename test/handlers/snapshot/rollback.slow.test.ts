@@ -1,7 +1,18 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { endOf } from '../../support/fakes/request-end.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
-import { addSnapshot, approved, BACK, names, openWithRollback, openWithSnapshot } from './snapshot-world.ts';
+import { PVE_VERSIONS } from '../../support/setup/extent.ts';
+import {
+  addSnapshot,
+  approved,
+  BACK,
+  DELETE,
+  MAKE,
+  makes,
+  names,
+  openWithRollback,
+  openWithSnapshot,
+} from './snapshot-world.ts';
 
 test('what the schedule made since does not keep anybody from going back', async () => {
   const house = { snapshots: [{ vmids: [120], keep: { hourly: '1d', daily: '7d' } }] };
@@ -110,4 +121,65 @@ test('a replicated, protected guest: what is lost is on the card, and afterwards
   expect(await endOf(world, 'snapshot delete')).toMatchObject({ state: 'failed', left: [] });
   await world.alice.reads("needed by replication job '117-0' - run replication first");
   expect(names(world, 117)).toEqual(['before']);
+});
+
+const START = 'POST /nodes/ovh4/lxc/120/status/start';
+
+describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
+  test('made by confirmation, listed, gone back to by an admin with another’s approval, and deleted', async () => {
+    const world = await openWithRollback({ pve });
+    await makes(world, 'snapshot create vmid:120 snapshot:before notes:"before v2"');
+    expect((await endOf(world, 'snapshot create')).state).toBe('done');
+    await world.oscar.reads('Snapshot created: before of CT 120 staging');
+    const made = await world.request('snapshot create');
+    expect(world.guest(120)!.snapshots[0]).toMatchObject({ description: `before v2\nbascule:${made.id} by oscar\n` });
+
+    await world.vera.says('snapshot list staging');
+    await world.vera.reads(
+      '1 snapshot: CT 120 staging',
+      'before',
+      'bascule',
+      'before v2',
+      'With SSH access to the node',
+    );
+
+    world.guest(120)!.config['memory'] = 4096;
+    await world.oscar.says('snapshot rollback 120 before');
+    await world.oscar.seesRefusal();
+    await world.alice.says('snapshot rollback 120 before');
+    await world.alice.seesRequest(
+      'roll CT 120 staging on ovh4 back',
+      'will be lost. This cannot be undone.',
+      'stopped by force first',
+    );
+    await world.oscar.clicks('Approve', 'roll CT 120');
+    await world.alice.confirms('120');
+    expect((await endOf(world, 'snapshot rollback')).state).toBe('done');
+    await world.alice.reads('CT 120 staging is back at snapshot before', 'staging is running');
+    expect(world.guest(120)).toMatchObject({ running: true, parent: 'before' });
+    expect(world.guest(120)!.config['memory']).not.toBe(4096);
+
+    await approved(world, 'snapshot delete 120 before', 'delete snapshot before');
+    expect((await endOf(world, 'snapshot delete')).state).toBe('done');
+    expect(names(world, 120)).toEqual([]);
+    expect(world.writes()).toEqual([MAKE, BACK, START, DELETE]);
+    expect(world.simulator.requests.filter(({ status, method }) => method !== 'GET' && (status ?? 0) >= 400)).toEqual(
+      [],
+    );
+    await world.vera.says('snapshot list 120');
+    await world.vera.reads('No snapshots: CT 120 staging');
+  });
+
+  test('a VM likewise; rolled back with start:no it stays stopped', async () => {
+    const world = await openWithRollback({ pve });
+    await makes(world, 'snapshot create docker-staging v2');
+    expect((await endOf(world, 'snapshot create')).state).toBe('done');
+    await approved(world, 'snapshot rollback 200 v2 start:no', 'roll VM 200');
+    expect((await endOf(world, 'snapshot rollback')).state).toBe('done');
+    await world.alice.reads('VM 200 docker-staging is back at snapshot v2', 'docker-staging is stopped');
+    expect(world.guest(200)!.running).toBe(false);
+    await approved(world, 'snapshot delete 200 v2', 'delete snapshot v2');
+    expect((await endOf(world, 'snapshot delete')).state).toBe('done');
+    expect(names(world, 200)).toEqual([]);
+  });
 });

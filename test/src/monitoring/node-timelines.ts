@@ -311,3 +311,10 @@ export function cutOff(answers: boolean, until = 240): Timeline {
   }
   return line;
 }
+
+/** There is no HA, and ovh1 is left without quorum. */
+export function oneOfTwoDies(): Timeline {
+  const line = new Timeline(['ovh1', 'ovh2']).guest(103, 'shop', 'ovh2', { ha: false, target: 'ovh1' });
+  die(line.guest(117, 'wiki', 'ovh2', { ha: false }).until(60), 'ovh2');
+  return line.node('ovh1', { quorate: false }).until(180);
+}

@@ -26,6 +26,7 @@ import {
 
 describe('a restore from a replica', () => {
   const theirs = old({ guid: '1' });
+  const onOldDisk = { vmid: 103, volume: 'local-zfs:subvol-103-disk-0', from: 'live', path: PATH, bytes: 2048 };
   const lost = {
     typed: { from: 'ovh3:live' },
     replica: [theirs, LIVE],
@@ -79,18 +80,27 @@ describe('a restore from a replica', () => {
     [
       'fetches changes that a failover left behind',
       lost,
-      { fact: { Version: has('as it is on ovh3,') }, call: { archive: { args: without('guid') } } },
+      {
+        fact: { Version: expect.stringMatching(/^as it is on ovh3, changed /) },
+        call: {
+          node: 'ovh1',
+          verb: 'file.unpack',
+          args: { from: 'ovh3:live', sha256: 'packed', overwrite: false },
+          archive: { kind: 'node', node: 'ovh3', args: onOldDisk },
+        },
+      },
     ],
+    ['asks for no snapshot of them', lost, { call: { archive: { args: without('guid') } } }],
     [
       'does not while a job would overwrite them',
       { ...lost, world: {} },
-      refused('conflict', 'overwrites', 'job:103-0'),
+      refused('conflict', '103-0 overwrites the current state on ovh3', 'replication disable job:103-0'),
     ],
     ['says if they lack the file', { ...lost, replica: [theirs] }, refused('not-found', 'not on ovh3')],
     [
       'says how an old program can give them',
       { ...lost, nodes: { measureArchive: failing('bad-input') } },
-      refused('conflict', 'earlier release', 'rpool/103@keep'),
+      refused('conflict', 'earlier release', 'zfs snapshot rpool/103@keep, then restore from:ovh3:keep'),
     ],
     ['passes other refusals on', { ...lost, nodes: { measureArchive: silent } }, refused('unavailable', 'no answer')],
   ])('%s', (_name, scenario, expected) =>

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { readRecoveryState } from '../../../../handlers/recovery/forecast/cluster-state.ts';
 import { recoveryPlanCard } from '../../../../handlers/recovery/page/card.ts';
 import { buildRecoveryPlan } from '../../../../handlers/recovery/page/page.ts';
+import { botHome } from '../../../../src/config/bot-home.ts';
 import { answerOf, BOT, planContext } from '../../../support/commands/call-command.ts';
 import { fourNodes, NOW } from '../../../support/commands/fake-cluster-reader.ts';
 import { markdownOf, pageOf, partOf, world } from '../sample-cluster.ts';
@@ -26,13 +27,15 @@ test('on a single node it leads to the backups, and says nothing of quorum or HA
   expect(JSON.stringify(card)).not.toMatch(/quorum|\bHA\b|replica/);
 });
 
-test('a team without root logins reaches a root shell through its own login', async () => {
+test('a team without root logins reaches a root shell through its own login, and no password is printed', async () => {
   const context = planContext(world());
   const defaults = { ...context.defaults, adminLogin: 'nina' };
-  const state = await readRecoveryState({ ...context, defaults, sites: [], bot: BOT });
+  const bot = botHome({ store: { url: 'postgres://bot:hunter2@db/bascule?password=hunter2' }, keys: BOT.keys });
+  const state = await readRecoveryState({ ...context, defaults, sites: [], bot });
   const page = markdownOf(await recoveryPlanCard(await buildRecoveryPlan(state)));
   expect(page).toMatch(/`ssh -t nina@[\w.]+ sudo -i`/);
-  expect(page).not.toContain('ssh root@');
+  expect(page).toContain('Store: `db/bascule`');
+  expect(page).not.toMatch(/ssh root@|hunter2/);
 });
 
 test('a cluster without HA gets a plan that does not speak of it', async () => {

@@ -51,40 +51,6 @@ test('a second failover onto the kept disks overwrites nothing, and their job no
   expect(outage.card('node/ovh3').state).toBe('kept');
 });
 
-test('a node that fails again before the job has run must not rejoin either', () => {
-  const outage = afterFailover().rejoins();
-  die(outage, 'ovh2');
-  expect(outage.minutes(2).card('node/ovh2', 1).mayRejoin).toBe(false);
-  expect(outage.sets(DISABLED).card('node/ovh2', 1)).toMatchObject({ state: undefined, mayRejoin: undefined });
-  expect(outage.card().state).toBe('kept');
-});
-
-test.each([
-  ['is kept off if the job is enabled', {}, {}, false],
-  ['is kept off if the job is disabled, but HA would move the guest back', PREFERS_HOME, DISABLED, false],
-  ['is not kept off if the job is disabled and HA leaves the guest away', {}, DISABLED, undefined],
-])('before its failover, a node %s', (_, setup, job, mayRejoin) => {
-  const outage = Object.assign(new OutageCards(), setup).minutes().sets(job);
-  die(outage, 'ovh2');
-  expect(outage.minutes(2).card().mayRejoin).toBe(mayRejoin);
-});
-
-test.each(['Trying to fence', 'Successfully fenced'])(
-  'the webhook "%s" leaves the order to keep the node off',
-  (words) => {
-    const outage = new OutageCards().minutes();
-    die(outage, 'ovh2');
-    const fields = { type: 'fencing', hostname: 'ovh2' };
-    outage.minutes(2);
-    const notice = { fields, title: `${words} node 'ovh2'`, message: '', severity: 'error', timestamp: outage.at };
-    outage.see('ovh1', '/hooks/pve/off', 200, notice);
-    expect(outage.card()).toMatchObject({
-      text: expect.stringMatching(/^[^\n]*(is fencing it|FENCED)/),
-      mayRejoin: false,
-    });
-  },
-);
-
 test('the card of an earlier outage does not read as if it were about the present one', () => {
   const outage = afterFailover(PREFERS_HOME).sets(DISABLED, { failback: 0 }).rejoins().replicates();
   die(outage, 'ovh2');
@@ -110,14 +76,6 @@ test('no start is promised of a guest for which HA finds no node, whatever its r
   die(outage, 'ovh2');
   outage.minutes(2).service('ct:103', { crm: 'recovery', state: 'recovery' }).minutes(2);
   expect(outage.card().text).not.toContain('HA will start');
-});
-
-test('the first card of a node that is cut off warns of its reset, and of reconnecting it', () => {
-  const outage = new OutageCards().minutes().node('ovh2', { quorate: false, state: 'unknown' });
-  outage.poll('ovh2');
-  const { text, mayRejoin } = outage.until(80).card();
-  expect(text).toMatch(/still runs.*ovh2 will reset itself.*do not start or reconnect ovh2/s);
-  expect(mayRejoin).toBe(false);
 });
 
 test('a guest that was moved by hand before its node was missed is on the cards, with its disabled job', () => {

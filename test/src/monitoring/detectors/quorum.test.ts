@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { worldOf } from '../../../../src/monitoring/detectors/index.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
+import { oneOfTwoDies } from '../node-timelines.ts';
+import { told } from '../timeline.ts';
 
 const NOW = 1_795_000_000;
 const MINUTE = 60;
@@ -41,6 +43,11 @@ describe('quorum', () => {
     watch.sees('/cluster/status', [{ type: 'cluster', quorate: 0 }, ...nodes], NOW + 30);
     expect(watch.news[0]?.text).toContain('Bring back ovh2, ovh4, which are unreachable.');
     expect(watch.news[0]?.nodes).toEqual(['ovh2', 'ovh4']);
+  });
+
+  test('that is lost with one of two nodes names its guests and the age of their replicas', () => {
+    const [lost] = told(oneOfTwoDies().observations);
+    expect(lost?.text).toMatch(/103 shop was on ovh2. Its replica was 4 min old.*117 wiki .* no known replica/s);
   });
 
   const service = (node: string) => ({ type: 'service', sid: 'vm:1', node, state: 'started', crm_state: 'started' });

@@ -58,3 +58,10 @@ test('an update is in doubt when systemd-run is killed', async () => {
   await give({ 'tools/systemd-run': 'kill -KILL $$' });
   await expectFailure(INSTALL, 'in-doubt: killed by a signal');
 });
+
+test('an installation that ends half way says how dpkg can finish', async () => {
+  await give({ 'tools/dpkg-query': 'test -e $NODE/dpkg-ran && echo "iF  app" || echo "ii  app"' });
+  await resultOf(...INSTALL);
+  const { evidence } = await resultOf('update.install', INSTALL[1], 'probe');
+  expect(evidence).toContain('dpkg has not finished with app (on the node: dpkg --configure -a)');
+});

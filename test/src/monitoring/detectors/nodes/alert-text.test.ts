@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { OutageCards } from '../../../incidents/outage-cards.ts';
 import { cutOff } from '../../node-timelines.ts';
 import { told } from '../../timeline.ts';
 
@@ -18,4 +19,12 @@ test('a node that gives no answer is unreachable, and its guests may still run',
   expect(last.text).toContain(
     'The node’s guests may still run: start them elsewhere only if you have seen that ovh2 is off.',
   );
+});
+
+test('the first card of a node that is cut off warns of its reset, and of reconnecting it', () => {
+  const outage = new OutageCards().minutes().node('ovh2', { quorate: false, state: 'unknown' });
+  outage.poll('ovh2');
+  const { text, mayRejoin } = outage.until(80).card();
+  expect(text).toMatch(/still runs.*ovh2 will reset itself.*do not start or reconnect ovh2/s);
+  expect(mayRejoin).toBe(false);
 });

@@ -3,7 +3,7 @@ import type { DetectedNews, News } from '../../../../../src/core/alerts/news.ts'
 import type { HaContext } from '../../../../../src/monitoring/detectors/ha/memory.ts';
 import { updateNodeOutages } from '../../../../../src/monitoring/detectors/nodes/index.ts';
 import { alertStateOf } from '../../alert-state.ts';
-import { die, powerLoss, three } from '../../node-timelines.ts';
+import { die, oneOfTwoDies, powerLoss, three } from '../../node-timelines.ts';
 import { newsOfCase } from '../../recorded-cases.ts';
 import { NOW } from '../../sample-resources.ts';
 import { T0, type Timeline } from '../../timeline.ts';
@@ -175,4 +175,11 @@ test('a node that was taken out of the cluster is no longer missed', () => {
 test('an unreachable node is a warning at first, and then critical', () => {
   const lost = newsOf(powerLoss(three())).filter(({ kind }) => kind === LOST);
   expect([...new Set(lost.map(({ severity }) => severity))]).toEqual(['warning', 'critical']);
+});
+
+test('one of two nodes gets its own alert once the other has quorum again', () => {
+  const line = oneOfTwoDies();
+  expect(newsOf(line).map(({ kind }) => kind)).not.toContain(LOST);
+  line.node('ovh1', { quorate: true }).until(300);
+  expect(lastOf(line, 'node/ovh2')?.text).toMatch(/^Node UNREACHABLE: ovh2.*103 shop.*recover/s);
 });

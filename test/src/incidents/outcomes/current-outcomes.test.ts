@@ -1,0 +1,13 @@
+import { expect, test } from 'vitest';
+import { currentOutcomes } from '../../../../src/incidents/outcomes/current-outcomes.ts';
+import type { IncidentParts } from '../../../../src/incidents/parts.ts';
+import { standbyAlerts } from '../../../handlers/cluster/quorum/memberships.ts';
+import { backup, replica, runs, UNREAD } from './sample-outcomes.ts';
+
+test('while a standby is off, guests and replicas await quorum, and backups go by their last listing', async () => {
+  const verdict = { state: 'bad', why: 'it is too old' };
+  const all = [runs(101), replica(101), { ...backup(101, UNREAD), ifAway: { place: {}, verdict } }];
+  const parts = { outcomes: () => ({ all }) } as unknown as IncidentParts;
+  const shown = currentOutcomes(parts, 'off', await standbyAlerts.list({}), await standbyAlerts.exceptions('off'));
+  expect(shown).toMatchObject([{ awaitsQuorum: true }, { awaitsQuorum: true }, verdict]);
+});
