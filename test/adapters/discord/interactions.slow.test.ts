@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ButtonForm } from '../../../src/core/chat/card.ts';
+import { menu } from '../../contract/scripted-receiver.ts';
 import { destroyPrompt } from '../../support/fakes/sample-cards.ts';
 import { openRoom, plain } from './server-with-bot.ts';
 
@@ -12,6 +13,15 @@ test('a replayed interaction is neither handled nor answered again', async () =>
   await room.discord.shows('ops', 'echo quorum');
   expect(room.discord.calls('callback')).toHaveLength(2);
   expect(room.desk.asks).toHaveLength(2);
+});
+
+test('whoever is chosen in the member field becomes the person of the command', async () => {
+  const entry = menu.find(({ name }) => name === 'ct list')!;
+  const room = await openRoom([{ ...entry, options: [{ ...entry.options[0]!, name: 'person', takesPerson: true }] }]);
+  const alice = room.discord.user('alice');
+  alice.uses('ct list', { member: alice.id });
+  await room.discord.shows('ops', 'echo ct list');
+  expect(room.desk.asks).toMatchObject([{ input: { options: { person: `<@${alice.id}>` } } }]);
 });
 
 test('people in another server get nothing done', async () => {

@@ -21,10 +21,10 @@ export interface Room {
 }
 
 /** A server with registered commands and a started bot in the channel `ops`. The test fails if the bot breaks a rule of Discord. */
-export async function openRoom(): Promise<Room> {
+export async function openRoom(menu = samples): Promise<Room> {
   const discord = await startDiscord();
-  registered(discord, samples);
-  const desk = scriptedDesk();
+  registered(discord, menu);
+  const desk = Object.assign(scriptedDesk(), { menu });
   const events: AdapterEvent[] = [];
   const made: Chat[] = [];
   const again = () => {

@@ -80,6 +80,7 @@ test.each<Row>([
   ['warns of a restore in place', replace({ vmid: 103, backup: VOLID }), [BACK, CHECKED], backedUp, held(BEFORE, AFTER)],
   ['goes by the time of that backup', replace({ vmid: 103, backup: VOLID }), NOTHING, backedUp, held(AFTER, AFTER + 1)],
   ['warns that a copy gets the keys of its original', copyOf103, [risk('access-returns', 150, 'nobody granted'), CHECKED], backedUp, history([[BEFORE, {}]])],
+  ['says whose keys a clone gets', create({ original: 103 }), [risk('access-returns', 150, 'nobody granted them here: alice'), CHECKED], history([[BEFORE, {}]])],
   ['does not for a copy that is destroyed again', [copyOf103, destroy({ vmid: 150 })], NOTHING, backedUp, history([[BEFORE, {}]])],
   ['says nothing where sudo stays', rollback(), NOTHING, changed({ sudo: true }, { sudo: true })],
   ['warns although another guest is destroyed', [rollback(), destroy({ vmid: 110 })], [BACK, CHECKED], held(BEFORE, AFTER)],
@@ -93,48 +94,13 @@ test.each<Row>([
   ['takes a backup without a time for one of any moment', replace({ vmid: 103, backup: VOLID }), [BACK, CHECKED], backedUp, unanswered('backups'), held(AFTER, AFTER + 1)],
   ['goes by the card in the backup, also for access that was granted in another cluster', copyOf103, [risk('access-returns', 150), CHECKED], backedUp, history([[BEFORE, { cluster: 'lab' }]])],
   ['names people in the order of their ids', rollback(), [risk('access-lost', 103, '[alice,bob]'), CHECKED], history([[AFTER, { person: 'bob', user: 'bob' }], [AFTER, {}]])],
+  ['says of each person whether that had sudo', rollback(), [risk('access-lost', 103, ': alice, bob (sudo).'), CHECKED], history([[AFTER, {}], [AFTER, { person: 'bob', user: 'bob', sudo: true }], [AFTER, { person: 'bob', user: 'bob2' }]])],
+  ['warns that access is lost where the backup is of another guest', replace({ backup: VOLID }), [risk('access-lost', 110), CHECKED], backedUp, history([[BEFORE, { vmid: 110, identity: 'BC:24:11:00:01:10' }]])],
+  ['does not take the old access to a replaced guest for that on the backup of another', replace({ backup: VOLID }), NOTHING, backedUp, unanswered('backupGuest'), held(BEFORE, AFTER, { vmid: 110 })],
 ])('the check old-access %s', (_name, ...row) => expectFindings(oldAccessCheck, ...row));
 
-test('the check old-access says of each person whether that had sudo', () =>
-  expectFindings(
-    oldAccessCheck,
-    rollback(),
-    [risk('access-lost', 103, ': alice, bob (sudo).'), CHECKED],
-    history([
-      [AFTER, {}],
-      [AFTER, { person: 'bob', user: 'bob', sudo: true }],
-      [AFTER, { person: 'bob', user: 'bob2' }],
-    ]),
-  ));
-
-test('the check old-access warns that access is lost where the backup is of another guest', () =>
-  expectFindings(
-    oldAccessCheck,
-    replace({ backup: VOLID }),
-    [risk('access-lost', 110), CHECKED],
-    backedUp,
-    history([[BEFORE, { vmid: 110, identity: 'BC:24:11:00:01:10' }]]),
-  ));
-
-test('the check old-access does not take the old access to a replaced guest for that on the backup of another', () =>
-  expectFindings(
-    oldAccessCheck,
-    replace({ backup: VOLID }),
-    NOTHING,
-    backedUp,
-    unanswered('backupGuest'),
-    held(BEFORE, AFTER, { vmid: 110 }),
-  ));
-
 /** Alice had access for a minute, which began an hour ago. */
-const entry = grantEntry(granted({ until: undefined }));
-const writes = [
-  { ...entry, at: NOW - 3_600_000 },
-  { ...entry, at: NOW - 3_540_000, value: null },
-];
-const hadAccess = around({
-  kept: { entries: async () => [], entry: async () => undefined, history: async () => writes },
-});
+const hadAccess = held(NOW - 3_600_000, NOW - 3_540_000);
 const comesBack = (vmid: number, who = 'alice') => [
   risk('access-returns', vmid, `come back: ${who}.`, '[alice]'),
   note(),

@@ -15,7 +15,6 @@ import {
   FOLDER,
   LIVE,
   mounted,
-  ON_LVM,
   old,
   PATH,
   pbsName,
@@ -376,17 +375,6 @@ describe('a restore from a snapshot', () => {
       'works in a stopped container on ZFS',
       { guest: { status: 'stopped' } },
       { ...checksRecordOnly, fact: { Container: has('stopped: copied') } },
-    ],
-    [
-      'needs a running one elsewhere',
-      { listing: { stopped: true } },
-      { ...refused('conflict', 'stopped', 'ct start vmid:103'), offers: [{ options: { vmid: '103' } }] },
-    ],
-    ['is refused under a lock', { guest: { lock: 'backup' } }, refused('conflict', 'locked')],
-    [
-      'needs a newer program for LVM',
-      { ...mounted(ON_LVM), nodes: { opensAnyStorage: async () => false } },
-      refused('conflict', 'files on lvm'),
     ],
     ['suggests no command that a shell would misread', { typed: { path: '/a;b/c' } }, checksRecordOnly],
     [

@@ -10,14 +10,17 @@ test('guests of a dead node are unknown, not running', async () => {
   expect(card.table?.rows[2]).toEqual(['117 wiki', 'unknown (node unreachable)', 'ovh2', '', '', 'prod']);
 });
 
-test('the list has the CPU load of each running guest, and an unknown load is not zero', async () => {
-  const world = fourNodes();
-  const loadOf = async (cpu: number | undefined) => {
-    world.guests[0] = { ...world.guests[0]!, cpu };
-    const { table } = await answerOf('list', {}, world);
-    return table?.rows[0]?.[table.columns.indexOf('CPU')];
-  };
-  expect([await loadOf(0.25), await loadOf(undefined)]).toEqual(['25 %', 'unknown']);
+test.each([
+  [0.25, '25 %'],
+  [undefined, 'unknown'],
+])('the list shows a CPU load of %s as %s', async (cpu, shown) => {
+  const { table } = await answerOf('list', {}, scenarioWith(guest(103, { cpu })).world);
+  expect(table?.rows[0]?.[table.columns.indexOf('CPU')]).toBe(shown);
+});
+
+test('a template is shown as a template', async () => {
+  const { world } = scenarioWith(guest(110, { template: true }));
+  expect((await answerOf('ct show', { vmid: '110' }, world)).title).toContain('metabase: template on ovh1');
 });
 
 test('only what the asker may see is listed and counted', async () => {

@@ -50,7 +50,7 @@ test('the way that the refusal names shows how to check that copy before it is d
   expect(card).toContain(`pvesm free ${disk}`);
 });
 
-test('a bandwidth limit is shown in the unit of Proxmox, and the job gets it', async () => {
+test('the requester confirms a new job alone, and its bandwidth limit is in the unit of Proxmox', async () => {
   const world = await openReplicated();
   await world.oscar.says('replication add 104 ovh4 rate:100 Mbit/s');
   await world.oscar.reads('replicate CT 104 mongodb', 'at up to 12.5 MB/s');

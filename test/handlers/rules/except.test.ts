@@ -44,8 +44,6 @@ describe('exceptions from house rules', () => {
     expect(plan.intent).toMatchObject({ until: '2026-11-17' });
     const { text, file } = goldenPlan('rules except', plan);
     await expect(text).toMatchFileSnapshot(file);
-    const ends = goldenPlan('rules enforce', await planOf('rules enforce', { vmid: '117', rule: 'swap' }, four));
-    await expect(ends.text).toMatchFileSnapshot(ends.file);
     const later = { previous: plan, now: NOW + 86_400_000 };
     expect((await planOf('rules except', { ...given, for: '2d' }, four, later)).steps).toEqual(plan.steps);
   });

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { rulesNew } from '../../../handlers/schedules/rules-new.ts';
 import { OPS, type World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
@@ -10,6 +11,8 @@ async function asRuled(): Promise<World> {
     Object.assign(settings, { protection: 1, onboot: 1, swap: 256 });
   return world;
 }
+
+test('new breaches are looked for every ten minutes', () => expect(rulesNew.schedule).toBe('*/10 * * * *'));
 
 test('a config that names no rule gets no message about them, but an answer when somebody asks', async () => {
   const world = await openTestWorld({ cluster: { alerts: [{ slack: OPS }], house: { rules: {} } } });

@@ -1,13 +1,16 @@
 import { test } from 'vitest';
+import { grantEntry, granted } from '../../support/commands/fake-access.ts';
 import { PEOPLE } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
-test('an admin whose Slack account is deactivated is reported until it is back', async () => {
-  const { bot, slack, oscar } = await openTestWorld({ watch: true, automations: [] });
+test('whoever has left Slack or the config is reported until they are back', async () => {
+  const { bot, slack, oscar, store } = await openTestWorld({ watch: true, automations: [] });
   const account = slack.world.users.get(PEOPLE.alice.slack)!;
   account.deleted = true;
+  await store.writeRecord(grantEntry(granted({ person: 'zoe', until: undefined })), []);
   await bot.selfMonitor.pass();
   await oscar.reads('No longer in Slack: alice still has a role', 'delete people.alice from the config');
+  await oscar.reads('No longer in the config: zoe still has SSH access', 'Remove all access');
   account.deleted = false;
   await bot.selfMonitor.pass();
   await oscar.reads('alice is back');

@@ -120,3 +120,10 @@ test.each([
   const refusal = ownRemovalRefusal('run.cancel', await world.request('ssh revoke'), person, people);
   expect(refusal?.why).toEqual(why && expect.stringContaining(why));
 });
+
+test('the approval must come from a third person, not from the one who loses access', async () => {
+  const people = new People(world.config, []);
+  const { person } = await people.identify({ platform: 'slack', id: 'U000OSCAR', name: 'oscar' });
+  const refusal = ownRemovalRefusal('approve', await world.request('ssh revoke'), person, people);
+  expect(refusal?.why).toContain('your own access');
+});

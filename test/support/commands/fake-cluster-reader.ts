@@ -364,6 +364,7 @@ function detailed(guest: FakeGuest): GuestDetail {
 
 /** Looks at a {@link FakeWorld}. `sees` filters guests, as for an asker who may not see all. */
 export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () => true): VisibleCluster {
+  const guestTemplates = () => world.guests.filter(({ template, vmid }) => template && sees(vmid)).map(detailed);
   const guests = () =>
     world.guests
       .filter((guest) => sees(guest.vmid) && !guest.template)
@@ -373,6 +374,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     const found = world.guests.find((guest) => guest.vmid === vmid && sees(vmid) && !guest.template);
     return found && detailed(found);
   };
+  const knownTemplate = (vmid: number) => guestTemplates().find((guest) => guest.vmid === vmid);
   const nodeUp = (name: string) => {
     if (world.nodes.find((candidate) => candidate.name === name)?.online) return;
     fail('unavailable', {
@@ -409,9 +411,9 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     canMigrateConntrack: async () => world.version.major >= 9,
     guests: async () => guests(),
     guestsOf: async (name) => guests().filter((guest) => guest.node === name),
-    guestTemplates: async () => world.guests.filter(({ template, vmid }) => template && sees(vmid)).map(detailed),
-    async findGuest(wanted, type) {
-      const found = guests().filter(
+    guestTemplates: async () => guestTemplates(),
+    async findGuest(wanted, type, takes) {
+      const found = [...guests(), ...(takes?.orTemplate ? guestTemplates() : [])].filter(
         (guest) => (String(guest.vmid) === wanted || guest.name === wanted) && (!type || guest.type === type),
       );
       return found[0] ?? fail('not-found', { what: `${wanted} was not found`, why: 'no such guest', next: 'ct list' });
@@ -420,8 +422,8 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     storageUse: (name, storage) => readStorageUse(name, storage, fakeView(world), ({ vmid }) => sees(vmid)),
     async guestDetail({ vmid, node }) {
       nodeUp(node);
-      const template = world.guests.find((guest) => guest.template && guest.vmid === vmid && sees(vmid));
-      if (template) return detailed(template);
+      const template = knownTemplate(vmid);
+      if (template) return template;
       return known(vmid) ?? fail('not-found', { what: `${vmid} was not found`, why: 'no such guest', next: 'ct list' });
     },
     imageDiskBytes: async () => undefined,
@@ -431,7 +433,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
       return this.guestDetail(guest);
     },
     async settings({ vmid }) {
-      const { cores, memoryTotal, onboot, swap, type } = known(vmid)!;
+      const { cores, memoryTotal, onboot, swap, type } = known(vmid) ?? knownTemplate(vmid)!;
       const now = {
         cores,
         ...(onboot && { onboot: 1 }),

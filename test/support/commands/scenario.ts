@@ -67,7 +67,7 @@ export const plan =
     scenario.plan = { ...scenario.plan, ...parts };
   };
 
-const inContext =
+export const inContext =
   (change: (context: PlanContext) => Partial<PlanContext>): Given =>
   (scenario) => {
     const before = scenario.context;

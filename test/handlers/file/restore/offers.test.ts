@@ -3,11 +3,12 @@ import { withoutRefusedRestores } from '../../../../handlers/file/restore/obstac
 import { restoreOffers, versionOptions } from '../../../../handlers/file/restore/offers.ts';
 import type { CardWithOffers } from '../../../../src/core/commands/command.ts';
 import { type Around, answerOf } from '../../../support/commands/call-command.ts';
+import { type FakeWorld, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 import { filesOn } from '../../../support/commands/fake-files.ts';
 import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 import { CONF, files, withBackups } from '../../../support/commands/nginx-conf.ts';
 import { silent } from '../../../support/commands/outcomes.ts';
-import { asking, expectFileOutcome, mounted, PATH, type Row } from '../scenario.ts';
+import { asking, expectFileOutcome, LIVE, mounted, old, PATH, type Row } from '../scenario.ts';
 
 const show = { label: 'Show', command: 'file show', options: {} };
 const replace = { label: 'Replace', options: { vmid: '103', from: 'old', overwrite: 'yes' } };
@@ -38,14 +39,14 @@ test('the buttons of a version: only put a deleted file back', () => {
 });
 
 test('the list has buttons to compare and to restore the newest older contents, for those who may', async () => {
-  const offers = async (around: Around = {}) => {
-    const card: CardWithOffers = await answerOf('file versions', { vmid: '103', path: CONF }, withBackups(), {
+  const offers = async (around: Around = {}, world = withBackups()) => {
+    const card: CardWithOffers = await answerOf('file versions', { vmid: '103', path: CONF }, world, {
       nodes: filesOn(files),
       ...around,
     });
     return card.offers;
   };
-  const labels = async (around?: Around) => (await offers(around))?.map(({ label }) => label);
+  const labels = async (around?: Around, world?: FakeWorld) => (await offers(around, world))?.map(({ label }) => label);
   expect(await labels()).toEqual([
     'Compare older 1',
     'Replace with older 1',
@@ -65,6 +66,8 @@ test('the list has buttons to compare and to restore the newest older contents, 
     'Save a copy of older 2',
   ]);
   expect(await labels({ menu: [] })).toEqual(['Compare older 1', 'Compare older 2']);
+  const oneOlder = filesOn({ versions: { ovh1: [LIVE, old()] } });
+  expect(await labels({ nodes: oneOlder }, { ...fourNodes(), backups: [] })).toContain('Show difference');
   // Without access to its node nothing can be put back.
   expect(await labels({ nodes: fakeNodes([]) })).toEqual([]);
 });

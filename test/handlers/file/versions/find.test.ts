@@ -3,10 +3,10 @@ import { findVersionsInBackups } from '../../../../handlers/file/versions/backup
 import { searchVersions } from '../../../../handlers/file/versions/by-time-or-label.ts';
 import { locateOnReplica, refuseWithoutVersions } from '../../../../handlers/file/versions/find.ts';
 import type { ZfsVolume } from '../../../../src/core/node-program/nodes.ts';
-import { backup, job, prunable, snapshot } from '../../../support/commands/fake-cluster-reader.ts';
+import { job, snapshot } from '../../../support/commands/fake-cluster-reader.ts';
 import { fileVersion } from '../../../support/commands/fake-files.ts';
 import { zfsOf } from '../../../support/commands/fake-nodes.ts';
-import { among, failing, has, refused, silent } from '../../../support/commands/outcomes.ts';
+import { failing, has, refused, silent } from '../../../support/commands/outcomes.ts';
 import {
   asking,
   BOUND,
@@ -30,15 +30,9 @@ import {
   VZDUMP_NAME,
 } from '../scenario.ts';
 
-const NO_RIGHTS = { permissions: { '/': ['VM.Audit'] } };
 const BIND = { key: 'mp0', dataset: 'tank', path: '/tank/srv/app/conf' };
 
 describe('the search for versions', () => {
-  const local = [storage('local', 'dir', { shared: false }), storage('backups', 'nfs')];
-  const leftOn = (node: string, vmid = 103, type: 'lxc' | 'qemu' = 'lxc') => ({
-    ...prunable(vmid, 5, type, { storage: 'local' }),
-    node,
-  });
   const jobs = ['ovh4', 'ovh1', 'ovh3'].map((target, index) => job(`103-${index}`, 'ovh1', target));
   test.each<Row>([
     [
@@ -171,77 +165,6 @@ describe('the search for versions', () => {
       },
       { names: [has('far:backup/'), has('pbs:backup/')] },
     ],
-    [
-      'names each storage that the token may not open',
-      { world: NO_RIGHTS },
-      { missing: [has('on pbs: the bot'), has('on backups: the bot')] },
-    ],
-    ['does not once it has found a backup', { world: NO_RIGHTS, backups: [onServer(2)] }, { missing: [] }],
-    [
-      'names an offline storage that takes backups',
-      {
-        storages: [
-          storage('nas', 'nfs', { active: false }),
-          storage('up', 'nfs'),
-          storage('off', 'nfs', { active: false, disabled: true }),
-          storage('iso', 'nfs', { active: false, content: ['iso'] }),
-        ],
-      },
-      { missing: ['backups on nas: the storage is offline'] },
-    ],
-    [
-      'names a storage that was not read',
-      { reader: { backups: async () => ({ found: [], unread: [{ ...storage('pbs', 'pbs'), why: 'slow' }] }) } },
-      { missing: ['backups on pbs: slow'] },
-    ],
-    [
-      'counts the backups of another cluster',
-      { backups: [onServer(2, { owner: 'another-cluster' })] },
-      { names: ['live', 'old'], missing: [has('1 backup of another')] },
-    ],
-    [
-      'says when an owner is unknown',
-      { backups: [onServer(2, { owner: 'unknown' }), onServer(3)], reader: { backupGuest: silent } },
-      { missing: [has('whose')] },
-    ],
-    [
-      'counts renamed vzdump files',
-      { backups: [backup(103, 2)] },
-      { names: ['live', 'old'], missing: [has('1 renamed')] },
-    ],
-    [
-      'leaves out vzdump files that lack the volume',
-      { ...mounted({ notBackedUp: true }), backups: [VZDUMP] },
-      { names: ['live', 'old'], missing: [has('mp0, which backups leave out')] },
-    ],
-    [
-      'leaves out those that an old program cannot open',
-      { nodes: OLD_PROGRAM, backups: [VZDUMP] },
-      { missing: [has('too old')] },
-    ],
-    ['does not mind an old program without such files', { nodes: OLD_PROGRAM }, { missing: [] }],
-    [
-      'lists them where the volumes are unknown',
-      { backups: [VZDUMP], reader: { guestDetail: silent }, world: { jobs: [] } },
-      { names: among(VZDUMP_NAME) },
-    ],
-    [
-      'names files that stayed on other nodes',
-      {
-        storages: local,
-        backups: [
-          VZDUMP,
-          leftOn('ovh1'),
-          leftOn('ovh2'),
-          leftOn('ovh3'),
-          leftOn('ovh4', 117),
-          leftOn('ovh4', 103, 'qemu'),
-        ],
-      },
-      { missing: [has('on local of ovh2'), has('ct restore vmid:103 node:ovh3')] },
-    ],
-    ['names an offline node if it found no backup', { offline: ['ovh4'] }, { missing: [has('ovh4: it is offline')] }],
-    ['does not otherwise', { offline: ['ovh4'], backups: [VZDUMP] }, { missing: [] }],
   ])('%s', (_name, ...row) => expectFileOutcome(search, ...row));
 
   test('does not pass a bug off as a silent source', async () => {

@@ -21,6 +21,10 @@ const calls = (name: string, args: object, undo: object) => ({
   undo: [{ call: { args: undo } }],
 });
 
+test('a grant makes the account, writes its keys, opens the jump host, and is recorded last', () => {
+  expect(grantSteps(PLANNED).map(({ name }) => name)).toEqual(['account', 'keys', 'jump', 'book']);
+});
+
 test.each<[string, GrantStepOptions, object]>([
   ['removes a new account, and keeps its home', {}, { home: 'keep' }],
   ['gives an account of the bot its sudo back', { account: { ours: true, sudo: true } }, { sudo: true }],

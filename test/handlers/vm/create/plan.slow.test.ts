@@ -1,6 +1,13 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/index.ts';
-import { openWithVmSources } from './vm-world.ts';
+import { create, openWithVmSources } from './vm-world.ts';
+
+test('a new VM gets the network, tags and replica of new containers', async () => {
+  const world = await openWithVmSources({ ct: { tags: ['new'] } });
+  await create(world, 'vm create builder ovh1');
+  expect(world.guest(202)?.config).toMatchObject({ ipconfig0: 'ip=10.1.0.202/24,gw=10.1.0.1', tags: 'new' });
+  expect(world.simulator.world.state.jobs.get('202-0')?.target).toBe('ovh3');
+});
 
 test('vm create refuses what cannot work before anything is sent', async () => {
   const world = await openWithVmSources({ change: (spec) => ({ ...spec, roles: demoWorld('9.2').roles }) });

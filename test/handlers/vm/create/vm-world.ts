@@ -4,17 +4,18 @@ import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { endOfRun } from '../../guest/end-of-run.ts';
 
 interface Site extends Pick<WorldOptions, 'pve' | 'ssh'> {
+  readonly ct?: object;
   readonly vm?: object;
   readonly change?: (spec: WorldSpec) => WorldSpec;
 }
 
-export async function openWithVmSources({ pve = '9.2', ssh = false, vm, change = (spec) => spec }: Site = {}) {
+export async function openWithVmSources({ pve = '9.2', ssh = false, ct, vm, change = (spec) => spec }: Site = {}) {
   return openTestWorld({
     pve,
     ssh,
     github: true,
     simulator: { world: change(withVmSources(demoWorld(pve))), systems: ssh },
-    cluster: { house: { ct: { replicateTo: ['ovh3', 'ovh1'] }, vm: { ...DEMO_VM_SETTINGS, ...vm } } },
+    cluster: { house: { ct: { replicateTo: ['ovh3', 'ovh1'], ...ct }, vm: { ...DEMO_VM_SETTINGS, ...vm } } },
   });
 }
 

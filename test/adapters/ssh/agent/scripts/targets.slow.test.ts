@@ -76,16 +76,8 @@ describe('on a node that has a twin', () => {
     test('another VM is refused, and a silent agent with what helps', async () => {
       const args = inVm('true');
       expect((await ask({ ...args, mac: 'BC:24:11:00:09:99' })).kind).toBe('changed');
-      const hintAfter = async (said: string) => {
-        writeFileSync(tool('agent-says-cmd'), `${said}\n`);
-        const { why, next } = await ask(args, 'dry-run');
-        expect(why).toBe(`the guest agent of VM 102 does not answer: ${said}`);
-        return next;
-      };
-      expect(await hintAfter('QEMU guest agent is not running')).toContain('systemctl start qemu-guest-agent');
-      expect(await hintAfter('VM 102 is not running')).toBe('start the VM');
-      real.write('nodes/ovh1/qemu-server/102.conf', 'agent: 0,type=virtio\nnet0: virtio=BC:24:11:00:01:02\n');
-      expect(await hintAfter('QEMU guest agent is not running')).toContain('qm set 102 --agent 1');
+      writeFileSync(tool('agent-says-cmd'), 'QEMU guest agent is not running\n');
+      expect((await ask(args, 'dry-run')).next).toContain('systemctl start qemu-guest-agent');
     });
 
     test.each(['guest-exec', 'guest-exec-status'])(

@@ -1,5 +1,6 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { describeMissingTemplate } from '../../../../../src/cli/init/habits/propose-disks-and-template.ts';
+import type { ReplicationJob } from '../../../../../src/core/cluster/cluster.ts';
 import { ct, node, proposed, siteOf } from './surveyed-sites.ts';
 
 test('a template is not called missing on a storage that could not be read', () => {
@@ -22,4 +23,38 @@ test('a missing template comes with the line that gets it', () => {
 test('the storage of most containers is proposed', () => {
   const guests = ['tank', 'local', 'local'].map((id, n) => ct(100 + n, 'ip=dhcp', 'a', { rootfs: `${id}:disk-${n}` }));
   expect(proposed(siteOf(guests))['storage']).toBe('local');
+});
+
+describe('replication and rules', () => {
+  const nodes = [node('a'), node('b'), node('c')];
+  const job = (guest: number): ReplicationJob => ({
+    id: `${guest}-0`,
+    guest,
+    target: 'c',
+    schedule: '*/30',
+    disabled: false,
+    comment: '',
+    removing: false,
+  });
+  const guests = [100, 101, 102].map((vmid) =>
+    ct(vmid, 'ip=dhcp', 'b', { onboot: 1, swap: 0, protection: Number(vmid > 100) }),
+  );
+
+  test('go by what most guests, and all guests, do', () => {
+    const withJobs = (...vmids: number[]) => proposed(siteOf(guests, { nodes, jobs: vmids.map(job) }));
+    expect(withJobs(100)).toMatchObject({ replicateTo: 'none', rules: 'onboot, swap' });
+    expect(withJobs(100, 101)).toMatchObject({ replicateTo: 'c, b', replicateSchedule: '*/30', rules: 'onboot, swap' });
+    expect(withJobs(100, 101, 102)['rules']).toBe('onboot, swap, replication');
+  });
+
+  test('the usual target stays the target while it is down', () => {
+    const site = siteOf(guests, { nodes: nodes.slice(0, 2), members: ['a', 'b', 'c'], jobs: [100, 101].map(job) });
+    expect(proposed(site)['replicateTo']).toBe('c, b');
+  });
+
+  test('a single node is asked about neither replication nor swap', () => {
+    const values = proposed(siteOf(guests, { nodes: [node('b')] }));
+    expect(values).not.toHaveProperty('replicateTo');
+    expect(values['rules']).toBe('onboot');
+  });
 });
