@@ -165,7 +165,8 @@ test('a restored copy follows no rule until somebody starts it', async () => {
 });
 
 test('what is off may be off on purpose, and a disabled replication is for people to decide', async () => {
-  const answer = await check(guest(110, { status: 'stopped', onboot: false }), itsJob({ disabled: true }));
+  const world = asRuled(guest(110, { status: 'stopped', onboot: false }), itsJob({ disabled: true }));
+  const answer: CardWithOffers = await answerOf('rules check', {}, world);
   expect(answer.table?.rows).toEqual([['103 robotoff', 'replication 103-0 is disabled']]);
   expect(answer.offers).toEqual([]);
   world.states = [{ ...world.states[0]!, lastSync: 0 }];

@@ -29,7 +29,7 @@ export const node = (more: Partial<News> = {}): News =>
   });
 
 /** Folds step by step, as one process or many would. */
-export function lived(...steps: readonly (readonly [number, ...News[]])[]): { all: Incident[]; notes: News[] } {
+export function lived(...steps: (readonly [number, ...News[]])[]): { all: Incident[]; notes: News[] } {
   const all = new Map<string, Incident>();
   const notes: News[] = [];
   for (const [minute, ...news] of steps) {
