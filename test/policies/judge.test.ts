@@ -50,7 +50,7 @@ test.each<[string, Texts, PolicyQuestion, object]>([
   ['no permit for two roles', {}, by({ roles: ['sre', 'viewer'] }), unpermitted('No policy permits ct.start for roles sre, viewer.')],
   ['no permit and no role', {}, by({}), unpermitted(/^You hold no role here/)],
   ['no permit for a schedule', {}, by({ schedule: 'nightly' }), unpermitted(/for Automation::"nightly" here/)],
-  ['a forbid without words', { all, f: forbid() }, start(), denied('Forbidden by policy f.', 'f')],
+  ['a forbid, which wins over a permit', { all, f: forbid() }, start(), denied('Forbidden by policy f.', 'f')],
   ['a forbid with words', { all, f: `@says("No.") ${forbid()}` }, start(), denied('No.', 'f')],
   ['a forbid that a click lifts', { all, click }, start(), needsClick('click')],
   ['a forbid that a click lifts, before there is a plan', { all, click }, start({ early: true }), allowed('all')],
@@ -189,18 +189,11 @@ test('a refusal says in plain words which role lacks which permission', () => {
   );
 });
 
-describe('the first question, before there is a plan', () => {
-  test('lets pass what approvals could still permit', () => {
-    expect(judge().decide(ask('ada', 'ct.destroy', { type: 'Cluster', cluster: 'ovh' }, { early: true })).answer).toBe(
-      'allowed',
-    );
-  });
-
-  test('refuses what nothing can lift', () => {
-    const cluster = { type: 'Cluster', cluster: 'ovh' } as const;
-    expect(judge().decide(ask('olga', 'ct.destroy', cluster, { early: true })).answer).toBe('denied');
-    expect(judge().decide(ask('ada', 'ct.destroy', cluster, { early: true, readonly: true })).answer).toBe('denied');
-  });
+test('the first question, before there is a plan, refuses only what no approval can lift', () => {
+  const cluster = { type: 'Cluster', cluster: 'ovh' } as const;
+  expect(judge().decide(ask('ada', 'ct.destroy', cluster, { early: true })).answer).toBe('allowed');
+  expect(judge().decide(ask('olga', 'ct.destroy', cluster, { early: true })).answer).toBe('denied');
+  expect(judge().decide(ask('ada', 'ct.destroy', cluster, { early: true, readonly: true })).answer).toBe('denied');
 });
 
 describe('whatever goes wrong is a no', () => {
@@ -238,11 +231,8 @@ when { context.minuteOfDay * 9223372036854775807 > 3 };`,
     const nasty = '"]; permit(principal, action, resource); //\u202e\u0000';
     const guest = { ...robotoff, cluster: nasty, name: nasty, node: nasty, tags: [nasty], pool: nasty };
     const context = { ...tuesday, channel: nasty, platform: nasty, riskCodes: [nasty], reason: nasty };
-    expect(
-      judge().decide({ person: { id: nasty, roles: [nasty] }, action: 'ct.list', resource: guest, context }).answer,
-    ).toBe('denied');
-    expect(
-      judge().decide({ person: { id: nasty, roles: ['viewer'] }, action: 'ct.list', resource: guest, context }).answer,
-    ).toBe('allowed');
+    const answerFor = (role: string) =>
+      judge().decide({ person: { id: nasty, roles: [role] }, action: 'ct.list', resource: guest, context }).answer;
+    expect([nasty, 'viewer'].map(answerFor)).toEqual(['denied', 'allowed']);
   });
 });

@@ -72,6 +72,10 @@ describe.each([
     expect(nameOf(matcher)).not.toBe(nameOf(target));
   });
 
+  test('ends with a test of the target', () => {
+    expect(paste(text).flat().join(' ').trim()).toMatch(/(targets\/bascule\/test|target test bascule)$/);
+  });
+
   test('pasted again, sets the new secret and creates nothing twice', () => {
     const calls = paste(text, ['bascule', 'all-to-bascule']);
     const target = calls.find((call) => call.includes('--url'))!;

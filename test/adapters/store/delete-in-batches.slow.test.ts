@@ -16,7 +16,7 @@ const messages = async () => new Set((await store.undelivered()).map(({ key }) =
 const offers = () => raw((db) => db.selectFrom('offers').select('ref').execute());
 
 await onEachEngine(() => {
-  test('threads and buttons are forgotten with their request; those of an open one stay, and so do notices', async () => {
+  test('threads and buttons are forgotten with their request; those of an open one stay, as do notices and the audit', async () => {
     for (const id of ['r1', 'r11']) await create(id);
     await store.changeRequestState('r1', ['waiting'], 'denied', { endedAt: 2000 }, []);
     const needed = ['card/r11', 'thread/r11/0', 'notice/off/keys/0', 'baseline/off/slack', 'incident/a1/slack'];
@@ -25,6 +25,7 @@ await onEachEngine(() => {
     await store.forgetRequests(3000);
     expect(await messages()).toEqual(new Set(needed));
     expect(await offers()).toEqual([{ ref: 'answer/r11' }]);
+    expect(await store.auditOf('r1')).toHaveLength(1);
   });
 
   test('hundreds are forgotten in one hour, also behind pages of messages of one moment that stay', async () => {
@@ -38,18 +39,9 @@ await onEachEngine(() => {
   });
 
   test('messages are forgotten with their incident; those of an open one stay, and so does a young test alert', async () => {
-    for (const [id, state] of [
-      ['a1', 'resolved'],
-      ['a11', 'open'],
-    ])
-      await store.saveIncident({
-        id,
-        state,
-        cluster: 'off',
-        openedAt: 1000,
-        changedAt: 1000,
-        news: [],
-      } as unknown as Incident);
+    const old = { cluster: 'off', openedAt: 1000, changedAt: 1000, news: [] } as unknown as Incident;
+    await store.saveIncident({ ...old, id: 'a1', state: 'resolved' });
+    await store.saveIncident({ ...old, id: 'a11', state: 'open' });
     await wish(['incident/a1/slack', 'incident/a1/slack/reminder/1', 'incident/a11/slack', 'card/r1']);
     await wish(['incident/test-1/slack'], 4000);
     await offer(['incident/a1', 'incident/a11']);

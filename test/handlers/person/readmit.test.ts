@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import { REMOVAL_RECORDS } from '../../../src/core/store/kept-records.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
-test('somebody who was removed can use the bot again once readmitted', async () => {
+test('somebody who was removed can use the bot again once readmitted, and gets nothing else back', async () => {
   const world = await openTestWorld();
   for (const [command, title] of [
     ['person remove', 'remove all access'],
@@ -11,6 +12,8 @@ test('somebody who was removed can use the bot again once readmitted', async () 
     await world.alice.clicks('Approve', title);
     await world.becomes('done', command);
   }
+  const { plan } = await world.request('person readmit');
+  expect(plan.steps).toMatchObject([{ call: { shelf: REMOVAL_RECORDS, value: null } }]);
   await world.vera.says('readonly show');
   expect(await world.vera.reads('stops all changes')).toContain('Read-only mode is off');
 });

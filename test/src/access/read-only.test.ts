@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
-test('in read-only mode nothing can be asked or approved, but denied and withdrawn', async () => {
+test('with readonly: true in the config, no change can be requested, but people can look', async () => {
   const world = await openTestWorld({ config: { readonly: true } });
   const { oscar } = world;
   await oscar.says('ct stop 120');

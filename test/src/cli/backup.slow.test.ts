@@ -36,7 +36,7 @@ async function busy(): Promise<World> {
 test.each([
   ['a restored backup', (file: string, config: World['config']) => restoreStore(file, config, quiet)],
   ['a store of the version before this one', loadAsOlderStore],
-])('with %s, a run that was under way goes on, and an approval still counts', async (_, restore) => {
+])('with %s, saved while the bot ran, a run goes on and an approval still counts', async (_, restore) => {
   const { alice, becomes, config, guest, restart, tasks } = await busy();
   const file = fresh('backup.gz');
   await backUpStore(file, config, quiet);

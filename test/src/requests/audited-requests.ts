@@ -11,12 +11,11 @@ export function auditedRequests(answer: string, more: Partial<RequestRecord> = {
   const request = sample(more);
   const desk = { audit: [] as NewAuditEntry[], created: [] as object[], events: [] as string[] };
   const audit = (entries: NewAuditEntry[]) => desk.audit.push(...entries) > 0;
+  const config: { requestHours: number | undefined } = { requestHours: 2 };
   const requests = new Requests({
-    ...{
-      clock: { now: () => START },
-      config: { requestHours: 2 },
-      planning: { judge: () => verdict, isReadOnly() {} },
-    },
+    config,
+    clock: { now: () => START },
+    planning: { judge: () => verdict, isReadOnly() {} },
     people: { nameOf: (id: string) => id, identify: () => ({}) },
     override: { raiseAlarm: () => desk.events.push('alarm') },
     messages: {
@@ -25,12 +24,10 @@ export function auditedRequests(answer: string, more: Partial<RequestRecord> = {
       show: (_record: unknown, steps: unknown[]) => desk.events.push(`shown with ${steps.length} steps`),
     },
     store: {
-      ...{
-        audit,
-        request: () => request,
-        auditOf: async () => [],
-        steps: () => [row(0, { name: 'a', state: 'intent' })],
-      },
+      audit,
+      request: () => request,
+      auditOf: async () => [],
+      steps: () => [row(0, { name: 'a', state: 'intent' })],
       requests: ({ states }: { states: string[] }) => (states.includes(request.state) ? [request] : []),
       createRequest(created: { audit: NewAuditEntry[] }) {
         desk.created.push(created);
@@ -49,7 +46,7 @@ export function auditedRequests(answer: string, more: Partial<RequestRecord> = {
   const submitter = { person: { id: 'alice' } as never, actor: actorOf('alice'), place: PLACE };
   const submit = (plan: Plan = PLAN, extra = {}) =>
     requests.submit(command, { vmid: '103', reason: 'hangs' }, plan, { ...submitter, ...extra });
-  return { ...desk, requests, request, verdict, submit };
+  return { ...desk, config, requests, request, verdict, submit };
 }
 
 export const briefly = (entries: NewAuditEntry[]) => entries.map(({ kind, who, body }) => [kind, who, body]);

@@ -75,6 +75,7 @@ describe('the votes that the policies are told of', () => {
   test.each<[string, Vote[], PolicyNeed[], object, number]>([
     ['an approval and a reason', [vote('ben'), vote('alice', 'confirm', { reason: 'fire' })], [], { approvers: 1, confirmed: true, reason: 'fire' }, 1],
     ['an override', [vote('ben', 'break-glass')], [], { approvers: 9, approvals: { operator: 9, admin: 9 }, secondFactor: false }, 1],
+    ['an override, which leaves time and channel as they are', [vote('ben', 'break-glass')], [], { minuteOfDay: MINUTE_OF_START, channel: PLACE.channel }, 1],
     ['an override with a second factor', [vote('ben', 'break-glass', factor)], [], { approvers: 9, secondFactor: true }, 1],
     ['approvals with the second factor that they need', [vote('ben', 'approve', factor)], [factorOf('approvers')], { approvers: 1 }, 1],
     ['one without it', [vote('ben', 'approve', factor), vote('nina')], [factorOf('approvers')], { approvers: 1, secondFactor: true }, 2],

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { People } from '../../../src/access/people.ts';
 import { readmit } from '../../../src/cli/readmit.ts';
 import { APPROVAL_NEEDED, CAN_APPROVE_UNTIL, RUN_IT } from '../../../src/core/text/common-words.ts';
-import { ownRemovalRefusal } from '../../../src/requests/removal-rules.ts';
+import { isAdminAloneWithRemoval, ownRemovalRefusal } from '../../../src/requests/removal-rules.ts';
 import { type Name, openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { site } from '../../support/fakes/policy-questions.ts';
 
@@ -48,6 +48,12 @@ test('an admin ends the access of the only other approver by typing, and the cha
   await world.becomes('done', 'ssh revoke');
   expect(await accounts()).toEqual([]);
   expect(notices()).toEqual([expect.stringContaining(id)]);
+});
+
+test('in a team of one, the admin is alone with that removal too', async () => {
+  const people = new People({ ...world.config, people: { alice: world.config.people['alice']! } }, []);
+  const { person } = await people.identify({ platform: 'slack', id: 'U000ALICE', name: 'alice' });
+  expect(isAdminAloneWithRemoval(await world.request('ssh revoke'), person, people)).toBe(true);
 });
 
 test('can names that exception', async () => {

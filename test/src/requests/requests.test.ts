@@ -213,11 +213,10 @@ test.each<[Partial<RequestRecord>, object, string]>([
   );
 });
 
-test('a request with a set time expires then, if that is before its hours are over', async () => {
-  const { request } = await auditedRequests('needs').submit({
-    ...PLAN,
-    at: { epochMs: START + 5_400_000, zone: 'UTC' },
-  });
+test.each([2, undefined])('with requestHours %s, a request set for 90 minutes later expires then', async (hours) => {
+  const { config, submit } = auditedRequests('needs');
+  config.requestHours = hours;
+  const { request } = await submit({ ...PLAN, at: { epochMs: START + 5_400_000, zone: 'UTC' } });
   expect(request?.expiresAt).toBe(START + 5_400_000);
 });
 

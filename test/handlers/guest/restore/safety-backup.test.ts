@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
+import { planSafetyBackup } from '../../../../handlers/guest/restore/safety-backup.ts';
 import { isApiCall, type Plan } from '../../../../src/core/plans/plan.ts';
 import { goldenPlan } from '../../../support/commands/call-command.ts';
+import { backup } from '../../../support/commands/fake-cluster-reader.ts';
 import { backedUp, refusal, replacing, VOLID } from './in-place-plans.ts';
 
 const sent = ({ steps }: Plan) => steps.map(({ call }) => (isApiCall(call) ? call.params : {}));
@@ -27,4 +29,12 @@ test('a restore in place is refused where something would be lost that no backup
     world.guests[1] = { ...world.guests[1]!, volumes: [volume] };
     expect((await refusal(world)).why).toContain(`No backup holds ${named}`);
   }
+});
+
+test('lost chunks block a restore over a guest from a backup that was not verified since', async () => {
+  const detail = { volumes: [{ volid: 'tank:subvol-110-disk-0' }] };
+  const source = { ...backup(110, 11), isUnproven: true } as const;
+  const context = { everything: { storagesWithLostChunks: async () => [source.storage] } };
+  const planned = planSafetyBackup(detail as never, source, context as never, 'Not restored');
+  await expect(planned).rejects.toHaveProperty('why', expect.stringContaining('has lost chunks'));
 });

@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { confirmCertificate } from '../../../../src/cli/init/proxmox-questions.ts';
 import { openScriptedInit, refusal } from './scripted-init.ts';
 
 test('without a person nothing is accepted unseen, and what is missing is named with its option', async () => {
@@ -18,4 +19,12 @@ test('a release of Proxmox is refused if it is too old, and named if it is untri
   };
   await expect(connectTo('7.4-17')).rejects.toEqual(refusal('needs Proxmox VE 8 or newer, and this is 7.4-17'));
   expect((await connectTo('10.0.1')).said).toContain('Proxmox VE 10.0.1 is untried');
+});
+
+test('a fingerprint that the node prints over SSH spares the question only if it matches', async () => {
+  const { urls, fingerprint } = (await openScriptedInit()).simulator;
+  const prompter = { say: vi.fn(), text: () => Promise.reject(new Error('asked')) };
+  const confirm = (printed: string) => confirmCertificate(prompter as never, urls[0]!, 'pve', printed);
+  expect(await confirm(fingerprint)).toEqual({ fingerprints: [fingerprint] });
+  await expect(confirm(fingerprint.replaceAll(/\w/g, '0'))).rejects.toThrow('asked');
 });
