@@ -112,6 +112,18 @@ test('a container that is being made with their keys is stopped and undone', asy
   expect([world.guest(130), await world.store.keptRecords('grants')]).toEqual([undefined, []]);
 });
 
+test('a revoke asks again if a running grant has finished a guest by then', async () => {
+  await open();
+  const grant = await ask('ssh grant @oscar 102,120');
+  const first = await ask('ssh revoke @oscar');
+  world.simulator.onSsh({ node: world.guest(120)!.node, mode: 'run' }, { kind: 'hang' });
+  await approve(grant, 'running');
+  await world.slack.waitFor(async () => (await world.store.keptRecords('grants')).length > 0, 'the first guest');
+  await approve(first, 'superseded');
+  await card((await world.request('ssh revoke')).id, 'CT 102', '[Approve]');
+  expect([102, 120].map(hasKey)).toEqual([true, false]);
+});
+
 test('a stopped guest keeps no access to the others, and the result is green only if none can remain', async () => {
   await open();
   await approve(await ask('ssh grant @oscar 102,104,110,120 for:2d'));

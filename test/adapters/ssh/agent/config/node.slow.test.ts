@@ -70,8 +70,8 @@ describe("the node's own config", () => {
     expect((await ask('zfs.snapshots', 104)).answer.error.why).toBe('this node does not allow guest 104');
     expect((await ask('zfs.snapshots', 113)).answer.error.kind).toBe('forbidden');
     expect((await ask('ct.users', 103)).answer.error.why).toBe('this node does not allow ct.users');
-    expect((await ask('zfs.snapshots', 103)).answer.error.kind).not.toBe('forbidden');
-    expect((await ask('zfs.snapshots', 111)).answer.error.kind).not.toBe('forbidden');
+    for (const vmid of [103, 110, 111, 112])
+      expect((await ask('zfs.snapshots', vmid)).answer.error.kind).not.toBe('forbidden');
   });
 });
 
