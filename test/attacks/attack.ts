@@ -17,8 +17,8 @@ export interface Scenario {
   refused(who: string, kind?: string): Promise<void>;
 }
 
-/** Real milliseconds, for machines that do other things as well. */
-const PATIENCE = 10_000;
+/** Floods take seconds of CPU, and ten times as long on a busy machine. A wait for a card has a limit of its own. */
+const TIMEOUT_MS = 400_000;
 
 type Act = (scenario: Scenario) => unknown;
 
@@ -39,7 +39,7 @@ export function attacksOn(
   });
   afterAll(() => world?.close());
   return (sentence, act) =>
-    test(sentence, async () => {
+    test(sentence, { timeout: TIMEOUT_MS }, async () => {
       const scenario = await scenarioOf(world!);
       const before = clusterOf(world!);
       const logged = world!.logged.length;
@@ -70,9 +70,9 @@ async function scenarioOf(world: World): Promise<Scenario> {
   const seen = new Map(Object.entries(people(world)).map(([name, person]) => [name, person.sees().length]));
   const last = (await world.store.auditFrom(0, 100_000)).at(-1)?.seq ?? 0;
   const news = (who: Name) => world[who].sees().slice(seen.get(who));
-  const told = async (who: Name, ...parts: string[]): Promise<string> => {
-    const find = () => news(who).findLast((text) => parts.every((part) => text.includes(part)));
-    await world.slack.waitFor(() => find() !== undefined, 'an answer', PATIENCE).catch(() => undefined);
+  const waitForNews = async (who: Name, parts: readonly string[], skipped = 0): Promise<string> => {
+    const find = () => news(who).findLast((text, n) => n >= skipped && parts.every((part) => text.includes(part)));
+    await world.slack.waitFor(() => find() !== undefined, 'an answer').catch(() => undefined);
     // As a comparison, a failure shows what was said instead.
     return find() ?? expect.fail(`${who} was not told ${JSON.stringify(parts)} but:\n${news(who).join('\n----\n')}`);
   };
@@ -80,10 +80,13 @@ async function scenarioOf(world: World): Promise<Scenario> {
   return {
     world,
     news,
-    told,
+    told: (who, ...parts) => waitForNews(who, parts),
     async says(who, text, ...parts) {
+      // An earlier card may hold the same words, and so may one that is still on its way.
+      await world.settled();
+      const earlier = news(who).length;
       await world[who].says(text);
-      return told(who, ...parts);
+      return waitForNews(who, parts, earlier);
     },
     audit,
     async refused(who, kind = 'refused') {

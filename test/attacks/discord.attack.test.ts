@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { createDiscord, registerCommands } from '../../adapters/discord/index.ts';
 import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
 import { openStore, type SqlStore } from '../../adapters/store/index.ts';
@@ -25,6 +25,8 @@ const logged: string[] = [];
 
 beforeAll(async () => {
   discord = await startDiscord();
+  // A loaded machine must not run into Discord's three seconds.
+  discord.clock.freeze();
   simulator = await startSimulator({ pve: '9.2', taskMs: 20, speed: 0 });
   const person = (name: string, ...roles: string[]) => ({ discord: discord.user(name).id, roles });
   const config = configSchema.parse({
@@ -85,7 +87,7 @@ function watching(who: string) {
   return {
     news,
     told: (...parts: string[]) =>
-      discord.waitFor(() => news().find((text) => parts.every((part) => text.includes(part))), parts.join(), 10_000),
+      discord.waitFor(() => news().find((text) => parts.every((part) => text.includes(part))), parts.join()),
   };
 }
 /** What this person does arrives changed by hand. */
@@ -158,12 +160,18 @@ attack('a command in a direct message is not for us either', async () => {
 
 attack('the same interaction delivered again is neither run nor answered twice', async () => {
   const { told, news } = watching('oscar');
+  const commands = vi.spyOn(bot.receiver, 'command');
+  // A slow command shows "Waiting for…", and removes that note only after its answer has appeared.
+  const commandsEnded = () => Promise.all(commands.mock.results.map(({ value }) => value));
   const exchange = discord.user('oscar').uses('quorum');
   await told(QUORUM_OK);
+  await commandsEnded();
   const before = news().length;
   const calls = discord.world.calls.length;
   for (const _ of [1, 2, 3]) discord.again(exchange);
   await discord.user('oscar').uses('whoami').answer();
+  await commandsEnded();
+  commands.mockRestore();
   expect(news().filter((text) => text.includes(QUORUM_OK))).toHaveLength(1);
   expect(news()).toHaveLength(before + 1);
   expect(discord.world.calls.slice(calls).filter(({ operation }) => operation === 'callback')).toHaveLength(1);

@@ -7,7 +7,8 @@ import { attacksOn, type Scenario } from './attack.ts';
 
 /** Too much of everything from one account, while the others have to stop it. */
 const limits = { commands: 10, clicks: 10, completions: 20, changesPerGuest: 3, waiting: 4 };
-const attack = attacksOn({ config: { limits } });
+// A running clock would give each account another command every six seconds.
+const attack = attacksOn({ config: { limits } }, ({ clock }) => clock.stands());
 const MINUTE = 60_000;
 
 const from = (who: Name) => ({
@@ -129,6 +130,8 @@ attack('one account does not ask for the same guest again and again, and others 
   const { world, says } = scenario;
   world.clock.passes(11 * MINUTE);
   for (const _ of [1, 2, 3]) {
+    // The newest request is told by its time.
+    world.clock.passes(1000);
     await says('oscar', 'ct stop vmid:103', 'stop CT 103');
     await world.bot.requests.cancel((await world.request()).id, 'alice');
     await world.settled();
