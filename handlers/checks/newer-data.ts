@@ -14,7 +14,7 @@ import { guestsNotRecovered, refusalTitleFor } from './changes/guests.ts';
 
 type OverwritingChange = ChangeOf<'replication' | 'replace' | 'rollback' | 'move' | 'start'>;
 
-/** Changes of a guest that only a failed node has are never deleted on the word of one person. */
+/** A colleague must approve whatever deletes the lost changes on a failed node, such as `replication enable`. */
 export const newerDataCheck = defineCheck({
   name: 'newer-data',
   kinds: ['replication', 'replace', 'rollback', 'move', 'start'],

@@ -30,7 +30,10 @@ import {
 } from './plan.ts';
 import { type GuestReplica, readReplicaOn } from './replicas.ts';
 
-/** HA has put a guest on a node without its disks. This file plans to start it on a node that has them. */
+/**
+ * HA has put a guest on a node without its disks. `recover` disables it in HA, moves it to the running node with the
+ * newest copy, and starts it there. The same plan keeps the lost changes.
+ */
 
 type DiskHolder = Pick<GuestReplica, 'node' | 'taken' | 'uneven'> & {
   /** Replication writes to these disks, or has left them behind. Otherwise the guest itself ran on them. */

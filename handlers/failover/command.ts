@@ -22,7 +22,10 @@ import { planBackToDisks } from './back-to-disks.ts';
 import { previewHolds, resultWithOldCopies } from './keep-cards.ts';
 import { planRecovery, type RecoverIntent } from './plan.ts';
 
-/** `ct recover` and `vm recover` start a guest elsewhere while its node is off. They differ in names only. */
+/**
+ * `ct recover` and `vm recover` differ in names only. plan.ts starts a guest from its replica while its node is off, and
+ * back-to-disks.ts one that HA has put on a node without its disks.
+ */
 
 type RecoverOptions = {
   readonly vmid: CommandOption<string>;

@@ -24,8 +24,8 @@ import {
 } from '../ha/settings/preconditions.ts';
 
 /**
- * These steps keep the changes that only a failed node has. `replication keep` and `recover` share them. None has an
- * undo, since that could delete the changes.
+ * These steps keep a failed node's lost changes: they switch off replication, HA failback and HA's load balancer.
+ * `replication keep` and `recover` share them. None has an undo, since that could delete the changes.
  */
 
 /** The job turns round, and would overwrite the newer disks about a minute after their node rejoins (PVE 9.2). */

@@ -24,7 +24,7 @@ import {
 } from './proof.ts';
 import { chooseCopy, type GuestReplica } from './replicas.ts';
 
-/** This file plans to start the guest of a node that is off on another node, from what was replicated there. */
+/** `recover` disables a guest's replication, to keep the failed node's newer data, and starts it from its replica. */
 
 export interface RecoveryRequest {
   readonly vmid: string;

@@ -96,7 +96,7 @@ interface Proof {
   readonly since: number;
 }
 
-/** Says why people may rely on the node being off, and refuses when nothing proves it. */
+/** `seen:` must be in the person's own words, not the example's. It may be left out if HA has fenced the node. */
 export async function requireProofNodeIsOff(
   guest: Guest,
   seen: string | undefined,

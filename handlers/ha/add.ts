@@ -34,6 +34,7 @@ import {
   requireQuorumWithoutItsNode,
 } from './settings/preconditions.ts';
 
+/** settings/node-preference.ts chooses the nodes: by default, those where the guest can start. */
 export const haAdd = defineCommand({
   name: 'ha add',
   summary: 'Put a guest under HA: when its node fails, it starts on another one that has its disks',

@@ -226,6 +226,7 @@ interface HaUpdate {
   readonly state: { readonly before: string; readonly after: string };
 }
 
+/** With only `state:`, no rule or group changes. settings/node-preference.ts reads `nodes:` and `strict:`. */
 function updateSteps(
   { detail, home, failback: newFailback, current, state }: HaUpdate,
   setup: HaSetup,

@@ -7,6 +7,7 @@ import { recoveryPlanCard } from './page/card.ts';
 import { buildRecoveryPlan } from './page/page.ts';
 import { brokenSystemLines } from './page/systems-section.ts';
 
+/** page/page.ts writes the printable page, and ../schedules/recovery-plan.ts posts it every week. */
 export const recoveryPlan = defineCommand({
   name: 'recovery plan',
   summary: 'What to do when a node fails, as a page to print: how its guests come back, and from which backups',

@@ -12,6 +12,7 @@ import {
   requireReplicationJob,
 } from './jobs/existing-job.ts';
 
+/** Where enabling the job deletes lost changes, ../checks/newer-data.ts has a colleague approve it. */
 export const replicationEnable = defineCommand({
   name: 'replication enable',
   summary: 'Let a paused replication job run again',

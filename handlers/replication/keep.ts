@@ -38,6 +38,7 @@ type KeepIntent = {
 
 const MAX_NAMED = 8;
 
+/** This is the button “Keep lost changes”. ../failover/keep-steps.ts decides what it switches off in HA. */
 export const replicationKeep = defineCommand({
   name: 'replication keep',
   summary: 'Keep the changes that only a failed node has: stop the replication and HA moves that delete them',

@@ -5,6 +5,7 @@ import { vmidAndName } from '../../src/core/text/parts.ts';
 import { findGuestsWithoutCopy, missingCopiesTitle, unknownCopiesLines } from './status/missing-copies.ts';
 import { readVisibleZfsCopies } from './status/zfs-copies.ts';
 
+/** status/missing-copies.ts finds the guests without a current replica. */
 export const replicationMissing = defineCommand({
   name: 'replication missing',
   summary: 'Guests without a current copy on another node, those under HA first',

@@ -39,6 +39,7 @@ interface Judging {
 /** No policy may ask for more approvals (policies/needs.ts). */
 const MAX_APPROVALS = 9;
 
+/** To keep lost changes after an outage, policies/team.cedar asks only for one's own confirmation. */
 const keepsLostChanges = ({ plan, partOf: whole = plan }: JudgedRequest): boolean =>
   whole.command === 'replication keep' && !Reflect.get(whole.intent, 'isWithoutOutage');
 

@@ -26,7 +26,7 @@ describe('quorum', () => {
   const ask = async (world: FakeWorld, places: readonly ClusterSite[] = []) =>
     answerOf('quorum', {}, world, { sites: places });
 
-  test('one node down of four: the votes, who is missing, nothing to spare, what a cut would do', async () => {
+  test('says whether the cluster can lose another node, and what happens if the link between its sites fails', async () => {
     const card = await ask(withNodesOff(fourNodes(), 'ovh2'), sites);
     expect(card).toEqual({
       nodes: 'any',

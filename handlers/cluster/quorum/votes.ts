@@ -37,7 +37,7 @@ export interface LinkCutForecast {
 export const NODES_RESET = 'nodes with active HA guests reset within 60 s';
 
 /**
- * Forecasts what happens when every site is alone. It returns undefined with fewer than two sites in this cluster, or
+ * Forecasts what happens if the link between the `sites` fails. It returns undefined with fewer than two of them, or
  * without quorum. Proxmox does not say where a QDevice stands, so its vote is not given to any side.
  */
 export function forecastLinkCut(

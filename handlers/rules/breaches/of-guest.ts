@@ -120,6 +120,7 @@ function replicationBreach(
   const ownJobs = (byGuest(jobs).get(vmid) ?? []).filter(({ removing }) => !removing);
   const [firstJob] = ownJobs;
   if (firstJob) {
+    // A job that was disabled to keep lost changes breaks no house rule. facts.ts recognises it.
     if (ownJobs.some((job) => !job.disabled || keeping?.includes(job))) return undefined;
     // Somebody may have disabled it to save what only the other node still has: that is for people to decide.
     return { rule: 'replication', says: `replication ${firstJob.id} is disabled`, fixable: false };

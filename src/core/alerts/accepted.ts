@@ -26,7 +26,7 @@ export function mayStorageBeAway(exceptions: readonly Exception[], { node, ...fa
 
 export const isAboutLostQuorum = ({ key }: Pick<Incident, 'key'>): boolean => key === 'quorum';
 
-/** Whether quorum is lost only because of nodes that may be off. */
+/** Whether quorum is lost only because of nodes that are expected to be off, such as a standby. */
 export async function lacksQuorumAsExpected(alerts: AlertReader, cluster: string): Promise<boolean> {
   const alert = (await alerts.list({ cluster, states: ['open'] })).find(isAboutLostQuorum);
   return alert !== undefined && isAccepted(await alerts.exceptions(cluster), alert);

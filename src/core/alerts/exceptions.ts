@@ -65,6 +65,7 @@ function withSameSpace(exception: Exception, { kind, datastore }: Problem): Exce
 const isBeyondLimits = ({ upTo = 'critical', begunBy = Number.POSITIVE_INFINITY }: Exception, { news }: Problem) =>
   news !== undefined && (exceeds(news.severity, upTo) || toMs(news.startedAt ?? 0) > begunBy);
 
+/** While HA is in use, lost quorum is a problem even if only a standby node is off. */
 const mayResetNode = ({ kind, news }: Problem) => kind === 'quorum-lost' && (news?.facts?.haReset ?? 'no') !== 'no';
 
 /** The notice of a shutdown is still posted, and a run names by kind what else it causes. */

@@ -5,7 +5,7 @@ import { nodePart } from '../text/parts.ts';
 import type { ClusterReader } from './cluster.ts';
 import type { ClusterMember, Membership } from './membership.ts';
 
-/** Words how to go on with one node. The bot never forces quorum, since only a person can see that the others are off. */
+/** Words how to go on if one of two nodes fails. The bot never forces quorum, since only a person can see that the others are off. */
 
 export const REBOOT_LOSES_QUORUM =
   'A reboot undoes pvecm expected: quorum is lost again and no guest starts, nor does the bot if it runs there';

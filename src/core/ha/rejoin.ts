@@ -25,7 +25,7 @@ export function judgeRejoin(copies: readonly JudgedCopy[], others: OtherCopies =
   return { is: others === 'unknown' || copies.some(({ state }) => state === 'unknown') ? 'unknown' : 'safe' };
 }
 
-/** Says that other absent nodes should return before this one. It is no order, since they may be gone for good. */
+/** If two nodes are down, this says which to bring back first. It is no order, since that one may be gone for good. */
 export function returnSecondLines(node: string, after: readonly string[]): CardText[] {
   const names = nodePart(after);
   const risk = `If ${node} returns first, HA may start the waiting guests there without their newest changes.`;

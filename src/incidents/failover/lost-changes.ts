@@ -70,7 +70,7 @@ function rejoinLines(incident: Incident, node: string, orders: NodeOrders): read
   const rejoin = judgeRejoin(copiesOfAlert(incident));
   if (rejoin?.is === 'second') return returnSecondLines(node, rejoin.after);
   if (rejoin?.is !== 'safe') return [];
-  // A node without quorum does not say which others are up.
+  // Without quorum it is unknown which nodes are up, so the card never says that one may be started.
   if (orders.hasNoQuorum)
     return [
       `The cluster has no quorum. If the node to which the guests moved is down too, bring it back before ${node}.`,

@@ -47,7 +47,7 @@ function lastKnownOutcomes({ outcomes, isSilent }: IncidentParts, cluster: strin
   return outcomes?.(cluster)?.all.map(whileQuorumIsLost);
 }
 
-/** Guests run on without quorum, but monitoring does not believe what their node says of them. */
+/** While a standby is off and quorum lost, guests and replicas are not monitored. Backups go by their last listing. */
 function whileQuorumIsLost(outcome: Outcome): ShownOutcome {
   const shown = whileClusterIsOff(outcome);
   return shown.isAccepted

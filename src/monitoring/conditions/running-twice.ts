@@ -20,9 +20,9 @@ import { type ConditionContext, defineCondition } from './condition.ts';
 import { lockOfRunningTask } from './left-locks.ts';
 
 /**
- * Detects guests that run on a node although they belong to another: they were started elsewhere while that node was cut
- * off, and it never stopped its own copy. Proxmox lists that copy nowhere and has no command to stop it, but the node
- * still counts the traffic of its network card (PVE 9.2).
+ * Detects a guest that runs twice: it was started elsewhere while its node was cut off, and that node never stopped the
+ * old copy. Proxmox lists that copy nowhere and has no command to stop it, but the node still counts
+ * the traffic of its network card (PVE 9.2).
  */
 
 interface SecondCopy {

@@ -165,7 +165,7 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, wo
   ];
 }
 
-/** Without quorum the node gets no alert of its own, so this one says what was on it at `seenAt`. */
+/** One of two nodes gets no alert of its own, so this one names its guests and the age of their replicas at `seenAt`. */
 function strandedGuestLines(node: string, seenAt: number, { guests, syncs, nodes, limits }: DetectorWorld): CardText[] {
   if (Object.keys(guests).length === 0) return [`It is unknown which guests are on ${node}.`];
   const own = Object.values(guests).filter((guest) => guest.node === node);

@@ -1,7 +1,7 @@
 import type { ClusterReader } from '../../core/cluster/cluster.ts';
 import type { Plan } from '../../core/plans/plan.ts';
 
-/** Says why a guest need no longer be started on another node. */
+/** A waiting `recover` is cancelled if the node returns, or the guest runs elsewhere by now. This says why. */
 export async function whyRecoveryIsNeedless({ steps, target }: Plan, reader: ClusterReader) {
   const [nodes, guests] = await Promise.all([reader.nodes(), reader.guests()]);
   const back = nodes.find(({ name, online }) => online && steps.some(({ whileOff }) => whileOff?.node === name));

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { openQuietWorld } from './quiet-world.ts';
 
-test('after a recovery, nobody alone deletes what only the node that failed has', async () => {
+test('a colleague must approve replication enable if it deletes the lost changes on a failed node', async () => {
   const world = await openQuietWorld();
   const { state } = world.simulator.world;
   world.guest(104)!.node = 'ovh1';

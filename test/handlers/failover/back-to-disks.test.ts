@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { planOf } from '../../support/commands/call-command.ts';
-import { type FakeWorld, job } from '../../support/commands/fake-cluster-reader.ts';
+import { anywhere, type FakeWorld, job, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { nodesAllowing, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import { api } from '../ha/managed-guests.ts';
 
@@ -16,7 +16,7 @@ function recover(more: Partial<FakeWorld> = {}) {
   return planOf('ct recover', { vmid: '110' }, world, { nodes });
 }
 
-test('a guest that HA has put on a node without its disks is started where they are, without any proof', async () => {
+test('recover starts a guest that HA has put on a node without its disks where they are, and needs no seen:', async () => {
   const { title, steps, observations } = await recover();
   expect(title).toBe('Start CT 110 metabase on ovh3, which has its disks');
   expect(observations).toMatchObject([{ value: 'the disks themselves, not a replica' }]);
@@ -27,9 +27,17 @@ test('a guest that HA has put on a node without its disks is started where they 
   ]);
 });
 
-test('of two replicas the plan takes the newer, says its age, and disables replication before the move', async () => {
+test('recover takes the newest copy, says its age, and disables replication before the move', async () => {
   const jobs = [job('110-0', 'ovh1', 'ovh3'), job('110-1', 'ovh1', 'ovh4')];
   const { steps, observations } = await recover({ jobs, disksOn: { 110: ['ovh3', 'ovh4'] } });
   expect(observations).toMatchObject([{ label: 'Disks on ovh4', value: expect.stringContaining('1 h ago') }]);
   expect(steps.map(({ name }) => name)).toEqual(['disable', 'pause-110-0', 'pause-110-1', 'move', 'start']);
+});
+
+test('recover returns a guest to its original node if that is up, and elsewhere keeps the lost changes', async () => {
+  const homes = [{ ...anywhere('ct:110'), rule: 'home', nodes: [{ name: 'ovh4', priority: 1 }] }];
+  const cluster = { homes, jobs: [job('110-0', 'ovh1', 'ovh3')], disksOn: { 110: ['ovh3', 'ovh4'] } };
+  expect((await recover(cluster)).intent).toMatchObject({ to: 'ovh4', copy: null, replication: [] });
+  const { steps } = await recover({ ...cluster, nodes: withNodesOff(api(), 'ovh4').nodes });
+  expect(steps.map(({ name }) => name)).toEqual(['disable', 'pause-110-0', 'failback-110', 'move', 'start']);
 });

@@ -3,7 +3,7 @@ import { refusalOf } from '../../support/commands/call-command.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { withOvh3Off } from './replicated-guests.ts';
 
-test('where the bot reaches no node, the line to type stops replication before it moves the guest', async () => {
+test('without SSH access, recover gives a line for root that disables replication before it moves the guest', async () => {
   const given = { vmid: '200', seen: 'power is off in the panel' };
   const { next } = await refusalOf('vm recover', given, withOvh3Off(), { nodes: fakeNodes([], {}) });
   expect(next).toMatch(

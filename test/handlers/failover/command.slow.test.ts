@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { approveRecovery, disabled, openWithOvh2Off, openWithReplica, place, SEEN } from './replicated-guests.ts';
 
-test('the guest of a node that is off runs from its replica, and its replication waits for a person', async () => {
+test('recover starts a guest from its replica after an approval, and its replication stays disabled', async () => {
   const world = await openWithOvh2Off();
   await world.oscar.says(`ct recover 104 ${SEEN}`);
   const plan = await world.nina.reads('start CT 104 mongodb on ovh1 instead of ovh2');
@@ -23,7 +23,7 @@ test('the guest of a node that is off runs from its replica, and its replication
   expect(world.simulator.world.node('ovh1').replication.get('104-0')?.lastTry ?? 0).toBe(0);
 });
 
-test('a guest that a backup held is moved, and its card says how to start it', async () => {
+test('recover moves a guest that a backup had locked, and its card says how to start it', async () => {
   const world = await openWithReplica();
   world.guest(104)!.lock = 'backup';
   await world.simulator.unplug('ovh2');

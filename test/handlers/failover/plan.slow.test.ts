@@ -25,7 +25,7 @@ function recoverWiki(config: Record<string, string>, around = {}) {
   return planOf('ct recover', { vmid: '117', seen: 'power is off in the panel' }, world, { ...around, nodes });
 }
 
-describe('the plan', () => {
+describe('the plan to recover a guest', () => {
   test('takes the newest copy, and HA’s fencing as proof', async () => {
     const outage = { fencedAt: NOW / 1000 - 600 };
     const plan = await planOf('vm recover', { vmid: '200' }, withOvh3Off(), { nodes: nodesWithReplicas(), outage });
@@ -34,7 +34,7 @@ describe('the plan', () => {
     await expect(text).toMatchFileSnapshot(file);
   });
 
-  test('of a container says who saw that its node is off, and how old the copy is', async () => {
+  test('says who saw that a container’s node is off, and the age of the replica', async () => {
     const plan = await recoverWiki({ hostname: 'wiki' });
     expect(plan.observations).toContainEqual({
       label: 'Why ovh2 is off',

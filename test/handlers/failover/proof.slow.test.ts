@@ -3,15 +3,15 @@ import { planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { nodesWithReplicas, openWithOvh2Off, openWithReplica, place, SEEN, withOvh3Off } from './replicated-guests.ts';
 
-describe('the plan', () => {
-  test('does not take the words of the example for what somebody saw', async () => {
+describe('recover', () => {
+  test('refuses the text of the example for seen:', async () => {
     const seen = 'The provider panel says it is powered off.';
     const refusal = await refusalOf('vm recover', { vmid: '200', seen }, withOvh3Off(), { nodes: nodesWithReplicas() });
     expect(refusal.why).toBe('These are the words of the example, not yours');
     expect(refusal.next).toContain('check whether ovh3 is off');
   });
 
-  test('is refused while the node answers the bot, or with words that say nothing', async () => {
+  test('is refused while the failed node still answers, or if seen: says nothing', async () => {
     const given = { vmid: '200', seen: 'it is off in the panel' };
     const world = withOvh3Off();
     world.answering = ['ovh3'];
@@ -24,13 +24,13 @@ describe('the plan', () => {
       await expect(refusalOf('vm recover', { vmid: '200', seen }, world)).rejects.toThrow(/does not say what you saw/);
   });
 
-  test('needs no witness once HA has fenced the node', async () => {
+  test('needs no seen: once HA has fenced the node', async () => {
     const around = { nodes: nodesWithReplicas(), outage: { fencedAt: NOW / 1000 - 600 } };
     const { intent } = await planOf('vm recover', { vmid: '200' }, withOvh3Off(), around);
     expect(intent).toMatchObject({ proof: expect.stringContaining('fenced') });
   });
 
-  test('made again before its run, it does not rely on what was seen of another node, or before this one was back', async () => {
+  test('no longer relies on seen: if the node returned or the guest moved while the request was waiting', async () => {
     const given = { vmid: '200', seen: 'its power light is dark' };
     const previous = await planOf('vm recover', given, withOvh3Off(), { nodes: nodesWithReplicas() });
     const later = { nodes: nodesWithReplicas(), now: NOW + 1_800_000 };

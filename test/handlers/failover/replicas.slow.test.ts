@@ -5,7 +5,7 @@ import { nodesWithReplicas, openWithReplica, SEEN, volume, withOvh3Off } from '.
 
 const given = { vmid: '200', seen: 'its power light is dark' };
 
-test('a guest on shared storage needs no replica, and loses nothing', async () => {
+test('recover needs no replica for a guest on shared storage, and loses nothing', async () => {
   const nodes = nodesWithReplicas({ scsi0: 'backups:200/vm-200-disk-0.qcow2,size=32G' });
   const { observations } = await planOf('vm recover', given, { ...withOvh3Off(), jobs: [] }, { nodes });
   expect(observations.map(({ value }) => value)).toContain('on shared storage, nothing is missing');

@@ -4,7 +4,7 @@ import type { FakeWorld } from '../../support/commands/fake-cluster-reader.ts';
 import { api, calls, says, started } from './managed-guests.ts';
 
 describe('the plan to put a guest under HA', () => {
-  test('binds it to the nodes that have its disks, and names what changes for its node', async () => {
+  test('ha add allows only the nodes where it can start, and warns that its node resets itself without quorum', async () => {
     const plan = await planOf('ha add', { vmid: '103' }, api());
     expect(plan.intent).toMatchObject({ state: 'started', home: 'ovh1 or ovh3, nowhere else' });
     expect(says(plan)).toBe(

@@ -4,7 +4,7 @@ import { list, withHa } from './listed-guests.ts';
 import { started } from './managed-guests.ts';
 
 describe('ha list', () => {
-  test('says where each guest may run and where it starts when its node fails', async () => {
+  test('says which guests HA would restart and where, and on which nodes each may run', async () => {
     const card = await list(withHa());
     expect(card).toMatchObject({ title: 'HA protects 1 guest: cluster off', tone: 'good', lines: [] });
     expect(card.table?.rows).toEqual([

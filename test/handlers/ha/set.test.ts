@@ -4,19 +4,23 @@ import { anywhere } from '../../support/commands/fake-cluster-reader.ts';
 import { api, calls, managed, says, started } from './managed-guests.ts';
 
 describe('the plan to change where HA runs a guest', () => {
-  test('changes its own rule', async () => {
+  test('ha set with nodes: and strict: changes the guest’s own rule, and prefers the first node', async () => {
     const plan = await planOf('ha set', { vmid: '103', nodes: 'ovh1', strict: 'yes' }, managed());
     expect(calls(plan)).toEqual([
       ['PUT /cluster/ha/rules/web', { type: 'node-affinity', resources: 'ct:103', nodes: 'ovh1:1', strict: '1' }],
     ]);
     const { text, file } = goldenPlan('ha set', plan);
     await expect(text).toMatchFileSnapshot(file);
+    const ranked = await planOf('ha set', { vmid: '103', nodes: 'ovh3,ovh1', strict: 'yes' }, managed());
+    expect(calls(ranked)[0]).toMatchObject(['PUT /cluster/ha/rules/web', { nodes: 'ovh3:2,ovh1:1', strict: '1' }]);
   });
 
-  test('says what a state does to the guest', async () => {
+  test('ha set with only state: changes no rule or group, and says what happens to the guest', async () => {
     const plan = await planOf('ha set', { vmid: '103', state: 'stopped' }, managed());
     expect(calls(plan)).toEqual([['PUT /cluster/ha/resources/ct%3A103', { state: 'stopped' }]]);
     expect(says(plan)).toContain('HA shuts the guest down now.');
+    const withGroups = { ...managed(), setup: { kind: 'groups', rules: [] } } as const;
+    expect(calls(await planOf('ha set', { vmid: '103', state: 'stopped' }, withGroups))).toEqual(calls(plan));
   });
 
   test('refuses what is so already, what is not under HA, and orders to a guest in error', async () => {

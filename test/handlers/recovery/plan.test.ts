@@ -3,7 +3,7 @@ import { answerOf, refusalOf } from '../../support/commands/call-command.ts';
 import { withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { linesIn, markdownOf, pageOf, partOf, world } from './sample-cluster.ts';
 
-test('the card counts for every node what starts by itself, by hand or not at all, and has the page as files', async () => {
+test('the recovery plan counts for every node what starts by itself, by hand or not at all, and has the page as files', async () => {
   const card = await answerOf('recovery plan', {}, world());
   expect(card.title).toBe('Recovery plan: cluster off');
   expect(card.lines?.[0]).toBe(

@@ -24,10 +24,12 @@ test('replication enable warns that the copy is overwritten', () =>
     disabled,
   ));
 
-test('enabling a job that has not run from this side warns that it overwrites the target', async () => {
+test('replication enable warns and counts as disruptive if it may delete lost changes', async () => {
   const world = fourNodes();
   world.jobs = [job('103-0', 'ovh1', 'ovh3', { disabled: true })];
   expect(dangerCodes(await planOf('replication enable', { job: '103-0' }, world))).toEqual([]);
   world.states = [{ ...world.states[0]!, lastSync: 0 }];
-  expect(dangerCodes(await planOf('replication enable', { job: '103-0' }, world))).toEqual(['overwrites-target']);
+  const plan = await planOf('replication enable', { job: '103-0' }, world);
+  expect(dangerCodes(plan)).toEqual(['overwrites-target']);
+  expect(plan.guests?.[0]?.actions).toContainEqual({ action: 'replication.remove', risk: 'disruptive' });
 });

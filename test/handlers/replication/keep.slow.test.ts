@@ -37,7 +37,7 @@ test.for([
   ['8.4', 10],
   ['8.4', 240],
   ['9.2', 240],
-] as const)('on %s, one request after %i s keeps two guests off their old disks', async ([version, seconds]) => {
+] as const)('on %s, replication keep after %i s keeps the lost changes of two guests', async ([version, seconds]) => {
   const demo = demoWorld(version);
   await open(
     {
@@ -61,7 +61,7 @@ test.for([
   expect([...world.simulator.world.state.jobs.values()].filter(({ disable }) => !disable)).toEqual([]);
 });
 
-test('one confirmation also covers the guests that need no change of HA', async () => {
+test('one’s own confirmation is enough to keep lost changes, with or without a change of HA', async () => {
   const demo = demoWorld('9.2');
   await open({
     ...demo,

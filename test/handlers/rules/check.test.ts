@@ -164,7 +164,7 @@ test('a restored copy follows no rule until somebody starts it', async () => {
   ]);
 });
 
-test('what is off may be off on purpose, and a disabled replication is for people to decide', async () => {
+test('a stopped guest breaks no house rule, and a disabled replication does unless it keeps lost changes', async () => {
   const world = asRuled(guest(110, { status: 'stopped', onboot: false }), itsJob({ disabled: true }));
   const answer: CardWithOffers = await answerOf('rules check', {}, world);
   expect(answer.table?.rows).toEqual([['103 robotoff', 'replication 103-0 is disabled']]);

@@ -53,7 +53,7 @@ async function after(ms: number): Promise<readonly Notice[]> {
   return notices;
 }
 
-test('the plan is posted once, and stays as it is while nothing in it changes', async () => {
+test('the recovery plan is posted once, and stays as it is while nothing in it changes', async () => {
   const [first] = await after(0);
   expect(first?.card).toMatchObject({ title: 'Recovery plan: cluster off' });
   expect(first?.card.files?.map(({ name }) => name)).toEqual(['recovery-plan-off.html', 'recovery-plan-off.md']);
@@ -61,7 +61,7 @@ test('the plan is posted once, and stays as it is while nothing in it changes', 
   expect(await after(DAY)).toEqual([]);
 });
 
-test('a guest that moved is in the same message within the hour, with the change on top', async () => {
+test('the posted recovery plan is updated within the hour when a guest moves, with the change on top', async () => {
   const [first] = await after(0);
   world.guests = world.guests.map((guest) => (guest.vmid === 117 ? { ...guest, node: 'ovh4' } : guest));
   const [second, ...more] = await after(HOUR);
@@ -71,7 +71,7 @@ test('a guest that moved is in the same message within the hour, with the change
   expect(second?.card.files?.[1]?.text).toContain('## Changed since Sun 15 Nov\n\n- CT 117 wiki: now on ovh4');
 });
 
-test('after a week a new message comes, and the old one says that it is outdated and loses its files', async () => {
+test('a new recovery plan is posted every week, and the old one says that it is outdated and loses its files', async () => {
   const [first] = await after(0);
   world.guests = world.guests.slice(1);
   const [second, old] = await after(7 * DAY);

@@ -12,7 +12,7 @@ async function goesOn(world: World, seconds: number): Promise<void> {
   }
 }
 
-test('requests wait while the cluster cannot be read, and end when the node has undone their purpose', async () => {
+test('recover and replication keep wait while the cluster cannot be read, and are cancelled after the node returns', async () => {
   const config = { policy: { preset: 'strict' } };
   const world = await openTestWorld({ ssh: true, automations: [], config, simulator: { speed: 1, past: true } });
   await world.polls();

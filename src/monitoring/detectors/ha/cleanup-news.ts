@@ -14,7 +14,10 @@ import {
 } from './lost-changes-advice.ts';
 import type { FailoverAftermath, HaContext } from './memory.ts';
 
-/** Writes the alert about what a failover has left to do once the node is back. It stays open until that is done. */
+/**
+ * Writes the card “Left to do after the outage” once the node is back. It turns green when everything is done. Its steps
+ * and buttons come from lost-changes-advice.ts.
+ */
 
 /** `kept` is a field of `replay --json` that earlier releases printed. */
 export function factsOfCopies(copies: readonly EndangeredCopy[]) {

@@ -91,6 +91,7 @@ export function observeCopy(context: CopyContext, copy: FollowedCopy): Endangere
   const place = { vmid, name: guest?.name, type: guest?.type, node, nodeIs, ...(awaited && { awaited }) };
   const common = { ...judgeCopy(place, gatherFacts(context, copy, nodeIs), context.view), job: id, switchedOff };
   if (!job.fate) return { ...common, isGivenUp: (job.wasLeftDisabled && !job.disabled) || undefined };
+  // The card has a button to move the guest home only if HA will not do that.
   const staysAway = nodeIs === 'joined' && job.host !== node && haMoveTo(context.view, vmid, node).moves !== 'will';
   return {
     ...common,

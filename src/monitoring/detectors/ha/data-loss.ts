@@ -11,7 +11,7 @@ import type { FailoverDisk } from './failover-disks.ts';
 import { type HaMemory, type HaMove, sidOfVmid } from './memory.ts';
 import { findJobOfOldDisks } from './old-disks.ts';
 
-/** Works out which data of a guest did not come along in a failover. It goes disk by disk, since each may lie elsewhere. */
+/** Works out how much data a guest lost in a failover. It goes disk by disk, since each may lie elsewhere. */
 
 /** Replication is read every minute. What was known longer than this before a failure says little about the replica. */
 const REPLICA_KNOWN_FOR = 2 * MINUTE;

@@ -147,7 +147,7 @@ export function adviceToKeepCopies(copies: Copies): Advice | undefined {
   return { id: 'keep-lost-changes', says, needs: [], urgent: 'keep the lost changes now' };
 }
 
-/** Replication is switched on first, and HA may move the guest again only after that has run. */
+/** Replication is enabled first. “Allow failback” and “Allow rebalancing” are offered only after it has run once. */
 function undoSteps(copies: Copies) {
   const ready = copies.filter((copy) => copy.nodeIs === 'joined' && !copy.protectsAnother);
   return COPY_SWITCHES.flatMap(({ name, adviceId, undo }) =>

@@ -121,7 +121,7 @@ function copyLines({ world }: HaContext, node: string, { stillDown, startedAt, u
   return [...shown, cardText`${lastLine} What to type: ${asCode('{root}recovery plan')}`];
 }
 
-/** The watchdog is armed on a node that runs HA guests, and on the HA master (pve-ha-manager 5.2). */
+/** A node that is cut off resets itself (fencing) if it runs HA guests or is the HA master (pve-ha-manager 5.2). */
 function resetLines({ memory }: HaContext, name: string, { cutSilent }: NodeMemory): string[] {
   if (memory.disarm || cutSilent) return [];
   const services = Object.values(memory.services);

@@ -84,6 +84,7 @@ export function summarizeHaOutlook(context: HaContext, node: string, outage: Nod
   return unusual.map(({ guest, fate }) => ` ${guest.vmid}:${fate}`).join('');
 }
 
+/** Names the guests of an unreachable node that HA will restart, and those that it will not. */
 export function haOutlookLines(context: HaContext, node: string, outage: NodeOutageMemory): CardText[] {
   const { stillDown } = outage;
   const byFate = Map.groupBy(outlooksOf(context, node, outage), ({ fate }) => fate);

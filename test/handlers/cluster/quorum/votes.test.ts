@@ -26,7 +26,7 @@ test.for<[name: string, fatal: boolean, says: RegExp, layout: string, votes: num
   ['sides of which the QDevice can save one', true, /QDevice .*: A\./, '12 34', [1, 1, 1, -1], device(true)],
   ['halves whose QDevice is away', true, /both sides lose quorum/, '12 34', FOUR, device(false)],
   ['a site and the other nodes', false, /without a site keeps/, '1 9', FOUR],
-])('a cut between %s is fatal: %s', ([, fatal, says, layout, votes, more]) => {
+])('a failed link between %s is fatal: %s', ([, fatal, says, layout, votes, more]) => {
   expect(forecastLinkCut(membershipOf(votes, more), sitesOf(layout))).toMatchObject({
     fatal,
     says: expect.stringMatching(says),

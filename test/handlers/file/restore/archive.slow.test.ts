@@ -125,7 +125,7 @@ test('a source that fails after it was approved changes nothing, and its reason 
   expect(leftovers()).toEqual([]);
 });
 
-test('what only the disk of a node that failed still has comes back, once replication cannot overwrite it', async () => {
+test('from:NODE:live restores a file from the old disk of a failed node, once replication cannot overwrite it', async () => {
   writeFileSync(join(world.simulator.disks.on('ovh3', 103)[0]!.change(), '/etc/lost.conf'), 'newest');
   await world.oscar.says('file restore vmid:103 path:/etc/lost.conf from:ovh3:live');
   await world.oscar.reads('/etc/lost.conf was not restored', 'replication disable job:103-0');

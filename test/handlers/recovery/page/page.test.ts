@@ -7,8 +7,12 @@ import { answerOf, BOT, planContext } from '../../../support/commands/call-comma
 import { fourNodes, NOW } from '../../../support/commands/fake-cluster-reader.ts';
 import { markdownOf, pageOf, partOf, world } from '../sample-cluster.ts';
 
-test('the page has the logins, what HA starts, the lines that start the rest, and where the backups are', async () => {
+test('the recovery plan has the nodes’ addresses, what HA restarts, the commands that start or restore the rest, and where the backups are', async () => {
   await expect(await pageOf(world())).toMatchFileSnapshot('../../../fixtures/golden/recovery-plan.md');
+  const members = world().nodes.map(({ name, online }, n) => ({ name, online, votes: 1, address: `10.0.0.${n + 1}` }));
+  const page = await pageOf({ ...world(), membership: { members } });
+  expect(page).toContain('| ovh1 | `ssh root@10.0.0.1` |');
+  expect(page).toContain('Log in: `ssh root@10.0.0.3`');
 });
 
 test('a copy that is not kept current says of when it is', async () => {
@@ -18,7 +22,7 @@ test('a copy that is not kept current says of when it is', async () => {
   expect(page).toContain('**CT 103 robotoff** (late: last copied Sat 14 Nov 14:02)');
 });
 
-test('on a single node it leads to the backups, and says nothing of quorum or HA', async () => {
+test('the recovery plan of a single host leads to the backups, and says nothing of quorum or HA', async () => {
   const { nodes, guests, ...rest } = fourNodes();
   const single = { ...rest, nodes: nodes.slice(0, 1), guests: guests.slice(0, 2), jobs: [], states: [], services: [] };
   const card = await answerOf('recovery plan', {}, single);
@@ -27,7 +31,7 @@ test('on a single node it leads to the backups, and says nothing of quorum or HA
   expect(JSON.stringify(card)).not.toMatch(/quorum|\bHA\b|replica/);
 });
 
-test('a team without root logins reaches a root shell through its own login, and no password is printed', async () => {
+test('the recovery plan uses the admin’s own login instead of root, and contains no secrets', async () => {
   const context = planContext(world());
   const defaults = { ...context.defaults, adminLogin: 'nina' };
   const bot = botHome({ store: { url: 'postgres://bot:hunter2@db/bascule?password=hunter2' }, keys: BOT.keys });

@@ -36,7 +36,7 @@ const NODE_OFF = { node: 'b', allNodes: ['a', 'b'], nodeBackFor: 0 };
 const ASLEEP = { storage: 'pbs', awayWith: [{ storage: 'pbs:main' }] };
 
 test.each<[string, Partial<Exception>[], Said, Said]>([
-  ['lost quorum, unless HA resets a node', [NODE_OFF], quorum('no', 'b'), quorum('will', 'b')],
+  ['quorum lost with a standby, unless HA resets a node', [NODE_OFF], quorum('no', 'b'), quorum('will', 'b')],
   ['lost quorum, unless another node is missing', [NODE_OFF], quorum('no', 'b'), quorum('no', 'b', 'c')],
   ['replication to an absent node, but no failed backup on it', [NODE_OFF], REPLICA, FAILED],
   ['no replication to a node that is up', [{ ...NODE_OFF, nodeBackFor: HOUR }], quorum('no', 'b'), REPLICA],

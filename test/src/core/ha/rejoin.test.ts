@@ -14,7 +14,7 @@ test.each<[string, object, object, object, string, string[]]>([
   ['a balancer without that switch', { ...BALANCES, settings: { failback: 1 } }, DISABLED, {}, 'unknown', ['Take 103 out of HA']],
   ['a rule of an unknown kind', { rule: { type: 'rack-affinity' } }, DISABLED, {}, 'unknown', ['Take 103 out of HA']],
   ['a disabled job that is being removed', {}, { ...DISABLED, remove_job: 'full' }, {}, 'to-be-overwritten', []],
-])('the node may rejoin only if the changes are kept: %s', (_, setup, job, settings, state, buttons) => {
+])('the node may be started or reconnected only if the lost changes are kept: %s', (_, setup, job, settings, state, buttons) => {
   const card = afterFailover(setup).sets(job, settings).card();
   expect(card).toMatchObject({ state, buttons, mayRejoin: state === 'kept' });
 });
@@ -25,7 +25,7 @@ test('a node may not rejoin while a run from before the job was disabled still t
   expect(outage.sets({ pid: undefined }).card()).toMatchObject({ state: 'kept', mayRejoin: true });
 });
 
-test('a node is not cleared to start once the node to which its guest moved is away too', () => {
+test('if two nodes are down, the failover waits for the one with the newest data, which is to come back first', () => {
   const outage = afterFailover({ rule: { nodes: 'ovh2,ovh3', strict: 1 } }).sets(DISABLED);
   expect(outage.card().mayRejoin).toBe(true);
   die(outage, 'ovh3');

@@ -8,7 +8,7 @@ import { cardContext, failover, moved, news, of, T, unreachable } from './failov
 
 /** The card of a failover: who is down, what was lost, and how to keep what the failed node still has. */
 
-test('a failover says who is down, who runs where, what was lost, and what the return of the node deletes', () => {
+test('the failover card says which guests are down or run elsewhere, what they lost, and not to start or reconnect the node', () => {
   const { title, lines, details, tone } = drawnCard(failover, cardContext);
   expect(tone).toBe('bad');
   expect(title).toBe('Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase run on ovh3');

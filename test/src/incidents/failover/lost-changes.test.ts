@@ -3,7 +3,9 @@ import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
 import { incidentCard } from '../../../../src/incidents/cards/card.ts';
 import { ordersOfAlerts } from '../../../../src/incidents/keep-off-orders.ts';
 import { visibleIncident } from '../../../../src/incidents/visible-incident.ts';
+import { endangeredJobsToAsk } from '../../../../src/monitoring/detectors/ha/aftermath.ts';
 import type { HaMemory } from '../../../../src/monitoring/detectors/ha/memory.ts';
+import { haConfigToAsk } from '../../../../src/monitoring/detectors/ha/view.ts';
 import { blankDetectorMemory } from '../../../../src/monitoring/detectors/index.ts';
 import { die, recover } from '../../monitoring/node-timelines.ts';
 import { afterFailover, DISABLED, ENABLE, HOME, KEEP, OutageCards, PREFERS_HOME, RESTORE } from '../outage-cards.ts';
@@ -26,6 +28,13 @@ test('a job that failed while the node was away leaves five minutes, and only it
   expect(outage.minutes(12).card()).toMatchObject({ state: 'to-be-overwritten', until: undefined });
   expect(outage.replicates().card()).toMatchObject({ tone: 'good', state: 'overwritten', buttons: [HOME] });
   expect(outage.card('failover/ovh2')).toMatchObject({ tone: 'good', state: 'overwritten', buttons: [HOME] });
+});
+
+test('jobs and HA settings are due to be read within a minute, so that the card shows what was typed as root', () => {
+  const { memory, at } = afterFailover();
+  const ha = memory.parts['ha'] as HaMemory;
+  expect(endangeredJobsToAsk(ha, at + 40)).toContain('/cluster/replication');
+  expect(haConfigToAsk(ha, at + 40)).toContain('/cluster/ha/resources');
 });
 
 test('a move home is offered only once its plan is known to stand', () => {

@@ -27,7 +27,7 @@ describe('a guest on two nodes', () => {
     return watch.sees('/nodes/ovh2/netstat', rows, NOW + after);
   };
 
-  test('is told once, with what would delete its data and how to stop the copy, and when that has ended', () => {
+  test('gets one critical alert that it runs twice, which says how to stop the old copy and ends with it', () => {
     const watch = new DetectorDriver();
     const job = { id: '103-0', guest: 103, source: 'ovh3', target: 'ovh2' };
     watch.sees('/cluster/replication', [job], NOW);

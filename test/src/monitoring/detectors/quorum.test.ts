@@ -48,6 +48,7 @@ describe('quorum', () => {
   test('that is lost with one of two nodes names its guests and the age of their replicas', () => {
     const [lost] = told(oneOfTwoDies().observations);
     expect(lost?.text).toMatch(/103 shop was on ovh2. Its replica was 4 min old.*117 wiki .* no known replica/s);
+    expect(lost?.text).toContain('as root on ovh1: pvecm expected 1');
   });
 
   const service = (node: string) => ({ type: 'service', sid: 'vm:1', node, state: 'started', crm_state: 'started' });

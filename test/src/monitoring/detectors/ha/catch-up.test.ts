@@ -37,7 +37,7 @@ describe('after the bot was away for two hours', () => {
     expect(lastOfKind(told(slow), 'node-lost').facts?.fencedAt).toBe(T0 + 265);
   });
 
-  test('the loss is unknown if the node replicated unseen for long', () => {
+  test('the data loss of a missed outage is unknown if the node replicated unseen for long', () => {
     const line = diedAt(3000);
     failOver(line, 3125);
     const { dataLoss, facts } = lastOfKind(returnAt(line, 7200), 'ha-failover');

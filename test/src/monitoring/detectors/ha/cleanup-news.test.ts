@@ -12,7 +12,7 @@ test.each<[string, object, AlertState]>([
     'no longer seen',
   ],
   ['was never asked for', {}, 'stays open'],
-])('the cleanup after a failover %s', (_, aftermath, alertState) => {
+])('what is left to do after the outage %s', (_, aftermath, alertState) => {
   const news = reportedBy((context) => endFailoverCleanup(context, 'ovh2', aftermath as never));
   expect([alertStateAfter(news), news[0]?.offers, aftermath]).toEqual([alertState, undefined, {}]);
   for (const { text } of news) expect(text).toMatch(alertState === 'resolved' ? /nothing is left/ : /failed again/);

@@ -7,7 +7,7 @@ import { told } from '../../timeline.ts';
 import { failoverWith } from './failover-with-disks.ts';
 import { cluster, lastOfKind } from './ha-timelines.ts';
 
-test('all on shared storage: only what was not written yet', () => {
+test('disks on shared storage lose only what was not written yet', () => {
   const { loss, asked, told } = failoverWith(
     { rootfs: 'ceph:vm-103-disk-0,size=8G', mp0: 'ceph:vm-103-disk-1,mp=/srv' },
     { alone: true },
@@ -17,7 +17,7 @@ test('all on shared storage: only what was not written yet', () => {
   expect(told.at(-1)!.text).toContain('Lost only what was not yet written to shared storage ceph');
 });
 
-test('all replicated: as replication tells it, and said once', () => {
+test('the data loss of replicated disks goes by their replication job, and is reported once', () => {
   const plain = failoverWith(null);
   const { loss, told } = failoverWith({ rootfs: 'local-zfs:subvol-103-disk-0,size=8G', memory: 512 });
   expect(loss).toEqual(plain.loss);
@@ -25,7 +25,7 @@ test('all replicated: as replication tells it, and said once', () => {
   expect(told).toEqual(plain.told);
 });
 
-test('mixed: disk by disk', () => {
+test('with disks of several kinds, the data loss is given for each', () => {
   const { loss } = failoverWith({
     rootfs: 'local-zfs:subvol-103-disk-0,size=8G',
     mp0: 'nfs:103/vm-103-disk-1.raw,mp=/srv',

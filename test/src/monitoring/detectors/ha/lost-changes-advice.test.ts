@@ -16,7 +16,7 @@ test('a job that is enabled and disabled again before it runs has deleted nothin
   expect(outage.sets(DISABLED).card('failover/ovh2')).toMatchObject({ state: 'kept', buttons: [RESTORE, ENABLE] });
 });
 
-test('after the return the card leads to the files, and then undoes all that was switched off', () => {
+test('when the node is back, the card offers to enable replication, then to allow failback and rebalancing, and turns green', () => {
   const outage = afterFailover({ ...PREFERS_HOME, ...BALANCES });
   outage.sets(DISABLED, { failback: 0, 'auto-rebalance': 0 }).rejoins();
   expect(outage.card()).toMatchObject({ tone: 'warning', state: 'kept', buttons: [RESTORE, ENABLE] });

@@ -21,10 +21,11 @@ test('a node that gives no answer is unreachable, and its guests may still run',
   );
 });
 
-test('the first card of a node that is cut off warns of its reset, and of reconnecting it', () => {
+test('the first card of a node that is cut off warns that it resets itself with all its guests, and against reconnecting it', () => {
   const outage = new OutageCards().minutes().node('ovh2', { quorate: false, state: 'unknown' });
   outage.poll('ovh2');
   const { text, mayRejoin } = outage.until(80).card();
   expect(text).toMatch(/still runs.*ovh2 will reset itself.*do not start or reconnect ovh2/s);
+  expect(text).toContain('That stops all its guests, also those without HA.');
   expect(mayRejoin).toBe(false);
 });

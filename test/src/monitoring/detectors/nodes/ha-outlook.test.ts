@@ -37,7 +37,7 @@ test('no start is promised while the rules cannot be read', () => {
   expect(alertOf({ observations })).toContain('That is not certain, because the HA rules have not been read');
 });
 
-test('a guest that a person has recovered is not among those that HA will start', () => {
+test('the alert names the guests that HA will and will not restart, but none that a person has recovered', () => {
   const line = outage();
   expect(alertOf(line)).toContain('HA will start 103 web on another node after fencing, but not 102 plain.');
   line.guests[102]!.node = 'ovh1';
