@@ -77,6 +77,7 @@ type CloneIntent = Readonly<{
 }>;
 type Context = PlanContext<CloneIntent>;
 
+/** Refusals are in guest/clone-source.ts. The network cards are disconnected in guest/restore/copy-parameters.ts. */
 async function planClone(
   wanted: ParsedOptions<typeof CLONE_OPTIONS>,
   context: Context,
@@ -157,7 +158,7 @@ async function chooseNumbers(
   return { vmid: await chooseFreeVmid(newid, { patterns: [], taken: NO_TAKEN_ADDRESSES }, site, what, used, 'newid') };
 }
 
-/** Cloud-init would give the copy the fixed addresses of its original. */
+/** A fixed cloud-init address becomes DHCP, or the copy would have the address of its original. */
 function cloudInitWithDhcp(config: GuestConfig): GuestConfig {
   const fixed = Object.entries(config).filter(([key, line]) => key.startsWith('ipconfig') && line.includes('/'));
   return Object.fromEntries(fixed.map(([key]) => [key, 'ip=dhcp']));

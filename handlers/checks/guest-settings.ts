@@ -11,7 +11,7 @@ import { dangersOfSettings, settingChangesOf } from '../guest/settings/changes.t
 import { rowOfSetting, SETTINGS_BY_NAME } from '../guest/settings/table.ts';
 import { type ResizedGuest, resizedGuests } from './changes/resizes.ts';
 
-/** A setting whose row names a danger is no routine. Those of CPU and memory also obey a site's rules for `resize`. */
+/** `set` needs an approval if a setting's row names a danger. CPU and memory also obey a site's rules for `resize`. */
 export const guestSettingsCheck = defineCheck({
   name: 'guest-settings',
   kinds: ['configure'],

@@ -67,6 +67,7 @@ export const diskAdd = defineCommand({
 
 const INSIDE_VM_LINE = 'Inside the VM, somebody must then format and mount the disk.';
 
+/** A path with files, which the new disk would hide, is refused in handlers/checks/mount-point.ts. */
 async function plan(
   wanted: ParsedOptions<typeof options>,
   context: PlanContext<DiskAddIntent>,

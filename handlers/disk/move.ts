@@ -105,7 +105,7 @@ async function plan(
   };
 }
 
-/** Proxmox does not know how fast a storage is, so the card names what it assumes. */
+/** Proxmox does not know how fast a storage is, so the estimate for the copy names what it assumes. */
 const ASSUMED_MIB_PER_SECOND = 50;
 
 function describeCopyTime(bytes: number | undefined): string {

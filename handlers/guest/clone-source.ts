@@ -20,6 +20,7 @@ const restoreInstead = ({ type, vmid }: GuestDetail) =>
   cardText`restore a backup as a copy: ${commandText(`${GUEST_NOUN[type]} restore`, { vmid })}`;
 const shutDownFirst = (guest: GuestDetail) => cardText`shut it down first, or ${restoreInstead(guest)}`;
 
+/** Refuses a bind mount, a disk or CD drive of the node, lxc.net lines, a TPM in use, and unmapped PCI or USB devices. */
 export async function assertCanBeCloned(guest: GuestDetail, source: ArchivedGuest, context: PlanContext, what: string) {
   const refuse = (why: string, next: CardText) => fail('conflict', { what, why, next });
   const ofNode = guest.volumes.find(({ volid }) => volid.startsWith('/') || volid === 'cdrom');
@@ -33,7 +34,7 @@ export async function assertCanBeCloned(guest: GuestDetail, source: ArchivedGues
   if (why) refuse(why, 'clone it as root in Proxmox, and disconnect the copy before you start it');
 }
 
-/** Only a running container needs one. QEMU mirrors the disks of a running VM. */
+/** Only a running container is cloned from a snapshot. QEMU mirrors the disks of a running VM. */
 export async function chooseCloneSnapshot(guest: GuestDetail, newid: number, { reader }: PlanContext, what: string) {
   if (guest.type === 'qemu' || guest.status === 'stopped') return undefined;
   const [isPossible, { all }] = await Promise.all([reader.canSnapshot(guest), reader.snapshots(guest)]);
@@ -44,7 +45,10 @@ export async function chooseCloneSnapshot(guest: GuestDetail, newid: number, { r
   return wanted;
 }
 
-/** A disk counts with its full size, unless Proxmox says what it holds and the storage does not reserve the rest. */
+/**
+ * A clone must not fill its storage above 95% (restore/storage.ts). A disk counts with its full size, except for the
+ * root disk of a running container on a storage that does not reserve the rest.
+ */
 export async function placeClonedDisks(
   guest: GuestDetail,
   typed: string | undefined,

@@ -259,6 +259,7 @@ async function planPower(
   else if (activeService && verb === 'start') intent = { ...intent, managed: true };
   const row = rowFor(verb, intent);
   let step = row.step(guest, seconds);
+  // The card turns green only when the guest agent answers again (src/requests/boot-checks.ts).
   const bootsVm = type === 'qemu' && !resumes && (verb === 'start' || verb === 'reboot');
   if (bootsVm && (await context.monitored?.alerts.hasAgentAnswered(reader.name, guest.vmid)))
     step = { ...step, awaitsAgentOf: guest.vmid };

@@ -4,7 +4,7 @@ import { fail } from '../../src/core/failure.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 
-/** For every shutdown of one guest, whether it was asked for or a change of its disks needs it. */
+/** How long a shutdown or reboot waits for a hung guest, whether it was asked for or a change of its disks needs it. */
 
 export const DEFAULT_SHUTDOWN_SECONDS = { lxc: MINUTE, qemu: 3 * MINUTE } as const;
 

@@ -51,7 +51,7 @@ export const rulesExcept = defineCommand({
 const describeEnd = (until: string | null): string =>
   until === null ? 'The exception has no end.' : `The exception ends after ${until}.`;
 
-/** When the plan is made again after midnight, it keeps the day that people approved. */
+/** A plan that is made again keeps the approved day. The exception expires in src/core/site/rule-exceptions.ts. */
 function lastDay(wanted: PeriodOptions, { clock, previous, zone }: PlanContext<ExceptionIntent>): string | undefined {
   const approved = previous?.intent.until;
   if (approved) return approved;

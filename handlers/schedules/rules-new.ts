@@ -11,6 +11,7 @@ import { checkGuestRules, checkGuestRulesWithObstacles, hasGuestRules } from '..
 import { checkNodeRules } from '../rules/breaches/node-logins.ts';
 import { publicBreachText } from '../rules/report/cards.ts';
 
+/** Looks for new violations of house rules every ten minutes. */
 export const rulesNew = defineSchedule({
   name: 'rules-new',
   summary: 'Reports guests and nodes that no longer follow a house rule, all in one message',

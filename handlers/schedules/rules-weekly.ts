@@ -8,7 +8,7 @@ import { checkNodeRules } from '../rules/breaches/node-logins.ts';
 import { breachTable, hasBreaches, publicBreachText, ruleFixOffers } from '../rules/report/cards.ts';
 import { adviceCounts, systemsWithAdvice } from '../rules/report/system-advice.ts';
 
-/** Checks guests and nodes each week against the house rules, as `rules check` does, and posts what differs. */
+/** Checks guests and nodes every Monday against the house rules, as `rules check` does, and posts the violations. */
 export const rulesWeekly = defineSchedule({
   name: 'rules-weekly',
   summary: 'Posts once a week which guests and nodes do not follow a house rule',

@@ -87,6 +87,7 @@ async function plan(id: string, context: PlanContext): Promise<PlanBody<StopInte
 const worksOn = (task: ProxmoxTask, guest: Guest): boolean =>
   task.id === '' ? taskExplainsLock(task, guest) : vmidOfTask(task) === guest.vmid;
 
+/** The guests that lose their backup are named by handlers/checks/stopped-backup.ts. */
 function dangersFor({ type, id }: ProxmoxTask, { lock = '' }: Guest): readonly PlanDanger[] {
   const risks: PlanDanger[] = [];
   if (taskRewritesDisks(type))

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { expectPlan, type Row, typed } from '../support/commands/command-cases.ts';
 import { nodesAllowing } from '../support/commands/fake-nodes.ts';
 import { readyToClone } from '../support/commands/normal-cases.ts';
-import { around, guest, type Scenario, storage } from '../support/commands/scenario.ts';
+import { around, guest, type Scenario, storage, underHa } from '../support/commands/scenario.ts';
 import type { World } from '../support/fakes/bot-world.ts';
 import { openTestWorld } from '../support/fakes/test-world.ts';
 import { setting } from './guest/set/cases.ts';
@@ -18,7 +18,7 @@ function leftovers(world: World, original: number) {
   return [world.guest(100), lock, ...disks, ...snapshots.filter(({ name }) => /^clone/.test(name))].filter(Boolean);
 }
 
-test('a running container is cloned from a temporary snapshot, and its copy is connected with set', async () => {
+test('a running container is cloned from a snapshot, with tags and pool, stopped and disconnected until network:yes', async () => {
   const world = await openTestWorld({ pve: '8.4' });
   world.guest(117)!.config['onboot'] = 1;
   const original = structuredClone(world.guest(117));
@@ -52,7 +52,7 @@ test('a killed clone of a container says how to free the original and remove the
   expect(left).toMatch(/pct unlock 117.*pct destroy 100.*pct delsnapshot 117 clone-100/s);
 });
 
-test('the copy of a VM loses its fixed address, names its owner, and is known as a copy at its start', async () => {
+test('the clone of a VM gets DHCP, keeps only its owner of the notes, and is known as a copy at its start', async () => {
   const world = await openTestWorld();
   const owner = 'SSH keys of oscar (GitHub oscar-hub)';
   Object.assign(world.guest(200)!.config, {
@@ -67,6 +67,7 @@ test('the copy of a VM loses its fixed address, names its owner, and is known as
   const { config } = world.guest(210)!;
   expect(config).toMatchObject({ name: 'trial', ipconfig0: 'ip=dhcp', net0: expect.stringContaining('link_down=1') });
   expect(config['description']).toContain(owner);
+  expect(config['description']).not.toContain('hunter2');
   expect(Number(config['onboot'])).toBe(0);
   await approve(world, 'set trial network:yes', 'trial');
   await world.becomes('done', 'set');
@@ -118,7 +119,9 @@ const hooked = setting('hookscript', 'local:snippets/a.sh');
 
 // biome-ignore format: this is a table
 test.each<Row>([
+  ['is a full copy without HA or replication', { sent: [{}, { full: 1 }, { protection: '0' }, {}] }, underHa(103)],
   ['takes another storage', { sent: [{}, { storage: 'tank' }, {}, {}] }, storage('tank'), typed({ storage: 'tank' })],
   ['names what the copy keeps of the node', { risks: [{ says: /keeps hookscript, lxc.cap.drop/ }] }, hooked, guest(103, { rawLines: [{ key: 'lxc.cap.drop', value: '' }] })],
   ['removes the hook script over SSH', { steps: [{}, {}, {}, { name: 'detach' }, {}], dangers: [] }, hooked, around({ nodes: nodesAllowing('ct.detach') })],
+  ['removes a device over SSH', { steps: [{}, {}, {}, { name: 'detach' }, {}], dangers: [] }, setting('dev0', '/dev/ttyUSB0'), around({ nodes: nodesAllowing('ct.detach') })],
 ])('a clone %s', (_name, expected, ...given) => expectPlan('clone', expected, typed({ vmid: '103' }), ready, ...given));

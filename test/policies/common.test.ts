@@ -96,9 +96,10 @@ describe.each(['team', 'strict', 'solo'] as const)('preset %s', (preset) => {
     }
   });
 
-  test('whoever asks to destroy must type the name, however many approve', () => {
+  test('only an admin can ask to destroy, and must type the name, however many approve', () => {
     const given = { confirmed: true, secondFactor: true, ...votesOf(5) };
     expect(decide(ask('ada', 'ct.destroy', robotoff, given)).policies).toEqual(['common.destroys-typed']);
+    expect(decide(ask('olga', 'ct.destroy', robotoff, given)).answer).toBe('denied');
   });
 
   test('key-drift ends keys that were taken away, and can do nothing else', () => {

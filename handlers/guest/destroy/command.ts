@@ -52,6 +52,7 @@ const OPTIONS = { confirm: optional(confirmOption), replicas: optional(replicasO
 const SHARED = {
   positional: ['vmid'],
   privileges: [...DESTROY_GUEST.privileges, ...CONFIGURE_GUEST.privileges, ...PRIVILEGES_IF_REPLICATED],
+  // Only an admin can ask for this, and must type the name or number (policies/common.cedar).
   risk: 'destructive',
   version: 1,
   preview: (plan: Plan<DestroyIntent>) =>

@@ -19,7 +19,7 @@ import { ctOption, optional, targetOption, vmOption } from '../../options/index.
 import { publishedSitesFacts } from '../../proxy/sites/published.ts';
 import { type MigrationIntent, planMigration } from './plan.ts';
 
-/** `ct migrate` and `vm migrate` differ only in what happens to the guest while it moves. */
+/** `ct migrate` and `vm migrate` differ only in their downtime (downtime.ts). targets.ts chooses the node. */
 
 type MoveOptions = { readonly vmid: CommandOption<string>; readonly target: CommandOption<string | undefined> };
 

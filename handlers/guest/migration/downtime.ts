@@ -125,6 +125,7 @@ export function describeLongestDowntime(
   return `about ${formatDuration(roundUp(secondsToCopy(bytes) + RESTART_SECONDS))}`;
 }
 
+/** A VM migrates live. A container is down for seconds on shared storage or with a replica, else for the whole copy. */
 export function describeDowntime(guest: GuestDetail, target: MigrationTarget, speed: number | undefined): string {
   if (target.unknownSizes.length > 0) return describeUnknownDowntime(guest);
   const bytes = estimateBytesToCopy(guest, target);

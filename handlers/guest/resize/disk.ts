@@ -11,7 +11,7 @@ import { formatBytes } from '../../../src/core/text/format.ts';
 import { judgeDiskReplication } from '../replicated-disks.ts';
 import type { ResizeIntent } from './intent.ts';
 
-/** This file finds the disk that is meant, and works out its new size. */
+/** Finds the disk that `volume:` means, and its new size: `disk:+10G` adds to it, and `disk:50G` sets the total size. */
 
 export interface DiskResize {
   readonly disk: Volume;

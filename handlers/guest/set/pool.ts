@@ -5,6 +5,7 @@ import { hasPrivilegeOnPath } from '../../../src/core/pve/token-privileges.ts';
 import { requireRights } from '../../operations/token-rights.ts';
 import type { SetPart, SetScene } from './part.ts';
 
+/** Moves the guest to a pool, or out of it with `none`. */
 export async function planPool(typed: string, scene: SetScene): Promise<SetPart | undefined> {
   const { guest, context, what } = scene;
   const from = guest.pool ?? '';

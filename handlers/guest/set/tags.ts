@@ -13,6 +13,7 @@ const ruleOfTag = (tag: string) => GUEST_RULES.find((rule) => exceptionTag(rule)
 const includesTag = (tags: readonly string[], tag: string): boolean =>
   tags.some((other) => other.toLowerCase() === tag.toLowerCase());
 
+/** Adds tags, and removes those that were typed with a minus sign. Other tags stay as they are. */
 export async function planTags(
   { add, remove }: TagEdit,
   scene: SetScene,

@@ -19,7 +19,7 @@ export const SHOWN_NUMBERS: ReadonlyMap<string, string> = new Map([
 /** The card has these among the options and in the line of each network card. */
 const SHOWN_ELSEWHERE = new Set(['onboot', 'bridge', 'vlan']);
 
-/** The card of `show` has the rows that differ from their defaults, and what is pending. Its details have every row. */
+/** `show` names the settings that differ from their defaults, and pending changes. Details has every setting. */
 export function showSettings(settings: GuestSettings, type: GuestType): { facts: Fact[]; details: string[] } {
   const lineOf = (key: string) => settings.get(key)?.now ?? '';
   const cards = [...settings.keys()].filter((key) => /^net\d+$/.test(key) && lineOf(key)).sort(naturalOrder);

@@ -33,7 +33,7 @@ export interface CheckedGuest {
 
 type Rules = Pick<Defaults, 'ct' | 'rules'>;
 
-/** `today` is written as `2027-03-31`. */
+/** Finds the violations of house rules, and sets apart those with an exception. `today` is written as `2027-03-31`. */
 export function checkGuestAgainstRules(
   guest: GuestDetail,
   rules: Rules,

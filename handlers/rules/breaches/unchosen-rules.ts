@@ -2,7 +2,7 @@ import type { CardText } from '../../../src/core/chat/card.ts';
 import { type Defaults, GUEST_RULES, NODE_RULES, RULES_WITHOUT_VALUE } from '../../../src/core/site/house-rules.ts';
 import { asCode, cardText, cardTextAsString } from '../../../src/core/text/card-text.ts';
 
-/** Nothing is posted about a rule that the config does not name. It counts on request where the site has chosen none. */
+/** Nothing is posted about a rule that the config does not name. If it names none, `rules check` uses the usual ones. */
 
 type Rules = Pick<Defaults, 'ct' | 'rules'>;
 

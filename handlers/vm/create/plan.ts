@@ -92,7 +92,7 @@ export async function planVmCreate(wanted: CreateRequest, context: CreateContext
   };
 }
 
-/** Fills in from the config what was not asked for, and refuses the plan if anything is taken or impossible. */
+/** Network, tags and replication follow the defaults for containers. What is taken or impossible is refused. */
 async function resolveVm(wanted: CreateRequest, context: CreateContext, what: string) {
   const { ct, ssh } = context.defaults;
   const { hostname } = wanted;

@@ -11,6 +11,7 @@ import { requireListedVerb, siteScriptStep } from '../../operations/script-and-u
 import type { VmCreateIntent } from './intent.ts';
 import type { NewVm } from './steps.ts';
 
+/** The wait for the guest agent. The limits for cloud-init and the setup script are in src/core/site/vm-setup.ts. */
 const AGENT_MINUTES = 5;
 /** The cloud images of Debian and Ubuntu come without qemu-guest-agent, and no token can make cloud-init install it. */
 const HOSTS_WITHOUT_AGENT = ['cloud.debian.org', 'cdimage.debian.org', 'cloud-images.ubuntu.com'];

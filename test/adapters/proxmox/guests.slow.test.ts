@@ -12,3 +12,8 @@ test('a guest of a dead node is of unknown status at once, and later loses its n
   expect(guestsFrom(rows('offline', 'robotoff'))).toMatchObject([{ name: 'robotoff', status: 'unknown' }]);
   expect(guestsFrom(rows('offline'))).toMatchObject([{ name: '', status: 'unknown' }]);
 });
+
+test('the list of guests leaves out templates', () => {
+  const rows = [0, 1].map((template) => ({ type: 'qemu', vmid: 200 + template, node: 'ovh2', template }));
+  expect(guestsFrom(ResourcesAnswer.parse(rows))).toMatchObject([{ vmid: 200 }]);
+});

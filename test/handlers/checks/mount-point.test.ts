@@ -34,7 +34,7 @@ const SYSTEM = [
 test.each<Row>([
   ['takes a path at which nothing is', addDisk(), NOTHING],
   ['takes an empty folder', addDisk(), NOTHING, atPath({ type: 'directory', entries: 0 })],
-  ['refuses a folder with one entry', addDisk(), refused('conflict', 'not empty'), atPath({ type: 'directory', entries: 1 })],
+  ['refuses a path with files, which the new disk would hide', addDisk(), refused('conflict', 'not empty'), atPath({ type: 'directory', entries: 1 })],
   ['refuses a folder whose entries were not counted', attachDisk(), refused('conflict', 'not empty'), atPath({ type: 'directory' })],
   ['refuses a file', addDisk(), refused('conflict', 'not a folder'), atPath({ type: 'file' })],
   ['refuses the place of another disk', addDisk(), HIDES, mountedAt('/srv/data')],

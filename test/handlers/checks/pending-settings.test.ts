@@ -19,7 +19,7 @@ const PENDING = {
 const withPending = (vmid: number): FakeWorld => ({ ...fourNodes(), settings: { [vmid]: PENDING } });
 const riskOf = ({ risks }: Plan) => risks.find(({ code }) => code === 'pending-settings');
 
-test('a reboot names what is pending, and shows no value but a number', async () => {
+test('the plan of a reboot lists the pending settings, and shows no value but a number', async () => {
   const plan = await planOf('vm reboot', { vmid: '200' }, withPending(200));
   expect(riskOf(plan)?.says).toBe(
     'This also applies the pending settings of VM 200 win: args added, cipassword changed, memory 2048 → 4096 MiB, net1 removed, swap changed.',

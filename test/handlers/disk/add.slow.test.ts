@@ -13,12 +13,13 @@ async function run(world: World, line: string, title: string, end: 'done' | 'fai
 }
 
 describe.each(PVE_VERSIONS)('on Proxmox VE %s', (pve) => {
-  test('a protected container gets a disk that is backed up, and is protected afterwards', async () => {
+  test('disk add uses the storage of the first disk, with backups, and the container keeps running and protected', async () => {
     const world = await openWithStorages(pve, { ssh: true });
     const asked = await run(world, 'disk add 117 50G /srv/new', 'add a disk to CT 117');
     await world.oscar.reads('Disk added: CT 117 wiki has mp0, 50 GiB on local-zfs');
     expect(asked).toContain('and then on again');
     expect(asked).not.toContain('not known');
+    expect(world.writes().join()).not.toContain('/status/');
     expect(configOf(world, 117)).toMatchObject({
       protection: 1,
       mp0: 'local-zfs:subvol-117-disk-1,backup=1,mp=/srv/new,size=50G',

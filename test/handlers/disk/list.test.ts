@@ -3,7 +3,7 @@ import { answerOf } from '../../support/commands/call-command.ts';
 import { DISKS, worldWith } from './sample-disks.ts';
 
 describe('disk list', () => {
-  test('says of each disk where it is, and whether backups and replication hold it', async () => {
+  test('disk list says where each disk is, and whether it is backed up and replicated', async () => {
     const card = await answerOf('disk list', { vmid: '103' }, worldWith({ mp1: `${DISKS.mp1},replicate=0` }));
     expect(card.title).toBe('3 disks, 1 unused: CT 103 robotoff on ovh1');
     expect(card.table).toBeUndefined();

@@ -3,7 +3,7 @@ import { TWO_OTHERS, type World } from '../../support/fakes/bot-world.ts';
 import { DAY_MS, killAt, openToInterrupt, wiki } from './interruptions.ts';
 import { approveDestruction, configOf, openWithStorages } from './storage-world.ts';
 
-test('a container is off for its move, and runs again on the new disk or, after a failure, on the old', async () => {
+test('disk move shuts a container down, estimates for how long, keeps the old disk, and restarts it even on failure', async () => {
   const world = await openWithStorages('9.2');
   world.simulator.onTask({ type: 'move_volume' }, { fail: 'rsync failed', stage: 'copying' });
   await world.oscar.says('disk move 120 tank');

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { expectPlan, typed } from '../../support/commands/command-cases.ts';
-import { guest } from '../../support/commands/scenario.ts';
+import { readyToClone } from '../../support/commands/normal-cases.ts';
+import { type Given, guest, storage } from '../../support/commands/scenario.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
-test('what cannot be cloned is refused before approval', async () => {
+test('clone refuses a bind mount, a storage without snapshots, a PCI device, a TPM and a CD drive of the node', async () => {
   const world = await openTestWorld();
   const { roles, storages } = world.simulator.world.state;
   const refuses = async (line: string, why: string) => {
@@ -36,4 +37,15 @@ test('what cannot be cloned is refused before approval', async () => {
 test('a container with lxc.net lines is not cloned', () => {
   const rawLines = [{ key: 'lxc.net.1.type', value: 'phys' }];
   return expectPlan('clone', { why: /keep the lxc.net lines/ }, typed({ vmid: '103' }), guest(103, { rawLines }));
+});
+
+test.each([
+  ['stopped', 14, false],
+  ['stopped', 12, 'conflict'],
+  ['running', 7, false],
+] as const)('a clone may fill a storage to 95 percent: a %s container with %i GiB free', (status, free, refused) => {
+  const ready: Given = ({ world }) => readyToClone(103, 'name=eth0,bridge=vmbr0')(world);
+  const tank = storage('tank', { total: 100 * GIB, free: free * GIB });
+  const holdsOneOfEightGiB = guest(103, { status, disk: GIB });
+  return expectPlan('clone', { refused }, typed({ vmid: '103', storage: 'tank' }), ready, tank, holdsOneOfEightGiB);
 });

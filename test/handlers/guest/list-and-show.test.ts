@@ -34,10 +34,12 @@ test.each([
   [0.25, /^25 % of \d+ cores?$/],
   [0, /^0 %/],
   [undefined, /^unknown$/],
-])('the card of a guest shows a CPU load of %s as %s', async (cpu, shown) => {
-  const { world } = scenarioWith(guest(103, { cpu }));
+])('show has a guest’s memory and disks, and a CPU load of %s as %s', async (cpu, shown) => {
+  const { world } = scenarioWith(guest(103, { cpu, memoryUsed: 0 }));
   const { facts } = await answerOf('ct show', { vmid: '103' }, world);
   expect(facts).toContainEqual({ label: 'CPU', value: expect.stringMatching(shown) });
+  expect(facts).toContainEqual({ label: 'Memory', value: expect.stringContaining('4 GiB') });
+  expect(facts).toContainEqual({ label: 'rootfs', value: 'local-zfs:subvol-103-disk-0, 8G' });
 });
 
 test.each([
@@ -48,7 +50,7 @@ test.each([
   [{ pool: 'WEB' }, ['103 robotoff', '110 metabase']],
   [{ pool: 'web', status: 'running' }, ['103 robotoff']],
   [{ pool: 'none' }, ['117 wiki']],
-])('%j lists %j, where an unknown status may be any', async (filter, names) => {
+])('list narrowed by %j shows %j, and a guest of unknown status under every status', async (filter, names) => {
   const world = fourNodes();
   world.permissions['/pool'] = ['Pool.Audit'];
   Object.assign(world.guests[0]!, { status: 'running', pool: 'web' });
@@ -62,7 +64,7 @@ test('a pool that the token cannot see is not called empty', async () => {
   await expect(asked).rejects.toMatchObject({ failure: { what: 'The guests of pool secret are unknown' } });
 });
 
-test('a guest’s card has its unusual and pending settings, and its details have every row of set', async () => {
+test('show names settings that differ from their defaults or are pending, and Details has every setting', async () => {
   const world = fourNodes();
   const net1 = { now: 'bridge=vmbr0,rate=5', next: 'bridge=vmbr0,rate=5,mtu=1400' };
   world.settings = { 200: { net1, cpu: { now: 'host', next: null }, numa: { now: '0' }, args: { next: 'secret' } } };
@@ -75,7 +77,7 @@ test('a guest’s card has its unusual and pending settings, and its details hav
   expect(details).toEqual(settingRowsFor('qemu').map(([, { label }]) => expect.stringContaining(label)));
 });
 
-test('the whole notes are only for those who may change them', async () => {
+test('show gives the whole notes only to those who may use set', async () => {
   const { world } = scenarioWith(guest(103, { description: 'Wiki\nAsk before a reboot' }));
   expect(JSON.stringify(await answerOf('ct show', { vmid: '103' }, world))).toContain('Ask before');
   expect(JSON.stringify(await answerOf('ct show', { vmid: '103' }, world, { menu: [] }))).not.toContain('Ask before');
@@ -99,6 +101,6 @@ test('the note of a guest is its first text, and not the HTML around it', async 
   expect(facts).toContainEqual({ label: 'Note', value: 'Pi-hole LXC' });
 });
 
-test('the card of a guest names its last backup', async () => {
+test('show names the last backup of a guest', async () => {
   expect(JSON.stringify(await answerOf('ct show', { vmid: '110' }, fourNodes()))).toMatch(/ackup.*10 h/);
 });

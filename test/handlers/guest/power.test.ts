@@ -15,6 +15,7 @@ import {
 import { guest, scenarioWith, underHa } from '../../support/commands/scenario.ts';
 
 const FORCED = { vmid: '103', force: 'yes' };
+const crashed = guest(200, { status: 'paused', hasCrashed: true });
 
 // biome-ignore format: this is a table
 test.each<RefusalRow>([
@@ -60,11 +61,13 @@ test('a production tag and a cluster without a spare node are dangers of a stop'
 // biome-ignore format: this is a table
 test.each<[command: string, ...Row]>([
   ['vm start', 'resumes a paused VM', { steps: [{ call: { path: /resume$/ } }] }, typed({ vmid: '200' }), guest(200, { status: 'paused' })],
+  ['vm start', 'points to a forced reboot if the VM has crashed', { next: /reboot vmid:200 force:yes/ }, typed({ vmid: '200' }), crashed],
+  ['vm reboot', 'with force gets a crashed VM back', { steps: [{ name: 'stop' }, { name: 'start' }] }, typed({ ...FORCED, vmid: '200' }), crashed],
   ['ct reboot', 'with force stops and starts', { steps: [{ name: 'stop' }, { name: 'start' }], dangers: [] }, typed(FORCED)],
   ['ct reboot', 'with force takes no timeout', { refused: 'bad-input' }, typed({ ...FORCED, timeout: '2m' })],
 ])('%s %s', (command, _name, ...row) => expectPlan(command, ...row));
 
-test('a forced reboot also works under HA, and is judged as a stop and a start too', async () => {
+test('a forced reboot also works under HA, and the policies for stop and start apply too', async () => {
   const { guests } = await planOf('ct reboot', FORCED, scenarioWith(underHa(103)).world);
   expect(guests?.[0]?.actions.map(({ action }) => action)).toEqual(among('ct.stop', 'ct.start'));
 });

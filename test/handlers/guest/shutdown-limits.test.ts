@@ -29,8 +29,9 @@ test.each([
   expect((await atTheEnd(command, ha)).endsWith(says)).toBe(true);
 });
 
-test('a VM has three minutes to shut down', async () => {
+test('a shutdown or reboot of a hung VM waits three minutes', async () => {
   expect(await atTheEnd('vm shutdown', undefined)).toContain('waits 3 minutes');
+  expect(await atTheEnd('vm reboot', undefined)).toContain('waits up to 3 minutes');
 });
 
 test.each([

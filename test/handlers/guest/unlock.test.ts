@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { nodesAllowing } from '../../support/commands/fake-nodes.ts';
-import { killed } from '../../support/commands/killed-create.ts';
+import { createTask, killed } from '../../support/commands/killed-create.ts';
 import { locked, plan, refusal } from '../ct/locked-container.ts';
 
 test('ct unlock says what the work behind a lock may have left, and leaves a lock that is meant to stay', async () => {
@@ -14,7 +14,12 @@ test('an older node program is told how to update and allow it', async () => {
   expect(next).toContain('bascule node update, then bascule setup node --verbs guest.unlock');
 });
 
-test('the node removes the lock, which needs SSH access', async () => {
+test('unlock has the node remove the lock, which needs SSH access', async () => {
   expect((await plan(locked('backup'))).steps).toMatchObject([{ call: { verb: 'guest.unlock' } }]);
   expect((await refusal(locked('backup'), {})).why).toContain('SSH access');
+});
+
+test('unlock is refused while a task is running', async () => {
+  const tasks = [{ ...createTask(110, 'vzdump'), exit: undefined }];
+  expect((await refusal({ ...locked('backup'), tasks }, {})).next).toContain('task stop');
 });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 
-test('nodes show their load, or that they are down and their guests are unknown', async () => {
+test('node list shows the CPU load and memory of each node, or that it is unreachable', async () => {
   const card = await answerOf('node list', {}, withNodesOff(fourNodes(), 'ovh2'));
   expect(card.title).toBe('1 of 4 nodes UNREACHABLE: ovh2');
   expect(card.table?.rows[1]).toEqual(['ovh2', 'UNREACHABLE', '', '', '', '1 unknown']);

@@ -6,7 +6,7 @@ import { isApiCall } from '../../../src/core/plans/plan.ts';
 import { answerOf, defaults, planOf } from '../../support/commands/call-command.ts';
 import { backup, backupJob, card, type FakeWorld, job } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
-import { type Given, guest, itsJob, off, scenarioWith, underHa } from '../../support/commands/scenario.ts';
+import { type Given, guest, itsJob, off, scenarioWith, storage, underHa } from '../../support/commands/scenario.ts';
 
 /** Three containers and a VM, all as the house rules say. */
 function asRuled(...given: Given[]): FakeWorld {
@@ -65,7 +65,7 @@ test('no fix is offered that would be refused, and the card says why', async () 
   expect(missing.table?.rows[0]?.[1]).toContain('mp0 is a bind or device mount');
 });
 
-test('every difference is named, the worst guest first, with a button for what a plan can mend', async () => {
+test('rules check lists who breaks onboot, protection, address, replication, backup or swap, with buttons to fix it', async () => {
   const world = asRuled(({ world: it }) => {
     it.permissions['/']!.push('Sys.Modify');
     it.guests[0] = { ...it.guests[0]!, swap: 512 };
@@ -109,32 +109,32 @@ test('no line for an address that another guest has, and no buttons for who may 
   expect(answer.offers).toEqual([]);
 });
 
-test('a rule can be off', async () => {
+test('a house rule that is set to false is not checked', async () => {
   const answer = await answerWith({ ...defaults.rules, swap: false });
   expect(answer.table?.rows).toEqual([['103 robotoff', 'protection is off']]);
 });
 
 describe('a site that chose no rule', () => {
-  test('by saying nothing gets those that need no value when it asks, and hears how to choose', async () => {
+  test('rules check uses the usual rules if the config names none, and says how to choose', async () => {
     const answer = await answerWith({});
     expect(answer.table?.rows).toEqual([['103 robotoff', 'protection is off']]);
     expect(answer.lines?.at(-1)).toMatch(/^This site has chosen no house rules\..*init --changes/);
   });
 
-  test('but others is held only to those', async () => {
+  test('rules check uses only the chosen rules once the config names one', async () => {
     const answer = await answerWith({ onboot: true });
     expect(answer.table).toBeUndefined();
     expect(answer.lines?.at(-1)).toMatch(/^This site has not chosen the rules protection.*not checked/);
   });
 
-  test('by saying none hears of none, and is not told that all is well', async () => {
+  test('with every rule set to false, rules check does not say that all is well', async () => {
     const answer = await answerWith(Object.fromEntries(Object.keys(defaults.rules).map((rule) => [rule, false])));
     expect(answer).toMatchObject({ title: 'No house rules chosen: cluster off', tone: 'plain' });
     expect(answer.table).toBeUndefined();
   });
 });
 
-test('an exception needs its tag and a reason, and ends on its day', async () => {
+test('an exception from a house rule needs its tag and a reason, and expires after its last day', async () => {
   const tagged = (description: string) => check(guest(103, { swap: 2048, tags: ['except-swap'], description }));
   const differs = async (description: string) => (await tagged(description)).details?.[0];
   const answer = await tagged('A bot.\n\nexcept-swap until 2026-11-15: loads models');
@@ -175,8 +175,15 @@ test('a stopped guest breaks no house rule, and a disabled replication does unle
   expect(afterFailover.lines).toContain('Not counted: disabled replication that may keep lost changes (103-0).');
 });
 
-test('what HA starts need not start at boot', async () => {
+test('the house rule onboot accepts a guest that starts through HA', async () => {
   expect((await check(guest(103, { onboot: false }), underHa(103, { state: 'started' }))).tone).toBe('good');
+});
+
+test('the house rule replication holds only on ZFS, and only if house.ct.replicateTo is set', async () => {
+  const noJobs: Given = ({ world }) => Object.assign(world, { jobs: [] });
+  expect((await check(noJobs, storage('local-zfs', { type: 'lvmthin' }))).tone).toBe('good');
+  const nowhere = { ...defaults, ct: { ...defaults.ct, replicateTo: [] } };
+  expect((await answerOf('rules check', {}, asRuled(noJobs), { defaults: nowhere })).tone).toBe('good');
 });
 
 test('a node without an answer is no clean bill', async () => {
@@ -185,7 +192,7 @@ test('a node without an answer is no clean bill', async () => {
   expect(answer.tone).toBe('warning');
 });
 
-test('logins to nodes: what to type, what an older program lacks, and only for who may see it', async () => {
+test('the house rules rootLogin and sudo show the commands to run and unchecked nodes, to those who may see them', async () => {
   const answers: Record<string, Partial<NodeLogins> | string> = {
     ovh1: { outside: 'key', sudo: ['alice'] },
     ovh2: {},

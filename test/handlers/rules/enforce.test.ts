@@ -5,7 +5,7 @@ import { guest, scenarioWith } from '../../support/commands/scenario.ts';
 
 const given = { vmid: '117', rule: 'swap' };
 
-test('ending an exception removes its tag and its line of the notes, and keeps the others', async () => {
+test('rules enforce removes an exception’s tag and its line of the notes, and keeps the others', async () => {
   const noted = guest(117, { description: 'The wiki.\nexcept-swap: old reason' });
   const { text, file } = goldenPlan('rules enforce', await planOf('rules enforce', given, scenarioWith(noted).world));
   await expect(text).toMatchFileSnapshot(file);

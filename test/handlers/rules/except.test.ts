@@ -4,7 +4,7 @@ import { fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe('exceptions from house rules', () => {
-  test('one is set with its reason, seen in Proxmox, and ended again', async () => {
+  test('rules except writes a tag and the reason, which rules check accepts, and rules enforce removes both', async () => {
     const world = await openTestWorld();
     const { config } = world.simulator.world.guest(120)!;
     const before = { tags: config.tags, description: config.description };
@@ -15,6 +15,9 @@ describe('exceptions from house rules', () => {
     await world.oscar.reads('Exception set: 120 staging');
     expect(String(config.tags).split(';')).toContain('except-swap');
     expect(config.description).toMatch(/except-swap until \d{4}-\d\d-\d\d: it loads large files\n$/);
+    config.swap = 2048;
+    await world.oscar.says('rules check');
+    await world.oscar.reads('Exception for 120 staging');
     await world.oscar.says('rules enforce 120 swap');
     await world.oscar.runsIt('nd the exception');
     await world.becomes('done', 'rules enforce');
@@ -34,7 +37,7 @@ describe('exceptions from house rules', () => {
 
   const given = { vmid: '117', rule: 'swap', reason: 'test' };
 
-  test('keeps other tags and notes, and the day that was approved', async () => {
+  test('rules except rounds a duration up to midnight, and keeps other tags, notes and the approved day', async () => {
     const four = fourNodes();
     four.guests[2] = { ...four.guests[2]!, description: 'The wiki.\nexcept-swap: old reason' };
     const { intent } = await planOf('rules except', { ...given, until: '2030-01-10' }, four);

@@ -4,7 +4,7 @@ import { backupJob, fourNodes } from '../../support/commands/fake-cluster-reader
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 describe('rules fix', () => {
-  test('brings all guests in line with one rule, and each change is read before', async () => {
+  test('rules fix with rule: fixes one rule everywhere, and its plan lists each change', async () => {
     const world = await openTestWorld();
     const config = (vmid: number) => world!.simulator.world.guest(vmid)!.config;
     for (const vmid of [103, 120]) config(vmid).protection = 0;
@@ -28,7 +28,7 @@ describe('rules fix', () => {
     return four;
   };
 
-  test('one guest gets all that it lacks in one plan', async () => {
+  test('rules fix gives one guest all that it lacks in one plan, without a restart', async () => {
     const plan = await planOf('rules fix', { vmid: '117' }, spoilt());
     expect(plan.title).toBe('Apply the house rules to CT 117 wiki');
     expect(plan.intent['changes']).toEqual(

@@ -199,5 +199,5 @@ test('a clone names the keys that come along, which keep their end and are repor
   expect(await does('clone 117 trial newid:150')).toContain('nobody granted them here: oscar');
   await does('ct start 150');
   expect(keysOf(150, 'oscar-hub')).toContain('expiry-time=');
-  expect(await reported(150)).toContain('without a grant: oscar');
+  expect(await reported(150)).toMatch(/without a grant: oscar.*\[Remove/s);
 });

@@ -12,7 +12,8 @@ async function asRuled(): Promise<World> {
   return world;
 }
 
-test('new breaches are looked for every ten minutes', () => expect(rulesNew.schedule).toBe('*/10 * * * *'));
+test('new violations of house rules are looked for every ten minutes', () =>
+  expect(rulesNew.schedule).toBe('*/10 * * * *'));
 
 test('a config that names no rule gets no message about them, but an answer when somebody asks', async () => {
   const world = await openTestWorld({ cluster: { alerts: [{ slack: OPS }], house: { rules: {} } } });
@@ -26,7 +27,7 @@ test('a config that names no rule gets no message about them, but an answer when
   expect(await world.alice.reads('protection is off', 'This site has chosen no house rules')).not.toContain('swap');
 });
 
-test('a new breach is posted at once, several in one message, and the message says when it is over', async () => {
+test('a new violation is posted at once, several in one message, and the message says when it is over', async () => {
   const world = await asRuled();
   await world.runs('rules-new');
   await world.runs('rules-new');

@@ -3,7 +3,7 @@ import { rulesWeekly } from '../../../handlers/schedules/rules-weekly.ts';
 import { ALL_RULES, OPS } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
-test('the list is due on Monday morning', () => expect(rulesWeekly.schedule).toBe('0 9 * * 1'));
+test('violations of house rules are posted every Monday', () => expect(rulesWeekly.schedule).toBe('0 9 * * 1'));
 
 test('the weekly list names all, with buttons, and is not posted where nothing is wrong', async () => {
   const world = await openTestWorld({ cluster: { alerts: [{ slack: OPS }] } });

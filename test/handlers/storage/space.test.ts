@@ -202,7 +202,7 @@ describe('storage space', () => {
     expect(ofNode).toMatchObject({ tone: 'plain', title: 'Storage 50 % full: nas, 50 GiB free, the fullest of 2' });
   });
 
-  test('leads from the list to the fullest, and names those there are for a wrong one', async () => {
+  test('df shows how full each storage is, leads to the fullest, and corrects a wrong name', async () => {
     world = await openTestWorld();
     world.simulator.world.fill('ovh2', 'local-zfs', 10 * GIB);
     await world.vera.says('df');

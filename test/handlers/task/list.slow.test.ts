@@ -3,13 +3,14 @@ import { PVE_VERSIONS } from '../../support/setup/extent.ts';
 import { openWithPastTasks } from './past-tasks.ts';
 
 describe.each(PVE_VERSIONS)('the tasks of Proxmox VE %s', (pve) => {
-  test('a button leads from the list to the cause for each guest, without secrets', async () => {
+  test('a button of task list privately shows why a task failed and the end of its log, without secrets', async () => {
     const { world, answer } = await openWithPastTasks(pve);
     const list = await answer('alice', 'task list failed:yes type:backups since:1h', '1 task FAILED', 'root@pam');
     await world.alice.clicks(/Why\? Backup ovh1, \w+ [\d:]+/.exec(list)![0], '1 task FAILED');
     const card = await world.alice.reads('Backup FAILED: several guests on ovh1', 'DB_PASSWORD=***');
     expect(card).toMatch(/104 mongodb: CT is locked[\s\S]*110 metabase: zstd: .*No space left[\s\S]*job errors/);
     expect(card).not.toContain('hunter2');
+    expect(world.nina.sees().join()).not.toContain('DB_PASSWORD');
   });
 
   test('the tasks of a guest include its deleted backups and a disk that it got, unless from a hidden guest', async () => {
@@ -21,7 +22,7 @@ describe.each(PVE_VERSIONS)('the tasks of Proxmox VE %s', (pve) => {
     expect(await answer('nina', `task show ${handover}`, 'Move disk OK')).toContain('104 mongodb to 110 metabase');
   });
 
-  test('a task of the bot names the person who asked', async () => {
+  test('task list names the person who asked for a task of the bot', async () => {
     const { world, answer } = await openWithPastTasks(pve);
     await world.alice.says('ct start 115');
     await world.alice.runsIt('matomo');

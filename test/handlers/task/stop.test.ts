@@ -2,15 +2,17 @@ import { test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { nodesAllowing } from '../../support/commands/fake-nodes.ts';
 import { createTask } from '../../support/commands/killed-create.ts';
-import { around, world } from '../../support/commands/scenario.ts';
+import { around, inContext, world } from '../../support/commands/scenario.ts';
 
 const task = { ...createTask(103, 'vzconvert'), exit: undefined };
 const allowed = around({ nodes: nodesAllowing('task.stop') });
+const ownToken = inContext(({ reader }) => ({ reader: { ...reader, tokenId: task.who } }));
 
 test.each<Row>([
   ['warns of a task of an unknown type', { risks: [{ code: 'half-written', says: /does not know/ }] }, allowed],
   ['has the node end the task of somebody else', { steps: [{ call: { verb: 'task.stop' } }] }, allowed],
   ['needs SSH access for that', { why: /SSH access/ }],
+  ['ends a task of the bot without SSH access', { steps: [{ call: { method: 'DELETE' } }] }, ownToken],
 ])('task stop %s', (_name, ...row) =>
   expectPlan('task stop', ...row, typed({ id: task.upid }), world({ tasks: [task] })),
 );

@@ -24,7 +24,7 @@ describe('house.vm', () => {
     expect(vmDefaultsSchema.safeParse(written).error?.issues[0]?.message).toContain(problem);
   });
 
-  test('decides which new privileges a site is asked for', () => {
+  test('images and templates decide which additional privileges vm create needs', () => {
     const newPrivileges = (written?: object) =>
       privilegesForCommands([withPrivilegesOfSite(vmCreate, written && vmDefaultsSchema.parse(written))], 9)
         .flatMap(({ privileges }) => privileges)

@@ -10,7 +10,7 @@ async function monitorAgents(world: World, ...vmids: number[]) {
   }
 }
 
-test('a boot is green only when the agent answers again, also after a restart of the bot', async () => {
+test('a reboot is green once the guest agent answers, and not confirmed after five minutes, even if the bot restarts', async () => {
   const { world, begins, card, ends } = await openRuns({ watch: true });
   await monitorAgents(world, 200);
   world.guest(200)!.hangsAtBoot = true;

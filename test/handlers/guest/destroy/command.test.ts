@@ -15,7 +15,7 @@ const destroying = (world = fourNodes(), more = {}) => planOf('ct destroy', { vm
 const lastCall = ({ steps }: Plan) => steps.at(-1)!.call;
 
 describe('the plan to destroy a container', () => {
-  test('deletes its replicas first, then the container', async () => {
+  test('destroy deletes the replicas first, then the container', async () => {
     const world = fourNodes();
     world.jobs = [job('110-0', 'ovh1', 'ovh3'), job('110-1', 'ovh1', 'ovh4')];
     expect(calls(await destroying(world))).toEqual([
@@ -25,7 +25,7 @@ describe('the plan to destroy a container', () => {
     ]);
   });
 
-  test('keeps its backups', () =>
+  test('destroy keeps the backups of the guest', () =>
     expectPlan('ct destroy', { result: { lines: [/^The backups are kept/] } }, typed({ vmid: '110' })));
 
   test('with the target of a replica off, it is refused, and leaving the replica is offered', async () => {

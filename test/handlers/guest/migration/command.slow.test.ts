@@ -27,7 +27,7 @@ describe('moving guests in a whole world', () => {
     expect(disks(102)).toEqual(['ovh3']);
   });
 
-  test('without a target it goes to its replica, and its replication turns round', async () => {
+  test('migrate without a node chooses the replica’s and explains why, and the replication turns round', async () => {
     await world.oscar.says('ct migrate 104');
     const plan = await world.oscar.seesRequest('move CT 104 mongodb from ovh2 to ovh1');
     expect(plan).toContain('Why ovh1: its replica is there (104-0)');

@@ -2,8 +2,9 @@ import { expect, test } from 'vitest';
 import type { RequestRecord, RunRecord } from '../../../../src/core/plans/request.ts';
 import { type Around, noRecords, planOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import { scenarioWith, storage } from '../../../support/commands/scenario.ts';
 
-test('a plan to move tells the time by the last copy between the two nodes, once there was one', async () => {
+test('migrate estimates the downtime by the last copy between the two nodes, once there was one', async () => {
   const away = async (around: Around = {}) => {
     const world = fourNodes();
     world.guests[0] = { ...world.guests[0]!, disk: 6 * GIB };
@@ -33,6 +34,12 @@ test('a plan to move tells the time by the last copy between the two nodes, once
 test.each([
   ['ct migrate', '103', /offline for about 20 s. Only its latest changes/],
   ['vm migrate', '200', /keeps running.*pauses for a moment/],
-])('%s %s is hardly noticed', async (command, vmid, says) => {
+])('%s %s has little downtime, with a replica or as a live migration', async (command, vmid, says) => {
   expect((await planOf(command, { vmid }, fourNodes())).observations[0]?.value).toMatch(says);
+});
+
+test('a container on shared storage migrates in seconds', async () => {
+  const { world } = scenarioWith(storage('local-zfs', { type: 'rbd', shared: true }));
+  const { observations } = await planOf('ct migrate', { vmid: '117' }, world);
+  expect(observations[0]?.value).toBe('wiki will be offline for about 20 s.');
 });

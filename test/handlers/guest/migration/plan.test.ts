@@ -23,7 +23,7 @@ describe('a plan to move', () => {
     expect(plan.observations).toContainEqual({ label: 'Replication', value: `103-0 ${words}` });
   });
 
-  test('restarts a container, and keeps a VM running', async () => {
+  test('migrate restarts a container, and moves a VM live', async () => {
     await expectPlan('ct migrate', { sent: [{ restart: 1 }] }, typed({ vmid: '103' }));
     await expectPlan('vm migrate', { sent: [{ online: 1 }] }, typed({ vmid: '200' }));
   });

@@ -4,7 +4,7 @@ import { placed, ruled, scenarioWith } from '../../../support/commands/scenario.
 import { names, places, possible, why } from './judged-targets.ts';
 
 describe('where a guest can go', () => {
-  test('first to its replica, then to the node with the most free memory; never to its own', async () => {
+  test('migrate chooses the node with the replica, then that with the most free memory, and never its own', async () => {
     const all = await places(103);
     expect(names(all)).toEqual(['ovh3', 'ovh2', 'ovh4']);
     expect(all.map(({ replica, copies }) => [replica?.id, copies])).toEqual([
@@ -14,7 +14,7 @@ describe('where a guest can go', () => {
     ]);
   });
 
-  test('to the node that HA prefers, even before its replica', async () => {
+  test('migrate chooses the node that HA prefers, even before that with the replica', async () => {
     const { world } = scenarioWith(ruled(103, { ovh4: 2, ovh3: 1 }), placed({ failback: false }));
     expect(possible(await places(103, {}, world))).toEqual(['ovh4', 'ovh3', 'ovh2']);
   });

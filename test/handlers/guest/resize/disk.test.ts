@@ -11,15 +11,16 @@ const data = {
 };
 
 describe('ct resize', () => {
-  test('planned again, ten GiB more are those that were approved', async () => {
+  test('disk:50G sets the total size, and disk:+10G adds to the size at the time of the approval', async () => {
     const world = fourNodes();
+    expect((await planOf('ct resize', { vmid: '103', disk: '50G' }, world)).title).toContain('rootfs 50 GiB');
     const previous = await planOf('ct resize', { vmid: '103', disk: '+10G' }, world);
     world.guests[0] = { ...world.guests[0]!, volumes: [{ ...data, key: 'rootfs', size: '12G', mountpoint: '/' }] };
     const again = await planOf('ct resize', { vmid: '103', disk: '+10G' }, world, { previous });
     expect(again.steps[0]!.call).toMatchObject({ params: { size: '18G' } });
   });
 
-  test('of several disks one must be named, by its key or by where it is mounted', async () => {
+  test('to resize one of several disks, volume: names its key or where it is mounted', async () => {
     const root = { ...data, key: 'rootfs', volid: 'local-zfs:subvol-103-disk-0', size: '8G', mountpoint: '/' };
     const { world } = scenarioWith(guest(103, { volumes: [root, data] }));
     const refusal = await refusalOf('ct resize', { vmid: '103', disk: '+1G' }, world);

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { expectPlan, typed } from '../../../support/commands/command-cases.ts';
+import { storage } from '../../../support/commands/scenario.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 test('ct resize makes a disk on ZFS smaller, but not below what is in use', async () => {
@@ -17,3 +19,10 @@ test('ct resize makes a disk on ZFS smaller, but not below what is in use', asyn
   expect(world.guest(120)!.config['rootfs']).toContain('size=4G');
   expect(world.writes()).toEqual([]);
 });
+
+test.each([
+  ['ct resize', '103', 'lvmthin'],
+  ['vm resize', '200', 'zfspool'],
+])('%s %s cannot make a disk on %s smaller', (command, vmid, type) =>
+  expectPlan(command, { why: /containers on ZFS/ }, typed({ vmid, disk: '4' }), storage('local-zfs', { type })),
+);

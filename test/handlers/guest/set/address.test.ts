@@ -69,7 +69,7 @@ test.each<Row>([
 const DHCP_CARD = CARD.replace('gw=10.1.0.1,', '').replace('10.1.0.103/24', 'dhcp');
 
 describe('an address', () => {
-  test('changes nothing else of the card, is disruptive, and is reserved', async () => {
+  test('set gives a running container its new address at once, needs an approval, and reserves the address', async () => {
     const made = await plan({ address: '10.1.0.240' });
     expect(sent(made)).toEqual([{ net0: CARD.replace('0.103/', '0.240/') }]);
     expect([codes(made), actions(made)]).toEqual([['connections-break'], ['guest.set disruptive']]);
@@ -87,7 +87,7 @@ describe('an address', () => {
       ['needs-reboot'],
     ],
     [{ address6: 'auto' }, CARD, `${CARD},ip6=auto`, []],
-  ])('%j on %s', async (options, before, net0, dangers) => {
+  ])('set %j on %s needs a reboot only for a switch to or from dhcp', async (options, before, net0, dangers) => {
     const made = await plan(options, worldWith({}, {}, before));
     expect([sent(made), codes(made)]).toEqual([[{ net0 }], dangers]);
   });

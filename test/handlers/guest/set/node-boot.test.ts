@@ -10,7 +10,7 @@ test.each<Row>([
   ['says that HA ignores it', { preview: { lines: [/^HA: .*ignores/] } }, typed({ onboot: 'no' }), underHa(103)],
 ])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, ...given));
 
-test('without start at boot a running guest stays off, unless HA manages it', async () => {
+test('set onboot:no warns that a running guest stays off when its node boots, unless HA manages it', async () => {
   expect(codes(await plan({ onboot: 'no' }, worldWith({ onboot: true })))).toEqual(['stays-off']);
   expect(codes(await plan({ onboot: 'no' }, worldWith({ onboot: true, name: 'chatops' })))).toContain('carries-bot');
   const services = [{ sid: 'ct:103', node: 'ovh1', crmState: 'started', state: 'started' }];

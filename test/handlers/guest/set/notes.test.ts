@@ -27,7 +27,7 @@ describe('notes', () => {
   const OWN = 'Made for alice by Bascule\nSSH keys of alice (GitHub al)\nbascule:r-1 for Alice';
   const world = () => worldWith({ description: `${OWN}\n\nroot: hunter2\n\nexcept-swap: it needs it` });
 
-  test('replace what people wrote, with a warning that does not repeat it, and keep the lines of the bot', async () => {
+  test('set replaces the notes, warns without repeating them, and keeps the lines of the bot', async () => {
     const made = await plan({ notes: 'New' }, world());
     expect(sent(made)).toEqual([{ description: `${OWN}\nexcept-swap: it needs it\n\nNew` }]);
     expect(made.risks).toEqual([{ code: 'notes-replaced', says: 'The current notes (1 line) will be deleted.' }]);
@@ -35,7 +35,7 @@ describe('notes', () => {
     expect(sent(await plan({ notes: 'none' }, world()))).toEqual([{ description: `${OWN}\nexcept-swap: it needs it` }]);
   });
 
-  test('are added to with a plus, and only once', async () => {
+  test('set appends notes that begin with a plus, and only once', async () => {
     const made = await plan({ notes: '+ New' }, worldWith({ description: 'Old' }));
     expect([sent(made), made.risks]).toEqual([[{ description: 'Old\n\nNew' }], []]);
     expect((await refusal({ notes: '+Old' }, worldWith({ description: 'Old' }))).kind).toBe('conflict');

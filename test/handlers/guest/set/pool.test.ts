@@ -37,7 +37,7 @@ describe('a pool', () => {
     [undefined, 'web', { poolid: 'web' }, { poolid: 'web', delete: 1 }],
     ['web', 'none', { poolid: 'web', delete: 1 }, { poolid: 'web' }],
     ['web', 'Data', { poolid: 'data', 'allow-move': 1 }, { poolid: 'web', 'allow-move': 1 }],
-  ])('from %s to %s is disruptive, and can be undone', async (old, pool, params, undo) => {
+  ])('a move from pool %s to %s needs an approval, and can be undone', async (old, pool, params, undo) => {
     const made = await plan({ pool }, worldWith({ pool: old }));
     expect(sent(made)).toEqual([{ vms: '103', ...params }]);
     expect(made.steps[0]?.undo?.[0]?.call).toEqual({ method: 'PUT', path: '/pools', params: { vms: '103', ...undo } });

@@ -24,7 +24,7 @@ describe('tags', () => {
     ['–web', ['web'], { delete: 'tags' }],
     ['db', ['Web'], { tags: 'web;db' }],
     ['none', ['except-swap', 'web'], { tags: 'except-swap' }],
-  ])('%s on %j sends %j, as routine', async (tags, old, params) => {
+  ])('set adds tags and removes those with a minus sign, as routine: %s on %j sends %j', async (tags, old, params) => {
     const made = await plan({ tags }, worldWith({ tags: old }));
     expect([sent(made), riskOfPlan('routine', made)]).toEqual([[params], 'routine']);
   });

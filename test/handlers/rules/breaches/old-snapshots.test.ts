@@ -36,7 +36,7 @@ test.each<[string, boolean, Snapshot, Partial<Defaults>?]>([
   ['one that a schedule keeps', false, scheduled, keeps(103, { monthly: 365 * 86_400 })],
   ['one whose class the schedule no longer keeps', true, scheduled, keeps(103, { daily: 86_400 })],
   ['one whose guest has left the schedule', true, scheduled, keeps(110, { monthly: 365 * 86_400 })],
-])('%s is forgotten: %s', async (_, isForgotten, one, more) => {
+])('the house rule snapshots, with maxSnapshotAge, counts %s as forgotten: %s', async (_, isForgotten, one, more) => {
   const { table, tone } = await check(worldWith({ 103: [one] }), more);
   expect([table?.rows.length ?? 0, tone]).toEqual(isForgotten ? [1, 'warning'] : [0, 'good']);
 });

@@ -48,7 +48,7 @@ function silenceAgent(calls: number) {
   };
 }
 
-test('the script runs once the agent answers and cloud-init has ended', async () => {
+test('the setup script of a new VM waits for the guest agent and cloud-init, and is limited to house.vm.range', async () => {
   await open();
   silenceAgent(2);
   await approve();
@@ -67,7 +67,7 @@ test('the script runs once the agent answers and cloud-init has ended', async ()
 test.each([
   ['setup_base', { exit: 3 }, 'exit code 3', 2],
   ['wait_for_cloud-init', { end: 'late' }, 'still ran after 900 s', 1],
-] as const)('the VM is destroyed if %s fails', async (name, end, why, count) => {
+] as const)('a new VM with a setup script is destroyed if %s fails', async (name, end, why, count) => {
   await open();
   simulatedScriptsOf(world.simulator.world).set(name, () => ({ output: '', ...end }));
   await approve();
@@ -75,7 +75,7 @@ test.each([
   expect([world.guest(300), runs().length]).toEqual([undefined, count]);
 });
 
-test('the VM is destroyed if its agent never answers', async () => {
+test('a new VM with a setup script is destroyed if its guest agent is silent for 5 minutes', async () => {
   await open();
   silenceAgent(1000);
   await approve();
@@ -91,7 +91,7 @@ test.each([
   [SETUP, { hasRange: false }, 'house.vm.range'],
   [SETUP, { isAllowed: false }, 'bascule setup node --allow --node ovh4'],
   [SETUP, { ssh: false }, 'bascule init --ssh'],
-])('%s is refused with %o', async (options, site, remedy) => {
+])('a setup script in a new VM (%s) is refused with %o', async (options, site, remedy) => {
   await open(site);
   await world.oscar.says(`${LINE} ${options}`);
   await world.oscar.reads('was not created', remedy);

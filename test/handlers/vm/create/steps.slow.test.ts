@@ -4,10 +4,11 @@ import { endOfRun } from '../../guest/end-of-run.ts';
 import { approve, create, openWithVmSources, remains, volumesOf } from './vm-world.ts';
 
 describe.each(PVE_VERSIONS)('vm create on %s', (pve) => {
-  test('a clone keeps neither address, password, keys, tags nor protection of its template', async () => {
+  test('a full clone keeps neither address, password, keys, tags nor protection of its template', async () => {
     const world = await openWithVmSources({ pve });
     expect((await create(world, 'vm create builder image:docker protection:no person:@alice')).state).toBe('done');
     await world.oscar.reads('runs on ovh4', 'could not check whether the VM has booted', 'ssh alice-hub@10.1.0.202');
+    expect((await world.request()).plan.steps[0]?.call).toMatchObject({ params: { full: 1 } });
     const { config } = world.guest(202)!;
     expect(config).toMatchObject({ ciuser: 'alice-hub', protection: 0, tags: 'bascule' });
     expect(config['ipconfig0']).toContain('10.1.0.202/24');
