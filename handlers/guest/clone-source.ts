@@ -20,7 +20,7 @@ const restoreInstead = ({ type, vmid }: GuestDetail) =>
   cardText`restore a backup as a copy: ${commandText(`${GUEST_NOUN[type]} restore`, { vmid })}`;
 const shutDownFirst = (guest: GuestDetail) => cardText`shut it down first, or ${restoreInstead(guest)}`;
 
-/** Refuses a bind mount, a disk or CD drive of the node, lxc.net lines, a TPM in use, and unmapped PCI or USB devices. */
+/** Refuses a bind mount, a disk or CD drive of the node, lxc.net lines, a TPM in use and raw PCI or USB devices. */
 export async function assertCanBeCloned(guest: GuestDetail, source: ArchivedGuest, context: PlanContext, what: string) {
   const refuse = (why: string, next: CardText) => fail('conflict', { what, why, next });
   const ofNode = guest.volumes.find(({ volid }) => volid.startsWith('/') || volid === 'cdrom');
