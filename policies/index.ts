@@ -40,6 +40,7 @@ export function lintPolicies(options: PolicyOptions, configuredNames: Configured
   return lint(load(options), configuredNames);
 }
 
+/** A site's own policies apply on top of every preset, also `solo`. They can require more approvals, but never fewer. */
 function load(options: PolicyOptions): LoadedPolicies {
   const roles = expandRoles(options.roles);
   const actions = allPolicyActions(options.actions);

@@ -1,4 +1,4 @@
-// Other tags, another pool or a new name can take a guest out of a rule about any action. Such a change needs another
+// Removing a tag must not get around a policy, and nor must a new tag, pool or name. Such a change needs another
 // admin. Where the rule asks more than that of the same person, or refuses them, it holds for the change too.
 import { EFFECT_NAMES } from '../src/core/changes/change-effects.ts';
 import { UNLIMITED_SIZE } from '../src/core/changes/planned-sizes.ts';

@@ -28,6 +28,7 @@ export function recordsWithCurrentIds(
   return {
     entries,
     history: async (kind) => (await store.recordHistory(kind)).map(withCurrentIds),
+    /** Finds the open requests that would give access: grants, extensions, new guests with keys, and links to GitHub. */
     async requested() {
       const found: RequestedAccess[] = [];
       // A plan with a call that this version does not know cannot run.

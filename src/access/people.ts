@@ -352,7 +352,7 @@ export class People {
     return done;
   }
 
-  /** Lists each role with the groups of that platform that give it. */
+  /** Lists each role with the Slack user groups (`slackGroups`) or Discord roles (`discordRoles`) that give it. */
   #groupsByRole(platform: Actor['platform']): readonly (readonly [role: string, groups: readonly string[]])[] {
     if (!isChatService(platform)) return [];
     const { groupsSetting } = PLATFORMS[platform];

@@ -33,6 +33,7 @@ const storedHold = z.object({
 /**
  * Knows which clusters are read-only just now, by the config or by a command. Only the leader judges and writes. It loads
  * the stored records when it begins to lead, so that a restart or a change of the leader lifts nothing.
+ * `policies/common.cedar` decides what read-only mode blocks, and who may turn it on and off.
  */
 export class ReadOnlyMode {
   readonly #parts: ReadOnlyModeParts;

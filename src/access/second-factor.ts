@@ -61,7 +61,7 @@ export class SecondFactor {
     throw accountLocked(lockedMs);
   }
 
-  /** Brings what was done at the terminal into the audit, and deletes the second factors that were reset. */
+  /** Reports what `bascule enrol` did in the audit and the alerts channel, and deletes the second factors that were reset. */
   async tick(): Promise<void> {
     const { clock, config, factors, notices, store } = this.#parts;
     for (const { removed, ...enrolment } of await this.#readTerminalChanges()) {

@@ -13,7 +13,7 @@ import { print } from './print.ts';
 export const runReadmit = async (words: readonly string[], options: OptionValues): Promise<void> =>
   print(await readmit(words.join(' '), readConfig(options.config, process.env, 'of the store')));
 
-/** Only the bot writes its records and the audit, so this leaves a request for it. Resolves what to print. */
+/** Only the bot writes its records and the audit, so this leaves a request for `src/requests/removals.ts`. Resolves what to print. */
 export async function readmit(name: string, config: Config): Promise<string> {
   const what = 'Nobody was readmitted';
   const account = userInfo().username;

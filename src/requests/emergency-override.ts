@@ -47,7 +47,7 @@ type Review = z.infer<typeof reviewSchema>;
 /**
  * With an emergency override, somebody runs what nobody was there to approve. An alarm is posted at once, as loud as the
  * bot can. From the next morning on, the others are asked each morning to review it, until one of them signs. All of this
- * is kept in the store.
+ * is kept in the store. `policies/common.cedar` decides who may use it, and when that needs a second factor.
  */
 export class EmergencyOverride {
   readonly #parts: EmergencyOverrideParts;

@@ -125,7 +125,8 @@ export class LastCheck {
     const replaced = isKept ? undefined : await this.#replaceIfPlanChanged(request, plan, command, person);
     const found = isKept ? { outgrown: outgrownTargets(plan, request.plan) } : {};
     const result = replaced ?? (await this.#judgeAgain(request, person, found));
-    // The new plan knows the requests that were made since. What one of them has done shows only in a later plan.
+    // The new plan knows the requests that were made since. A running grant is stopped first. If it has finished a guest,
+    // that shows only in the next plan, for which the removal asks for approval again.
     const begun = result.go && (await requests.cancelFor(request, plan));
     return begun ? { go: false, waits: `waits for run ${begun} to stop, which gives the same access` } : result;
   }

@@ -132,7 +132,7 @@ function ownActionOf({ action, risk }: Pick<RequestRecord, 'action' | 'risk'>, j
   return { action, risk: judge.riskOf(action) ?? risk };
 }
 
-/** An emergency override stands for every approval a policy can ask for, and for nothing else. */
+/** An emergency override replaces only the approvals. Rules about times and channels still apply. */
 function grantedByOverride(votes: readonly Vote[], fingerprint: string, config: Config): Partial<PolicyCircumstances> {
   const vote = overrideVote({ votes, fingerprint });
   if (!vote) return {};

@@ -64,7 +64,7 @@ export class Planning {
     };
   }
 
-  /** Says whether a cluster is read-only just now. Nobody holds back their own removal by switching that on. */
+  /** Says whether a cluster is read-only just now. Nobody can use read-only mode to block their own removal. */
   isReadOnly(cluster: string, removed?: string): boolean {
     const { people, readOnly } = this.#parts;
     const mayBeRemoved = (by: string) => !!removed && !people.areDifferentHumans(people.currentId(removed), by);

@@ -25,7 +25,7 @@ export type RemindersParts = Pick<
 type Stage = 'reminder' | 'escalate' | `reminder-${number}`;
 
 /**
- * A request that nobody answers gets one reminder below its card, and later its card is posted where alerts go. The stored
+ * A request that nobody answers gets one reminder below its card, and is later posted again in the alerts channel. The stored
  * request says when each is due, and the stored message that it was posted, so a restart neither forgets nor repeats one.
  */
 export class Reminders {

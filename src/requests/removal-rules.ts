@@ -25,7 +25,10 @@ export function personLosingAccess({ plan: own, partOf: plan = own }: WithPlan):
   return onlyEndsAccess(knownChanges({ plan })) || plan.steps.every(endsRecord) ? person : undefined;
 }
 
-/** Only the config counts, so that neither the choice of an hour or a channel nor other removals leave an admin alone. */
+/**
+ * In a team of one or two, an admin confirms a removal alone. In a larger one, a third person approves. Only the config
+ * counts, so that neither the choice of an hour or a channel nor other removals leave an admin alone.
+ */
 export function isAdminAloneWithRemoval(request: WithPlan, requester: Person, people: People): boolean {
   const subject = personLosingAccess(request);
   if (subject === undefined || !requester.roles.includes('admin')) return false;
@@ -48,7 +51,7 @@ export function withSecondPerson(
   return { ...verdict, answer: 'needs', needs: [...verdict.needs, approval] };
 }
 
-/** Nobody judges their own removal, whatever the policies permit. Whoever asked for it may still cancel it. */
+/** Nobody approves, denies, cancels or stops their own removal, whatever policies permit. Its requester may cancel it. */
 export function ownRemovalRefusal(action: string, request: RequestRecord, person: Person, people: People) {
   const named = personLosingAccess(request);
   if (named === undefined || person.id === request.requester) return undefined;

@@ -56,6 +56,7 @@ export class Removals {
     });
   }
 
+  /** After `person remove`, their requests that have not begun end, and those that they approved need another approval. */
   async #endRequestsAndVotes(): Promise<void> {
     const { clock, isUnchecked, people, requests, store } = this.#parts;
     this.#sweptAt = clock.now();

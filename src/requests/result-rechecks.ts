@@ -26,7 +26,8 @@ type ResultCheck = NonNullable<ChangeCommand['recheck']>;
 /**
  * People act on a result such as "may go off" hours after it was posted. So the bot checks it again for as long
  * as it stands. Once it is no longer true, the card says so, and since an edit notifies nobody, a new message does too.
- * The same round ends the waiting requests that have lost their purpose.
+ * The same round cancels a waiting `recover` when the node is back (`plan-facts/needless-recovery.ts`), and a waiting
+ * "Keep lost changes" when nothing is left to keep (`handlers/replication/keep.ts`).
  */
 export class ResultRechecks extends Rounds<ResultRechecksParts> {
   protected override readonly everyMs = 15_000;

@@ -67,7 +67,7 @@ describe.each(presets)('preset %s', (preset) => {
     expect([...new Set(out)]).toEqual(preset === 'solo' ? ['factor.reset'] : []);
   });
 
-  test('with a chat account alone an admin overrides approvals to start or stop a guest, and for nothing else', () => {
+  test('emergency override without a second factor: with a chat account alone an admin overrides approvals to start or stop a guest, and for nothing else', () => {
     const breaks = (action: PolicyAction, secondFactor: boolean): boolean =>
       allows(question('break-glass', request({ requester: 'somebody', ...action }), ['admin'], { secondFactor }));
     const alone = new Set(changes.filter((action) => breaks(action, false)).map(({ action }) => action));

@@ -44,11 +44,16 @@ describe('deciding about requests', () => {
     expect(['otto', 'vera'].map((who) => judge().allows(ask(who, action, request())))).toEqual([true, false]);
   });
 
+  test('only admins may use the emergency override', () => {
+    const mayOverride = (who: string) => judge().allows(ask(who, 'break-glass', request(), { secondFactor: true }));
+    expect(['otto', 'ada'].filter(mayOverride)).toEqual(['ada']);
+  });
+
   test('the requester does not review the override', () => {
     expect(judge().decide(ask('olga', 'break-glass.review', request())).policies).toEqual(['common.own-review']);
   });
 
-  test('a request is withdrawn by who asked or by an operator, not by a bystander', () => {
+  test('a request is cancelled by its requester or by an operator, not by a bystander', () => {
     for (const action of ['withdraw', 'run.cancel']) {
       expect(judge().allows(ask('vera', action, request({ requester: 'vera' })))).toBe(true);
       expect(judge().allows(ask('vera', action, request()))).toBe(false);

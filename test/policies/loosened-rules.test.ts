@@ -93,7 +93,7 @@ const tags = (...names: string[]) => ({ tags: names });
 const ADMIN = '0 of 1 approval from admin';
 const ADMIN_AND_DBA = `${ADMIN}; 0 of 1 approval from dba`;
 
-describe('new tags or another pool', () => {
+describe('added or removed tags, or another pool,', () => {
   // biome-ignore format: a table reads best with one row on each line
   test.each<[string, string, Labels, Labels, string]>([
     ['ask nothing more where no rule is loosened', 'operator', tags('gold'), tags('gold', 'web'), 'yes'],

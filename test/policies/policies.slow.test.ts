@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { ask, judge, robotoff, site } from '../support/fakes/policy-questions.ts';
 
 describe('a site tightens, and never loosens, the preset', () => {
-  test('a wide permit does not skip the approval', () => {
+  test('a site’s permit lets more people ask for a change, but never with fewer approvals', () => {
     const folder = site({ 'wide.cedar': '@id("site.wide") permit (principal, action, resource);' });
     const verdict = judge({ siteDir: folder }).decide(
       ask('nobody', 'ct.destroy', robotoff, { confirmed: true, typed: true }),

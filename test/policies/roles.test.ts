@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { expandRoles } from '../../policies/roles.ts';
 
-test('a role has the roles of the roles that it includes, and the config only adds to the built-in ones', () => {
+test('a custom role has the roles that it includes, and the config only adds to the built-in ones', () => {
   const roles = expandRoles({ operator: { includes: ['a'] }, a: { includes: ['b'] }, b: { includes: ['a'] }, c: {} });
   expect(Object.fromEntries(roles)).toEqual({
     ...{

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ask, judge } from '../support/fakes/policy-questions.ts';
+import { ask, judge, site } from '../support/fakes/policy-questions.ts';
 import { answer, answersByRole, TYPED } from './preset-answers.ts';
 
 test.each([
@@ -23,8 +23,24 @@ test.each<[string, string, object, string]>([
   ['ada', 'person.add', { confirmed: true, typed: true }, 'allowed'],
   ['ada', 'ct.destroy', { confirmed: true }, TYPED],
   ['ada', 'ct.destroy', { confirmed: true, typed: true }, 'allowed'],
-])('%s asks for %s with %j: %s', (who, action, given, expected) => {
+])('with the preset solo, %s asks for %s with %j: %s', (who, action, given, expected) => {
   expect(answer('solo', who, action, given)).toBe(expected);
+});
+
+test('a site’s own policies still apply with the preset solo', () => {
+  const rule = `@id("site.prod") forbid (principal is Person, action in Action::"changes", resource is Guest)
+    when { resource.tags.contains("prod") } unless { context.approvals.sre >= 2 };`;
+  const solo = judge({
+    preset: 'solo',
+    roles: { sre: { includes: ['operator'] } },
+    siteDir: site({ 'prod.cedar': rule }),
+  });
+  expect(solo.decide(ask('ada', 'ct.start')).needs).toContainEqual({
+    kind: 'approvals',
+    role: 'sre',
+    have: 0,
+    need: 2,
+  });
 });
 
 test('a second factor is reset at the terminal alone', () => {

@@ -32,7 +32,7 @@ test.each<[string, string, object, string]>([
   ['ada', 'ct.destroy', { ...votesOf(1), typed: true }, '1 of 2 approvals from operator and second-factor'],
   ['ada', 'ct.destroy', { ...votesOf(2), typed: true }, 'second-factor'],
   ['ada', 'ct.destroy', { ...votesOf(2), typed: true, secondFactor: true }, 'allowed'],
-])('%s asks for %s with %j: %s', (who, action, given, expected) => {
+])('with the preset strict, %s asks for %s with %j: %s', (who, action, given, expected) => {
   expect(answer('strict', who, action, given)).toBe(expected);
 });
 

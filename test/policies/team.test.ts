@@ -29,7 +29,7 @@ test.each<[string, string, object, string]>([
   ['olga', 'person.add', votesOf(1), 'allowed'],
   ['olga', 'factor.reset', {}, '0 of 2 approvals from admin'],
   ['ada', 'ct.destroy', { ...votesOf(1), typed: true }, 'allowed'],
-])('%s asks for %s with %j: %s', (who, action, given, expected) => {
+])('with the preset team, %s asks for %s with %j: %s', (who, action, given, expected) => {
   expect(answer('team', who, action, given)).toBe(expected);
 });
 

@@ -9,7 +9,10 @@ import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { listFirstNames } from '../../../src/core/text/format.ts';
 import { NOT_REMOVED } from './revoke-lines.ts';
 
-/** A removal also ends the open requests that would give that access. `Requests.cancelFor` does it before the first step. */
+/**
+ * `ssh revoke` and `person remove` also end the open requests that would give that access. `src/access/github-links.ts`
+ * finds them, `Requests.cancelFor` cancels them, and `src/requests/last-check.ts` waits for those that are running.
+ */
 
 const STEP = 'requested ';
 

@@ -69,7 +69,7 @@ test('in a thread a mention is a command, answered in that thread', async () => 
   );
 });
 
-test('in a direct message no mention is needed, and what the app itself said is no command', async () => {
+test('a direct message needs no mention, but a conversation in a channel and the app’s own words are no commands', async () => {
   const { driver, desk } = await openWorkspace();
   const { slack } = driver;
   const message = (event_id: string, event: object) =>
@@ -91,7 +91,8 @@ test('in a direct message no mention is needed, and what the app itself said is 
     );
   message('Ev1', { user: slack.botUser, bot_id: 'B000000001', text: 'ct list' });
   message('Ev2', { user: 'U000ALICE', subtype: 'message_changed', text: 'ct list' });
-  message('Ev3', { user: 'U000ALICE', text: 'quorum' });
+  message('Ev3', { user: 'U000ALICE', channel_type: 'channel', ts: '1.2', text: 'ct list' });
+  message('Ev4', { user: 'U000ALICE', text: 'quorum' });
   await driver.until(() => slack.messages('DU000ALICE').some((one) => slack.visibleText(one).includes('echo quorum')));
   expect(desk.handled).toEqual(['quorum']);
 });

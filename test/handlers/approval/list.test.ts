@@ -29,7 +29,7 @@ test('approval list counts all open requests, and its pages hold each of them on
   expect((await list({ page: '9' })).title).toBe('No more requests found');
 });
 
-test('what needs a decision comes first, and never pushes the next run off the first page', async () => {
+test('approval list shows urgent requests first, and never pushes the next run off the first page', async () => {
   const { ask, list } = await openRequestStore();
   await ask('weekend', 1, setFor(70));
   await ask('tonight', 1, setFor(2));

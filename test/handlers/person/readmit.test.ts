@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { REMOVAL_RECORDS } from '../../../src/core/store/kept-records.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
-test('somebody who was removed can use the bot again once readmitted, and gets nothing else back', async () => {
+test('person readmit gives somebody their roles back once it is approved, and nothing else', async () => {
   const world = await openTestWorld();
   for (const [command, title] of [
     ['person remove', 'remove all access'],

@@ -105,7 +105,7 @@ describe('person remove', () => {
   });
 });
 
-test('ending access of a leaver covers every cluster', async () => {
+test('person remove covers every cluster', async () => {
   const context = contextOf({ ...HAS_ACCESS, grants: [{}, { cluster: 'lab' }] });
   const clusters = ['off', 'lab'].map((name) => ({ ...context.clusters[0]!, name }));
   const command = commandNamed('person remove') as ChangeCommand;
@@ -115,7 +115,7 @@ test('ending access of a leaver covers every cluster', async () => {
   );
 });
 
-test('ending access of a leaver tells of grants on clusters that are out of sight', async () => {
+test('person remove tells of grants on clusters that are out of sight', async () => {
   const there = accessGranted();
   there.kept.push(grantEntry(granted({ cluster: 'hidden', vmid: 200 })), linkEntry('alice', 'Alice-Hub', 7));
   const plan = await leaver(there);
@@ -124,7 +124,7 @@ test('ending access of a leaver tells of grants on clusters that are out of sigh
   expect(JSON.stringify(plan)).not.toContain('"hidden"');
 });
 
-test('ending access of a leaver takes the account that we made along, also when they wrote a key of their own into it', async () => {
+test('person remove takes the account that we made along, also when they wrote a key of their own into it', async () => {
   const there = accessGranted();
   there.people[0] = { id: 'alice', name: 'Alice' };
   there.users[103] = [user('alice-hub', { keys: [key('alice', 'bascule:r-1'), key('back-door')] })];
@@ -134,7 +134,7 @@ test('ending access of a leaver takes the account that we made along, also when 
   expect(cardsOf(plan).title).toBe('All access removed: Alice');
 });
 
-test('ending access of a leaver takes keys out that no grant has any more, since a container was rolled back, cloned or got another number', async () => {
+test('person remove takes keys out that no grant has any more, since a container was rolled back, cloned or got another number', async () => {
   const there = access();
   there.kept = [linkEntry('alice', 'Alice-Hub', 7)];
   there.users[103] = [user('alice-hub', { keys: [key('alice', 'bascule:r-old')] })];
@@ -147,7 +147,7 @@ test('ending access of a leaver takes keys out that no grant has any more, since
   expect(nodeCalls(await leaver(there))).toMatchObject([ended, { verb: 'ct.user.remove' }]);
 });
 
-test('ending access of a leaver leaves an account that somebody else made, and says who may still get in', async () => {
+test('person remove leaves an account that somebody else made, and says who may still get in', async () => {
   const there = accessGranted({ adopted: true });
   there.users[103] = [user('alice-hub', { ours: false, keys: [key('alice', 'bascule:r-1'), key('back-door')] })];
   const plan = await leaver(there);
@@ -158,7 +158,7 @@ test('ending access of a leaver leaves an account that somebody else made, and s
   expect(result).toContain('1 other key of alice-hub in CT 103');
 });
 
-test('a link of a leaver goes with everything they had, as one plan', async () => {
+test('person remove ends all SSH access and the GitHub link in one plan', async () => {
   const { world, passwd, wayIn, book, approved } = await openGrantsWorld();
   await approved('person add person:@vera github:vera-hub', 'link vera');
   await approved('ssh grant person:@vera vmid:103', 'give SSH access: vera');
@@ -173,7 +173,7 @@ test('a link of a leaver goes with everything they had, as one plan', async () =
   await world.oscar.reads('vera is not linked to a GitHub login', 'ssh grant person:vera vmid:103 github:…');
 });
 
-test('who leaves and is an operator by a group is locked out, and the card says so', async () => {
+test('person remove locks out somebody whose role comes from a chat group, and the card says so', async () => {
   const { world, approved } = await openGrantsWorld({ config: { roles: { operator: { slackGroups: ['S000OPS'] } } } });
   world.slack.group('S000OPS', ['U0MALLORY']);
   await approved('person add person:slack:U0MALLORY github:mallory-hub', 'link mallory');

@@ -7,7 +7,7 @@ test.each([
   ['stopping', 'Stopping: stop CT 117 wiki on ovh2'],
   ['closed', 'Closed: stop CT 117 wiki on ovh2'],
   ['already-over', 'Not cancelled, it has already ended: stop CT 117 wiki on ovh2'],
-] as const)('a cancel that ends %s says so', async (outcome, title) => {
+] as const)('a run cancel that ends %s says so', async (outcome, title) => {
   const cancelled: string[] = [];
   const card = await actOf('run cancel', { id: 'r-1' }, await historyOfStop(), async (id) => {
     cancelled.push(id);

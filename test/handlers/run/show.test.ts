@@ -6,7 +6,7 @@ import { historyOfStop } from '../approval/sample-history.ts';
 test.each([
   ['root', 'ssh root@ovh1 pct unlock 112'],
   ['nina', 'ssh -t nina@ovh1 sudo pct unlock 112'],
-])('a run shows its steps, its tasks and what it left for %s', async (adminLogin, repair) => {
+])('run show lists the steps of a run, its tasks and what it left for %s', async (adminLogin, repair) => {
   const failed = await historyOfStop({ state: 'failed' });
   const { plan, ...found } = await failed.request('r-1');
   const steps = plan.steps.map((step) => ({ ...step, byHand: ['ssh root@ovh1 pct unlock 112'] }));

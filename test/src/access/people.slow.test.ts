@@ -64,6 +64,17 @@ describe('a Slack group that somebody deleted', () => {
   });
 });
 
+test.each([
+  ['slack', 'operator,viewer'],
+  ['discord', 'admin,operator,viewer'],
+] as const)('a Slack user group or a Discord role gives its role: on %s, %s', async (platform, held) => {
+  const none = { includes: [], slackGroups: [], discordRoles: [] };
+  const roles = { operator: { ...none, slackGroups: [GROUP] }, admin: { ...none, discordRoles: ['42'] } };
+  const chat = { platform, groupsOf: (_id: string, groups: string[]) => groups };
+  const people = new People({ people: {}, roles, everyone: 'none' }, [chat as never]);
+  expect((await people.identify({ platform, id: '7', name: '7' })).person.roles.join()).toBe(held);
+});
+
 test('the accounts of one entry in the config are one person, who is mentioned for their roles', async () => {
   const accounts = { slack: 'U000ALICE', discord: '234567890123456789' };
   const { config } = await openTestWorld({ config: { people: { alice: { ...accounts, roles: ['admin'] } } } });

@@ -15,7 +15,7 @@ describe('a command that changes several guests', () => {
     expect(await world.store.requests({ limit: 5 })).toEqual([]);
   });
 
-  test('waits for the approvals that the single command needs for one of them, and for nothing else', async () => {
+  test('such as a drain, needs the approvals that a policy requires for one of its guests', async () => {
     const head = 'principal, action == Action::"ct.migrate", resource == Guest::"off/104"';
     const world = await openWithRules(forbid(head, 'unless { context.approvals.sre >= 1 }'), { ssh: true });
     const { oscar, alice } = world;

@@ -57,7 +57,7 @@ describe('a reason', () => {
     });
   });
 
-  test('can be given with the command, and with any command', async () => {
+  test('can be given to any command as reason:, and appears on the card', async () => {
     const { oscar, nina } = await open();
     await oscar.says('ct stop 120 reason:"moves to ovh2"');
     await nina.seesRequest('stop CT 120 staging', 'Reason: moves to ovh2');

@@ -6,7 +6,7 @@ import { openWithStop, queueShutdown } from '../requests/waiting-requests.ts';
 const MINUTES = 60_000;
 
 describe('readonly on', () => {
-  test('stops what is asked, what waits and what was approved; each refusal says who, why and until when', async () => {
+  test('read-only mode stops what is asked, what waits and what was approved; each refusal says who, why and until when', async () => {
     const world = await openWithStop();
     const { oscar, nina, alice, vera } = world;
     const old = alice.screen(CAN_APPROVE_UNTIL);
@@ -48,7 +48,7 @@ describe('readonly on', () => {
     ]);
   });
 
-  test('what was approved but had to wait does not begin, and a run under way goes on to its end', async () => {
+  test('in read-only mode, a run that has started continues, and an approved one does not begin', async () => {
     const world = await openTestWorld();
     const { oscar, alice } = world;
     await queueShutdown(world);
@@ -66,7 +66,7 @@ describe('readonly on', () => {
     expect(world.simulator.effects.count('shutdown', 120)).toBe(0);
   });
 
-  test('ends by itself, and what waited can be approved again; denying and withdrawing never stopped', async () => {
+  test('read-only mode with for: ends by itself, and requests can be denied meanwhile', async () => {
     const world = await openWithStop();
     const { oscar, alice, nina } = world;
     await oscar.says('ct reboot 103');

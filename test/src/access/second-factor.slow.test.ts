@@ -63,7 +63,7 @@ async function withdrawn(id: string): Promise<void> {
   await world.becomes('withdrawn', 'ct reboot');
 }
 
-test('who has none is told how to get one, and the click counts for nothing', async () => {
+test('an approver without a second factor is told how to enrol, and the click counts for nothing', async () => {
   const id = await asked(120);
   await world.oscar.clicks('Approve', id);
   await world.oscar.reads('you have no second factor', 'bascule enrol oscar');
@@ -146,7 +146,7 @@ test('five wrong codes lock that account alone, tell everybody, and a right code
 });
 
 describe('what rests on the disk', () => {
-  test('without the key the code is not looked at, and that costs no try', async () => {
+  test('without factor.key the code is not looked at, and that costs no try', async () => {
     world.clock.passes(HOUR);
     const id = await asked(117);
     renameSync(join(keys(), 'factor.key'), join(keys(), 'away'));
@@ -211,7 +211,7 @@ describe('a vote given without one', () => {
 });
 
 describe('a lost phone', () => {
-  test('two admins end its codes, the owner not among them, and only the terminal brings new ones', async () => {
+  test('2fa reset needs two other admins, and only the terminal enrols a new phone', async () => {
     const { alice, nina, vera, oscar } = world;
     await enrolled(world.config, 'alice', world.clock);
     phones['vera'] = await enrolled(world.config, 'vera', world.clock);
@@ -237,7 +237,7 @@ describe('a lost phone', () => {
     await world.becomes('done', 'ct reboot');
   });
 
-  test('what is removed at the terminal opens nothing, and people hear of it', async () => {
+  test('enrol --remove ends a second factor, which is posted in the alerts channel', async () => {
     const factors = openSecondFactors(world.config);
     expect(await removeEnrolment(factors, 'nina', world.clock, 'bascule')).toContain(
       'nina has no second factor any more',

@@ -5,7 +5,7 @@ import { systemClock } from '../../../src/core/clock.ts';
 import { enrolled } from '../../support/fakes/authenticator.ts';
 import { openTempFolder } from '../../support/temp-folder.ts';
 
-test('a new phone replaces the lost one, and is listed until it is removed', async () => {
+test('bascule enrol replaces a lost phone, and --list shows the second factor until --remove', async () => {
   const { at } = openTempFolder();
   const config = { store: { file: at('bascule.sqlite') }, keys: at('keys') };
   const phones = [await enrolled(config, 'alice', systemClock), await enrolled(config, 'alice', systemClock)];

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { cluster, parse, slack, text, wrong } from './sample-configs.ts';
 
-test('a first one is short, and everything else has a default', () => {
+test('a short config gets the defaults, such as the preset team and no open port', () => {
   const config = parse(text(...slack, ...cluster));
   expect(config).toMatchObject({
     slack: { command: '/pve', apiUrl: 'https://slack.com/api/' },
@@ -12,6 +12,7 @@ test('a first one is short, and everything else has a default', () => {
     store: { file: '/etc/bascule/var/bascule.sqlite' },
     log: 'info',
   });
+  expect([config.slack?.listen, config.hooks, config.health].filter(Boolean)).toEqual([]);
   expect(config.clusters['home']).toMatchObject({ zone: 'UTC', channels: [], sites: {} });
   expect(config.clusters['home']?.house.ct).toMatchObject({
     address: '10.1.0.{vmid}/24',

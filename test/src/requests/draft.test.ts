@@ -9,7 +9,7 @@ const asked = { command: 'ct start', cluster: 'off', options: { vmid: '103', rea
 test.each([
   ['needs', 'waiting', undefined, []],
   ['allowed', 'approved', START, ['wakes']],
-])('a new request that policies answer with %s is stored as %s', async (answer, state, approvedAt, events) => {
+])('a request judged as %s is stored as %s, and lasts requestHours', async (answer, state, approvedAt, events) => {
   const desk = auditedRequests(answer);
   const record = (await desk.submit()).request!;
   expect(record).toMatchObject({ state, expiresAt: START + 7_200_000, votes: [], left: [], note: '' });

@@ -27,7 +27,7 @@ function turnTo(hour: number, minute: number): void {
   world.clock.passes((then > now ? then : then.plus({ days: 1 })).diff(now).toMillis());
 }
 
-test('an admin uses the emergency override with a reason: all are notified, it runs, and next morning somebody else signs', async () => {
+test('an emergency override needs a reason, is announced, and asks for a review each morning until somebody else signs', async () => {
   const { alice, oscar, nina } = await open({ config: { policy: { preset: 'strict' } } });
   turnTo(3, 0);
   await alice.says('ct stop 120');
@@ -73,7 +73,7 @@ test('an admin uses the emergency override with a reason: all are notified, it r
   expect((await world.store.auditOf(id)).filter(({ kind }) => kind === 'review')).toMatchObject([{ who: 'nina' }]);
 });
 
-test.each(['team', 'strict'])('%s: a chat account alone destroys nothing', async (preset) => {
+test.each(['team', 'strict'])('%s: a chat account alone destroys nothing by emergency override', async (preset) => {
   const { alice } = await open({ config: { policy: { preset } } });
   await alice.says('ct destroy 115');
   await alice.clicks('Emergency override…');
@@ -84,7 +84,7 @@ test.each(['team', 'strict'])('%s: a chat account alone destroys nothing', async
   expect(messages('EMERGENCY OVERRIDE')).toEqual([]);
 });
 
-test('with one it does; what destroys data is typed all the same, by who asked', async () => {
+test('an emergency override with a second factor destroys a guest, once the requester types its number', async () => {
   const { alice } = await open();
   const phone = await enrolled(world.config, 'alice', world.clock);
   await alice.says('ct destroy 115');
@@ -95,7 +95,7 @@ test('with one it does; what destroys data is typed all the same, by who asked',
   await alice.reads('CT 115 matomo is destroyed', 'emergency override by alice');
 });
 
-test('where no channel would hear of it there is no override; asked for in a direct message, the alarm is heard all the same', async () => {
+test('where no channel would hear of it there is no override; one from a direct message is announced in the alerts channel', async () => {
   world = await openTestWorld();
   await world.alice.says('ct stop 120');
   expect(await world.alice.seesRequest()).not.toContain('Emergency override');
@@ -116,7 +116,7 @@ test('where no channel would hear of it there is no override; asked for in a dir
   await world.oscar.reads('EMERGENCY OVERRIDE by alice: stop CT 120');
 });
 
-test('an operator may not, and a plan that changed meanwhile is not run', async () => {
+test('an operator may not use the emergency override, and it does not run a plan that has changed', async () => {
   const { alice, oscar } = await open();
   await alice.says('ct stop 120');
   await oscar.clicks('Emergency override…');
@@ -130,7 +130,7 @@ test('an operator may not, and a plan that changed meanwhile is not run', async 
   expect(stopped()).toBe(0);
 });
 
-test('whoever broke the glass for somebody else does not sign it either', async () => {
+test('whoever used the emergency override for somebody else cannot sign its review', async () => {
   const { alice, oscar, nina } = await open();
   turnTo(3, 0);
   await oscar.says('ct stop 120');
@@ -145,7 +145,7 @@ test('whoever broke the glass for somebody else does not sign it either', async 
   await nina.reads('Reviewed: emergency override by alice', 'Reviewed by nina');
 });
 
-test('who has a second factor shows it, or the glass stays whole: a chat account alone breaks none', async () => {
+test('an admin who has a second factor needs it for an emergency override, even to stop a guest', async () => {
   const { alice } = await open();
   const phone = await enrolled(world.config, 'alice', world.clock);
   await alice.says('ct stop 120');
@@ -158,7 +158,7 @@ test('who has a second factor shows it, or the glass stays whole: a chat account
   expect((await world.request()).votes).toMatchObject([{ kind: 'break-glass', factor: true }]);
 });
 
-test('not in read-only mode', async () => {
+test('an emergency override is refused in read-only mode', async () => {
   const { alice } = await open();
   await alice.says('ct stop 120');
   await alice.seesRequest();

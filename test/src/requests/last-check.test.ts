@@ -137,9 +137,9 @@ test.each<[string, Scenario, RegExp]>([
   ['it is of an earlier version', { approved: { guests: undefined }, now: { guests: [] } }, /^superseded: .*update of Bascule/],
   ['the new plan is refused', { now: { locks: ['x'] }, isNewPlanRefused: true }, /^forbidden: night/],
   ['a person’s plan has changed ten times', { now: { locks: ['x'] }, earlierPlans: 10 }, /^superseded/],
-  ['a removal’s has changed once', removal, /^superseded/],
-  ['a removal’s has twice', { ...removal, earlierPlans: 1 }, /^go$/],
-  ['a removal’s has by its set time', { ...removal, approved: { ...removal.approved, reserves: [], at: { epochMs: START, zone: 'UTC' } } }, /^go$/],
+  ['the plan of a removal has changed once', removal, /^superseded/],
+  ['the plan of a removal has changed twice', { ...removal, earlierPlans: 1 }, /^go$/],
+  ['the plan of a removal has changed by its set time', { ...removal, approved: { ...removal.approved, reserves: [], at: { epochMs: START, zone: 'UTC' } } }, /^go$/],
   ['a schedule’s has nine times', { ...schedule, earlierPlans: 9 }, /^superseded/],
   ['a schedule’s has ten times', { ...schedule, earlierPlans: 10 }, /^changed: .*each time it is made$/],
   ['a policy forbids it now', { isDenied: true }, /^forbidden: night$/],
@@ -159,7 +159,7 @@ test.each<[string, Scenario, RegExp]>([
   ['it was exchanged since', { ...withFactor, enrolledAt: START + 1 }, /^waiting: without \[oscar\] .*second factor/],
   ['it was removed since', { ...withFactor, enrolledAt: null }, /^waiting: without \[oscar\] .*second factor/],
   ['it was not used', { enrolledAt: START }, /^waiting: without \[oscar\] .*second factor/],
-])('before a run: %s', async (_, scenario, outcome) => expect(await check(scenario)).toMatch(outcome));
+])('whether a run begins or needs a new approval: %s', async (_, scenario, outcome) => expect(await check(scenario)).toMatch(outcome));
 
 describe('in the middle of a run, nobody is asked again', () => {
   const approved = {

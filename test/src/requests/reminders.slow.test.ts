@@ -13,7 +13,7 @@ const messages = (...parts: string[]) =>
   world.slack.messages(OPS).filter((message) => parts.every((part) => world.slack.visibleText(message).includes(part)));
 const called = (...parts: string[]) => messages(...parts).map((one) => world.slack.liveMarkup(one).mentions);
 
-test('after ten minutes those who could approve are called once, after thirty the card comes again; a restart repeats nothing', async () => {
+test('if nobody answers, approvers are mentioned after 10 minutes and the request is posted again after 30, once despite restarts', async () => {
   world = await openWithStop({ cluster: { alerts: [{ slack: OPS }], approvals: { escalateTo: ['S000ONCALL'] } } });
   const { nina } = world;
   world.clock.passes(9 * MINUTES);
@@ -43,7 +43,7 @@ test('after ten minutes those who could approve are called once, after thirty th
   expect(world.simulator.effects.count('stop', 120)).toBe(1);
 });
 
-test('where a role comes from a group of the platform, the group is called: for a reminder, the card again and broken glass', async () => {
+test('where a role comes from a group of the platform, reminders and the emergency override mention that group', async () => {
   const roles = { operator: { slackGroups: ['S0000OPS'] }, admin: { slackGroups: ['S00ADMINS'] } };
   world = await openTestWorld({
     watch: true,

@@ -47,7 +47,7 @@ const CASES: [string, Scenario, number[], string[]][] = [
   ['and the requester is on Discord', { ...onlyConfirm, request: { votes: [vote('oscar')], actor: { platform: 'discord', id: '1', name: 'a' } } }, [100], ['reminder Still waiting ']],
 ];
 
-test.each(CASES)('%s', async (_, scenario, ticks, posts) => {
+test.each(CASES)('the reminders of a request that nobody answers: %s', async (_, scenario, ticks, posts) => {
   const [clock, posted] = [new JumpingClock(), [] as string[]];
   const [readOnly, doubts, isPosted] = [
     [...(scenario.isReadOnly ?? [false])],

@@ -8,6 +8,8 @@ import { site } from '../../support/fakes/policy-questions.ts';
 
 /** Alice is the admin and Oscar the only other approver, as `init` suggests. */
 
+const OPERATOR = { roles: ['operator'] };
+
 let world: World;
 beforeAll(async () => {
   world = await openWorld({ ssh: true });
@@ -38,7 +40,7 @@ async function grant(person: Name, vmid: number) {
   await world.becomes('done', 'ssh grant');
 }
 
-test('an admin ends the access of the only other approver by typing, and the channel is told', async () => {
+test('in a team of two, an admin ends the access of the only other approver by typing, and the channel is told', async () => {
   await grant('oscar', 103);
   const { id, card } = await asks('alice', 'ssh revoke @oscar 103');
   expect(card).not.toMatch(/\[(Approve|Deny)\]/);
@@ -50,13 +52,16 @@ test('an admin ends the access of the only other approver by typing, and the cha
   expect(notices()).toEqual([expect.stringContaining(id)]);
 });
 
-test('in a team of one, the admin is alone with that removal too', async () => {
-  const people = new People({ ...world.config, people: { alice: world.config.people['alice']! } }, []);
+test.each<[string, boolean, object]>([
+  ['one', true, {}],
+  ['three', false, { oscar: OPERATOR, nina: OPERATOR }],
+])('in a team of %s, the admin confirms a removal alone: %s', async (_, isAlone, others) => {
+  const people = new People({ ...world.config, people: { ...others, alice: world.config.people['alice']! } }, []);
   const { person } = await people.identify({ platform: 'slack', id: 'U000ALICE', name: 'alice' });
-  expect(isAdminAloneWithRemoval(await world.request('ssh revoke'), person, people)).toBe(true);
+  expect(isAdminAloneWithRemoval(await world.request('ssh revoke'), person, people)).toBe(isAlone);
 });
 
-test('can names that exception', async () => {
+test('can says that an admin may confirm person remove alone', async () => {
   await world.alice.says('can person.remove');
   await world.alice.reads('may ask for person remove', 'typing their name is enough');
 });
@@ -127,9 +132,9 @@ test.each([
   expect(refusal?.why).toEqual(why && expect.stringContaining(why));
 });
 
-test('the approval must come from a third person, not from the one who loses access', async () => {
+test.each(['approve', 'deny'])('nobody may %s their own removal', async (action) => {
   const people = new People(world.config, []);
   const { person } = await people.identify({ platform: 'slack', id: 'U000OSCAR', name: 'oscar' });
-  const refusal = ownRemovalRefusal('approve', await world.request('ssh revoke'), person, people);
+  const refusal = ownRemovalRefusal(action, await world.request('ssh revoke'), person, people);
   expect(refusal?.why).toContain('your own access');
 });

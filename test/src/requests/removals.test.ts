@@ -28,16 +28,20 @@ test('an old removal costs one read for each call, and a late request is cancell
   expect(cancel).toHaveBeenCalledWith('late', 'bot', [], 'the access of oscar was removed');
 });
 
-test('a removal locks the person out, ends their requests, and takes back their approvals', async () => {
+test('person remove locks the person out, ends their requests, and takes back their approvals', async () => {
   const { alice, nina, oscar, becomes } = await openTestWorld();
   await alice.says('ct reboot 103 at:22:00');
   await oscar.clicks('Approve');
   await becomes('approved', 'ct reboot');
   await oscar.says('ct stop 120');
   await becomes('waiting', 'ct stop');
+  await oscar.says('ct start 115 at:22:00');
+  await oscar.clicks('Confirm', 'start CT 115');
+  await becomes('approved', 'ct start');
   await alice.says('person remove @oscar');
   await nina.clicks('Approve', 'remove all access');
   await becomes('withdrawn', 'ct stop');
+  await becomes('withdrawn', 'ct start');
   expect(await becomes('waiting', 'ct reboot')).toMatchObject({ votes: [] });
   await oscar.says('ct list');
   await oscar.reads('Your access was removed');

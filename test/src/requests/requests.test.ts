@@ -88,7 +88,7 @@ test.each<[string, 'reassess' | 'recount' | 'expire', Scenario, object, string[]
   ['it has waited for another run', 'expire', { request: { ...old, note: 'waits for r2' } }, { note: note(/\nit waited for r2$/) }, ['asks-again by bot']],
   ['a schedule has waited too long', 'expire', { request: { ...old, ...schedule } }, { state: 'expired', endedAt: START }, ['outcome by bot']],
   ['a schedule that somebody approved has', 'expire', { request: { ...old, ...schedule, ...votedAgo(MINUTES_5 + 1) } }, { state: 'waiting' }, SENT_BACK],
-])('%s', async (_, verb, scenario, stored, events) => {
+])('whether a request waits, is approved or expires: %s', async (_, verb, scenario, stored, events) => {
   const desk = deskOf(scenario);
   await desk.requests[verb]('r1');
   expect(desk).toMatchObject({ stored, events });
@@ -282,7 +282,7 @@ describe('clicks that come more than once', () => {
 });
 
 describe('saying no', () => {
-  test('deny ends it for everybody and names who', async () => {
+  test('Deny ends a request for everybody, and names who denied it', async () => {
     const world = await openWithStop();
     const { oscar, nina, alice } = world;
     const old = alice.screen('can approve until');
@@ -299,7 +299,7 @@ describe('saying no', () => {
     expect((await world.request()).state).toBe('denied');
   });
 
-  test('withdraw by who asked ends it, and frees what it reserved', async () => {
+  test('the requester cancels a request, which frees what it reserved', async () => {
     const world = await openWithRequest('ct create hostname:fresh node:ovh1', ['fresh', 'Approve']);
     expect((await world.store.reserved('off')).size).toBeGreaterThan(0);
     await world.oscar.clicks('Cancel request');
@@ -309,7 +309,7 @@ describe('saying no', () => {
     await world.oscar.seesRequest('fresh');
   });
 
-  test('what nobody decides within the hour expires, and its buttons do nothing', async () => {
+  test('a request that nobody answers expires after an hour, and its buttons do nothing', async () => {
     const world = await openWithStop();
     const { oscar, alice } = world;
     const old = alice.screen('can approve until');

@@ -53,7 +53,7 @@ function stops(vmid: number): void {
   world.simulator.world.reports.catchUp();
 }
 
-test('removing a person ends every request that would give them something, also one made after the plan', async () => {
+test('person remove ends every open request that would give them something, also one made after the plan', async () => {
   await open();
   await approve(await ask('ssh grant @oscar 110 for:7d'));
   const timed = await approve(await ask('ssh grant @oscar 104 sudo:yes at:22:00'), 'approved');
@@ -95,6 +95,18 @@ test('a revoke for one guest ends only the requests for it, and a waiting link e
   await approve(await ask('person remove @vera'));
   expect(await stateOf(link)).toBe('withdrawn');
   expect(world.simulator.effects.all).toEqual([]);
+});
+
+test('ssh revoke with a set time cancels a later grant only then, and is refused for a grant at the same time', async () => {
+  await open();
+  const grant = await approve(await ask('ssh grant @oscar 104 at:23:00'), 'approved');
+  await world.alice.says('ssh revoke @oscar 104 at:23:00');
+  await world.alice.reads(`By then request ${grant}`);
+  const revoke = await approve(await ask('ssh revoke @oscar 104 at:22:00'), 'approved');
+  await world.settled();
+  expect(await stateOf(grant)).toBe('approved');
+  await timeComes(revoke);
+  await reaches(grant, 'withdrawn');
 });
 
 test('a container that is being made with their keys is stopped and undone', async () => {
@@ -141,7 +153,7 @@ test('a stopped guest keeps no access to the others, and the result is green onl
   expect([hasKey(110), hasKey(120), await stateOf(later)]).toEqual([true, false, 'withdrawn']);
 });
 
-test('a hidden guest gets the answer of an unused number, and its request stays', async () => {
+test('ssh revoke treats a guest that you may not see like an unused number, and its request stays open', async () => {
   const rule = `forbid (principal == Person::"nina", action == Action::"guest.see", resource is Guest)`;
   const directory = site({ 'site.cedar': `@id("site.hidden")\n${rule} when { resource.vmid == 104 };` });
   await open({ config: { policy: { directory } } });
@@ -200,6 +212,7 @@ test('a grant whose result is unknown counts as access, and so does one in a gue
   world.simulator.onSsh(call, { kind: 'fail', failure });
   const unknown = await approve(await ask('ssh grant @oscar 104'), 'in-doubt');
   await card(await approve(await ask('ssh revoke @oscar')), 'NOT all of it', unknown);
+  expect(await stateOf(unknown)).toBe('in-doubt');
   await world.alice.says('ssh revoke @oscar 104');
   await world.alice.reads('was not removed', unknown, 'its result is unknown');
 });

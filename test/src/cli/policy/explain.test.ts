@@ -6,6 +6,7 @@ import { loadJudge } from '../../../../src/app.ts';
 import { type AssumedCircumstances, policyExplanationLines } from '../../../../src/cli/policy/explain.ts';
 import { configSchema } from '../../../../src/config/schema.ts';
 import { failureNow } from '../../../support/fakes/failures.ts';
+import { site } from '../../../support/fakes/policy-questions.ts';
 
 function explained(command: string, imagined: AssumedCircumstances = {}, more: Record<string, unknown> = {}): string {
   return policyExplanationLines({ ...explaining(more), command, imagined }).join('\n');
@@ -39,6 +40,14 @@ describe('bascule policy explain', () => {
     expect(explained('ct start', { person: 'alice' }, { readonly: true })).toContain(
       'alice: no: The bot is in read-only',
     );
+  });
+
+  test('--tag shows the effect of a policy for guests with that tag', () => {
+    const rule =
+      '@id("site.prod") forbid (principal, action in Action::"changes", resource is Guest) when { resource.tags.contains("prod") };';
+    const parts = { ...explaining({ policy: { directory: site({ 'prod.cedar': rule }) } }), command: 'ct stop' };
+    const withTag = (tag: string) => policyExplanationLines({ ...parts, imagined: { tag: [tag] } }).join();
+    expect(['prod', 'dev'].filter((tag) => withTag(tag).includes('site.prod'))).toEqual(['prod']);
   });
 
   test('every command can be explained', () => {

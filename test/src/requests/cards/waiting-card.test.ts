@@ -189,7 +189,7 @@ describe('waiting', () => test.each<Case>([
   ['with too much text', previews({ code: [Array(40).fill('x'.repeat(99)).join('\n')] }), { code: [/^(x{99}\n){8}.*32 more lines/] }],
 ])('%s', shows('waiting')));
 
-test('the emergency override is behind Details, unless a guest of a failed node is brought back', () => {
+test('the emergency override is behind Details, but on the card itself for recover', () => {
   const mainButtons = (name: string) =>
     waitingCard(planOf(name))
       .actions?.flatMap(({ isInDetails, label }) => (isInDetails ? [] : `[${label}]`))
