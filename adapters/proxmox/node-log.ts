@@ -11,7 +11,10 @@ import { fetchLogPage } from './task-history.ts';
 /** A boot writes a few thousand lines, and those before it must still be among these. */
 const MAX_LINES = 10_000;
 
-/** Proxmox counts lines from the start of the period, so only its first answer tells where the end is. */
+/**
+ * Reads the end of a period, by default the last 24 hours. The token needs Sys.Syslog. Proxmox counts lines from the
+ * start of the period, so only its first answer tells where the end is.
+ */
 export async function fetchNodeLog(client: ReadOnlyClient, node: string, filter: NodeLogFilter): Promise<NodeLog> {
   const { time, timezone: zone } = await fetchAnswer(client, apiReads.nodeTime(node), NodeZoneAnswer);
   const { unit, until = toMs(time), since = until - toMs(DAY) } = filter;

@@ -5,7 +5,7 @@ import { reasonsNodeIsNeeded, usesHa } from '../../src/core/pve/node-needed.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 
-/** An emptied node may go off at any time. So one is emptied at a time, and only while the rest can bear its loss. */
+/** A drain is refused while another node is down or drained, or if Ceph or the quorum of HA needs this one. */
 export const nodeSpareCheck = defineCheck({
   name: 'node-spare',
   kinds: ['node-emptied'],

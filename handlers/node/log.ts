@@ -62,7 +62,7 @@ export const nodeLog = defineCommand({
   },
 });
 
-/** A log holds what files hold and may name any guest, so a site's policies about those apply as well. */
+/** A log holds what files hold and may name any guest. So its reader needs file.contents, and no hidden guest. */
 async function requireReadableNode(typed: string, what: string, context: ReadContext): Promise<string> {
   const node = requireNode(await context.reader.nodes(), typed, what);
   const refuse = (why: string) => fail('forbidden', { what, why, next: 'ask an admin who may' });

@@ -11,7 +11,7 @@ import { readTime } from './read-time.ts';
 export const readPastTime = (text: string, zone: string, now: number): OptionReading<number> =>
   readTime(text, { zone, now, side: 'past' });
 
-/** Reads what was typed as the option `name`, and throws when it is not a time. */
+/** Reads what was typed as the option `name`, in the cluster's time zone, and throws when it is not a time. */
 export function requirePastTime(
   name: string,
   text: string,

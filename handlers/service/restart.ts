@@ -10,6 +10,7 @@ import { guestAndUnitOptions, spellUnit, withListedUnitsHint } from './units/uni
 /** `guest` is its label. */
 type RestartIntent = { readonly unit: string; readonly guest: string };
 
+/** The node checks that the unit is listed, and active afterwards: adapters/ssh/agent/lib/Bascule/Scripts/Units.pm. */
 export const serviceRestart = defineCommand({
   name: 'service restart',
   summary: 'Restart a service in a container or VM, if the node allows it',

@@ -9,6 +9,7 @@ import { upgradeCheckByHand } from '../operations/by-hand/cluster.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { nodeOption } from '../options/index.ts';
 
+/** The node chooses the checker, such as pve8to9, in adapters/ssh/agent/lib/Bascule/Updates/List.pm. */
 export const updateCheck = defineCommand({
   name: 'update check',
   summary: 'Run the checker of Proxmox for the next major version on a node, and show what it found',

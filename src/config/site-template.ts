@@ -5,7 +5,7 @@ const MAX_TEMPLATE_SIZE = 16_000;
 
 const PLACEHOLDERS = ['domain', 'address', 'port', 'certificate', 'key', 'challenge'];
 
-/** What follows this line needs the certificate, and is left out until there is one. */
+/** What follows this line needs the certificate, and is left out until there is one (Bascule::Proxy::SiteText). */
 const HTTPS_MARKER = /^#[ \t]*https[ \t]*\n/im;
 
 /** Reads the template of a web site's file for nginx. Throws an Error whose message is meant for people. */

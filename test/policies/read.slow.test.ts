@@ -8,13 +8,14 @@ function refused(text: string, roles: Parameters<typeof judge>[0] = { roles: sre
   return refusal(() => judge({ ...roles, siteDir: site({ 'rules.cedar': text }) })).replaceAll(/\S*\/rules/g, 'rules');
 }
 
-test('loading refuses an unknown action, with what was meant', () => {
+test('loading refuses an unknown action, also that of a removed script, with what was meant', () => {
   const why = refused(
     '// A typo.\n@id("a")\nforbid (\n  principal,\n  action == Action::"ct.detsroy",\n  resource\n);',
   );
   expect(why).toContain('rules.cedar:5: ');
   expect(why).toContain('unrecognized action `Action::"ct.detsroy"`');
   expect(why).toContain('did you mean');
+  expect(refused('@id("a") forbid (principal, action == Action::"script.gone", resource);')).toContain('script.gone');
 });
 
 test('loading refuses a role that is not configured, as a principal and among the approvals', () => {

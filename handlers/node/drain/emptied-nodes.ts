@@ -4,7 +4,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { DRAIN_RECORDS, drainSchema, readRecords } from '../../../src/core/store/kept-records.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 
-/** A node that takes no guests, since it may go off at any time. */
+/** A drained node. No new guests are placed on it, since it may go off at any time. */
 export interface EmptiedNode {
   readonly node: string;
   /** With `emptying` and `going-off`, a run is at that very part. With `maintenance`, only HA says so. */

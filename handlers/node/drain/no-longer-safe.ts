@@ -13,7 +13,7 @@ import { nodeReturnOffer } from './last-drain.ts';
 const guestReason = ({ vmid }: Guest): string => `guest:${vmid}`;
 const WENT_OFF = 'off';
 
-/** Says why a node that was reported as empty may not go off now. The card of its drain then shows that instead. */
+/** Says why a drained node is no longer safe to switch off. The card of its drain then shows that instead. */
 export async function whyNodeMustStayOn(node: string, context: LapseContext): Promise<ResultLapse | undefined> {
   const { everything, reader } = context;
   const [nodes, guests, services, membership, named] = await Promise.all([

@@ -12,7 +12,7 @@ import { assumeNodeEmptied } from '../../guest/migration/read-facts.ts';
 import { isBetterForBackups, migrationTargets } from '../../guest/migration/targets.ts';
 import { RemainingCapacity } from './capacity.ts';
 
-/** This file decides where each guest of a node goes when that is emptied. Nothing is read from the cluster here. */
+/** This file decides where each guest of a node goes when that is drained. Nothing is read from the cluster here. */
 
 export interface LeavingGuest {
   readonly guest: GuestDetail;

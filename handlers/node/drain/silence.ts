@@ -6,7 +6,7 @@ import { silenceId } from '../../alert/silences/id.ts';
 import { describePeriod, type Period, recordedEnd } from '../../options/period.ts';
 import { DRAIN_SILENCE_REASON } from './last-drain.ts';
 
-/** Silences only that the node is unreachable. Whatever else happens there is posted. */
+/** With `for:` or `until:`, a drained node may be unreachable without an alert. All else about it is posted. */
 export function drainSilenceStep(name: string, period: Period, { asker, reader, zone }: PlanContext): PlannedStep {
   const until = recordedEnd(period);
   const subject = { cluster: reader.name, node: name, kind: 'node-lost' };

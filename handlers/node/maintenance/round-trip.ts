@@ -8,7 +8,7 @@ import { asRequiredStep, planDrainSteps } from '../drain/steps.ts';
 import { assertGuestsCanReturn, planWayBack } from '../update/way-back.ts';
 import { factPerGuest, type NodeGuests } from './guests.ts';
 
-/** Adds to the reboot of an empty node that its running guests move away first, and home afterwards. */
+/** On two nodes without HA, `node reboot` moves the running guests to the other node and back. */
 export async function withRoundTrip<Body extends Pick<PlanBody<never>, 'steps' | 'observations'>>(
   reboot: Body,
   node: Node,

@@ -46,7 +46,7 @@ export type NodeTurn = {
   readonly leavesGuestsAway?: true;
   /** Why it comes late: `runs Bascule`. */
   readonly lateBecause: string | null;
-  /** The kernel to go back to. */
+  /** The previous kernel, which progress-and-failure.ts names if the node does not come back. stage.ts sets it. */
   readonly kernel: string;
 };
 

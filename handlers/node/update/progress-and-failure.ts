@@ -11,7 +11,7 @@ import { nodeReturnOffer } from '../drain/last-drain.ts';
 import { startedByBootLines } from '../maintenance/after-boot.ts';
 import { MOST_NODE_LINES, type NodeTurn, type NodeUpdateIntent, updateStepName } from './intent.ts';
 
-/** This file reads from the journal in what state each node is, and says how to go on. */
+/** The state of each node in an update. After a failure it adds how to go on, and the previous kernel to boot. */
 
 interface TurnState {
   readonly turn: NodeTurn;

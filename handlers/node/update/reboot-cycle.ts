@@ -127,7 +127,7 @@ async function planChecksAfterBoot(
   };
 }
 
-/** The check `node-needed` decides whether the quorum may go. */
+/** No node reboots while another is drained, until `node return`. checks/node-needed.ts decides about the quorum. */
 async function assertNodeMayReboot(node: string, context: PlanContext, what: string) {
   const { everything } = context;
   const [nodes, membership, ceph, emptied] = await Promise.all([

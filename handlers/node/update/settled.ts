@@ -6,7 +6,7 @@ import { usesHa } from '../../../src/core/pve/node-needed.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 
-/** The state of the cluster that an update needs before each node, and must leave behind after it. */
+/** An update waits for quorum, HA, replication and Ceph. src/core/operations/node/settled.ts checks them. */
 
 /** Refuses a cluster that is not at rest now. A node that is off already, or a job that fails already, is not waited for. */
 export async function planSettling({ everything }: PlanContext, what: string) {

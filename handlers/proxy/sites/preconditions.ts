@@ -19,7 +19,7 @@ interface WantedSite {
 }
 
 /**
- * Checks that nginx reaches the web site, and that each name leads to the proxy. Throws when either would fail, and
+ * Checks that the port answers, and that each domain points to the proxy. Throws when either would fail, and
  * otherwise says where DNS leads.
  */
 export async function checkSiteReachable(

@@ -9,7 +9,7 @@ import { type NewSite, type ProxyLocation, rewriteSiteCall } from './steps.ts';
 import { asksForPassword, chooseSiteTemplate, namesOwnCertificate, siteTemplatesOf } from './template.ts';
 import { allNamesOfSite, type WebProxy } from './web-proxy.ts';
 
-/** A site that is published already is pointed elsewhere by writing its file anew. Its certificate is not touched. */
+/** `proxy add` with the same name points a site at another guest or port. It keeps its certificate and template. */
 
 /** Finds the site that has all these names. One of a guest that the asker may not see is left to be refused. */
 export async function findSiteToRepoint(

@@ -2,7 +2,7 @@ import { nodeProgramStep, nodeProgramUndo } from '../../../src/core/operations/n
 import { type NodeCall, type PlannedStep, RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 
-/** The node program does these steps inside the proxy's container. */
+/** Proxy/Sites.pm of the node program does these steps. If one fails, nginx keeps its previous configuration. */
 
 export interface ProxyLocation {
   readonly cluster: string;

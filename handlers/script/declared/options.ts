@@ -16,6 +16,7 @@ export function onlyTargetOf({ guests, nodes }: SiteScript): string | undefined 
   return typeof targets === 'object' && targets.length === 1 ? String(targets[0]) : undefined;
 }
 
+/** Whether it takes a list, tag or pool. After a failure, src/runs/sequence/run.ts skips the remaining guests. */
 export const runsInSeveralGuests = (script: SiteScript): boolean =>
   script.guests !== undefined && script.risk !== 'destructive' && onlyTargetOf(script) === undefined;
 

@@ -157,6 +157,7 @@ function whyScriptFailed({ end, exit }: SiteScriptEnd, { args }: SiteScriptCall)
   return `it ended with exit code ${exit ?? 'unknown'}`;
 }
 
+/** Any exit code other than 0 counts as a failure. */
 function describeSiteScriptEnd(ended: SiteScriptEnd, call: SiteScriptCall): CallResult {
   const { node, args } = call;
   const printed = maskScriptOutput({ ...ended.output, wasInterrupted: ended.end !== 'exit' });

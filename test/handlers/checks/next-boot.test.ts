@@ -18,7 +18,7 @@ const warnings = (...codes: string[]) => boots({ warnings: codes.map((code) => (
 // biome-ignore format: this is a table
 test.each<Row>([
   ['says nothing of a node that is ready', reboot(), NOTHING, boots({})],
-  ['names a module that is not built', reboot(), [risk('missing-modules', null, 'without zfs', 'dkms autoinstall -k 6.17', '[ovh1:zfs]')], boots({ missingModules: [zfs] })],
+  ['names a DKMS module that is not built', reboot(), [risk('missing-modules', null, 'without zfs', 'dkms autoinstall -k 6.17', '[ovh1:zfs]')], boots({ missingModules: [zfs] })],
   ['names no module without a kernel', reboot(), NOTHING, boots({ kernel: null, missingModules: [zfs] })],
   ['asks about the kernel that an upgrade brings', [update(), reboot()], [risk('missing-modules', null)], boots({ missingModules: [zfs] }, true)],
   ['asks nothing for an upgrade without a reboot', update(), NOTHING],

@@ -9,11 +9,11 @@ const SPARE = [guard('spare:ovh1')];
 // biome-ignore format: this is a table
 test.each<Row>([
   ['lets one of four nodes go', empty(), SPARE],
-  ['does not while another is off', empty(), refused('conflict', 'ovh4 is unreachable', 'one node at a time', '"nodes":"any"'), off('ovh4')],
+  ['refuses a drain while another node is down', empty(), refused('conflict', 'ovh4 is unreachable', 'one node at a time', '"nodes":"any"'), off('ovh4')],
   ['lets the quorum go without HA', empty(), SPARE, world({ membership: { needed: 4 } })],
-  ['does not where HA needs the quorum', empty(), refused('conflict', '3 of 4 needed', 'QDevice'), world({ membership: { needed: 4 } }), underHa(117)],
+  ['refuses a drain where HA needs the quorum', empty(), refused('conflict', '3 of 4 needed', 'QDevice'), world({ membership: { needed: 4 } }), underHa(117)],
   ['lets it go where two of three monitors stay', empty(), SPARE, ceph({})],
   ['does not where two of four stay', empty(), refused('conflict', '2 of 4 monitors'), ceph({ monitors: 4 })],
-  ['does not while another is emptied', empty(), refused('conflict', 'ovh2 was emptied', 'node return'), drained('ovh2')],
+  ['refuses a drain while another node is drained', empty(), refused('conflict', 'ovh2 was emptied', 'node return'), drained('ovh2')],
   ['lets the same node be emptied again', empty(), SPARE, drained('ovh1')],
 ])('the check node-spare %s', (_name, ...row) => expectFindings(nodeSpareCheck, ...row));

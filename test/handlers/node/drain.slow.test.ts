@@ -3,6 +3,7 @@ import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { CANCEL_REQUEST } from '../../../src/core/text/common-words.ts';
 import { noRecords, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes, job, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { approve, openNodes } from './maintenance-world.ts';
@@ -29,7 +30,7 @@ describe('emptying a node and bringing everybody home', () => {
     await world.oscar.cancels('empty node ovh1');
   });
 
-  test('each guest goes where its disks are, and the card says that the node may go off', async () => {
+  test('node drain moves each guest to its disks, and then says that the node is safe to switch off', async () => {
     const plan = await approve(world, 'node drain ovh2 for:4h', 'empty node ovh2');
     expect(plan).toContain('to ovh1, down for about 20 s: its replica is there (104-0)');
     expect(plan).toContain('to ovh3, down for about 20 s: HA prefers it next, and takes it home when ovh2 returns');
@@ -42,12 +43,12 @@ describe('emptying a node and bringing everybody home', () => {
     expect(world.simulator.world.state.ha.manager.nodeStatus['ovh2']).toBe('maintenance');
   });
 
-  test('while it is away no other node is emptied', async () => {
+  test('a drain is refused while another node is drained', async () => {
     await world.oscar.says('node drain ovh1');
     expect(await world.oscar.reads('ovh1 was not emptied')).toContain('ovh2 is in maintenance');
   });
 
-  test('when it returns, its guests come home and it takes new ones', async () => {
+  test('node return brings the guests back, and the node takes new ones', async () => {
     // Hours later its button still holds.
     world.clock.passes(5 * 3_600_000);
     await world.oscar.clicks('Return ovh2', 'Empty, safe to switch off');
@@ -87,11 +88,13 @@ describe('a plan to empty a node', () => {
     expect((await planOf('node drain', { node: 'ovh1' }, world)).title).toBe('Empty node ovh1');
   });
 
-  test('keeps only its absence quiet, until the time that was named', async () => {
+  test('silences only the alert that the drained node is unreachable, as long as for: or until: says', async () => {
     const { intent, steps } = await planOf('node drain', { node: 'ovh1', until: '2026-12-31 18:00' }, fourNodes());
     expect(intent['quiet']).toBe('until Thu 31 Dec 18:00');
     const { call } = steps.find(({ name }) => name === 'quiet')!;
     expect(call).toMatchObject({ value: { node: 'ovh1', kind: 'node-lost', until: '20261231T170000Z' } });
+    const forHours = await planOf('node drain', { node: 'ovh1', for: '4h' }, fourNodes());
+    expect(forHours.steps.at(-1)?.call).toMatchObject({ value: { kind: 'node-lost', until: '{until:14400}' } });
     const both = { node: 'ovh1', until: '18:00', for: '4h' };
     expect((await refusalOf('node drain', both, fourNodes())).why).toBe('for: and until: both say when it ends');
     const past = await refusalOf('node drain', { node: 'ovh1', until: '2020-01-01 18:00' }, fourNodes());
@@ -117,7 +120,7 @@ describe('a plan to empty a node', () => {
     expect((await planOf('node drain', { node: 'ovh3' }, world)).title).toBe('Empty node ovh3');
   });
 
-  test('names a guest that cannot move, and shuts it down only when asked', async () => {
+  test('names a guest that cannot move, and shuts it down for the drain only with down:yes', async () => {
     const world = fourNodes();
     const bind = { key: 'mp0', volid: '/mnt/nas', replicate: false, mountpoint: '/nas' };
     world.guests[0] = { ...world.guests[0]!, volumes: [bind] };
@@ -142,14 +145,14 @@ describe('a plan to empty a node', () => {
   });
 });
 
-test.each(['node drain', 'node return', 'node reboot'])(
-  'while the result of a run is unknown, %s says which one, and how that ends',
+test.each(['node drain', 'node return', 'node reboot', 'node update'])(
+  'while the result of a run is unknown, %s names it, and asks for run cancel',
   async (command) => {
     const world = fourNodes();
     const plan = await planOf('node drain', { node: 'ovh1' }, world);
     const unclear = { id: 'r-7', state: 'in-doubt', cluster: 'off', plan } as unknown as RequestRecord;
     const records = { ...noRecords, requests: async () => [unclear] };
-    const refusal = await refusalOf(command, { node: 'ovh2' }, world, { records });
+    const refusal = await refusalOf(command, { node: 'ovh2' }, world, { records, nodes: fakeNodes(['ovh2']) });
     expect(refusal.why).toContain('The result of "Empty node ovh1" is unknown');
     expect(refusal.next).toContain('{root}run cancel id:r-7');
   },

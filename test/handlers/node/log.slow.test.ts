@@ -22,7 +22,7 @@ function log(secondsAgo: number, unit: string, ...texts: string[]) {
   hostStateOf(world.simulator.world, 'ovh4').journal.push(...texts.map((text) => ({ at, unit, text })));
 }
 
-test('only the admin who asks sees the end of a long log, masked, and new lines do not shift its pages', async () => {
+test('only the admin who asks sees node log, with secrets masked, and new lines do not shift Earlier lines', async () => {
   const { alice, oscar } = await open();
   const key = ['MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7VJTUt9Us8cKj', '-----END PRIVATE KEY-----'];
   log(90, 'cron', ...Array<string>(10_100).fill('noise'), 'the cause', ...Array<string>(20).fill('retry '.repeat(16)));
@@ -38,7 +38,7 @@ test('only the admin who asks sees the end of a long log, masked, and new lines 
   expect(oscar.sees().join()).not.toContain('retry');
 });
 
-test('the log covers the last day, and its pages end after 500 lines', async () => {
+test('node log covers the last 24 hours, and its pages end after 500 lines', async () => {
   const { alice } = await open();
   log(25 * 3600, 'cron', 'too old');
   log(23 * 3600, 'cron', 'left out', 'first shown', ...Array<string>(499).fill('noise'));
@@ -47,7 +47,7 @@ test('the log covers the last day, and its pages end after 500 lines', async () 
 });
 
 test.each(['8.4', '9.2'] as const)(
-  'on %s, it names the missing right, and asks in the node’s time zone',
+  'on %s, node log asks for Sys.Syslog, and converts typed times from the cluster’s time zone to the node’s',
   async (pve) => {
     world = await openTestWorld({ pve });
     const { alice } = world;
@@ -60,7 +60,8 @@ test.each(['8.4', '9.2'] as const)(
     log(5000, 'corosync', 'link is down');
     log(5000, 'cron', 'other unit');
     log(60, 'corosync', 'too late');
-    await alice.says('node log OVH4 corosync.service since:2h until:1h');
+    const until = new Date(world.clock.now() - 1_800_000).toLocaleString('sv', { timeZone: 'Europe/Paris' });
+    await alice.says(`node log OVH4 corosync.service since:2h until:"${until.slice(0, 16)}"`);
     expect(await alice.reads('link is down', 'Asia/Tokyo')).not.toMatch(/too early|too late|other unit/);
     await alice.says('node log ovh4 corosnyc');
     await alice.reads('No entries from', 'check its name');
@@ -75,14 +76,14 @@ test.each([
   ['node.log', 'Node', '(node.log)'],
   ['file.contents', 'Node', '(file.contents)'],
   ['guest.see', 'Guest', 'may not see them all'],
-])('a site policy against %s keeps the log closed', async (action, resource, why) => {
+])('a site policy against %s refuses node log, also to an admin', async (action, resource, why) => {
   const rule = `@id("site.no") forbid (principal, action == Action::"${action}", resource is ${resource});`;
   const { alice } = await open({ config: sitePolicy(rule) });
   await alice.says('node log ovh4');
   await alice.reads('is not shown', why);
 });
 
-test.each(['crash', 'outage'])('the alert offers the lines before the %s, privately', async (event) => {
+test.each(['crash', 'outage'])('the alert offers the node log before the %s, privately', async (event) => {
   const { alice, oscar, simulator } = await open({ watch: true });
   await letTimePass(world, 1);
   log(0, 'watchdog-mux', 'client watchdog expired');

@@ -6,7 +6,7 @@ import { anywhere, fourNodes, job } from '../../support/commands/fake-cluster-re
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { approve, openNodes, returnByButton } from './maintenance-world.ts';
 
-test('what a first attempt moved comes home as well', async () => {
+test('node return also brings back the guests that an earlier, failed drain moved', async () => {
   const world = fourNodes();
   const plan = await planOf('node drain', { node: 'ovh1' }, world);
   const how = { running: true, managed: false, connections: false, seconds: 60 };
@@ -64,7 +64,7 @@ test('a node returns also while another one, with guests that it had before, has
   expect(world.guest(104)!.node).toBe('ovh1');
 });
 
-test('a guest that the drain shut down is started again', async () => {
+test('node return starts a guest that the drain shut down with down:yes', async () => {
   const world = await openNodes();
   world.guest(120)!.config['mp0'] = '/srv/media,mp=/media';
   await approve(world, 'node drain ovh4 down:yes', 'empty node ovh4');

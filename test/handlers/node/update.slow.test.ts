@@ -49,7 +49,7 @@ async function timePassesUntilItFails(): Promise<void> {
 }
 
 // The story of the demo does the same on 9.2.
-test('on 8.4 four nodes are updated with one approval, and after the third has failed a button goes on', async () => {
+test('on 8.4, node update all needs one approval, stops at the first failure, and can go on with the rest', async () => {
   world = await openNodes({ pve: '8.4' });
   world.guest(115)!.config['onboot'] = 0;
   const before = places(world);

@@ -14,13 +14,18 @@ const cluster = () => allowReboots(fourNodes());
 const nodes = nodesWithUpdates();
 const orderOf = (plan: Plan) => (plan.intent as NodeUpdateIntent).nodes.map(({ node }) => node);
 
-test('nodes keep the order in which they were typed, and one with nothing to do is left out', async () => {
+test('node update takes only the named nodes, in their order, and leaves out one with nothing to do', async () => {
   const around = { nodes: nodesWithUpdates({ ovh1: NOTHING_WAITS }) };
   const plan = await planOf('node update', { node: 'OVH4, ovh1 ovh2,ovh4' }, cluster(), around);
   expect(orderOf(plan)).toEqual(['ovh4', 'ovh2']);
 });
 
-test('an update can wait for a set time', () => expect(nodeUpdate.atSetTime).toBe(true));
+test('node update can wait for a set time, with at:', () => expect(nodeUpdate.atSetTime).toBe(true));
+
+test('the previous kernel, to go back to, is the one that runs before the update', async () => {
+  const { intent } = await planOf('node update', { node: 'ovh4' }, cluster(), { nodes });
+  expect(intent['nodes']).toMatchObject([{ kernel: '6.17.4-2-pve' }]);
+});
 
 test('the node of the bot comes last, and before it the one with the gateway of guests', async () => {
   const world = cluster();
@@ -95,7 +100,7 @@ test('a token that may not reboot is refused before anything is installed', asyn
   expect(why).toBe("The bot's token lacks Sys.PowerMgmt on /nodes/ovh4");
 });
 
-test('a node is at rest before its installation, and again right before its reboot', async () => {
+test('an update waits for quorum, HA and replication before the installation, the reboot and the next node', async () => {
   const { steps } = await planOf('node update', { node: 'ovh1', reboot: 'yes' }, cluster(), { nodes });
   const atRest = { kind: 'cluster-settled', nodes: ['ovh1', 'ovh2', 'ovh3', 'ovh4'], jobs: ['103-0'] };
   for (const name of ['spare-ovh1', 'install-ovh1', 'reboot-ovh1', 'end-ovh1'])

@@ -21,7 +21,7 @@ async function answerTo(line: string, expected: string): Promise<string> {
   return world.alice.reads(expected);
 }
 
-test('a VM gets two names and a password; its plans name them, and either name removes the site', async () => {
+test('a VM’s site gets several names and a template with a password, and either name removes it', async () => {
   vm().config['ipconfig0'] = 'ip=10.1.0.77/24';
   await answerTo('proxy add wiki.example.org,www.example.org 200 80 template:Password', 'and has the password');
   await world.oscar.clicks('Approve', 'wiki.example.org');
@@ -55,7 +55,7 @@ test('the address of a VM without cloud-init comes from its agent, or is typed',
   await answerTo('proxy add d.example.org 200 80', '10.1.0.200 is what the VM itself reports');
 });
 
-test('a plain address is published and listed', async () => {
+test('a machine outside Proxmox is published by its address in house.proxy.upstreams, and listed', async () => {
   world.simulator.nodeProgram('ovh1').outside.open = (address) => address === '10.9.0.5';
   await answerTo('proxy add wiki.example.org 10.9.0.5:5000', 'Proxmox does not know which machine has it');
   await world.oscar.clicks('Approve', 'wiki.example.org');

@@ -20,10 +20,18 @@ describe('proxy add', () => {
     await expect(text).toMatchFileSnapshot(file);
   });
 
-  test('without a certificate in the template there is one step', async () => {
+  test('requests no certificate if the template has no {certificate}', async () => {
     const plan = await add({ rules: { template: { ...proxy.template, https: false } } });
     expect(verbs(plan)).toEqual(['ovh2 proxy.site']);
     expect(plan.observations).toContainEqual({ label: 'Certificate', value: 'none, as the template says' });
+  });
+
+  test('publishes a wildcard only with a template that names a certificate of its own', async () => {
+    const names = { domain: 'example.org,*.example.org' };
+    expect(await why({}, names)).toContain('checks a wildcard only through DNS');
+    const template = { ...proxy.template, text: 'ssl_certificate /etc/own.pem;', https: false };
+    const plan = await planOf('proxy add', { ...wanted, ...names }, fourNodes(), around({ rules: { template } }));
+    expect([verbs(plan), plan.intent['ownCertificate']]).toEqual([['ovh2 proxy.site'], true]);
   });
 
   test('refuses a name that another site has, whoever made it', async () => {
@@ -46,7 +54,7 @@ describe('proxy add', () => {
     expect((await add({ names: names.slice(1) })).risks).toEqual([]);
   });
 
-  test('refuses a name that leads nowhere or elsewhere, also with one of its addresses', async () => {
+  test('refuses a domain unless all its DNS records point to the proxy', async () => {
     expect(await refused({ reached: { addresses: [] } })).toMatchObject({
       why: 'DNS knows no address of wiki.example.org',
       next: 'add a DNS record that leads to 203.0.113.10, then wait some minutes',
@@ -104,7 +112,7 @@ test('a web site is published with a certificate, listed, and taken off again', 
   expect(existsSync(siteFile(world))).toBe(false);
 });
 
-test('without a certificate the site goes away again, and the card says until when', async () => {
+test('if Let’s Encrypt gives no certificate, the site is removed from nginx, and the card says when to retry', async () => {
   const world = await openWithProxy();
   world.simulator.nodeProgram('ovh1').outside.certbot = () => ({
     why: "Let's Encrypt gives no certificate for it now: too many certificates (5) already issued",

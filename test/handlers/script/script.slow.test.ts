@@ -37,7 +37,14 @@ describe('a script of the site', () => {
     const { oscar, nina, world, runs } = await open({ pve });
     await oscar.says(`script tidy 103 what:Images site:"it's; $(id)"`);
     const [tidy] = wantedAllowances(world.config, 'off').siteScripts;
-    await oscar.reads('run script tidy in CT 103', 'as root', 'images', ...TEXT.split('\n'), tidy!.sha256);
+    await oscar.reads(
+      'run script tidy in CT 103',
+      'as root',
+      'cannot be undone',
+      'images',
+      ...TEXT.split('\n'),
+      tidy!.sha256,
+    );
     expect(runs()).toEqual([]);
     await nina.clicks('Approve');
     await oscar.reads('Script OK: tidy in CT 103', 'Exit code 0', "tidied images of it's; $(id)");
@@ -135,13 +142,15 @@ describe('a script of the site', () => {
     world.guest(102)!.running = false;
     await oscar.says('script tidy 102 site:a');
     await oscar.reads('was not run', 'is stopped');
+    await world.nina.says('script tidy 103,102 site:a');
+    await world.nina.reads('102', 'is stopped');
     world.simulator.allowOnNodes({ siteScripts: [], units: [] });
     await oscar.says('script tidy 103 site:a');
     await oscar.reads('does not list the script tidy', 'bascule setup node --allow');
     expect(await world.store.requests({})).toEqual([]);
   });
 
-  test('keeps its output from the channel and the audit, also when it fails', async () => {
+  test('fails with an exit code other than 0, and its output is only behind Show output, not in the audit', async () => {
     const { oscar, vera, world, everythingPosted } = await open();
     const output = `${'filler\n'.repeat(400)}customer Dupont\npassword=${SECRET}\n`;
     simulatedScriptsOf(world.simulator.world).set('report', () => ({ output, exit: 3 }));
@@ -155,7 +164,9 @@ describe('a script of the site', () => {
     await vera.reads('exit code 3');
     await world.settled();
     expect(everythingPosted()).not.toContain('Dupont');
-    expect(JSON.stringify([await world.store.auditFrom(0, 500), world.logged])).not.toContain('Dupont');
+    const audit = await world.store.auditFrom(0, 500);
+    expect(JSON.stringify(audit)).toContain('script report');
+    expect(JSON.stringify([audit, world.logged])).not.toContain('Dupont');
     await oscar.clicks('Show output');
     await oscar.reads(`Output of ${id}`, 'customer Dupont');
     expect(vera.sees().join()).not.toContain('Dupont');
@@ -278,7 +289,7 @@ describe('in several guests, or at a set time', () => {
     expect(await nina.reads('printed-103')).not.toContain('printed-102');
   });
 
-  test('output is shown only of the guests whose files one may read', async () => {
+  test('script output covers only the guests whose files one may read, also with vmid:', async () => {
     const policy =
       '@id("site.no") forbid (principal, action == Action::"file.contents", resource is Guest) when { resource.tags.contains("no103") };';
     const { oscar, approved } = await openWithTags({}, { policy });
@@ -289,7 +300,7 @@ describe('in several guests, or at a set time', () => {
     await oscar.reads('No output of');
   });
 
-  test.each(['card', 'private'])('a failure stops the rest, with output: %s', async (output) => {
+  test.each(['card', 'private'])('a failed script skips the remaining guests, with output: %s', async (output) => {
     const { oscar, approved } = await openWithTags({ output }, { failsIn: 103 });
     await approved('script tidy 103,102');
     const card = await oscar.reads('FAILED, 0 of 2 done', 'Exit code 3', 'Not begun: 102');
@@ -298,7 +309,7 @@ describe('in several guests, or at a set time', () => {
     expect(ran).toEqual(['103']);
   });
 
-  test('a requester who may not end a risky script alone still keeps it from the next guest', async () => {
+  test('a stop skips the remaining guests, also if the requester may not end the risky script alone', async () => {
     const { oscar, approved } = await openWithTags();
     const agent = world.simulator.nodeProgram(world.guest(102)!.node);
     const answer = agent.answer.bind(agent);
@@ -358,6 +369,8 @@ describe('in several guests, or at a set time', () => {
     ['102 at:22:00', { risk: 'destructive' }, 'cannot wait for a set time'],
     ['tag:fleet', { guests: [102, 103] }, 'The config does not name'],
     ['tag:fleet', { guests: [103] }, 'no list, tag or pool'],
+    ['102 days:10', { options: { days: { min: 1, max: 9 } } }, 'from 1 to 9'],
+    ['102 site:A1', { options: { site: { pattern: '[a-z]+' } } }, '[a-z]+'],
   ])('script tidy %s is refused with %o', async (typed, settings, why) => {
     const { alice } = await openWithTags(settings);
     await alice.says(`script tidy ${typed}`);

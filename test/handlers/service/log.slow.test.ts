@@ -3,7 +3,7 @@ import { unitJournalsOf } from '../../../adapters/simulator/node-program/units.t
 import { openScriptsWorld, SECRET } from '../script/scripts-world.ts';
 import { sitePolicy } from '../site-policy.ts';
 
-test('a listed unit shows its log privately and masked, to those who may read the files of that guest', async () => {
+test('service log shows the journal privately and masked, to those who may read the files of that guest', async () => {
   const rule =
     'permit (principal == Person::"vera", action == Action::"file.contents", resource) when { context.early || (resource is Guest && resource.vmid == 102) };';
   const units = [{ guests: [102, 104], log: ['cron'] }];

@@ -5,7 +5,7 @@ import { addSites } from '../../../adapters/simulator/systems/web.ts';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
 import { openScriptsWorld, UNITS } from '../script/scripts-world.ts';
 
-test('a listed unit is restarted from the alert that it has failed', async () => {
+test('service restart and service log are buttons on the alert for a failed service', async () => {
   const systems = { services: [{ guests: [104], units: ['mongod.service'] }] };
   const { oscar, nina, world, minutesPass } = await openScriptsWorld({ simulator: { speed: 1 }, cluster: { systems } });
   await minutesPass(4);
@@ -36,7 +36,7 @@ test('a listed unit is restarted from the alert of a dead site', async () => {
   await oscar.reads('Resolved: query.example.org answers again');
 });
 
-test('a listed unit that does not come up has failed, and one that is listed only for its log is not restarted', async () => {
+test('service restart fails unless the unit is active afterwards, and refuses one listed only for its log', async () => {
   const { oscar, world, runs, approved } = await openScriptsWorld({ pve: '8.4' });
   containerServicesOf(world.guest(104)!).units.set('mongod', 'looping');
   await approved('service restart mongodb Mongod.service');

@@ -17,7 +17,7 @@ const listOf = (more: Partial<NodeUpdates>) =>
 const LACKS_SECURITY = { missingSuites: ['trixie-security'] };
 const NAMES_THE_GAP = expect.stringContaining("ovh1: No repository was found for Debian's trixie-security");
 
-test('the list counts the pending updates, and those for security', async () => {
+test('update list counts the pending updates, and those for security', async () => {
   expect((await listOf(waitingUpdates())).title).toContain('2 updates (1 security)');
 });
 

@@ -33,7 +33,7 @@ test.each([
   ['dnf', 'nothing', 0, /dnf upgrade -y/],
   ['apk', 'nothing', 0, /apk upgrade/],
   ['pacman', 'nothing', 1, /^No supported package manager/],
-])('with %s, of which %s fails, the script of the manual exits with %i', (program, failsFor, exit, output) => {
+])('with %s, of which %s fails, the script update-packages exits with %i', (program, failsFor, exit, output) => {
   expect(runWith(program, failsFor)).toEqual({ exit, output: expect.stringMatching(output) });
 });
 

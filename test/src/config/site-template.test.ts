@@ -9,7 +9,7 @@ const read = (text: string) => readSiteTemplate(openTempFolder().put('site.conf'
 const plain = 'server { server_name {domain}; location / { proxy_pass http://{address}:{port}; } }\n';
 const secure = 'server { ssl_certificate {certificate}; ssl_certificate_key {key}; }\n';
 
-test('with a certificate it needs the challenge, and the part that waits for it', () => {
+test('a template gets a certificate only with {certificate}, and then needs {challenge} and # https', () => {
   expect(read(plain)).toMatchObject({ text: plain, https: false });
   expect(read(`${plain}{challenge}\n# HTTPS\n${secure}`)).toMatchObject({ https: true });
   expect(() => read(plain + secure)).toThrow('has no line "# https" before the part that needs it');

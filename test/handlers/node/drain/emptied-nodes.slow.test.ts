@@ -12,7 +12,7 @@ test('nobody is told to return a node that an update still works on', async () =
   await world.oscar.reads('ovh3 was emptied', 'wait until the run on ovh3 has ended');
 });
 
-test('a node that was emptied takes no guest until it returns', async () => {
+test('no guest is placed on a drained node until it returns', async () => {
   const world = fourNodes();
   world.nodes[2] = { ...world.nodes[2]!, hastate: 'maintenance' };
   const { next, why } = await refusalOf('ct migrate', { vmid: '103', target: 'ovh3' }, world);

@@ -8,7 +8,7 @@ function looksAgain(world: World, ...parts: string[]): Promise<string> {
   return world.oscar.reads(...parts);
 }
 
-test('the card stops saying that a node may go off when that stops being true, and a new message says so', async () => {
+test('when a drained node is no longer safe to switch off, its card and a new message say so', async () => {
   const world = await openNodes();
   await approve(world, 'node drain ovh2 for:4h', 'empty node ovh2');
   await world.oscar.reads('Empty, safe to switch off: ovh2');

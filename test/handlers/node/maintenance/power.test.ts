@@ -16,7 +16,7 @@ describe('rebooting and switching off a node', () => {
   });
   afterAll(() => world.close());
 
-  test('its guests go down with it only where the plan names them, and run again afterwards', async () => {
+  test('node reboot shuts guests down only with down:yes, names them, and starts them afterwards', async () => {
     await world.oscar.says('node reboot ovh4');
     const refusal = await world.oscar.reads('ovh4 was not rebooted');
     expect(refusal).toContain('Guests would go down: 120 staging and 200 docker-staging');
@@ -35,7 +35,7 @@ describe('rebooting and switching off a node', () => {
     expect([world.guest(120)!.running, world.guest(200)!.running]).toEqual([true, true]);
   });
 
-  test('what does not come back is named', async () => {
+  test('a guest that does not start after the reboot is named', async () => {
     Object.assign(world.guest(120)!, { startFails: 'no bridge vmbr7' });
     await world.oscar.says('node reboot ovh4 down:yes');
     const { bootedAt } = world.simulator.world.node('ovh4');
@@ -50,7 +50,7 @@ describe('rebooting and switching off a node', () => {
     expect(world.guest(200)).toMatchObject({ running: true });
   });
 
-  test('one that is switched off stays off, and says who can switch it on', async () => {
+  test('node shutdown leaves the node off, and says how to switch it on', async () => {
     // Since its boot the node starts its guests by itself.
     const tasks = () => world.simulator.tasks.of('ovh4');
     await world.slack.waitFor(() => tasks().every(({ status }) => status === 'stopped'), 'ovh4 to be idle');
@@ -104,7 +104,7 @@ describe('a node is not switched off', () => {
     expect((await refusalOf('node reboot', { node: 'ovh4' }, world)).why).toContain('Ceph is currently missing copies');
   });
 
-  test('when the others would reset without it; without HA it is a danger that is named', async () => {
+  test('if a cluster with HA would lose quorum; without HA that is only a warning', async () => {
     const world = withNodesOff(fourNodes(), 'ovh4');
     const plan = await planOf('node shutdown', { node: 'OVH2', down: 'yes' }, world);
     expect(plan.risks.map(({ says }) => says)).toContain(
@@ -126,4 +126,15 @@ test.each([
   world.guests = world.guests.map((guest) => ({ ...guest, onboot }));
   const { risks } = await planOf(command, { node: 'ovh2', down: 'yes' }, world, { bot: { host: 'wiki', keys: '' } });
   expect(risks.find(({ code }) => code === 'carries-bot')?.says).toContain(words);
+});
+
+test('on two nodes, node reboot with down:yes moves no guest, and with HA it needs a QDevice', async () => {
+  const world = fourNodes();
+  world.nodes = world.nodes.slice(0, 2);
+  const wanted = { node: 'ovh2', down: 'yes' };
+  expect((await planOf('node reboot', wanted, world)).intent['guests']).toEqual([117]);
+  world.services = [{ sid: 'ct:103', node: 'ovh1', state: 'started', requested: 'started' }];
+  expect((await refusalOf('node reboot', wanted, world)).next).toContain('add a QDevice');
+  world.membership = { expected: 3, present: 3, needed: 2 };
+  expect((await planOf('node reboot', wanted, world)).title).toBe('Reboot node ovh2');
 });

@@ -29,7 +29,7 @@ test('a node is emptied before apt, has noout for its turn, and names the guest 
   expect([nooutAtReboots, hasNoout(world)]).toEqual([[true], false]);
 });
 
-test('a failed build and a warning of the boot loader stop the reboot until somebody has approved them', async () => {
+test('a missing DKMS module and a warning of the boot loader stop the reboot until the next plan is approved', async () => {
   const { world, nooutAtReboots } = await openWithCeph();
   packages(world, 'ovh3').missingModule = { name: 'r8125', because: 'build-fails' };
   packages(world, 'ovh3').loaderWarning = 'grub-install: error: disk not found';
@@ -86,7 +86,7 @@ test.runIf(hasHistory)(
   },
 );
 
-test('a single host names the guests that go down, and starts them again', async () => {
+test('the update of a single host names the guests that go down, and starts them again', async () => {
   const { cluster: _, ...spec } = demoWorld('9.2');
   const guests = spec.guests
     ?.filter(({ node }) => node === 'ovh1')

@@ -30,7 +30,7 @@ const WANTED = { domain: 'www.example.org', vmid: '103', port: '8080' };
 const plan = (seen: Around, more = {}) => planOf('proxy add', { ...WANTED, ...more }, fourNodes(), seen);
 const refusal = (seen: Around, more = {}) => refusalOf('proxy add', { ...WANTED, ...more }, fourNodes(), seen);
 
-test('one step writes the site anew with its names, marker and template, and its undo has the old target', async () => {
+test('proxy add points a site at another guest and port, keeps its certificate and template, and can undo it', async () => {
   const { steps, risks, title, guests } = await plan(around(templates.office.text));
   const { domain, aliases, marker } = SITE;
   const kept = { domain, aliases, marker, https: true, template: templates.office.text };

@@ -20,7 +20,7 @@ describe('on a node that has a twin', () => {
   eachTestHasBoth();
   beforeEach(installNginx);
 
-  test('a site gets a file of its own, then a certificate, then https; and all of it goes again', async () => {
+  test('a site’s placeholders are filled in, the part below # https follows the certificate, and all is removed', async () => {
     const [absent, dry, done, there] = await modes('proxy.site', site, 'probe', 'dry-run', 'run', 'probe');
     expect(absent).toMatchObject({ state: 'absent' });
     expect(dry.would.map(({ command }: { command: string[] }) => command[1])).toEqual(['rm', 'dd', 'chmod', 'mv']);
@@ -41,6 +41,7 @@ describe('on a node that has a twin', () => {
       'partial',
     ]);
     expect(text()).toContain('ssl_certificate /etc/letsencrypt/live/bascule-wiki.example.org/fullchain.pem;');
+    expect(text()).toContain('ssl_certificate_key /etc/letsencrypt/live/bascule-wiki.example.org/privkey.pem;');
     expect(text()).toContain('proxy_pass http://10.1.0.117:8080; proxy_set_header Host ${host};');
     const told = {
       domain: about.domain,
@@ -66,7 +67,7 @@ describe('on a node that has a twin', () => {
     expect(text()).toBeUndefined();
   });
 
-  test('nobody else’s name and nobody else’s file is taken', async () => {
+  test('an nginx file that Bascule did not write is never changed, and its names are not taken', async () => {
     for (const domain of ['shop.example.org', 'old.example.org'])
       expect(await both('proxy.site', { ...site, domain }, 'dry-run')).toMatchObject({
         kind: 'conflict',
@@ -92,7 +93,7 @@ describe('on a node that has a twin', () => {
     expect((await both('proxy.sites', { vmid: 103 })).sites).toMatchObject([{ edited: true, https: false }]);
   });
 
-  test('what nginx refuses is taken away again, and what stood there before is back', async () => {
+  test('nginx keeps its previous configuration if it refuses a site', async () => {
     const broken = { ...site, template: 'server {\n  server_name {domain};\n' };
     expect(await both('proxy.site', broken)).toMatchObject({
       kind: 'refused',

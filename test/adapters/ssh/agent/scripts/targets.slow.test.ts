@@ -95,7 +95,7 @@ describe('on a node that has a twin', () => {
       ['exec', 'in-doubt', "VM 102 qga command 'guest-exec' failed - got timeout"],
       ['exec-status', 'in-doubt', "Agent error: Invalid parameter 'pid'"],
       ['exec-status', 'in-doubt', "Configuration file 'nodes/ovh1/qemu-server/102.conf' does not exist"],
-    ])('when %s fails, it ends as %s after %j', async (command, kind, said) => {
+    ])('when %s of the guest agent fails, the script ends as %s after %j', async (command, kind, said) => {
       const args = inVm('true');
       writeFileSync(tool(`agent-says-${command}`), `${said}\n`);
       expect(await ask(args)).toMatchObject({ kind, why: expect.stringContaining(said.split('\n').at(-1)!) });

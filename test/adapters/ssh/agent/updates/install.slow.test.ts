@@ -8,7 +8,7 @@ eachTestHasNode(PENDING_UPGRADE);
 const CHANGED = 'the packages have changed since the approval';
 const hasDpkgRun = () => existsSync(`${node.folder}/dpkg-ran`);
 
-test('apt’s gate lets the approved upgrade through to dpkg, and no other may follow under the same id', async () => {
+test('the approved upgrade reaches dpkg, the log of apt is named, and no other may follow under the same id', async () => {
   await resultOf(...INSTALL);
   const logFile = expect.stringContaining(`/var/lib/bascule-updates/runs/${run}.log`);
   expect(await resultOf('update.status', { run })).toMatchObject({ state: 'done', touched: true, logFile });
@@ -59,7 +59,7 @@ test('an update is in doubt when systemd-run is killed', async () => {
   await expectFailure(INSTALL, 'in-doubt: killed by a signal');
 });
 
-test('an installation that ends half way says how dpkg can finish', async () => {
+test('an installation that fails halfway advises dpkg --configure -a', async () => {
   await give({ 'tools/dpkg-query': 'test -e $NODE/dpkg-ran && echo "iF  app" || echo "ii  app"' });
   await resultOf(...INSTALL);
   const { evidence } = await resultOf('update.install', INSTALL[1], 'probe');
