@@ -42,6 +42,7 @@ type SilenceIntent = {
   readonly events?: string;
 };
 
+/** “This is expected…” runs this command. What a silence then covers is decided in src/core/alerts/exceptions.ts. */
 export const alertSilence = defineCommand({
   name: 'alert silence',
   summary: 'Mark an alert as expected, or post no alerts about a node, guest, storage, job or kind of alert',

@@ -2,6 +2,7 @@ import { defineCommand } from '../../src/core/commands/command.ts';
 import { countOf, formatDayNear } from '../../src/core/text/format.ts';
 import { choiceOption, optional } from '../options/index.ts';
 
+/** src/incidents/ sends the test alert: notifying/test-alert.ts to the channels, and pagers.ts to the pagers. */
 export const alertTest = defineCommand({
   name: 'alert test',
   summary: 'Post a test alert to every place where a real one would go',

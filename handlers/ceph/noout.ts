@@ -35,6 +35,7 @@ const lengthOption = defineOption({
   read: durationReader(MINUTE, MAX_NOOUT_SECONDS),
 });
 
+/** Stops Ceph from rebalancing. handlers/schedules/ceph-noout.ts clears the flag afterwards. */
 export const cephNoout = defineCommand({
   name: 'ceph noout',
   summary: 'Keep Ceph from copying the data of stopped disks, for the time of a maintenance',

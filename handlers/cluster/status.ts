@@ -25,6 +25,7 @@ import { answerOf, attempt, describeAttempt } from './reading/attempt.ts';
 
 const MAX_NAMED_JOBS = 5;
 
+/** Whether guests, backups and replicas allow a green tick is decided in src/core/alerts/outcome-text.ts. */
 export const clusterStatus = defineCommand({
   name: 'cluster status',
   summary: 'The state of the nodes and their guests at a glance',

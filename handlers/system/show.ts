@@ -23,7 +23,7 @@ export const systemShow = defineCommand({
     ...aliasesFor('storage', 'zpool status …', 'zfs status …'),
     ...aliasesFor('kubernetes', 'kubectl get nodes'),
   ],
-  // It names addresses, peers and pods.
+  // Only the asker sees the reply, since it names addresses, peers and pods.
   private: true,
   risk: 'read',
   everyCluster: true,

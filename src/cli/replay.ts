@@ -18,6 +18,7 @@ import { readableRows } from '../monitoring/detectors/read-answers.ts';
 /**
  * `bascule replay FILE… [--json]` sends recorded answers through monitoring's own code, and shows what it would post in
  * the end. A recording is `{meta, timeline}`, `{meta, requests}` or, for a webhook, `{meta, request}`.
+ * replay-messages.ts prints the messages of each channel, and why others would not be posted.
  */
 
 export interface Recording {

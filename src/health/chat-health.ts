@@ -29,7 +29,7 @@ export class ChatHealth {
     this.#parts = parts;
   }
 
-  /** Whether every alert channel works, or has a substitute that does. */
+  /** The heartbeat stops if alerts cannot be delivered: every alert channel, or a substitute for it, must work. */
   get isHeard(): boolean {
     const { config } = this.#parts;
     return !Object.keys(config.clusters).some((name) =>

@@ -16,8 +16,8 @@ const INTERVAL_MS = toMs(MINUTE);
 const TIMEOUT_MS = toMs(10);
 
 /**
- * Calls an outside monitor every minute while the bot leads, monitors and can be reached in chat. Otherwise it stays
- * silent, so that the monitor raises the alarm.
+ * Calls the heartbeat monitor at `deadMan.url` every minute while the bot leads, monitors and can deliver alerts
+ * (see chat-health.ts). Otherwise it stays silent, so that the monitor raises the alarm.
  */
 export class Heartbeat {
   readonly #parts: HeartbeatParts;

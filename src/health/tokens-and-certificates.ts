@@ -8,7 +8,7 @@ import { idOfToken } from '../core/site/monitoring-rights.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { expiryDate } from '../monitoring/conditions/certificates.ts';
 
-/** These checks warn before the bot loses an API. Once it has, monitoring posts that with its cause. */
+/** Warns before the bot loses an API, as when a token is about to expire. Monitoring posts the loss itself. */
 
 const WARN_BEFORE = 14 * DAY;
 const URGENT_BEFORE = 2 * DAY;

@@ -39,6 +39,7 @@ export class KeepOffOrders {
   }
 }
 
+/** Silenced alerts count too: a node with lost changes must still stay off. */
 export function ordersOfAlerts(open: readonly Incident[]): NodeOrders {
   const hasNoQuorum = open.some(({ key }) => key === 'quorum');
   const cleanups = open.filter(({ kind }) => kind === 'failover-cleanup');

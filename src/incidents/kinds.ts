@@ -36,7 +36,7 @@ export interface MonitoringStart {
   readonly looked?: number | undefined;
 }
 
-/** Whether the problem began before monitoring did, or may have. */
+/** Whether the problem may have existed when monitoring first started, so that it gets no alert of its own. */
 export function predatesMonitoring(news: News, start: MonitoringStart): boolean {
   // Data that are stalled must wake somebody, however long ago that began.
   if (news.facts?.nature === 'data' && news.severity === 'critical') return false;

@@ -206,6 +206,7 @@ export class Pagers {
     return whyRouteRejects(filters, incident, (vmid) => this.#parts.marks?.(incident.cluster, vmid)) === undefined;
   }
 
+  /** Only the pager's own quiet hours hold back a page. Those of a channel do not. */
   #quietUntil(pager: Pager, cluster: string, severity: Severity, at: number): number | undefined {
     return routeQuietUntil(pager, severity, this.#parts.config.clusters[cluster]?.zone ?? 'UTC', at);
   }

@@ -53,7 +53,7 @@ export function clusterAlertRoutes(
   });
 }
 
-/** An error or worse that no route accepts goes to the first place all the same: routes sort alerts, and lose none. */
+/** An error or critical alert that matches no channel goes to the first one, so that no filter loses it. */
 export function routesForIncident(
   routes: readonly AlertRoute[],
   incident: Incident,

@@ -25,7 +25,7 @@ interface LastMessageParts extends Pick<BasicParts, 'config' | 'chats' | 'clock'
 const TITLE = 'Bascule STOPPED: it cannot write its store';
 const noGuest = () => undefined;
 
-/** Tries once to reach the channels and pagers of a critical alert, without the store. */
+/** When the store fails, this tries once to reach the channels and pagers of a critical alert without it. */
 export async function postLastMessage(parts: LastMessageParts, { why, next }: StoreFault): Promise<void> {
   const { config, clock, log } = parts;
   const orStandby = 'url' in config.store ? ' or another takes over' : '';

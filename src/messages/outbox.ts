@@ -9,7 +9,7 @@ import { within } from '../core/waiting/within.ts';
 import { DeliveryFailures } from './delivery-failures.ts';
 import type { Fallback, FindFallback } from './pick-other-channel.ts';
 
-/** The pauses after the first failed tries; after every later one comes the longest. */
+/** While the chat is down, a message is tried again after these pauses, and from then on after the longest. */
 const FIRST_PAUSES_MS = [1, 2, 5, 15, MINUTE].map(toMs);
 const LONGEST_PAUSE_MS = toMs(5 * MINUTE);
 

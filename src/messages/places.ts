@@ -34,7 +34,7 @@ export function alertPlaces(config: ChannelConfig, cluster: string): readonly Ch
   return alerts.length > 0 ? alerts.map(placeOfSetting) : noticePlaces(config, cluster);
 }
 
-/** Whether a channel gets the alerts of every guest. */
+/** A channel that filters by tag or pool gets no weekly lists and no recovery plan, since they name every guest. */
 export const coversAllGuests = ({ pools, tags }: AlertRule): boolean => pools.length + tags.length === 0;
 
 /** A channel that gets the alerts of only some guests is not shown what is requested for others. */

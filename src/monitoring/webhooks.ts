@@ -14,7 +14,7 @@ import { readNotification } from './detectors/notification-text.ts';
 /**
  * Receives the notifications of PVE and PBS: `POST /hooks/pve/<cluster>` and `/hooks/pbs/<name>`. Neither signs anything
  * or tries again (PVE 9.2, PBS 3.2), so webhooks only speed monitoring up: the detectors get the body, and the
- * cluster is polled. A process on standby stores the body for the leader.
+ * cluster is polled (polling/poller.ts). A process on standby stores the body for the leader.
  */
 
 export interface WebhooksParts extends Pick<BasicParts, 'clock' | 'log'> {

@@ -6,7 +6,7 @@ import { type News, NO_LONGER_SEEN } from './news.ts';
 import type { ClosedFor } from './news-facts.ts';
 import { hasTrait, isKind } from './news-kinds.ts';
 
-/** Whether it reports something that happened once, so that it can be closed by hand. */
+/** “This is expected…” closes an alert about a past event, such as a cancelled backup, instead of silencing it. */
 export const isAboutPastEvent = (alert: Pick<Incident, 'news'>): boolean =>
   openMembers(alert).every(
     ({ kind, facts }) =>

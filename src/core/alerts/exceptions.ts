@@ -33,7 +33,7 @@ export function applyExceptions(
   return first && { verdict, by: [first, ...others] };
 }
 
-/** A state may be intended for some weeks. A failure with an end, or anything for some hours, still has to be fixed. */
+/** An accepted state allows a green tick. A failure with an end, or anything for some hours, is only put off. */
 function accepts({ source, since, until }: Exception, { kind }: Problem): boolean {
   if (source === 'run' || source === 'shutdown') return false;
   if (until === undefined || source !== 'silence' || kind === 'backup-not-covered') return true;
@@ -132,6 +132,7 @@ const isAbsenceOf = (subject: ExceptionSubject, problem: Problem) =>
 const isWorkOnServer = ({ storage = '', datastore, kind, until }: Exception) =>
   storage.startsWith('pbs:') && until !== undefined && (kind ?? datastore) === undefined;
 
+/** Under a silence with no end, a worse state is posted again, as when a storage fills further. */
 function isWorseThanAccepted(exception: Exception, problem: Problem): boolean {
   const { source, until, alerts } = exception;
   if (source !== 'silence') return false;

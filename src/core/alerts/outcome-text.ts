@@ -5,7 +5,7 @@ import { capitalize, countOf, linesAtMost, listFirstNames } from '../text/format
 import { guestsPart, timePart, vmidAndName } from '../text/parts.ts';
 import { isAboutWholeQuestion, type Outcome, QUESTIONS, type Question, type ShownOutcome } from './outcome.ts';
 
-/** Every card that may be green words the outcomes here, so that no two disagree. */
+/** Decides the green tick of `cluster status`, `alert list` and the daily report, and says what was checked. */
 
 export interface OutcomeSummary {
   /** It is `good` only if every outcome is good or accepted. */

@@ -25,6 +25,7 @@ import { type FirstLook, sharedStartCard, startCard } from './card.ts';
 /**
  * When monitoring of a cluster starts, it finds problems that have existed for days. They share one card, and from then
  * on only changes are posted. What happens during this start-up phase still gets a card of its own.
+ * `predatesMonitoring` in ../kinds.ts tells the two apart.
  */
 
 /** The start-up phase lasts from `since` to `until`, in epoch milliseconds. */

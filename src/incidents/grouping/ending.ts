@@ -3,7 +3,7 @@ import { newestPerMember } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { titleOf } from '../news-text.ts';
 
-/** An alert is called resolved only with proof that the thing is OK again. Every other end has words of its own. */
+/** An alert is resolved only when the thing is seen working again. At any other end, its card turns grey. */
 
 /**
  * `unseen` is an end without proof, and `closed` one that no detector has reported. `lapsed` is the end of a one-off event,

@@ -143,7 +143,10 @@ export const isFlapping = ({ flaps }: Incident): boolean => flaps + 1 >= POSTED_
 const endOf = ({ resolvedAt, changedAt }: Incident): number => resolvedAt ?? changedAt;
 const lengthOf = (alert: Incident): number => endOf(alert) - alertSince(alert);
 
-/** Compares an alert that is not posted yet with its earlier episodes. `resolved` are those of a day, newest first. */
+/**
+ * A problem that keeps coming back is posted three times, and then once a day unless it gets worse or lasts much longer.
+ * `incident` is not posted yet, and `resolved` are the alerts of a day, newest first.
+ */
 export function withRepeats(incident: Incident, resolved: readonly Incident[]): Incident {
   const { key, news, openedAt, severity } = incident;
   const earlier = resolved.filter((other) => hasMember(other, key));

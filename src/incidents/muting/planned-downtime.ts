@@ -13,8 +13,8 @@ import { formatDuration } from '../../core/text/format.ts';
 import { isAtLeastNow } from '../grouping/points.ts';
 
 /**
- * What a run does to the node whose turn it is raises no alarm. That follows from its journal and is stored nowhere, so
- * it ends with the run, however that ends: what is still wrong then is posted.
+ * A run's planned reboot of a node, or other work on it, raises no alarm. That follows from its journal and is stored
+ * nowhere, so it ends with the run, however that ends: what is still wrong then is posted.
  */
 
 export interface PlannedDowntime {

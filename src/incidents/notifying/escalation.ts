@@ -12,7 +12,7 @@ import { findMutes, isAcknowledgedOrSnoozed, mutesAfterAnswer } from '../muting/
 
 /**
  * An edit notifies nobody. This file decides, for every kind of news, when a change of an open alert must notify again:
- * something is new, is worse, or asks for another step. Times are epoch milliseconds.
+ * something is new, gets worse, or asks for another step, even if acknowledged. Times are epoch milliseconds.
  */
 
 /** The pause between two escalations of one alert doubles up to these, so that a storm does not become a flood. */

@@ -15,7 +15,7 @@ const REMINDER_DELAYS = [FIRST_DELAY, 45 * MINUTE, 180 * MINUTE];
 /** Nobody is reminded of an alert until some place has shown it for this long. */
 export const FIRST_REMINDER_MS = toMs(FIRST_DELAY);
 
-/** People are reminded only of an open, critical alert that is not held back, acknowledged or snoozed. */
+/** An open, critical alert is repeated up to three times, unless it is held back, acknowledged or snoozed. */
 export function isReminderDue(incident: Incident, now: number): boolean {
   const { state, severity, acknowledged, snoozed, heldFor, remindedAt, openedAt } = incident;
   if (state !== 'open' || severity !== 'critical' || acknowledged || heldFor !== undefined) return false;

@@ -10,7 +10,7 @@ import { routeQuietUntil } from '../quiet-hours.ts';
 import { withRouteMentions } from '../routes.ts';
 import type { IncidentMessages } from './messages.ts';
 
-/** Posts the alert in each channel where a real one would go. Each result is known after the first try there. */
+/** Posts the test alert in each channel where a real one would go, with one try for each result. Pagers: ../pagers.ts. */
 export async function postTestAlert(
   incident: Incident,
   messages: IncidentMessages,

@@ -44,8 +44,8 @@ export function pagerNewsOf(alerts: readonly Incident[], least: Severity, now: n
 }
 
 /**
- * The alerts of one card are one alert to a service. Returns undefined where it is up to date, or where they are held
- * back or snoozed. A silence resolves the page.
+ * The alerts of one card are one page, with a follow-up when they are acknowledged or resolved. Returns undefined if
+ * none is due. A silence or a snooze holds back a page, and a silence also resolves one that was sent.
  */
 export function nextPagerCall(
   alerts: readonly Incident[],

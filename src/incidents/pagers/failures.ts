@@ -26,7 +26,7 @@ interface FailureStreak {
   readonly notice?: { readonly cluster: string; readonly key: string };
 }
 
-/** Knows which services fail, when they may be called again, and says so in the chat. */
+/** Decides when a failed call to a pager is retried, and reports the failures in the alerts channel. */
 export class PagerFailures {
   readonly #parts: FailuresParts;
   /** The key is the name of the service. */

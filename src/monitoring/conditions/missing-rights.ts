@@ -14,7 +14,7 @@ import { missingRightsKey, rightsSourceOf } from '../detectors/rights/sight.ts';
 import type { Trouble } from '../systems/tracking.ts';
 import { defineCondition } from './condition.ts';
 
-/** Posts what a token does not see. One that was made for some guests or datastores is posted only when it loses one. */
+/** Posts what a token cannot see. One that was made for some guests or datastores is posted only if it loses rights. */
 
 interface ToldGaps {
   readonly source: string;

@@ -222,7 +222,7 @@ function isStoppedOnPurpose(memory: StoppedGuestsMemory, { guest, down, holder }
   return down.onboot === false || (memory.bootedAt?.[node] ?? 0) <= Math.max(leftOffAt, cameAt);
 }
 
-/** Returns when somebody stopped the guest, or created, restored or rolled it back without starting it. */
+/** Returns when the guest was stopped on purpose, or created, restored or rolled back without a start. */
 function whenLeftOff(memory: StoppedGuestsMemory, vmid: number, down: DownGuest, world: DetectorWorld) {
   const { order, work } = memory.last?.[vmid] ?? {};
   const ranAt = memory.ran[vmid];

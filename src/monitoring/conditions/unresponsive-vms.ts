@@ -21,7 +21,10 @@ import {
   seeVms,
 } from './guest-agents/memory.ts';
 
-/** Proxmox lists a VM as running after a kernel panic, and with a frozen QEMU. Only its agent falls silent (PVE 9.2). */
+/**
+ * Proxmox lists a VM as running after a kernel panic, and with a frozen QEMU. Only its agent falls silent (PVE 9.2).
+ * guest-agents/memory.ts decides which VMs are checked, and when one counts as hung.
+ */
 
 type Told = { readonly vmid: number; readonly node: string };
 

@@ -151,6 +151,7 @@ function reportNotification(
   return otherMailNews(notification, sentAt);
 }
 
+/** A test of the webhook raises no alert, but the next daily report mentions it. */
 function testNews({ title, message, hostname }: ProxmoxNotification, at: number): DetectedNews {
   const [firstLine] = message.trim().split('\n');
   return {

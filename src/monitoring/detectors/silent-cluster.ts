@@ -20,8 +20,8 @@ import { isWebhookEndpoint } from './notification-text.ts';
 import { guestsLastSeen } from './unanswered/news.ts';
 
 /**
- * Detects that the bot has had no usable answer from the cluster, or about its HA, for a while. That says nothing of how
- * the cluster or HA are.
+ * Detects that a cluster does not answer, or not about its HA, and names a refused token or a changed certificate as the
+ * cause. That says nothing of how the cluster or HA are.
  */
 
 export interface NoAnswerMemory {

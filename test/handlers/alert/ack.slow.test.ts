@@ -3,7 +3,7 @@ import { NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
 import { HOUR, MINUTE, open } from '../../src/incidents/news-world.ts';
 import { OPS } from '../../support/fakes/bot-world.ts';
 
-test('one click acknowledges; reminders stop, and who did it stands on the card', async () => {
+test('Acknowledge stops the reminders of an alert, and its card says who pressed it', async () => {
   const { world, take, tick, lost, firstOpenAlert } = await open();
   await take(lost());
   await tick(16 * MINUTE);

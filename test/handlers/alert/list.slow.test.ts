@@ -26,12 +26,15 @@ const WITH_STANDBY_OFF: (typeof TONES)[number] = [
   [{ ...runs(101, UNREAD), isAccepted: true, awaitsQuorum: true }],
 ];
 
-test.each([...TONES, WITH_STANDBY_OFF])('the list is %s where it says “%s”', async (tone, words, outcomes) => {
-  const card = await answerOf('alert list', {}, fourNodes(), {
-    alerts: { ...noAlerts, outcomes: async () => outcomes },
-  });
-  expect([card.tone, textOf(card)]).toEqual([tone, expect.stringContaining(words)]);
-});
+test.each([...TONES, WITH_STANDBY_OFF])(
+  'alert list is green only if all is good (%s): “%s”',
+  async (tone, words, outcomes) => {
+    const card = await answerOf('alert list', {}, fourNodes(), {
+      alerts: { ...noAlerts, outcomes: async () => outcomes },
+    });
+    expect([card.tone, textOf(card)]).toEqual([tone, expect.stringContaining(words)]);
+  },
+);
 
 test('alert list has the silences, and the problems that were not posted', async () => {
   const { world, take, lost } = await open();

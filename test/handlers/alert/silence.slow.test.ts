@@ -8,9 +8,10 @@ import type { World } from '../../support/fakes/bot-world.ts';
 import { openFleetWorld } from '../../support/fakes/fleet-world.ts';
 import { site } from '../../support/fakes/policy-questions.ts';
 
-test('a silence is confirmed, holds for its time, and what is still open then is told', async () => {
+test('alert silence is confirmed and audited, and what is still wrong at its end is posted', async () => {
   const { world, take, tick, lost, cards } = await open();
   await world.oscar.says('alert silence node:ovh2 for:2h reason:"new RAM"');
+  await world.oscar.reads('Not posted', 'Still posted', 'whatever is still wrong at the end');
   await world.oscar.runsIt();
   const { id } = await world.becomes('done', 'alert silence');
   expect(await world.store.auditOf(id)).toContainEqual(expect.objectContaining({ who: 'oscar' }));
@@ -44,7 +45,7 @@ describe('“This is expected…” on a card', () => {
     await world.settled();
   }
 
-  test('one declaration lasts when the state comes back, is renewed when it is worse, and can be undone', async () => {
+  test('the silence applies when the state comes back, and a worse state is posted and can be accepted too', async () => {
     const { world, take, tick, at, cards, firstOpenAlert } = await open();
     await take(full(92, { at: at() + 200 }));
     await confirm(world, await ask(world, 'archive'));
@@ -92,7 +93,7 @@ describe('“This is expected…” on a card', () => {
     expect(await firstOpenAlert()).toMatchObject({ state: 'open' });
   });
 
-  test('the rules about its guests hold, and nobody accepts the problem of a hidden guest', async () => {
+  test('policies apply to the silence, and nobody accepts the problem of a hidden guest', async () => {
     const directory = site({
       'site.cedar': `@id("site.hidden") forbid (principal == Person::"oscar", action == Action::"guest.see", resource is Guest) when { resource.vmid == 104 };
        @id("site.loud") @says("The wiki stays monitored") forbid (principal, action == Action::"alert.silence", resource is Guest) when { resource.vmid == 117 };`,

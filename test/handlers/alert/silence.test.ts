@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
-test('a silence must say what about, and of what there is', async () => {
+test('alert silence needs a subject that exists, and an end or a reason', async () => {
   const refused = async (options: Record<string, string>) =>
     (await refusalOf('alert silence', options, fourNodes())).why;
   expect(await refused({})).toBe('You did not say what to silence');

@@ -25,7 +25,7 @@ test('a test alert says where it did not arrive, and what is missing where it di
   world.slack.world.rules.clear();
 });
 
-test('a critical test alert rings too, and says so', async () => {
+test('alert test severity:critical also calls the pager, and says whether it accepted the test alert', async () => {
   const { phone, world } = await openWithPhone();
   await world.alice.says('alert test severity:critical');
   await world.alice.reads('Test alert posted to 2 places', 'pager phone: it answered HTTP 200');

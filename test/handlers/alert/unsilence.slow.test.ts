@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { HOUR, open } from '../../src/incidents/news-world.ts';
 
-test('a silence with no end needs a reason, stays in the daily report, and can be ended', async () => {
+test('a silence with no end needs a reason, and stays in the daily report until alert unsilence ends it', async () => {
   const { world, tick } = await open();
   await world.oscar.says('alert silence kind:backup-not-covered');
   await world.oscar.reads('Nothing was silenced', 'Without an end, a reason is needed');

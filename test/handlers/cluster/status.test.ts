@@ -5,7 +5,7 @@ import { answerOf, noAlerts } from '../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { standbyAlerts } from './quorum/memberships.ts';
 
-test('the cluster at a glance names HA errors and failing replication', async () => {
+test('cluster status names HA errors and failing replication', async () => {
   const world = fourNodes();
   world.services = [{ sid: 'ct:103', node: 'ovh1', crmState: 'error', state: 'error' }];
   world.states = ['103-0', '110-0'].map((id) => ({
@@ -22,7 +22,7 @@ test('the cluster at a glance names HA errors and failing replication', async ()
   ]);
 });
 
-test('the cluster at a glance and the list give a disabled replication job neither a tick nor a warning', async () => {
+test('cluster status and replication list give a disabled job neither a tick nor a warning', async () => {
   const world = fourNodes();
   world.jobs = [{ ...world.jobs[0]!, disabled: true }];
   const card = await answerOf('cluster status', {}, world);
@@ -57,7 +57,7 @@ test('a standby that is off, and takes the quorum along, is neither a problem no
   expect(await answerOf('cluster status', {}, world, { alerts: unmonitored })).toMatchObject({ tone: 'plain' });
 });
 
-test.each(TONES)('the status is %s where it says “%s”', async (tone, words, outcomes) => {
+test.each(TONES)('cluster status has a green tick only if all is good (%s): “%s”', async (tone, words, outcomes) => {
   const card = await answerOf('cluster status', {}, fourNodes(), {
     alerts: { ...noAlerts, outcomes: async () => outcomes },
   });

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readAgentCheck } from '../../../handlers/guest/unresponsive-vms.ts';
+import { readAgentCheck, readUnresponsiveVmids } from '../../../handlers/guest/unresponsive-vms.ts';
 import { DOWN, NOW, runs, T } from '../../src/incidents/outcomes/sample-outcomes.ts';
 
 test.each([
@@ -9,4 +9,11 @@ test.each([
   const outcomes = async () => [{ ...runs(200, DOWN), agentSilentSince: T }];
   const context = { alerts: { outcomes, hasAgentAnswered: () => hasAnswered }, reader: {}, clock: { now: () => NOW } };
   expect((await readAgentCheck({ vmid: 200 } as never, context as never)).says).toContain(words);
+});
+
+test('list marks a hung VM as NOT RESPONDING, unless that is expected', async () => {
+  const hung = (vmid: number) => ({ ...runs(vmid, DOWN), agentSilentSince: T });
+  const outcomes = async () => [hung(200), { ...hung(201), isAccepted: true }, runs(202, DOWN)];
+  const list = async () => [{ news: [{ kind: 'guest-unresponsive' }] }];
+  expect(await readUnresponsiveVmids({ alerts: { list, outcomes }, reader: {} } as never)).toEqual(new Set([200]));
 });

@@ -71,6 +71,6 @@ describe('system show', () => {
   });
 });
 
-test('only the asker sees the reply, since it contains addresses', () => {
+test('only the asker sees the reply of system show, since it contains addresses', () => {
   expect(commandNamed('system show')).toMatchObject({ private: true });
 });

@@ -8,7 +8,7 @@ import { openTempFolder } from '../../support/temp-folder.ts';
 
 const failover = join(import.meta.dirname, '../../fixtures/recordings/events/ha/ha-01-node-power-loss.json');
 
-test('a replay prints the messages of each channel, in the time of the servers, and why there are no others', async () => {
+test('a replay prints the messages of each channel, in the time of the servers', async () => {
   const out: string[] = [];
   const print = (text: string) => out.push(text);
   await replayMessages([failover], undefined, { line: print, complain: print });
@@ -67,4 +67,14 @@ test('the replay shows how a message stood in the end, also where its title stay
   expect(out.filter((text) => text.includes('Backup TOO OLD: 210 shop'))).toHaveLength(2);
   expect(out.at(-1)).toContain('(edited)');
   expect(out.at(-1)).toContain('last successful backup on offsite');
+});
+
+test('a replay explains why an alert would not be posted in a channel', async () => {
+  const alerts = [{ slack: 'C1' }, { slack: 'C2', kinds: ['backup-*'] }];
+  const config = configSchema.parse({ clusters: { off: { urls: ['https://127.0.0.1:8006'], token: 't', alerts } } });
+  const out: string[] = [];
+  const line = (text: string) => void out.push(text);
+  await replayMessages([failover], config, { line, complain: line });
+  expect(out.join('\n')).toContain(`slack:C1\n    ${NODE_UNREACHABLE}: ovh2`);
+  expect(out.join('\n')).toContain('slack:C2: the kinds of this channel do not name it');
 });

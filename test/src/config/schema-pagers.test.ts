@@ -27,6 +27,8 @@ test('an address without TLS is refused: alerts name guests and nodes', () => {
   expect(urls.map(read)).toEqual([true, true, false, false]);
 });
 
-test('by default a pager gets critical alerts, and a chat gets warnings too', () => {
-  expect([leastSeverityOf({}), leastSeverityOf({ service: 'telegram' })]).toEqual(['critical', 'warning']);
+test('by default a pager gets critical alerts, and Telegram, Matrix, Mattermost and Teams get warnings too', () => {
+  expect(leastSeverityOf({})).toBe('critical');
+  for (const service of ['telegram', 'matrix', 'mattermost', 'teams'] as const)
+    expect(leastSeverityOf({ service })).toBe('warning');
 });

@@ -8,7 +8,7 @@ const clock = { now: () => 0, wait: vi.fn(async () => undefined) };
 const logged: string[] = [];
 const log = makeLog('debug', { write: (line) => logged.push(line) });
 
-test('the sign of life is sent every minute while the bot leads and looks, and not otherwise', async () => {
+test('the heartbeat calls deadMan.url every minute, but only while the bot leads and monitors', async () => {
   const monitor = vi.fn(() => ({ status: 200 }));
   const url = await answering(monitor);
   let [leading, looks] = [false, 0];
@@ -25,7 +25,7 @@ test('the sign of life is sent every minute while the bot leads and looks, and n
   expect(clock.wait).toHaveBeenCalledWith(60_000, expect.anything());
 });
 
-test('the sign of life that is refused or goes nowhere is logged without its address', async () => {
+test('a heartbeat that is refused or goes nowhere is logged without its address', async () => {
   const url = `${await answering(() => ({ status: 404 }))}/s3cret`;
   const { port, free } = await closedPort();
   onTestFinished(free);

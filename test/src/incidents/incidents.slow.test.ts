@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { OPS } from '../../support/fakes/bot-world.ts';
 import { news, open } from './news-world.ts';
 
-test('an alert is edited as it goes on, and over in place', async () => {
+test('the card of an alert is kept up to date until it is resolved', async () => {
   const { world, take, lost, back } = await open();
   await take(lost());
   await world.oscar.seesAlert('node-lost', 'ovh2', 'critical');

@@ -4,7 +4,7 @@ import { startService } from './pagers/pager-calls.ts';
 import { openWithPagers } from './pagers/pager-world.ts';
 import { openStorageAlerting } from './storage-alerting.ts';
 
-test('a chat gets errors too, worse news as a new message, and only the kinds and hours that it wants', async () => {
+test('Telegram, Mattermost and Teams get errors too, and each pager has its own filters and quiet hours', async () => {
   const all = await startService('telegram');
   const nodes = await startService('mattermost');
   const asleep = await startService('teams');

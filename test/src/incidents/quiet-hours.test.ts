@@ -58,7 +58,7 @@ describe('quiet hours', () => {
   });
 });
 
-test('quiet hours hold back all but what may break through, and tell at their end what is still open', async () => {
+test('problems that begin in quiet hours, even critical ones, are posted at their end if still open', async () => {
   const { world, take, tick, lost, cards } = await openQuiet();
   await take(lost(), news({}));
   await tick(20 * MINUTE);
@@ -69,7 +69,7 @@ test('quiet hours hold back all but what may break through, and tell at their en
   expect(cards().join()).not.toContain('Backup');
 });
 
-test('only a critical alert breaks through, and only where the config says so', () => {
+test('in quiet hours only a critical alert is posted, and only with breakThrough', () => {
   const isHeld = (severity: 'error' | 'critical', breakThrough: boolean) =>
     routeQuietUntil({ quiet: { ...night, breakThrough } }, severity, PARIS, Date.UTC(2026, 10, 21)) !== undefined;
   expect([isHeld('critical', true), isHeld('error', true), isHeld('critical', false)]).toEqual([false, true, true]);

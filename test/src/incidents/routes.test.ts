@@ -21,7 +21,7 @@ describe('routes', () => {
     );
   const at = (channel: string) => ({ place: { platform: 'slack', channel } as const });
 
-  test('by severity, kind, tag and pool', () => {
+  test('a channel filters alerts by severity, kinds, tags and pools', () => {
     expect(to([route(at('all')), route({ ...at('grave'), severity: 'critical' })])).toEqual(['all']);
     expect(to([route({ ...at('b'), kinds: ['backup-*'] }), route({ ...at('r'), kinds: ['replication-*'] })])).toEqual([
       'b',
@@ -36,13 +36,13 @@ describe('routes', () => {
     expect(expectedReason(of(hangs), [{ source: 'silence', kind: 'storage-offline', reason: '' }])).toBeDefined();
   });
 
-  test('an error that no rule takes is told all the same, and a warning is not', () => {
-    const rules = [route({ ...at('r'), kinds: ['replication-*'] })];
+  test('an error that matches no channel goes to the first one, and a warning to none', () => {
+    const rules = ['r', 'second'].map((name) => route({ ...at(name), kinds: ['replication-*'] }));
     expect(to(rules)).toEqual(['r']);
     expect(to(rules, of(news({ kind: 'storage-full', severity: 'warning', incident: 'storage/a' })))).toEqual([]);
   });
 
-  test('a channel mentions its own people always, and the admins for what is critical', () => {
+  test('mentions apply to every alert of a channel, and mentionAdmins only to critical ones', () => {
     const onCall = route({ mentions: ['S1'], mentionAdmins: true });
     const mentioned = (severity: AlertRoute['severity']) =>
       withRouteMentions({ title: 'Down', tone: 'bad' }, onCall, severity, () => ['U1']).mentions;

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { OPS } from '../../support/fakes/bot-world.ts';
 import { containing, openSite } from '../health/self-monitored-site.ts';
 
-test('the last message reaches chat and pager, and is not posted again after a restart', async () => {
+test('when the store fails, an alert reaches chat and pager, and is not posted again after a restart', async () => {
   const { world, outside, textsIn } = await openSite();
   const fault = { why: 'database or disk is full', next: 'free some space' };
   world.clock.stands();

@@ -176,7 +176,7 @@ describe('messages that must arrive', () => {
     expect(await store.undelivered()).toEqual([]);
   });
 
-  test('while a platform is away the tries become rarer, and what is delivered then is the newest', async () => {
+  test('while the chat is down the tries become rarer, and the newest content is delivered later', async () => {
     for (let n = 0; n < 8; n += 1) slack.script.push({ error: down('no') });
     await outbox.show('k', place, card('one'));
     for (let tries = 1; tries <= 8; tries += 1) {

@@ -31,7 +31,7 @@ test('alerts go where the config says, or else to the cluster’s first channel,
   ]);
 });
 
-test('a list of all guests goes to no channel that filters by tag or pool', () => {
+test('weekly lists and the recovery plan go to no channel that filters by tag or pool', () => {
   const alerts = [
     { slack: 'C1', tags: ['dev'] },
     { slack: 'C2', pools: ['web'] },

@@ -57,7 +57,7 @@ const post = (path: string, body: string, secret: string | undefined = SECRET, m
   });
 
 describe('webhooks', () => {
-  test('are taken with the secret of their address, whatever they say, and handed on as they came', async () => {
+  test('a webhook of a cluster or a Backup Server is accepted with its hookSecret, and handed on as it came', async () => {
     const { heard, hooks } = await served();
     expect((await post('/hooks/pve/off', '{"title":"é')).status).toBe(202);
     expect((await post('/hooks/pbs/vault?x=1', '{}', PBS_SECRET)).status).toBe(202);
@@ -69,7 +69,7 @@ describe('webhooks', () => {
     expect(hooks.counts).toMatchObject({ taken: 0, unparseable: 2, refused: 0 });
   });
 
-  test('are refused without the secret, with another one and where none is configured, and that is counted', async () => {
+  test('a webhook is refused and counted if the hookSecret is missing, wrong or not configured', async () => {
     const { heard, logged, hooks } = await served();
     expect((await post('/hooks/pve/off', '{}', undefined, { headers: {} })).status).toBe(401);
     expect((await post('/hooks/pve/off', '{}', 'wrong')).status).toBe(403);
@@ -227,7 +227,7 @@ describe('from the node to the card', () => {
   const asked = (since: number) => world.simulator.requests.slice(since).map(({ path }) => path);
   const cards = (text: string) => world.alice.sees().filter((card) => card.includes(text));
 
-  test('a backup that fails is told before anybody looks, and looking tells it no second time', async () => {
+  test('a webhook posts a failed backup before the next poll, which does not post it again', async () => {
     const { simulator, alice, clock, polls } = await open();
     simulator.onTask({ type: 'vzdump' }, { fail: 'zstd: No space left on device', stage: 'writing' });
     const before = simulator.requests.length;

@@ -29,10 +29,10 @@ export interface GuestAgent {
 /** By vmid. */
 export type GuestAgents = Record<number, GuestAgent>;
 
-/** Proxmox shows no sign of a reboot from inside, so that has to fit into this time. */
+/** A VM is NOT RESPONDING after this. Proxmox shows no sign of a reboot from inside, so that has to fit in. */
 export const SILENCE_ALLOWED = 6 * MINUTE;
 
-/** During a backup the file systems may be frozen, and the agent is needed to thaw them. */
+/** A VM is not checked while it is paused, backed up or migrated. A backup needs the agent to thaw file systems. */
 export const shouldAnswer = ({ vmid, type, status, node }: ListedGuest, world: DetectorWorld): boolean =>
   type === 'qemu' && status === 'running' && world.nodes[node]?.online === true && !heldLock(vmid, world);
 

@@ -20,6 +20,7 @@ function commonFields({ world }: HaContext, sid: string, { from, to, startedAt, 
   return { guest: guestOfSid(sid, world), from, to, startedAt, at: at ?? movedAt };
 }
 
+/** A planned migration is no failure, so it is only noted. */
 function reportOrderlyMove(context: HaContext, sid: string, move: HaMove): void {
   const { from, to, endedAt, by } = move;
   const common = commonFields(context, sid, move);

@@ -102,6 +102,7 @@ function outageFacts(
   return facts;
 }
 
+/** A planned reboot or shutdown is only a notice, as long as nothing goes wrong. */
 function outageSeverity({ kind, confirmed, wasEmptied, isOverdue, recovered = [] }: NodeOutageMemory): Severity {
   if (isOverdue) return 'critical';
   // Somebody may have pulled its plug for a repair, and no guest is down: that is posted, but wakes nobody.

@@ -83,7 +83,7 @@ export const awaitedGuestKey = (vmid: number): string => `guest/${vmid}`;
 export const awaitedStorageKey = (node: string, storage: string): string =>
   ALERT_KEYS.nodeStorage.of({ node, storage });
 
-/** How long a node has for everything to come up. */
+/** This long after a node has started, either “All back” or what is still missing is posted. */
 export const REBOOT_GRACE = 5 * MINUTE;
 /** The node is asked from this long before that time is up. */
 export const REBOOT_CHECK_LEAD = 2 * MINUTE;

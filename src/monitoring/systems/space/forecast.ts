@@ -73,7 +73,7 @@ function peakOf(samples: readonly UsageSample[], from: number, to: number): numb
   return Math.max(last, ...within);
 }
 
-/** Growth counts when it went on through three periods in a row, which one big copy does not. */
+/** Steady growth goes on through three periods in a row, which one large copy does not. */
 const PERIODS = 3;
 
 interface Trend {

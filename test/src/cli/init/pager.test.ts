@@ -131,7 +131,7 @@ test.each<[StandInName, (origin: string) => Typed]>([
   expect(() => assertConfigFileProtected(terminal.file, terminal.config(), {})).not.toThrow();
 });
 
-test('one more service gets a name and secrets of its own, and the same place is not added twice', async () => {
+test('init --wake adds a pager with a name and secrets of its own, and never the same one twice', async () => {
   const add = (pager: string) => terminal.runs(addPagerStep(), { pager, 'pager-service': 'ntfy', 'pager-rang': true });
   await add(address());
   expect(await add(`${address()}-of-bob`)).toContain('These stay as they are: phone.');

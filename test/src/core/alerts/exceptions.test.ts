@@ -72,7 +72,7 @@ test.each<[string, Said, Said]>([
   ['another guest', noJob(1, 2), noJob(1, 3)],
   ['another storage', old('usb'), old('pbs')],
   ['a job that stops writing to rotated disks', old('usb', true), old('usb')],
-])('the exception that fits an alert covers its return, but not %s', (_, now, worse) => {
+])('a silence with no end applies when the state comes back, but not to %s', (_, now, worse) => {
   const subject = subjectOfAlert(alertOf(now), []);
   const exceptions = [silence({ ...subject, accepted: acceptedStates(subject, [alertOf(now)]) })];
   expect(applyExceptions(exceptions, alertOf({ ...now, at: 9000 }))?.verdict).toBe('accepted');
@@ -86,7 +86,7 @@ test('a node that may be off is no longer expected once it has lost changes', ()
   expect(applyExceptions([silence(NODE_OFF)], alertOf(off, note))).toBeUndefined();
 });
 
-test('a silence for some hours only puts a problem off', () => {
+test('a silence for some hours only puts a problem off, which allows no green tick', () => {
   expect(applyExceptions([silence({ storage: 'nas', until: toMs(HOUR) })], alertOf(FULL))?.verdict).toBe('put-off');
 });
 
@@ -102,14 +102,14 @@ describe('silences', () => {
   const silence = { id: 's1', source: 'silence', reason: 'new RAM', by: 'oscar' } as const;
   const of = (...news: News[]) => lived([0, ...news]).all[0]!;
 
-  test('a node, a guest or a kind, each for itself and together', () => {
+  test('a silence can name a node, a guest or a kind, or combine them', () => {
     expect(expectedReason(of(node()), [{ ...silence, node: 'ovh2' }])).toBe('silenced: node ovh2, “new RAM”');
     expect(expectedReason(of(node()), [{ ...silence, node: 'ovh3' }])).toBeUndefined();
     expect(expectedReason(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-failed' }])).toBeDefined();
     expect(expectedReason(of(backup(103)), [{ ...silence, vmid: 103, kind: 'backup-too-old' }])).toBeUndefined();
   });
 
-  test('a storage that may be away, but not the backups that fail for it', () => {
+  test('a silence covers a storage that is off, but not the backups that fail because of it', () => {
     const away = (incident: string) =>
       of(backup(0, { kind: 'storage-offline', incident, facts: { storage: incident.split('/').at(-1) }, guests: [] }));
     const nas = [{ ...silence, storage: 'nas' }];

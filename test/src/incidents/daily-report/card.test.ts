@@ -11,7 +11,7 @@ import { backup, HEALTHY, NOW, TONES } from '../outcomes/sample-outcomes.ts';
 
 const CALM = { cluster: 'off', zone: 'UTC', notes: emptyDailyNotes(0), incidents: [], nameOf: String };
 
-test('updates are posted on Mondays alone, and kept until then', () => {
+test('the daily report covers available updates only on Mondays, and keeps them until then', () => {
   const updates = news({ kind: 'updates-available', severity: 'info', node: 'ovh1', text: 'ovh1: 12 updates' });
   const notes = addToDailyNotes(emptyDailyNotes(0), [updates, { ...updates, ...worded('ovh1: 14 updates') }]);
   const on = (day: number) => ({ ...CALM, now: Date.UTC(2026, 10, day, 8), notes });
@@ -71,7 +71,7 @@ test('a daily report is not green, and counts no backup as OK, that has vanished
   expect(textOf(shared)).toMatch(/\nb: Backup of 102 g102 on pbs: it is gone\..*\nNo open problems: a\n/s);
 });
 
-test.each(TONES)('the report is green only if all is good (%s), and says “%s”', (tone, words, outcomes) => {
+test.each(TONES)('the daily report is green only if all is good (%s), and says “%s”', (tone, words, outcomes) => {
   const card = dailyReportCard({ ...CALM, now: NOW, outcomes });
   expect([card.tone, textOf(card)]).toEqual([tone === 'good' ? tone : 'plain', expect.stringContaining(words)]);
 });

@@ -6,7 +6,7 @@ import { moment } from '../../../support/setup/time.ts';
 test.each([
   ['spring skips', '2027-03-28T01:59'],
   ['autumn has twice', '2027-10-31T02:00+02:00'],
-])('a daily report at a time that %s comes once, and again the next night', async (_when, at) => {
+])('with digest.at at a time that %s, the daily report comes once each night', async (_when, at) => {
   const { world, cards, turnTo } = await openAt(at, { cluster: { digest: { at: '02:30' } } });
   await world.bot.incidents.take('off', []);
   const seen: number[] = [];

@@ -16,7 +16,7 @@ test('the first daily report counts from the first day on', async () => {
   await world.oscar.reads('Daily report, cluster off: state UNKNOWN', 'Resolved: ovh2 is back');
 });
 
-test('the daily report says ok, failed and missing, once a day, also after a restart', async () => {
+test('the daily report lists open problems and successful, failed and missing backups, once despite a restart', async () => {
   const { world, take, tick, cards } = await open();
   const noJob = { kind: 'backup-not-covered', severity: 'warning', incident: 'coverage' } as const;
   await take(

@@ -46,7 +46,7 @@ test('the report says once that backups have warnings, and what they say, and co
   expect(long).toMatch(/^Backup done with warnings: (many words )+(many )?…$/);
 });
 
-test('the report mentions a test of the webhook', () => {
+test('the daily report mentions a test of the webhook', () => {
   const notes = addToDailyNotes(emptyDailyNotes(0), [news({ kind: 'test', severity: 'info', text: 'Test arrived' })]);
   expect(dailyNoteLines(notes, 'details')).toEqual(['Test arrived']);
 });

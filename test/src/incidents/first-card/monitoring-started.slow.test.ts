@@ -23,7 +23,7 @@ test.each([false, true])(
   },
 );
 
-test('what the first look found stays quiet until one more guest is in it', async () => {
+test('when monitoring first starts, one card lists the existing problems, and then only changes are posted', async () => {
   const { world, take, cards } = await openNewsWorld();
   const old = (phase: News['phase'], ...vmids: number[]) =>
     news({

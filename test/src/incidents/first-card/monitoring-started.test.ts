@@ -11,7 +11,7 @@ test.each([
   ['quorum-lost', 'at', 1, 1],
   ['service-error', 'at', 600, 0],
   ['backup-failed', 'endedAt', 1, 0],
-] as const)('the very first news, %s with %s %i s ago, gets %i cards of its own', async (kind, time, ago, cards) => {
+] as const)('when monitoring starts, %s with %s %i s ago gets %i cards of its own', async (kind, time, ago, cards) => {
   const alerting = await openAlerting({ isNew: true });
   onTestFinished(alerting.close);
   const news = { kind, cluster: 'off', incident: kind, phase: 'opens', severity: 'critical' } as const;

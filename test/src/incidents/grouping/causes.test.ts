@@ -38,7 +38,7 @@ describe('a dead storage and the backups that fail for it', () => {
     backup(0, { kind: 'storage-offline', incident: `storage/${storage}`, text: `${storage} is away`, ...on(storage) });
   const failing = [backup(103, on('nfs')), backup(117, on('nfs'))];
 
-  test('are one incident, whichever is told first; another storage is another matter', () => {
+  test('share a card, whichever is reported first, while another storage gets its own', () => {
     expect(lived([0, dead('nfs')], [3, ...failing]).all).toHaveLength(1);
     expect(lived([0, ...failing], [3, dead('nfs')]).all).toHaveLength(1);
     expect(lived([0, dead('local')], [3, ...failing]).all).toHaveLength(2);

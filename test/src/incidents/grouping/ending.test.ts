@@ -48,7 +48,7 @@ test.each<[string, News[], IncidentEnding, string]>([
     'No longer seen: 101;',
   ],
   ['a note follows the ends', [well(101), well(102), about(102, { phase: 'note' })], 'resolved', 'Resolved: 101, 102'],
-])('a group of which %s', (_, later, ending, title) => {
+])('an alert is “Resolved” only with proof, and otherwise turns grey: %s', (_, later, ending, title) => {
   const ended = alert('resolved', later);
   expect(incidentEnding(ended)).toBe(ending);
   expect(hasEndedWithoutProof(ended)).toBe(ending !== 'resolved');
@@ -62,7 +62,7 @@ test('an alert that is open has no ending, whatever its members say', () => {
   expect([incidentEnding(open), hasEndedWithoutProof(open)]).toEqual([undefined, false]);
 });
 
-test('in a list, an end without proof says so before its title', () => {
+test('in a list, an end without proof says “No longer seen” before its title', () => {
   expect([well(101), gone(101)].map(newsHeadline)).toEqual(['about 101', 'No longer seen: about 101']);
 });
 

@@ -4,7 +4,7 @@ import { runGivingWay } from '../../../../src/core/waiting/give-way.ts';
 import { groupNews, groupNewsInSteps } from '../../../../src/incidents/grouping/grouping.ts';
 import { backup, lived, MINUTE, node, T0 } from './sample-news.ts';
 
-test('five hundred backups that fail within a minute are one incident', () => {
+test('five hundred backups that fail within a minute share a card', () => {
   const storm = Array.from({ length: 500 }, (_, n) => backup(100 + n, { facts: { error: `No space for ${n}` } }));
   const { all } = lived([0, ...storm.slice(0, 3)], [0.5, ...storm.slice(3, 200)], [1, ...storm.slice(200)]);
   expect(all).toHaveLength(1);

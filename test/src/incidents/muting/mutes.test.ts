@@ -53,7 +53,7 @@ describe('a node that comes and goes', () => {
     await expectOnceAfter(site, wait, 'Node lost');
   });
 
-  test('is posted once more on the next day', async () => {
+  test('gets one message a day while the problem keeps coming back', async () => {
     const site = await afterFlaps(4);
     for (let flap = 0; flap < 30; flap += 1) {
       await fail(site, NODE);

@@ -24,9 +24,16 @@ test('reminders count from when it became critical, and stop when it no longer i
   expect(await alerting.incidents.get(id)).toMatchObject({ state: 'open', reminders: 1 });
 });
 
-test('reminders wait for 15 minutes, an hour and four, and end there', () => {
+test('an unacknowledged critical alert is repeated in three reminders: after 15 minutes, an hour and four', () => {
   const due = (incident: Incident, minutes: number) => isReminderDue(incident, T * 1000 + minutes * 60_000);
   expect([14, 15].map((minutes) => due(failover, minutes))).toEqual([false, true]);
+  const reminded = (reminders: number, minute: number) => ({
+    ...failover,
+    reminders,
+    remindedAt: (T + minute * 60) * 1000,
+  });
+  expect([59, 60].map((minutes) => due(reminded(1, 15), minutes))).toEqual([false, true]);
+  expect([239, 240].map((minutes) => due(reminded(2, 60), minutes))).toEqual([false, true]);
   expect(due({ ...failover, heldFor: 'silenced' }, 60)).toBe(false);
   expect(due({ ...failover, acknowledged: { by: 'x', at: 0 } }, 60)).toBe(false);
   expect(due({ ...failover, severity: 'error' }, 60)).toBe(false);

@@ -8,6 +8,7 @@ import { type Alerting, openAlerting } from '../alerts-without-chat.ts';
 export const NOW = Date.UTC(2026, 10, 21, 1);
 export const T = NOW / 1000;
 const GOOD = { state: 'good' } as const;
+const TOO_OLD = { state: 'bad', why: 'it is too old' } as const;
 export const DOWN = { state: 'bad', why: 'its start failed' } as const;
 export const UNREAD = { state: 'unknown', why: 'its node does not answer' } as const;
 
@@ -41,6 +42,10 @@ export const TONES: [tone: string, words: string, outcomes: ShownOutcome[]][] = 
   ['good', 'Expected: Guest 103', [...HEALTHY, { ...runs(103, DOWN), isAccepted: true }]],
   ['warning', '1 guest DOWN', [runs(101, DOWN)]],
   ['warning', '1 VM NOT RESPONDING', [{ ...runs(101, DOWN), agentSilentSince: T }]],
+  ['warning', '1 backup MISSING', [backup(101, TOO_OLD)]],
+  ['warning', '1 replica TOO OLD', [replica(101, TOO_OLD)]],
+  ['warning', '1 Backup Server job LATE', [{ ...TOO_OLD, question: 'backup-server-job', subject: 'sync' }]],
+  ['plain', 'waiting for its backup', [runs(101, { state: 'excused', by: 'its backup', until: T + HOUR })]],
   ['plain', 'g101: unknown', [runs(101, UNREAD)]],
 ];
 

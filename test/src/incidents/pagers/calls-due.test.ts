@@ -4,7 +4,7 @@ import { BRIMFUL, declare, FAILED } from '../../core/alerts/silenced-site.ts';
 import { openMultiClusterAlerting } from '../several-clusters.ts';
 import { openWithPhone } from './pager-world.ts';
 
-test('a critical alert calls once, and the service hears that somebody took it up and that it is over', async () => {
+test('a critical alert calls the pager once, with a silent follow-up when it is acknowledged or resolved', async () => {
   const { phone, world, take, lost } = await openWithPhone({ fields: { topic: 'night', priority: 5 } });
   await take(lost());
   await world.bot.pagers.pass();
@@ -30,7 +30,7 @@ test('a critical alert calls once, and the service hears that somebody took it u
   expect(phone.got.map(({ priority }) => priority)).toEqual([5, undefined, undefined]);
 });
 
-test('what is only an error, or snoozed, wakes nobody', async () => {
+test('an error is not sent to the pager, and a snooze holds back a page until it ends', async () => {
   const { phone, world, take, waitFor, lost, failedBackup } = await openWithPhone();
   await take(failedBackup());
   phone.status = 500;

@@ -2,11 +2,14 @@ import { expect, test } from 'vitest';
 import { BACKUP_FAILED, NODE_UNREACHABLE } from '../../../../src/core/text/common-words.ts';
 import { openWithPhone } from './pager-world.ts';
 
-test('a call that did not arrive is repeated, and the channel hears of it without the secret address', async () => {
+test('a failed pager call is retried, and reported after three failures without the secret address', async () => {
   const { phone, world, take, waitFor, lost } = await openWithPhone();
   phone.status = 503;
   await take(lost());
-  for (let n = 0; n < 3; n++) await waitFor(60_000);
+  await waitFor(60_000);
+  await world.settled();
+  expect(world.oscar.sees().join()).not.toContain('Pager NOT reached');
+  await waitFor(60_000);
   await world.settled();
   const said = world.oscar.sees().join('\n');
   expect(said).toContain('Pager NOT reached: phone');

@@ -23,7 +23,7 @@ async function monitored() {
   return { state, hide, minutes };
 }
 
-test.each(['/vms', '/vms/103', '/storage/backups'])('with NoAccess on %s, only that is posted', async (path) => {
+test.each(['/vms', '/vms/103', '/storage/backups'])('lost rights on %s raise only NOT MONITORED', async (path) => {
   const { state, hide, minutes } = await monitored();
   hide(path);
   expect(await minutes(4)).toEqual(['not-monitored opens']);

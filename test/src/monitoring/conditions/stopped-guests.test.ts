@@ -88,7 +88,7 @@ test.each<[string, (site: Site) => unknown]>([
   ['was rolled back without a start', (site) => site.task('vzrollback', 'OK')],
   ['is to be stopped by HA', (site) => (site.guest['hastate'] = 'stopped')],
   ['stopped by itself without “Start at boot”', (site) => (site.config = {})],
-])('a guest that %s is not expected to run, and costs no further question', (_, happens) => {
+])('a guest that %s counts as stopped on purpose, and costs no further question', (_, happens) => {
   const site = running();
   happens(site);
   site.is('stopped');

@@ -3,7 +3,7 @@ import { hangVm } from '../../../../adapters/simulator/cluster/hung-vms.ts';
 import { haltGuest } from '../../../../adapters/simulator/cluster/world.ts';
 import { openFleetWorld } from '../../../support/fakes/fleet-world.ts';
 
-test('a hung VM on 8.4 is told and shown, and calling that expected does not hide its stop', async () => {
+test('a hung VM on 8.4 gets Force reboot, is marked in show and list, and is posted as down even if expected', async () => {
   const site = { isTidy: true, automations: [], nights: 1, snapshots: 0 };
   const world = await openFleetWorld({ ...site, at: '2027-01-12T09:00', clusters: ['z1'], pve: '8.4' });
   onTestFinished(() => world.close());

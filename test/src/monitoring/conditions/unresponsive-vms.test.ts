@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest';
 import { ANSWERS, silentSite } from './guest-agents/site-with-agents.ts';
 
-test('a long silence is one alert, with none about disk space', async () => {
+test('a guest agent that stays silent for 6 minutes raises VM NOT RESPONDING once, and no alert about disk space', async () => {
   const site = await silentSite();
-  expect(await site.passes(400)).toEqual(['VM NOT RESPONDING: 200 erp on pve1']);
+  // The silence is first noticed a minute from now.
+  expect(await site.passes(6)).toEqual([]);
+  expect(await site.passes(1)).toEqual(['VM NOT RESPONDING: 200 erp on pve1']);
+  expect(await site.passes(400)).toEqual([]);
 });
 
 test.each([
@@ -13,14 +16,14 @@ test.each([
   ['a pause', { row: { status: 'paused' } }, 20],
   ['an absent node', { online: 0 }, 20],
   ['a node that cannot be asked', { agent: { status: 595, error: 'No route to host' } }, 20],
-])('%s raises nothing', async (_, change, minutes) => {
+])('%s does not raise VM NOT RESPONDING', async (_, change, minutes) => {
   const site = await silentSite();
   expect(await site.passes(5)).toEqual([]);
   expect(await Object.assign(site, change).passes(minutes)).toEqual([]);
   expect(await Object.assign(site, { row: {}, online: 1, agent: ANSWERS }).passes(10)).toEqual([]);
 });
 
-test('an agent that never answered raises nothing, also under a reused vmid', async () => {
+test('a guest agent that has never answered raises nothing, also under a reused vmid', async () => {
   const site = await silentSite();
   const upid = `UPID:pve1:00000001:00000001:${site.at.toString(16).toUpperCase()}:qmdestroy:200:root@pam:`;
   site.tasks = [{ upid, node: 'pve1', type: 'qmdestroy', starttime: site.at, endtime: site.at, status: 'OK' }];

@@ -36,7 +36,7 @@ describe('a webhook', () => {
     expect(watch.sees('/hooks/pve/off', `${text}!`, NOW + 3)).toHaveLength(1);
   });
 
-  test('that the test button sends is no incident', () => {
+  test('that is only a test of the webhook raises no alert', () => {
     expect(gistOf(pve(body({ type: 'test' }, 'Test notification', 'This is a test.')))).toEqual(['test info note']);
   });
 

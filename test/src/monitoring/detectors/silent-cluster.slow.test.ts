@@ -30,7 +30,7 @@ function spoilt(from: number, to: number, spoil: (one: Observation) => Partial<O
   };
 }
 
-describe('a bot that nobody answers', () => {
+describe('the alert about a cluster that does not answer', () => {
   test.each([
     ['ETIMEDOUT', { status: 0, error: 'connect ETIMEDOUT' }],
     ['API token REFUSED', { status: 401, error: 'invalid token' }],

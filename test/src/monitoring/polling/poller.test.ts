@@ -21,6 +21,7 @@ async function runs(
   answers: (endpoint: string, n: number, not?: readonly string[]) => Partial<Observation>,
   looks: number,
   backupServer: readonly object[] | undefined = undefined,
+  webhook?: Observation,
 ) {
   const clock = rushing();
   const read: string[] = [];
@@ -31,7 +32,7 @@ async function runs(
   const overlaps: string[] = [];
   let done = () => {};
   const enough = new Promise<void>((resolve) => (done = resolve));
-  const poller = new Poller({
+  const poller: Poller = new Poller({
     config,
     clusters: new Map([
       [
@@ -41,6 +42,7 @@ async function runs(
           async observe(endpoint: string, { not }: { not?: readonly string[] } = {}) {
             if (endpoint === '/cluster/status') {
               if (under > 0) overlaps.push(endpoint);
+              if (webhook) await poller.hear(webhook);
               if (asked.filter((one) => one.endpoint === endpoint).length + 1 >= looks) done();
             }
             asked.push({ endpoint, at: clock.at });
@@ -111,6 +113,12 @@ test('the poller looks every ten seconds or less, never twice at once, and write
   const minutes = (looks.at(-1)! - looks[0]!) / 60_000;
   expect(kept.length).toBeGreaterThan(minutes - 2);
   expect(kept.length).toBeLessThan(minutes + 4);
+});
+
+test('a webhook has the cluster checked early, but at most every two seconds', async () => {
+  const { asked } = await runs(healthy, 2, undefined, { ...seen('/hooks/pve/off', '{}'), via: 'webhook' });
+  const [first, second] = asked.filter(({ endpoint }) => endpoint === '/cluster/status');
+  expect(second!.at - first!.at).toBeCloseTo(2000);
 });
 
 test('the poller backs off from a cluster that does not answer; a backup server that is down is not a blind cluster', async () => {

@@ -4,7 +4,7 @@ import { STAND_IN_NAMES } from '../../../../support/platforms/pager-services.ts'
 import { PAGE, send, startService } from '../pager-calls.ts';
 import { openWithPagers } from '../pager-world.ts';
 
-test('every service gets the alarm with a link, and its acknowledgement and end quietly under titles of their own', async () => {
+test('every pager service gets the alert with a link to its card, and follow-ups that are silent where possible', async () => {
   const services = await Promise.all(STAND_IN_NAMES.map(startService));
   const { world, take, lost, back } = await openWithPagers(
     Object.fromEntries(services.map(({ name, settings }) => [name, settings])),

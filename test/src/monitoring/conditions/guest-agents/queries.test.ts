@@ -33,7 +33,7 @@ test('an agent is no longer asked over SSH once the space of its VM is ignored',
   expect(site.asked).toBe(0);
 });
 
-test('an agent that answers is asked every five minutes', async () => {
+test('a guest agent that answers is asked every 5 minutes', async () => {
   const site = openSite();
   await site.passes(30);
   expect(site.asked).toBe(6);

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { story } from './ha-stories.ts';
 
-test('a migration asked by a person names them', () => {
+test('a planned migration is no failure, and names who asked for it', () => {
   const { final } = story('somebody migrates a container and a VM');
   for (const { facts, dataLoss, severity } of final) {
     expect(facts?.by).toBe('alice@pve');

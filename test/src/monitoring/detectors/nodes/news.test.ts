@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { lose, recover, run, three } from '../../node-timelines.ts';
+import { lose, reboot, recover, run, three } from '../../node-timelines.ts';
 import { T0, told } from '../../timeline.ts';
 
 test('fencing that a bot saw begin before it went down is stuck only if HA still says so', () => {
@@ -14,4 +14,9 @@ test('fencing that a bot saw begin before it went down is stuck only if HA still
   };
   expect(stuckAfterPause(true)).toEqual([]);
   expect(stuckAfterPause(false)).toHaveLength(1);
+});
+
+test('a planned reboot is a notice, and not a failure', () => {
+  const opened = told(reboot().observations).filter(({ phase }) => phase === 'opens');
+  expect(opened).toMatchObject([{ kind: 'node-reboot', severity: 'notice' }]);
 });

@@ -147,7 +147,7 @@ const withoutOvh2: Spoil = (question, data) =>
 const phasesOf = (news: readonly News[]) =>
   news.filter(({ phase }) => phase !== 'goes-on').map(({ phase, unseen }) => (unseen ? 'unseen' : phase));
 
-test('each question that goes unanswered is posted once, and resolved by its answer', async () => {
+test('each check that keeps failing is posted once as NOT MONITORED, and resolved by its answer', async () => {
   const site = monitor();
   // Some questions are asked only after another was answered, and one must go unanswered for minutes in a row.
   const day = async (question = '') => {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { finalNews, newsAsJsonLine, readRecording, replay } from '../../../../../src/cli/replay.ts';
 import { CLOCK, guest, HostsDriver, nasAway, nodeRow, one, T, UNITS } from './hosts-driver.ts';
 
-test('after a reboot, nothing is said for five minutes, then once that all is back', () => {
+test('five minutes after a node has started, “All back” is posted once', () => {
   const cluster = new HostsDriver().reboots();
   expect(cluster.lives(5)).toEqual([]);
   expect(cluster.lives(1)).toEqual(one(/^All back after the reboot of a\n/));

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { container, SpaceDriver, storage } from './space-driver.ts';
 
-test('a log is told half a day ahead with its curve, and is over when it is deleted', () => {
+test('steady growth that will fill a disk is posted half a day ahead with its curve, until space is freed', () => {
   const watch = new SpaceDriver();
   watch.hours(5, () => container(101, 40));
   expect(watch.hours(4, (hour) => container(101, 40 + 5 * hour))).toEqual([
@@ -32,6 +32,6 @@ test.each([
     75,
     (hour: number) => storage('nas', 55 + (hour % 24 < 6 ? 6 * Math.min(hour % 24, 5) : 0), 100, { content: 'backup' }),
   ],
-])('%s is no alert', (_, hours, row) => {
+])('%s does not count as steady growth', (_, hours, row) => {
   expect(new SpaceDriver().hours(hours, row)).toEqual([]);
 });

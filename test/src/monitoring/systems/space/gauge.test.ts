@@ -3,7 +3,7 @@ import { DetectorDriver, gistOf } from '../../detector-driver.ts';
 import { NOW, RESOURCES, storage, well } from '../../sample-resources.ts';
 import { container, SpaceDriver } from './space-driver.ts';
 
-test('a storage that fills up is told once per level, shared ones once in all, and over only well below the limit', () => {
+test('a shared storage is posted once at 90 % full and at each worse level, and resolved only well below', () => {
   const watch = new DetectorDriver();
   const at = (used: number, when: number) =>
     gistOf(watch.sees(RESOURCES, [...well, storage('ovh1', `${used}`), storage('ovh2', used)], NOW + when));

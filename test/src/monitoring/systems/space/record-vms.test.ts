@@ -8,7 +8,7 @@ const fs = (name: string, mountpoint: string, used: number, type = 'ext4') => ({
   disk: [{ serial: '0QEMU_QEMU_HARDDISK_drive-scsi1' }],
 });
 
-test('a VM has each device counted once, and none that is always full', () => {
+test('file systems inside a VM are checked through its guest agent, once each, unless they are always full', () => {
   const watch = new SpaceDriver();
   watch.lists(node(), vm());
   const result = [

@@ -1,6 +1,8 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { finalNews, readRecording, replay } from '../../../../../src/cli/replay.ts';
+import { monitoringLimitsOf } from '../../../../../src/monitoring/from-config.ts';
+import { parseSite } from '../../../config/sample-configs.ts';
 import { container, SpaceDriver, storage } from './space-driver.ts';
 
 test('a recording gives the full pool, the disk of the container and the root disk', () => {
@@ -19,8 +21,9 @@ test('a recording gives the full pool, the disk of the container and the root di
   ]);
 });
 
-test('storages and disks each have their threshold, and system show space lists the fullest first', () => {
-  const watch = new SpaceDriver({ storageFull: 0.8, diskFull: 0.95 });
+test('storageFull and diskFull set the thresholds, and system show space lists the fullest first', () => {
+  const config = parseSite('    watch: {storageFull: 80, diskFull: 95}');
+  const watch = new SpaceDriver(monitoringLimitsOf(config, 'home'));
   expect(watch.lists(container(101, 94), storage('tank', 79, 100))).toEqual([]);
   expect(watch.lists(container(101, 95), storage('tank', 80, 100))).toHaveLength(2);
   expect(JSON.stringify(watch.report?.table)).toMatch(/ct101.*95 %.*tank.*80 %/);

@@ -40,7 +40,7 @@ test('the sites of a guest that crashed share its card', async () => {
   ]);
 });
 
-test('an address of the config is asked without SSH, and its path reaches no card and no log', async () => {
+test('a web site in systems.web is checked without SSH, and its path reaches no card and no log', async () => {
   let status = 200;
   const server = createServer((_, response) => response.writeHead(status).end('hunter2')).listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
