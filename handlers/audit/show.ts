@@ -169,6 +169,7 @@ async function search(wanted: SearchOptions, context: ReadContext): Promise<Card
 
 type Criteria = Pick<AuditFilter, 'who' | 'guests' | 'action' | 'since' | 'until'>;
 
+/** The audit log is searched by person, guest, command and time. A record must match all that are given. */
 async function searchFilter(
   { person, vmid, action, since, until }: SearchOptions,
   context: ReadContext,

@@ -82,6 +82,7 @@ export async function backUpStore(
   );
 }
 
+/** Runs `bascule restore`. It needs an empty store, which `adapters/store/backup.ts` checks and fills. */
 export async function restoreStore(
   file: string | undefined,
   config: Pick<Config, 'store' | 'keys'>,

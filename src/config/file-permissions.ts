@@ -7,7 +7,7 @@ import { writtenValuesIn } from './outline.ts';
 import type { Config } from './schema.ts';
 import { isPublicPagerText } from './schema-pagers.ts';
 
-/** Refuses a config, and the files that it names, if other accounts of this machine could read or change too much. */
+/** Refuses a config, and the files that it names, if other users can change them or read a file with secrets. */
 
 /** Docker, Podman and Kubernetes put secrets here and make them readable for all, but "all" is one container there. */
 const CONTAINER_SECRETS_FOLDER = /^(?:\/var)?\/run\/secrets\//;

@@ -13,7 +13,7 @@ export function networkVariablesOf(variables: NodeJS.ProcessEnv): ReadonlyMap<st
   return found;
 }
 
-/** Copies them from the file beside the config into the environment, where that does not have them in either case. */
+/** Copies them from `bascule.env` into the environment, where that does not have them in either case. */
 export function adoptNetworkVariables(config: string, env: NodeJS.ProcessEnv = process.env): void {
   const own = networkVariablesOf(env);
   for (const [name, value] of networkVariablesOf(readEnvFileOf(config))) {

@@ -32,7 +32,7 @@ function whyHeld(older: OlderStore | undefined, plan: Plan): string | undefined 
 export const readWhyHeld = async (store: Pick<Store, 'setting'>, plan: Plan): Promise<string | undefined> =>
   whyHeld(await readOlderStore(store), plan);
 
-/** Holds changes back in place of a read-only mode that an older store may have forgotten. `readonly off` ends it. */
+/** A restored store may have forgotten a read-only mode, so changes wait for an admin's “Allow changes” (`readonly off`). */
 export class ChangeHold {
   readonly #store: Pick<Store, 'audit' | 'saveSetting' | 'setting'>;
   readonly #clock: Clock;

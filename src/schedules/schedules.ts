@@ -111,6 +111,7 @@ export class Schedules {
     const gap = doubt && `${doubt.until}/${doubt.isProven}`;
     const isNewGap = gap !== undefined && gap !== (await store.setting(CHECKED_GAP));
     if (isNewGap) for (const { name, runsAfterGap } of schedules) if (runsAfterGap) this.#trigger(name);
+    // Scheduled tasks run only for clusters that have a channel, and `automations` turns each on or off.
     const heard = [...clusters.keys()].filter((cluster) => noticePlaces(config, cluster).length > 0);
     for (const schedule of schedules) {
       const isEnabled = config.automations[schedule.name]?.enabled ?? !schedule.optIn;

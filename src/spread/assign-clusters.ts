@@ -1,7 +1,7 @@
 import type { BotRoster } from '../core/store/spread.ts';
 
 /**
- * Returns the id of the bot that should have each cluster: even shares, with as few moves as possible. Every bot works
+ * Divides the clusters evenly for `spread`, with the fewest moves, and returns the id of each one's bot. Every bot works
  * this out by itself, and gets the same result from the same roster. A bot gets only clusters of its own config, which
  * differs from the others' while a change is rolled out.
  */

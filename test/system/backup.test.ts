@@ -20,7 +20,7 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('a store goes from a file to PostgreSQL and back without losing a record', async ({ skip }) => {
+test('backup and restore move a store from SQLite to PostgreSQL and back without losing a record', async ({ skip }) => {
   if (!postgres) return skip();
   const places = [
     { file: join(folder, 'a.sqlite') },

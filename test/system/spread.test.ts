@@ -46,7 +46,7 @@ describe.skipIf(!postgres)('three bots that share three clusters', () => {
     expect(errors).toEqual([]);
   });
 
-  test('one is killed in a run: another finishes it, and what happened before and meanwhile is told once', async () => {
+  test('with spread, another bot takes over the cluster and run of a killed one, and each alert is posted once', async () => {
     const cluster = await clusterOf(second);
     expect((await second.get('/metrics')).match(/^bascule_polls_total\S+/gm)).toEqual([
       `bascule_polls_total{cluster="${cluster}"}`,

@@ -20,7 +20,7 @@ const made = (hostname: string) =>
   [...crashWorld.simulator.world.state.guests.values()].filter((guest) => guest.config['hostname'] === hostname);
 const creates = () => crashWorld.simulator.effects.count('create');
 
-test('a second bot takes over an approved run when the first is killed, and finishes it once', async ({ skip }) => {
+test('a standby takes over a run in progress when the leader is killed, and finishes it once', async ({ skip }) => {
   if (!postgres) return skip('no PostgreSQL on this machine');
   const store = { url: postgres.url };
   const before = creates();

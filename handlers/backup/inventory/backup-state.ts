@@ -21,7 +21,7 @@ import type { BackupInventory } from './all-backups.ts';
 import { findNewerOfUnknownOwner } from './owners.ts';
 import { backupJobStorage } from './storages.ts';
 
-/** Puts the backups that were just listed before the judge that alerts use, for each storage that a job writes to. */
+/** Finds each guest's last successful backup for `backup list`, and whether it is overdue or UNKNOWN, as alerts do. */
 
 export interface GuestBackupState {
   readonly guest: Guest;

@@ -33,7 +33,7 @@ export type CoverIntent = ThroughNodeIntent & {
   readonly keep: string;
 };
 
-/** Plans that guests join one backup job. */
+/** Plans `backup cover`. What the job would then prune is found in `handlers/checks/pruned-backups.ts`. */
 export async function planBackupCover(
   wanted: WantedCover,
   context: PlanContext<BackupJobChoice>,
@@ -100,7 +100,7 @@ function describeChoice(job: BackupJob, jobs: readonly BackupJob[], joining: rea
 /** Any guest can join such a job, wherever it runs and whichever pool it is in. */
 export const canTakeAnyGuest = ({ enabled, node, pool }: BackupJob): boolean => enabled && !node && !pool;
 
-/** The default is the job of the approved plan, or else the one with most guests, which people mean by “the backup”. */
+/** The default is the job of the approved plan, or else the largest job, which people mean by “the backup”. */
 function defaultJob(jobs: readonly BackupJob[], { previous }: PlanContext<BackupJobChoice>, what: string): BackupJob {
   const enabled = jobs.filter(canTakeAnyGuest);
   const size = (job: BackupJob) => (job.all ? Number.POSITIVE_INFINITY : job.vmids.length);

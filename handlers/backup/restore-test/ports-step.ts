@@ -7,7 +7,7 @@ import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
 import { whyNodeWouldRefuse } from '../../guest/restore/detach.ts';
 
-/** This file compares a restored copy with its original: a port that is open there must be open in the copy too. */
+/** In a `backup test`, the same ports must be open in the temporary copy as in the original. */
 
 export interface PortComparison {
   /** The open ports of the original. The list is empty where there is nothing to compare. */

@@ -18,7 +18,7 @@ import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 import { planRestoreAsCopy } from './plan-copy.ts';
 import { planRestoreInPlace } from './plan-in-place.ts';
 
-/** This file defines `ct restore` and `vm restore`, which differ in little. */
+/** Defines `ct restore` and `vm restore`. A copy is planned in `plan-copy.ts`, and `overwrite:yes` in `plan-in-place.ts`. */
 
 const RESTORE_OPTIONS = {
   from: options.optional(options.backupOption),

@@ -3,7 +3,7 @@ import { RUN_MARKER } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { readVmOwnerNote, vmOwnerNote } from '../../vm/create/owner.ts';
 
-/** The notes of a copy tell people what it is, and tell later plans whose copy it is. */
+/** The first line of a copy's notes names its original, so that plans can warn before both run with the same address. */
 
 export type OriginalOfCopy = Pick<Guest, 'type' | 'vmid' | 'name'>;
 

@@ -19,7 +19,7 @@ import { timeRangeOf } from '../../options/past-time.ts';
 import { takesBackups } from '../backups.ts';
 import type { BaseRestoreIntent } from './intent.ts';
 
-/** This file finds the backup that somebody means with `from:`, among those that a node can read. */
+/** Finds the backup that `from:` means, or else the newest successful one, among those that a node can read. */
 
 const VOLID_PATTERNS = { lxc: /vzdump-lxc-|:backup\/ct\//, qemu: /vzdump-qemu-|:backup\/vm\// } as const;
 

@@ -39,7 +39,7 @@ import { doubtfulBackupDangers, type RestoreRequest } from './plan-copy.ts';
 import { planSafetyBackup, prefetchForSafetyBackup } from './safety-backup.ts';
 import { chooseRestoreStorage, type RestoreStorage } from './storage.ts';
 
-/** This file plans a restore under the old vmid: over the guest that has it, or anew where that was destroyed. */
+/** Plans a restore with `overwrite:yes`, which keeps the number: over the original, or anew where that was destroyed. */
 
 type Context = PlanContext<GuestRestoreIntent>;
 

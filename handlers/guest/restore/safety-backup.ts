@@ -16,7 +16,7 @@ import { clusterForNotes } from '../../backup/inventory/owners.ts';
 import { backupJobsIfPermitted, takesBackups, volumesNotBackedUp } from '../backups.ts';
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 
-/** A safety backup is made of a guest right before it is replaced. */
+/** A restore with `overwrite:yes` first makes a new, protected backup of the guest: the safety backup. */
 
 interface SafetyBackup {
   readonly storage?: string;

@@ -17,7 +17,7 @@ export function scheduledSnapshotName(kind: SnapshotClass, at: number): string {
 /** The first line of a snapshot's description; the run's marker follows it. */
 export const scheduledSnapshotNote = (kind: SnapshotClass): string => `scheduled ${kind}`;
 
-/** Returns a class only when name, description and marker all say that the schedule made the snapshot. */
+/** The schedule only deletes snapshots that it made itself, so name, description and marker must all say so. */
 export function scheduledClassOf({
   name,
   description,
@@ -37,7 +37,7 @@ function takenAt({ name, at }: Pick<Snapshot, 'name' | 'at'>): number {
 /** How many seconds the snapshots of each class are kept. */
 export type SnapshotRetention = SnapshotRule['keep'];
 
-/** Of the rules that name this guest, the longest counts for each class. It returns undefined when no rule names it. */
+/** Of the rules in `house.snapshots` with this guest's tag or number, if any, the longest counts for each class. */
 export function snapshotRetentionOf(
   guest: { readonly vmid: number; readonly tags: readonly string[] },
   rules: readonly SnapshotRule[],

@@ -16,6 +16,7 @@ import { asOwnerOf, asOwnerOfStore } from '../without-root.ts';
 
 /**
  * Runs `bascule audit verify`, and resolves with the exit code: 1 when anything is wrong. The bot may run beside it.
+ * The records are judged in `src/core/store/audit-check.ts`.
  */
 export async function verifyAudit(options: OptionValues): Promise<0 | 1> {
   const config = readConfigWithStoreSecrets(options.config);

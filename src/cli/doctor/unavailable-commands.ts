@@ -10,7 +10,7 @@ import { groupByObstacle } from '../../core/site/init-steps.ts';
 import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
 import { ClusterSetups } from '../../messages/cluster-setups.ts';
 
-/** Names the commands that the bot would refuse, by asking what it asks. It never claims that all others work. */
+/** Lines marked `OFF` name unavailable commands and how to turn them on. They never claim that all others work. */
 export async function offCommandFindings(config: Config, connection: ClusterConnection, reader?: NodeReader) {
   const { name: cluster } = connection;
   const [clusters, ssh] = [new Map([[cluster, connection]]), new Map(reader && [[cluster, { reader }]])];

@@ -53,6 +53,7 @@ export function giveStateToService({ uid, gid }: ServiceAccount): void {
 const SHARED_FOLDER = 0o2750;
 const SHARED_FILE = 0o640;
 
+/** Lets the service read all files in `/etc/bascule`, also those that were added since the last `init --service`. */
 export function shareConfigFolder({ gid }: ServiceAccount): void {
   for (const path of treeOf(servicePlaces().configFolder)) {
     lchownSync(path, 0, gid);

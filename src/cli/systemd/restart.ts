@@ -39,6 +39,7 @@ export async function restartService(): Promise<string> {
   }
 }
 
+/** After an upgrade, `init` fails unless the restarted service reports the new version. */
 function assertIsThisProgram(running: string): void {
   const ours = versionWithBuild();
   if (running === ours) return;

@@ -15,7 +15,7 @@ import {
   sshKeysIn,
 } from './secret-files.ts';
 
-/** A move ends by deleting the originals, so that each secret exists once. Files that are not Bascule's own stay. */
+/** `init --service` deletes the originals, so that each secret exists once. A person's own files, as in `~/.ssh`, stay. */
 
 /** It takes the place of the old config, so that a script which still names that one finds the service. */
 export const MOVED_NOTICE = '# This config has moved to /etc/bascule. This file holds no secrets.\n';

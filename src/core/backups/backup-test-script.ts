@@ -2,7 +2,7 @@ import { z } from 'zod';
 
 /** The script that `backup test` runs in its copy, and how its report is read. */
 
-/** A guest may bring its own check: only its owners know when their application works. */
+/** Only a guest's owners know when their application works. Their own check must exit with 0 within two minutes. */
 const OWN_CHECK = '/etc/bascule/backup-check';
 
 /** Nodes may allow the script by its SHA-256, so neither it nor these lines of its report can change. */

@@ -10,7 +10,7 @@ import { isIntactBackup, newestUsableBackup } from './usable-backups.ts';
  * are epoch seconds.
  */
 
-/** A backup takes its time, and a day has up to 25 hours. */
+/** A backup takes its time, and a day has up to 25 hours. So a nightly backup is too old after 26 hours. */
 export const BACKUP_RUNNING_TIME = 2 * HOUR;
 
 /** Returns the seconds after which a guest's last backup is overdue. The enabled job that runs most often decides. */

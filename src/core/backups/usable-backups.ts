@@ -3,8 +3,8 @@ import { isOwnBackup } from './backup-owner.ts';
 import type { Backup, LostChunks } from './backups.ts';
 
 /**
- * Says which backups can be relied on, for commands and for monitoring alike. Every `Backup` is finished, since
- * `backupsFrom` lets no other in.
+ * Says which backups can be relied on, for commands and for monitoring alike. Damaged backups do not count, and
+ * `backupsFrom` has already left out the unfinished ones.
  */
 
 /** Says why a backup may not restore. The result is undefined if nothing speaks against it. */
@@ -31,8 +31,8 @@ export function newestUsableBackup(backups: readonly Backup[]): Backup | undefin
 }
 
 /**
- * Backups share chunks, and a new one takes over those of the one before without looking for them (PBS 4.1). So only a
- * verification after the loss says that a backup is whole.
+ * Backups share chunks, and a new one takes over those of the one before without looking for them (PBS 4.1). So once
+ * garbage collection reports missing chunks, only a new verification says that a backup is whole.
  */
 export function withLostChunks(backup: Backup, lost: LostChunks | undefined): Backup {
   if (!lost || (backup.verified === 'ok' && (backup.verifiedAt ?? 0) > lost.foundAt)) return backup;

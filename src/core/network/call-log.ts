@@ -1,6 +1,6 @@
 /**
- * Writes a debug line for each HTTP call of the process. Every adapter sends through undici, so its diagnostics channels
- * see them all.
+ * With `log: debug`, logs each API call with its duration, without parameters or answers. Every adapter sends through
+ * undici, so its diagnostics channels see them all.
  */
 
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';

@@ -53,12 +53,13 @@ function withMachineCas(connect: Connector): Connector {
   };
 }
 
-/** Builds a connector that goes directly unless `viaProxy` says otherwise, as befits what is inside the site. */
+/** Proxmox VE, Backup Server and Kubernetes are reached directly, unless `viaProxy` is set for them. */
 export function siteConnector(options: buildConnector.BuildOptions, viaProxy = false): Connector {
   const connect = buildConnector({ allowH2: false, ...options });
   return withMachineCas(viaProxy ? withProxy(connect) : connect);
 }
 
+/** What is outside the site, such as the chat and GitHub, uses the HTTP proxy unless `NO_PROXY` names it. */
 export const outsideConnector = (options: buildConnector.BuildOptions = {}): Connector => siteConnector(options, true);
 
 /** Opens one connection to the host of an address, with TLS for https and wss. */

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 
-/** Node trusts only the list that it was built with. A site adds its own CA to the machine, where curl finds it. */
+/** Node trusts only the list that it was built with. A site adds its own certificate authority (CA) to the machine. */
 
 const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 

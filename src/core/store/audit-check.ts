@@ -52,7 +52,7 @@ export interface AuditCheckOptions {
   readonly from?: 'the first record' | 'anywhere';
 }
 
-/** Is given the records of a chain in their stored order, and reports what is wrong and from which record on. */
+/** Takes the records of the audit log in their stored order, and reports any that was changed, added or removed. */
 export class AuditChainCheck {
   readonly #options: AuditCheckOptions;
   readonly #anchorsBySeq: ReadonlyMap<number, readonly AuditAnchor[]>;

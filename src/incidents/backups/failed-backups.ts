@@ -91,6 +91,7 @@ function showSpaceOffer({ facts, node }: News): CommandOffer {
   return { label: `Show what fills ${storage || 'it'}`, style: 'primary', command: 'storage space', options };
 }
 
+/** Retry backs the guest up to the same storage and in the same mode. `backup run` prunes nothing. */
 function retryOffer(vmid: number, storage: string | undefined, mode: string | undefined): CommandOffer {
   const options = { vmid: String(vmid), ...(storage && { storage }), ...(mode && { mode }) };
   return { label: `Retry ${vmid}`, style: 'primary', command: 'backup run', options };

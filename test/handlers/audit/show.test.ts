@@ -1,6 +1,6 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { answerOf, noRecords } from '../../support/commands/call-command.ts';
-import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { historyOfStop } from '../approval/sample-history.ts';
 
@@ -13,7 +13,7 @@ test('the audit shows every record with its place in the chain', async () => {
   );
 });
 
-test('the audit is searched by person, guest, command and time', async () => {
+test('audit show searches the audit log by person, guest, command and time', async () => {
   const { alice, oscar, becomes } = await openTestWorld();
   await oscar.says('ct stop 120');
   await becomes('waiting', 'ct stop');
@@ -21,4 +21,13 @@ test('the audit is searched by person, guest, command and time', async () => {
   await becomes('waiting', 'ct reboot');
   await alice.says('audit show person:oscar vmid:staging action:ct.stop since:1h');
   expect(await alice.reads('1 request in the audit')).toContain('CT 120');
+  const search = vi.fn(noRecords.search);
+  await answerOf('audit show', { vmid: 'wiki', action: 'ct.stop', since: '7d' }, fourNodes(), {
+    records: { ...noRecords, search },
+  });
+  expect(search.mock.calls).toMatchObject([
+    [{ guests: ['wiki', '117'], action: ['ct.stop'], since: NOW - 7 * 86_400_000 }],
+  ]);
+  await alice.says('audit show person:alice vmid:staging');
+  await alice.reads('No matching audit records');
 });

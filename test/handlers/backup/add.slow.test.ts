@@ -29,26 +29,29 @@ const WAYS = [
   ['by a token that may, on 8.4', { token: 'root@pam!root', pve: '8.4' }],
 ] as const;
 
-test.each(WAYS)('a cluster without a job is covered, and the job gets another time, %s', async (_way, options) => {
-  await openWithoutJobs(options);
-  await world.oscar.says('backup cover');
-  await world.oscar.reads('There is no backup job', '/pve backup add');
-  await world.oscar.says('backup jobs');
-  await world.oscar.clicks('Create a backup job', 'no backup job: cluster');
-  await world.oscar.reads('backup job backup for 10 guests', 'Thu 14 Jan 00:30, Fri 15 Jan 00:30', 'Europe/Paris');
-  await runs('backup add', 'backup job backup for');
-  expect(jobs().get('backup')).toMatchObject({ schedule: '00:30', storage: 'backups', mode: 'snapshot' });
-  await world.oscar.says('backup jobs');
-  await world.oscar.reads('every guest is in one');
+test.each(WAYS)(
+  'backup add creates the first job, and backup schedule changes when it runs, %s',
+  async (_way, options) => {
+    await openWithoutJobs(options);
+    await world.oscar.says('backup cover');
+    await world.oscar.reads('There is no backup job', '/pve backup add');
+    await world.oscar.says('backup jobs');
+    await world.oscar.clicks('Create a backup job', 'no backup job: cluster');
+    await world.oscar.reads('backup job backup for 10 guests', 'Thu 14 Jan 00:30, Fri 15 Jan 00:30', 'Europe/Paris');
+    await runs('backup add', 'backup job backup for');
+    expect(jobs().get('backup')).toMatchObject({ schedule: '00:30', storage: 'backups', mode: 'snapshot' });
+    await world.oscar.says('backup jobs');
+    await world.oscar.reads('every guest is in one');
 
-  await world.oscar.says('backup schedule backup weekdays at 11pm');
-  await world.oscar.reads('Wed 13 Jan 23:00, Thu 14 Jan 23:00', 'can pass without a backup');
-  await runs('backup schedule', 'Its guests and retention do not change');
-  expect(jobs().get('backup')?.schedule).toBe('mon..fri 23:00');
-  await world.oscar.reads('To undo it: /pve backup schedule job:backup schedule:00:30');
-  await world.oscar.says('backup schedule job:backup schedule:00:30');
-  await world.oscar.seesRequest('Thu 14 Jan 00:30, Fri 15 Jan 00:30', 'Its guests and retention do not change');
-});
+    await world.oscar.says('backup schedule backup weekdays at 11pm');
+    await world.oscar.reads('Wed 13 Jan 23:00, Thu 14 Jan 23:00', 'can pass without a backup');
+    await runs('backup schedule', 'Its guests and retention do not change');
+    expect(jobs().get('backup')?.schedule).toBe('mon..fri 23:00');
+    await world.oscar.reads('To undo it: /pve backup schedule job:backup schedule:00:30');
+    await world.oscar.says('backup schedule job:backup schedule:00:30');
+    await world.oscar.seesRequest('Thu 14 Jan 00:30, Fri 15 Jan 00:30', 'Its guests and retention do not change');
+  },
+);
 
 test.each(WAYS)('the job is created once although the answer is lost, %s', async (_way, options) => {
   await openWithoutJobs(options);

@@ -23,7 +23,7 @@ describe('backup cover', () => {
     expect(world.writes()).toEqual([]);
   });
 
-  test('adds all that have none, and a job for all guests stays one', async () => {
+  test('backup cover adds all guests without a job, and a job for all guests stays one', async () => {
     world = await openTestWorld({ token: 'root@pam!root' });
     jobs().clear();
     jobs().set('all', { ...job, id: 'all', vmid: 'all', exclude: '110,120' });
@@ -41,7 +41,7 @@ describe('backup cover', () => {
     return four;
   };
 
-  test('takes the job with most guests, and says who joins it', async () => {
+  test('backup cover chooses the largest job, and says which guests join it', async () => {
     const four = root();
     four.backupJobs.push(backupJob('weekly', [110], { enabled: false }), backupJob('web', [103]));
     const plan = await planOf('backup cover', {}, four);

@@ -3,7 +3,7 @@ import { answerOf } from '../../support/commands/call-command.ts';
 import { backupJob, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 
 describe('backup jobs', () => {
-  test('says who has none, who is in which, when it runs next and what it keeps', async () => {
+  test('backup jobs lists the guests, schedule and retention of each job, and the guests without one', async () => {
     const world = fourNodes();
     const nextRun = NOW / 1000 + 12 * 3600;
     world.backupJobs = [

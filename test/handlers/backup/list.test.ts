@@ -40,13 +40,13 @@ test.each([
   expect((await answerOf('backup list', {}, madeHoursAgo(hours))).title).toMatch(/^Backup OVERDUE for 1 of/);
 });
 
-test('the list shows the age of each last backup, and counts the guests without a job', async () => {
+test('backup list shows the age of each last backup, and counts the guests without a job', async () => {
   const card = await answerOf('backup list', {}, { ...madeHoursAgo(11), backupJobs: [backupJob('nightly', [117])] });
   expect(card.title).toMatch(/guests have no backup job/);
   expect(card.table?.rows.join('\n')).toMatch(/117 .*11 h ago/);
 });
 
-test('backups on a storage that does not answer are unknown', async () => {
+test('backup list says UNKNOWN if a storage does not answer', async () => {
   const world = madeHoursAgo(undefined);
   for (const [node, all] of Object.entries(world.storages))
     world.storages[node] = all.map((one) => ({ ...one, active: false }));

@@ -16,7 +16,7 @@ describe('backup retention', () => {
     return four;
   };
 
-  test('lists by guest what a shorter one deletes, the next backup counted', async () => {
+  test('a shorter backup retention lists the backups that it deletes, and spares a protected one', async () => {
     const four = nights(6);
     four.backups[4] = { ...four.backups[4]!, protected: true };
     const plan = await planOf('backup retention', { job: 'nightly', keep: '3 daily' }, four);
@@ -95,7 +95,7 @@ describe('backup retention', () => {
     await expect(refusalOf('backup retention', { job: 'nightly', keep: 'last 0' }, four)).rejects.toThrow(/how many/);
   });
 
-  test('changes the job through a node, and says how to go back in time', async () => {
+  test('backup retention changes how many backups a job keeps, through a node', async () => {
     const world = await openTestWorld({ ssh: true });
     const { backupJobs } = world.simulator.world.state;
     backupJobs.clear();

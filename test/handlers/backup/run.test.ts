@@ -19,7 +19,7 @@ describe('backup run', () => {
     planOf('backup run', { vmid: '103', ...options }, world, around);
   const storageOf = (plan: Plan) => paramsOf(plan)['storage'];
 
-  test('writes to the storage of an enabled job before that of a disabled one', async () => {
+  test('backup run prunes nothing, and prefers the storage of an enabled job to that of a disabled one', async () => {
     const world = fourNodes();
     world.backupJobs = [
       backupJob('a-old', [103], { enabled: false, storage: 'local' }),

@@ -21,7 +21,7 @@ test.each([
   expect(actionsOf(plan)).toEqual(['backup.schedule']);
 });
 
-test('backup schedule a job that runs more often pushes out its old backups, and says so', async () => {
+test('backup schedule warns that a job which runs more often prunes its old backups sooner', async () => {
   const plan = await twice('every 2 hours');
   expect(said(plan)).toMatch(/will delete \d backups of CT 110/);
   expect(actionsOf(plan)).toContain('backup.retention');

@@ -28,7 +28,7 @@ describe('backup test', () => {
   const guests = () => [...world.simulator.world.state.guests.values()];
   const copies = () => world.simulator.world.volumes.filter(({ vmid }) => vmid === 100);
 
-  test('starts a copy without network, says what was proven, and leaves nothing', async () => {
+  test('backup test restores and starts a temporary copy, removes it, and does not touch the original', async () => {
     const before = await asks();
     const card = await world.oscar.reads('Backup test PASSED: CT 110 metabase');
     expect(card).toContain('Its services were not checked: the bot has no SSH access to ovh3');
@@ -65,7 +65,7 @@ describe('backup test', () => {
     expect([guests(), copies()]).toEqual([before, []]);
   });
 
-  test('fails when a service fails in the copy, and names it', async () => {
+  test('backup test fails when a service fails in the copy, and names it', async () => {
     const stderr = 'Service FAILED in the copy: postgresql.service\n';
     const before = await asks({ ssh: true }, ({ simulator }) => {
       simulator.nodeProgram('ovh3').script = () => ({ exit: 1, stdout: '', stderr });
@@ -104,7 +104,7 @@ describe('backup test', () => {
     expect(card).toContain('link_down=1');
   });
 
-  test('fails when nothing listens in the copy on a port that the original has open', async () => {
+  test('backup test fails when nothing listens in the copy on a port that the original has open', async () => {
     const before = await asks({ ssh: true }, ({ guest, simulator }) => {
       guest(110)!.running = true;
       simulator.nodeProgram('ovh3').listens = (vmid) => (vmid === 110 ? [22, 5432] : [22]);
@@ -157,7 +157,7 @@ describe('backup test', () => {
     expect([guests().length, copies()]).toEqual([before.length, []]);
   });
 
-  test('of a VM only starts its copy', async () => {
+  test('backup test of a VM only starts its copy', async () => {
     const { steps } = await planOf('backup test', { vmid: '200' }, backedUpVm(), { nodes: fakeNodes(['ovh3'], {}) });
     expect(steps.map(({ name }) => name).slice(-3)).toEqual(['start', 'stop', 'destroy']);
   });

@@ -141,7 +141,7 @@ describe('a move', () => {
     backupJob(`of-${node}`, [], { all: true, node, keep: { last: 3 }, ...more });
   const move = (world: ReturnType<typeof fourNodes>) => planOf('ct migrate', { vmid: '110', target: 'ovh4' }, world);
 
-  test('between nodes with like jobs is no danger, and to one that keeps less it is', async () => {
+  test('moving a guest prunes old backups only if the job of its new node keeps fewer', async () => {
     const like = withBackups(
       [15, 8, 1],
       bound('ovh1', { schedule: 'sun 01:00' }),

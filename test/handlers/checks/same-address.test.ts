@@ -101,7 +101,7 @@ function withCopy(runs: 200 | 210, more: Partial<NetworkCard> = {}): FakeWorld {
   return world;
 }
 
-test('a connected copy of a VM meets its original, whichever is started first', async () => {
+test('starting a VM or its restored copy warns that both have the same address', async () => {
   expect(await dangerOf('vm start', 210, withCopy(200))).toContain(
     'has the same address inside as its original, VM 200',
   );

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { OPS } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
-test('the schedule proves the backup of another guest each time, and the daily report says which', async () => {
+test('backup-tests tests a different guest each night, and the daily report has the results', async () => {
   const world = await openTestWorld({ cluster: { alerts: [{ slack: OPS }] } });
   const file = { storage: 'backups', content: 'backup', format: 'tar.zst', size: 9e8, used: 9e8 } as const;
   const ctime = Math.floor(world.clock.now() / 1000) - 3600;

@@ -83,7 +83,7 @@ async function openWithHourlySnapshots(...vmids: number[]) {
 }
 
 describe('scheduled snapshots', () => {
-  test('are made when due, deleted past their time, and nothing is asked in between', async () => {
+  test('scheduled snapshots are taken when due and deleted at their age, and nothing is asked in between', async () => {
     const world = await openWithHourlySnapshots(103);
     const made = () => world.guest(103)!.snapshots.filter(({ name }) => name.startsWith('bascule-hourly-'));
     const counts: number[] = [];

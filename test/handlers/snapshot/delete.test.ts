@@ -12,7 +12,7 @@ test.each<RefusalRow>([
   ['snapshot delete', 'half a snapshot', { vmid: '103', snapshot: 'v3' }, halfSnapshot, 'conflict', /v3 is incomplete: creating or deleting it was interrupted/],
 ])('%s refuses %s, says why and what next', expectRefusedWithAdvice);
 
-test('deleting says whose it is, and that the copies lose it too', async () => {
+test('snapshot delete says who made the snapshot, and that the replicas lose it too', async () => {
   const world = fourNodes();
   const remove = (name: string) => planOf('snapshot delete', { vmid: '103', snapshot: name }, world);
   expect(dangerCodes(await remove('before-upgrade'))).toEqual(['replicated']);

@@ -8,7 +8,7 @@ describe('snapshot list', () => {
   const list = (world: FakeWorld, vmid = '103', around: Around = {}) =>
     answerOf('snapshot list', { vmid }, world, { defaults: { ...defaults, snapshots: [] }, ...around });
 
-  test('newest first, with age, who made it and what it is for', async () => {
+  test('snapshot list shows the newest first, with its age, who made it and what it is for', async () => {
     const world = fourNodes();
     world.snapshots[103]!.push(snapshot('by-hand', 1, { description: 'before the weekend\nsecond line' }));
     const card = await list(world);
@@ -76,7 +76,7 @@ describe('snapshot list', () => {
     ]);
   });
 
-  test('where the node can be asked it shows what Proxmox hides, and what each holds', async () => {
+  test('with SSH, snapshot list shows the space that each snapshot uses, and those that Proxmox hides', async () => {
     const zfs = zfsOf([
       zfsSnapshot('autodaily261114020001', 36),
       zfsSnapshot('before-upgrade', 5, { used: 3 * GIB }),

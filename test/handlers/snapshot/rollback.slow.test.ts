@@ -71,7 +71,7 @@ test('a start that fails after the rollback says what was done and has no way ba
   await world.alice.reads('startup failed', 'rollback was done and cannot be undone');
 });
 
-test('without the right to roll back the refusal names the line that gives it', async () => {
+test('a rollback without its optional privilege is refused with the pveum line that grants it', async () => {
   const world = await openTestWorld({ simulator: { speed: 0 } });
   addSnapshot(world, 120, 'before', 5);
   await world.alice.says('snapshot rollback 120 before');
@@ -126,7 +126,7 @@ test('a replicated, protected guest: what is lost is on the card, and afterwards
 const START = 'POST /nodes/ovh4/lxc/120/status/start';
 
 describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
-  test('made by confirmation, listed, gone back to by an admin with another’s approval, and deleted', async () => {
+  test('a snapshot is created, listed and deleted, and its rollback needs an admin and an approval', async () => {
     const world = await openWithRollback({ pve });
     await makes(world, 'snapshot create vmid:120 snapshot:before notes:"before v2"');
     expect((await endOf(world, 'snapshot create')).state).toBe('done');

@@ -51,7 +51,7 @@ test.each([
   await becomes('done', 'ct create');
 });
 
-test('the keys go into a file of their own that only their owner reads, and come back with the store', async () => {
+test('bascule backup saves the keys to a private .keys file, and bascule restore brings them back', async () => {
   const keys = fresh('keys');
   const store = { file: fresh('store.sqlite') };
   await (await openStore(store)).close();
@@ -74,7 +74,7 @@ test('the keys go into a file of their own that only their owner reads, and come
   expect(existsSync(other.store.file)).toBe(false);
 });
 
-test('nothing is restored over a store in use or with a past, nor from a file that is cut, damaged or none', async () => {
+test('bascule restore needs an empty store that no bot uses, and an undamaged backup', async () => {
   const { config } = await busy();
   const file = fresh('backup.gz');
   await backUpStore(file, config, quiet);

@@ -31,7 +31,7 @@ describe.skipIf(process.getuid === undefined)('what every account of the machine
     ['the policies', 'rules/site.cedar'],
     ['the folder of the policies', 'rules'],
     ['a certificate authority', 'ca.pem'],
-  ])('%s', (_, path) => {
+  ])('the config is refused if other users can change %s', (_, path) => {
     expect(refusedWith(path, 0o755)).toBeUndefined();
     expect(refusedWith(path, 0o777)).toContain(`every account of this machine can write ${join('/home', path)}`);
   });

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { serve } from './health-server.ts';
 
-test('the health server says what it has, what it is ready for and what it does not take', async () => {
+test('/healthz answers with 200, /readyz only while the bot is ready, and other requests are refused', async () => {
   let ready = true;
   const get = await serve({ ready: async () => ready });
   expect(await get('/healthz')).toMatchObject({ status: 200, text: 'ok\n' });

@@ -3,7 +3,7 @@ import { type MemoryForMetrics, metricsText } from '../../../src/health/metrics.
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { serve } from './health-server.ts';
 
-test('a whole bot tells what it did, what waits and what it saw', async () => {
+test('/metrics tells Prometheus about requests, runs, webhooks, messages and polls', async () => {
   const secret = 'correct-horse-battery';
   const world = await openTestWorld({
     simulator: { speed: 0 },

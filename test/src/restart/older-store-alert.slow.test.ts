@@ -2,7 +2,7 @@ import { test } from 'vitest';
 import { showOlderStoreAlert } from '../../../src/restart/older-store-alert.ts';
 import { ALERT, openRestartWorld } from './restart-world.ts';
 
-test('the alert keeps its own card and button, also if monitoring first starts a moment after it', async () => {
+test('the alert about a restored store keeps its card and Allow changes, also if monitoring starts just after it', async () => {
   const world = await openRestartWorld({ watch: true, automations: [] });
   const { bot, clock, config, store } = world;
   const at = clock.now() - 1000;

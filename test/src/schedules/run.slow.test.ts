@@ -7,7 +7,7 @@ import { HOUR, openWithSchedule, passes } from './morning-schedule.ts';
 
 const start = (context: ScheduleContext) => context.requestCommand('ct start', { vmid: '115' });
 
-test('what a schedule may do it does, under its own name, and nobody is bothered', async () => {
+test('a scheduled task is audited under its own name, and posts nothing when it succeeds', async () => {
   const { world, morning } = await openWithSchedule();
   morning.does = start;
   await world.runs('morning');
@@ -26,7 +26,7 @@ test('what a schedule may do it does, under its own name, and nobody is bothered
   await world.oscar.reads(request.id, 'automation:morning');
 });
 
-test('what nobody permits a schedule does not do, whatever it asks for; it hears why', async () => {
+test('a scheduled task is subject to policies and checks, and learns why it is refused', async () => {
   const { world, morning } = await openWithSchedule();
   const heard: unknown[] = [];
   morning.does = async ({ requestCommand }) => {

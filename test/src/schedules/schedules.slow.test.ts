@@ -1,5 +1,8 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { backupTests } from '../../../handlers/schedules/backup-tests.ts';
 import { Failed } from '../../../src/core/failure.ts';
+import { OPS } from '../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { HOUR, openWithSchedule, passes } from './morning-schedule.ts';
 
 test('a schedule runs when it is due, once for all that was missed, and a restart repeats nothing', async () => {
@@ -28,7 +31,7 @@ test('two processes with one store run it once', async () => {
   expect(won.filter(Boolean)).toHaveLength(1);
 });
 
-test('switched off it does not run; with another pattern it runs by that', async () => {
+test('under automations, enabled: false turns a scheduled task off, and schedule changes when it runs', async () => {
   const { world, runs } = await openWithSchedule({ config: { automations: { morning: { enabled: false } } } });
   await passes(world, 2 * HOUR);
   expect(runs).toEqual([]);
@@ -47,9 +50,23 @@ test('a schedule that nobody knows is refused at the start, with the one that wa
   expect((refused as Failed).why).toContain('no schedule mornign, did you mean morning?');
 });
 
-test('without any place to speak it does not run', async () => {
+test('no scheduled task runs for a cluster without a channel', async () => {
   const { world, runs } = await openWithSchedule({ cluster: { alerts: [] } });
   await passes(world, 2 * HOUR);
   expect(runs).toEqual([]);
   expect(world.logged.join('')).toContain('set alerts:, so that somebody hears when one fails');
+});
+
+test.each([
+  [{}, 0],
+  [{ 'backup-tests': {} }, 1],
+])('backup-tests runs only if automations names it: %j', async (automations, times) => {
+  const run = vi.fn(async () => undefined);
+  const world = await openTestWorld({
+    automations: [{ ...backupTests, run }],
+    cluster: { alerts: [{ slack: OPS }] },
+    config: { automations },
+  });
+  for (const hours of [0, 24]) await passes(world, hours * HOUR);
+  expect(run).toHaveBeenCalledTimes(times);
 });

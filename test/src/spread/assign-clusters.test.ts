@@ -9,7 +9,7 @@ const loads = (given: ReadonlyMap<string, number>) =>
 const moved = (from: ReadonlyMap<string, number>, to: ReadonlyMap<string, number>) =>
   clusters.filter((cluster) => from.get(cluster) !== to.get(cluster));
 
-test('a hundred clusters are shared evenly, and then stay where they are', () => {
+test('spread divides a hundred clusters evenly among the bots, and then moves none', () => {
   const three = among([1, 2, 3]);
   expect(loads(three)).toEqual([33, 33, 34]);
   expect(among([1, 2, 3], three)).toEqual(three);

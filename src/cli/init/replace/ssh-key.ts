@@ -18,7 +18,7 @@ import { BOT_KEY_FILE, currentSecret } from './storage.ts';
 import { isAcceptedTrial, whyNotAccepted, whyNotNew } from './trials.ts';
 import type { Replacing, SecretKind, SecretPlace, SecretTrial } from './types.ts';
 
-/** This file replaces the bot's SSH key on the nodes, the hosts for copies and the jump host. */
+/** `init --replace shell.key` replaces and revokes the bot's SSH key on nodes, hosts for copies and the jump host. */
 
 type Shell = NonNullable<ClusterConfig['shell']>;
 

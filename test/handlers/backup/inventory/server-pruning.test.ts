@@ -20,7 +20,7 @@ describe('a Backup Server that prunes by itself', () => {
     serverPruneJobs,
   });
 
-  test('must let the cluster prune, which a plan says when it gives a job a rule', async () => {
+  test('a plan with keep: says that the storage’s user needs Datastore.Prune on a Backup Server', async () => {
     const wanted = { job: 'nightly', keep: '7 daily' };
     expect(said(await planOf('backup retention', wanted, onServer([])))).toContain('needs Datastore.Prune');
     const onFiles = { ...onServer([]), serverPruneJobs: undefined };

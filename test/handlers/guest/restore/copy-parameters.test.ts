@@ -6,7 +6,7 @@ import { makeBackup } from '../../backup/backups-world.ts';
 import { backedUp, backedUpVm, NEWEST, restoring, sent, VOLID } from './sample-backups.ts';
 
 test.each(['8.4', '9.2'] as const)(
-  'ct restore makes a harmless copy beside the container (Proxmox VE %s)',
+  'ct restore makes a stopped, disconnected copy with a new number and address (Proxmox VE %s)',
   async (pve) => {
     const world = await openTestWorld({ pve });
     await makeBackup(world, 110);

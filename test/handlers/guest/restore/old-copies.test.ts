@@ -3,7 +3,7 @@ import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import { commandNamed, planOf } from '../../../support/commands/call-command.ts';
 import { backup, fourNodes, job } from '../../../support/commands/fake-cluster-reader.ts';
 
-test('a VM keeps the names of its disks, so its replication stops, and the result offers to renew it', async () => {
+test('a restore over a VM stops its replication, and the result has a button to renew it', async () => {
   const world = fourNodes();
   const volid = 'backups:backup/vzdump-qemu-200-2026_11_15-02_30_00.vma.zst';
   world.backups = [backup(200, 11, { volid })];

@@ -4,7 +4,7 @@ import { backedUp, NEWEST, refusal, restoring, sent } from './sample-backups.ts'
 
 const OLDER = 'backups:backup/vzdump-lxc-103-35-hours-ago.tar.zst';
 
-test('a backup is named as people write it', async () => {
+test('restore finds its backup by from:yesterday, a date, an age or a volume', async () => {
   const chosen = async (from: string) => sent(await restoring({ from }))['ostemplate'];
   expect(await chosen('latest')).toBe(NEWEST);
   expect(await chosen('yesterday')).toBe(OLDER);

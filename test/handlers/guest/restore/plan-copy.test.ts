@@ -13,7 +13,7 @@ describe('ct restore', () => {
     await expect(text).toMatchFileSnapshot(file);
   });
 
-  test('warns that a connected copy may repeat the work of the original', async () => {
+  test('a restore warns that a connected copy may send mail or change data a second time', async () => {
     expect((await restoring({ network: 'yes' })).risks[0]?.says).toContain('may send mail or change data');
   });
 

@@ -29,18 +29,21 @@ describe('restore in place', () => {
     ['8.4', 110],
     ['9.2', 110],
     ['9.2', 200],
-  ] as const)('its state before is in a backup that stays (Proxmox VE %s, guest %s)', async (pve, vmid) => {
-    await asks({ pve }, undefined, vmid);
-    const card = await world.alice.reads(`Restored: ${vmid} `, 'is stopped');
-    const [, safety] = backups(vmid);
-    expect(safety).toMatchObject({ protected: true });
-    expect(card).toContain(`The previous state is saved in ${safety!.volid}`);
-    expect(safety!.config).toContain('cores: 9');
-    expect(world.guest(vmid)!.config.cores).not.toBe(9);
-    expect(world.guest(vmid)).toMatchObject({ running: false, lock: undefined });
-  });
+  ] as const)(
+    'overwrite:yes makes a protected backup, then restores the old settings (Proxmox VE %s, guest %s)',
+    async (pve, vmid) => {
+      await asks({ pve }, undefined, vmid);
+      const card = await world.alice.reads(`Restored: ${vmid} `, 'is stopped');
+      const [, safety] = backups(vmid);
+      expect(safety).toMatchObject({ protected: true });
+      expect(card).toContain(`The previous state is saved in ${safety!.volid}`);
+      expect(safety!.config).toContain('cores: 9');
+      expect(world.guest(vmid)!.config.cores).not.toBe(9);
+      expect(world.guest(vmid)).toMatchObject({ running: false, lock: undefined });
+    },
+  );
 
-  test('an archive that breaks off leaves nothing but the new backup, and the card says how to use it', async () => {
+  test('if a restore with overwrite:yes fails, the card shows the command that brings the guest back', async () => {
     const fail = "command 'tar xpf -' failed: exit code 2";
     await asks({}, ({ simulator }) => simulator.onTask({ type: 'vzrestore' }, { fail, stage: 'unpacking' }));
     await world.becomes('failed', 'ct restore');
@@ -132,7 +135,7 @@ describe('restore in place', () => {
     expect(card).toContain(`The backup that was made first, ${backups(110)[1]!.volid}`);
   });
 
-  test('an operator may not ask for it', async () => {
+  test('only an admin may ask for a restore with overwrite:yes', async () => {
     world = await openTestWorld();
     world.guest(110)!.running = false;
     await makeBackup(world, 110);

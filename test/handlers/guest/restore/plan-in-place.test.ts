@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { card, GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
 import { backedUp, refusal, replacing, VOLID } from './in-place-plans.ts';
 
-test('snapshots and replicas that go are named', async () => {
+test('a restore with overwrite:yes warns that disks, snapshots and replicas are deleted', async () => {
   const world = backedUp();
   world.jobs = [job('110-0', 'ovh1', 'ovh3')];
   world.snapshots = { 110: world.snapshots[103]! };
@@ -11,7 +11,7 @@ test('snapshots and replicas that go are named', async () => {
   expect(says).toContain('The replica on ovh3 is deleted and copied again.');
 });
 
-test('a restore in place is refused while it runs, is protected, or HA could start it', async () => {
+test('overwrite:yes is refused while the guest runs, is protected, or HA could start it', async () => {
   const set = (more: object) => {
     const world = backedUp();
     world.guests[1] = { ...world.guests[1]!, ...more };
@@ -24,7 +24,7 @@ test('a restore in place is refused while it runs, is protected, or HA could sta
   expect((await refusal(managed)).next).toContain('ha set vmid:110 state:stopped');
 });
 
-test('a restore in place is refused for folders of the node, an address that another has now, and options of a copy', async () => {
+test('overwrite:yes is refused for bind mounts, an address that another has now, and options of a copy', async () => {
   const world = backedUp();
   const root = { key: 'rootfs', storage: 'local-zfs', mountpoint: '/', size: 8 * GIB, held: true, rest: '' };
   world.archived = { [VOLID]: { disks: [root, { ...root, key: 'mp1', storage: undefined, mountpoint: '/nas' }] } };

@@ -7,7 +7,7 @@ import { backedUp, refusal, replacing, VOLID } from './in-place-plans.ts';
 
 const sent = ({ steps }: Plan) => steps.map(({ call }) => (isApiCall(call) ? call.params : {}));
 
-test('all its disks are backed up first, by a backup that no retention deletes', async () => {
+test('a restore with overwrite:yes first makes a protected backup of all disks', async () => {
   const plan = await replacing();
   expect(plan.steps.map(({ name }) => name)).toEqual(['backup', 'replace']);
   expect(sent(plan)[0]).toMatchObject({ vmid: 110, protected: 1, remove: 0 });

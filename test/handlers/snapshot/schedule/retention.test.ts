@@ -35,7 +35,7 @@ const hours = (from: string, count: number, zone = PARIS): number[] =>
 describe('which are due', () => {
   const keep = { hourly: 36 * HOUR, daily: 5 * DAY, weekly: 28 * DAY, monthly: 60 * DAY };
 
-  test('at first one of every class, and within the same hour none any more', () => {
+  test('hourly, daily, weekly and monthly snapshots are each due once in their period', () => {
     const first = planSnapshotUpkeep([], keep, at('2026-11-18T05:07'), PARIS);
     expect(first).toEqual({ make: ['hourly', 'daily', 'weekly', 'monthly'], remove: [] });
     const all = first.make.map((kind) => scheduledSnapshot(kind, at('2026-11-18T05:07')));
@@ -137,7 +137,7 @@ describe('which are due', () => {
 });
 
 describe('which are past their time', () => {
-  test('three days of hours keep 36 of them, the newest last', () => {
+  test('hourly snapshots are deleted at the age that keep gives', () => {
     const all = lived(hours('2026-11-15T00:07', 72), { hourly: 36 * HOUR });
     expect(all).toHaveLength(36);
     expect(all.at(-1)?.at).toBe(at('2026-11-15T00:07') + 71 * HOUR);
@@ -151,7 +151,7 @@ describe('which are past their time', () => {
     expect(planSnapshotUpkeep(after, { daily: 5 * DAY }, now + 60, PARIS).remove).toEqual([old[1]]);
   });
 
-  test('only what the schedule itself made: name, note, mark and class must all agree', () => {
+  test('the schedule deletes only snapshots that it made itself: name, note, mark and class must all agree', () => {
     const now = at('2026-11-18T05:07');
     const past = now - 90 * DAY;
     const ours = scheduledSnapshot('hourly', past);
@@ -194,7 +194,7 @@ describe('rules', () => {
     { vmids: [], tags: ['Prod'], keep: { hourly: 20, daily: 5 } },
   ];
 
-  test('a guest has what any of its rules keeps, the longest of each class', () => {
+  test('a guest gets scheduled snapshots by its tag or number, and the longest keep counts', () => {
     expect(snapshotRetentionOf({ vmid: 103, tags: [] }, rules)).toEqual({ hourly: 10 });
     expect(snapshotRetentionOf({ vmid: 103, tags: ['prod'] }, rules)).toEqual({ hourly: 20, daily: 5 });
     expect(snapshotRetentionOf({ vmid: 104, tags: ['test'] }, rules)).toBeUndefined();

@@ -7,6 +7,7 @@ import { rotateAuditKey } from '../../../../src/cli/audit/rotate.ts';
 import { backUpStore, restoreStore } from '../../../../src/cli/backup.ts';
 import { createAuditSealer } from '../../../../src/core/store/audit-chain.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
+import { sampleAudit } from './sample-audit.ts';
 
 const silent = () => undefined;
 
@@ -31,4 +32,9 @@ test('after its key was changed twice, and a restore on a new machine, the whole
   expect(keys).toEqual(currentAndReplacedKeys(old.keys, 'audit'));
   expect(records).toBeGreaterThanOrEqual(5);
   expect(found).toMatchObject({ wrongs: 0, unknown: 0, unsealed: 0 });
+});
+
+test('if the audit key is missing, a sealed store is refused with the advice to run audit rotate', async () => {
+  const opened = openStore((await sampleAudit()).store, auditSealer(openTempFolder().at('keys')));
+  await expect(opened).rejects.toHaveProperty('failure.next', expect.stringContaining('audit rotate'));
 });

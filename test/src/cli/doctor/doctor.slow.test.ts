@@ -11,7 +11,7 @@ import { openSite } from './examined-site.ts';
 // A certificate is good for two years from the real time too.
 useRealTime();
 
-test('a site that is as it should be gets a line for each thing, and no complaint but what is still to be done', async () => {
+test('doctor checks the config, policies, store, certificates, token and chat, and changes nothing', async () => {
   const { simulator, slack, hooks, site, examined } = await openSite();
   const { lines, complaints } = await examined(site());
   expect(complaints).toEqual([
@@ -140,7 +140,7 @@ test('doctor looks on after a failure, gives a remedy for each, and ends with 1'
   expect(stdout).toMatch(/^FAIL {2}node ovh1: login: .+ → .+$/m);
 });
 
-test('doctor finds a sound cluster sound, and misses nothing but a chat', async () => {
+test('doctor passes a healthy cluster, fails without a chat, and marks unavailable commands OFF', async () => {
   const { folder, config } = await openOfflineSite();
   const simulator = await openSimulator({ taskMs: 20 });
   const token = simulator.token('bascule@pve!operate');

@@ -28,11 +28,12 @@ test('what nobody thought of is one line as well, and no stack', async () => {
   ]);
 });
 
-test('without --all, the gravest findings come first, and passed checks are only counted', async () => {
+test('without --all, doctor prints failures first, then warnings, and only counts the checks that passed', async () => {
   const { said } = await outputOf(() => {
     const { report, finish } = briefReport();
-    for (const state of ['ok', 'off', 'warning', 'wrong'] as const) report(state, { about: '', says: '', state });
+    for (const state of ['ok', 'off', 'unknown', 'warning', 'wrong'] as const)
+      report(state, { about: '', says: '', state });
     finish();
   }, {});
-  expect(said).toMatch(/^wrong\nwarning\noff\nok +1 check passed: .*--all.*\n$/);
+  expect(said).toMatch(/^wrong\nwarning\nunknown\noff\nok +1 check passed: .*--all.*\n$/);
 });

@@ -41,7 +41,7 @@ test('an emergency in which nobody could do more than start and stop guests is t
   expect(await told()).toEqual([expect.stringMatching(/^ok /)]);
 });
 
-test('a key that is missing though the audit was sealed with it is told: the bot would not start', async () => {
+test('doctor says that the audit key is missing, since the bot would not start', async () => {
   const { folder, site, examined } = await openSite();
   const { clusters, people } = site();
   const config = { clusters, people, store: { file: join(folder, 'sealed.sqlite') }, keys: join(folder, 'keys') };

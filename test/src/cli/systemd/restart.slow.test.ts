@@ -18,13 +18,16 @@ test('init --service shows why a service does not start', async () => {
   );
 }, 120_000);
 
-anyTest('a restart fails if the old program comes up again, and names the line for a unit of one’s own', async () => {
-  const { folder, put } = openTempFolder();
-  vi.stubEnv('BASCULE_ROOT', folder).stubEnv('PATH', folder);
-  onTestFinished(() => void vi.unstubAllEnvs());
-  put('systemctl', '#!/bin/sh\necho ActiveState=active\n', 0o700);
-  put('journalctl', '#!/bin/sh\necho bascule is ready\n', 0o700);
-  const restart = restartService();
-  await expect(restart).rejects.toThrow(/NOT with this program.*0\.4\.0 or older/s);
-  await expect(restart).rejects.toHaveProperty('failure.next', expect.stringContaining('has the line ExecStart='));
-});
+anyTest(
+  'an upgrade fails if the restarted service reports the old version, and names the unit’s line to change',
+  async () => {
+    const { folder, put } = openTempFolder();
+    vi.stubEnv('BASCULE_ROOT', folder).stubEnv('PATH', folder);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    put('systemctl', '#!/bin/sh\necho ActiveState=active\n', 0o700);
+    put('journalctl', '#!/bin/sh\necho bascule is ready\n', 0o700);
+    const restart = restartService();
+    await expect(restart).rejects.toThrow(/NOT with this program.*0\.4\.0 or older/s);
+    await expect(restart).rejects.toHaveProperty('failure.next', expect.stringContaining('has the line ExecStart='));
+  },
+);

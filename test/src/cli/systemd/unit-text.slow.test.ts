@@ -18,3 +18,8 @@ test.skipIf(!hasAnalyzer)('systemd finds no fault in the unit of a program in a 
   const { status, stderr } = spawnSync('systemd-analyze', ['verify', at('bascule.service')], { encoding: 'utf8' });
   expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
 });
+
+test('the service runs as the user bascule-bot', () => {
+  const program = { folder: '/opt/bascule', node: '/usr/bin/node', launcher: '/opt/bascule/bin/bascule.cjs' };
+  expect(unitText({ program, anchor: '/var/log/audit.log', ports: [] })).toContain('\nUser=bascule-bot\n');
+});

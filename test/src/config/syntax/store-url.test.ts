@@ -12,7 +12,7 @@ test.each([
   'postgres://u:marked-secret@%2Frun%2Fpostgresql/x?host=db.example',
   'postgres://u:marked-secret@%zz/x',
   'socket:db.example?password=marked-secret&sslmode=verify-full',
-])('a PostgreSQL that somebody in between could play: %s', (url) => {
+])('an unverified PostgreSQL is refused, and needs sslmode=verify-full: %s', (url) => {
   expect(wrong('clusters: {}', `store: { url: '${url}' }`).join('\n')).toContain(
     'store.url: must end in ?sslmode=verify-full',
   );
@@ -27,7 +27,7 @@ test.each([
   'postgres://u:p@%2Fvar%2Frun%2Fpostgresql/x',
   'socket:/var/run/postgresql?db=x',
   'socket://u:p@/var/run/postgresql?db=x',
-])('a PostgreSQL that is itself: %s', (url) => {
+])('a PostgreSQL that is verified or on this machine is accepted: %s', (url) => {
   expect(parse(text('clusters: {}', `store: { url: '${url}' }`)).store).toEqual({ url });
 });
 

@@ -61,6 +61,12 @@ test.each<[string, Partial<Exception>[], Said, Said]>([
     { ...FULL, facts: { storage: 'pbs:main/two' } },
   ],
   ['two guests together, but no third', [{ vmid: 1 }, { vmid: 2 }], noJob(1, 2), noJob(1, 2, 3)],
+  [
+    'a guest that needs no backup job, but not its old backup',
+    [{ vmid: 1, kind: 'backup-not-covered' }],
+    noJob(1),
+    old('nas'),
+  ],
   ['a storage that fills later, but not one that is full at once', [{ storage: 'nas' }], FULL, BRIMFUL],
 ])('silences cover %s', (_, subjects, covered, posted) => {
   expect(applyExceptions(subjects.map(silence), alertOf(covered))?.verdict).toBe('accepted');

@@ -16,9 +16,9 @@ test.each([
   expect(unitsIfOnlyTheyFailed(`Service FAILED in the copy: nginx.service\n${line}\n`)).toEqual(units);
 });
 
-test('a backup test looks for the check of a guest at the documented path', () => {
+test('a backup test runs the guest’s own /etc/bascule/backup-check for up to two minutes', () => {
   expect(BACKUP_CHECK_SCRIPT).toContain('-x /etc/bascule/backup-check');
-  expect(BACKUP_CHECK_SCRIPT).toContain('timeout 120 /etc/bascule/backup-check');
+  expect(BACKUP_CHECK_SCRIPT).toContain('timeout 120 /etc/bascule/backup-check >&2 || fails ');
 });
 
 test.each<[unknown, string[]]>([
@@ -36,8 +36,17 @@ test('a backup that failed its test is inspected by restoring that guest', () =>
 test.each([
   ['pg_isready', 'PostgreSQL'],
   ['mysqladmin', 'MySQL or MariaDB'],
-])('a backup test fails if %s gets no answer', (tool, name) => {
+])('a backup test fails if %s gets no answer from its database, %s', (tool, name) => {
   const tools = `PATH=/nonexistent; systemctl() { :; }; ${tool}() { :; }; timeout() { return 124; }`;
   const { status, stderr } = spawnSync('sh', ['-c', `${tools}\n${BACKUP_CHECK_SCRIPT}`], { encoding: 'utf8' });
   expect([status, stderr]).toEqual([1, expect.stringContaining(`${name} does NOT answer`)]);
+});
+
+test('a backup test fails for a failed service, but not for one that waits for the network', () => {
+  const tools = 'PATH=/nonexistent; timeout() { :; }; grep() { command -p grep "$@"; }; cut() { command -p cut "$@"; }';
+  const units = 'systemctl() { echo app.service failed; echo networking.service failed; }';
+  const { status, stderr } = spawnSync('sh', ['-c', `${tools}\n${units}\n${BACKUP_CHECK_SCRIPT}`], {
+    encoding: 'utf8',
+  });
+  expect([status, stderr]).toEqual([1, 'Service FAILED in the copy: app.service\n']);
 });

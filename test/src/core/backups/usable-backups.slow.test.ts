@@ -10,7 +10,7 @@ beforeEach(async () => {
   volumes.splice(0, volumes.length, ...volumes.filter(({ content }) => content !== 'backup'));
 });
 
-test('the fragment of a crashed backup does not stand in for the only good one', async () => {
+test('an unfinished backup counts neither as recent nor as usable', async () => {
   const { backups } = world.simulator;
   const good = backups.add(102, { storage: 'pbs', at: Math.floor(toSeconds(Date.now())) - 9 * DAY });
   backups.add(102, { storage: 'pbs', unfinished: true });

@@ -28,7 +28,7 @@ test.each([
   ['/api/push/SECRET', undefined],
   ['/botSECRET/sendMessage', undefined],
   ['/SECRET', undefined],
-])('a call to %s is logged with its duration, and without secrets', async (address, path) => {
+])('the debug log shows a call to %s with its duration, and without secrets', async (address, path) => {
   const { host, lines } = await openServer();
   await requestAnswer(`http://${host}${address}`, {
     method: 'POST',

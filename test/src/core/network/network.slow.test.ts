@@ -4,6 +4,7 @@ import { WebSocket } from 'ws';
 import { openGatewayRelay } from '../../../../adapters/discord/gateway-relay.ts';
 import { GithubHttp } from '../../../../adapters/github/http.ts';
 import { appTokenProblem } from '../../../../adapters/slack/token-checks.ts';
+import { connectBackupServers } from '../../../../src/app.ts';
 import { missingTokensStep } from '../../../../src/cli/init/changes.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
 import { requestAnswer } from '../../../../src/core/network/http.ts';
@@ -14,6 +15,7 @@ import { startProxy } from '../../../support/fakes/proxy.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
 import { openConversation } from '../../cli/init/conversation.ts';
+import { connected, openKubernetes } from '../../monitoring/systems/kubernetes/kubernetes-driver.ts';
 
 afterEach(() => vi.unstubAllEnvs());
 
@@ -104,6 +106,21 @@ test('a cluster with viaProxy is asked through the tunnel, and its fingerprint s
   await misled.oscar.says('ct list');
   await misled.oscar.reads('has another certificate than the config expects');
   expect(misled.simulator.urls.some((url) => proxy.countTo(url) > 0)).toBe(true);
+});
+
+test('Kubernetes and a Backup Server use the proxy only with viaProxy', async () => {
+  const proxy = await useProxy();
+  const [api, { url }] = [await openKubernetes(), await openKubernetes()];
+  for (const viaProxy of [false, true]) {
+    await connected(api, { viaProxy }).read('nodes');
+    // Only the route matters, so any server stands in for the Backup Server.
+    const [pbs] = connectBackupServers(
+      { pbs: { safe: { url, token: 'a@pbs!bot:c', viaProxy } } } as never,
+      systemClock,
+    );
+    await pbs!.read('/version').finally(() => pbs!.close());
+    expect([proxy.countTo(api.url) > 0, proxy.countTo(url) > 0]).toEqual([viaProxy, viaProxy]);
+  }
 });
 
 test('init tries the new token of a cluster with viaProxy through the proxy', async () => {

@@ -93,7 +93,7 @@ test.each([
   }
 });
 
-test('the log says once why a card or a reminder waits, and when it is posted', async () => {
+test('the debug log says once why an alert or a reminder is held back, and when it is posted', async () => {
   const lines: Record<string, string>[] = [];
   const log = makeLog('debug', { write: (line) => void lines.push(JSON.parse(line)) });
   const alerts = () => [{ slack: ALL, quiet: { from: '09:20', to: '09:10' } }];

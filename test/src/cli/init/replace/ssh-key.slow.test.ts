@@ -65,7 +65,7 @@ test('the SSH key is replaced everywhere, and on a node that was down once it is
   expect(await doctor()).toBe('');
 });
 
-test('the SSH key stays until a node takes the new one, and the printed script stays right', async () => {
+test('--replace shell.key keeps the old key until a node takes the new one, and the printed script stays right', async () => {
   const { at, read, init, runsExceptOn } = await openHosts();
   const [printed] = /ssh-ed25519 \S+ bascule/.exec(await init({ replace: 'shell.key' })) ?? [];
   expect(read('bascule_ed25519')).toBe(old);

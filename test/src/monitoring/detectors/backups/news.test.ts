@@ -15,7 +15,7 @@ test('a backup run that a person interrupts is aborted: the guest in work failed
     'ERROR: Backup job failed - interrupted by signal',
     'TASK ERROR: interrupted by signal',
   ]);
-  expect(told).toMatchObject({ kind: 'backup-aborted', severity: 'warning' });
+  expect(told).toMatchObject({ kind: 'backup-aborted', severity: 'warning', facts: { backupMode: 'stop' } });
   expect(told!.guests!.map(({ vmid, result }) => `${vmid} ${result}`)).toEqual(['101 ok', '110 failed', '120 todo']);
 });
 
