@@ -59,6 +59,7 @@ const CHECK_VMIDS = `    for my $range (@wanted) {
         grep { $_->[0] <= $last && $_->[1] >= $first } @{ $allowed->{vmids} } or die { why => "$range is not in its vmids. Add it there first" };
     }`;
 
+/** Stores the ranges as typed. `src/core/node-program/vm-allowance.ts` and `Guests/Config.pm` check a VM against them. */
 export const ADD_VMS_SCRIPT = addToListScript(
   'vms',
   `    defined &inside_vm or die { why => "the program is $main::VERSION, and VMs need 1.9.0. First run: bascule node update" };

@@ -9,7 +9,7 @@ import { autoloadedFolderOf } from './files/autoloaded-folders.ts';
 import { type FileMove, type MovedItem, readFileMoves } from './files/file-moves.ts';
 import { findIndirectAccessFilesInVm } from './files/vm-access-files.ts';
 
-/** An old key file, sudo rule or job of root lets somebody in again, so it is approved as `ssh grant` is. */
+/** Restoring `authorized_keys`, `sudoers` or a cron job may let somebody in, so it needs the approval of `ssh grant`. */
 export const fileAccessCheck = defineCheck({
   name: 'file-access',
   kinds: ['restore-file', 'undo-file'],

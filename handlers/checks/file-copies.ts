@@ -9,7 +9,7 @@ import { type FileMove, type MovedItem, readFileMoves } from './files/file-moves
 
 /**
  * A restore and its undo leave one version beside the other, under a longer name. A web server sends
- * `wp-config.php.restored-…` as text, and nginx loads a second copy of a site and then does not start.
+ * `wp-config.php.restored-…` as text, and nginx loads the copy in `sites-enabled` too and then does not start.
  */
 export const fileCopiesCheck = defineCheck({
   name: 'file-copies',

@@ -180,6 +180,7 @@ async function resolveContainer(wanted: CreateRequest, context: PlanContext<CtCr
 
 type ResolvedContainer = Awaited<ReturnType<typeof resolveContainer>>;
 
+/** If the container cannot be created or started, the undo of `createCtStep` removes it again. */
 async function creationSteps(
   container: ResolvedContainer,
   context: PlanContext,

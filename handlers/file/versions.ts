@@ -127,7 +127,7 @@ function countVersions(rows: readonly Row[], unopened: number): string {
   return countOf(possible, possible > different ? 'possible version' : 'version');
 }
 
-/** Gives `Unchanged in 11 snapshots. Probably different in 1 backup.` */
+/** The first line sums up the result: `Unchanged in 11 snapshots. Probably different in 1 backup.` */
 function describeFindings(rows: readonly Row[]): string {
   const hasCurrent = rows.some(([, label]) => label === 'current');
   const findingOf = ([version, label]: Row) => {

@@ -39,8 +39,8 @@ export async function assertAddressFree(
 }
 
 /**
- * Takes the address that was planned before while it is free, else the first free one. `gateway` is never taken, nor
- * an address to which the jump host or the proxy still leads.
+ * Takes the address that was planned before while it is free, else the first free address of the range. `gateway` is
+ * never taken, nor an address to which the jump host or the proxy still leads.
  */
 export function findFreeAddressInRange(
   { first, last }: Extract<AddressRule, { kind: 'range' }>,

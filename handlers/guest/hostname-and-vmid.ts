@@ -43,8 +43,9 @@ async function isVisible(guest: Guest, { reader }: PlanContext): Promise<boolean
 }
 
 /**
- * Takes the vmid that was asked for, else the one planned before, else the smallest free one for which each of `patterns`
- * gives a free address. One of `avoid` is taken only when there is no other, and one of another cluster never.
+ * Takes the vmid that was asked for, else the one planned before, else the lowest free number for which each of `patterns`
+ * gives a free address. `avoid` has those under which an earlier guest left backups or disks (`used-vmids.ts`). One of
+ * them is taken only when there is no other, and one of another cluster never.
  */
 export async function chooseFreeVmid(
   wanted: number | undefined,

@@ -5,6 +5,7 @@ import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { guestOption, optional, rateOption, scheduleOption, targetOption } from '../options/index.ts';
 import { type NewReplicationIntent, planReplicationJob } from './jobs/plan-add.ts';
 
+/** `jobs/plan-add.ts` plans the new or changed job, and `jobs/obstacle.ts` checks its target and storages. */
 export const replicationAdd = defineCommand({
   name: 'replication add',
   summary: 'Copy the disks of a guest to another node regularly (ZFS only), or change the schedule or rate',

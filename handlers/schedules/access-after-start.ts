@@ -20,7 +20,7 @@ import { perhapsRevokedLines } from '../ssh/grants/perhaps-revoked.ts';
 import { readQueuedAccess } from '../ssh/grants/queue.ts';
 
 /**
- * Whatever gives a guest older disks also starts it anew: a rollback, a restore, a clone, a failover. So the uptime finds
+ * A rollback, restore, clone or failover can bring revoked keys back. Each also starts the guest anew, so the uptime finds
  * them all, whoever made them, and also those that happened while the bot was down.
  */
 export const accessAfterStart = defineSchedule({

@@ -176,10 +176,10 @@ test.each<Row>([
   ['is brief when all is well', { title: /^Quorum OK, can lose 1/, tone: 'good', nodes: 'any', summary: '4 of 4 votes, 3 needed. No QDevice.', lines: [], details: [ASKED, /3 needed; flags none$/], table: undefined }],
   ['can lose two of five nodes', { tone: 'good', title: /can lose 2 more nodes/ }, votes([...FOUR, 1]), noSsh],
   ['is lost with half of the votes', { tone: 'bad', title: /^NO quorum:/, lines: [/Nothing can be changed/, /Only ovh1/, NEXT], advice: { id: 'check-network', needs: [] } }, votes([1, 1, -1, -1]), noSsh, inSites('12 34')],
-  ['lists the votes on request', { details: [ASKED, /^Corosync/], table: { columns: ['Node', 'Votes', 'QDevice'], rows: [['10.0.0.2 (asked)', '1', '-']] } }, details, corosync({ members: members.slice(1, 2) })],
+  ['lists the votes of each node with details:yes', { details: [ASKED, /^Corosync/], table: { columns: ['Node', 'Votes', 'QDevice'], rows: [['10.0.0.2 (asked)', '1', '-']] } }, details, corosync({ members: members.slice(1, 2) })],
   ['reckons with the loss of the heaviest node', { title: /can lose NO more nodes/, summary: /^6 of 6 votes, 4 needed \(ovh1 has 3\)\./ }, votes([3, 1, 1, 1])],
   ['names heavy nodes', { summary: /\(ovh2 has 2\)/ }, votes([1, 2, 1, 1])],
-  ['has nothing to add for a host alone', { tone: 'good', title: /Quorum OK, this host is alone/, summary: /needed\.$/, lines: [] }, votes([1]), noSsh, inSites('12 34')],
+  ['is OK on a single host', { tone: 'good', title: /Quorum OK, this host is alone/, summary: /needed\.$/, lines: [] }, votes([1]), noSsh, inSites('12 34')],
   ['warns of a node that is down, even with one to spare', { tone: 'warning', summary: /Unreachable: ovh5\./, advice: { id: 'start-node', needs: ['ovh5'] } }, votes([1, 1, 1, 1, -1])],
   ['warns of a node that is cut off', { tone: 'warning', lines: ['Cut off: ovh4. A node without quorum still answers, but with outdated data.', NEXT], advice: { id: 'check-network', needs: ['ovh4'] } }, votes(FOUR, { cutOff: ['ovh4'] })],
   ['says when votes are assumed', { lines: ['The list of votes cannot be read: one vote per node is assumed.'] }, votes(FOUR, { votesKnown: false })],
@@ -246,7 +246,7 @@ const LAST_SEEN = /Link 1, as last seen/;
 // biome-ignore format: this is a table
 test.each<Row>([
   ['says nothing of links that work', { tone: 'good', title: /more node: cluster/, lines: [] }, links([[], []])],
-  ['names the peer of a link by its address', { tone: 'warning', title: /but 1 link DOWN/, lines: ['Corosync link 1 is down between ovh1 and ovh3.', 'Next: repair link 1 before another one fails too'], advice: { id: 'repair-link', needs: [] } }, links([[], [3]])],
+  ['reports a corosync link that is down, with the name of its peer', { tone: 'warning', title: /but 1 link DOWN/, lines: ['Corosync link 1 is down between ovh1 and ovh3.', 'Next: repair link 1 before another one fails too'], advice: { id: 'repair-link', needs: [] } }, links([[], [3]])],
   ['names two of three peers', { lines: [/and ovh2, ovh3\./, NEXT] }, links([[], [2, 3]])],
   ['names the only peer', { lines: [/and ovh2\./, NEXT] }, links([[], [2]], [2])],
   ['sums up all peers that are reached otherwise', { lines: ['Corosync link 1 is down between ovh1 and every other node.', NEXT] }, links([[4], [2, 3, 4]])],

@@ -125,7 +125,10 @@ type Site = Pick<Defaults, 'ct'>;
 const configuredTargets = ({ ct }: Site, node: string): readonly string[] =>
   ct.replicateTo.filter((name) => name.toLowerCase() !== node.toLowerCase());
 
-/** Takes the one planned before, else the first that is up. If all are off, it returns one, for the refusal to name. */
+/**
+ * The replica goes to the node planned before, else to the first of `replicateTo` that is up and is not the guest's own.
+ * If all are off, it returns one, for the refusal to name.
+ */
 export function defaultReplicationTarget(site: Site, node: string, nodes: readonly Node[], planned?: string | null) {
   const targets = configuredTargets(site, node);
   const up = targets.filter((target) => findByName(nodes, target, ({ name }) => name)?.online !== false);

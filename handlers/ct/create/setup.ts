@@ -62,6 +62,7 @@ export function requireSetupScript(typed: string, { defaults }: PlanContext, wha
   return { name, text: script.text, sha256: script.sha256, bytes: Buffer.byteLength(script.text) };
 }
 
+/** The node runs the setup script once, as root, when the container's network is up (`Scripts/PostInstall.pm`). */
 function setupStep({ name, text }: ContainerSetupScript, { cluster, node, vmid }: ContainerRef): PlannedStep {
   const call = nodeCall({ cluster, node }, 'ct.script', { vmid, run: '{run}', script: text, minutes: SETUP_MINUTES });
   const byHand = verbLinesByHand(call);

@@ -15,6 +15,6 @@ export async function whyCopyStaysReadable(
   return `the program on ${node} is of an earlier release (bascule node update replaces it)`;
 }
 
-/** The result repeats this risk of the plan, since only then is there a copy to move away. */
+/** The result repeats this warning of `checks/file-copies.ts`, since only then is there a copy to move away. */
 export const loadedCopyWarnings = ({ risks }: Pick<Plan, 'risks'>): readonly string[] =>
   risks.filter(({ code }) => code === 'copy-loaded').map(({ says }) => says);

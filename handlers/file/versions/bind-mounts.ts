@@ -10,7 +10,10 @@ import { displayPath, findMountOfPath, isSecretPath } from '../../guest/file-pat
 import type { FileReadContext } from './find.ts';
 import { meansVersionOnOwnNode } from './pick.ts';
 
-/** A bind mount is a folder of the node. Only the snapshots of its own data set hold its files. */
+/**
+ * A bind mount is a folder of the node. Only the snapshots of its own dataset hold its files. The node decides whether
+ * `--binds` has allowed that dataset, in `Files/Binds.pm`.
+ */
 
 interface FileQuery {
   readonly guest: Guest;

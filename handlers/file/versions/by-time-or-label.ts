@@ -39,7 +39,10 @@ export interface NamedVersion {
   readonly unchecked: readonly CardText[];
 }
 
-/** Finds the version that a label such as `older 1` or a time stands for. Any other `from:` names its source already. */
+/**
+ * Finds the version that `older 1`, `latest`, `yesterday` or a date stands for. A day means the last version saved on that
+ * day, and a time the last one saved by then (`options/past-time.ts`). Any other `from:` names its source already.
+ */
 export async function nameVersionByTime(
   guest: Guest,
   path: FilePath,

@@ -43,7 +43,7 @@ function howToFixStorage(disks: readonly Volume[]): string {
   return 'move the disk to a ZFS storage that both nodes have';
 }
 
-/** Changes the guest's job to that node if it has other settings than those typed. Otherwise a job is added. */
+/** Adds a job, or changes the `schedule:` or `rate:` of the guest's job to that node. What is left out stays as it is. */
 export async function planReplicationJob(
   wanted: NewReplicationRequest,
   context: PlanContext,

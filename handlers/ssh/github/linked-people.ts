@@ -55,7 +55,7 @@ export async function requireLinkedPerson(text: string, context: PeopleContext, 
 }
 
 /**
- * Fetches a person's keys from GitHub. Throws conflict when the login now belongs to another account than was linked.
+ * Fetches a person's keys from GitHub. It refuses a username that has passed to somebody else since it was linked.
  */
 export async function fetchLinkedKeys(
   { login, link, name }: Pick<LinkedPerson, 'login' | 'link' | 'name'>,

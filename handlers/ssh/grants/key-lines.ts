@@ -42,7 +42,7 @@ export const grantReservation = ({ cluster, vmid, user }: Pick<Grant, 'cluster' 
 /** A new grant has this hole as its id while its plan is made. */
 export const NEW_GRANT_ID = RUN_MARKER.replace('bascule:', '');
 
-/** Writes the end of access as sshd's option. A time limit starts at the approval. */
+/** The expiry time is stored with the key, so sshd enforces it while the bot is down. It counts from the approval. */
 function expiryOption(ends: NonNullable<AccessEnd>): string {
   if ('seconds' in ends) return `expiry-time="{expiry:${ends.seconds}}"`;
   return `expiry-time="${ends.until.replace('T', '')}"`;
@@ -84,6 +84,7 @@ export function withSshPort(access: PlannedGrant, port: number): PlannedGrant {
   return access.jump ? { ...access, jump: { ...access.jump, ...sshPortField(port) } } : access;
 }
 
+/** On the jump host, the keys can only reach the SSH port of the guest that was granted. */
 export function jumpKeyLines(access: KeyLineFields): readonly string[] {
   const { jump, ends = { until: NO_END_STAMP } } = access;
   if (!jump) return [];

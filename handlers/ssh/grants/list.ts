@@ -8,7 +8,7 @@ import { describeTimeLimit } from './time-limit.ts';
 
 const QUEUED = { grant: ', new access is queued', revoke: ', removal is queued', keys: ', new keys are queued' };
 
-/** Lists the recorded grants of a cluster, without looking into any guest. */
+/** Answers `ssh list` with the recorded grants for all guests that the asker may see, without looking into any. */
 export async function listGrants({ reader, kept, clock, zone, findPerson }: ReadContext): Promise<Card> {
   // This must fail first: without the list of guests, the filter hides nothing.
   const labels = new Map((await reader.guests()).map((guest) => [guest.vmid, guestLabel(guest)]));

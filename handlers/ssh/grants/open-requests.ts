@@ -22,7 +22,10 @@ export const nameRequest = ({ request: { command, id, plan } }: RequestedAccess)
 export const nameRequested = (requested: readonly RequestedAccess[]): string =>
   listFirstNames([...new Set(requested.map(({ vmid }) => (vmid ? `guest ${vmid}` : 'a link to GitHub')))], 5);
 
-/** `others` are the steps that end what the person holds already. */
+/**
+ * Cancels pending grants. `readHeldAccess` in `plan-revoke.ts` chooses them, by person and guest. `others` are the steps
+ * that end what the person holds already.
+ */
 export function planCancellations(
   open: readonly RequestedAccess[],
   others: readonly PlannedStep[],

@@ -11,7 +11,7 @@ import { type Period, type PeriodOptions, readPeriod } from '../../options/perio
 
 /** This file says how long access lasts, and how its end is shown. */
 
-/** By default it is that of the config. It throws bad-input when it is longer than the config allows. */
+/** Without `for:` or `until:`, access ends after `house.ssh.lease`. More than `house.ssh.longest` is refused. */
 export function requireTimeLimit(wanted: PeriodOptions, context: PlanContext, what: string): Period {
   const { ssh } = context.defaults;
   const approvedEnd = context.previous?.steps.find(({ fixedAccess }) => fixedAccess)?.fixedAccess?.until;

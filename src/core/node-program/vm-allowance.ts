@@ -3,7 +3,7 @@ import { asCode, cardText } from '../text/card-text.ts';
 import { isAmongGuests } from './node-allowances.ts';
 import type { NodeProgramInfo, NodeReader } from './nodes.ts';
 
-/** The list `vms` of /etc/bascule-node.json, in which root allows SSH access and files in VMs. */
+/** The list `vms` of /etc/bascule-node.json, in which root allows SSH access and files in VMs with `setup node --vms`. */
 
 export function allowsVm({ vms = [], vmids }: NodeProgramInfo, vmid: number): boolean {
   return isAmongGuests(vms, vmid) && isAmongGuests(vmids, vmid);

@@ -69,6 +69,7 @@ function jobId(job: string | undefined, { guest, replicationJobs = [] }: ByHandF
 const waitForReplicaRemoval = (id: string) =>
   ({ probe: { kind: 'replication-removed', id }, seconds: 5 * MINUTE }) as const;
 
+/** Without `keep` or `force`, Proxmox deletes the copy on the target along with the job. */
 const removeJobCall = (id: string): ApiCall => ({
   method: 'DELETE',
   path: apiPath('cluster', 'replication', id),

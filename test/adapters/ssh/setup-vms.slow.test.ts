@@ -16,9 +16,13 @@ test('the script of setup node --verbs adds only verbs that the installed progra
   expect((await node.ask('hello', {})).answer.result.verbs).toEqual(['ct.ssh.prepare', 'hello']);
 });
 
-test('the script of setup node --vms only adds, and leaves the config of an older program alone', async () => {
+test('the script of setup node --vms allows a whole range, only adds, and leaves the config of an older program alone', async () => {
   const add = (...vms: string[]) =>
     run(['perl', '-', path('bascule-node'), path('bascule-node.json'), ...vms], ADD_VMS_SCRIPT, '/usr/bin/env');
+  allow({ vms: [] });
+  await add(`100-${vmid}`);
+  // The call gets as far as the guest agent, which answers nonsense here.
+  expect((await node.ask('ct.users', { vmid })).answer.error.kind).toBe('unavailable');
   allow({ verbs: ['hello'], vms: [vmid] });
   expect(await add('102', '150-160')).toMatchObject({ code: 0, stderr: '' });
   expect(await add('150-160')).toEqual({ code: 0, stdout: '', stderr: '' });

@@ -53,7 +53,8 @@ const notOpened: Given = (scenario) => {
 // biome-ignore format: this is a table
 test.each<Row>([
   ['says nothing of a plain file', restoreFile(), NOTHING],
-  ['counts a file of keys as a grant', at('/root/.ssh/authorized_keys'), gives('it: /root/.ssh/authorized_keys decides')],
+  ['counts restoring authorized_keys as ssh grant', at('/root/.ssh/authorized_keys'), gives('it: /root/.ssh/authorized_keys decides')],
+  ['counts restoring a cron job as ssh grant', at('/etc/cron.d/a'), gives('decides')],
   ['adds that the container is privileged', at('/etc/sudoers'), gives('decides').toSpliced(1, 0, risk('privileged-root', 103)), guest(103, { unprivileged: false })],
   ['does not count a copy beside it, which nobody reads', at('/root/.ssh/authorized_keys', false), NOTHING],
   ['counts a copy where every file is read', at('/etc/sudoers.d/a', false), gives('every file in /etc/sudoers.d')],

@@ -279,10 +279,10 @@ test('what the asker may not see is refused without being named', async () => {
 // biome-ignore format: this is a table
 test.each<Row>([
   ['options win, and tags add up', { cores: '4', protection: 'no', tags: 'web,chatops' }, { 'sent cores': 4, 'sent protection': 0, 'sent tags': 'chatops;web' }],
-  ['so do typed sizes', { memory: '4G', disk: '20' }, { 'sent memory': 4096, 'sent rootfs': text('local-zfs:20'), risks: [] }],
+  ['memory: and disk: override the defaults', { memory: '4G', disk: '20' }, { 'sent memory': 4096, 'sent rootfs': text('local-zfs:20'), risks: [] }],
   ['a privileged one gets no nesting', {}, { 'sent unprivileged': 0, 'sent features': undefined, 'sent onboot': 0, 'sent tags': undefined }, plain, ssh({})],
   ['empty settings are not sent', {}, { 'sent nameserver': undefined, 'sent searchdomain': undefined, 'sent pool': undefined }, config({ nameserver: '', searchdomain: '', pool: '' })],
-  ['a failure removes it again', {}, { 'step create': having({ undo: expect.arrayContaining([having({ call: having({ method: 'DELETE', path: '/nodes/ovh1/lxc/100' }) })]) }) }],
+  ['it is removed again if it cannot be created or started', {}, { 'step start': expect.not.objectContaining({ alone: true }), 'step create': having({ undo: expect.arrayContaining([having({ call: having({ method: 'DELETE', path: '/nodes/ovh1/lxc/100' }) })]) }) }],
   ['the start can be undone', {}, { 'step start': having({ undo: [having({ call: having({ path: '/nodes/ovh1/lxc/100/status/stop' }) })] }) }],
   ['it may have all memory of its node', { memory: '64G' }, { risks: [] }],
   ['more is a danger', { memory: '65G' }, { risks: [text('more-memory-than-node: The new guest may use 65 GiB of memory, but ovh1 has only')] }],

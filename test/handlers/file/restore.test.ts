@@ -41,7 +41,7 @@ describe('file restore', () => {
     return call;
   };
 
-  test('goes beside by default, in place when asked, with the risk that needs another’s word', async () => {
+  test('saves a copy by default, and replaces the file with overwrite:yes, which is a danger', async () => {
     const beside = await restore();
     expect(callOf(beside).args).toEqual({
       vmid: 103,
@@ -289,7 +289,7 @@ describe('a restore from a snapshot', () => {
       },
     ],
     [
-      'replaces on request, and keeps the current version',
+      'replaces with overwrite:yes, and keeps the current version as .before-restore',
       { typed: REPLACE },
       {
         title: has('Replace '),
@@ -338,7 +338,7 @@ describe('a restore from a snapshot', () => {
       refused('conflict', 'has not changed since'),
     ],
     [
-      'replaces a folder, whose contents may have changed',
+      'replaces a whole directory, whose contents may have changed',
       { ...folders, typed: REPLACE },
       {
         warns: [has('whole folder')],

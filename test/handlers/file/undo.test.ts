@@ -54,7 +54,7 @@ test('file undo is refused when it is too late, over, or not the container of th
   expect(await refused({}, another)).toContain('another container');
 });
 
-test('file undo says what the node says: changed since, or undone before', async () => {
+test('file undo is refused if the restored file was changed since, or was undone before', async () => {
   const nodes = (dryRun: () => Promise<never>) => ({ ...filesOn(files), dryRun });
   const changed = nodes(async () =>
     fail('changed', { what: 'nothing was undone', why: `${CONF} was changed or moved since`, next: 'look' }),

@@ -37,7 +37,7 @@ const show = (given: Record<string, string>, around: Around = {}, world = withBa
   answerOf('file show', { vmid: '103', path: CONF, ...given }, world, { nodes: filesOn(files), ...around });
 
 describe('file versions', () => {
-  test('shows each content once, with where to take it from, and every version in the details', async () => {
+  test('lists each different version from snapshots, replicas and backups once, newest first', async () => {
     const card = await versions();
     expect(card.title).toBe(`3 versions of ${CONF} in CT 103 robotoff`);
     expect(card.table).toMatchInlineSnapshot(`
@@ -235,7 +235,7 @@ describe('file versions', () => {
     expect(card.tone).toBe('warning');
   });
 
-  test('begins with what it found', async () => {
+  test('sums up the result in its first line, such as Unchanged in 2 snapshots', async () => {
     expect((await versions()).lines?.[0]).toBe(
       'Unchanged in 2 snapshots. Different in 3 snapshots. Probably different in 1 backup.',
     );
@@ -243,7 +243,7 @@ describe('file versions', () => {
     expect(deleted.lines?.[0]).toBe('Found in 1 snapshot and 1 backup.');
   });
 
-  test('has a button for each row that is not opened, also behind two older contents', async () => {
+  test('has an Open button for each row that is not opened, also behind two older contents', async () => {
     const known = filesOn(files);
     const unopened = [{ from: 'slow', class: 'manual', taken: 1, hidden: false }];
     const nodes: typeof known = {

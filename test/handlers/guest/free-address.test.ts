@@ -36,7 +36,7 @@ const silentOvh2 = all(unanswered('guestDetail', 117), unanswered('guestDetailFr
 
 // biome-ignore format: this is a table
 test.each<Row>([
-  ['the first is taken and reserved', { replicate: 'no' }, { ...at(50), ...SAFE, reserves: ['vmid/off/100', 'address/off/10.1.0.50', 'hostname/off/newbie'] }],
+  ['the first free address is taken and reserved', { replicate: 'no' }, { ...at(50), ...SAFE, reserves: ['vmid/off/100', 'address/off/10.1.0.50', 'hostname/off/newbie'] }],
   ['those of guests and requests are passed over', {}, at(52), cards(110, { ip: '10.1.0.50/24' }), reserved('address/off/10.1.0.51')],
   ['so is that of a node', {}, at(51), nodeHasIt],
   ['so is the gateway of a guest', {}, at(51), cards(110, { gateway: '10.1.0.50' })],

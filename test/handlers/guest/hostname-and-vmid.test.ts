@@ -80,7 +80,7 @@ test.each<Row>([
   ['requests and clusters with the same backups are passed over', {}, { vmid: 102 }, reserved('vmid/off/100', 'vmid/lab/102'), world({ vmidsOfOtherClusters: [101] })],
   ['a cluster may be the only one', {}, { vmid: 100 }, answers({ sharedVmids: undefined })],
   ['both addresses must be free', {}, { vmid: 101 }, config({ address6: 'fd00::{vmid}/64' }), cards(110, { ip6: 'fd00::100/64' })],
-  ['a number with a past is avoided', {}, { vmid: 121 }, numbers(120, 121), oldBackup],
+  ['a number under which an earlier guest left backups is avoided', {}, { vmid: 121 }, numbers(120, 121), oldBackup],
   ['unless there is no other', {}, { vmid: 120 }, numbers(120, 120), oldBackup],
   ['a large cluster is searched on its node', { node: 'ovh2' }, { vmid: 121 }, numbers(120, 121), oldDisk, nodeCount(17)],
   ['and on that of its replica', { replicate: 'ovh2' }, { vmid: 121 }, numbers(120, 121), oldDisk, nodeCount(17)],

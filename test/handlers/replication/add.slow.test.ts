@@ -3,7 +3,7 @@ import { RUN_IT } from '../../../src/core/text/common-words.ts';
 import { letTimePass } from '../../support/fakes/small-site.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
-test('a job changes only in what was typed, and monitoring follows its schedule', async () => {
+test('replication add changes only the typed schedule: or rate:, rate:none lifts the limit, and monitoring follows', async () => {
   const world = await openTestWorld({ watch: true });
   const { oscar, simulator } = world;
   const job = () => simulator.world.state.jobs.get('103-0')!;

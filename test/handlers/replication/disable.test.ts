@@ -11,8 +11,9 @@ const warning = (end: RegExp) => ({ preview: { dangers: [expect.anything(), { sa
 
 // biome-ignore format: this is a table
 test.each<Row>([
+  ['pauses the job', { sent: [{ disable: 1 }] }],
   ['refuses a disabled job', conflict(/already disabled/), disabled],
-  ['checks the copy on the target afterwards', looksAt('ovh3'), off('ovh2')],
+  ['checks afterwards whether the copy on the target is kept', looksAt('ovh3'), off('ovh2')],
   ['checks the node of the guest if that is away', looksAt('ovh1'), off('ovh1')],
   ['warns of a move by HA', warning(/which HA may do by itself\.$/), underHa(103)],
   ['does not do so for a guest that HA leaves alone', warning(/if the guest moves there\.$/), underHa(103, { requested: 'ignored' })],

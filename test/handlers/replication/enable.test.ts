@@ -8,12 +8,13 @@ import { conflict, disabled, LAST_COPY, theJob } from './job-scenario.ts';
 test('replication enable refuses an enabled job', () =>
   expectPlan('replication enable', conflict(/already enabled/), theJob));
 
-test('replication enable warns that the copy is overwritten', () =>
+test('replication enable resumes the job, and warns that the copy is overwritten', () =>
   expectPlan(
     'replication enable',
     {
       title: /^Enable/,
       refusal: /enabled$/,
+      sent: [{ disable: 0 }],
       steps: [{ probe: { want: false } }],
       dangers: [],
       facts: [LAST_COPY, /^Schedule: /],

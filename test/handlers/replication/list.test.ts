@@ -51,7 +51,7 @@ const bad = (text: string | RegExp) => ({ tone: 'warning', states: [text] });
 
 // biome-ignore format: this is a table
 test.each<Row>([
-  ['shows a sound job', { title: /^1 replication job OK/, nodes: undefined, lines: undefined, ...row('103 robotoff', 'OK', '3 min old', 'ovh1 → ovh3') }],
+  ['shows a job with the age of its copy', { title: /^1 replication job OK/, nodes: undefined, lines: undefined, ...row('103 robotoff', 'OK', '3 min old', 'ovh1 → ovh3') }],
   ['keeps schedule and id for wide screens', { table: { columns: ['Guest', 'State', 'Copy', 'Nodes', 'Schedule', 'Job'], detailColumns: ['Schedule', 'Job'] } }],
   ['counts and marks the problems', { title: /^1 of 2 .*NOT OK/, nodes: 'any', table: { problems: [1] } }, otherJob('110-0'), state({ failCount: 1 })],
   ['shows only the guest that was named', fine('OK'), otherJob('110-0'), typed({ vmid: '103' })],

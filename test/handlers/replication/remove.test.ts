@@ -1,4 +1,4 @@
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { guest, itsJob, off, underHa, world } from '../../support/commands/scenario.ts';
 import { conflict, gone, LAST_COPY, needs, otherJob, theJob } from './job-scenario.ts';
@@ -36,6 +36,7 @@ for (const [verb, title, refusal] of [
 
 test.each<Row>([
   ['deletes the job', { steps: [{ call: { method: 'DELETE', path: '/cluster/replication/103-0' } }] }],
+  ['deletes the copy too', { sent: [expect.toSatisfy((params) => !params.keep && !params.force)] }],
   ['needs one', { refused: 'not-found', why: /No such replication job was found/, next: /./ }, typed({ job: '104-0' })],
   ['does not remove it twice', conflict(/already being removed/), itsJob({ removing: true })],
 ])('replication remove %s', (_name, expected, ...given) =>

@@ -34,13 +34,14 @@ test.each<Row>([
   ['says that the last copy is unknown', { facts: ['Last copy: unknown'] }, world({ broken: { replicationState: 'timeout' } })],
 ])('replication run %s', (_name, expected, ...given) => expectPlan('replication run', expected, theJob, ...given));
 
-test('replication run copies from the node of the guest', () =>
+test('replication run runs the job now, on the node of the guest', () =>
   expectPlan(
     'replication run',
     {
       ...FOUND,
       title: /^Run/,
       refusal: /not run$/,
+      steps: [{ call: { path: '/nodes/ovh1/replication/103-0/schedule_now' } }],
       guards: ['replication:103-0'],
       locks: [/103/],
       dangers: [],

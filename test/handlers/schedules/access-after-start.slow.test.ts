@@ -58,11 +58,12 @@ const hasAccount = (vmid: number, user: string) =>
   new RegExp(`^${user}:`, 'm').test(readFileSync(inside(vmid, 'etc/passwd'), 'utf8'));
 const hasSudo = (vmid: number, user: string) => existsSync(inside(vmid, `etc/sudoers.d/bascule-${user}`));
 
-test.each([120, 200])('a rollback of %i names who returns and who is lost, and the buttons mend both', async (vmid) => {
+test.each([120, 200])('revoked keys that a rollback of %i brings back are reported, as are lost ones', async (vmid) => {
   await does(`ssh grant person:oscar vmid:${vmid} sudo:yes jump:no`);
   await does(`snapshot create ${vmid} before`);
   await does(`ssh revoke person:oscar vmid:${vmid}`);
   await does(`ssh grant person:alice vmid:${vmid} jump:no`);
+  expect(accessAfterStart.schedule).toBe('* * * * *');
   expect(await reported(vmid)).toBe('');
   const plan = await does(`snapshot rollback ${vmid} before`);
   expect(plan).toContain('can come back: oscar (sudo).');

@@ -8,7 +8,7 @@ import { moment } from '../../support/setup/time.ts';
 import { MINE, NEW, OTHER, openKeysWorld } from '../ssh/access-world.ts';
 import { openAt } from './standing-clock.ts';
 
-test('every night: a line somebody slipped in under our mark is told once, foreign ones too, and none is touched', async () => {
+test('every night, keys in a guest that differ from the records are reported once, and none is touched', async () => {
   const { world, inside, keysOf, grants, byHand, adopted } = await openKeysWorld();
   byHand(103, 'alice', [MINE, `${OTHER} olga@home`]);
   await adopted(103);

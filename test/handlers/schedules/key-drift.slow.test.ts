@@ -4,7 +4,7 @@ import { OPS } from '../../support/fakes/bot-world.ts';
 import { fingerprint } from '../../support/platforms/github-keys.ts';
 import { MINE, NEW, OTHER, openKeysWorld } from '../ssh/access-world.ts';
 
-test('a changed key opens one card; a stranger’s click does nothing, Keep silences it until GitHub changes again', async () => {
+test('changed keys on GitHub post one alert, which no stranger can apply, and Keep old keys ends until the next change', async () => {
   const { world, keysOf, byHand, adopted } = await openKeysWorld();
   byHand(103, 'alice', [MINE]);
   await adopted(103);

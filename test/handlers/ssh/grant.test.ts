@@ -28,7 +28,7 @@ import { openGrantsWorld, stampOf } from './access-world.ts';
 import { expectSshPlan } from './scenario.ts';
 
 describe('ssh grant', () => {
-  test('makes the account, writes the keys with their end, opens the way in, and notes it', async () => {
+  test('creates the account, and writes the GitHub keys with their expiry time in the guest and on the jump host', async () => {
     const plan = await grant(access(), { for: '2h', sudo: 'yes' });
     expect(verbs(plan)).toEqual(['ovh1 ct.user.ensure', 'ovh1 ct.keys.set', 'ovh1 jump.keys.set']);
     expect(lines(plan, 'ct.keys.set')).toEqual(
@@ -57,7 +57,7 @@ describe('ssh grant', () => {
     expect(planFingerprint(again)).toBe(planFingerprint(await grant(access())));
   });
 
-  test('the book then says exactly what was approved, its clock begun at the approval', async () => {
+  test('records what was approved, and access ends 8 hours after the approval', async () => {
     const plan = await grant(access());
     const value = fillPlaceholders(recordCall(plan, 'book').value, { run: 'r9', approvedAt: NOW });
     expect(grantSchema.parse(value)).toMatchObject({
@@ -120,7 +120,7 @@ describe('ssh grant', () => {
     expect(plan.risks[1]!.says).toContain(keyOf('alice').fingerprint);
   });
 
-  test('a container without an address gets no way in, and the card says so', async () => {
+  test('a container without an address gets no jump host, and the card says so', async () => {
     const world = fourNodes();
     world.guests[0] = { ...world.guests[0]!, networks: [{ name: 'eth0', ip: 'dhcp' }] };
     const plan = await grant(access(), {}, world);
@@ -157,7 +157,7 @@ describe('ssh grant', () => {
     expect(planFingerprint(await grant(there))).not.toBe(before);
   });
 
-  test('the result tells the very command, a stanza for ~/.ssh/config and the end in the cluster’s zone', async () => {
+  test('the result shows the command for logging in, a block for ~/.ssh/config and the end in the cluster’s zone', async () => {
     const plan = await grant(access());
     const run = { id: 'r9', state: 'done', steps: [], left: [], approvedAt: NOW } as const;
     const card = (commandNamed('ssh grant') as ChangeCommand).result(plan, run);

@@ -3,7 +3,7 @@ import { REFUSED } from '../../integration/ssh-access/ssh-access.ts';
 import { ed25519, fingerprint } from '../../support/platforms/github-keys.ts';
 import { MINE, OTHER, openKeysWorld } from './access-world.ts';
 
-test('accounts made by hand are taken over by their keys, and every other line stays byte for byte', async () => {
+test('ssh import takes over accounts created by hand, and every other line stays byte for byte', async () => {
   const { world, keysOf, grants, byHand } = await openKeysWorld();
   byHand(103, 'alice', [`${MINE} alice@laptop`, `from="10.0.0.0/8" ${MINE} office`, `${OTHER} olga@home`]);
   byHand(103, 'olga', [OTHER], 1001);
@@ -27,7 +27,7 @@ test('accounts made by hand are taken over by their keys, and every other line s
   ]);
 });
 
-test('taking over that fails half way leaves every line as it was', async () => {
+test('an ssh import that fails half way leaves every line as it was', async () => {
   const { world, keysOf, grants, byHand } = await openKeysWorld();
   byHand(103, 'alice', [`${MINE} alice@laptop`]);
   byHand(103, 'oscar', [ed25519('oscar')], 1001);

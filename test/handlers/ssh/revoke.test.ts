@@ -49,9 +49,10 @@ describe('ssh revoke', () => {
   const revoke = (there: FakeAccess, options = {}, world = fourNodes(), more = {}) =>
     planOf('ssh revoke', { ...ask, ...options }, world, around(there, more));
 
-  test('ends the way in, the keys and the account that we made, each for itself, and notes it when all worked', async () => {
+  test('removes jump host access, keys and account independently, and keeps the home directory', async () => {
     const plan = await revoke(accessGranted());
     expect(verbs(plan)).toEqual(['ovh1 jump.keys.set', 'ovh1 ct.keys.set', 'ovh1 ct.user.remove']);
+    expect(nodeCalls(plan)[2]!.args).toMatchObject({ home: 'keep' });
     expect(plan.steps.every(({ alone }) => alone)).toBe(true);
     expect(plan.steps.at(-1)).toMatchObject({
       call: { value: null },
@@ -114,7 +115,7 @@ describe('ssh revoke', () => {
     expect(new Set(plan.steps.map(({ name }) => name)).size).toBe(plan.steps.length);
   });
 
-  test('what waits is forgotten', async () => {
+  test('drops a pending grant for a stopped guest', async () => {
     const there = access();
     there.kept = [queueEntry('grant', granted())];
     const plan = await revoke(there);
@@ -317,7 +318,7 @@ test('ending access does not promise an end of sudo that a group gives', async (
   expect(result).toContain('stays in the group sudo');
 });
 
-test('a grant is ended by oneself with a click, and by nobody else alone', async () => {
+test('people revoke their own access at once, and need an approval for somebody else’s', async () => {
   const { world, book, approved } = await openGrantsWorld();
   await approved('ssh grant person:@oscar vmid:103', 'give SSH access: oscar');
   await world.alice.says('ssh revoke person:@oscar');

@@ -12,7 +12,7 @@ import { openGrantsWorld, stampOf } from './access-world.ts';
 
 /** People let in, kept in, shown and put out, with real files behind the simulator's sshd. */
 
-test('a grant is in the container, on the jump node and in the book, with the end that sshd keeps; then longer; then over', async () => {
+test('ssh grant, extend and revoke change the keys and their expiry time in the guest and on the jump host', async () => {
   const { world, inside, keysOf, passwd, wayIn, book, approved } = await openGrantsWorld();
   await world.oscar.says('ssh grant person:@alice vmid:103 for:2h sudo:yes');
   await world.oscar.seesRequest(

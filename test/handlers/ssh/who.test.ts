@@ -28,7 +28,7 @@ test('ssh who tells an account as it was granted, without a mark', async () => {
   expect(text).not.toContain('!');
 });
 
-test('ssh who marks everything that is not as it was granted', async () => {
+test('ssh who marks keys that were added by hand, and all else that is not as it was granted', async () => {
   const there = accessGranted({ identity: 'BC:24:11:FF:FF:FF', until: '20261115T120000Z' });
   there.kept.push(queueEntry('revoke', granted()), grantEntry(granted({ user: 'ghost' })));
   there.users[103] = [

@@ -10,6 +10,10 @@ test('by default, a request gets a reminder after 10 minutes and is posted again
   expect(clusterWith({}).approvals).toMatchObject({ remind: 600, escalate: 1800 });
 });
 
+test('by default, SSH access ends after 8 hours, and replication runs every five minutes', () => {
+  expect(clusterWith({}).house).toMatchObject({ ssh: { lease: 8 * 3600 }, ct: { replicateSchedule: '*/5' } });
+});
+
 test('the setting alerts keeps the simple list, and takes rules', () => {
   expect(read([{ slack: 'C1' }])[0]).toMatchObject({ slack: 'C1', severity: 'warning', kinds: [], digest: true });
   const quiet = { from: '22:00', to: '07:00', breakThrough: true };

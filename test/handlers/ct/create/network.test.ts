@@ -1,4 +1,4 @@
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { bridges, DHCP, danger, inRange, SAFE, TYPED, withIpv6 } from './network-cases.ts';
 import { config, createOnOvh1, expectDecision, having, type Row, refused } from './scenario.ts';
 
@@ -10,11 +10,12 @@ const waitsFor = (probe: Record<string, unknown>) => ({
 // biome-ignore format: this is a table
 test.each<Row>([
   ['the config decides', {}, { ...net0('vmbr0,ip=10.1.0.100/24,gw=10.1.0.1'), ...SAFE, gateway: '10.1.0.1', gatewayInside: true, ...waitsFor({ kind: 'guest-running' }) }],
-  ['IPv6 may stand alone', { address: 'none', address6: 'auto' }, { ...net0('vmbr0,ip6=auto'), address: 'none', address6: 'auto', ...waitsFor({ families: [6] }) }],
+  ['address6:auto needs no IPv4 address', { address: 'none', address6: 'auto' }, { ...net0('vmbr0,ip6=auto'), address: 'none', address6: 'auto', ...waitsFor({ families: [6] }) }],
   ['some address is needed', { address: 'none' }, refused('bad-input', 'no address at all')],
   ['both families follow the vmid', {}, { ...net0('vmbr0,ip=10.1.0.100/24,gw=10.1.0.1,ip6=fd00::100/64,gw6=fd00::1'), gateway6: 'fd00::1', ...SAFE }, withIpv6],
   ['the usual bridge keeps its tag in any spelling', { bridge: 'VMBR0' }, { bridge: 'vmbr0', vlan: 20 }, config({ vlan: 20 })],
   ['the exact spelling of a bridge wins', { ...DHCP, bridge: 'lan' }, { bridge: 'lan' }, bridges('LAN', 'lan')],
+  ['vlan: and address: put one container elsewhere', { ...DHCP, vlan: '30' }, { 'sent net0': expect.stringMatching(/(?=.*ip=dhcp).*tag=30/) }, config({ vlan: 20 })],
   ['the tag can be taken off', { ...DHCP, vlan: 'none' }, { ...net0('vmbr0,ip=dhcp'), ...danger('other-network') }, config({ vlan: 20 })],
   ['VLAN 1 is the untagged network', { vlan: '1' }, SAFE],
   ['the usual IPv4 does not go to another VLAN', { vlan: '20' }, refused('bad-input', 'are for vmbr0.', 'address:dhcp')],

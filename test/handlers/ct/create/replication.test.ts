@@ -26,18 +26,18 @@ test('the replica: only nodes with the storage are offered', () =>
   ));
 
 describe('ct create', () => {
-  test('the house target that is the node itself is passed over for the next', async () => {
+  test('the replica goes to the next node of replicateTo if the first is the container’s own', async () => {
     expect((await planNewbie({ node: 'ovh3' })).intent['replicateTo']).toBe('ovh4');
   });
 
-  test('on shared storage it needs no replica, whatever the house targets are', async () => {
+  test('on shared storage it needs no replica, whatever replicateTo says', async () => {
     const world = fourNodes();
     const ceph = { id: 'ceph', type: 'rbd', content: ['rootdir'], shared: true, active: true, free: 2 ** 40 };
     for (const node of Object.keys(world.storages)) world.storages[node] = [...world.storages[node]!, ceph];
     expect((await planNewbie({ storage: 'ceph' }, world)).steps.map((step) => step.name)).toEqual(['create', 'start']);
   });
 
-  test('without house targets it is not replicated unless somebody asks', async () => {
+  test('without replicateTo it is not replicated unless somebody asks', async () => {
     const around = { defaults: { ...defaults, ct: { ...defaults.ct, replicateTo: [] } } };
     expect((await planNewbie({}, fourNodes(), around)).intent['replicateTo']).toBeNull();
     expect((await planNewbie({ replicate: 'ovh2' }, fourNodes(), around)).intent['replicateTo']).toBe('ovh2');
@@ -55,7 +55,7 @@ test.each<Row>([
   ['yes needs a target', { replicate: 'yes' }, refused('bad-input', 'names no node'), noTargets],
   ['the node itself is none', {}, refused('bad-input', 'only to ovh1'), config({ replicateTo: ['OVH1'] })],
   ['not even when it is typed', { replicate: 'ovh1' }, refused('bad-input', 'replicate:')],
-  ['a target that is off is passed over, and the card says so', {}, { replicateTo: 'ovh4', facts: [FREE, MEMORY, text('Replica on ovh4', 'ovh3 is offline')] }, off('ovh3')],
+  ['a node of replicateTo that is off is passed over, and the card says so', {}, { replicateTo: 'ovh4', facts: [FREE, MEMORY, text('Replica on ovh4', 'ovh3 is offline')] }, off('ovh3')],
   ['a later one that is off is no news', {}, { replicateTo: 'ovh3', facts: [FREE, MEMORY] }, off('ovh4')],
   ['the approved target stays when the usual one is back', {}, { replicateTo: 'ovh4' }, approved({ replicateTo: 'ovh4' })],
   ['with all targets off, another node is offered', {}, refused('unavailable', 'ovh3 is offline', 'choose replicate:ovh2 or replicate:no'), off('ovh3', 'ovh4')],

@@ -49,7 +49,7 @@ const keyFile = (world: World) => join(world.simulator.files(100), 'home/alice-h
 const wayIn = (world: World) => [...world.simulator.nodeProgram('ovh1').jumpKeys.values()].join('\n');
 
 describe('ct create person: docker: setup:', () => {
-  test('ends with the user, the keys, the way in and the output of the script', async () => {
+  test('ends with the account, its keys, the jump host, Docker and the output of the setup script', async () => {
     const world = await openWithScript();
     expect((await createWithEverything(world)).state).toBe('done');
     await world.oscar.reads(
@@ -92,7 +92,7 @@ describe('ct create person: docker: setup:', () => {
     expect(read).not.toMatch(/not-a-real-secret|more lines?/);
   });
 
-  test('a script that fails takes all of it back, and its last words are in the thread', async () => {
+  test('a setup script that fails removes the container again, and its output is in the thread', async () => {
     const world = await openWithScript('#!/bin/sh\necho no mirror >&2\nexit 3\n');
     expect(await createWithEverything(world)).toMatchObject({ state: 'failed', left: [] });
     await world.oscar.reads('FAILED, undone: create CT 100 fresh on ovh1', 'exit code 3');
@@ -112,7 +112,7 @@ describe('ct create person: docker: setup:', () => {
     await world.oscar.reads('exit code 100; begun although after a minute it had no default route', 'Failed to fetch');
   });
 
-  test('a node that allows no such script is known before anything is made', async () => {
+  test('a setup script that the node does not allow is refused before anything is created', async () => {
     const world = await openWithScript();
     world.simulator.nodeProgram('ovh1').config!.scripts = [];
     await world.oscar.says('ct create hostname:fresh node:ovh1 setup:base');

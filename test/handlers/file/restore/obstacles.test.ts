@@ -34,7 +34,7 @@ describe('an old program is not blamed', () => {
 // biome-ignore format: this is a table
 test.each<Row>([
   ['needs no running container on ZFS', { guest: { status: 'stopped' } }, { call: { verb: 'file.restore' } }],
-  ['needs a running one elsewhere', { listing: { stopped: true } }, { ...refused('conflict', 'stopped', 'ct start vmid:103'), offers: [{ options: { vmid: '103' } }] }],
+  ['needs a running container on other storage', { listing: { stopped: true } }, { ...refused('conflict', 'stopped', 'ct start vmid:103'), offers: [{ options: { vmid: '103' } }] }],
   ['is refused under a lock', { guest: { lock: 'backup' } }, refused('conflict', 'locked')],
   ['needs a newer program for LVM', { ...mounted(ON_LVM), nodes: OLD_PROGRAM }, refused('conflict', 'files on lvm')],
 ])('a restore %s', (_name, ...row) => expectFileOutcome(restore, ...row));

@@ -4,7 +4,7 @@ import { restoreOffers, versionOptions } from '../../../../handlers/file/restore
 import type { CardWithOffers } from '../../../../src/core/commands/command.ts';
 import { type Around, answerOf } from '../../../support/commands/call-command.ts';
 import { type FakeWorld, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
-import { filesOn } from '../../../support/commands/fake-files.ts';
+import { filesOn, fileVersion } from '../../../support/commands/fake-files.ts';
 import { fakeNodes } from '../../../support/commands/fake-nodes.ts';
 import { CONF, files, withBackups } from '../../../support/commands/nginx-conf.ts';
 import { silent } from '../../../support/commands/outcomes.ts';
@@ -32,13 +32,13 @@ test.each<Row>([
   ),
 );
 
-test('the buttons of a version: only put a deleted file back', () => {
+test('the only button that restores a deleted file is Put back', () => {
   expect(restoreOffers({ from: 'old' }, true)).toEqual([
     { label: 'Put back', command: 'file restore', options: { from: 'old' } },
   ]);
 });
 
-test('the list has buttons to compare and to restore the newest older contents, for those who may', async () => {
+test('the two newest older versions have Compare, Replace and Save a copy, for those who may', async () => {
   const offers = async (around: Around = {}, world = withBackups()) => {
     const card: CardWithOffers = await answerOf('file versions', { vmid: '103', path: CONF }, world, {
       nodes: filesOn(files),
@@ -66,6 +66,8 @@ test('the list has buttons to compare and to restore the newest older contents, 
     'Save a copy of older 2',
   ]);
   expect(await labels({ menu: [] })).toEqual(['Compare older 1', 'Compare older 2']);
+  const three = [1, 2, 3].map((n) => fileVersion(`s${n}`, n, `text ${n}`));
+  expect(await labels({ nodes: filesOn({ versions: { ovh1: [LIVE, ...three] } }) })).toEqual(await labels());
   const oneOlder = filesOn({ versions: { ovh1: [LIVE, old()] } });
   expect(await labels({ nodes: oneOlder }, { ...fourNodes(), backups: [] })).toContain('Show difference');
   // Without access to its node nothing can be put back.

@@ -41,7 +41,7 @@ async function answer(line: string, ...parts: string[]): Promise<string> {
   return world.oscar.reads(...parts);
 }
 
-test('a file in a folder of a data set is listed, compared, restored and put back, for every container that has it', async () => {
+test('a file in a bind mount is listed, compared, restored and put back, for every container that has it', async () => {
   const live = await open({ 103: SITE, 104: WHOLE });
   const versions = await answer('file versions 103 /srv/site/list.txt', '2 versions of /srv/site/list.txt');
   expect(versions).toContain('Only snapshots of tank/photos hold it');
@@ -125,7 +125,7 @@ test('a path that is found nowhere names the storage that was not searched', asy
   await answer('file versions 103 /etc/nope', 'No versions found', 'Not checked: backups on pbs');
 });
 
-test('a permit for one container does not change another that has the same data', async () => {
+test('the policies of every container that mounts the same directory apply to a restore', async () => {
   const directory = site({
     'own.cedar': `@id("site.own") permit (principal in Role::"viewer", action == Action::"file.restore", resource) when { context.early || (resource is Guest && resource.vmid == 103) };`,
   });

@@ -49,7 +49,7 @@ test.each<Row>([
   ['skips an excluded mount', copies('local-zfs'), beside({ mp0: '/srv,mp=/srv,replicate=0' })],
   ['skips CD drives', copies('local-zfs'), beside({ ide0: 'local:iso/a.iso,media=cdrom', ide1: 'none,media=cdrom' })],
   ['refuses a bind mount', conflict(/mp0 is a bind or device mount/), beside({ mp0: '/srv,mp=/srv' })],
-  ['refuses a guest with nothing to copy', conflict(/None of its disks/), storage('local-zfs', { shared: true })],
+  ['refuses a guest on shared storage, which needs no replica', conflict(/None of its disks/), storage('local-zfs', { shared: true })],
   ['needs the storage on the target', conflict(/ovh4 has no storage fast; both sides/), storage('fast', {}, 'ovh1'), beside({ mp0: 'fast:subvol-103-disk-1' })],
   ['needs it on the source', conflict(/ovh1 has no storage/), beside({ mp0: 'fast:subvol-103-disk-1' })],
   ['needs it active', { refused: 'unavailable', why: /not active on ovh4/ }, storage('local-zfs', { active: false }, 'ovh4')],

@@ -18,7 +18,7 @@ const rsa = (bits: number | undefined) => githubSays({ keys: [{ ...keyOf('alice'
 test.each<Row>([
   ['an unknown person is refused', { typed: { person: '@zoe' } }, refused('not-found', 'zoe')],
   [
-    'a login that has passed to another account is refused',
+    'a GitHub username that has passed to somebody else is refused',
     { records: [linkEntry('bob', 'bob-hub', 8), linkEntry('alice', 'ALICE-hub', 6)] },
     refused('conflict', 'another GitHub account now'),
   ],

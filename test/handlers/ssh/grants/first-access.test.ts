@@ -7,7 +7,7 @@ import { sitePolicy } from '../../site-policy.ts';
 import { openGrantsWorld } from '../access-world.ts';
 import { expectSshPlan, GRANT_STEPS, type Row } from '../scenario.ts';
 
-test('a link comes with the first access: one request, one approval', async () => {
+test('the first grant needs github:, and remembers the login after one approval', async () => {
   const { world, keysOf, book } = await openGrantsWorld();
   await world.oscar.says('ssh grant person:@nina vmid:103');
   await world.oscar.reads('nina is not linked to a GitHub login', '[Fill in…]');

@@ -20,7 +20,7 @@ test.each([
   expect(expiryInKeyOptions(options)).toBe(stamp);
 });
 
-test('a key carries its end, and opens only the SSH port of its guest on the jump host', () => {
+test('a key carries its expiry time, and opens only the SSH port of its guest on the jump host', () => {
   expect(containerKeyLines(PLANNED)).toEqual([has('expiry-time="')]);
   expect(jumpKeyLines(PLANNED)).toEqual([has('restrict,port-forwarding,permitopen="10.1.0.103:22",expiry-time="')]);
 });

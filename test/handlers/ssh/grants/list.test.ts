@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
-import { type Around, answerOf } from '../../../support/commands/call-command.ts';
+import { type Around, answerOf, commandNamed } from '../../../support/commands/call-command.ts';
 import { accessGranted, around } from '../../../support/commands/fake-access.ts';
 import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 
-test('ssh who without a guest lists the grants of the guests that the asker sees, and counts no others', async () => {
+test('ssh list shows the recorded grants of the guests that the asker may see, and counts no others', async () => {
+  expect(commandNamed('ssh who').aliases).toContain('ssh list');
   const list = (more: Around) => answerOf('ssh who', {}, fourNodes(), { ...around(accessGranted()), ...more });
   expect((await list({})).table?.rows).toEqual([
     ['CT 103 robotoff', 'Alice as alice-hub', 'until Sun 2026-11-15 19:02 CET'],

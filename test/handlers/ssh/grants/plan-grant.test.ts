@@ -77,6 +77,14 @@ describe('the terms of a grant', () => {
       { guest: { type: 'qemu', unprivileged: false }, nodes: closed },
       recorded({ type: 'qemu' }),
     ],
+    [
+      'the last VM of a range in --vms is allowed',
+      {
+        guest: { type: 'qemu' },
+        nodes: { hello: async (node) => ({ ...(await helloWithoutVms(node)), vms: ['101-103'] }) },
+      },
+      { steps: GRANT_STEPS },
+    ],
     ['a VM needs the permission of root', { guest: { type: 'qemu' } }, refused('conflict', 'does not allow')],
     [
       'a second grant keeps the id of the first, and shows it',

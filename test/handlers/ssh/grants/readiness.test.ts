@@ -48,7 +48,7 @@ test.each<Row>([
     { steps: GRANT_STEPS, observations: [{ label: 'Access now' }] },
   ],
   [
-    'all that is missing is installed in one step',
+    'a missing useradd, sshd and sudo are installed in one step',
     { typed: sudo, login: { missing: ['accounts', 'sshd', 'sudo'], listens: [] } },
     installs(
       ['accounts', 'sshd', 'sudo'],
