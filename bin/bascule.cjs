@@ -43,7 +43,7 @@ const PARENT_CHECK_MS = 500;
 /** @type {NodeJS.Signals[]} */
 const FORWARDED_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'];
 
-/** Returns the path of a Node that can run Bascule, or undefined. */
+/** Returns the path of this Node if it is new enough, else of the one in the optional package, else undefined. */
 function findNode() {
   const version = process.versions.node.split('.');
   const major = Number(version[0]);

@@ -26,7 +26,7 @@ umask 077
 ${body}} </dev/null
 `;
 
-/** Replaces the program and nothing else. The node's config lists its verbs one by one, so no new one is allowed. */
+/** `bascule node update` replaces only the node program. The node's config lists each action, so new ones stay off. */
 export const nodeUpdateScript = (): string =>
   rootScript(
     `Updates ${NODE_PROGRAM_PATH}. What this node allows in ${NODE_CONFIG_PATH} stays as it is.`,
@@ -87,8 +87,8 @@ export const nodeAllowancesScript = (wanted: WantedAllowances): string =>
   );
 
 /**
- * Undoes the script of `bascule setup node`. The keys go first and sshd's restrictions last, so that at no moment an
- * account is left that may do more than before.
+ * `bascule node remove` undoes the script of `bascule setup node`. The keys go first and sshd's restrictions last, so
+ * that at no moment an account is left that may do more than before.
  */
 export const nodeRemovalScript = (): string =>
   rootScript(

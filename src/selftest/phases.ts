@@ -29,6 +29,7 @@ import { prerequisitesOf, SELFTEST_STEPS, type SelftestStepContext } from './ste
  * no second request.
  */
 
+/** An admin must press Start within this time. */
 export const START_OFFER_LIFETIME_MS = toMs(10 * MINUTE);
 /** How long the cluster may take to show the result of a run. */
 const RESULT_LAG_MS = toMs(MINUTE);

@@ -88,7 +88,7 @@ describe.skipIf(reasonToSkip())('the admin’s own login', () => {
     expect(unattended('node update ovh2')).toMatchObject({ status: 1, stdout });
   });
 
-  test('one hidden password sets up all nodes, also one whose sudo wants a terminal', async () => {
+  test('one hidden sudo password sets up all nodes, also one whose sudo wants a terminal', async () => {
     ovh2.setSudoers(`Defaults requiretty\n${WITH_PASSWORD}`);
     const admin = type('setup node --node all');
     await admin.answers('sudo password of admin on ovh1', 'wrong');

@@ -182,7 +182,7 @@ describe.skipIf(reasonToSkip() !== undefined)('the helper on a node', () => {
       await ran('sh', [join(realNode.folder, 'setup.sh')]);
     });
 
-    test('replaces an older program, allows no new verb, and names those that stay closed', async () => {
+    test('updates an older node program, enables no new action, and names those that stay closed', async () => {
       const config = JSON.stringify({ v: 1, vmids: [VMID], verbs: VERBS.filter((verb) => verb !== 'ct.quota') });
       writeFileSync(CONFIG, config);
       setVersion('1.2.0');

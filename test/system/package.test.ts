@@ -263,7 +263,7 @@ test.each(['dist/main.js', 'dist/bascule.cjs'])(
   },
 );
 
-describe('on Node 20 the launcher is to others what Bascule is', () => {
+describe('on Node 20 the launcher runs Bascule with a newer Node', () => {
   test('standard input reaches it', async () => {
     const { out, ended } = bascule(['replay', '-'], { input: 'no recording' });
     expect(await ended).toBe(2);

@@ -20,7 +20,7 @@ import {
 import { hostOfUrl } from './root-scripts.ts';
 import type { ConfigDraft, InitRun, InitStep, Prompter } from './types.ts';
 
-/** This step asks for the address of a Proxmox Backup Server, its certificate and a token that only reads. */
+/** This step asks for the address of a Proxmox Backup Server, its certificate and a read-only token. */
 export const backupServerStep = (run: InitRun): InitStep => ({
   name: 'pbs',
   heading: 'Backup Server',

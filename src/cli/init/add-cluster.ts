@@ -95,7 +95,10 @@ async function lookAtCluster(
 const hasOneOf = ({ entry }: ClusterInDraft, urls: readonly string[]): boolean =>
   !entry.viaProxy && entry.urls.some((url) => urls.includes(new URL(url).origin));
 
-/** A cluster that stood in the config twice would post each alert twice. Each is asked with its own token only. */
+/**
+ * Recognises a cluster that is already in the config, even at another address, or it would post each alert twice.
+ * Each is asked with its own token only.
+ */
 async function findSameCluster(configured: readonly ClusterInDraft[], { found, identity }: FirstLook) {
   const atAddress = configured.find((cluster) => hasOneOf(cluster, found.urls));
   if (atAddress || identity?.authority === undefined) return atAddress;

@@ -4,7 +4,7 @@ import { addColleague, mayChange, workAlone } from './people.ts';
 import { clustersInDraft } from './proxmox-questions.ts';
 import type { ConfigDraft, InitStep, MeantCluster, Prompter } from './types.ts';
 
-/** When all is set up, `bascule init` offers to add a colleague or a server, and to take back what was answered earlier. */
+/** When all is set up, the menu of `bascule init` can add a colleague or a server, or take back an earlier answer. */
 
 interface Amendment {
   readonly label: string;

@@ -90,8 +90,8 @@ export async function readClusterIdentity(connection: ClusterConnection): Promis
 }
 
 /**
- * A fingerprint is another one after each renewal, and the bot would then see nothing: an authority is better, even where
- * it does not know every node.
+ * Prefers a CA, such as the cluster's `pve-root-ca.pem`, since it stays valid when the nodes renew their certificates.
+ * Fingerprints are saved only if no CA covers enough of the addresses in use.
  */
 function chooseTrust(reached: readonly NodeAddresses[], authority: string | undefined, first: TlsTrust) {
   const urlsBy = (key: 'known' | 'signed') => reached.flatMap((addresses) => addresses[key] ?? []);

@@ -16,7 +16,7 @@ import { restartService } from '../systemd/restart.ts';
 import type { SwitchOver } from './replace/restart-bot.ts';
 import type { InitStep } from './types.ts';
 
-/** After the questions, `bascule init` checks the config and starts the bot: here, or as a service. */
+/** After the questions, `bascule init` checks the config, and starts the bot here or restarts the service. */
 
 /** The last question is asked only where the answer yes could be carried out. */
 export const serviceQuestionStep = (onAnswer: (isWanted: boolean) => void): InitStep => ({

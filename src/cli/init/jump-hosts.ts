@@ -86,7 +86,7 @@ function parseJumpHost(text: string): Omit<JumpHost, 'hostKeys'> | undefined {
 }
 
 /**
- * Asks for `house.ssh.jump`, the node that people pass on their way to a container. Cards then show the whole ssh line.
+ * Asks for `house.ssh.jump`, the jump host of people who cannot reach containers directly. Cards show its ssh line.
  */
 export async function askForPeopleJumpNode(
   prompter: Prompter,

@@ -14,7 +14,7 @@ import type { ConfigDraft, Prompter, RootScript, RootScriptOffer, RootScriptOutc
 
 /** `bascule init` offers to run its scripts on the nodes through the admin's own login, so that nobody has to paste. */
 
-/** How the admin reaches one cluster or Backup Server. */
+/** The admin's SSH login to one cluster or Backup Server. It is remembered under `admin:` once it has worked. */
 interface Access {
   readonly session: AdminSession;
   admin: AdminSetting;
@@ -190,7 +190,7 @@ async function askForLogin(prompter: Prompter, before: AdminSetting): Promise<Ad
   }
 }
 
-/** Nothing is offered where nobody can read the offer, or where the machine has no `ssh`. */
+/** Without a terminal, or on a machine without `ssh`, `init` never logs in as root. */
 export function rootScriptsFor(
   flags: InitValues,
   usedFlags: Set<string>,

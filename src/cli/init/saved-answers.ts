@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 
-/** The answers so far stay in a file beside the config until all is done, so that somebody who stopped can go on. */
+/** The answers so far stay in a file beside the config until all is done, so that `init` continues after Ctrl-C. */
 export interface SavedAnswers {
   get(name: string): string | undefined;
   keep(name: string, answer: string, question: string): void;

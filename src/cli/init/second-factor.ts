@@ -8,7 +8,7 @@ import type { InitStep } from './types.ts';
 
 const CODE = { name: 'code', asks: 'Code that the app shows now', canBeLeft: true, check: async () => undefined };
 
-/** `isDue` must be false without a terminal, since the secret is printed. */
+/** Offers the admin's second factor. `isDue` must be false without a terminal, since the secret is printed. */
 export function secondFactorStep(file: string, isDue: () => boolean): InitStep {
   const config = () => readConfig(file, { ...process.env }, 'of the store');
   let admin = '';

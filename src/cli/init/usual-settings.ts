@@ -54,7 +54,7 @@ export function takeUsualSettings(prompter: Prompter, draft: ConfigDraft, cluste
       prompter.say(`Pager ${name} does not get its alerts: pagers.${name}.clusters names only other clusters.`);
 }
 
-/** With one cluster a script need not say where it may run. With two it must, or the config is not valid. */
+/** Existing scripts do not apply to a new cluster. With two clusters, a script must say where it may run. */
 export function keepScriptsOnTheirCluster(prompter: Prompter, draft: ConfigDraft): void {
   const [only, second] = clustersInDraft(draft);
   if (!only || second) return;

@@ -21,8 +21,8 @@ export interface RevertibleDraft extends ConfigDraft {
 }
 
 /**
- * Opens the config and the secrets' file beside it. A config that was there before is copied once, before its first
- * change.
+ * Opens `bascule.yaml` and the secrets in `bascule.env`. The previous version of the config is saved once, as
+ * `bascule.yaml.old`. yaml-text.ts keeps its comments.
  */
 export function openConfigDraft(file: string, env: NodeJS.ProcessEnv, say: (text: string) => void): RevertibleDraft {
   const written = existsSync(file) ? readUtf8(file) : undefined;
@@ -157,7 +157,7 @@ function saveCopy(file: string): string {
   return basename(copy);
 }
 
-/** The file is readable by its owner alone from its first byte on. */
+/** Only its owner can read `bascule.env`, from its first byte on. */
 export function writeSecret(file: string, name: string, value: string): void {
   if (/[\r\n\0]/.test(value))
     fail('internal', { what: `${name} was not written`, why: 'it has several lines', next: 'report this' });

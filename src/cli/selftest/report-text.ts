@@ -15,8 +15,8 @@ import {
 import { describePassedSteps, SELFTEST_VERDICT_LABELS } from '../../selftest/texts.ts';
 
 /**
- * The report is for strangers. Nothing is masked in it, since nothing of a site gets in: it is made of Bascule's own
- * words, of numbers, and of the few answers that are recognised below.
+ * The report contains no names, addresses or secrets. Nothing is masked, since nothing of a site gets in: it is made
+ * of Bascule's own words, of numbers, and of the few answers that are recognised below.
  */
 
 const STORAGE_TYPES = ['btrfs', 'cephfs', 'cifs', 'dir', 'glusterfs', 'lvm', 'lvmthin', 'nfs', 'pbs', 'rbd', 'zfspool'];

@@ -6,7 +6,7 @@ import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { assertNodeIsNamed, chooseNodes, runOnNodes } from './node-logins.ts';
 
-/** `bascule node update` and `bascule node remove` run a script on nodes, through the admin's own login. */
+/** `bascule node update` and `bascule node remove` run the scripts of adapters/ssh/setup-upkeep.ts as the admin. */
 
 export async function updateNodePrograms(names: readonly string[], options: OptionValues): Promise<number> {
   if (options.installer) return printScript(withoutProgram(nodeUpdateScript()));

@@ -12,6 +12,7 @@ import { namedOrOnlyCluster } from './cluster.ts';
 
 /**
  * `bascule setup pve` prints the bot's rights, and what sends the cluster's notifications to it. It touches no node.
+ * The `pveum` lines are in adapters/proxmox/setup-text.ts.
  */
 export function setupPve(options: OptionValues): void {
   const config = readConfig(options.config, process.env, 'none');

@@ -1,8 +1,8 @@
 import type { MenuEntry } from '../chat/chat.ts';
 
 /**
- * The short menu has each command once. It leaves out old names, and `ct start` and `vm start` beside `start`. It keeps
- * `node reboot`, since nobody looks for a node under the option `vmid`.
+ * With `discord.shortMenu`, the menu has each command once. It leaves out old names, and `ct start` and `vm start`
+ * beside `start`. It keeps `node reboot`, since nobody looks for a node under the option `vmid`.
  */
 
 /** For each name that the short menu leaves out, this has the name that does the same there. */

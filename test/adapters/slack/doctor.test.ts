@@ -30,7 +30,7 @@ test('a channel that the app is not in is refused by name, and one that does not
   expect(await said('C0NOWHERE')).toMatch(/^wrong: the channel does not exist, or the app is not in it/);
 });
 
-test('an app of before, which may not describe channels, still passes, with a warning', async () => {
+test('doctor warns of missing permissions that are optional, and points to the app manifest', async () => {
   slack.world.scopes = new Set(REQUIRED_SCOPES);
   expect(await said('C000OPS')).toBe('ok: the bot is in it');
   const { botToken, apiUrl } = slack;
@@ -38,5 +38,6 @@ test('an app of before, which may not describe channels, still passes, with a wa
   expect(findings.find(({ about }) => about === 'Slack: scopes')).toMatchObject({
     state: 'warning',
     says: 'missing: channels:read, groups:read, files:write, users:read. So archived channels and some names stay unknown, and long plans and the recovery plan come without their files',
+    remedy: expect.stringContaining('bascule setup slack'),
   });
 });

@@ -26,3 +26,11 @@ test('a manifest that is too long for a link is to be pasted instead', () => {
   expect(newAppLink(slackManifest(long, '/pve', { socket: true }))).toBeUndefined();
   expect(newAppLink(slackManifest(menu, '/lab', { socket: true }))).toContain(encodeURIComponent('"command":"/lab"'));
 });
+
+test('the Slack app has the shortcut Ask Bascule, and Acknowledge in the menu of a message', () => {
+  const shortcuts = [
+    { name: 'Ask Bascule', type: 'global' },
+    { name: 'Acknowledge', type: 'message' },
+  ];
+  expect(slackManifest(menu, '/pve', { socket: true })).toMatchObject({ features: { shortcuts } });
+});

@@ -1,5 +1,14 @@
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeSetup } from '../../../adapters/ssh/setup.ts';
@@ -86,11 +95,12 @@ test('sudo is installed on a new node, whose lists are empty and whose enterpris
   expect(run().says).toBe('nothing to change\n');
 });
 
-test('a first set-up allows only the VMs that are named', () => {
+test('a first set-up allows only the VMs that are named, in a bascule-node.json that only its owner can change', () => {
   for (const vms of [undefined, ['150-160']]) {
     const { file, run } = node(vms);
     run();
     expect(JSON.parse(readFileSync(file('etc/bascule-node.json'), 'utf8')).vms).toEqual(vms);
+    expect(statSync(file('etc/bascule-node.json')).mode & 0o022).toBe(0);
   }
 });
 

@@ -33,6 +33,7 @@ test.each<Row>([
   ['names the reverse proxy', stop(), [risk('reverse-proxy', 103, 'without it')], proxy],
   ['says that its move is only a pause', move(), [risk('reverse-proxy', 103, 'while it moves')], proxy],
   ['knows the node of the bot by its name', reboot2, [risk('carries-bot', null, 'Bascule itself')], bot({ host: 'ovh2.example.org' })],
+  ['knows its guest by the host name', stop(), [risk('carries-bot', 103, 'Bascule itself')], bot({ host: 'robotoff' })],
   ['knows its guest by a card', stop(), [risk('carries-bot', 103, 'Bascule itself')], bot({ macs: ['AA'] }), wired(103, { mac: 'AA' })],
   ['knows its database by name', stop(), [risk('carries-bot', 103, 'database')], bot({ database: 'robotoff.lan:5432/bascule' })],
   ['knows it by an IPv6 address', stop(), [risk('carries-bot', 103, 'database')], bot({ database: '[fd00::1]:5432/bascule' }), wired(103, { ip6: 'fd00::1/64' })],

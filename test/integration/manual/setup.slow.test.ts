@@ -61,6 +61,7 @@ test('package.json names the same Nodes as the launcher', () => {
 
 test('the manual names the Node that Bascule needs', () => {
   expect(INSTALLATION).toContain(`Node ${launcher.OLDEST_NODE} or newer`);
+  for (const version of manifest.engines.node.match(/\d+\.\d+/g)!) expect(INSTALLATION).toContain(`(from ${version})`);
 });
 
 /** The `pveum` lines to which the manual leads, with the optional ones, as rights of a simulated cluster. */

@@ -117,7 +117,7 @@ test.each([
   ['Slack', openSlack],
   ['Discord', openDiscord],
 ])(
-  'on %s, three commands and at most 15 answers lead from an empty folder to the five jobs',
+  'on %s, three commands and at most 16 answers lead from an empty folder to the five jobs',
   async (_, open) => {
     const chat = await open();
     const github = await githubPlatform(() => Date.now());

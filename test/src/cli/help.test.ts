@@ -12,6 +12,7 @@ test('help is of everything, of one verb, or of all that begin with a word, wher
   const pve = typed('setup', 'pve', '--help');
   expect(pve).toMatch(/^bascule setup pve \[options\]\n/);
   expect(pve).toContain('--for COMMAND');
+  expect(typed('init', '--help')).toContain('--pve-token-file');
   expect(typed('help', 'setup', 'pve')).toBe(pve);
   expect(typed('setup', 'pve', '--vmids', '1', '-h')).toBe(pve);
   expect(typed('help', 'doctor')).toBe(typed('doctor', '--help'));

@@ -45,7 +45,7 @@ test.each([
   ['ct migrate', 'a restart of the bot without a terminal'],
   ['backup run', 'Ctrl-C'],
   ['ct restore', 'a denial'],
-])('interrupted at %s by %s, it removes all that it made', async (command, way) => {
+])('interrupted at %s by %s, a selftest removes all that it made', async (command, way) => {
   // The steps that need SSH have been undone, or go with the container, by the time of the later ones.
   const world = await openSelftestWorld({ ssh: /^(ssh|snapshot|file)/.test(command), watch: true });
   const before = await clusterOf(world);

@@ -8,7 +8,7 @@ const openAlerts = async (world: World) => {
   return (await world.store.incidents({ states: ['open'] })).map(({ key }) => key).sort();
 };
 
-test.each(['8.4', '9.2'] as const)('on %s all nine steps hold, and the cluster is as it was', async (pve) => {
+test.each(['8.4', '9.2'] as const)('on %s an admin starts a selftest, which passes and cleans up', async (pve) => {
   const world = await openSelftestWorld({ pve });
   // A former guest had the first free number.
   const old = 'backups:backup/vzdump-lxc-100-2020_01_01-00_00_00.tar.zst';

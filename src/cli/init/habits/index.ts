@@ -18,7 +18,7 @@ import { surveyHabits } from './survey.ts';
 import type { SettledHabits, SiteSurvey } from './types.ts';
 import { readWrittenHabits, writeHabits } from './written.ts';
 
-/** `bascule init` looks at the guests that exist, and writes down how new containers are made and which rules hold. */
+/** `bascule init` reads the guests, proposes defaults for `ct create` and house rules, and saves them under `house:`. */
 
 /** A cluster of the config. Its token is the one that the draft has at the moment. */
 export interface ClusterInDraft {

@@ -6,7 +6,7 @@ import { ALL_HOUSE_RULES } from './questions.ts';
 import { containerSettingsOf, typedFormOf } from './settings.ts';
 import { HABITS, type SettledHabits, type SiteSurvey } from './types.ts';
 
-/** This file reads which habits the config has, and adds the others. It never changes one that is there. */
+/** Reads which values `house:` has, and adds the others. One that is written or implied gets no new proposal. */
 
 export interface WrittenHabits {
   readonly written: SettledHabits;

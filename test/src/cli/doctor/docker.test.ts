@@ -29,7 +29,7 @@ describe('bascule on the host', () => {
   const atTerminal = (line: string) => output('/', 'script', '-qec', line, '/dev/null');
   const hasTerminal = process.platform === 'linux' && existsSync('/usr/bin/script');
 
-  test('finds compose.yaml from any folder, and keeps an argument with a blank whole', () => {
+  test('bascule-compose runs a new container from any folder, and keeps an argument with a blank whole', () => {
     expect(output('/', 'bascule-compose', 'setup', 'pve', '--for', 'ct start')).toBe(
       '/app|compose|run|--rm|-T|bascule|setup|pve|--for|ct start|',
     );
@@ -44,17 +44,22 @@ describe('bascule on the host', () => {
   });
 });
 
-test('bascule in the image works in /data, unless another folder was chosen', () => {
+test('bascule in the Docker image works in /data, unless another folder was chosen', () => {
   expect(output(join(place, 'app'), 'bascule-image', 'backup', 'a b.gz')).toBe(
     '/data|/app/bin/bascule.cjs|backup|a b.gz|',
   );
   expect(output('/', 'bascule-image', 'doctor')).toBe('/|/app/bin/bascule.cjs|doctor|');
 });
 
-test('the container gets the name of its host, and doctor warns where it has a random one', () => {
+test('--uts=host gives a Docker container the name of its host, and doctor warns where it has a random one', () => {
   const env = { container: 'docker' };
   expect(parse(read('compose.yaml')).services.bascule.uts).toBe('host');
   expect(howToStart(env)).toContain('--uts=host');
   expect(hostNameFindings('3f2a9c01b7de', env)).toMatchObject([{ state: 'warning' }]);
   expect([...hostNameFindings('wiki', env), ...hostNameFindings('3f2a9c01b7de', {})]).toEqual([]);
+});
+
+test('under Docker Compose the config is in the folder data, and the image has ssh for the login of init', () => {
+  expect(parse(read('compose.yaml')).services.bascule.volumes).toMatchObject([{ source: './data', target: '/data' }]);
+  expect(read('Dockerfile')).toMatch(/install .*openssh-client.*BASCULE_CONFIG=\/data\/bascule\.yaml/s);
 });

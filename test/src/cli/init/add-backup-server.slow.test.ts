@@ -9,7 +9,7 @@ import { openTerminal } from '../../../support/fakes/terminal.ts';
 import { openLaterInit } from './later-init.ts';
 import { standInForOwnLogin } from './own-login.ts';
 
-test('a Backup Server is added once, with a token that it accepts', async () => {
+test('init adds a Backup Server once, with a token that it accepts', async () => {
   const { put, config, files, init } = await openLaterInit();
   const server = await startBackupServer();
   const { url } = server;
@@ -42,7 +42,7 @@ test('the token of a Backup Server is made through a login of its own, which is 
   expect(config().clusters['off']?.admin).toBeUndefined();
 });
 
-test('the lines for a Backup Server give user and token the role Audit, and leave an earlier token alone', () => {
+test('the lines for a Backup Server give user and token the read-only role Audit, and leave an earlier token alone', () => {
   const secret = 'd63e505a-0000-449a-9bc7-1da610d4ccde';
   const standIn = `proxmox-backup-manager() { case "$2" in
   list) echo '[{"userid":"bascule@pbs"}]' ;;

@@ -38,7 +38,7 @@ test('--changes, --ct-… and --ssh on the same line are for the new cluster onl
   expect(await init('--changes --cluster lyon --ct-address dhcp')).toContain('--ct-address was not used');
 });
 
-test('a cluster is recognised through another node and under another name', async () => {
+test('init recognises a cluster that is already in the config, at another address or under another name', async () => {
   const { first, put, files, address, init } = await openLaterInit();
   const before = files();
   const line = `${address(first, 2)} --pve-token-file ${put('token', watch(first))}`;

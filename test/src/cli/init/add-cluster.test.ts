@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { openScriptedInit } from './scripted-init.ts';
 
-test('one address and a token are enough: the other nodes are found through the first', async () => {
+test('from one address and a token, init finds the other nodes and saves the CA as pve-root-ca.pem', async () => {
   const { simulator, terminal, connects } = await openScriptedInit();
   const { draft } = await connects();
   expect(draft.get(['clusters', 'off'])).toEqual({

@@ -6,7 +6,7 @@ import { openTerminal } from '../../../support/fakes/terminal.ts';
 import { openLaterInit } from './later-init.ts';
 import { openSlackConversation } from './slack-conversation.ts';
 
-test('the menu adds a cluster, and goes on to its containers and an approver', async () => {
+test('the menu of init adds a cluster, and goes on to its containers and an approver', async () => {
   const { folder, config } = await openLaterInit();
   const namesake = await openSimulator({ speed: 0, ownAddresses: true });
   const person = openTerminal(['init', '--no-start'], folder);
@@ -28,11 +28,14 @@ test.each([
   ['colleague', ['people', 'alicia.jones', 'roles'], ['viewer']],
   ['channel', ['clusters', 'home', 'alerts'], [{ slack: 'C0PRIVATE', mentionAdmins: true }]],
   ['read-only', ['clusters', 'home', 'readonly'], true],
-])('the choice %s changes %j', async (amend, path, value) => {
-  const { slack, terminal, answers } = await openSlackConversation();
-  await terminal.runs(chatStep, answers());
-  slack.channel('C0PRIVATE');
-  const menu = amendStep({ cluster: chatStep, backupServer: chatStep, secret: chatStep });
-  await terminal.runs(menu, { amend, colleague: 'alicia.jones', role: 'viewer', 'slack-channel': 'night-shift' });
-  expect(terminal.draft().get(path)).toEqual(value);
-});
+])(
+  'the menu of init adds a colleague, changes the channel or goes back to read-only: %s',
+  async (amend, path, value) => {
+    const { slack, terminal, answers } = await openSlackConversation();
+    await terminal.runs(chatStep, answers());
+    slack.channel('C0PRIVATE');
+    const menu = amendStep({ cluster: chatStep, backupServer: chatStep, secret: chatStep });
+    await terminal.runs(menu, { amend, colleague: 'alicia.jones', role: 'viewer', 'slack-channel': 'night-shift' });
+    expect(terminal.draft().get(path)).toEqual(value);
+  },
+);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { standInForSystemd } from '../systemd/systemd-stand-ins.ts';
 import { openFirstInit } from './first-init.ts';
 
-test('every answer can be taken back: within a step, into the step before, and after a stop', async () => {
+test('typing back in init changes the previous answer, and after Ctrl-C all can be changed', async () => {
   const { simulator, folder, read, config, start, init, address } = await openFirstInit();
   const first = init('--fingerprint', simulator.fingerprint);
   await first.answers('Address of any Proxmox node', address());

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { openStore } from '../../../../adapters/store/index.ts';
 import { openFirstInit } from './first-init.ts';
 
-test('later, one answer each lets the bot change things and log in to the nodes', async () => {
+test('init --changes lets a read-only bot change things, and init --ssh adds its account on the nodes', async () => {
   const { simulator, folder, put, read, config, start, init, address } = await openFirstInit();
   const first = init('--pve-address', address(), '--fingerprint', simulator.fingerprint);
   await first.answers('How much may the bot do?', '');

@@ -27,7 +27,7 @@ const answers = (more: Typed = {}): Typed => ({
   ...more,
 });
 
-test('one token and two names are all it takes: server, application and short menu are found or made', async () => {
+test('init connects to Discord with one token and two names, and sets shortMenu for a new server', async () => {
   const shown = await terminal.runs(chatStep, answers());
   expect(shown).toContain('Alerts go to #ops, and alice is an admin of the bot.');
   const draft = terminal.draft();
@@ -53,7 +53,7 @@ test('a server that the config already names keeps every command', async () => {
   expect(registered()).toContain('factor');
 });
 
-test('a bot on no server yet gets its invitation, with the rights it needs, and then the server is found', async () => {
+test('init prints the invitation link for a bot on no Discord server yet, and then finds the server', async () => {
   discord.world.invited = false;
   const authorized = () => {
     discord.world.invited = true;

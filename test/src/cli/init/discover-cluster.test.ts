@@ -13,7 +13,7 @@ test('a node that is off is left out and named', async () => {
   expect(said).toContain('ovh3 is unreachable now.');
 });
 
-test('a node that renews its certificate is still asked', async () => {
+test('the CA that init saves stays valid when the nodes renew their certificates', async () => {
   const { simulator, terminal, connects } = await openScriptedInit();
   await connects();
   simulator.renewCertificates();
@@ -22,7 +22,7 @@ test('a node that renews its certificate is still asked', async () => {
   expect(await connection!.reader().version()).toMatchObject({ major: 9 });
 });
 
-test('where the cluster shows no authority, the fingerprints are written, and what a renewal then takes is said', async () => {
+test('without a usable CA, init saves the fingerprints and says what to do after a renewal', async () => {
   const { simulator, connects } = await openScriptedInit();
   simulator.failNext({ path: '/nodes/ovh1/certificates/info' }, { status: 500, reason: 'no such file' });
   const { draft, said } = await connects();

@@ -5,7 +5,7 @@ import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
 import { openFirstInit } from './first-init.ts';
 
-test('on the only host it offers the heartbeat, and goes on when the second factor is left unfinished', async () => {
+test('on the only host init offers the heartbeat, and goes on when the second factor is left unfinished', async () => {
   const { read, config, allowsChanges } = await openFirstInit();
   const lab = homeLabWorld('9.2');
   const guests = lab.guests!.map((guest, index) => (index === 0 ? { ...guest, name: hostname() } : guest));

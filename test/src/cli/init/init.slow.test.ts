@@ -8,7 +8,7 @@ import { run } from '../../../system/clean-install.ts';
 import { openFirstInit } from './first-init.ts';
 import { openLaterInit } from './later-init.ts';
 
-test('eleven answers and one pasted script lead from nothing to a bot that says how many nodes may fail', async () => {
+test('init writes bascule.yaml and a private bascule.env, saves bascule.yaml.old, and starts the bot', async () => {
   const { simulator, slack, folder, config, start, address, plain } = await openFirstInit();
   rmSync(join(folder, 'bascule.env'));
   // Only where the local Slack is.
@@ -66,7 +66,7 @@ Typed: the command, ${typed.length} answers (${empty} of them only Enter), and /
 
 const ROOT = join(import.meta.dirname, '../../../..');
 
-test('one command with all its answers ends with a bot that has said what it sees, and answers', async () => {
+test('with all answers as options, init asks no questions and starts a bot that posts its first message', async () => {
   const { put: file } = openTempFolder();
   const simulator = await openSimulator({ taskMs: 20 });
   const slack = await openSlackWithApp();
@@ -97,9 +97,11 @@ test('one command with all its answers ends with a bot that has said what it see
   for (const secret of [slack.botToken, slack.appToken]) expect(bot.out()).not.toContain(secret);
 }, 150_000);
 
-test('a script can run the same line twice, and is told a missing answer, such as which cluster it means', async () => {
+test('a script can run the same init twice, and is told a missing answer for --changes, --ssh or --wake', async () => {
   const { lyon, adding, init } = await openLaterInit();
   await init(adding(lyon));
   expect(await init(adding(lyon))).toMatch(/not added again.*exit 0$/s);
   expect(await init('--changes')).toMatch(/--cluster is missing.*exit 1$/s);
+  expect(await init('--ssh')).toMatch(/--cluster is missing.*exit 1$/s);
+  expect(await init('--wake')).toMatch(/--pager-file is missing.*exit 1$/s);
 });

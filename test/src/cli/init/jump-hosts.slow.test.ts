@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { generateBotKey } from '../../../../adapters/ssh/replace-key.ts';
 import { publicKeyOf } from '../../../../adapters/ssh/setup-text.ts';
@@ -5,7 +6,7 @@ import { readConfig } from '../../../../src/config/read.ts';
 import { startSshServer } from '../../../support/fakes/ssh-server.ts';
 import { openSshConversation } from './ssh-conversation.ts';
 
-test('nodes that only another host reaches are set up through it, and people pass one of them', async () => {
+test('init --ssh-jump reaches the nodes through a jump host, and one node becomes the jump host for people', async () => {
   const { simulator, terminal, stepWith, hostKeys } = await openSshConversation();
   const gate = await startSshServer({ user: 'ops', authorized: publicKeyOf(simulator.sshKey), forwards: true });
   onTestFinished(() => gate.close());
@@ -27,6 +28,7 @@ test('nodes that only another host reaches are set up through it, and people pas
   const { house, shell } = readConfig(terminal.file).clusters['off']!;
   expect(shell!.jump).toEqual({ user: 'ops', host: '127.0.0.1', port: gate.port, hostKeys: [gate.hostKey] });
   expect(house.ssh.jump).toMatchObject({ node: 'ovh1', host: 'ssh.example.org', account: 'bascule-jump' });
+  expect(readFileSync(terminal.at('bascule-node.sh'), 'utf8')).toContain('Match User bascule-jump');
   expect(gate.logins).toBeGreaterThan(1);
 
   // A second run keeps the jump host, the node that it skips, and a key that has replaced the one in the first file.

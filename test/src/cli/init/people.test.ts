@@ -3,7 +3,7 @@ import { chatStep } from '../../../../src/cli/init/chat.ts';
 import { approverStep } from '../../../../src/cli/init/people.ts';
 import { openSlackConversation } from './slack-conversation.ts';
 
-test('who lets the bot change things names somebody who approves, or works alone', async () => {
+test('init asks who else may approve changes, and nobody or --alone chooses the preset solo', async () => {
   const { terminal, answers } = await openSlackConversation();
   await terminal.runs(chatStep, answers());
   const config = terminal.draft();
@@ -19,9 +19,11 @@ test('who lets the bot change things names somebody who approves, or works alone
     roles: ['operator'],
   });
   expect(step.isDone(draft)).toBe(true);
-  await terminal.runs(step, { alone: true }, config);
-  expect(config.get(['policy'])).toEqual({ preset: 'solo' });
-  config.set(['policy', 'preset'], 'team');
+  for (const alone of [true, false]) {
+    await terminal.runs(step, { alone, approver: 'nobody' }, config);
+    expect(config.get(['policy'])).toEqual({ preset: 'solo' });
+    config.set(['policy', 'preset'], 'team');
+  }
   config.set(['readonly'], true);
   expect(step.isDone(config)).toBe(true);
 });

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 import { confirmCertificate } from '../../../../src/cli/init/proxmox-questions.ts';
 import { openScriptedInit, refusal } from './scripted-init.ts';
 
-test('without a person nothing is accepted unseen, and what is missing is named with its option', async () => {
+test('without a terminal, init needs the right --fingerprint, and names each missing option', async () => {
   const { simulator, scripted, good } = await openScriptedInit();
   await expect(scripted({})).rejects.toEqual(refusal('--pve-address is missing'));
   await expect(scripted({ 'pve-address': simulator.urls[0]! })).rejects.toEqual(refusal('--fingerprint is missing'));

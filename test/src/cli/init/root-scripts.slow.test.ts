@@ -34,7 +34,7 @@ function init({ bin }: { bin: string }, ...more: string[]) {
 }
 const cluster = () => parse(readFileSync(join(folder, 'bascule.yaml'), 'utf8')).clusters?.off;
 
-test('a failed login is tried again, one token is made, a stop asks anew, and a node that is down is skipped', async () => {
+test('init retries and remembers your SSH login, makes one token, asks anew after a stop, and can skip a node', async () => {
   const login = standInForOwnLogin(join(folder, 'login'), simulator);
   login.refuses('ovh1');
   login.refuses('ovh3');

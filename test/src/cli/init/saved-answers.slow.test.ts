@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { openFirstInit } from './first-init.ts';
 
-test('who stops in the middle goes on there, and is warned when the certificate is another one since', async () => {
+test('after Ctrl-C, init continues where it left off, and warns if the certificate has changed since', async () => {
   const { simulator, put, read, init, address } = await openFirstInit();
   const first = init();
   await first.answers('Address of any Proxmox node', address());

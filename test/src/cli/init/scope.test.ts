@@ -5,7 +5,7 @@ test.each([
   ['watch', false, false],
   ['change', true, false],
   ['everything', true, true],
-])('the answer %s allows changes: %s, and accounts on the nodes: %s', (scope, ...wanted) => {
+])('how much the bot may do: %s allows changes: %s, and accounts on the nodes: %s', (scope, ...wanted) => {
   const answers = new Map([['scope', scope]]);
   expect([wantsChanges(answers), wantsNodeAccounts(answers)]).toEqual(wanted);
 });

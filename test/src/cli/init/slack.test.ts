@@ -7,7 +7,7 @@ import { openSlackConversation } from './slack-conversation.ts';
 const manifestIn = (text: string) =>
   JSON.parse(new URL(/https:\/\/api\.slack\.com\/apps\?\S+/.exec(text)![0]).searchParams.get('manifest_json')!);
 
-test('two tokens and two names are all it takes, and no id is copied', async () => {
+test('init connects to Slack with two tokens and the names of a channel and an admin', async () => {
   const { slack, terminal, answers } = await openSlackConversation();
   expect(chatStep.isDone(terminal.draft())).toBe(false);
   const shown = await terminal.runs(chatStep, answers());
@@ -31,7 +31,7 @@ test('two tokens and two names are all it takes, and no id is copied', async () 
   expect(chatStep.isDone(terminal.draft())).toBe(true);
 });
 
-test.skipIf(!manifestSchemaPresent)('the link holds the manifest, and Slack takes it', async () => {
+test.skipIf(!manifestSchemaPresent)('the link creates a Slack app with Socket Mode', async () => {
   const { terminal, answers } = await openSlackConversation();
   const manifest = manifestIn(await terminal.runs(chatStep, answers()));
   expect(manifestProblems(manifest)).toEqual([]);

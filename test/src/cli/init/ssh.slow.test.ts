@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { findNodeScripts } from '../../../../src/cli/init/node-script-files.ts';
 import { openSshConversation } from './ssh-conversation.ts';
 
-test('the key is made, and one screen says what the script does, shows its two parts and checks the program', async () => {
+test('init --ssh creates the key, and shows on one screen what its script installs and how to check that', async () => {
   const { terminal, stepWith } = await openSshConversation();
   rmSync(terminal.at('bascule_ed25519'));
   const answers = { 'ssh-jump': 'none', 'people-jump': 'none', 'ssh-host-keys': 'skip' };

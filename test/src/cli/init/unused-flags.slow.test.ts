@@ -15,7 +15,7 @@ test.each([
   '--role admin',
   '--role viewer --colleague alice',
   '--alone',
-])('an option that did nothing is an error: %s', async (line) => {
+])('an option of init that was not used is an error: %s', async (line) => {
   const { files, init } = await openLaterInit();
   const before = files();
   const said = await init(line);

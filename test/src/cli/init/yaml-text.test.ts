@@ -31,7 +31,7 @@ function difference(before: string, after: string): string[] {
   ];
 }
 
-test('a new setting is one new line, and every other byte stays', () => {
+test('init adds a setting as one new line, and keeps the comments and every other byte of the config', () => {
   const after = withSetting(CONFIG, ['clusters', 'home', 'token'], '${env:PVE_TOKEN}');
   expect(difference(CONFIG, after)).toEqual(['+    token: ${env:PVE_TOKEN}']);
   expect(parse(after).clusters.home.token).toBe('${env:PVE_TOKEN}');

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/index.ts';
 import { agreeUntil, clusterOf, openSelftestWorld, started } from '../../selftest/selftest-world.ts';
 
-test('a report names nothing of the site, also where Proxmox does in its error', async () => {
+test('the report of a selftest has no names, addresses or secrets, even if an error of Proxmox does', async () => {
   const names = { ovh: 'zanzibar', 'local-zfs': 'quokka', backups: 'narwhal' };
   const renamed = Object.entries(names).reduce(
     (text, [usual, own]) => text.replaceAll(usual, own),

@@ -12,6 +12,7 @@ test('setup pve prints the rights, the target with a body that always parses, th
   expect(stdout).toContain('http://10.0.0.9:8765/hooks/pve/off');
   expect(stdout).not.toContain(secret);
   expect(stdout).not.toContain('# !');
+  expect(stdout).toContain('pveum user token add bascule@pve watch ');
   expect(stdout).toContain("--privs 'Datastore.Audit,Pool.Audit,SDN.Audit,Sys.Audit,VM.Audit'");
   expect(stdout).toContain('--notification-mode notification-system');
   expect(stdout).toContain('pvesh create /cluster/notifications/targets/bascule/test');

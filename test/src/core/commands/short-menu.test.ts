@@ -12,7 +12,7 @@ const short = picker(true);
 
 describe('the short menu', () => {
   test.each(['/ct start', '/vm start', '/ct restore', '/vm recover', '/factor reset', '/ssh adopt', '/snapshot keep'])(
-    'lacks %s, which other sites keep',
+    'lacks %s, which is listed without discord.shortMenu',
     (name) => expect([short.has(name), full.has(name)]).toEqual([false, true]),
   );
 

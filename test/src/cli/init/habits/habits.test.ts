@@ -39,7 +39,7 @@ async function script(flags: InitValues): Promise<string> {
   return said.join('\n');
 }
 
-test('a home lab takes all with one answer, and sees what each rests on', async () => {
+test('init proposes the values of most guests as defaults for new containers, and saves them under house', async () => {
   await watch('homelab');
   const shown = await types({ habits: true });
   expect(shown).toContain(`
@@ -154,8 +154,8 @@ test('where the old token has expired, the guests are looked at with the new one
   expect(house('ct')).toMatchObject({ address: 'dhcp' });
 });
 
-test('who comes back for the proposals keeps their token', async () => {
-  await watch('homelab', { readonly: false }, 'bascule@pve!operate');
+test('init --changes makes a new proposal for a missing line, and keeps the token', async () => {
+  await watch('homelab', { readonly: false, house: { ct: { storage: 'local' } } }, 'bascule@pve!operate');
   expect(await types({ habits: true, 'keep-token': true })).not.toContain('Paste');
-  expect(house('ct')).toMatchObject({ address: 'dhcp' });
+  expect(house('ct')).toMatchObject({ storage: 'local', address: 'dhcp' });
 });

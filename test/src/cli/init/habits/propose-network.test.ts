@@ -43,7 +43,7 @@ describe('addresses', () => {
     expect(proposed(siteOf(cards.map((card, index) => ct(100 + index, card))))['address']).toBe(address);
   });
 
-  test('a range is never made up from the gaps between fixed addresses, but its gateway follows from it', () => {
+  test('init never guesses a range of addresses, but proposes the gateway of a range that is typed', () => {
     const site = siteOf([ct(100, 'ip=10.5.0.21/24,gw=10.5.0.254'), ct(101, 'ip=10.5.0.40/24,gw=10.5.0.254')]);
     expect(proposeHabits(site).get('address')).toEqual({
       evidence: '2 of 2 containers there: 10.5.0.21 to 10.5.0.40 in 10.5.0.0/24, by no rule',
