@@ -49,7 +49,7 @@ export const readonlyOn = defineCommand({
     if (running > 0) {
       const continues = running === 1 ? 'continues' : 'continue';
       lines.push(
-        cardText`${countOf(running, 'run')} already started ${continues}. To stop one: ${asCode(`${root}run cancel`)}`,
+        cardText`${countOf(running, 'run')} already started ${continues}, but may stop between guests or nodes. To stop one: ${asCode(`${root}run cancel`)}`,
       );
     }
     const scope = cluster === undefined ? ' cluster:all' : '';
