@@ -77,8 +77,8 @@ function checkProgram(about: string, node: string, hello: NodeProgramInfo): Doct
   if (earlier) {
     const lacking = nodeVerbs().filter((verb) => !earlier.verbs.includes(verb));
     const without = lacking.length > 0 ? `, but not for ${lacking.join(', ')}` : '';
-    const says = `version ${earlier.version} works${without}. An update is available: bascule node update ${node}`;
-    return { about, state: 'ok', says };
+    const says = `version ${earlier.version} works${without}. An update is available`;
+    return { about, state: 'ok', says, remedy: `bascule node update ${node}` };
   }
   const says = `is not the expected program: expected sha256 ${wanted}, seen ${hello.sha256}`;
   return { about, state: 'wrong', says, remedy: RUN_SETUP };

@@ -42,17 +42,17 @@ export async function runDoctorChecks(checks: readonly DoctorCheck[], report: Do
 }
 
 /**
- * One warning would get lost among dozens of lines that say ok, so those are only counted. Failures are printed as they
- * are found. `finish` prints the rest, the gravest first.
+ * One warning would get lost among dozens of lines that say ok, so those without advice are only counted. Failures are
+ * printed as they are found. `finish` prints the rest, the gravest first.
  */
 export function briefReport(): { report: DoctorReport; finish(): void } {
-  const held = { warning: [] as string[], unknown: [] as string[], off: [] as string[] };
+  const held = { warning: [] as string[], unknown: [] as string[], off: [] as string[], ok: [] as string[] };
   let passed = 0;
   return {
-    report(line, { state }) {
+    report(line, { state, remedy }) {
       if (state === 'ok') passed += 1;
-      else if (state === 'wrong') print(line);
-      else held[state].push(line);
+      if (state === 'wrong') print(line);
+      else if (state !== 'ok' || remedy) held[state].push(line);
     },
     finish() {
       for (const line of Object.values(held).flat()) print(line);

@@ -13,7 +13,7 @@ export interface DoctorFinding {
   /** With the state `off`: the commands that an admin can turn on. */
   readonly commands?: readonly string[];
   readonly says: string;
-  /** It says what to do if the state is not `ok`. */
+  /** It says what to do. With the state `ok`, that is optional, such as an update. */
   readonly remedy?: CardText;
   /** The other side did not answer, so this says nothing about the setup. */
   readonly isOutage?: boolean;

@@ -50,7 +50,7 @@ describe.runIf(hasHistory).for(RELEASED_VERSIONS)('the program %s', (version) =>
     expect(nodeVerbs()).toEqual(expect.arrayContaining([...known]));
     const findings = await checkNodeSetup(NODE, ssh, { account: 'bascule', jump: 'bascule-jump', sudo: true });
     expect(findings.filter(({ state }) => state === 'wrong')).toEqual([]);
-    expect(findings.map(({ says }) => says).join('\n')).toMatch(
+    expect(findings.map(({ says, remedy }) => `${says} ${remedy}`).join('\n')).toMatch(
       new RegExp(`^version ${version} works, but not for .*guest.unlock.* bascule node update`, 'm'),
     );
   });

@@ -28,12 +28,13 @@ test('what nobody thought of is one line as well, and no stack', async () => {
   ]);
 });
 
-test('without --all, doctor prints failures first, then warnings, and only counts the checks that passed', async () => {
+test('without --all, doctor prints failures first, then warnings and available updates, and only counts the checks that passed', async () => {
   const { said } = await outputOf(() => {
     const { report, finish } = briefReport();
     for (const state of ['ok', 'off', 'unknown', 'warning', 'wrong'] as const)
       report(state, { about: '', says: '', state });
+    report('update', { about: '', says: '', state: 'ok', remedy: 'bascule node update' });
     finish();
   }, {});
-  expect(said).toMatch(/^wrong\nwarning\nunknown\noff\nok +1 check passed: .*--all.*\n$/);
+  expect(said).toMatch(/^wrong\nwarning\nunknown\noff\nupdate\nok +2 checks passed: .*--all.*\n$/);
 });
