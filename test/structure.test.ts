@@ -169,6 +169,16 @@ test('a new command in a text is written with asCode or commandText', () => {
   expect(Object.fromEntries(found)).toEqual(Object.assign({}, ...Object.values(byReason)));
 });
 
+test('a file that a comment points to exists', ({ skip }) => {
+  if (!tracked) return skip();
+  const stale = files.flatMap((file) => {
+    const comments = readFileSync(join(root, file), 'utf8').match(/^ *(\/\/|\/?\*).*/gm) ?? [];
+    const names = comments.join('\n').match(/(?<![\w*])\w[\w/.-]*\.(ts|pm|cedar)\b/g) ?? [];
+    return names.filter((name) => !tracked.some((path) => `/${path}`.endsWith(`/${name}`))).map((name) => [file, name]);
+  });
+  expect(stale).toEqual([]);
+});
+
 test('no source file has more than 400 lines', () => {
   const countLines = (file: string) => readFileSync(join(root, file), 'utf8').trimEnd().split('\n').length;
   expect([...files, ...sources('bin')].filter((file) => countLines(file) > 400)).toEqual([]);
