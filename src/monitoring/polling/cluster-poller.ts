@@ -159,7 +159,8 @@ export class ClusterPoller {
     if (endpoint !== CLUSTER_STATUS_PATH || status !== 200) return;
     const { nodes, quorate } = readClusterStatus(data);
     if (!nodes.some(({ name, online }) => !online && this.#known.nodes[name])) return;
-    await this.#late.inOrder([['moves', () => this.#readLastMoves(via)]]);
+    if (!this.#late.isUnderWay('/cluster/resources'))
+      await this.#late.inOrder([['/cluster/resources', () => this.#readLastMoves(via)]]);
     if (!quorate) return;
     const paths = haConfigToAsk(memoryOf(this.#memory.loaded.parts, haDetector), this.#nowInSeconds(), true);
     await this.#askAll(paths.map((path) => ({ endpoint: path })));
