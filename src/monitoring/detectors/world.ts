@@ -62,10 +62,10 @@ export function* updateWorldMemory(world: WorldMemory, { endpoint, status, data,
 }
 
 /** The status is kept, since a container that has just moved is listed as stopped until its new node reports (PVE 9.2). */
-export function* updateGuestNodes({ guests }: WorldMemory, list: unknown): Stepwise<void> {
+export function* updateGuestNodes({ guests }: WorldMemory, list: unknown, to: readonly string[]): Stepwise<void> {
   for (const { vmid, node } of yield* guestRows.inSteps(list)) {
     const known = guests[vmid];
-    if (known && known.node !== node) guests[vmid] = { ...known, node };
+    if (known && to.includes(node)) guests[vmid] = { ...known, node };
   }
 }
 

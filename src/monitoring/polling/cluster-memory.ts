@@ -68,11 +68,11 @@ export class ClusterMemory {
     );
   }
 
-  /** Takes from a list of guests only where they are. No detector sees it. */
-  seeMoves(list: Observation): Promise<void> {
+  /** Takes from a list of guests only the moves to these nodes. A guest that moved away may come home unseen. */
+  seeMoves(list: Observation, to: readonly string[]): Promise<void> {
     return this.#withMemoryLock(async () => {
       this.#dirty = true;
-      await runGivingWay(updateGuestNodes(this.loaded.world, list.data));
+      await runGivingWay(updateGuestNodes(this.loaded.world, list.data, to));
     });
   }
 

@@ -158,20 +158,21 @@ export class ClusterPoller {
   async #readAheadIfNodeLeft({ endpoint, status, data, via }: Observation): Promise<void> {
     if (endpoint !== CLUSTER_STATUS_PATH || status !== 200) return;
     const { nodes, quorate } = readClusterStatus(data);
-    if (!nodes.some(({ name, online }) => !online && this.#known.nodes[name])) return;
+    const left = nodes.filter(({ name, online }) => !online && this.#known.nodes[name]).map(({ name }) => name);
+    if (left.length === 0) return;
     if (!this.#late.isUnderWay('/cluster/resources'))
-      await this.#late.inOrder([['/cluster/resources', () => this.#readLastMoves(via)]]);
+      await this.#late.inOrder([['/cluster/resources', () => this.#readLastMoves(via, left)]]);
     if (!quorate) return;
     const paths = haConfigToAsk(memoryOf(this.#memory.loaded.parts, haDetector), this.#nowInSeconds(), true);
     await this.#askAll(paths.map((path) => ({ endpoint: path })));
   }
 
   /** A node that had quorum at the last poll knows every migration since the last list, even if it has none now. */
-  async #readLastMoves(via: string): Promise<void> {
+  async #readLastMoves(via: string, left: readonly string[]): Promise<void> {
     const isRecent = this.#parts.clock.now() - this.counts.seenAt <= toMs(NO_RECOVERY_WITHIN);
     if (!isRecent || !this.#known.nodes[via] || this.#memory.loaded.quorate[via] === false) return;
     const list = await this.#connection.observe('/cluster/resources');
-    if (list.status === 200 && list.via === via && !this.#ended) await this.#memory.seeMoves(list);
+    if (list.status === 200 && list.via === via && !this.#ended) await this.#memory.seeMoves(list, left);
   }
 
   async #pollDueQuestions(): Promise<void> {

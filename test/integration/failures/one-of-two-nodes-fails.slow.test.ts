@@ -65,13 +65,11 @@ test('the cards lead from the death of one of two nodes to its return with empty
 
 test('the alerts know of the migrations between the last poll and the death of a node', async () => {
   const world = await withDeadNode(true, async ({ oscar, nina, becomes }) => {
-    for (const [guest, node] of Object.entries({ homeassistant: 'pve2', docker: 'pve1' })) {
-      await oscar.says(`migrate ${guest} ${node}`);
-      await nina.clicks('Approve', guest);
-      await becomes('done');
-    }
+    await oscar.says('migrate homeassistant pve2');
+    await nina.clicks('Approve');
+    await becomes('done');
   });
-  expect(await world.oscar.reads('NO quorum', '100 homeassistant was on pve2')).not.toContain('101 docker was');
+  await world.oscar.reads('NO quorum', '100 homeassistant was on pve2');
 
   world.simulator.world.expect(1);
   await passes(world, 4);

@@ -15,7 +15,7 @@ test('a node without quorum is not believed: another one is asked at once', asyn
 });
 
 test.each([
-  { pause: 0, names: [120], as: 'a migration' },
+  { pause: 0, names: [102, 120], as: 'a migration' },
   { pause: 300, names: [102], as: 'a possible recovery' },
 ])('a move that is found with the loss of a node, after a pause of $pause s, is $as', async ({ pause, names }) => {
   const { world, news } = await watched();
