@@ -1,0 +1,42 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { PARTS, type Part, type Row, recordingFile, TODAY } from './recordings.ts';
+
+/**
+ * Records what the code of a commit does, with today's recorders and libraries: `npm run record-release -- COMMIT [PART...]`.
+ */
+const [commit, ...named] = process.argv.slice(2);
+const parts = named.length > 0 ? named : [...PARTS];
+if (!commit || !parts.every(isPart)) {
+  console.error(`Usage: npm run record-release -- COMMIT [${PARTS.join('|')}]...`);
+  process.exit(2);
+}
+
+const git = (...words: string[]) => execFileSync('git', words, { cwd: TODAY, encoding: 'utf8' }).trim();
+const release = git('rev-parse', '--verify', `${commit}^{commit}`).slice(0, 8);
+const root = mkdtempSync(join(tmpdir(), 'bascule-release-'));
+try {
+  git('archive', '--output', join(root, 'release.tar'), release);
+  execFileSync('tar', ['-xf', 'release.tar'], { cwd: root });
+  symlinkSync(join(TODAY, 'node_modules'), join(root, 'node_modules'));
+  for (const part of parts) await write(part);
+} finally {
+  rmSync(root, { recursive: true });
+}
+
+async function write(part: Part): Promise<void> {
+  const { record } = (await import(`./${part}.ts`)) as { record(root: string): Promise<readonly Row[]> };
+  const rows = await record(root);
+  const twice = rows.find(({ id }, index) => rows.findIndex((row) => row.id === id) !== index);
+  if (twice) throw new Error(`${part} has two rows with the id "${twice.id}"`);
+  const file = recordingFile(release, part);
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, rows.map((row) => `${JSON.stringify(row)}\n`).join(''));
+  console.log(`${file}: ${rows.length} rows`);
+}
+
+function isPart(name: string): name is Part {
+  return (PARTS as readonly string[]).includes(name);
+}
