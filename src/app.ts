@@ -79,9 +79,14 @@ export const namesKnownToPolicies = ({ clusters, people }: Pick<Config, 'cluster
   Automation: schedules.map(({ name }) => name),
 });
 
-export function connectClusters(config: Pick<Config, 'clusters'>, clock: Clock, log: Log): ClusterConnection[] {
+export function connectClusters(
+  config: Pick<Config, 'clusters'>,
+  clock: Clock,
+  log: Log,
+  connect = connectProxmox,
+): ClusterConnection[] {
   return Object.entries(config.clusters).map(([name, entry]) =>
-    connectProxmox({
+    connect({
       name,
       urls: entry.urls,
       token: entry.token,

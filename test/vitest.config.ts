@@ -55,6 +55,9 @@ const onLoopback = {
   hookTimeout: 40_000,
 };
 
+/** Attacks and system tests are without this setup file, and so all their calls use the wire. */
+const withDirectReads = { setupFiles: [...onLoopback.setupFiles, 'test/support/setup/direct-reads.ts'] };
+
 const slow = {
   ...onLoopback,
   env: { BASCULE_THOROUGH: '1' },
@@ -66,6 +69,7 @@ const slow = {
 export const PROJECTS = [
   {
     ...onLoopback,
+    ...withDirectReads,
     name: 'everyday',
     include: ['test/**/*.test.ts'],
     exclude: ['test/{system,attacks,fuzz/input}/**', 'test/**/*.slow.test.ts'],
@@ -73,6 +77,7 @@ export const PROJECTS = [
   { ...onLoopback, name: 'attacks', include: ['test/attacks/**/*.attack.test.ts'] },
   {
     ...slow,
+    ...withDirectReads,
     name: 'slow',
     include: ['test/**/*.slow.test.ts', 'test/fuzz/input/**/*.test.ts', ...ALSO_ON_POSTGRES],
   },

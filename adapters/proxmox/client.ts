@@ -18,8 +18,8 @@ import { HangingNodes } from './hanging-nodes.ts';
 import type { ApiResponse } from './http.ts';
 import { type PrivilegesByPath, parsePermissionError, privilegesByPathFrom, tokenIdOf } from './missing-privileges.ts';
 import { ReadSlots } from './read-slots.ts';
-import { type ProxmoxTimeouts, ProxmoxWire } from './timed-calls.ts';
-import { NotConnected, PinMismatch, type TlsTrust } from './tls.ts';
+import { ProxmoxWire, type WireOptions } from './timed-calls.ts';
+import { NotConnected, PinMismatch } from './tls.ts';
 
 /** The connection reports these events for logs and metrics. They hold no secrets. */
 export type ProxmoxEvent =
@@ -27,17 +27,14 @@ export type ProxmoxEvent =
   | { readonly kind: 'switched'; readonly from: string; readonly to: string }
   | { readonly kind: 'pin-mismatch'; readonly url: string; readonly seen: string };
 
-export interface ProxmoxClientOptions {
+export interface ProxmoxClientOptions extends WireOptions {
   /** Bascule's name for the cluster. */
   readonly name: string;
   /** Each reads like `https://ovh1.example:8006`. With several, the next is asked when one fails. */
   readonly urls: readonly string[];
   /** The token reads `user@realm!id=secret`. */
   readonly token: string;
-  readonly tls: TlsTrust;
   readonly onEvent?: (event: ProxmoxEvent) => void;
-  /** Network timeouts count real milliseconds. */
-  readonly timings?: Partial<ProxmoxTimeouts>;
 }
 
 /** A successful answer has `data`, and a paged list has `total` beside it. */
@@ -70,7 +67,7 @@ export class ProxmoxClient {
     this.#urls = options.urls.map(parseBaseUrl);
     this.#preferredUrl = this.#urls[0] ?? failOnBadAddress('', 'no address is given');
     assertTokenForm(options.token);
-    this.#wire = new ProxmoxWire(options.tls, options.timings, this);
+    this.#wire = new ProxmoxWire(options, this);
   }
 
   get name(): string {

@@ -21,9 +21,17 @@ export interface ProxmoxTimeouts {
   readonly write: number;
 }
 
-const DEFAULT_PROXMOX_TIMEOUTS: ProxmoxTimeouts = { connect: 5_000, local: 10_000, read: 35_000, write: 65_000 };
+export const DEFAULT_PROXMOX_TIMEOUTS: ProxmoxTimeouts = { connect: 5_000, local: 10_000, read: 35_000, write: 65_000 };
 
 const MAX_ANSWER_BYTES = 64 * MIB;
+
+export interface WireOptions {
+  readonly tls: TlsTrust;
+  /** Network timeouts count real milliseconds. */
+  readonly timings?: Partial<ProxmoxTimeouts>;
+  /** Tests answer reads of JSON without a socket. What this passes on is sent and verified like any other call. */
+  readonly interceptReads?: Dispatcher.DispatcherComposeInterceptor;
+}
 
 /** Each read waits for a slot, and the nodes that leave it unanswered are noted. */
 interface ReadTraffic {
@@ -36,11 +44,12 @@ export class ProxmoxWire {
   readonly #timings: ProxmoxTimeouts;
   readonly #traffic: ReadTraffic;
   readonly #readAgent: Agent;
+  readonly #jsonReads: Dispatcher;
   readonly #writeAgent: Agent;
   /** This agent has no limit on the size of an answer: its caller keeps one. */
   readonly #streamAgent: Agent;
 
-  constructor(tls: TlsTrust, timings: Partial<ProxmoxTimeouts> | undefined, traffic: ReadTraffic) {
+  constructor({ tls, timings, interceptReads }: WireOptions, traffic: ReadTraffic) {
     this.#timings = { ...DEFAULT_PROXMOX_TIMEOUTS, ...timings };
     this.#traffic = traffic;
     const common = {
@@ -58,6 +67,7 @@ export class ProxmoxWire {
       keepAliveTimeout: 3_500,
       connections: MAX_READ_CONNECTIONS,
     });
+    this.#jsonReads = interceptReads ? this.#readAgent.compose(interceptReads) : this.#readAgent;
     this.#streamAgent = new Agent({
       ...common,
       maxResponseSize: -1,
@@ -79,7 +89,7 @@ export class ProxmoxWire {
 
   #readOnce(base: string, attempt: ApiAttempt, query: ApiParams, timeoutMs?: number): Promise<ApiResponse> {
     const { slots, hangingNodes } = this.#traffic;
-    const send = () => dispatchApiCall(this.#readAgent, this.#requestOptions(base, attempt, query, timeoutMs));
+    const send = () => dispatchApiCall(this.#jsonReads, this.#requestOptions(base, attempt, query, timeoutMs));
     const subject = subjectOfPath(attempt.path);
     return slots.run(subject.node, () => hangingNodes.watch(subject, send()));
   }

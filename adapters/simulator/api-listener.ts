@@ -4,7 +4,6 @@ import { isRecord, parseJson } from '../../src/core/basics/json.ts';
 import { ApiError } from './api/call.ts';
 import { type ApiRouter, errorAnswer, type RouterAnswer } from './api/router.ts';
 import type { TlsKeyPair } from './certificate.ts';
-import type { RequestFault } from './cluster/faults.ts';
 import type { Simulation } from './simulation.ts';
 import { type PortOutage, SwitchablePort } from './switchable-port.ts';
 
@@ -34,6 +33,26 @@ export interface ApiListenerSettings {
   unreachableMs: number;
   seen: SeenRequest[];
 }
+
+/** A request, however it came in. */
+interface ApiRequest {
+  readonly method: string;
+  readonly path: string;
+  readonly authorization: string | undefined;
+  /** An error is the HTTP server's refusal, which comes before any routing. */
+  readonly params: Record<string, string> | ApiError;
+}
+
+/** An answer as it is sent. */
+export interface ApiReply {
+  readonly status: number;
+  readonly reason: string;
+  readonly contentType: string | undefined;
+  readonly content: Buffer;
+}
+
+/** Instead of a reply, the connection may stay silent or be dropped. */
+export type ApiOutcome = ApiReply | 'silence' | 'drop';
 
 const MAX_BODY_BYTES = 512 * 1024;
 
@@ -85,53 +104,59 @@ export class ApiListener {
     return this.#port.comeBack();
   }
 
+  /**
+   * Serves a GET without a socket, which saves tests the cost of TLS and HTTP. While the port is dark or a fault waits
+   * for this request, it does nothing and returns undefined: the caller then takes the wire.
+   */
+  readDirectly(target: string, authorization: string | undefined): Promise<ApiOutcome> | undefined {
+    const url = new URL(target, 'https://pve');
+    const path = apiPathOf(url);
+    if (!this.#port.answers || this.#sim.faults.awaitsRequest('GET', path, this.node)) return undefined;
+    const params = findPathError(url) ?? joinParams(url.searchParams);
+    return this.#port.unlessCut(this.#handle({ method: 'GET', path, authorization, params }));
+  }
+
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const url = new URL(request.url ?? '/', 'https://pve');
-    const method = request.method ?? 'GET';
-    const path = url.pathname.replace(/^\/api2\/(?:json|extjs)/, '');
+    const { method = 'GET', headers } = request;
+    const params = findHttpError(request) ?? findPathError(url) ?? (await readParams(request, url));
+    if (!params) return void request.socket.destroy();
+    const outcome = await this.#handle({ method, path: apiPathOf(url), authorization: headers.authorization, params });
+    if (outcome === 'drop') request.socket.destroy();
+    else if (outcome !== 'silence' && !response.destroyed) send(response, outcome);
+  }
+
+  /** Every request passes here once, from the wire or not. */
+  async #handle({ method, path, authorization, params }: ApiRequest): Promise<ApiOutcome> {
     const seen: SeenRequest = {
       at: this.#sim.world.clock.now(),
       entry: this.node,
       method,
       path,
-      params: {},
-      token: tokenIdOf(request),
+      params: params instanceof ApiError ? {} : params,
+      token: /^PVEAPIToken=([^=]+)=/.exec(authorization ?? '')?.[1],
     };
-    const refused = findHttpError(request, url);
-    if (refused) {
-      this.#settings.seen.push(seen);
-      this.#send(response, seen, errorAnswer(refused));
-      return;
-    }
-    const params = await readParams(request, url);
-    if (!params) return void request.socket.destroy();
-    if (params instanceof ApiError) {
-      this.#settings.seen.push(seen);
-      this.#send(response, seen, errorAnswer(params));
-      return;
-    }
-    seen.params = params;
     this.#settings.seen.push(seen);
-    const fault = this.#sim.faults.takeRequest(method, path, this.node);
-    const answer = await this.#execute(request, method, path, params, fault);
-    if (answer === 'silence') return;
-    if (answer === 'drop') return void request.socket.destroy();
+    const answer =
+      params instanceof ApiError ? errorAnswer(params) : await this.#execute(method, path, authorization, params);
+    if (answer === 'silence' || answer === 'drop') return answer;
     await this.#delayRefusal(answer);
-    this.#send(response, seen, answer);
+    seen.status = answer.status;
+    return replyOf(answer);
   }
 
   async #execute(
-    request: IncomingMessage,
     method: string,
     path: string,
+    authorization: string | undefined,
     params: Record<string, string>,
-    fault?: RequestFault,
   ): Promise<RouterAnswer | 'silence' | 'drop'> {
+    const fault = this.#sim.faults.takeRequest(method, path, this.node);
     if (fault?.kind === 'drop') return 'drop';
     if (fault?.kind === 'hang' && !fault.execute) return 'silence';
     if (fault?.kind === 'answer') return { status: fault.status, reason: fault.reason, body: fault.body };
     if (fault?.kind === 'delay') await this.#sleep(fault.ms);
-    const answer = await this.#router.answer(this.node, method, path, request.headers.authorization, params);
+    const answer = await this.#router.answer(this.node, method, path, authorization, params);
     if (fault?.kind === 'hang') return 'silence';
     if (fault?.kind === 'lose-answer') return 'drop';
     return answer;
@@ -146,37 +171,40 @@ export class ApiListener {
     if (answer.status === 595 && this.#settings.unreachableMs > 0) await this.#sleep(this.#settings.unreachableMs);
   }
 
-  /** The connection is closed after any error. */
-  #send(response: ServerResponse, seen: SeenRequest, answer: RouterAnswer): void {
-    seen.status = answer.status;
-    if (response.destroyed) return;
-    const close = answer.status >= 400;
-    const text = answer.bytes ?? (answer.body === undefined ? '' : JSON.stringify(answer.body));
-    response.shouldKeepAlive = !close;
-    const headers: Record<string, string | number> = {
-      'Cache-Control': 'max-age=0',
-      Pragma: 'no-cache',
-      Server: 'pve-api-daemon/3.0',
-      Connection: close ? 'close' : 'Keep-Alive',
-      'Content-Length': Buffer.byteLength(text),
-    };
-    if (answer.bytes) headers['Content-Type'] = 'application/octet-stream';
-    else if (answer.body !== undefined) headers['Content-Type'] = 'application/json;charset=UTF-8';
-    response.writeHead(answer.status, answer.reason, headers);
-    response.end(seen.method === 'HEAD' ? '' : text);
-  }
-
   async close(): Promise<void> {
     this.#https.close();
     await this.#port.close();
   }
 }
 
-const tokenIdOf = (request: IncomingMessage): string | undefined =>
-  /^PVEAPIToken=([^=]+)=/.exec(request.headers.authorization ?? '')?.[1];
+function replyOf({ status, reason, body, bytes }: RouterAnswer): ApiReply {
+  if (bytes) return { status, reason, contentType: 'application/octet-stream', content: bytes };
+  if (body === undefined) return { status, reason, contentType: undefined, content: Buffer.alloc(0) };
+  return { status, reason, contentType: 'application/json;charset=UTF-8', content: Buffer.from(JSON.stringify(body)) };
+}
+
+/** The connection is closed after any error. */
+function send(response: ServerResponse, { status, reason, contentType, content }: ApiReply): void {
+  const close = status >= 400;
+  response.shouldKeepAlive = !close;
+  response.writeHead(status, reason, {
+    'Cache-Control': 'max-age=0',
+    Pragma: 'no-cache',
+    Server: 'pve-api-daemon/3.0',
+    Connection: close ? 'close' : 'Keep-Alive',
+    'Content-Length': content.length,
+    ...(contentType && { 'Content-Type': contentType }),
+  });
+  response.end(response.req.method === 'HEAD' ? '' : content);
+}
+
+const apiPathOf = (url: URL): string => url.pathname.replace(/^\/api2\/(?:json|extjs)/, '');
+
+const findPathError = ({ pathname }: URL): ApiError | undefined =>
+  pathname.startsWith('/api2/') ? undefined : new ApiError(404, `no such file '${pathname}'`, { bare: true });
 
 /** Finds the errors for which the HTTP server refuses a request before routing it. */
-function findHttpError(request: IncomingMessage, url: URL): ApiError | undefined {
+function findHttpError(request: IncomingMessage): ApiError | undefined {
   const method = request.method ?? '';
   if (!['GET', 'POST', 'PUT', 'DELETE'].includes(method))
     return new ApiError(501, `method '${method}' not available`, { bare: true });
@@ -187,7 +215,6 @@ function findHttpError(request: IncomingMessage, url: URL): ApiError | undefined
     return new ApiError(501, `Unexpected content for method '${method}'`, { bare: true });
   }
   if (length > MAX_BODY_BYTES) return new ApiError(413, 'for data too large', { bare: true });
-  if (!url.pathname.startsWith('/api2/')) return new ApiError(404, `no such file '${url.pathname}'`, { bare: true });
   return undefined;
 }
 
@@ -195,11 +222,6 @@ function findHttpError(request: IncomingMessage, url: URL): ApiError | undefined
  * Reads the query and the body (form or JSON). It returns undefined when the body broke off; nothing is executed then.
  */
 async function readParams(request: IncomingMessage, url: URL): Promise<Record<string, string> | ApiError | undefined> {
-  const params: Record<string, string> = Object.create(null);
-  const add = (name: string, value: string) => {
-    params[name] = Object.hasOwn(params, name) ? `${params[name]}\0${value}` : value;
-  };
-  for (const [name, value] of url.searchParams) add(name, value);
   let body = '';
   try {
     for await (const chunk of request) body += (chunk as Buffer).toString('latin1');
@@ -207,16 +229,18 @@ async function readParams(request: IncomingMessage, url: URL): Promise<Record<st
     return undefined;
   }
   body = Buffer.from(body, 'latin1').toString('utf8');
-  if (body === '') return { ...params };
-  if (request.headers['content-type']?.startsWith('application/json')) {
-    const object = parseJson(body);
-    if (!isRecord(object)) return new ApiError(400, 'malformed JSON string', { bare: true });
-    for (const [name, value] of Object.entries(object)) {
-      if (value !== null && value !== undefined) add(name, formValue(value));
-    }
-  } else {
-    for (const [name, value] of new URLSearchParams(body)) add(name, value);
-  }
+  if (body === '' || !request.headers['content-type']?.startsWith('application/json'))
+    return joinParams([...url.searchParams, ...new URLSearchParams(body)]);
+  const object = parseJson(body);
+  if (!isRecord(object)) return new ApiError(400, 'malformed JSON string', { bare: true });
+  const given = Object.entries(object).filter(([, value]) => value !== null && value !== undefined);
+  return joinParams([...url.searchParams, ...given.map(([name, value]) => [name, formValue(value)] as const)]);
+}
+
+/** The values of a repeated name are joined with NUL. */
+function joinParams(pairs: Iterable<readonly [string, string]>): Record<string, string> {
+  const params: Record<string, string> = Object.create(null);
+  for (const [name, value] of pairs) params[name] = Object.hasOwn(params, name) ? `${params[name]}\0${value}` : value;
   return { ...params };
 }
 

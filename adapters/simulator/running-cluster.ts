@@ -162,6 +162,11 @@ export class RunningCluster {
     return [...this.#listeners.keys()];
   }
 
+  /** The listener behind a base URL, if it is one of this cluster. */
+  listenerAt(url: string): ApiListener | undefined {
+    return this.#listeners.values().find((listener) => listener.url === url);
+  }
+
   #listener(node: string): ApiListener {
     const listener = this.#listeners.get(node);
     if (!listener) throw new Error(`this world has no node ${node}`);

@@ -8,6 +8,7 @@ export class SwitchablePort {
   readonly #host: string;
   readonly #onConnection: (socket: Socket) => void;
   readonly #sockets = new Set<Socket>();
+  readonly #onCut = new Set<() => void>();
   #tcp: Server | undefined;
   #outage: PortOutage | undefined;
   #placeholder: Socket | undefined;
@@ -27,6 +28,10 @@ export class SwitchablePort {
 
   get port(): number {
     return this.#port;
+  }
+
+  get answers(): boolean {
+    return this.#tcp !== undefined && !this.#outage;
   }
 
   /** Stopping and resuming are queued, so that they never overlap. */
@@ -63,6 +68,16 @@ export class SwitchablePort {
   /** Drops every connection without closing it properly. */
   cut(): void {
     for (const socket of this.#sockets) socket.destroy();
+    for (const drop of this.#onCut) drop();
+  }
+
+  /** Lets work that has no socket end with the connections. */
+  unlessCut<T>(work: Promise<T>): Promise<T | 'drop'> {
+    const { promise, resolve, reject } = Promise.withResolvers<T | 'drop'>();
+    const drop = () => resolve('drop');
+    this.#onCut.add(drop);
+    work.then(resolve, reject);
+    return promise.finally(() => this.#onCut.delete(drop));
   }
 
   goDark(how: PortOutage): Promise<void> {

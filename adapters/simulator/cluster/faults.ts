@@ -117,12 +117,12 @@ export class Faults {
   }
 
   takeRequest(method: string, path: string, node: string): RequestFault | undefined {
-    return takeFault(this.#requests, (match) => {
-      const pathMatches =
-        match.path === undefined ||
-        (typeof match.path === 'string' ? path.startsWith(match.path) : match.path.test(path));
-      return pathMatches && (match.method ?? method) === method && (match.node ?? node) === node;
-    });
+    return takeFault(this.#requests, (match) => matchesRequest(match, method, path, node));
+  }
+
+  /** Whether a fault waits for this request. It stays armed. */
+  awaitsRequest(method: string, path: string, node: string): boolean {
+    return this.#requests.some(({ match }) => matchesRequest(match, method, path, node));
   }
 
   /** `verb` and `mode` are empty when the request could not be read. */
@@ -142,6 +142,13 @@ export class Faults {
         (match.node ?? task.node) === task.node,
     );
   }
+}
+
+function matchesRequest(match: RequestMatch, method: string, path: string, node: string): boolean {
+  const pathMatches =
+    match.path === undefined ||
+    (typeof match.path === 'string' ? path.startsWith(match.path) : path.search(match.path) >= 0);
+  return pathMatches && (match.method ?? method) === method && (match.node ?? node) === node;
 }
 
 function takeFault<Match, Fault>(armed: Armed<Match, Fault>[], matches: (match: Match) => boolean): Fault | undefined {

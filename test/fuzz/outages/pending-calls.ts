@@ -22,8 +22,8 @@ export class PendingCalls {
   watchSsh(transport: NodeProgramTransport): NodeProgramTransport {
     return {
       has: (node) => transport.has(node),
-      ask: (...args) => this.#watch(transport.ask(...args)),
-      hello: (node) => this.#watch(transport.hello(node)),
+      ask: (...args) => this.watch(transport.ask(...args)),
+      hello: (node) => this.watch(transport.hello(node)),
       pull: (...args) => this.#watchStream(transport.pull(...args)),
       close: () => transport.close(),
     };
@@ -43,7 +43,8 @@ export class PendingCalls {
     for (const [channel, listener] of this.#listeners) unsubscribe(channel, listener);
   }
 
-  #watch<T>(call: Promise<T>): Promise<T> {
+  /** undici reports its own calls. Every other kind is passed through here. */
+  watch<T>(call: Promise<T>): Promise<T> {
     this.#calls.add(call);
     return call.finally(() => this.#end(call));
   }

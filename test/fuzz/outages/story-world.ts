@@ -13,6 +13,7 @@ import { MINUTE, toMs, toSeconds } from '../../../src/core/basics/time-units.ts'
 import { type Clock, systemClock } from '../../../src/core/clock.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import { PEOPLE, sshOf } from '../../support/fakes/bot-world.ts';
+import { connectorFor } from '../../support/fakes/direct-reads.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
 import { Channel, PLACE } from './channel.ts';
 import type { GroundTruth } from './ground-truth.ts';
@@ -87,7 +88,12 @@ export abstract class StoryWorld {
       config,
       chats: [this.channel],
       store,
-      clusters: connectClusters(config, clock, log),
+      clusters: connectClusters(
+        config,
+        clock,
+        log,
+        connectorFor([this.simulator], (read) => this.#pendingCalls.watch(read)),
+      ),
       ssh: ssh ? [connectNodes('off', ssh, clock)] : [],
       pbs: connectBackupServers(config, clock),
       schedules: [],

@@ -3,7 +3,6 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DateTime } from 'luxon';
-import { connectProxmox } from '../../../adapters/proxmox/index.ts';
 import { connectPbs } from '../../../adapters/proxmox/pbs.ts';
 import type { SimulatedBackupServer } from '../../../adapters/simulator/backup-server/index.ts';
 import type { LrmMode } from '../../../adapters/simulator/cluster/state.ts';
@@ -16,6 +15,7 @@ import type { Bot } from '../../../src/bot.ts';
 import { type Config, configSchema } from '../../../src/config/schema.ts';
 import { startBackupServer } from '../../support/fakes/backup-server.ts';
 import { sshOf } from '../../support/fakes/bot-world.ts';
+import { connectorFor } from '../../support/fakes/direct-reads.ts';
 import { assembleTestBot } from '../../support/fakes/test-bot.ts';
 import { Channels } from './channel.ts';
 import { BotClock } from './clock.ts';
@@ -134,7 +134,7 @@ export class Month {
       config,
       chats: [this.channels],
       store: await openStore(config.store as { file: string }),
-      clusters: [connectProxmox({ name: 'off', urls, token, tls: { fingerprints }, clock })],
+      clusters: [connectorFor([this.simulator])({ name: 'off', urls, token, tls: { fingerprints }, clock })],
       ssh: [connectNodes('off', nodePrograms(this.simulator), clock)],
       pbs,
       clock,

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createDiscord } from '../../../adapters/discord/index.ts';
-import { connectProxmox, type ProxmoxOptions } from '../../../adapters/proxmox/index.ts';
+import type { ProxmoxOptions } from '../../../adapters/proxmox/index.ts';
 import type { BackupServerOptions, SimulatedBackupServer } from '../../../adapters/simulator/backup-server/index.ts';
 import type { SimulatorClock } from '../../../adapters/simulator/cluster/types.ts';
 import { type Simulator, type SimulatorOptions, startSimulator } from '../../../adapters/simulator/index.ts';
@@ -26,6 +26,7 @@ import { ed25519 } from '../platforms/github-keys.ts';
 import { type FakeSlack, type SlackMessage, startSlack } from '../platforms/slack.ts';
 import { startBackupServer } from './backup-server.ts';
 import { waitToSee } from './card-waits.ts';
+import { connectorFor } from './direct-reads.ts';
 import { UNLIMITED } from './no-rate-limits.ts';
 import { longPause, pause } from './pauses.ts';
 import { tinyPng } from './sample-cards.ts';
@@ -477,7 +478,7 @@ async function openBot({ config, simulator, slack, logged, clock, standstill, op
   });
   const store = await openStore(config.store, options.sealer && (() => options.sealer!));
   const clusters = Object.entries(config.clusters).map(([name, entry]) =>
-    connectProxmox({
+    connectorFor([simulator])({
       name,
       urls: entry.urls,
       token: entry.token,

@@ -112,6 +112,7 @@ export async function openFleetWorld(options: FleetWorldOptions) {
       config,
       chats: [createSlack({ botToken, appToken, apiUrl, root: '/pve', log: () => undefined, now, editEveryMs: 1 })],
       store,
+      simulators: [...fleet.simulators.values()],
       pbs: connectBackupServers(config, clock),
       ssh: fleet.names.map((name) =>
         connectNodes(

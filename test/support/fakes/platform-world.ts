@@ -79,6 +79,7 @@ export async function openPlatformWorld(
   const bot = assembleTestBot(logged, {
     config,
     chats: [driver.chat],
+    simulators: [simulator],
     store,
     clock,
     polls: 'always',

@@ -91,6 +91,7 @@ export async function openWorldFromInit(site: SimulatedSiteName, flags: readonly
     store: await openStore(config.store),
     clock,
     wires: systemClock,
+    simulators: [simulator],
   });
   await bot.start();
 
