@@ -36,8 +36,8 @@ import { assembleTestBot } from './test-bot.ts';
 
 /**
  * A small named world: a simulated cluster `off` of four nodes, a Slack workspace, and the whole bot between
- * them, over real HTTPS and Slack's own wire. Alice is admin, Oscar and Nina are operators, Vera may look, and
- * Mallory is nobody.
+ * them, over HTTPS (see direct-reads.ts for healthy reads) and Slack's own wire. Alice is admin, Oscar and Nina are
+ * operators, Vera may look, and Mallory is nobody.
  *
  * With `ssh: true` the bot also reaches the nodes over SSH (the simulator's sshd and its stand-in of bascule-node, with
  * real files in the containers), GitHub is a stand-in on loopback (`world.github`), grants lead through a jump account on
