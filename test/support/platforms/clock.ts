@@ -5,6 +5,8 @@
 export interface PlatformClock {
   /** Milliseconds since 1970. */
   now(): number;
+  /** The time as if the clock had not been frozen, for what the bot compares with its own clock. */
+  flowing(): number;
   advance(ms: number): void;
   /** Stops real time (a loaded machine then never runs into a 3 s deadline); `advance` still works. */
   freeze(): void;
@@ -15,6 +17,7 @@ export function platformClock(): PlatformClock {
   let frozen: number | undefined;
   return {
     now: () => (frozen ?? Date.now()) + offset,
+    flowing: () => Date.now() + offset,
     advance: (ms) => {
       offset += ms;
     },

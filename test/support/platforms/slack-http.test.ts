@@ -1,5 +1,6 @@
 import { App, LogLevel } from '@slack/bolt';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { beginAt } from '../setup/time.ts';
 import { type Answer, listen, type Received } from './loopback.ts';
 import { type FakeSlack, startSlack } from './slack.ts';
 
@@ -50,6 +51,12 @@ describe('signed delivery to a Bolt HTTP receiver', () => {
     const reply = await slack.deliverHttp(url, 'slash_commands', said.pending.payload, forgery);
     expect(reply.status).toBe(status);
     expect(ran).toHaveLength(status === 200 ? 2 : 1);
+  });
+
+  test('a frozen clock still signs with the present time, however long a test takes', async () => {
+    slack.clock.freeze();
+    beginAt(Date.now() + 600_000);
+    expect(await slack.user('U1').says('/pve x').acked()).toMatchObject({ status: 'ok' });
   });
 
   test('an unknown command is a failure for the person', async () => {

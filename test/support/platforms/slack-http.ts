@@ -43,7 +43,7 @@ function encode(kind: DeliveryKind, payload: Json): { type: string; body: string
 /** Builds a signed request (x-slack-signature v0), forged where asked. */
 export function signed(world: SlackWorld, kind: DeliveryKind, payload: Json, forgery: Forgery = {}): SignedRequest {
   const { type, body } = encode(kind, payload);
-  const timestamp = String(Math.floor(world.clock.now() / 1000) + (forgery.skewSeconds ?? 0));
+  const timestamp = String(Math.floor(world.clock.flowing() / 1000) + (forgery.skewSeconds ?? 0));
   const hmac = createHmac('sha256', forgery.secret ?? world.signingSecret).update(`v0:${timestamp}:${body}`);
   const signature = forgery.signature === undefined ? `v0=${hmac.digest('hex')}` : forgery.signature;
   return {
