@@ -104,12 +104,17 @@ test.runIf(hasHistory)(
 test('a container with DHCP costs one more call, for its lease, and a lease that cannot be read is named', async () => {
   const { world, simulator } = await openCluster();
   await world.startBot();
-  const fixed = await planWithCalls(world, COUNTED_COMMANDS[3]);
+  // How often the cluster as a whole is asked, or a node is pinged, depends on how fast the answers come.
+  const callsAboutGuests = async () => {
+    const earlier = simulator.requests.length;
+    await planWithCalls(world, COUNTED_COMMANDS[3]);
+    return simulator.requests.slice(earlier).flatMap(({ path }) => (/\/(lxc|qemu)\b/.test(path) ? [path] : []));
+  };
+  expect(await callsAboutGuests()).toEqual([]);
   const containers = [103_101, 103_102, 103_103].map((vmid) => simulator.world.guest(vmid)!);
   for (const { config } of containers) config['net0'] = 'name=eth0,bridge=vmbr0,ip=dhcp';
-  // The count includes whatever else the bot asks meanwhile, so the lower of two is taken.
-  const count = async () => (await planWithCalls(world, COUNTED_COMMANDS[3])).calls;
-  expect(Math.min(await count(), await count())).toBeLessThanOrEqual(fixed.calls + containers.length);
+  const leases = containers.map(({ node, vmid }) => `/nodes/${node}/lxc/${vmid}/interfaces`);
+  expect((await callsAboutGuests()).sort()).toEqual(leases.sort());
 
   simulator.faults.onRequest(
     { path: /103101\/interfaces/, times: 99 },
