@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { linesWithSettings } from '../../../../handlers/guest/settings/changes.ts';
 import { settingOptions } from '../../../../handlers/guest/settings/options.ts';
-import { NEVER_SET, refuseOtherSetting } from '../../../../handlers/guest/settings/other-settings.ts';
+import { NEVER_SET, placeOfSetting, refuseOtherSetting } from '../../../../handlers/guest/settings/other-settings.ts';
 import { SETTINGS_BY_NAME, type SettingName } from '../../../../handlers/guest/settings/table.ts';
 import { complaints, facts, factsAreHere } from '../../../support/fakes/proxmox-api-description.ts';
 
@@ -38,6 +38,10 @@ test('no setting that gives access or reaches the node is a row', () => {
   expect([...SETTINGS_BY_NAME.keys()].filter((name) => never.includes(name.replace(/\d+$/, '#')))).toEqual([]);
   for (const name of ['sshkeys', 'cipassword', 'cicustom', 'hookscript', 'args', 'hostpci0', 'dev1', 'mp12'])
     expect(() => refuseOtherSetting(name, 'Not run')).toThrow(/never changed from chat/);
+});
+
+test('a row is not also listed as a setting that only Proxmox changes, except for the other type of guest', () => {
+  expect([...SETTINGS_BY_NAME.keys()].filter(placeOfSetting)).toEqual(['nameserver', 'searchdomain']);
 });
 
 const CARDS = { lxc: 'name=eth0,bridge=vmbr0', qemu: 'model=virtio,bridge=vmbr0' };
