@@ -1,0 +1,73 @@
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, globSync, statSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
+import { mirroredTests } from './mirrored-tests.ts';
+
+// `npm run check [FILE…]`: types, lint, and the tests at the mirrored paths of the changed or named files.
+
+const SOURCE = /^(src|handlers|adapters|policies)\//;
+const PROJECTS = ['everyday', 'attacks', 'slow', 'system'].flatMap((name) => ['--project', name]);
+
+const gitPaths = (verb: string, ...args: string[]) =>
+  execFileSync('git', [verb, '-z', ...args], { encoding: 'utf8' })
+    .split('\0')
+    .filter(Boolean);
+
+/** What differs from the main branch, committed or not. A deleted file counts, since its tests must go or pass. */
+function changedFiles(): string[] {
+  const bases = ['origin/main', 'main'].map((branch) =>
+    spawnSync('git', ['merge-base', 'HEAD', branch], { encoding: 'utf8' }),
+  );
+  const base = bases.find(({ status }) => status === 0)?.stdout.trim();
+  if (!base) refuse('Git knows no branch main here. Name the files: npm run check -- FILE');
+  return [...gitPaths('diff', '--name-only', base), ...gitPaths('ls-files', '--others', '--exclude-standard')];
+}
+
+function namedFiles(names: readonly string[]): string[] {
+  // npm runs a script at the root, wherever it was typed.
+  const paths = names.map((name) => relative('.', resolve(process.env['INIT_CWD'] ?? '.', name)));
+  return paths.flatMap((path) => {
+    if (!existsSync(path || '.')) refuse(`There is no file ${path}.`);
+    return statSync(path || '.').isFile() ? [path] : gitPaths('ls-files', path || '.');
+  });
+}
+
+function refuse(why: string): never {
+  console.error(why);
+  process.exit(2);
+}
+
+/** The output is printed at the end, so that parts which run side by side do not mix. */
+async function passes(name: string, program: string, args: readonly string[]): Promise<boolean> {
+  const child = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+  const output: Buffer[] = [];
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => output.push(chunk));
+  const [status] = await once(child, 'close');
+  console.log(status === 0 ? `passed: ${name}` : `${Buffer.concat(output)}\nFAILED: ${name}`);
+  return status === 0;
+}
+
+const names = process.argv.slice(2);
+const files = names.length > 0 ? namedFiles(names) : changedFiles();
+if (files.length === 0) refuse('Nothing differs from the branch main. Name the files: npm run check -- FILE');
+
+const allTests = globSync('test/**/*.test.ts').filter((test) => !test.startsWith('test/system/emulated-node/'));
+const tests = new Set(['test/structure.test.ts']);
+for (const file of files) {
+  const own = mirroredTests(file, allTests);
+  if (own.length === 0 && existsSync(file)) console.log(`no test has the path of ${file}`);
+  for (const test of own) tests.add(test);
+}
+console.log(`checking ${files.length} changed files with:\n  ${[...tests].sort().join('\n  ')}`);
+
+const present = files.filter((file) => existsSync(file));
+const sources = present.filter((file) => SOURCE.test(file) && file.endsWith('.ts'));
+const lint = ['check', '--error-on-warnings', '--no-errors-on-unmatched', '--files-ignore-unknown=true'];
+const results = await Promise.all([
+  passes('types', 'npm', ['run', '--silent', 'typecheck']),
+  present.length === 0 || passes('lint and format', 'biome', [...lint, ...present]),
+  sources.length === 0 || passes('lint with types', 'oxlint', ['--no-error-on-unmatched-pattern', ...sources]),
+  passes('tests', 'vitest', ['run', '--config', 'test/vitest.config.ts', ...PROJECTS, ...tests]),
+]);
+process.exitCode = results.every(Boolean) ? 0 : 1;
