@@ -12,7 +12,8 @@ test.each([
 ] as const)(
   'every row for %s can be set on the simulator, and waits for a restart if it says so',
   async (type, vmid) => {
-    const world = await openTestWorld();
+    // The usual token may not change a VM's start order.
+    const world = await openTestWorld({ token: 'root@pam!root' });
     const guest = world.guest(vmid)!;
     for (const node of world.simulator.nodes) world.simulator.world.node(node).bridges.push({ iface: 'vmbr1' });
     // Memory can be hotplugged only with NUMA.
