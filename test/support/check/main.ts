@@ -1,6 +1,7 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, globSync, statSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { relative, resolve } from 'node:path';
 import { mirroredTests } from './mirrored-tests.ts';
 
@@ -8,6 +9,8 @@ import { mirroredTests } from './mirrored-tests.ts';
 
 const SOURCE = /^(src|handlers|adapters|policies)\//;
 const PROJECTS = ['everyday', 'attacks', 'slow', 'system'].flatMap((name) => ['--project', name]);
+// Each worker loads the whole bot, which takes longer than most files do.
+const WORKERS = ['--maxWorkers', String(availableParallelism())];
 
 const gitPaths = (verb: string, ...args: string[]) =>
   execFileSync('git', [verb, '-z', ...args], { encoding: 'utf8' })
@@ -68,6 +71,6 @@ const results = await Promise.all([
   passes('types', 'npm', ['run', '--silent', 'typecheck']),
   present.length === 0 || passes('lint and format', 'biome', [...lint, ...present]),
   sources.length === 0 || passes('lint with types', 'oxlint', ['--no-error-on-unmatched-pattern', ...sources]),
-  passes('tests', 'vitest', ['run', '--config', 'test/vitest.config.ts', ...PROJECTS, ...tests]),
+  passes('tests', 'vitest', ['run', '--config', 'test/vitest.config.ts', ...PROJECTS, ...WORKERS, ...tests]),
 ]);
 process.exitCode = results.every(Boolean) ? 0 : 1;
