@@ -5,17 +5,18 @@ import { makeRunFolder } from './run-folder.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
-    /** A folder for compiled code and other files that tests share. It is removed after the run. */
+    /** A folder for files that tests share. It is removed after the run. */
     compiled: string;
   }
 }
 
 /**
- * Gives every Node of a run of tests one cache for compiled code. Without it, each `bascule` that a test starts strips
- * the types of a thousand files anew, which is half of its start. Node checks each entry against its source.
+ * Gives every Node of the tests one cache for compiled code, which the next run finds again. Without it, each worker and
+ * each `bascule` that a test starts strips the types of a thousand files anew, which is half of its start. Node checks
+ * each entry against its source.
  */
 export default function compileCache(project: TestProject): void {
   const folder = makeRunFolder(join(tmpdir(), 'bascule-compiled-'));
   project.provide('compiled', folder);
-  process.env['NODE_COMPILE_CACHE'] ??= folder;
+  process.env['NODE_COMPILE_CACHE'] ??= join(project.config.root, 'node_modules/.cache/tests');
 }
