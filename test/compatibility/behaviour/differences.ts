@@ -16,14 +16,17 @@ export type Difference = {
 };
 
 const oneOrMore = z.union([z.string().transform((one) => [one]), z.array(z.string()).min(1)]);
-const acceptedSchema = z.strictObject({
+const rowSchema = z.strictObject({
   part: z.enum(PARTS),
   releases: oneOrMore,
   id: oneOrMore,
   what: oneOrMore,
   reason: z.string().min(1),
-  changelog: z.string().min(1),
 });
+const acceptedSchema = z.union([
+  rowSchema.extend({ changelog: z.string().min(1) }),
+  rowSchema.extend({ openFault: z.literal(true) }),
+]);
 
 export type Accepted = z.infer<typeof acceptedSchema>;
 
@@ -38,9 +41,7 @@ export function acceptedDifferences(): Accepted[] {
  */
 export function complaints(part: Part, found: readonly Difference[], table = acceptedDifferences()): string[] {
   const rows = table.filter((row) => row.part === part);
-  const unaccepted = found
-    .filter((difference) => !rows.some((row) => accepts(row, difference)))
-    .map(({ release, id, what, detail }) => `since ${release}, ${id}: ${what}${detail ? ` (${detail})` : ''}`);
+  const unaccepted = found.filter((difference) => !rows.some((row) => accepts(row, difference))).map(describe);
   const outdated = rows.flatMap((row) =>
     (['releases', 'id', 'what'] as const).flatMap((key) =>
       row[key]
@@ -50,6 +51,17 @@ export function complaints(part: Part, found: readonly Difference[], table = acc
   );
   return [...unaccepted, ...outdated];
 }
+
+/** A known fault lets the test pass, so each run says that it is still there. */
+export function printOpenFaults(part: Part, found: readonly Difference[]): void {
+  for (const row of acceptedDifferences().filter((row) => row.part === part && 'openFault' in row)) {
+    const lines = found.filter((difference) => accepts(row, difference)).map(describe);
+    console.warn([`OPEN FAULT: ${row.reason}`, ...lines].join('\n  '));
+  }
+}
+
+const describe = ({ release, id, what, detail }: Difference): string =>
+  `since ${release}, ${id}: ${what}${detail ? ` (${detail})` : ''}`;
 
 function accepts(row: Accepted, { release, id, what }: Difference): boolean {
   return row.releases.includes(release) && matches(row.id, id) && matches(row.what, what);

@@ -53,7 +53,8 @@ async function countDay({ world, simulator }: Site): Promise<Map<string, number>
     const isFrequent = looks.every((look) => look.includes(kind)) || countIn(inDay) < countIn(atRealPace);
     counts.set(kind, Math.max(countIn(inDay), isFrequent ? (countIn(atRealPace) * DAY_MINUTES) / SAMPLE_MINUTES : 0));
   }
-  const sum = (pattern: RegExp) => [...counts].reduce((all, [kind, count]) => all + (pattern.test(kind) ? count : 0), 0);
+  const sum = (pattern: RegExp) =>
+    [...counts].reduce((all, [kind, count]) => all + (pattern.test(kind) ? count : 0), 0);
   return new Map([...counts, [TOTALS.api, sum(/^API /)], [TOTALS.node, sum(/^node program /)]]);
 }
 

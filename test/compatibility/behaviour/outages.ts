@@ -135,7 +135,9 @@ async function play(root: string, outage: Outage, silence: object | undefined): 
     }
     const calm = await listen(() => look([3, 6]));
     if (!outage.before && Object.values(calm).flat().length > 0)
-      throw new Error(`${outage.site} is not quiet before "${outage.name}": ${calm.messages.map(({ title }) => title)}`);
+      throw new Error(
+        `${outage.site} is not quiet before "${outage.name}": ${calm.messages.map(({ title }) => title)}`,
+      );
 
     return listen(async () => {
       await outage.happens(scene);
