@@ -50,9 +50,10 @@ const onLoopback = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
   // Tests wait for the network half of their time. A worker takes up to a gigabyte and a half.
   maxWorkers: Math.min(2 * availableParallelism(), 8),
-  // At full size, a property test tries ten times as many inputs.
-  testTimeout: IS_FULL_RUN ? 400_000 : 40_000,
-  hookTimeout: 40_000,
+  // These only end a test that hangs, since every wait has a limit of its own. A busy machine is ten times as slow,
+  // and at full size a property test tries ten times as many inputs.
+  testTimeout: 7 * MINUTE,
+  hookTimeout: 7 * MINUTE,
 };
 
 /** Attacks and system tests are without this setup file, and so all their calls use the wire. */
@@ -62,8 +63,7 @@ const slow = {
   ...onLoopback,
   env: { BASCULE_THOROUGH: '1' },
   // A sample of stories is one test, and needs several minutes on a slow machine.
-  testTimeout: (IS_FULL_RUN ? 60 : 10) * MINUTE,
-  hookTimeout: 2 * MINUTE,
+  testTimeout: (IS_FULL_RUN ? 60 : 20) * MINUTE,
 };
 
 export const PROJECTS = [

@@ -17,9 +17,6 @@ export interface Scenario {
   refused(who: string, kind?: string): Promise<void>;
 }
 
-/** Floods take seconds of CPU, and ten times as long on a busy machine. A wait for a card has a limit of its own. */
-const TIMEOUT_MS = 400_000;
-
 type Act = (scenario: Scenario) => unknown;
 
 /**
@@ -39,7 +36,7 @@ export function attacksOn(
   });
   afterAll(() => world?.close());
   return (sentence, act) =>
-    test(sentence, { timeout: TIMEOUT_MS }, async () => {
+    test(sentence, async () => {
       const scenario = await scenarioOf(world!);
       const before = clusterOf(world!);
       const logged = world!.logged.length;

@@ -6,7 +6,16 @@ import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
 import { apiReads } from '../../../src/core/pve/api-reads.ts';
 import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { connect, nobody, pinned, read, replay, token, write } from '../../support/fakes/proxmox-connection.ts';
+import {
+  connect,
+  IMPATIENT,
+  nobody,
+  pinned,
+  read,
+  replay,
+  token,
+  write,
+} from '../../support/fakes/proxmox-connection.ts';
 import { json, refusal } from '../../support/fakes/proxmox-recordings.ts';
 
 test('the token and clean forms are what is sent', async () => {
@@ -62,7 +71,8 @@ describe('fail-over', () => {
 
   test('a write that hangs is in doubt and not repeated', async () => {
     const server = await replay(() => 'hang');
-    expect(await failureOf(connect([server], pinned(server)).send(write))).toMatchObject({ sent: 'unknown' });
+    const client = connect([server], pinned(server), undefined, IMPATIENT);
+    expect(await failureOf(client.send(write))).toMatchObject({ sent: 'unknown' });
     expect(server.heard).toHaveLength(1);
   });
 
@@ -78,7 +88,7 @@ describe('fail-over', () => {
 
   test('a read that hangs is asked elsewhere', async () => {
     const [stuck, good] = [await replay(() => 'hang'), await replay(() => json({ data: 'good' }))];
-    expect((await connect([stuck, good], pinned(stuck, good)).get(read)).data).toBe('good');
+    expect((await connect([stuck, good], pinned(stuck, good), undefined, IMPATIENT).get(read)).data).toBe('good');
   });
 
   test('an entry node whose own daemon is down is left for another', async () => {
@@ -130,7 +140,7 @@ test('a server that accepts but never shakes hands has certainly not got a write
     await new Promise((resolve) => server.close(resolve));
   });
   const { port } = server.address() as AddressInfo;
-  const client = connect([{ url: `https://127.0.0.1:${port}` }], {});
+  const client = connect([{ url: `https://127.0.0.1:${port}` }], {}, undefined, { ...IMPATIENT, connect: 800 });
   expect(await failureOf(client.send(write))).toMatchObject({ kind: 'unavailable', sent: 'no' });
 });
 

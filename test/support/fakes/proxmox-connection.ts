@@ -14,20 +14,24 @@ export async function replay(answer?: Replay['answer']): Promise<Replay & { url:
   return Object.assign(server, { url: await server.listen() });
 }
 
-const short = { connect: 800, local: 800, read: 800, write: 800 };
+const PATIENT = { connect: 60_000, local: 60_000, read: 60_000, write: 60_000 };
 
-/** A client of these servers that gives up within a second. */
+/** Only for a server that hangs. On a busy machine, one that answers may need longer than this. */
+export const IMPATIENT = { ...PATIENT, local: 2000, read: 2000, write: 2000 };
+
+/** A client of these servers. */
 export function connect(
   servers: readonly { url: string }[],
   tls: TlsTrust,
   onEvent?: (event: ProxmoxEvent) => void,
+  timings = PATIENT,
 ): ProxmoxClient {
   const client = new ProxmoxClient({
     name: 'off',
     urls: servers.map(({ url }) => url),
     token,
     tls,
-    timings: short,
+    timings,
     onEvent,
   });
   onTestFinished(() => client.close());
