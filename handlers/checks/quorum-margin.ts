@@ -14,8 +14,10 @@ export const quorumMarginCheck = defineCheck({
     // A VM goes on running while it moves.
     const isDown = changes.some(({ kind, vmid }) => kind !== 'move' || guest(vmid)?.type === 'lxc');
     const membership = await reader.membership();
-    // With all votes present, as on two healthy nodes, no other time would be safer.
-    if (!isDown || membership.present >= membership.expected || nodesThatMayFail(membership) > 0) return {};
+    if (!isDown || nodesThatMayFail(membership) > 0) return {};
+    // With all votes present, as on two healthy nodes, no other time would be safer. So only policies are told.
+    if (membership.present >= membership.expected)
+      return membership.members.length > 1 ? { unshownRisks: ['quorum-margin-0'] } : {};
     const says = 'The cluster can lose no more nodes: if one fails now, the guest cannot be started again.';
     return { risks: [{ code: 'quorum-margin-0', says }] };
   },

@@ -17,7 +17,8 @@ export interface PlanAspect extends PolicyAspect {
 }
 
 /** The parts of a plan that the policies are asked about. */
-export type JudgedPlan = Pick<Plan, 'cluster' | 'target' | 'risks' | 'also' | 'guests'> & Partial<Pick<Plan, 'steps'>>;
+export type JudgedPlan = Pick<Plan, 'cluster' | 'target' | 'risks' | 'unshownRisks' | 'also' | 'guests'> &
+  Partial<Pick<Plan, 'steps'>>;
 
 /** The action of the command, with the risk that it has by itself. */
 export interface OwnAction {
@@ -32,8 +33,9 @@ export function planAspects(
   isSchedule: boolean,
 ): readonly [PlanAspect, ...PlanAspect[]] {
   const planRisk = riskOfPlan(own.risk, plan);
-  const riskCodes = [...new Set(plan.risks.flatMap((danger) => [danger.code, dangerKey(danger)]))];
-  const codesOf = codesByGuest(plan.risks);
+  const risks = [...plan.risks, ...(plan.unshownRisks ?? []).map((code) => ({ code, says: '' }))];
+  const riskCodes = [...new Set(risks.flatMap((danger) => [danger.code, dangerKey(danger)]))];
+  const codesOf = codesByGuest(risks);
   // A case of `policy test` has no steps, and names its effects in the circumstances that all aspects share.
   const effects = plan.steps && effectsOfPlan({ ...plan, steps: plan.steps }, codesOf);
   const found = { riskCodes, ...(effects && { effects: effects.ofPlan }) };

@@ -19,7 +19,13 @@ import { LostLead, type Store } from '../core/store/store.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { describeDangers } from '../core/text/say-once.ts';
 import type { LastCheckResult } from '../runs/runner-hooks.ts';
-import { dangersNotApproved, isAsApproved, outgrownTargets, REVOKING_ACTIONS } from './changed-plans/as-approved.ts';
+import {
+  dangersNotApproved,
+  hasNewUnshownRisk,
+  isAsApproved,
+  outgrownTargets,
+  REVOKING_ACTIONS,
+} from './changed-plans/as-approved.ts';
 import { hasAnotherGuest } from './changed-plans/guest-changes.ts';
 import { describePlanChanges } from './changed-plans/plan-changes.ts';
 import { needsSecondFactorFor } from './plan-verdict.ts';
@@ -199,10 +205,12 @@ export class LastCheck {
   ): Promise<LastCheckResult | undefined> {
     const { planning, registry, requests } = this.#parts;
     const hasForeseen = plan.risks.some(({ isForeseen }) => isForeseen);
-    const verdict = hasForeseen && planning.judge({ ...request, plan }, request.votes, person, request.place);
+    const isSame = isAsApproved(plan, request.plan);
+    const isJudgedAgain = hasForeseen || (isSame && hasNewUnshownRisk(plan, request.plan));
+    const verdict = isJudgedAgain && planning.judge({ ...request, plan }, request.votes, person, request.place);
     if (verdict && verdict.answer !== 'allowed')
       return refuseRun('forbidden', request, verdict.why || describeMissingVotes(verdict.needs));
-    if (isAsApproved(plan, request.plan)) return undefined;
+    if (isSame) return undefined;
     const newDangers = describeDangers(plan, dangersNotApproved(plan, request.plan));
     // Only a command that has just made a plan is asked for a preview.
     const preview = (own: Plan) => (registry.commands.get(own.command) as ChangeCommand).preview(own);

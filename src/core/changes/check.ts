@@ -31,6 +31,7 @@ export const defineCheck = <K extends ChangeKind>(check: PlanCheck<K>): PlanChec
 export interface CheckFindings {
   readonly guards?: readonly PlanGuard[];
   readonly risks?: readonly PlanDanger[];
+  readonly unshownRisks?: Plan['unshownRisks'];
   readonly observations?: readonly Fact[];
   readonly notes?: readonly string[];
   /** Policies are also asked about these. The guest counts as changed from then on, even if no step names it. */

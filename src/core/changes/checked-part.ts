@@ -6,7 +6,14 @@ import { dangerKey, type Plan, type PlanDanger, type PlannedStep } from '../plan
 import { isGuestChange, type PlanChange } from './change.ts';
 import { readGuestsWithDetail } from './changed-guests.ts';
 import type { CheckContext, PlanCheck } from './check.ts';
-import { createCheckContext, existingVmids, isInCluster, listChangedGuests, runChecks } from './checked-plan.ts';
+import {
+  createCheckContext,
+  existingVmids,
+  isInCluster,
+  listChangedGuests,
+  runChecks,
+  withUnshownRisks,
+} from './checked-plan.ts';
 import type { PartKind, PlanPart } from './parts.ts';
 import { isStageItem, stageItem, stagesOfPlan } from './stages.ts';
 import { changesOfPlan } from './step-changes.ts';
@@ -56,7 +63,7 @@ export async function checkNextSteps(
     ...guest,
     node: (part.kind === 'home' ? approvedGuest(approved, guest.vmid)?.node : undefined) ?? guest.node,
   }));
-  return { ...approved, steps: part.kind === 'work' ? steps : part.steps, guests: changed };
+  return { ...withUnshownRisks(approved, findings), steps: part.kind === 'work' ? steps : part.steps, guests: changed };
 }
 
 /** Returns the first part of a refusal. */

@@ -77,11 +77,16 @@ function withFindings(plan: Plan, findings: readonly CheckFindings[]): Plan {
   const notes = findings.flatMap((found) => found.notes ?? []);
   const withNotes = notes.length > 0 ? { ...plan, notes } : plan;
   return {
-    ...withNotes,
+    ...withUnshownRisks(withNotes, findings),
     guards: [...new Set([...guards, ...plan.guards])],
     risks: withoutRepeats([...plan.risks, ...risks], dangerKey),
     observations: [...plan.observations, ...observations],
   };
+}
+
+export function withUnshownRisks(plan: Plan, findings: readonly CheckFindings[]): Plan {
+  const codes = new Set([plan, ...findings].flatMap(({ unshownRisks = [] }) => unshownRisks));
+  return codes.size > 0 ? { ...plan, unshownRisks: [...codes] } : plan;
 }
 
 async function draftPlan(

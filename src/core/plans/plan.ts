@@ -60,6 +60,11 @@ export interface Plan<I extends Intent = AnyIntent> {
    * has gone does not.
    */
   readonly risks: readonly PlanDanger[];
+  /**
+   * Dangers that the site always has, so that no card shows them. Policies read them like the others. They are not part
+   * of the fingerprint.
+   */
+  readonly unshownRisks?: readonly PlanDangerCode[];
   /** What checks want to say before and after the run that is not a danger. It is not part of the fingerprint. */
   readonly notes?: readonly string[];
   /** The command's own guess of how long the run takes. Read it with `expectedSecondsOf`. It is not part of the fingerprint. */

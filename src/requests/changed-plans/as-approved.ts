@@ -16,6 +16,12 @@ export const isAsApproved = (plan: Plan, approved: Plan): boolean =>
   !hasAnotherGuest(approved, plan) &&
   planFingerprint(plan, approved.risks.flatMap(dangerKeys)) === planFingerprint(approved);
 
+/** A danger that no card shows needs no new approval, but the policies have yet to see it. */
+export function hasNewUnshownRisk(plan: Plan, approved: Plan): boolean {
+  const codesOf = (joint: Plan) => new Set(membersOfPlan(joint).flatMap((member) => member.plan.unshownRisks ?? []));
+  return !codesOf(plan).isSubsetOf(codesOf(approved));
+}
+
 /** The steps of these actions only empty and delete, so they give nothing however outdated they are. */
 export const REVOKING_ACTIONS: readonly string[] = ['ssh.revoke', 'person.remove'];
 

@@ -49,8 +49,10 @@ export const action = (name: string, level: string, vmid: number, more: object =
   ...more,
 });
 
-function listFindings({ guards = [], risks = [], observations = [], notes = [], actions = [] }: CheckFindings) {
+function listFindings(findings: CheckFindings) {
+  const { guards = [], risks = [], unshownRisks = [], observations = [], notes = [], actions = [] } = findings;
   return [
+    ...unshownRisks.map((code) => ({ unshownRisk: code })),
     ...guards.map((code) => guard(code)),
     ...risks.map(({ code, vmid = null, says, items }) => ({
       risk: code,

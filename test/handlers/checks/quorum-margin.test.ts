@@ -5,6 +5,7 @@ import { expectFindings, NOTHING, type Row, risk } from './findings.ts';
 import { create, move, stop } from './sample-changes.ts';
 
 const TIGHT = [risk('quorum-margin-0', null)];
+const UNSHOWN = [{ unshownRisk: 'quorum-margin-0' }];
 const moveVm = move({ vmid: 200 });
 
 test.each<Row>([
@@ -15,7 +16,7 @@ test.each<Row>([
   ['does not for a VM, which goes on running', moveVm, NOTHING],
   ['warns where one of two guests is down', [moveVm, move()], TIGHT],
   ['says nothing of a single node', stop(), NOTHING, ({ world }) => world.nodes.splice(1)],
-  ['says nothing of two nodes that are both up', stop(), NOTHING, ({ world }) => world.nodes.splice(2)],
+  ['tells only the policies of two nodes that are both up', stop(), UNSHOWN, ({ world }) => world.nodes.splice(2)],
 ])('the check quorum-margin %s', (_name, changes, finds, ...given) =>
   expectFindings(quorumMarginCheck, changes, finds, off('ovh4'), ...given),
 );

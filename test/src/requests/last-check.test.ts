@@ -24,6 +24,7 @@ interface Scenario {
   readonly wants?: { count?: number; role?: string };
   readonly isTooOld?: boolean;
   readonly isDenied?: boolean;
+  readonly forbidsUnshown?: boolean;
   readonly isNewPlanRefused?: boolean;
   readonly earlierPlans?: number;
 }
@@ -52,8 +53,9 @@ async function check(scenario: Scenario, steps?: number[]): Promise<string> {
   };
   const planAgain = async () =>
     scenario.now instanceof Error ? Promise.reject(scenario.now) : { ...plan, ...scenario.now };
-  const judge = (_request: unknown, votes: readonly Vote[]) => {
-    if (scenario.isDenied) return { answer: 'denied', needs: [], why: 'night' };
+  const judge = (judged: RequestRecord, votes: readonly Vote[]) => {
+    if (scenario.isDenied || (scenario.forbidsUnshown && judged.plan.unshownRisks))
+      return { answer: 'denied', needs: [], why: 'night' };
     const counts = (one: Vote) =>
       one.kind !== 'confirm' && one.roles.includes(role) && (enrolledAt === undefined || one.factor);
     const factor: PolicyNeed[] = enrolledAt === undefined ? [] : [{ kind: 'second-factor', of: 'approvers' }];
@@ -132,6 +134,8 @@ test.each<[string, Scenario, RegExp]>([
   ['planning has a bug', { now: new TypeError('bug') }, /^internal: .*: logged$/],
   ['a danger has gone', { approved: { risks: [danger('a', '1', '2'), danger('b')] }, now: { risks: [danger('a', '1')] } }, /^go$/],
   ['a danger is new', { approved: { risks: [danger('a')] }, now: { risks: [danger('a'), danger('b')] } }, /^superseded: new since the last plan: b$/m],
+  ['a danger that no card shows is new', { now: { unshownRisks: ['quorum-margin-0'] } }, /^go$/],
+  ['a policy forbids that danger', { now: { unshownRisks: ['quorum-margin-0'] }, forbidsUnshown: true }, /^forbidden: night$/],
   ['more is at stake', { approved: { risks: [danger('a', '1')] }, now: { risks: [danger('a', '1', '2')] } }, /^superseded: new since/],
   ['the plan is another', { now: { guests: [guest(103, { node: 'ovh2' })] } }, /^superseded: the plan changed, .*another node/s],
   ['it is of an earlier version', { approved: { guests: undefined }, now: { guests: [] } }, /^superseded: .*update of Bascule/],
