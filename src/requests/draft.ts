@@ -7,6 +7,7 @@ import type { Person } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
 import { type NodeCall, type Plan, planFingerprint } from '../core/plans/plan.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
+import { auditedOptions } from '../core/store/audited-options.ts';
 import type { ButtonVerb, NewAuditEntry, RequestButton } from '../core/store/store.ts';
 import { buttonRef } from './cards/plan-card.ts';
 
@@ -84,13 +85,14 @@ const memberAuditEntries = (record: RequestRecord): NewAuditEntry[] =>
     auditEntry(record, 'guest', record.requester, { command: member.command, ...clusterAndVmid(member) }),
   );
 
-export function refusalAuditEntries(draft: RequestRecord, verdict: PolicyVerdict): NewAuditEntry[] {
+export function refusalAuditEntries(own: ChangeCommand, draft: RequestRecord, verdict: PolicyVerdict): NewAuditEntry[] {
   const { command, options, plan, requester } = draft;
-  const body = { command, ...clusterAndVmid(plan), options, verdict: { ...verdict } };
+  const body = { command, ...clusterAndVmid(plan), ...auditedOptions(own, options), verdict: { ...verdict } };
   return [auditEntry(draft, 'refused', requester, body), ...memberAuditEntries(draft)];
 }
 
 export function submissionAuditEntries(
+  own: ChangeCommand,
   record: RequestRecord,
   { answer, needs, policies }: PolicyVerdict,
   replaces: RequestRecord | undefined,
@@ -99,7 +101,7 @@ export function submissionAuditEntries(
   const asked: Record<string, unknown> = {
     command,
     version: plan.version,
-    options,
+    ...auditedOptions(own, options),
     ...clusterAndVmid(plan),
     actor: { ...actor },
     place: { ...place },

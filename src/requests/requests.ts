@@ -76,7 +76,7 @@ export class Requests {
     });
     const verdict = planning.judge(draft, [], submitter.person, submitter.place);
     if (verdict.answer === 'denied') {
-      await store.audit(refusalAuditEntries(draft, verdict));
+      await store.audit(refusalAuditEntries(command, draft, verdict));
       return { refused: verdict };
     }
     let record = draft;
@@ -85,7 +85,7 @@ export class Requests {
       record,
       buttons: requestButtons(record),
       replaces: submitter.replaces?.id,
-      audit: submissionAuditEntries(record, verdict, submitter.replaces),
+      audit: submissionAuditEntries(command, record, verdict, submitter.replaces),
     });
     if (taken) throw new ReservationLost(plan, taken);
     await messages.show(record, [], undefined, submitter.reply);

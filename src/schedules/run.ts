@@ -14,6 +14,7 @@ import type { Notice, Schedule, ScheduleContext } from '../core/commands/schedul
 import { Failed, type Failure, failure, plainFailure } from '../core/failure.ts';
 import type { Person } from '../core/people/person.ts';
 import { formatStamp, type Json } from '../core/plans/plan.ts';
+import { auditedOptions } from '../core/store/audited-options.ts';
 import { LostLead } from '../core/store/store.ts';
 import { readStoreDoubt } from '../core/store/store-doubt.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
@@ -217,8 +218,9 @@ class ScheduleRun {
   }
 
   async #auditRefusal(command: string, options: Readonly<Record<string, string>>, why: Failure): Promise<void> {
-    const { clock, store } = this.#parts;
-    const body = { command, options, cluster: this.#cluster, failure: plainFailure(why) };
+    const { clock, registry, store } = this.#parts;
+    const audited = auditedOptions(registry.commands.get(command) ?? { options: {} }, options);
+    const body = { command, ...audited, cluster: this.#cluster, failure: plainFailure(why) };
     await store.audit([{ at: clock.now(), id: this.#person.id, kind: 'not-planned', who: this.#person.id, body }]);
   }
 

@@ -31,7 +31,9 @@ export function summarizeAudit(found: AuditEntry, entries: readonly AuditEntry[]
 }
 
 function typedCommand({ body }: AuditEntry): string {
-  const options = Object.entries((body['options'] ?? {}) as Readonly<Record<string, unknown>>);
+  const repeated = [body['formerNames']].flat();
+  const recorded = Object.entries((body['options'] ?? {}) as Readonly<Record<string, unknown>>);
+  const options = recorded.filter(([name]) => !repeated.includes(name));
   const command = [stringOrEmpty(body['command']), ...options.map(([name, value]) => `${name}:${String(value)}`)];
   return (
     command.filter(Boolean).join(' ') ||

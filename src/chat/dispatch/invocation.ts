@@ -5,6 +5,7 @@ import type { VisibleLastSeen } from '../../core/cluster/last-seen.ts';
 import type { ShowProgress } from '../../core/commands/command.ts';
 import type { Person } from '../../core/people/person.ts';
 import type { SetTime } from '../../core/plans/plan.ts';
+import { auditedOptions } from '../../core/store/audited-options.ts';
 import type { NewAuditEntry } from '../../core/store/store.ts';
 import type { ChatParts } from '../dependencies.ts';
 import type { RateLimits } from '../refusals/rate-limits.ts';
@@ -77,7 +78,7 @@ export const auditHeader = ({ ask, person }: CommandInvocation, kind: string) =>
 
 export const auditBody = ({ ask, cluster, parsed }: CommandInvocation): NewAuditEntry['body'] => ({
   command: parsed.command.name,
-  options: parsed.options,
+  ...auditedOptions(parsed.command, parsed.options),
   cluster: cluster ?? null,
   actor: { ...ask.actor },
   place: { ...ask.place },
