@@ -55,3 +55,69 @@
   what: asks much more
   reason: Guest agents are asked every five minutes instead of hourly, also during a freeze, where that can make the thaw fail.
   openFault: true
+
+
+- part: commands
+  releases: fa1f9fab
+  id: '*: alert silence storage:nas *'
+  what: [drops RECORD silences *, adds RECORD silences * accepted=*]
+  reason: A silence without an end notes the faults that it accepts, so that it hides no new one.
+  changelog: One without an end no longer covers new or worse faults
+
+- part: commands
+  releases: fa1f9fab
+  id: '*: alert silence storage:* cluster:all *'
+  what: ['drops *RECORD silences *', 'adds *RECORD silences *']
+  reason: Released in 79ee7c8d. The silence is stored once for each cluster that has the storage.
+  changelog: '`alert silence storage:NAME cluster:all`'
+
+- part: commands
+  releases: fa1f9fab
+  id: '*: person remove *'
+  what: adds *RECORD removals *
+  reason: The person kept their role, and could ask for access again.
+  changelog: '`person remove` [locks a person out]'
+
+- part: commands
+  releases: fa1f9fab
+  id: ['one host: node reboot pve', 'one host: node shutdown pve', 'one host: node update pve', 'one host: node update all*']
+  what: is planned
+  reason: Released in 79ee7c8d. Guests have nowhere to go, and the plan has the danger guests-down and needs approval.
+  changelog: On a single host, `node reboot`
+
+- part: commands
+  releases: fa1f9fab
+  id: ['two nodes: node drain pve2*', 'two nodes: node reboot pve2', 'two nodes: node update pve2', 'two nodes: node update all*']
+  what: is planned
+  reason: Released in 79ee7c8d. The plan moves the guests, has the danger quorum and needs approval.
+  changelog: Updates, reboots and drains [now move the guests]
+
+- part: commands
+  releases: fa1f9fab
+  id: 'two nodes: node update pve2 down:yes'
+  what:
+    - drops POST */status/start
+    - adds POST */migrate *
+    - adds RECORD drains *
+    - policies do not see riskCodes=guests-down
+    - policies do not see effects=interrupts
+    - policies do not see action=*.shutdown
+    - policies do not see action=*.start
+    - policies are not asked about *.shutdown Guest *
+    - policies are not asked about *.start Guest *
+  reason: Released in 79ee7c8d. The guests move instead of going down, and policies are asked about the moves.
+  changelog: To update as before, use `move:no down:yes`
+
+- part: commands
+  releases: fa1f9fab
+  id: 'four nodes: replication add vmid:103 target:ovh3 schedule:*'
+  what: is planned
+  reason: Released in 79ee7c8d. It changes the job that exists, where it used to refuse.
+  changelog: '`replication add` also changes a job’s schedule or rate'
+
+- part: commands
+  releases: fa1f9fab
+  id: 'four nodes, one down: replication keep ovh2'
+  what: [team asks less of the operator, team asks less of the admin]
+  reason: Released in 79ee7c8d. It stops and deletes nothing, and the changes are lost if it waits for an approval.
+  changelog: '*Keep lost changes* now needs only a confirmation'
