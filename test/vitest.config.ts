@@ -38,9 +38,15 @@ const LONG_LIVED_WORKER = [
 
 const onLoopback = {
   root,
-  setupFiles: ['once-per-process', 'fixed-moment', 'seed', 'no-garbled-text', 'field-checks', 'opened-details'].map(
-    (name) => `test/support/setup/${name}.ts`,
-  ),
+  setupFiles: [
+    'once-per-process',
+    'fixed-moment',
+    'seed',
+    'no-garbled-text',
+    'no-harm',
+    'field-checks',
+    'opened-details',
+  ].map((name) => `test/support/setup/${name}.ts`),
   retry,
   expect: pollTimeout,
   // Files share a process, since loading the bot costs more than most files do. So a test leaves nothing behind.
@@ -96,7 +102,11 @@ export const PROJECTS = [
     name: 'node',
     include: ['test/system/emulated-node/**/*.test.ts'],
     globalSetup: ['test/system/emulated-node/global-setup.ts'],
-    setupFiles: ['test/support/setup/no-garbled-text.ts', 'test/support/setup/opened-details.ts'],
+    setupFiles: [
+      'test/support/setup/no-garbled-text.ts',
+      'test/support/setup/no-harm.ts',
+      'test/support/setup/opened-details.ts',
+    ],
     // Where the CPU is emulated, two calls at once trip the program's own time limits.
     fileParallelism: false,
     env: { BASCULE_TEST_WAIT: process.env['BASCULE_TEST_WAIT'] ?? String(4 * MINUTE) },

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { PveNotification } from '../notifications/index.ts';
 import { GuestReports } from './guest-reports.ts';
+import { Harms } from './harms.ts';
 import { countQuorumVotes, nodesVisibleFrom, type Qdevice, type Votes } from './quorum.ts';
 import type { ClusterState, NodeState, SimulatedGuest, SimulatedStorage, SimulatedVolume } from './state.ts';
 import type { SimulatedApiVersion, SimulatorClock } from './types.ts';
@@ -22,6 +23,7 @@ export class World {
   /** For each storage that other clusters write to as well, this gives the volumes that they have put there. */
   readonly foreignVolumes = new Map<string, () => readonly SimulatedVolume[]>();
   readonly reports: GuestReports;
+  readonly harms = new Harms();
   readonly nextIdFrom: number;
   /** The time zone of every node. */
   readonly zone: string;
