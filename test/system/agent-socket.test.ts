@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
@@ -75,8 +75,8 @@ const ENDED = says({ return: { exited: true, exitcode: 0, 'out-data': btoa('done
 const FROZEN = refuses('Command has been disabled: the agent is in frozen state');
 const LEFT_OVER = '\xff{"return": 1234501}\n{"return": {"pid": 666}}\n';
 
-/** An agent that gives these replies to exec and exec-status in turn, and then repeats the last. */
-async function scriptedAgent(replies: readonly Reply[], ping = says({ return: {} })) {
+/** An agent that gives these replies in turn, and then repeats the last. */
+async function scriptedAgent(replies: readonly Reply[], ping = says({ return: {} }), info = {}) {
   const seen = { execs: 0, connections: 0 };
   let turn = 0;
   const server = createServer((client) => {
@@ -86,17 +86,22 @@ async function scriptedAgent(replies: readonly Reply[], ping = says({ return: {}
       const { execute, arguments: args } = JSON.parse(line);
       if (execute === 'guest-sync-delimited') return client.write(`${LEFT_OVER}\xff{"return": ${args.id}}\n`, 'latin1');
       if (execute === 'guest-ping') return ping(client);
-      if (execute === 'guest-info') return says({ return: {} })(client);
+      if (execute === 'guest-info') return says({ return: info })(client);
       if (execute === 'guest-exec') seen.execs += 1;
       return (replies[turn++] ?? replies.at(-1))?.(client);
     });
   });
   await once(server.listen(socket), 'listening');
   onTestFinished(() => void server.close());
-  const qm = '#!/bin/sh\necho QEMU guest agent is not running >&2; exit 29\n';
-  writeFileSync(`${node.folder}/tools/qm`, qm, { mode: 0o755 });
+  addQm();
   return seen;
 }
+
+function addQm(): void {
+  const qm = `#!/bin/sh\n: > ${node.folder}/qm-started; echo VM 102 is not running >&2; exit 29\n`;
+  writeFileSync(`${node.folder}/tools/qm`, qm, { mode: 0o755 });
+}
+const wasQmStarted = () => existsSync(`${node.folder}/qm-started`);
 
 const runInVm = ({ word = "'true'", wait = 20, before = '' } = {}) =>
   inProgram(`${before}; through_agent(102, [${word}], { wait => ${wait}, limit => 1000 })`);
@@ -113,6 +118,7 @@ test.each([
   const seen = await scriptedAgent(replies);
   expect(await runInVm({ before: '$AGENT_ANSWER_WAIT = 1' })).toMatchObject(result);
   expect(seen.execs).toBe(1);
+  expect(wasQmStarted()).toBe(false);
 });
 
 test('without an answer, a change is in doubt and a read is unavailable', async () => {
@@ -122,11 +128,80 @@ test('without an answer, a change is in doubt and a read is unavailable', async 
   expect((await node.ask('ct.users', { vmid })).answer.error.kind).toBe('unavailable');
 });
 
-test('an agent that answers no ping gets no command, and qm names the cause', async () => {
+const IMPATIENT = '$AGENT_PING_WAIT = 0.2';
+const EVERY_WAY = `+{
+  command => through_agent(102, ['true'], { wait => 20, limit => 1000 })->{out},
+  read => ask_agent(102, 'info', 1000)->{err},
+  question => scalar agent_result(102, 'get-fsinfo', { wait => 5, limit => 1000 }) }`;
+const NOT_RUNNING = 'QEMU guest agent is not running';
+const UNANSWERED = { command: `bascule unstarted ${NOT_RUNNING}`, read: NOT_RUNNING, question: null };
+
+test('an agent that answers no ping, as during a freeze, gets no command, and qm is not started', async () => {
   const seen = await scriptedAgent([STARTED, ENDED], isSilent);
-  const { out } = await runInVm({ before: '$AGENT_PING_WAIT = 0.2' });
-  expect(out).toBe('bascule unstarted QEMU guest agent is not running');
+  expect(await inProgram(`${IMPATIENT}; ${EVERY_WAY}`)).toEqual(UNANSWERED);
   expect(seen.execs).toBe(0);
+  expect(wasQmStarted()).toBe(false);
+});
+
+test('qm is not started while so many clients wait that the socket takes no more', async () => {
+  addQm();
+  const crowd = `require IO::Socket::UNIX;
+    my $qemu = IO::Socket::UNIX->new(Local => '${socket}', Listen => 1) or die;
+    my @waiting = map { IO::Socket::UNIX->new(Peer => '${socket}') or die } 1 .. 2`;
+  expect(await inProgram(`${IMPATIENT}; ${crowd}; ${EVERY_WAY}`)).toEqual(UNANSWERED);
+  expect(wasQmStarted()).toBe(false);
+});
+
+test('a command outlasts a freeze that keeps its agent busy, without qm', async () => {
+  let pings = 0;
+  const ping: Reply = (client) => ([2, 3].includes(++pings) ? undefined : says({ return: {} })(client));
+  await scriptedAgent([STARTED, FROZEN, ENDED], ping);
+  expect(await runInVm({ wait: 60, before: '$AGENT_PING_WAIT = 2' })).toMatchObject({ out: 'done' });
+  expect(wasQmStarted()).toBe(false);
+});
+
+test('where nobody listens on the socket, qm names the cause', async () => {
+  addQm();
+  expect((await runInVm()).out).toBe('bascule unstarted VM 102 is not running');
+});
+
+const THAWED = says({ return: 'thawed' });
+const STILL_FROZEN = says({ return: 'frozen' });
+
+async function fileSystems() {
+  const { answer } = await node.ask('system.facts', { ask: { filesystems: { vmids: [vmid] } } });
+  return answer.result.answers.filesystems.facts.vms;
+}
+
+test.each([
+  ['frozen', STILL_FROZEN],
+  ['locked', THAWED],
+  [undefined, hangsUp],
+])('a locked VM is asked only whether it is frozen, and told as %s', async (why, reply) => {
+  addVm(node, vmid, 'lock: snapshot\n');
+  await scriptedAgent([reply, says({ return: [] })]);
+  expect(await fileSystems()).toEqual([{ vmid, state: 'silent', why }]);
+  expect(wasQmStarted()).toBe(false);
+});
+
+test.each([
+  [STILL_FROZEN, 'qm guest cmd 102 fsfreeze-thaw'],
+  [THAWED, 'allow that in the settings'],
+])('an agent that blocks commands is told from one that is frozen (%#)', async (status, advice) => {
+  await scriptedAgent([status], undefined, { supported_commands: [{ name: 'guest-exec', enabled: false }] });
+  expect((await node.ask('ct.users', { vmid })).answer.error.next).toContain(advice);
+});
+
+test.each([
+  ['is frozen', [FROZEN, STILL_FROZEN], { state: 'silent', why: 'frozen' }],
+  ['has just been thawed', [FROZEN, THAWED, says({ return: [] })], { state: 'ok', result: [] }],
+  ['forbids the question', [FROZEN, THAWED, FROZEN], { state: 'silent', why: 'forbidden' }],
+  ['forbids its status too', [FROZEN], { state: 'silent', why: 'forbidden' }],
+  ['does not tell its status', [FROZEN, hangsUp], { state: 'silent' }],
+])('the question about file systems tells an agent that %s', async (_, replies, told) => {
+  await scriptedAgent(replies);
+  expect(await fileSystems()).toEqual([{ vmid, ...told }]);
+  expect(wasQmStarted()).toBe(false);
 });
 
 test('a word that no check has let through never reaches the agent', async () => {

@@ -50,7 +50,7 @@ export class SimulatedNodeProgram implements ProgramState {
   readonly disks: SimulatedDisks;
   sha256: string;
   /** `hello` reports this, and no verb depends on it. */
-  version = '1.15.0';
+  version = '1.16.0';
   vzdumpProgress: ProgramState['vzdumpProgress'];
   /** Undefined when /etc/bascule-node.json is missing. */
   config: ProgramConfig | undefined;

@@ -32,6 +32,7 @@ const RELEASED_PROGRAMS = new Map([
   ['5323847fa7f9fe459f642877b74accb2623ee5c7f17b7ce6893554855cce8a32', '1.12.0'],
   ['375b6e017b2db2c41d61532fd00b95d3614f5ee249ea222f057f4521e6ce13b9', '1.13.0'],
   ['26dbc214598f3253a65cdd94be196c718adc72e35609aed55d5a7c71b4f6c014', '1.14.0'],
+  ['508db921447b89b3bc42f4bc49ed7df50eeddc773686cd6f79c16f06f5482cb2', '1.15.0'],
 ]);
 
 export function releasedAgent(sha256: string): ReleasedAgent | undefined {

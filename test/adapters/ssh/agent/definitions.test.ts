@@ -108,6 +108,7 @@ test.for([
   ['1.12.0', 58, '5323847fa7f9fe459f642877b74accb2623ee5c7f17b7ce6893554855cce8a32'],
   ['1.13.0', 58, '375b6e017b2db2c41d61532fd00b95d3614f5ee249ea222f057f4521e6ce13b9'],
   ['1.14.0', 59, '26dbc214598f3253a65cdd94be196c718adc72e35609aed55d5a7c71b4f6c014'],
+  ['1.15.0', 59, '508db921447b89b3bc42f4bc49ed7df50eeddc773686cd6f79c16f06f5482cb2'],
 ] as const)('the released program %s keeps its %i verbs', ([, count, sha256]) => {
   expect(releasedAgent(sha256)?.verbs).toHaveLength(count);
 });

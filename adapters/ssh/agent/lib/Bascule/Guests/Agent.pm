@@ -1,6 +1,7 @@
 package Bascule::Guests::Agent;
 
-# The guest agent of a VM. It is asked on its socket. Where it does not answer there, qm tries, and names the cause.
+# The guest agent of a VM. It is asked on its socket. Only where nobody listens there does qm try, and name the cause.
+# A socket that is silent may be busy with a freeze, and the late answer to qm would then make Proxmox's thaw fail.
 
 use strict;
 use warnings;
@@ -19,7 +20,7 @@ use Bascule::Fields qw(bytes_of);
 use Bascule::Guests::AgentSocket qw(ask_on_socket open_agent_socket);
 use Bascule::Guests::Config qw(local_vm_config);
 
-our @EXPORT_OK = qw($AGENT_INPUT $WATCH_OUTPUT agent_answer agent_output ask_agent reachable_vm through_agent);
+our @EXPORT_OK = qw($AGENT_INPUT $WATCH_OUTPUT agent_answer agent_result ask_agent is_vm_frozen reachable_vm through_agent);
 
 # qm passes at most this many bytes to a command in a VM.
 our $AGENT_INPUT = 1_048_576;
@@ -58,38 +59,45 @@ sub must_have_agent {
     my $commands = agent_answer($said)->{supported_commands};
     my %blocked = map { ($_->{name} // '') => 1 } grep { ref eq 'HASH' && !$_->{enabled} } ref $commands eq 'ARRAY' ? @{$commands} : ();
     my $names = join ' and ', grep { $blocked{$_} } qw(guest-exec guest-exec-status);
+    fault('conflict', $what, "the file systems of VM $vmid are frozen", "ask again in a minute; if no backup, snapshot or replication of it runs, thaw them on this node: qm guest cmd $vmid fsfreeze-thaw")
+      if $names ne '' && is_vm_frozen($vmid);
     fault('conflict', $what, "the guest agent of VM $vmid does not allow $names", 'allow that in the settings of qemu-guest-agent in the VM and restart it; during a snapshot of the VM, only ask again')
       if $names ne '';
     return;
 }
 
-sub answered_on_socket {
-    my ($vmid, $name, $limit) = @_;
-    my $socket = open_agent_socket($vmid) or return;
-    my $said   = ask_on_socket($socket, $name, {}, $limit);
-    return ok($said) ? $said : ();
-}
-
-# Asks what changes nothing, and so may be asked twice. The result is for agent_answer.
+# The result is for agent_answer.
 sub ask_agent {
     my ($vmid, $name, $limit) = @_;
-    return answered_on_socket($vmid, $name, $limit) // command('qm', ['guest', 'cmd', $vmid, $name], { limit => $limit });
+    my $socket = open_agent_socket($vmid) or return command('qm', ['guest', 'cmd', $vmid, $name], { limit => $limit });
+    return ask_on_socket($socket, $name, {}, $limit);
 }
 
-# Does the same for a question of system.facts: returns JSON, or fails as output_of does.
-sub agent_output {
+# Returns undef if the agent does not answer. It never starts qm, so a locked VM may be asked too.
+sub is_vm_frozen {
+    my ($vmid) = @_;
+    my $socket = open_agent_socket($vmid) or return;
+    my $said   = ask_on_socket($socket, 'fsfreeze-status', {}, 65_536);
+    return if !ok($said) && !$said->{error};
+    return ($said->{answer} // '') eq 'frozen';
+}
+
+# For a question of system.facts. Returns the agent's result, {error} if it refuses, and undef if it tells neither.
+sub agent_result {
     my ($vmid, $name, $opt) = @_;
-    my $end  = Time::HiRes::time() + $opt->{wait};
-    my $said = answered_on_socket($vmid, $name, $opt->{limit});
-    return JSON::PP->new->utf8->encode($said->{answer}) if $said;
-    return output_of('qm', ['guest', 'cmd', $vmid, $name], { %{$opt}, wait => $end - Time::HiRes::time() });
+    if (my $socket = open_agent_socket($vmid)) {
+        my $said = ask_on_socket($socket, $name, {}, $opt->{limit});
+        return $said->{error} ? { error => $said->{error} } : $said->{answer};
+    }
+    my $printed = output_of('qm', ['guest', 'cmd', $vmid, $name], $opt);
+    return scalar eval { JSON::PP->new->utf8->max_depth(8)->decode($printed) };
 }
 
 # qm may warn before it names the cause, and its exit code is only the last errno.
 sub qm_failure_reason {
     my ($said) = @_;
     my ($cause) = reverse split /\n/x, $said->{err};
-    return defined $said->{code} && defined $cause ? one_line($cause) : failure_reason($said);
+    return defined $said->{code} && defined $cause ? one_line($cause) : $said->{lost} // failure_reason($said);
 }
 
 sub agent_answer {

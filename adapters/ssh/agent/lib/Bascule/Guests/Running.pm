@@ -12,6 +12,8 @@ use Bascule::Exporter qw(import);
 use Bascule::Guests::Agent qw(reachable_vm);
 use Bascule::Guests::Config qw($KIND $NOUN guest_config guest_label);
 use Bascule::Guests::VmCommands qw(inside_vm);
+use Bascule::Log qw(%CALL);
+use Bascule::Registry qw(%VERB);
 use Bascule::Settings qw($COMMAND_WAIT);
 
 our @EXPORT_OK = qw(guest_state inside missing_inside must_have_mac must_inside must_run);
@@ -44,6 +46,16 @@ sub must_have_mac {
     return fault('changed', "CT $vmid was not changed", 'its network card net0 is ' . (defined $its ? uc $its : 'gone') . ", not $mac: it is another container", 'check the guest number and ask again');
 }
 
+# A command in a container uses that container's memory. Where it runs out, the kernel would kill the largest process,
+# such as a database. Commands inherit this score, and so are killed first. A change does not get it, since it may start
+# a service. Where the score cannot be set, the read is still better made than refused.
+sub yield_memory_if_reading {
+    return if ($CALL{mode} // 'run') eq 'run' && $VERB{ $CALL{verb} // '' } && $VERB{ $CALL{verb} }{changes};
+    open my $score, '>', '/proc/self/oom_score_adj' or return;
+    print {$score} "1000\n" or return;
+    return close $score;
+}
+
 # Runs argv inside a guest. The guest controls the output and the exit code, so neither can be trusted. `timeout`
 # runs inside as well, so the command ends even when this program is gone. `pct exec` runs the same lxc-attach, but first
 # loads all of Proxmox, which takes half a second each time.
@@ -51,6 +63,7 @@ sub inside {
     my ($vmid, $argv, $opt) = @_;
     $opt ||= {};
     return inside_vm($vmid, $argv, $opt) if $KIND eq 'VM';
+    yield_memory_if_reading();
     my $wait = $opt->{wait} || $COMMAND_WAIT;
     my $result = command('lxc-attach', ['-n', $vmid, '--clear-env', '--', 'timeout', '-k', '5', $wait, @{$argv}], { %{$opt}, wait => $wait + 10 });
     $result->{late} = 1 if defined $result->{code} && $result->{code} == 124;

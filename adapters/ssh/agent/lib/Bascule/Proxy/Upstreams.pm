@@ -6,14 +6,13 @@ use strict;
 use warnings;
 use utf8;
 
-use JSON::PP ();
 
 use Bascule::Access::Users qw(stat_inside);
 use Bascule::Answers qw(absent fault one_line unreadable);
 use Bascule::Config::Node qw(may_touch node_config);
 use Bascule::Exporter qw(import);
 use Bascule::Fields qw(a_vmid);
-use Bascule::Guests::Agent qw(agent_output);
+use Bascule::Guests::Agent qw(agent_result);
 use Bascule::Guests::Running qw(must_inside);
 use Bascule::Node::Files qw(file_text);
 use Bascule::Proxy::Nginx qw(server_names values_in);
@@ -66,9 +65,7 @@ sub vm_addresses {
     unreadable("this node does not allow guest $vmid: add it to vmids in $CONFIG") if !may_touch(node_config(), $vmid);
     my $config = (file_text("/etc/pve/qemu-server/$vmid.conf") // absent('it is not on this node')) =~ s/^\[.*//msrx;
     absent('it has no guest agent') if $config !~ /^agent:/mx;
-    my $said = agent_output($vmid, 'network-get-interfaces', { wait => $QUESTION_WAIT * 0.7, limit => 1_048_576 });
-    my $list = eval { JSON::PP->new->utf8->max_depth(8)->decode($said) };
-    # qm prints the refusal of an agent as its answer, and ends well.
+    my $list = agent_result($vmid, 'network-get-interfaces', { wait => $QUESTION_WAIT * 0.7, limit => 1_048_576 });
     unreadable('its guest agent refuses to tell its addresses (guest-network-get-interfaces)') if ref $list eq 'HASH' && $list->{error};
     unreadable('its guest agent does not answer') if ref $list ne 'ARRAY';
     my @cards = grep { ref eq 'HASH' && ref $_->{'ip-addresses'} eq 'ARRAY' } @{$list};

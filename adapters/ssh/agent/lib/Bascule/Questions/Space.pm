@@ -7,7 +7,6 @@ use warnings;
 use utf8;
 
 use Fcntl qw(O_DIRECTORY O_NOFOLLOW O_RDONLY);
-use JSON::PP ();
 use Time::HiRes ();
 
 use Bascule::Answers qw(absent bad_input one_line true unreadable);
@@ -18,7 +17,7 @@ use Bascule::Files::Binds qw(raw_mounts);
 use Bascule::Files::Entries qw(open_root);
 use Bascule::Files::Mounts qw(inheritable_fd init_pid mounted_inside open_beneath without_atime);
 use Bascule::Files::Places qw(place_of);
-use Bascule::Guests::Agent qw(agent_output);
+use Bascule::Guests::Agent qw(agent_result is_vm_frozen);
 use Bascule::Guests::Config qw(guest_config local_config);
 use Bascule::Guests::Running qw(inside must_run);
 use Bascule::Node::Files qw(file_text);
@@ -114,14 +113,30 @@ sub space_file_system {
     };
 }
 
-# A locked VM may be frozen for its backup, and its agent is needed to thaw it.
+sub is_agent_refusal {
+    my ($result) = @_;
+    return ref $result eq 'HASH' && $result->{error};
+}
+
+# A locked VM is asked only whether it is frozen: a task that dies before its thaw leaves both the lock and the freeze.
 sub space_of_vm {
     my ($vmid) = @_;
     my $config = (file_text("/etc/pve/qemu-server/$vmid.conf") // absent('it is not on this node')) =~ s/^\[.*//msrx;
     return { state => 'none' } if $config !~ /^agent:/mx;
-    return { state => 'silent' } if $config =~ /^lock:/mx;
-    my $said = agent_output($vmid, 'get-fsinfo', { wait => $QUESTION_WAIT * 0.7, limit => 524_288 });
-    my $list = eval { JSON::PP->new->utf8->max_depth(8)->decode($said) };
+    if ($config =~ /^lock:/mx) {
+        my $is_frozen = is_vm_frozen($vmid) // return { state => 'silent' };
+        return { state => 'silent', why => $is_frozen ? 'frozen' : 'locked' };
+    }
+    my $opt  = { wait => $QUESTION_WAIT * 0.7, limit => 524_288 };
+    my $list = agent_result($vmid, 'get-fsinfo', $opt);
+    # A frozen agent refuses in the same words as one whose settings forbid the command.
+    if (is_agent_refusal($list)) {
+        my $is_frozen = is_vm_frozen($vmid) // return { state => 'silent' };
+        return { state => 'silent', why => 'frozen' } if $is_frozen;
+        # A freeze may just have ended.
+        $list = agent_result($vmid, 'get-fsinfo', $opt);
+        return { state => 'silent', why => 'forbidden' } if is_agent_refusal($list);
+    }
     return { state => 'silent' } if ref $list ne 'ARRAY';
     my @disks = grep { ref eq 'HASH' && ($_->{type} // '') ne 'squashfs' } @{$list};
     return { state => 'ok', result => [map { space_file_system($_) } splice @disks, 0, 100] };
