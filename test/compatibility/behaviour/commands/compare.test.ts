@@ -34,3 +34,10 @@ test.each<[Partial<CommandRow>, ...found: string[]]>([
 ])('a line that now has %j differs in just what a site would lose', (change, ...found) => {
   expect(compareRows(before, { ...before, ...change }).map(({ what }) => what)).toEqual(found);
 });
+
+test('a call that is made twice must keep both of its places', () => {
+  const calling = (...calls: string[]) => ({ ...before, calls });
+  expect(compareRows(calling('out', 'reboot', 'back', 'out'), calling('out', 'reboot', 'out', 'back'))).toEqual([
+    { what: 'calls in another order' },
+  ]);
+});

@@ -41,7 +41,9 @@ function otherCalls(before: readonly string[], now: readonly string[]): Found[] 
   const common = (calls: readonly string[]) => [
     ...new Set(calls.filter((one) => before.includes(one) && now.includes(one))),
   ];
-  const isInOrder = common(before).join('\n') === common(now).join('\n');
+  // A call may be made several times. Its repeats can be matched only if none was added or dropped.
+  const [was, is] = dropped.length + added.length === 0 ? [before, now] : [common(before), common(now)];
+  const isInOrder = was.join('\n') === is.join('\n');
   return [
     ...dropped.map((call) => ({ what: `drops ${call}` })),
     ...added.map((call) => ({ what: `adds ${call}` })),
