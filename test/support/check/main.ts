@@ -2,7 +2,7 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, globSync, statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { relative, resolve } from 'node:path';
+import { relative, resolve, sep } from 'node:path';
 import { mirroredTests } from './mirrored-tests.ts';
 
 // `npm run check [FILE…]`: types, lint, and the tests at the mirrored paths of the changed or named files.
@@ -31,8 +31,11 @@ function namedFiles(names: readonly string[]): string[] {
   // npm runs a script at the root, wherever it was typed.
   const paths = names.map((name) => relative('.', resolve(process.env['INIT_CWD'] ?? '.', name)));
   return paths.flatMap((path) => {
-    if (!existsSync(path || '.')) refuse(`There is no file ${path}.`);
-    return statSync(path || '.').isFile() ? [path] : gitPaths('ls-files', path || '.');
+    if (path.split(sep)[0] === '..') refuse(`${resolve(path)} is outside the project.`);
+    if (!existsSync(path || '.')) refuse(`There is no file ${path}. Name files or folders: npm run check -- FILE`);
+    if (statSync(path || '.').isFile()) return [path];
+    const inside = gitPaths('ls-files', '--cached', '--others', '--exclude-standard', '--', path || '.');
+    return inside.length > 0 ? inside : refuse(`The folder ${path} has no files to check.`);
   });
 }
 
