@@ -29,7 +29,7 @@
   what: loses the *
   reason: >-
     Released in 79ee7c8d. The silenced storage and its datastore are the same space, which was posted under its other name.
-  changelog: One of a Backup Server’s storage also covers its full datastore
+  changelog: A silence of a Backup Server’s storage also covers its full datastore
 
 - part: outages
   releases: fa1f9fab

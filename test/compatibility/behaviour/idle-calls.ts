@@ -22,7 +22,22 @@ const SAMPLE_MINUTES = 10;
 const POLLS_A_MINUTE = 6;
 
 /** Every call also counts under one of these. */
-export const TOTALS = { api: 'API, all calls', node: 'node program, all calls' };
+const TOTALS = { api: 'API, all calls', node: 'node program, all calls' };
+export const isTotal = (id: string) => Object.values(TOTALS).some((total) => id.endsWith(total));
+
+/** Jitter decides whether a daily call falls into the day once or twice, for each of up to four nodes. */
+const JITTER_CALLS = 10;
+const mostAllowed = (id: string, before: number) => before * (isTotal(id) ? 1.2 : 1.5) + JITTER_CALLS;
+
+export function compareIdleCalls(released: readonly IdleCallRow[], today: readonly IdleCallRow[]) {
+  const recorded = new Map(released.map((row) => [row.id, row.callsADay]));
+  return today.flatMap(({ id, callsADay }) => {
+    const before = recorded.get(id);
+    if (before !== undefined && callsADay <= mostAllowed(id, before)) return [];
+    const what = before === undefined ? 'new kind of call' : 'asks much more';
+    return { id, what, detail: `${callsADay} a day, before ${before ?? 0}` };
+  });
+}
 
 export async function record(root: string): Promise<IdleCallRow[]> {
   const rows: IdleCallRow[] = [];
