@@ -198,6 +198,10 @@ function clustersWithKnownBackups({ config, clusters, pbs = [], ssh = [], clock 
 export function assembleBot(parts: AssemblyParts): Bot {
   const { config, store } = parts;
   const github = connectGithub(parts);
+  for (const { name, gate } of parts.clusters) {
+    const nodes = parts.ssh?.find(({ cluster }) => cluster === name)?.reader;
+    gate?.attach({ store, nodes, log: parts.log, isShared: Boolean(config.spread) });
+  }
   return new Bot({
     ...parts,
     clusters: clustersWithKnownBackups(parts),

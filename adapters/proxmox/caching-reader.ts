@@ -6,7 +6,7 @@ import { Failed, fail } from '../../src/core/failure.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
-import { awaitAnswer } from '../../src/core/waiting/bystanders.ts';
+import { awaitAnswer, currentDeadline } from '../../src/core/waiting/bystanders.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { hiddenListFailure } from './errors.ts';
 import { parseProxmoxAnswerInSlices } from './fetch-answer.ts';
@@ -15,6 +15,7 @@ import { getPastHangingEntry } from './hanging-entry.ts';
 import { type Subject, subjectOfPath } from './hanging-nodes.ts';
 import { holdsPrivilege, privilegesByPathFrom } from './missing-privileges.ts';
 import { respondentOf } from './respondents.ts';
+import { HeldBack } from './worker-gate.ts';
 
 /** A reader of a cluster asks each question at most once. Only one that failed may be asked again. */
 export class CachingReader {
@@ -84,7 +85,11 @@ export class CachingReader {
         return answer;
       });
     // Each caller waits by itself, since one may need the answer that another can do without.
-    return this.#answered.has(key) ? ask() : this.withinDeadline(subjectOfPath(read.path), ask);
+    if (this.#answered.has(key)) return ask();
+    return this.withinDeadline(subjectOfPath(read.path), ask).catch((error: unknown) => {
+      if (error instanceof HeldBack) currentDeadline()?.noteMissed(error.unread);
+      throw error;
+    });
   }
 
   /** Waits for a question to this node or storage for as long as the command's deadline allows. */

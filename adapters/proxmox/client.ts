@@ -1,3 +1,4 @@
+import { type Clock, systemClock } from '../../src/core/clock.ts';
 import { Failed, fail, plainFailure } from '../../src/core/failure.ts';
 import type { RefusedCertificate } from '../../src/core/network/refused-certificate.ts';
 import type { ApiCall } from '../../src/core/plans/plan.ts';
@@ -20,6 +21,7 @@ import { type PrivilegesByPath, parsePermissionError, privilegesByPathFrom, toke
 import { ReadSlots } from './read-slots.ts';
 import { ProxmoxWire, type WireOptions } from './timed-calls.ts';
 import { NotConnected, PinMismatch } from './tls.ts';
+import { HeldBack, WorkerGate } from './worker-gate.ts';
 
 /** The connection reports these events for logs and metrics. They hold no secrets. */
 export type ProxmoxEvent =
@@ -34,6 +36,7 @@ export interface ProxmoxClientOptions extends WireOptions {
   readonly urls: readonly string[];
   /** The token reads `user@realm!id=secret`. */
   readonly token: string;
+  readonly clock?: Clock;
   readonly onEvent?: (event: ProxmoxEvent) => void;
 }
 
@@ -53,6 +56,7 @@ export class ProxmoxClient {
   /** Monitoring and commands share this client, so each knows what the other has waited for in vain. */
   readonly hangingNodes = new HangingNodes();
   readonly slots = new ReadSlots();
+  readonly gate: WorkerGate;
   /** The node behind each base URL, as far as monitoring has learnt it. */
   readonly nodeNames = new Map<string, string>();
   readonly #options: ProxmoxClientOptions;
@@ -68,6 +72,9 @@ export class ProxmoxClient {
     this.#preferredUrl = this.#urls[0] ?? failOnBadAddress('', 'no address is given');
     assertTokenForm(options.token);
     this.#wire = new ProxmoxWire(options, this);
+    this.gate = new WorkerGate(options.name, options.clock ?? systemClock, ({ path, query }, timeoutMs) =>
+      this.#wire.readPastGate(this.#preferredUrl, this.attempt({ path, query: {}, says: path }), query, timeoutMs),
+    );
   }
 
   get name(): string {
@@ -188,6 +195,7 @@ export class ProxmoxClient {
         this.#reportUnreachable(base, new Error(`${answer.status} ${answer.reason}`));
         firstFailure ??= { url: base, answer };
       } catch (error) {
+        if (error instanceof HeldBack) return { url: base, error: error.why, isHeldBack: true };
         const { why } = plainFailure(unansweredCallFailure(attempt, base, error, sentStateOf(error)));
         if (isSlow && isTimeoutError(error)) return { url: base, error: why };
         this.#reportUnreachable(base, error);
@@ -231,6 +239,7 @@ export class ProxmoxClient {
   async close(): Promise<void> {
     this.#closing.abort();
     await this.#wire.close();
+    await this.gate.saved();
   }
 
   /** The line that grants a right on guests must repeat what the token has from `/`, so its rights are read for that. */
@@ -277,6 +286,7 @@ export type ReadOnlyClient = Pick<
   | 'download'
   | 'stream'
   | 'hangingNodes'
+  | 'gate'
   | 'slots'
   | 'nodeNames'
 >;
@@ -287,4 +297,5 @@ export interface AnswerOrError {
   readonly answer?: ApiResponse;
   readonly certificate?: RefusedCertificate;
   readonly error?: string;
+  readonly isHeldBack?: true;
 }

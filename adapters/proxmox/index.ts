@@ -31,6 +31,7 @@ export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
     observe: (endpoint, lookOptions) => rawReader.look(endpoint, lookOptions),
     observeAllNodes: (endpoint) => rawReader.observeAllNodes(endpoint),
     answersAnywhere: () => answersAnywhere(client),
+    gate: client.gate,
     writer: new ProxmoxWriter(client, options.clock, { ...DEFAULT_TASK_POLLING, ...options.patience }),
     guestLookup: {
       find: (expected) => readGuestNow(probed, expected),

@@ -66,7 +66,10 @@ export class RawReader {
     );
   }
 
-  async #toObservation(endpoint: string, { url, answer, error, certificate }: AnswerOrError): Promise<Observation> {
+  async #toObservation(
+    endpoint: string,
+    { url, answer, error, certificate, isHeldBack }: AnswerOrError,
+  ): Promise<Observation> {
     const { name: cluster } = this.#client;
     const at = toSeconds(this.#clock.now());
     if (!answer)
@@ -78,6 +81,7 @@ export class RawReader {
         status: 0,
         error: error ?? '',
         certificate,
+        isHeldBack,
       };
     const via = await this.#nodeAt(url, endpoint, answer);
     const observation = { cluster, at, via, endpoint, ...contentOf(answer) };

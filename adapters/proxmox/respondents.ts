@@ -11,7 +11,7 @@ export function respondentOf(client: ReadOnlyClient, { node, storage }: Subject)
   return {
     cluster: client.name,
     node,
-    storage: storage?.id ? { ...storage, isKnownToHang: client.hangingNodes.hasStorage(node, storage.id) } : storage,
+    storage,
     ping: () => client.get(apiReads.nodeVersion(node)),
     isKnownToHang: client.hangingNodes.has(node),
     isKeptBack: () => client.slots.keepsBack(node),

@@ -9,8 +9,9 @@ import { asBystander, involve } from '../../src/core/waiting/bystanders.ts';
 import { CachingReader } from './caching-reader.ts';
 import { blameStorage, failOnSilentNode } from './storage-failures.ts';
 import { isSameEverywhere, storagesOfNode } from './storages.ts';
+import { HeldBack } from './worker-gate.ts';
 
-/** After this long without its list, a storage is asked whether it is alive. */
+/** After this long without its list, a Backup Server is asked whether it is alive. */
 const LATE_MS = 500;
 
 type Rows = StorageContentRow[];
@@ -49,7 +50,11 @@ export class StorageStateReader extends CachingReader {
       Promise.all(
         storages.map(async (storage) => {
           if (!storage.active || !needed.includes(storage.id)) return storage;
-          const active = await this.#isWorking(name, storage.id);
+          const active = await this.#isWorking(name, storage.id).catch((error: unknown) => {
+            // While something else hangs, the report of pvestatd must do, and the card says what was not checked.
+            if (error instanceof HeldBack && error.isForAnother) return true;
+            throw error;
+          });
           return {
             ...storage,
             active,
@@ -82,8 +87,12 @@ export class StorageStateReader extends CachingReader {
   /** A storage that is not needed is a bystander, until it shows that it is alive and only slow with its list. */
   protected async list(node: string, storage: string, read: ApiRead): Promise<Rows> {
     if (this.#neededPlaces.has(placeOf(node, storage))) return this.#ask(node, storage, read);
-    const lateMs = this.client.hangingNodes.hasStorage(node, storage) ? 0 : LATE_MS;
-    const timer = setTimeout(() => this.#involveIfAlive(node, storage), lateMs);
+    // A second question beside the list could cost a second worker, so a storage that is known to be slow gets it first.
+    if (this.client.gate.isSlow(storage) && !(await this.#isBackupServer(storage))) {
+      await asBystander(() => this.#ask(node, storage, apiReads.storageAnswers(node, storage)));
+      involve([storage]);
+    }
+    const timer = setTimeout(() => this.#involveIfServerIsAlive(node, storage), LATE_MS);
     try {
       return await asBystander(() => this.#ask(node, storage, read));
     } finally {
@@ -187,16 +196,23 @@ export class StorageStateReader extends CachingReader {
     }
   }
 
-  /** Nobody waits for these questions, so they go past the command's deadline. */
-  #involveIfAlive(node: string, id: string): void {
-    const isActiveServer = async () => {
-      // A Backup Server under load may be slow with any list, so its status counts too.
-      if (!(await this.#storageConfig()).some(({ storage, type }) => storage === id && type === 'pbs')) return;
-      const rows = schema.StoragesAnswer.parse((await this.client.get(apiReads.storages(node, 'backup'))).data);
-      if (rows.some(({ storage, active }) => storage === id && active)) involve([id]);
+  async #isBackupServer(id: string): Promise<boolean> {
+    return (await this.#storageConfig()).some(({ storage, type }) => storage === id && type === 'pbs');
+  }
+
+  /**
+   * Proxmox limits this question to a Backup Server to 7 s. It goes to another node if one has the storage, since the list
+   * holds a worker here. Nobody waits for it, so it goes past the command's deadline.
+   */
+  #involveIfServerIsAlive(node: string, id: string): void {
+    const ask = async () => {
+      if (!(await this.#isBackupServer(id))) return;
+      const rows = (await this.resources()).filter((row) => row.storage === id && row.status === 'available');
+      const other = rows.find((row) => row.node !== node)?.node;
+      await this.client.get(apiReads.storageAnswers(other ?? node, id));
+      involve([id]);
     };
-    const answers = () => this.client.get(apiReads.storageAnswers(node, id)).then(() => involve([id]));
-    void this.askOnce(`whether ${placeOf(node, id)} is alive`, () => Promise.allSettled([answers(), isActiveServer()]));
+    void this.askOnce(`whether ${id} is alive`, () => Promise.allSettled([ask()]));
   }
 
   #ask(node: string, storage: string, read: ApiRead): Promise<Rows> {

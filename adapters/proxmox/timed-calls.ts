@@ -7,6 +7,7 @@ import { type HangingNodes, subjectOfPath } from './hanging-nodes.ts';
 import { type ApiParams, type ApiResponse, dispatchApiCall, encodeApiParams, statusLineOf } from './http.ts';
 import { MAX_READ_CONNECTIONS, type ReadSlots } from './read-slots.ts';
 import { createTlsConnector, type TlsTrust } from './tls.ts';
+import type { WorkerGate } from './worker-gate.ts';
 
 /** All timeouts are in milliseconds. */
 export interface ProxmoxTimeouts {
@@ -33,8 +34,9 @@ export interface WireOptions {
   readonly interceptReads?: Dispatcher.DispatcherComposeInterceptor;
 }
 
-/** Each read waits for a slot, and the nodes that leave it unanswered are noted. */
+/** Each read passes the gate and waits for a slot, and the nodes that leave it unanswered are noted. */
 interface ReadTraffic {
+  readonly gate: WorkerGate;
   readonly slots: ReadSlots;
   readonly hangingNodes: HangingNodes;
 }
@@ -88,6 +90,12 @@ export class ProxmoxWire {
   }
 
   #readOnce(base: string, attempt: ApiAttempt, query: ApiParams, timeoutMs?: number): Promise<ApiResponse> {
+    const send = () => this.readPastGate(base, attempt, query, timeoutMs);
+    return this.#traffic.gate.pass({ path: attempt.path, query }, send);
+  }
+
+  /** Only the gate itself may call this. */
+  readPastGate(base: string, attempt: ApiAttempt, query: ApiParams, timeoutMs?: number): Promise<ApiResponse> {
     const { slots, hangingNodes } = this.#traffic;
     const send = () => dispatchApiCall(this.#jsonReads, this.#requestOptions(base, attempt, query, timeoutMs));
     const subject = subjectOfPath(attempt.path);

@@ -3,7 +3,9 @@ import { createServer as createHttps, type Server as HttpsServer } from 'node:ht
 import { isRecord, parseJson } from '../../src/core/basics/json.ts';
 import { ApiError } from './api/call.ts';
 import { type ApiRouter, errorAnswer, type RouterAnswer } from './api/router.ts';
+import { nodeWhereReadMayHang } from './api/storage-hangs.ts';
 import type { TlsKeyPair } from './certificate.ts';
+import type { RequestFault } from './cluster/faults.ts';
 import type { Simulation } from './simulation.ts';
 import { type PortOutage, SwitchablePort } from './switchable-port.ts';
 
@@ -152,6 +154,7 @@ export class ApiListener {
     params: Record<string, string>,
   ): Promise<RouterAnswer | 'silence' | 'drop'> {
     const fault = this.#sim.faults.takeRequest(method, path, this.node);
+    if (fault && method === 'GET') this.#holdWorkerIfTimeout(fault, path);
     if (fault?.kind === 'drop') return 'drop';
     if (fault?.kind === 'hang' && !fault.execute) return 'silence';
     if (fault?.kind === 'answer') return { status: fault.status, reason: fault.reason, body: fault.body };
@@ -160,6 +163,14 @@ export class ApiListener {
     if (fault?.kind === 'hang') return 'silence';
     if (fault?.kind === 'lose-answer') return 'drop';
     return answer;
+  }
+
+  /** A timeout that a test has armed stands for a hang, so it holds a worker for as long as it stays armed. */
+  #holdWorkerIfTimeout(fault: RequestFault, path: string): void {
+    const { world, faults } = this.#sim;
+    const node = nodeWhereReadMayHang(path);
+    const isTimeout = fault.kind === 'hang' || (fault.kind === 'answer' && fault.status === 596);
+    if (isTimeout && node && world.nodes.has(node)) world.workers.hold(node, path, () => !faults.isArmed(fault));
   }
 
   #sleep(ms: number): Promise<void> {

@@ -175,6 +175,7 @@ export class Simulator extends RunningCluster {
     storage.hangs = !on && how === 'hang';
     if (on) delete storage.offlineSince;
     else storage.offlineSince = this.world.clock.now();
+    this.world.workers.wake();
   }
 
   dropTemplate(volid: string, node?: string): void {

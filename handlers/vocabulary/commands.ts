@@ -189,6 +189,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'alert snooze': by('snooze|remind, MUTE|pause ALERT !on|about ?', 'ALERT later until'),
   'alert silence': by(`${silencing('MUTE')}, ${silencing('MUTE|PAUSE ALERT')}, snooze {vmid} for:4h, snooze {node} for:4h`, 'turn'),
   'alert unsilence': by('unsilence|unmute|unsnooze, END|DELETE silence|mute, RESUME ALERT, turn|switch ALERT on !off', 'back'),
+  'alert recheck': by('recheck'),
   'alert test': by('test ALERT|pager|page', 'send'),
   'approval list': by('REQUEST|pending|waiting|queue|approve, cancel|abort|withdraw|nevermind ?', 'open outstanding change'),
   'approval show': by('REQUEST|approve {id}, {id}, approve'),

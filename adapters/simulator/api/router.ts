@@ -1,7 +1,7 @@
 import type { Simulation } from '../simulation.ts';
 import { ApiError, type ApiRoute, badParameters, PagedRows, type RouteCall, serverError } from './call.ts';
 import { normaliseBooleans, verifyParams } from './param-rules.ts';
-import { hangOnStorage } from './storage-hangs.ts';
+import { runInWorker, withinProxyTimeout } from './storage-hangs.ts';
 
 export interface RouterAnswer {
   status: number;
@@ -81,6 +81,12 @@ export class ApiRouter {
   ): Promise<unknown> {
     const { world } = this.#sim;
     const found = this.find(method, path);
+    // Logins are not imitated, except that they need a worker.
+    if (path === '/access/ticket' && world.workers.areAllHeld(entry))
+      await withinProxyTimeout(
+        world,
+        world.workers.until(() => !world.workers.areAllHeld(entry)),
+      );
     let caller = { full: '', user: '' };
     if (!found?.route.isPublic) caller = this.#sim.login(world.viewFrom(entry), authorization);
     if (!found) throw new ApiError(501, `Method '${method} ${path}' not implemented`);
@@ -111,7 +117,7 @@ export class ApiRouter {
     this.#proxy(call, found.params['node']);
     const errors = verifyParams(route.rules, params, world.pve);
     if (errors.size > 0) throw badParameters(Object.fromEntries(errors));
-    const result = await (hangOnStorage(call, route.path) ?? route.run(call));
+    const result = await runInWorker(call, method, path, () => route.run(call));
     if (result instanceof FileAnswer) return result;
     if (!(result instanceof PagedRows)) return { data: result ?? null };
     if (result.total === 0) return { data: result.data };

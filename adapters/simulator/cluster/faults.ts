@@ -125,6 +125,10 @@ export class Faults {
     return this.#requests.some(({ match }) => matchesRequest(match, method, path, node));
   }
 
+  isArmed(fault: RequestFault): boolean {
+    return this.#requests.some((armed) => armed.fault === fault);
+  }
+
   /** `verb` and `mode` are empty when the request could not be read. */
   takeSsh(node: string, verb: string, mode: string): SshFault | undefined {
     return takeFault(

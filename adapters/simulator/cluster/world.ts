@@ -5,6 +5,7 @@ import { Harms } from './harms.ts';
 import { countQuorumVotes, nodesVisibleFrom, type Qdevice, type Votes } from './quorum.ts';
 import type { ClusterState, NodeState, SimulatedGuest, SimulatedStorage, SimulatedVolume } from './state.ts';
 import type { SimulatedApiVersion, SimulatorClock } from './types.ts';
+import { DaemonWorkers } from './workers.ts';
 
 export type NodePowerListener = (node: NodeState) => void;
 
@@ -24,6 +25,7 @@ export class World {
   readonly foreignVolumes = new Map<string, () => readonly SimulatedVolume[]>();
   readonly reports: GuestReports;
   readonly harms = new Harms();
+  readonly workers: DaemonWorkers = new DaemonWorkers(this);
   readonly nextIdFrom: number;
   /** The time zone of every node. */
   readonly zone: string;

@@ -75,6 +75,7 @@ export const drivesQuestions: FactsQuestions = {
       },
     }),
   },
+  workers: { answer: ({ world, node }) => ({ state: 'ok', facts: { held: world.workers.heldOn(node).length } }) },
   txgs: {
     answer({ world, node }) {
       const stalledAt = poolStalls(world).get(node);

@@ -226,6 +226,11 @@ export const MONITORING = {
   'not-monitored': [
     ['`pvestatd` hangs, or guests or tasks cannot be listed, for 5 min.', 'error', 'The check works.'],
     ['A token lacks a right that monitoring needs.', ['warning', 'error'], 'It has the right.'],
+    [
+      'A read of a storage, the disks or the system log hangs, and is no longer sent.',
+      ['warning', 'error'],
+      'The hang is over.',
+    ],
     ['Backups cannot be listed for 1 h.', 'error', 'The check works.'],
     [
       'Another check fails three times and for 15 min (1 h for certificates and updates, 6 h for a guest agent).',

@@ -50,7 +50,11 @@ export const STORAGE = {
     ['ZFS counts errors on it.', ['warning', 'error'], 'The errors are cleared.'],
     ['An SSD has 10 % (`watch.driveWorn`) or 60 days of its life left.', ['warning', 'error'], 'It is replaced.'],
     ['A ZFS pool has been writing one transaction group for 5 min (SSH).', 'critical', 'The write completes.'],
-    ['ZFS commands time out twice while the node itself answers.', 'error', 'They complete.'],
+    [
+      'A ZFS command times out twice while the node answers, or still hangs after 3 min (SSH).',
+      'error',
+      'The hang is over.',
+    ],
     [
       'IO pressure is 30 % (`watch.ioStall`) for 15 min, with no backup, restore, migration or scrub running.',
       'warning',

@@ -151,6 +151,8 @@ export async function runAlertCommand(
       },
     },
     test: (severity) => incidents.test(cluster, severity, person.id),
+    recheck: async (node, isConfirmed) =>
+      (await tools.parts.clusters.get(cluster)?.gate?.recheck(node, isConfirmed)) ?? { before: [], after: [] },
   });
   // Only the person who pressed gets a reply. Everybody else sees the change on the incident's own card.
   await ask.reply(asked.isFromButton ? { ...card, private: true } : card);

@@ -35,6 +35,8 @@ export interface Observation {
   readonly data?: unknown;
   readonly error?: string;
   readonly certificate?: RefusedCertificate;
+  /** The question was not sent, since an earlier one still hangs on its node. */
+  readonly isHeldBack?: true;
   /** This list of backups was made from task logs: from all that there are, or only from some. */
   readonly fromLogs?: 'all' | 'some';
   /** These backups failed their verification, which a list from logs does not show. */

@@ -22,6 +22,7 @@ import type { CephSummary } from '../systems/ceph.ts';
 import type { GuestLookup } from './guest-lookup.ts';
 import type { GuestSettings, StorageUse, StoredVolume } from './guest-settings.ts';
 import type { Guest, GuestDetail, GuestLabels, GuestSetup, GuestType, Snapshots, TagRules, Volume } from './guests.ts';
+import type { WorkerGateControl } from './hung-reads.ts';
 import type { HistoryPeriod, LoadSample } from './load-history.ts';
 import type { Membership, Node, NodeDetail } from './membership.ts';
 import type { ContainerInterface, DnsSettings, NodeInterface, Subnet, VmInterface } from './networks.ts';
@@ -292,6 +293,8 @@ export interface ClusterConnection {
   observeAllNodes(endpoint: string): Promise<readonly Observation[]>;
   /** Asks every address at once for what it knows by heart, and resolves with the first answer. It never throws. */
   answersAnywhere(): Promise<boolean>;
+  /** It keeps reads that hang from taking all workers of a node. */
+  readonly gate?: WorkerGateControl | undefined;
   readonly writer: ClusterWriter;
   readonly guestLookup: GuestLookup;
   close(): Promise<void>;

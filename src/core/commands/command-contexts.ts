@@ -7,6 +7,7 @@ import type { MenuEntry } from '../chat/chat.ts';
 import type { Clock } from '../clock.ts';
 import type { BackupStorage, ClusterReader, Guest, GuestDetail, VisibleCluster } from '../cluster/cluster.ts';
 import type { JudgedGuest } from '../cluster/guests.ts';
+import type { WorkerGateControl } from '../cluster/hung-reads.ts';
 import type { VisibleLastSeen } from '../cluster/last-seen.ts';
 import type { NodeReader } from '../node-program/nodes.ts';
 import type { Github } from '../people/github.ts';
@@ -244,6 +245,7 @@ export interface AlertContext extends CommandContext {
   readonly writer: AlertWriter;
   /** Posts a test alert wherever a real one of that severity would go. */
   test(severity: Severity): Promise<readonly TestAlertResult[]>;
+  readonly recheck: WorkerGateControl['recheck'];
 }
 
 /** Reads past and present requests, their runs and the audit. It shows only what the asker may see. */

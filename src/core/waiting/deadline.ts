@@ -7,7 +7,7 @@ export interface Respondent {
   readonly node?: string;
   readonly isOverSsh?: boolean;
   /** The question is about storage, which can hang while its node answers. Without `id` it is about several. */
-  readonly storage?: { readonly id?: string; readonly isKnownToHang?: boolean };
+  readonly storage?: { readonly id?: string };
   /** Asks the node something that it answers at once. That tells a node that hangs from work that takes long. */
   readonly ping?: () => Promise<unknown>;
   /** The node has lately left questions unanswered, mostly those of monitoring. */
@@ -38,7 +38,7 @@ export const BYSTANDER_PATIENCE_MS = 1_800;
 const LEAST_PATIENCE_MS = 500;
 /** The same over SSH, where the login comes first and the node program alone needs half a second. */
 const LEAST_SSH_PATIENCE_MS = 1_500;
-/** A node or a storage that is known to hang gets only this long, in case it has just come back. */
+/** A node that is known to hang gets only this long, in case it has just come back. */
 const COMEBACK_MS = 200;
 const PING_AFTER_MS = 300;
 /** On a site where even the first answer is slow, a bystander gets this many times as long. */
@@ -109,6 +109,11 @@ export class Deadline {
   /** The command has waited this long for something else that hangs, such as an address of the cluster. */
   noteLoss(ms: number): void {
     this.#lostMs = Math.max(this.#lostMs, ms);
+  }
+
+  /** A reader has not asked this one, since it is known to hang. */
+  noteMissed(awaited: Awaited): void {
+    this.#missed.add(this.#party(awaited));
   }
 
   /** The command tells people itself why it takes long. */
@@ -202,9 +207,8 @@ export class Deadline {
     }
     if (!storage || !mayLeaveStorage) return undefined;
     if (storage.isGivenUp) return storage;
-    const patience = to.storage?.isKnownToHang ? COMEBACK_MS : BYSTANDER_PATIENCE_MS;
-    if (silenceSince(storage.answeredAt) < this.#scaled(patience)) return undefined;
-    return to.storage?.isKnownToHang ? storage : this.#suspectOf(question);
+    if (silenceSince(storage.answeredAt) < this.#scaled(BYSTANDER_PATIENCE_MS)) return undefined;
+    return this.#suspectOf(question);
   }
 
   /** A storage is blamed only if its node has answered meanwhile. */

@@ -5,6 +5,7 @@ import { corosyncLinksDetector } from '../conditions/corosync-links.ts';
 import { datastoreMaintenanceDetector } from '../conditions/datastore-maintenance.ts';
 import { stoppedGuestsToAsk } from '../conditions/guest-downtime/polls.ts';
 import { haltedVmsDetector } from '../conditions/halted-vms.ts';
+import { hungReadsDetector } from '../conditions/hung-reads.ts';
 import { leftLocksDetector } from '../conditions/left-locks.ts';
 import { missingRightsDetector } from '../conditions/missing-rights.ts';
 import { qdeviceDetector } from '../conditions/qdevice.ts';
@@ -65,6 +66,7 @@ export const allDetectors: readonly Detector[] = [
   updatesDetector,
   ...systemDetectors.map(withImmediateCephAssessment).map(withCompatibleStorageNews),
   earlierCephIncidentDetector,
+  hungReadsDetector,
   noAnswerDetector,
   unansweredDetector,
 ];
@@ -89,6 +91,7 @@ export function postedAlerts(memories: Memories): DetectorWorld['posted'] {
   const keys = Object.keys(memoryOf(memories, storageAvailabilityDetector).offline).map((id) => `storage/${id}`);
   if (memoryOf(memories, noAnswerDetector).ha?.since !== undefined) keys.push('blind/ha');
   keys.push(...Object.keys(memoryOf(memories, unresponsiveVmsDetector).open));
+  for (const [key, { told }] of Object.entries(memoryOf(memories, hungReadsDetector).open)) if (told) keys.push(key);
   return [...ofSystems, ...keys.map((key) => ({ key }))];
 }
 

@@ -56,6 +56,7 @@ export function withKnownBackups(connection: ClusterConnection, sources: BackupS
 
   return {
     name: connection.name,
+    gate: connection.gate,
     writer: connection.writer,
     guestLookup: connection.guestLookup,
     observeAllNodes: (endpoint) => connection.observeAllNodes(endpoint),

@@ -130,6 +130,12 @@ export class PollSchedule {
   /** Schedules the next try of a question that got no answer, unless it is due earlier anyway. */
   noteOutcome(answer: Observation, now: number): void {
     const { endpoint } = answer;
+    // The gate has sent nothing, so asking it again costs the cluster nothing.
+    if (answer.isHeldBack) {
+      const dueAt = this.#dueAt.get(endpoint);
+      if (dueAt !== undefined) this.#dueAt.set(endpoint, Math.min(dueAt, now + toMs(MINUTE)));
+      return;
+    }
     const isList = ARCHIVE_LIST_PATH.test(endpoint);
     if (outcomeOfQuestion(answer) !== 'unanswered' || !(isList || this.#dueAt.has(endpoint))) {
       this.#failures.delete(endpoint);

@@ -2,6 +2,8 @@ import type { Observation } from '../../core/alerts/news.ts';
 import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { Failed } from '../../core/failure.ts';
+import { HUNG_READS_ENDPOINT, hungReadsDetector } from '../conditions/hung-reads.ts';
+import { memoryOf } from '../detectors/detector-list.ts';
 import { outcomeOfQuestion } from '../detectors/unanswered/questions.ts';
 import { NODE_ANSWER_STATUS, nodeFailureAsAnswer, parseNodeQuestion } from '../systems/readings.ts';
 import type { SystemQuery } from '../systems/system.ts';
@@ -25,7 +27,8 @@ interface AskedQuestion {
   at: number;
   /** The last round that wanted it. */
   wantedIn: number;
-  hasFailed?: boolean;
+  /** After a failure, it is asked again within this many seconds. */
+  retryWithin?: number | undefined;
   hangs?: boolean;
 }
 
@@ -65,10 +68,35 @@ export class SystemPoller {
 
   /** Starts to ask what is due, with one call for all questions to a node. It returns at once. */
   begin(doesApiAnswer: boolean): void {
+    if (doesApiAnswer && !this.#busy.has(HUNG_READS_ENDPOINT)) this.#track(this.#reviewHungReads());
     const calls = this.#takeDueCalls(doesApiAnswer);
     if (calls.length === 0) return;
     for (const [call] of calls) this.#busy.add(call);
-    const poll = this.#askAll(calls)
+    this.#track(this.#askAll(calls));
+  }
+
+  /** Lets the gate look for signs of recovery, and hands what still hangs to the detectors. */
+  async #reviewHungReads(): Promise<void> {
+    this.#busy.add(HUNG_READS_ENDPOINT);
+    const data = await this.#connection.gate?.review();
+    this.#busy.delete(HUNG_READS_ENDPOINT);
+    const isCalm =
+      data?.length === 0 && Object.keys(memoryOf(this.#memory.loaded.parts, hungReadsDetector).open).length === 0;
+    if (!data || isCalm || this.#ended) return;
+    const at = toSeconds(this.#parts.clock.now());
+    await this.#memory.see({
+      cluster: this.#cluster,
+      at,
+      via: 'bot',
+      endpoint: HUNG_READS_ENDPOINT,
+      status: 200,
+      data,
+    });
+    await this.#memory.publishNews();
+  }
+
+  #track(work: Promise<void>): void {
+    const poll = work
       // The next poll of the cluster meets the same error, and ends the bot if it must.
       .catch((error: unknown) =>
         this.#parts.log.error({ cluster: this.#cluster, error: String(error) }, 'the systems could not be read'),
@@ -107,7 +135,7 @@ export class SystemPoller {
       const last = this.#asked.get(ask.endpoint) ?? { at: Number.NEGATIVE_INFINITY, wantedIn: round };
       this.#asked.set(ask.endpoint, last);
       last.wantedIn = round;
-      return { ask, last, everyMs: toMs(last.hasFailed ? Math.min(ask.every, RETRY_WITHIN) : ask.every) };
+      return { ask, last, everyMs: toMs(Math.min(ask.every, last.retryWithin ?? ask.every)) };
     });
     for (const [endpoint, { wantedIn }] of this.#asked) if (wantedIn !== round) this.#asked.delete(endpoint);
     return wanted;
@@ -135,7 +163,8 @@ export class SystemPoller {
       await this.#memory.see(answer);
       const asked = this.#asked.get(answer.endpoint);
       if (!asked) continue;
-      asked.hasFailed = outcomeOfQuestion(answer) === 'unanswered';
+      const pause = answer.isHeldBack ? MINUTE : RETRY_WITHIN;
+      asked.retryWithin = outcomeOfQuestion(answer) === 'unanswered' ? pause : undefined;
       asked.hangs = answer.via === 'ssh' && answer.status === NODE_ANSWER_STATUS.hangs;
     }
   }

@@ -20,6 +20,7 @@ export function withBackupOwners(parts: NeighbourParts): readonly ClusterConnect
   const neighbours = new BackupNeighbours(parts);
   return parts.clusters.map((connection) => ({
     name: connection.name,
+    gate: connection.gate,
     writer: connection.writer,
     guestLookup: connection.guestLookup,
     observeAllNodes: (endpoint) => connection.observeAllNodes(endpoint),

@@ -5,7 +5,7 @@ import type { ApiResponse } from '../../../adapters/proxmox/http.ts';
 
 afterEach(() => vi.restoreAllMocks());
 
-test('a storage that lets a question time out is known to hang until it answers, and its node is not', async () => {
+test('a node that lets a question time out is known to hang until it answers, but not for a slow storage', async () => {
   const now = vi.spyOn(performance, 'now').mockReturnValue(0);
   const hanging = new HangingNodes();
   const answers = async (path: string, status: number) => {
@@ -14,9 +14,10 @@ test('a storage that lets a question time out is known to hang until it answers,
   };
   await answers('/nodes/ovh1/storage/nas/content', 596);
   now.mockReturnValue(30_000);
-  expect([hanging.hasStorage('ovh1', 'nas'), hanging.has('ovh1')]).toEqual([true, false]);
+  expect(hanging.has('ovh1')).toBe(false);
+  await answers('/nodes/ovh1/status', 596);
+  now.mockReturnValue(60_000);
+  expect(hanging.has('ovh1')).toBe(true);
   await answers('/nodes/ovh1/storage/pbs/content', 200);
-  expect([hanging.hasStorage('ovh1', 'nas'), hanging.hasStorage('ovh1', 'pbs')]).toEqual([true, false]);
-  await answers('/nodes/ovh1/storage/nas/content', 200);
-  expect(hanging.hasStorage('ovh1', 'nas')).toBe(false);
+  expect(hanging.has('ovh1')).toBe(false);
 });

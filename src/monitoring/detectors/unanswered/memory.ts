@@ -29,6 +29,8 @@ export interface AnswerWait {
   readonly cause: string;
   /** The question did not even reach its node. */
   readonly isUnsent: boolean;
+  /** The bot did not send it, since an earlier question still hangs. */
+  readonly isHeldBack?: true;
   /** The seconds between its last two tries, and those for which monitoring has since run without asking it. */
   readonly gap: number;
   idle: number;
@@ -120,18 +122,18 @@ function endWait({ waits }: UnansweredMemory, id: string): void {
 function recordFailure(
   { waits }: UnansweredMemory,
   question: MonitoringQuestion,
-  { at, status, error }: Pick<Observation, 'at' | 'status' | 'error'>,
+  { at, status, error, isHeldBack }: Pick<Observation, 'at' | 'status' | 'error' | 'isHeldBack'>,
 ): void {
   const { id, node = '', isOverSsh } = question;
   const isUnsent = status === (isOverSsh ? 0 : 595);
   const wait = waits[id];
   // After the clock was set back, the limit begins anew.
   if (wait && (wait.alert || at >= wait.at)) {
-    waits[id] = { ...wait, question, at, isUnsent, tries: wait.tries + 1, gap: at - wait.at, idle: 0 };
+    waits[id] = { ...wait, question, at, isUnsent, isHeldBack, tries: wait.tries + 1, gap: at - wait.at, idle: 0 };
     return;
   }
   const why = (error || (status === 200 ? UNKNOWN_FORM : 'no answer')).replace(/\s+/g, ' ').slice(0, 200);
   const how = status === 0 || status >= 595 ? 'silent' : hash('sha1', why).slice(0, 8);
   const cause = `${node}/${isOverSsh ? 'ssh' : 'api'}/${how}`;
-  waits[id] = { question, since: at, at, tries: 1, why, cause, isUnsent, gap: 0, idle: 0 };
+  waits[id] = { question, since: at, at, tries: 1, why, cause, isUnsent, isHeldBack, gap: 0, idle: 0 };
 }

@@ -81,7 +81,7 @@ function stallQueries(
   { world }: SystemContext,
 ): SystemQuery[] {
   const { pace } = world.limits;
-  const { hasPools, hasNoKernel, isPressed, pressure, unanswered = {} } = activity;
+  const { hasPools, hasNoKernel, isPressed, pressure } = activity;
   const soon = Math.min(slowPaceSeconds(pace), pace.health);
   const all = [
     { endpoint: `/nodes/${node}/rrddata?timeframe=hour`, every: isPressed || pressure ? soon : pace.health },
@@ -91,7 +91,6 @@ function stallQueries(
       endpoint: nodeQuestionEndpoint(node, KERNEL_POOLS_QUESTION),
       every: hasNoKernel ? pace.health : pace.systems,
     });
-  if (Object.keys(unanswered).length > 0) all.push({ endpoint: `/nodes/${node}/status`, every: soon });
   return all;
 }
 

@@ -20,10 +20,6 @@ export interface DiskActivity {
   syncing?: Record<string, ObservedPeriod & { readonly group: number }>;
   /** The node program cannot report the kernel's pools. */
   hasNoKernel?: boolean;
-  /** By pool, or by `''` for their list: questions to `zpool` that ran out of time. */
-  unanswered?: Record<string, ObservedPeriod>;
-  /** Other questions to the node fail too. */
-  isSilent?: boolean;
   /** Pools that are suspended, which has an alert of its own. */
   suspended?: string[];
   pressure?: IoPressure;
@@ -48,7 +44,7 @@ export interface IoPressure extends ObservedPeriod {
   readonly isIowait: boolean;
 }
 
-const NODE_PATH = /^\/nodes\/([^/]+)\/(rrddata|status)$/;
+const NODE_PATH = /^\/nodes\/([^/]+)\/(rrddata)$/;
 const TASKS = '/cluster/tasks';
 
 export function isDiskActivityEndpoint(endpoint: string): boolean {
@@ -77,7 +73,6 @@ export function recordDiskActivity(
   if (observation.status === 200) activity.heardAt = observation.at;
   if (zfsMatch) recordZpool(activity, decodeURIComponent(topic), observation);
   else if (topic === 'rrddata') recordPressure(activity, node, observation, context);
-  else if (topic === 'status') activity.isSilent = observation.status !== 200;
   else recordKernelPools(activity, observation);
 }
 
@@ -102,22 +97,10 @@ function recordKernelPools(activity: DiskActivity, { status, data, at }: Observa
 
 const poolDetail = z.object({ scan: strictText.catch('') });
 
-/** The status 596 means that the node that was asked gave up waiting for the other one. */
-const hasTimedOut = ({ status, error = '' }: Observation): boolean =>
-  status === 596 || (status !== 595 && /no answer in time|got timeout|timed out/i.test(error));
-
 /** `pool` is empty for the list. */
 function recordZpool(activity: DiskActivity, pool: string, observation: Observation): void {
   const { status, data, error, at } = observation;
-  const { [pool]: before, ...others } = activity.unanswered ?? {};
-  if (hasTimedOut(observation)) {
-    if (activity.hasPools !== false) activity.unanswered = { ...others, [pool]: { since: before?.since ?? at, at } };
-    return;
-  }
   if (status !== 200 && !hasNoZfs(error)) return;
-  if (before) activity.hasRecovered = status === 200 && (pool !== '' || readableRows(poolRow, data).length > 0);
-  activity.unanswered = others;
-  activity.isSilent = undefined;
   if (pool) {
     const scan = poolDetail.safeParse(data).data?.scan ?? '';
     const scanning = (activity.scanning ?? []).filter((entry) => entry !== pool);
@@ -127,8 +110,6 @@ function recordZpool(activity: DiskActivity, pool: string, observation: Observat
   }
   const pools = readableRows(poolRow, data);
   const isListed = (poolName: string) => pools.some((entry) => entry.name === poolName);
-  if (!Object.keys(others).every(isListed)) activity.hasRecovered = false;
-  activity.unanswered = Object.fromEntries(Object.entries(others).filter(([poolName]) => isListed(poolName)));
   activity.hasPools = pools.length > 0;
   activity.scanning = activity.scanning?.filter(isListed);
   activity.suspended = pools.filter(({ health }) => health === 'SUSPENDED').map((entry) => entry.name);

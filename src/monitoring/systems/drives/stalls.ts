@@ -37,22 +37,6 @@ function stuckPoolSign(node: string, { syncing = {} }: DiskActivity): StallSign 
   };
 }
 
-function unansweredSign(node: string, { unanswered: all = {}, isSilent }: DiskActivity): StallSign | undefined {
-  const lasting = longest(Object.values(all));
-  if (!lasting || lengthOf(lasting) === 0) return undefined;
-  const pools = Object.keys(all).filter(Boolean);
-  let title = `ZFS does NOT ANSWER on ${node}`;
-  if (pools.length > 0) title += `: ${listFirstNames(pools, 3)}`;
-  return {
-    severity: 'error',
-    title,
-    means: ['Questions about its pools run out of time. A disk may hang, and with it the guests on that pool.'],
-    // Where the whole node answers nothing, its pools are not known to be the cause.
-    after: isSilent ? 'shown' : STUCK_FOR,
-    lasting,
-  };
-}
-
 function pressureSign(node: string, { pressure }: DiskActivity, context: SystemContext): StallSign | undefined {
   if (!pressure) return undefined;
   const share = `about ${Math.round(pressure.percent / 10) * 10} % of the time`;
@@ -82,11 +66,9 @@ export function diskStallTrouble(
   activity: DiskActivity,
   context: SystemContext,
 ): DetectedTrouble | undefined {
-  const signs = [
-    stuckPoolSign(node, activity),
-    unansweredSign(node, activity),
-    pressureSign(node, activity, context),
-  ].filter((sign) => sign !== undefined);
+  const signs = [stuckPoolSign(node, activity), pressureSign(node, activity, context)].filter(
+    (sign) => sign !== undefined,
+  );
   const wait = shortenWait(STUCK_FOR, context);
   // A sign that has not lasted must neither open the alert nor raise one that is open.
   const sign = signs.find(({ after, lasting }) => after !== 'shown' && lengthOf(lasting) >= Math.min(after, wait));

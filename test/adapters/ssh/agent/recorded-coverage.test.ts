@@ -17,6 +17,7 @@ const NEEDS_PROXMOX: Readonly<Record<string, readonly string[]>> = {
     'backups',
   ],
   'ha-manager': ['node.maintenance', 'ha.add', 'ha.set', 'ha.remove', 'ha.rule', 'ha.group'],
+  pvedaemon: ['workers'],
   qm: ['vm.discard', 'filesystems', 'vmaddresses'],
 };
 /** test/system/systems runs this question against a real Ceph, whose daemons are too heavy to emulate. */

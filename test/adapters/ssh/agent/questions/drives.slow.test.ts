@@ -26,3 +26,17 @@ test('the transaction group that a pool is writing out is read from the kernel',
     { name: 'tank', health: 'SUSPENDED', syncing: 42 },
   ]);
 });
+
+test('a worker of pvedaemon is held by a program or a disk, and not by a task that it has started', async () => {
+  const processes = [
+    '11 (pvedaemon worke) S 10',
+    '12 (pvedaemon worke) D 10',
+    '13 (pvedaemon worke) S 10',
+    '20 (zpool) D 11',
+    '21 (task UPID:ovh1:) S 13',
+    '22 (lvs) Z 13',
+  ];
+  const files = processes.map((line) => [`/proc/${Number.parseInt(line, 10)}/stat`, `${line} 1 1 0\n`]);
+  expect((await nodeWith(Object.fromEntries(files))('workers')).facts).toEqual({ held: 2 });
+  expect((await nodeWith({ '/proc/1/stat': '1 (systemd) S 0 1\n' })('workers')).state).toBe('absent');
+});

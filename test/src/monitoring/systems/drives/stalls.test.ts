@@ -24,11 +24,6 @@ describe('a stall', () => {
     ]);
   });
 
-  test('is a zpool that runs out of time while the node answers, and not a node that answers nothing', () => {
-    const hangs = (status: unknown) => minutes(new DrivesDriver(), 7, () => ({ 'disks/zfs': 596, status }));
-    expect([hangs({}), hangs(596)]).toEqual([['opens error: ZFS does NOT ANSWER on ovh1'], []]);
-  });
-
   const hour = (bad: number, high: object, low: object = { iowait: 0.01 }) => ({
     'rrddata?timeframe=hour': Array.from({ length: 60 }, (_, n) => ({ time: n * 60, ...(n < 60 - bad ? low : high) })),
   });

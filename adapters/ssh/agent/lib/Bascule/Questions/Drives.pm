@@ -1,6 +1,7 @@
 package Bascule::Questions::Drives;
 
-# The questions about drives: which of them sleep, and whether a pool still gets its writes out.
+# The questions about drives: which of them sleep, whether a pool still gets its writes out, and whether
+# workers of pvedaemon wait for one.
 
 use strict;
 use warnings;
@@ -10,7 +11,7 @@ use Bascule::Answers qw(absent);
 use Bascule::Commands qw(command);
 use Bascule::Node::Files qw(file_text folder_names);
 use Bascule::Registry qw(%QUESTION);
-use Bascule::Settings qw(%PROGRAM $QUESTION_WAIT);
+use Bascule::Settings qw(%PROGRAM $QUESTION_WAIT $ROOT);
 
 $PROGRAM{smartctl} = '/usr/sbin/smartctl';
 
@@ -39,6 +40,37 @@ sub drives_txgs {
     }
     return @pools ? { pools => \@pools } : absent('there is no ZFS pool');
 }
+
+# Returns pid, name, state and parent of each process. One may end while it is read.
+sub drives_processes {
+    my @all;
+    for my $pid (map { /\A([0-9]+)\z/x } folder_names('/proc')) {
+        open my $file, '<', "$ROOT/proc/$pid/stat" or next;
+        my ($name, $state, $parent) = (readline($file) // '') =~ /\A[0-9]+[ ][(](.*)[)][ ](\S)[ ]([0-9]+)[ ]/x;
+        close $file or next;
+        push @all, { pid => $pid, name => $name, state => $state, parent => $parent } if defined $name;
+    }
+    return @all;
+}
+
+# A worker waits if it sleeps in the kernel for a disk, or has a child that is no task. The kernel cuts names short.
+sub drives_waiting_workers {
+    my @all     = drives_processes();
+    my @workers = grep { $_->{name} =~ /\Apvedaemon[ ]worke/x } @all;
+    absent('pvedaemon does not run') if !@workers;
+    my %has_program = map { $_->{parent} => 1 } grep { $_->{state} ne 'Z' && $_->{name} !~ /\Atask[ ]/x } @all;
+    return map { $_->{pid} } grep { $_->{state} eq 'D' || $has_program{ $_->{pid} } } @workers;
+}
+
+# A worker that is only busy has moved on a second later.
+sub drives_workers {
+    my %waited = map { $_ => 1 } drives_waiting_workers();
+    return { held => 0 } if !%waited;
+    sleep 1;
+    return { held => scalar grep { $waited{$_} } drives_waiting_workers() };
+}
+
+$QUESTION{workers} = { run => \&drives_workers };
 
 $QUESTION{asleep} = { run => \&drives_asleep };
 $QUESTION{txgs}   = { run => \&drives_txgs };

@@ -1,0 +1,284 @@
+import { z } from 'zod';
+import { MINUTE, toSeconds } from '../../src/core/basics/time-units.ts';
+import type { Clock } from '../../src/core/clock.ts';
+import {
+  describeSubject,
+  type HungRead,
+  heldWorkers,
+  MAX_HELD_WORKERS,
+  storageOfSubject,
+  type WorkerGateControl,
+  type WorkerGateParts,
+} from '../../src/core/cluster/hung-reads.ts';
+import { Failed, failure, unlessFailed } from '../../src/core/failure.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
+import { capitalize } from '../../src/core/text/format.ts';
+import { outsideDeadline } from '../../src/core/waiting/bystanders.ts';
+import type { Awaited } from '../../src/core/waiting/deadline.ts';
+import { isTimeoutAnswer, isTimeoutError, wasConnectionCut } from './error-kinds.ts';
+import type { ApiParams, ApiResponse } from './http.ts';
+import { HungReadRecords } from './hung-read-records.ts';
+import { NotConnected } from './tls.ts';
+import { NodeReports, type WorkerRead } from './worker-reads.ts';
+
+/** A read that takes this long is recorded until it answers, so that it counts even if the line or the bot dies first. */
+const OVERDUE_MS = 2_000;
+/** A command does not wait much longer than this for a storage that it can do without. */
+const SLOW_MS = 1_000;
+const PING_MS = 3_000;
+/** The pause before a hung read is judged, and between two questions to the node program. */
+const REVIEW_EVERY = MINUTE;
+
+const WorkersAnswer = z.object({ held: z.number() });
+/** A large journal is only slow, so its second try asks for no line. */
+const EMPTY_LOG = { limit: 1, since: '2100-01-01' };
+
+interface Read {
+  readonly path: string;
+  readonly query: ApiParams;
+}
+
+interface Running extends WorkerRead {
+  readonly ended: Promise<void>;
+  /** Its worker is counted in the records. */
+  isRecorded: boolean;
+}
+
+/** The gate has not sent a read. */
+export class HeldBack extends Failed {
+  readonly unread: Awaited;
+  /** What it asks about is not known to hang, but the node has no worker to spare. */
+  readonly isForAnother: boolean;
+
+  constructor(cluster: string, { node, subject }: WorkerRead, hung: HungRead, isForAnother: boolean) {
+    const [asked, culprit] = [describeSubject(subject), describeSubject(hung.subject)];
+    const recheck = asCode(`{root}alert recheck node:${node}`);
+    super(
+      failure('unavailable', {
+        what: `${capitalize(asked.name)} was not read on ${node}: cluster ${cluster}`,
+        why: `${capitalize(culprit.name)} does not answer on ${node}, and more questions could block logins there`,
+        next: cardText`on ${node}: ${asCode(culprit.check)}; then ${recheck}`,
+        sent: 'no',
+      }),
+    );
+    const isStorage = storageOfSubject(subject) !== undefined;
+    this.unread = isStorage ? { cluster, name: asked.name } : { cluster, node, name: `${asked.name} on ${node}` };
+    this.isForAnother = isForAnother;
+  }
+}
+
+/**
+ * Every read of monitoring, commands and plans passes here. Of those that can hold a worker of pvedaemon for good, a node
+ * gets one for each subject and two in all. One that has timed out keeps its place until there is a sign of recovery.
+ */
+export class WorkerGate implements WorkerGateControl {
+  readonly #cluster: string;
+  readonly #clock: Pick<Clock, 'now'>;
+  /** Sends a read past the gate. */
+  readonly #send: (read: Read, timeoutMs?: number) => Promise<ApiResponse>;
+  readonly #records: HungReadRecords;
+  readonly #reports = new NodeReports();
+  readonly #running = new Set<Running>();
+  readonly #slowSubjects = new Set<string>();
+  readonly #reviews = new Map<string, Promise<void>>();
+  readonly #reviewedAt = new Map<string, number>();
+
+  constructor(cluster: string, clock: Pick<Clock, 'now'>, send: (read: Read, ms?: number) => Promise<ApiResponse>) {
+    this.#cluster = cluster;
+    this.#clock = clock;
+    this.#send = send;
+    this.#records = new HungReadRecords(cluster);
+  }
+
+  attach(parts: WorkerGateParts): void {
+    this.#records.parts = parts;
+  }
+
+  /** Whether this storage has ever answered, but late. */
+  isSlow(storage: string): boolean {
+    return this.#slowSubjects.has(`storage/${storage}`);
+  }
+
+  saved(): Promise<void> {
+    return this.#records.saved;
+  }
+
+  /** Sends the read when it is its turn, or throws HeldBack. */
+  async pass(read: Read, send: () => Promise<ApiResponse>): Promise<ApiResponse> {
+    const work = this.#reports.workerReadOf(read.path, read.query);
+    if (!work) {
+      const answer = await send();
+      if (read.path === '/cluster/resources' && !read.query['type'])
+        this.#reports.take((answer.body as { data?: unknown } | null | undefined)?.data, this.#now());
+      return answer;
+    }
+    await this.#records.load();
+    for (let ahead = this.#readsAhead(work); ahead.length > 0; ahead = this.#readsAhead(work))
+      await Promise.race(ahead.map(({ ended }) => ended));
+    return this.#run(work, read, send);
+  }
+
+  /** Returns the reads that this one must wait for. It throws if waiting would not help. */
+  #readsAhead(work: WorkerRead): Running[] {
+    const { node, subject, touches } = work;
+    const running = this.#runningOn(node);
+    const overlaps = (other: Running) => touches.includes(other.subject) || other.touches.includes(subject);
+    const alike = running.filter((other) => overlaps(other) && (!work.isBrief || other.isRecorded));
+    if (alike.length > 0) return alike;
+    const hung = this.#records.all.filter((read) => read.node === node);
+    const own = hung.find((read) => touches.includes(read.subject));
+    const places = work.isSuspect ? MAX_HELD_WORKERS - 1 : MAX_HELD_WORKERS;
+    if (!own && this.#workersInUse(node) < places) return [];
+    if (!own && running.length > 0) return running;
+    // Where monitoring is off, nothing else looks for signs of recovery.
+    void this.#reviewIfDue(node);
+    // With nothing under way, only hung reads can have used up the places.
+    throw new HeldBack(this.#cluster, work, own ?? hung[0]!, !own);
+  }
+
+  #runningOn(node: string): Running[] {
+    return [...this.#running].filter((other) => other.node === node);
+  }
+
+  #workersInUse(node: string): number {
+    return heldWorkers(this.#records.all, node) + this.#runningOn(node).filter(({ isRecorded }) => !isRecorded).length;
+  }
+
+  async #run(work: WorkerRead, { path, query }: Read, send: () => Promise<ApiResponse>, isRetry = false) {
+    const { node, subject } = work;
+    const [at, began, ended] = [this.#now(), performance.now(), Promise.withResolvers<void>()];
+    const running: Running = { ...work, ended: ended.promise, isRecorded: false };
+    const record = () => {
+      const before = this.#records.find(work);
+      if (running.isRecorded && before) return;
+      running.isRecorded = true;
+      const tried = { node, subject, path, query, at, uptime: this.#reports.node(node)?.uptime };
+      this.#records.set(work, { ...tried, since: before?.since ?? at, workers: (before?.workers ?? 0) + 1 });
+    };
+    const earlier = this.#records.find(work);
+    const takeBack = () => {
+      const counted = running.isRecorded ? this.#records.find(work) : undefined;
+      if (!counted) return;
+      this.#records.set(work, counted.workers > 1 ? { ...(earlier ?? counted), workers: counted.workers - 1 } : undefined);
+    };
+    const noteTimeout = async () => {
+      record();
+      this.#amend(work, { wasCutOff: !(await this.#answers(node)) });
+    };
+    this.#running.add(running);
+    if (isRetry) record();
+    const timer = setTimeout(record, OVERDUE_MS);
+    try {
+      const answer = await send();
+      // A 596 also comes of a wrong certificate between two nodes, and then no worker was reached.
+      if (isTimeoutAnswer(answer) && !/certificate|tls|ssl/i.test(answer.reason)) await noteTimeout();
+      else if (isRetry && answer.status <= 500 && ![401, 403].includes(answer.status)) this.#records.set(work);
+      else takeBack();
+      if (answer.status === 200 && performance.now() - began > SLOW_MS) this.#slowSubjects.add(subject);
+      return answer;
+    } catch (error) {
+      const isCut = wasConnectionCut(error);
+      // A connection that is cut at once was stale. When the bot itself closes one, its record stays as it is.
+      if (isTimeoutError(error) || (isCut && performance.now() - began >= OVERDUE_MS)) await noteTimeout();
+      else if (isCut || error instanceof NotConnected) takeBack();
+      throw error;
+    } finally {
+      clearTimeout(timer);
+      this.#running.delete(running);
+      ended.resolve();
+    }
+  }
+
+  #amend(place: Pick<HungRead, 'node' | 'subject'>, fields: Partial<HungRead>): void {
+    const read = this.#records.find(place);
+    if (read) this.#records.set(read, { ...read, ...fields });
+  }
+
+  /** pveproxy answers this without a worker. */
+  #answers(node: string): Promise<boolean> {
+    return this.#send({ path: `/nodes/${node}/version`, query: {} }, PING_MS).then(
+      ({ status }) => status === 200,
+      () => false,
+    );
+  }
+
+  async review(): Promise<readonly HungRead[]> {
+    await this.#records.load();
+    await Promise.all([...new Set(this.#records.all.map(({ node }) => node))].map((node) => this.#reviewIfDue(node)));
+    return this.#records.all;
+  }
+
+  async recheck(node: string, isConfirmed: boolean) {
+    await this.#records.load();
+    const hungThere = () => this.#records.all.filter((read) => read.node === node);
+    const before = hungThere();
+    await this.#inTurn(node, () => this.#reviewNode(node, isConfirmed ? 'confirmed' : 'asked'));
+    return { before, after: hungThere() };
+  }
+
+  #reviewIfDue(node: string): Promise<void> | undefined {
+    const isDue = Math.abs(this.#now() - (this.#reviewedAt.get(node) ?? 0)) >= REVIEW_EVERY;
+    if (!isDue) return this.#reviews.get(node);
+    this.#reviewedAt.set(node, this.#now());
+    return this.#inTurn(node, () => this.#reviewNode(node));
+  }
+
+  #inTurn(node: string, review: () => Promise<void>): Promise<void> {
+    const done = Promise.resolve(this.#reviews.get(node))
+      .then(() => outsideDeadline(review))
+      .catch((error: unknown) =>
+        this.#records.parts?.log.warn(
+          { cluster: this.#cluster, node, error: String(error) },
+          'a hung read was not checked',
+        ),
+      );
+    this.#reviews.set(node, done);
+    return done;
+  }
+
+  async #reviewNode(node: string, person?: 'asked' | 'confirmed'): Promise<void> {
+    const isRipe = ({ at }: HungRead) => person !== undefined || Math.abs(this.#now() - at) >= REVIEW_EVERY;
+    const isUnderWay = ({ subject }: HungRead) => this.#runningOn(node).some((other) => other.subject === subject);
+    const places = this.#records.all.filter((read) => read.node === node && isRipe(read) && !isUnderWay(read));
+    if (places.length === 0 || this.#reports.node(node)?.status === 'offline' || !(await this.#answers(node))) return;
+    for (const place of places) {
+      // Each try may take another worker, so the node is asked before each.
+      const held = await this.#countHeldWorkers(node);
+      const read = this.#records.find(place);
+      if (!read || isUnderWay(read)) continue;
+      const sign = this.#reports.signOf(read, this.#now(), held, this.#records.all);
+      if (held && !read.wasHeld) this.#amend(read, { wasHeld: true });
+      if (this.#reports.isAway(read) && !read.wasAway) this.#amend(read, { wasAway: true });
+      if (sign === 'ended') {
+        this.#records.set(read);
+        continue;
+      }
+      // No word of a person counts against what the node itself shows.
+      const isOver = person !== undefined && (held === 0 || (person === 'confirmed' && (held ?? 0) < MAX_HELD_WORKERS));
+      const isWanted = sign === 'possible' || (person !== undefined && !held);
+      const isLikely = (sign === 'likely' || isOver) && this.#runningOn(node).length === 0;
+      if (isLikely || (isWanted && this.#workersInUse(node) < MAX_HELD_WORKERS)) await this.#retry(read);
+      // A sign that has proved wrong is not believed for the next read.
+      if (isLikely && this.#records.find(read)) return;
+    }
+  }
+
+  /** Only the very read that hung shows that it works again. */
+  async #retry({ node, subject, path, query }: HungRead): Promise<void> {
+    const read = { path, query: subject === 'journal' ? EMPTY_LOG : query };
+    const work = { touches: [subject], ...this.#reports.workerReadOf(path, query), node, subject };
+    await this.#run(work, read, () => this.#send(read), true);
+  }
+
+  /** It is undefined without SSH, and for a node program that cannot tell. */
+  async #countHeldWorkers(node: string): Promise<number | undefined> {
+    const nodes = this.#records.parts?.nodes;
+    if (!nodes?.has(node)) return undefined;
+    const answer = (await unlessFailed(() => nodes.systemFacts(node, { workers: {} })))?.['workers'];
+    return answer?.state === 'ok' ? WorkersAnswer.safeParse(answer.facts).data?.held : undefined;
+  }
+
+  #now(): number {
+    return toSeconds(this.#clock.now());
+  }
+}

@@ -1,0 +1,73 @@
+import type { World } from './world.ts';
+
+/** The programs that pvedaemon waits for without a time limit. */
+export type HangingProgram = 'zpool' | 'lvm' | 'smartctl' | 'journalctl';
+
+/** The default of pvedaemon. */
+const WORKERS = 3;
+
+interface HeldWorker {
+  readonly node: string;
+  readonly bootedAt: number;
+  readonly path: string;
+  readonly isOver: () => boolean;
+}
+
+/** The workers of each node's pvedaemon. One that waits for something that hangs stays busy after its client has left. */
+export class DaemonWorkers {
+  /** pveproxy waits this long for a worker's answer. A test whose clock stands still while the bot asks sets 0. */
+  proxyTimeoutMs = 30_000;
+  readonly #world: World;
+  /** `ovh1/zpool` */
+  readonly #hanging = new Set<string>();
+  readonly #waiting = new Set<() => void>();
+  #held: HeldWorker[] = [];
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  switchProgram(node: string, program: HangingProgram, works: boolean): void {
+    if (works) this.#hanging.delete(`${node}/${program}`);
+    else this.#hanging.add(`${node}/${program}`);
+    this.wake();
+  }
+
+  hangs(node: string, program: HangingProgram): boolean {
+    return this.#hanging.has(`${node}/${program}`);
+  }
+
+  /** The paths of the calls that hold a worker now. */
+  heldOn(node: string): string[] {
+    this.#held = this.#held.filter((held) => held.bootedAt === this.#world.node(held.node).bootedAt && !held.isOver());
+    return this.#held.filter((held) => held.node === node).map(({ path }) => path);
+  }
+
+  areAllHeld(node: string): boolean {
+    return this.heldOn(node).length >= WORKERS;
+  }
+
+  hold(node: string, path: string, isOver: () => boolean): void {
+    if (this.areAllHeld(node)) return;
+    this.#held.push({ node, bootedAt: this.#world.node(node).bootedAt, path, isOver });
+    if (this.areAllHeld(node))
+      this.#world.harms.note('workers', `all workers of pvedaemon on ${node} hang in ${this.heldOn(node).join(', ')}`);
+  }
+
+  /** Resolves once the condition holds, which is looked at whenever a hang ends. */
+  until(isMet: () => boolean): Promise<void> {
+    return new Promise((resolve) => {
+      const look = () => {
+        if (!isMet()) return;
+        this.#waiting.delete(look);
+        resolve();
+      };
+      this.#waiting.add(look);
+      look();
+    });
+  }
+
+  wake(): void {
+    for (const look of [...this.#waiting]) look();
+  }
+}

@@ -1,0 +1,116 @@
+import { worded } from '../../core/alerts/advice.ts';
+import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
+import { type DetectorWorld, endsAs } from '../../core/alerts/news.ts';
+import { MINUTE } from '../../core/basics/time-units.ts';
+import {
+  describeSubject,
+  HungRead,
+  heldWorkers,
+  MAX_HELD_WORKERS,
+  storageOfSubject,
+} from '../../core/cluster/hung-reads.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
+import { capitalize, listFirstNames } from '../../core/text/format.ts';
+import { readableRows } from '../detectors/read-answers.ts';
+import { isIgnoredInConfig } from '../systems/detector.ts';
+import { diskStallKey } from '../systems/drives/stalls.ts';
+import { isPostedAsShare } from '../systems/shares/troubles.ts';
+import type { Trouble } from '../systems/tracking.ts';
+import { poolRow } from '../systems/zfs-pools/kernel.ts';
+import { ZFS_POOL_LIST_PATH, ZFS_POOL_PATH } from '../systems/zfs-pools/status.ts';
+import { defineCondition } from './condition.ts';
+
+/** Posts the reads that have timed out, and that the bot no longer sends so as to leave pvedaemon a worker. */
+
+export const HUNG_READS_ENDPOINT = 'bot:hung-reads';
+
+/** The node shows that a worker still waits after this long, so it was not just one slow answer. */
+const STUCK_FOR = 3 * MINUTE;
+/** Without such a sign, the second try has had its turn by then. */
+const UNREAD_FOR = 10 * MINUTE;
+
+interface HungReadsMemory {
+  /** By node, the names of its pools when they were last listed. */
+  readonly pools: Record<string, string[]>;
+}
+
+interface ToldRead {
+  readonly node: string;
+  readonly subject: string;
+  readonly isNodeFull: boolean;
+}
+
+const keyOf = ({ node, subject }: HungRead): string => `${diskStallKey(node)}/${subject}`;
+
+export const hungReadsDetector = defineCondition<HungReadsMemory, ToldRead>({
+  name: 'hung reads',
+  kinds: { bad: 'not-monitored', ok: 'monitored-again' },
+  postsAgainOn: ['isNodeFull'],
+  initialMemory: { pools: {} },
+  readsEndpoint: (endpoint) => endpoint === HUNG_READS_ENDPOINT || ZFS_POOL_LIST_PATH.test(endpoint),
+  readAnswer(memory, { endpoint, status, data }, context) {
+    const [, listed] = ZFS_POOL_LIST_PATH.exec(endpoint) ?? [];
+    if (listed && status === 200) memory.pools[listed] = readableRows(poolRow, data).map(({ name }) => name);
+    if (listed) return undefined;
+    const all = readableRows(HungRead, data);
+    const wanted = all.filter((read) => !isIgnoredInConfig(keyOf(read), context));
+    return {
+      troubles: wanted.map((read) => troubleOf(read, all, memory, context.world)),
+      endOf({ node, subject }, { key }) {
+        const isOver = node in context.world.nodes && !all.some((read) => keyOf(read) === key);
+        const what = `${describeSubject(subject).name} on ${node}`;
+        const kind = subject === 'zfs' ? 'drive-ok' : 'monitored-again';
+        return { kind, node, ...endsAs(isOver), ...worded(isOver ? `${capitalize(what)} no longer hangs` : what) };
+      },
+    };
+  },
+});
+
+function troubleOf(
+  read: HungRead,
+  all: readonly HungRead[],
+  memory: HungReadsMemory,
+  world: DetectorWorld,
+): Trouble<ToldRead> {
+  const { node, subject, since } = read;
+  const { name, check } = describeSubject(subject);
+  const isNodeFull = heldWorkers(all, node) >= MAX_HELD_WORKERS;
+  const [, , pool] = ZFS_POOL_PATH.exec(read.path) ?? [];
+  const pools = pool ? [decodeURIComponent(pool)] : (memory.pools[node] ?? []);
+  let title = `${capitalize(name)} does NOT ANSWER on ${node}`;
+  if (subject === 'zfs' && pools.length > 0)
+    title += `: ${pools.length > 1 ? 'one of ' : ''}${listFirstNames(pools, 3)}`;
+  const unread = isNodeFull ? `the disks, storages and backups on ${node}` : 'it';
+  const lines = [
+    'A question to it ran out of time. A disk or a server may hang, and with it the guests that use it.',
+    `More questions could block logins on ${node}, so Bascule does not check ${unread} for now.`,
+  ];
+  const says = cardText`on ${node}, read dmesg and run ${asCode(check)}. Once the hang is over, press Check again.`;
+  return {
+    key: keyOf(read),
+    told: { node, subject, isNodeFull },
+    kind: subject === 'zfs' ? 'drive-trouble' : 'not-monitored',
+    severity: subject === 'journal' && !isNodeFull ? 'warning' : 'error',
+    node,
+    since,
+    after: isExplained(read, isNodeFull, world) ? 'shown' : waitFor(read),
+    ...worded(title, lines, { id: 'end-hang', says, needs: [node] }),
+    offers: [{ label: 'Check again', command: 'alert recheck', options: { node } }],
+  };
+}
+
+function waitFor({ workers, wasHeld, wasCutOff }: HungRead): number {
+  if (workers >= MAX_HELD_WORKERS && wasCutOff === false) return 0;
+  return wasHeld ? STUCK_FOR : UNREAD_FOR;
+}
+
+/** Another alert names the cause, or the whole node answers nothing. */
+function isExplained({ node, subject, wasCutOff, workers }: HungRead, isNodeFull: boolean, world: DetectorWorld) {
+  if (world.nodes[node]?.online === false || (wasCutOff && workers < MAX_HELD_WORKERS)) return true;
+  if (isNodeFull) return false;
+  const id = storageOfSubject(subject);
+  if (id && (isPostedAsShare(id, world) || [id, `${node}/${id}`].some((key) => world.storageAlert(key).isOffline)))
+    return true;
+  const causes = [diskStallKey(node), ALERT_KEYS.ofSanNode.of({ node, matter: 'cut-off' })];
+  return world.posted.some(({ key }) => causes.includes(key));
+}
