@@ -3,6 +3,7 @@ import type { Schedule } from '../src/core/commands/schedule.ts';
 import { factorReset } from './2fa/reset.ts';
 import { alertAck } from './alert/ack.ts';
 import { alertList } from './alert/list.ts';
+import { alertRecheck } from './alert/recheck.ts';
 import { alertShow } from './alert/show.ts';
 import { alertSilence } from './alert/silence.ts';
 import { alertSnooze } from './alert/snooze.ts';
@@ -155,6 +156,7 @@ export const commands: readonly Command[] = [
   factorReset,
   alertAck,
   alertList,
+  alertRecheck,
   alertShow,
   alertSilence,
   alertSnooze,
