@@ -286,10 +286,9 @@ export type ReadOnlyClient = Pick<
   | 'download'
   | 'stream'
   | 'hangingNodes'
-  | 'gate'
   | 'slots'
   | 'nodeNames'
->;
+> & { readonly gate: Pick<WorkerGate, 'isSlow'> };
 
 /** The answer may have any status. Without one, `error` says why. */
 export interface AnswerOrError {

@@ -207,8 +207,8 @@ export class StorageStateReader extends CachingReader {
   #involveIfServerIsAlive(node: string, id: string): void {
     const ask = async () => {
       if (!(await this.#isBackupServer(id))) return;
-      const rows = (await this.resources()).filter((row) => row.storage === id && row.status === 'available');
-      const other = rows.find((row) => row.node !== node)?.node;
+      const rows = (await this.resources()).filter((row) => row.type === 'storage');
+      const other = rows.find((row) => row.storage === id && row.status === 'available' && row.node !== node)?.node;
       await this.client.get(apiReads.storageAnswers(other ?? node, id));
       involve([id]);
     };

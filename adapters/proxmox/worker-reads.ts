@@ -69,7 +69,7 @@ export class NodeReports {
       return { node, subject: touches[0], touches };
     }
     if (area === 'vzdump' && rest !== 'extractconfig') return undefined;
-    const id = area === 'vzdump' ? String(query['volume']).split(':')[0] : rest;
+    const id = area === 'vzdump' ? String(query['volume']).replace(/:.*/s, '') : rest;
     const storages = this.#storages(node);
     // The list of storages, and the status of any one, activate all that take the content which is asked for.
     if (id === '' || path.endsWith('/status')) {

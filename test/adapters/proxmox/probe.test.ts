@@ -26,6 +26,7 @@ function told(answers: Told): ReadOnlyClient {
     urls: [],
     closing: new AbortController().signal,
     hangingNodes: new HangingNodes(),
+    gate: { isSlow: () => false },
     slots: new ReadSlots(),
     nodeNames: new Map(),
     prefer: () => undefined,

@@ -16,7 +16,7 @@ test.each([
   });
   onTestFinished(() => world.close());
   const sim = world.fleet.cluster('s1');
-  if ('shell' in settings) sim.nodeProgram('s1a').config.verbs = [];
+  if ('shell' in settings) sim.nodeProgram('s1a').config!.verbs = [];
   const { workers } = sim.world;
   workers.proxyTimeoutMs = 0;
   await world.startBot();
