@@ -1,10 +1,15 @@
-import type { World } from './world.ts';
+import type { Harms } from './harms.ts';
 
 /** The programs that pvedaemon waits for without a time limit. */
 export type HangingProgram = 'zpool' | 'lvm' | 'smartctl' | 'journalctl';
 
 /** The default of pvedaemon. */
 const WORKERS = 3;
+
+interface World {
+  readonly harms: Harms;
+  node(name: string): { readonly bootedAt: number };
+}
 
 interface HeldWorker {
   readonly node: string;

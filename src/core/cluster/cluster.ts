@@ -286,14 +286,10 @@ export interface ClusterConnection {
    * answers instead is asked first from then on.
    */
   observe(endpoint: string, options?: { readonly not?: readonly string[] }): Promise<Observation>;
-  /**
-   * Makes the same GET at every known address at once, to hear what each node says itself. It does not change which
-   * node is asked first.
-   */
+  /** Makes the same GET at all addresses at once, to hear each node itself. The one that is asked first stays so. */
   observeAllNodes(endpoint: string): Promise<readonly Observation[]>;
   /** Asks every address at once for what it knows by heart, and resolves with the first answer. It never throws. */
   answersAnywhere(): Promise<boolean>;
-  /** It keeps reads that hang from taking all workers of a node. */
   readonly gate?: WorkerGateControl | undefined;
   readonly writer: ClusterWriter;
   readonly guestLookup: GuestLookup;

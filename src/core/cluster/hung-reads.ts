@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import type { Log } from '../log.ts';
-import type { NodeReader } from '../node-program/nodes.ts';
-import type { Store } from '../store/store.ts';
+import type { NodeAnswer, NodeQuestions } from '../systems/systems.ts';
 
 /**
  * A node's pvedaemon has three workers, which also serve every login and change. A read that waits for a disk or a
@@ -34,11 +33,19 @@ export const HungRead = z.object({
 });
 export type HungRead = z.output<typeof HungRead>;
 
+interface NodePrograms {
+  has(node: string): boolean;
+  systemFacts(node: string, questions: NodeQuestions): Promise<Readonly<Record<string, NodeAnswer>>>;
+}
+
 export interface WorkerGateParts {
-  readonly store: Pick<Store, 'setting' | 'saveSetting'>;
+  readonly store: {
+    setting(name: string): Promise<string | undefined>;
+    saveSetting(name: string, value: string): Promise<void>;
+  };
   /** Other bots read the same cluster, so what is stored may change at any time. */
   readonly isShared: boolean;
-  readonly nodes: Pick<NodeReader, 'has' | 'systemFacts'> | undefined;
+  readonly nodes: NodePrograms | undefined;
   readonly log: Log;
 }
 
