@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
 import { isRecord, parseJson } from '../../src/core/basics/json.ts';
+import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
 import { sshKeyFingerprint } from '../../src/core/people/ssh-key-fingerprint.ts';
 import type { Faults, SshFault } from './cluster/faults.ts';
 import { encodeAnswer, FAULT_EXIT_CODES, type FaultKind } from './node-program/answer.ts';
@@ -41,12 +42,19 @@ export function newSshKey(): { readonly private: string; readonly public: string
 /** OpenSSH 9.2 allows this many sessions by default, and refuses more with reason 2. */
 const MAX_SESSIONS = 10;
 
+/** These are the defaults of fail2ban. It counts a refused account, but not a key that is merely wrong. */
+const BAN = { refusals: 5, withinMs: toMs(10 * MINUTE) };
+
 /**
  * The sshd of one node: one account, one key, and behind it the forced command, whatever was asked for. Nothing but
  * `exec`: no shell, terminal, subsystem or forwarding. It goes dark and comes back on the same port.
  */
 export class SshListener {
   readonly program: SimulatedNodeProgram;
+  /** A test may switch it off, as an `AllowUsers` without the account does. Open connections stay. */
+  allowsAccount = true;
+  /** When it refused an account, in epoch milliseconds. */
+  readonly refusedLogins: number[] = [];
   readonly #faults: Faults;
   readonly #seen: SeenSshCall[];
   readonly #user: string;
@@ -117,11 +125,15 @@ export class SshListener {
 
   #connected(client: Connection, socket: Socket): void {
     let openSessions = 0;
+    let wasRefused = false;
     client.on('error', () => {}); // A client may disconnect at any time.
     client.on('authentication', (context) => {
+      const isAllowed = this.allowsAccount && context.username === this.#user;
+      if (!isAllowed && !wasRefused) this.#countRefusal();
+      wasRefused ||= !isAllowed;
       const isAuthorized =
+        isAllowed &&
         context.method === 'publickey' &&
-        context.username === this.#user &&
         context.key.data.equals(this.#authorized.getPublicSSH()) &&
         (!context.signature ||
           (context.blob !== undefined &&
@@ -142,6 +154,14 @@ export class SshListener {
       // Without listeners ssh2 refuses all other requests: pty, shell, subsystem, env, agent, forwarding.
       session.on('exec', (accepted, _rejected, info) => this.#exec(accepted(), info.command, socket));
     });
+  }
+
+  #countRefusal(): void {
+    const { node, world } = this.program;
+    const now = world.clock.now();
+    this.refusedLogins.push(now);
+    if (this.refusedLogins.filter((at) => now - at <= BAN.withinMs).length >= BAN.refusals)
+      world.harms.note('ssh-ban', `${node} has refused so many logins that fail2ban would ban the client's address`);
   }
 
   #exec(channel: ServerChannel, original: string, socket: Socket): void {

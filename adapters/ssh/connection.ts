@@ -1,7 +1,8 @@
 import type { Duplex } from 'node:stream';
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
-import type { Clock } from '../../src/core/clock.ts';
+import { type Clock, hasElapsed } from '../../src/core/clock.ts';
 import type { ChangedHostKey } from '../../src/core/node-program/nodes.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
 import { within } from '../../src/core/waiting/within.ts';
 import { SshConnectionError, safeNodeText } from './errors.ts';
 import {
@@ -49,6 +50,7 @@ export interface PersistentSshOptions {
   readonly host: SshHost;
   readonly login: SshCredentials;
   readonly clock: Clock;
+  readonly pauseClock: Clock;
   readonly alarms: Timeouts;
   readonly log: SshLog;
   readonly timings: SshTimings;
@@ -67,6 +69,12 @@ const MAX_PAUSE_MS = toMs(1);
 const CLOSE_TIMEOUT_MS = toMs(1);
 
 /**
+ * By default, fail2ban bans an address after five refused logins in ten minutes, and with it every admin who shares that
+ * address. This pause keeps its count at three, which leaves room for `bascule doctor`.
+ */
+const MINUTES_AFTER_REFUSAL = 4;
+
+/**
  * One persistent connection to one machine. It is made when first needed and again when it was lost; while it is
  * being made, all requests wait for the same attempt.
  */
@@ -76,6 +84,7 @@ export class PersistentSshConnection {
   #connecting: Promise<LoggedInConnection> | undefined;
   #live: LoggedInConnection | undefined;
   #generation = 0;
+  #lastRefusal: { readonly at: number; readonly error: SshConnectionError } | undefined;
 
   constructor(options: PersistentSshOptions) {
     this.#options = options;
@@ -145,10 +154,23 @@ export class PersistentSshConnection {
 
   #connectOnce(): Promise<LoggedInConnection> {
     if (this.#closing.signal.aborted) return Promise.reject(closedError());
+    const refusal = this.#lastRefusal;
+    if (refusal && !hasElapsed(toMs(MINUTES_AFTER_REFUSAL * MINUTE), refusal.at, this.#options.pauseClock.now()))
+      return Promise.reject(refusal.error);
     this.#connecting ??= this.#connect().finally(() => {
       this.#connecting = undefined;
     });
     return this.#connecting;
+  }
+
+  /** Only a refusal of the account or its key counts. A machine that is down or boots is tried again at once. */
+  #pauseIfRefused(error: unknown): never {
+    if (error instanceof SshConnectionError && error.kind === 'no-privilege') {
+      const next = cardText`${error.next}. To avoid a ban, Bascule tries to log in only every ${MINUTES_AFTER_REFUSAL} minutes`;
+      const again = new SshConnectionError(error.kind, error.why, next, error);
+      this.#lastRefusal = { at: this.#options.pauseClock.now(), error: again };
+    }
+    throw error;
   }
 
   async #connect(): Promise<LoggedInConnection> {
@@ -164,7 +186,7 @@ export class PersistentSshConnection {
         log.error({ node: name, expected, seen }, 'the host key is not the one in the config');
         this.#options.onChangedKey?.({ node: name, expected, seen });
       },
-    });
+    }).catch((error: unknown) => this.#pauseIfRefused(error));
     if (this.#closing.signal.aborted) {
       link.drop();
       throw closedError();

@@ -18,6 +18,8 @@ export interface SshAccessOptions extends SshCredentials {
   /** The node program's SHA-256 in hex. It is compared once per connection, before the first request. */
   readonly sha256?: string;
   readonly clock: Clock;
+  /** It times the pause after a refused login, which is no timeout of the network. The default is `clock`. */
+  readonly pauseClock?: Clock;
   readonly log: SshLog;
   readonly timings?: Partial<SshTimings>;
 }
@@ -31,6 +33,7 @@ export function openSsh(options: SshAccessOptions): NodeProgramTransport {
   let changedKeyListener = (_changed: ChangedHostKey): void => undefined;
   const common = {
     clock,
+    pauseClock: options.pauseClock ?? clock,
     alarms,
     log,
     timings,

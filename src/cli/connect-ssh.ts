@@ -14,7 +14,7 @@ export function connectSsh(config: Config, clock: Clock, log: Log, networkClock:
   return Object.entries(config.clusters).flatMap(([cluster, { shell }]) => {
     if (!shell) return [];
     const clusterLog = log.child({ cluster });
-    return [connectNodes(cluster, openClusterSsh(shell, networkClock, clusterLog), clock)];
+    return [connectNodes(cluster, openClusterSsh(shell, networkClock, clusterLog, clock), clock)];
   });
 }
 
@@ -22,6 +22,7 @@ export function openClusterSsh(
   shell: NonNullable<ClusterConfig['shell']>,
   clock: Clock,
   log: Log,
+  pauseClock: Clock = clock,
 ): NodeProgramTransport {
   const { key, agent, jump, nodes, copyHosts, user } = shell;
   return openSsh({
@@ -32,6 +33,7 @@ export function openClusterSsh(
     jump,
     sha256: nodeProgramSha256(),
     clock,
+    pauseClock,
     log,
   });
 }

@@ -288,6 +288,15 @@ describe('what can go wrong', () => {
     expect((await shell.hello('ovh1')).version).toBe('1.16.0');
   });
 
+  test('the fifth refused login in ten minutes is a harm', async () => {
+    simulator.sshd('ovh1').allowsAccount = false;
+    for (let tries = 0; tries < 5; tries += 1) {
+      expect(simulator.world.harms.all).toEqual([]);
+      expect((await failureOf(open(simulator).hello('ovh1'))).kind).toBe('no-privilege');
+    }
+    expect(simulator.world.harms.take()).toMatchObject([{ kind: 'ssh-ban' }]);
+  });
+
   test('a post-install script is told, not run, and only once', async () => {
     const args = { vmid: 103, run: 'run-1', script: `#!/bin/sh\necho done; touch ${tmpdir()}/bascule-ran; exit 3\n` };
     expect(await ask('ct.script', args)).toMatchObject({ exit: 3, stdout: { text: 'done\n' } });

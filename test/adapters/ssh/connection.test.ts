@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import { connectTo, type Opened, probe, run, startNode } from '../../support/fakes/ssh-client.ts';
-import { answer, type Call, type ShellServerOptions } from '../../support/fakes/ssh-server.ts';
+import { botKey, connectTo, type Opened, probe, run, startNode } from '../../support/fakes/ssh-client.ts';
+import { answer, type Call, newKey, type ShellServerOptions } from '../../support/fakes/ssh-server.ts';
 import { doubt, notSent } from './failure-kinds.ts';
 
 describe('a connection that dies', () => {
@@ -265,4 +265,21 @@ describe('through a jump host', () => {
     expect(await shell.ask('ovh1', run())).toBe('ok');
     expect(gate.logins).toBe(2);
   });
+});
+
+test('after a refused login, nobody knocks for four minutes, and then a mended login works', async () => {
+  let authorized = newKey().public;
+  const server = await startNode({ authorized: () => [authorized] });
+  const { shell, clock } = connectTo(server);
+  expect((await failureOf(shell.ask('ovh1', run()))).kind).toBe('no-privilege');
+  authorized = botKey.public;
+  clock.pass(239_000);
+  for (const asking of [() => shell.ask('ovh1', run()), () => shell.hello('ovh1')]) {
+    const failure = await failureOf(asking());
+    expect(failure).toMatchObject({ kind: 'no-privilege', sent: 'no' });
+    expect(failure.next).toContain('only every 4 minutes');
+  }
+  expect(server.knocks).toBe(1);
+  clock.pass(1000);
+  expect(await shell.ask('ovh1', run({ n: 1 }))).toEqual({ n: 1 });
 });
