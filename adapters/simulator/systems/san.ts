@@ -1,4 +1,5 @@
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
+import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import type { World } from '../cluster/world.ts';
 import type { FactsQuestion, FactsQuestions } from './question.ts';
 
@@ -38,6 +39,20 @@ const VOLUME_GROUP = {
   autoactivated: 0,
 };
 
+const lvmOnSan = sanQuestion((up) => (up.includes(true) ? { groups: [VOLUME_GROUP], thin: [] } : undefined));
+
+/** By node, the ten-minute periods in which LVM's tools have scanned its disks in vain. */
+const scansOf = cachePerObject((_: World) => new Map<string, Set<number>>());
+
+/** Every node has LVM's tools. Without a volume group they read all its disks each time (run with LVM 2.03). */
+function scanDisksInVain(world: World, node: string): void {
+  const period = Math.floor(world.clock.now() / toMs(10 * MINUTE));
+  const ofLastHour = new Set([...(scansOf(world).get(node) ?? []), period].filter((one) => Math.abs(period - one) < 6));
+  scansOf(world).set(node, ofLastHour);
+  if (ofLastHour.size >= 4)
+    world.harms.note('needless-scan', `${node} has no LVM, and its disks are scanned too often to sleep`);
+}
+
 export const sanQuestions: FactsQuestions = {
   multipath: sanQuestion((up) => {
     const paths = up.map((isUp, path) => ({
@@ -54,5 +69,14 @@ export const sanQuestions: FactsQuestions = {
       state: up[path] ? 'LOGGED_IN' : 'FAILED',
     })),
   })),
-  lvm: sanQuestion((up) => (up.includes(true) ? { groups: [VOLUME_GROUP], thin: [] } : undefined)),
+  lvm: {
+    answer(program, ...more) {
+      const { world, node } = program;
+      // The volume groups behind local storages are not simulated.
+      if (stateOf(world).isThere || world.storagesOf(node).some(({ type }) => type.startsWith('lvm')))
+        return lvmOnSan.answer(program, ...more);
+      scanDisksInVain(world, node);
+      return { state: 'ok', facts: { groups: [], thin: [] } };
+    },
+  },
 };

@@ -21,7 +21,9 @@ function queries(memory: SanMemory, context: SystemContext): SystemQuery[] {
   );
   // LVM reads every volume, and freezes with one that has no path.
   const mayAskLvm = (node: string) =>
-    withAgent.has(node) && !memory.standing[ALERT_KEYS.ofSanNode.of({ node, matter: 'cut-off' })];
+    withAgent.has(node) &&
+    !memory.standing[ALERT_KEYS.ofSanNode.of({ node, matter: 'cut-off' })] &&
+    !wasRecentlyWithoutLvm(node, memory, context);
   const lvmQueries = queryEachNode('lvm', memory.lvm, context, slowPaceSeconds(limits.pace));
   return [
     ...queryEachNode('multipath', memory.multipath, context),
@@ -32,6 +34,16 @@ function queries(memory: SanMemory, context: SystemContext): SystemQuery[] {
       .filter(([node, storages]) => storages.some(({ thin }) => thin) || memory.lvm[node]?.good?.facts.thin.length)
       .map(([node]) => ({ endpoint: `/nodes/${node}/disks/lvmthin`, every: limits.pace.health })),
   ];
+}
+
+/**
+ * Without a volume group, LVM's tools read every disk each time, and so wake those that sleep. Such a node is asked as
+ * seldom as its drives are, unless it gets a storage on LVM or a SAN.
+ */
+function wasRecentlyWithoutLvm(node: string, { lvm, had, storages }: SanMemory, { at, world }: SystemContext): boolean {
+  const { good, failed } = lvm[node] ?? {};
+  if (!good || failed || had[node] || storages[node]) return false;
+  return good.facts.groups.length + good.facts.thin.length === 0 && Math.abs(at - good.at) < world.limits.pace.slow;
 }
 
 function assess(memory: SanMemory, context: SystemContext): SystemAssessment | undefined {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
+import { HOUR } from '../../../../../src/core/basics/time-units.ts';
 import { cardsFile, deviceStory } from '../recorded-devices.ts';
 import { ofNodes } from '../storage-driver.ts';
-import { driver } from './sample-answers.ts';
+import { BOTH, driver, map } from './sample-answers.ts';
 
 const group = (more = {}) => ({
   name: 'san',
@@ -78,4 +79,26 @@ test('a thin pool that is not active, or has failed, is no all-clear', async () 
     'data-87-percent inactive extended',
   ];
   await expect(stories.map((one) => deviceStory('thin', one)).join('\n\n')).toMatchFileSnapshot(cardsFile('thin'));
+});
+
+const NO_LVM = { 'ssh:ovh1/lvm': { groups: [], thin: [] } };
+
+test.each([
+  ['has none', {}, undefined],
+  ['gets a storage on LVM', storage(0), 300],
+  ['gets a SAN', { 'ssh:ovh1/multipath': { maps: [map(BOTH)] } }, 300],
+  ['has a volume group', thin(), 300],
+  ['no longer answers', { 'ssh:ovh1/lvm': 504 }, 300],
+])('a node that was without LVM and %s is asked accordingly', (_, answers, every) => {
+  const san = driver(NO_LVM);
+  san.minutes(1, answers);
+  expect(san.asked(['ovh1'])['ssh:ovh1/lvm']).toBe(every);
+});
+
+test('a node without LVM is asked again after a day', () => {
+  const san = driver(NO_LVM);
+  san.at += 23 * HOUR;
+  expect(san.asked(['ovh1'])).not.toHaveProperty(['ssh:ovh1/lvm']);
+  san.at += HOUR;
+  expect(san.asked(['ovh1'])).toHaveProperty(['ssh:ovh1/lvm']);
 });
