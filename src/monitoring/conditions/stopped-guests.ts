@@ -103,8 +103,8 @@ function assessGuests(memory: StoppedGuestsMemory, context: Context, listed?: re
     const excuse = excuseOf(memory, downtime, world, at);
     down.heldUntil = downtime.holder && excuse?.until;
     const isTold = downAlertKey(guest.vmid) in open;
-    // The card stays as it is while somebody tries to start the guest.
-    if (isTold ? isFreshStart(downtime.holder, at) : excuse) continue;
+    // The card stays as it is while somebody tries to start the guest, and until the list can show that it worked.
+    if (isTold ? isFreshStart(downtime.holder, at) || hasJustStarted(memory, guest, context) : excuse) continue;
     if (!isTold && (world.alertSayingDown?.(guest.vmid) || (listed && mayHaveMoved(downtime.holder, at)))) continue;
     troubles.push(downtimeTrouble(memory, downtime, world));
   }
@@ -124,6 +124,12 @@ function isStopConfirmed({ guest, down, holder }: Downtime, at: number): boolean
 
 const isFreshStart = (task: RunningTask | undefined, at: number): boolean =>
   task !== undefined && STARTING_TASK.test(task.type) && at - task.start < START_TAKES;
+
+function hasJustStarted({ last }: StoppedGuestsMemory, { vmid }: ListedGuest, { at, world }: Context): boolean {
+  const { order } = last?.[vmid] ?? {};
+  if (order?.end === undefined || !STARTING_TASK.test(order.type) || hasTaskFailed(order)) return false;
+  return at - botTimeOf(order, order.end, world) < LIST_LAG;
+}
 
 /** After a pause, its log is read again before it is called stuck. */
 const mayHaveMoved = (task: RunningTask | undefined, at: number): boolean =>

@@ -111,6 +111,22 @@ test.each([true, false])(
   },
 );
 
+test.each([
+  ['running', { kind: 'guest-up' }],
+  ['stopped', { kind: 'guest-down' }],
+])('after a slow start has worked, nothing is said until the list can show that the guest is %s', (status, told) => {
+  const site = running();
+  const start = site.task('vzstart');
+  site.is('stopped');
+  expect(site.passes(15)).toHaveLength(1);
+  const before = site.news.length;
+  site.passes(1, () => site.ends(start));
+  expect(site.news.slice(before)).toEqual([]);
+  site.is(status);
+  site.passes(3);
+  expect(site.news.slice(before)).toMatchObject([told]);
+});
+
 test('a crash right after a person stopped and started a guest is posted', () => {
   const site = running();
   site.task('vzshutdown', 'OK');
