@@ -11,7 +11,7 @@ import { probeCluster } from './probe.ts';
 import { replaceGuestSetting } from './replace-settings.ts';
 import { followTask, type TaskPolling } from './tasks.ts';
 
-const WITHOUT_TASK = /\/schedule_now$|^\/nodes\/[^/]+\/status$/;
+const WITHOUT_TASK = /\/schedule_now$|^\/nodes\/[^/]+\/(status|tasks\/[^/]+)$/;
 
 /** Only this class changes a cluster. It remembers nothing: answers, tasks and probes say what happened. */
 export class ProxmoxWriter implements ClusterWriter {
@@ -29,8 +29,8 @@ export class ProxmoxWriter implements ClusterWriter {
 
   /**
    * Success without a UPID is normal: most PUT and DELETE answer null. But what we POST or DELETE below a node is the
-   * work of a task, except for `schedule_now` and the power of the node. Without its UPID nobody knows whether that task
-   * has ended, so the call is in doubt.
+   * work of a task, except for `schedule_now`, the power of the node and the stop of a task. Without its UPID nobody
+   * knows whether that task has ended, so the call is in doubt.
    */
   async send(call: Effect): Promise<CallResult> {
     if (!isApiCall(call)) throw notAnApiCallError(this.name);

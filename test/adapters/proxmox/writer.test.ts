@@ -3,6 +3,7 @@ import { DEFAULT_TASK_POLLING } from '../../../adapters/proxmox/tasks.ts';
 import { ProxmoxWriter } from '../../../adapters/proxmox/writer.ts';
 import { destroyStep } from '../../../src/core/operations/guest/destroy.ts';
 import { rebootStep, shutdownStep, startStep, stopStep } from '../../../src/core/operations/guest/power.ts';
+import { stopTaskStep } from '../../../src/core/operations/guest/stop-task.ts';
 import {
   addReplicationStep,
   removeReplicationStep,
@@ -271,4 +272,11 @@ describe('a task that a call should have started', () => {
     expect(await writer(null).send({ method: 'POST', path: '/cluster/replication', params: {} })).toEqual({});
     expect(await writer(null).send({ method: 'DELETE', path: '/cluster/replication/100-0', params: {} })).toEqual({});
   });
+});
+
+test('the stop of a task is a success although it starts no task', async () => {
+  const { world, cluster } = await openWriter('9.2');
+  world.sim.faults.onTask(ofCreate, { hang: true });
+  const { upid } = await cluster.writer.send(create.call);
+  expect(await cluster.writer.send(stopTaskStep('ovh1', upid!, 130).call)).toEqual({});
 });
