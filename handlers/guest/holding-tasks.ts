@@ -15,6 +15,15 @@ const held = (says: string, offers?: PlanDanger['offers']): PlanDanger[] => [
   { code: 'task-holds-guest', says, offers },
 ];
 
+/** A forced stop does not wait for it (src/runs/overrule.ts). */
+export async function scriptInTheWay({ vmid }: Guest, context: PlanContext): Promise<readonly PlanDanger[]> {
+  const script = context.at ? undefined : await context.openScriptIn?.(vmid);
+  if (!script) return [];
+  const state = script.isLost ? 'may still be running' : 'is still running';
+  const says = `The script ${script.name} (run ${script.run}) ${state} in this guest. This cuts it off, and its work may be half done.`;
+  return [{ code: 'ends-script', says }];
+}
+
 /** A task can hold a guest without showing a lock. A forced stop then fails after 10 s (recorded on PVE 9.2). */
 export async function tasksInTheWay(
   guest: Guest,

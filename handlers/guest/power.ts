@@ -15,7 +15,7 @@ import { haIsMoving, haIsStarting, isHaDisarmed } from '../../src/core/ha/ha.ts'
 import { POWER_GUEST, rebootStep, shutdownStep, startStep, stopStep } from '../../src/core/operations/guest/power.ts';
 import { resumeStep, STAYS_RUNNING_SECONDS } from '../../src/core/operations/guest/resume.ts';
 import type { Danger } from '../../src/core/plans/dangers.ts';
-import type { GuestType, Plan, PlannedStep } from '../../src/core/plans/plan.ts';
+import type { GuestType, Plan, PlanDanger, PlannedStep } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { assertStatusKnown, guestStatusWord } from '../../src/core/pve/guest-status.ts';
 import { GUEST_NOUN, GUEST_TOOL, GUEST_WORD } from '../../src/core/pve/type-words.ts';
@@ -27,7 +27,7 @@ import { attempt } from '../cluster/reading/attempt.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { ctOption, optional, timeoutOption, vmOption, yesNoOption } from '../options/index.ts';
 import { readHaService } from './ha-and-tags.ts';
-import { tasksInTheWay } from './holding-tasks.ts';
+import { scriptInTheWay, tasksInTheWay } from './holding-tasks.ts';
 import { guestName } from './name.ts';
 import { powerResultCard, unfinishedShutdownCard } from './power-cards.ts';
 import { assertNotPaused, DEFAULT_SHUTDOWN_SECONDS, FORCED_OFF, IF_LATE_UNDER_HA } from './shutdown-limits.ts';
@@ -265,6 +265,11 @@ async function planPower(
     step = { ...step, awaitsAgentOf: guest.vmid };
   let state = guestStatusWord(guest);
   if (guest.uptime && guest.status === 'running') state += ` for ${formatAge(guest.uptime)}`;
+  const risks: PlanDanger[] = [];
+  if (force || verb === 'stop') {
+    risks.push(...(await scriptInTheWay(guest, context)));
+    risks.push(...(await tasksInTheWay(guest, activeService !== undefined, what, context)));
+  }
   const haState = service ? (service.state ?? service.crmState ?? 'queued') : 'no';
   return {
     refusal: what,
@@ -276,7 +281,7 @@ async function planPower(
       { label: 'State', value: state },
       ...(service || hasVotesForHa(await reader.membership()) ? [{ label: 'HA', value: haState }] : []),
     ],
-    risks: force || verb === 'stop' ? await tasksInTheWay(guest, activeService !== undefined, what, context) : [],
+    risks,
     steps: force ? [stopStep(guest), step] : [step],
   };
 }

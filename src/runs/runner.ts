@@ -15,7 +15,7 @@ import { LostLead, type NewAuditEntry } from '../core/store/store.ts';
 import { formatDuration } from '../core/text/format.ts';
 import { Interrupted } from './abort-signal.ts';
 import { RunLocks } from './locks.ts';
-import { findShutdownInTheWay, overruleShutdown } from './overrule.ts';
+import { findScriptInTheWay, findShutdownInTheWay, overruleShutdown } from './overrule.ts';
 import {
   type AdmittedRun,
   fullLaneNote,
@@ -37,11 +37,13 @@ const PLAN_WAS_ALTERED =
 /** A request with a set time that could not begin leaves its locks to others for so long. */
 const RETRY_MS = toMs(10);
 
+const scriptKey = (run: string): string => `script of ${run}`;
+
 /** Runs approved requests, one at a time for each guest, and resumes what an earlier process left. It never plans. */
 export class Runner {
   readonly #parts: RunnerParts;
   readonly #running = new Map<string, AdmittedRun & { readonly ended: Promise<void> }>();
-  /** The keys are the requests, and the tasks to overrule, that are not tried again yet. */
+  /** The keys are the requests, and the tasks and scripts to overrule, that are not tried again yet. */
   readonly #postponedAt = new Map<string, number>();
   readonly #stop = new AbortController();
   #waking: Promise<void> = Promise.resolve();
@@ -109,6 +111,8 @@ export class Runner {
     if (!holder) return `waits for run ${holderId}`;
     const shutdown = isNew && (await findShutdownInTheWay(request, store));
     if (shutdown && !this.#postponedAt.has(shutdown.upid)) return undefined;
+    const script = isNew && (await findScriptInTheWay(request, store));
+    if (script && script.run === holderId && !this.#postponedAt.has(scriptKey(script.run))) return undefined;
     const mayOvertake = isNew && recoveryOvertakes(request, holder);
     if (!mayOvertake) return waitingForRunNote(request, holder);
     // An emergency takes the locks of others only after its last check.
@@ -139,11 +143,16 @@ export class Runner {
     return requestsSharingLocks(request, await store.requests({ states: APPROVED_OPEN_STATES, dueBy: clock.now() }));
   }
 
-  /** Resolves whether the request now holds all its locks. An emergency takes them from the runs that it overtakes. */
+  /** Resolves whether the request now holds all its locks, including those of the runs and the script that it overtakes. */
   async #takeLocks(request: RequestRecord): Promise<boolean> {
     const rivals = isRecovery(request) ? await this.#findRivals(request) : [];
     const overtaken = rivals.filter((rival) => recoveryOvertakes(request, rival)).map(({ id }) => id);
-    return (await new RunLocks(this.#parts.store, request).takeToBegin(overtaken)) === undefined;
+    const { clock, store } = this.#parts;
+    const script = await findScriptInTheWay(request, store);
+    if (script?.mayPass) overtaken.push(script.run);
+    const holder = await new RunLocks(store, request).takeToBegin(overtaken);
+    if (script && holder !== undefined) this.#postponedAt.set(scriptKey(script.run), clock.now());
+    return holder === undefined;
   }
 
   async #setNote(request: RequestRecord, note: string): Promise<void> {

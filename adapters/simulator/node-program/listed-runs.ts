@@ -67,6 +67,13 @@ export function onceForRun<Answer>(
   return answer;
 }
 
+/** Ends a run whose guest agent has forgotten it, as after a restart of the agent or the VM. */
+export function loseResultOfRun({ program }: ProgramCall, args: RunKey, subject: string, target: string): never {
+  const why = 'no result came back: its guest agent no longer knows the script, as after a restart';
+  runsOf(program).set(keyOf(args, subject), { state: 'unknown', evidence: why });
+  return fault('in-doubt', `the result in ${target} is UNKNOWN`, why, `check it in ${target}`);
+}
+
 export function probeOfRun({ program }: ProgramCall, args: RunKey, subject: string): object {
   return runsOf(program).get(keyOf(args, subject)) ?? { state: 'absent', evidence: 'the node has not begun it' };
 }

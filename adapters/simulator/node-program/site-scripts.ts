@@ -6,7 +6,7 @@ import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
 import { fault } from './answer.ts';
 import type { ProgramCall, ProgramVerbs } from './call.ts';
-import { failNotListed, lastOutput, onceForRun, probeOfRun, reachableTarget } from './listed-runs.ts';
+import { failNotListed, lastOutput, loseResultOfRun, onceForRun, probeOfRun, reachableTarget } from './listed-runs.ts';
 import { simulateScript } from './script.ts';
 
 /** `script.run` runs a script of the site, as its entry in `siteScripts` allows it. */
@@ -23,8 +23,8 @@ export interface SimulatedScriptEnd {
   readonly output: string;
   /** The default is 0. */
   readonly exit?: number;
-  /** `late` is a script that hangs until its time limit, and `flood` one that prints without end. */
-  readonly end?: 'exit' | 'late' | 'flood';
+  /** `late` is a script that hangs until its time limit, and `flood` one that prints without end. The result of a `lost` one never comes. */
+  readonly end?: 'exit' | 'late' | 'flood' | 'lost';
 }
 
 /**
@@ -68,12 +68,13 @@ function runScript(args: RunArgs, call: ProgramCall) {
   const what = `the script ${name} was not run`;
   const sha256 = hash('sha256', args.script);
   mustBeListed(args, sha256, call, what);
-  const { guest } = reachableTarget(call, args, what);
+  const { guest, name: target } = reachableTarget(call, args, what);
   return onceForRun(call, args, `script+${name}`, () => {
     program.happened('script.run', `${args.vmid ?? program.node}/${name}/${args.run}`);
     const run = { world: program.world, node: program.node, guest, values };
     const ended = simulatedScriptsOf(program.world).get(name)?.(run) ?? playText(args.script, values);
     const { end = 'exit', output } = ended;
+    if (end === 'lost') loseResultOfRun(call, args, `script+${name}`, target);
     const exit = end === 'exit' ? (ended.exit ?? 0) : null;
     const seconds = end === 'late' ? args.seconds : 0;
     return { worked: exit === 0, answer: { sha256, end, exit, seconds, output: lastOutput(output) } };

@@ -17,6 +17,7 @@ import type { PolicyVerdict, WhyHeldBack } from '../people/policy.ts';
 import type { Enrolment } from '../people/second-factors.ts';
 import type { AnyIntent, Intent, Plan } from '../plans/plan.ts';
 import type { AuditEntry, RequestRecord, RunRecord } from '../plans/request.ts';
+import type { OpenScript } from '../plans/script-stop.ts';
 import type { Defaults } from '../site/house-rules.ts';
 import type { BotLocation, ClusterSite } from '../site/locations.ts';
 import type { AuditFilter } from '../store/audit-chain.ts';
@@ -125,6 +126,8 @@ export interface PlanContext<I extends Intent = AnyIntent>
    * The plans of the other approved or running requests in this cluster, no matter who asked. They must never be shown.
    */
   underWay(): Promise<readonly PlanUnderWay[]>;
+  /** Bascule’s own script that holds this guest. */
+  openScriptIn?(vmid: number): Promise<OpenScript | undefined>;
   /** The requests that are set for no later than `at`: the approved ones, and with `previous` those that have begun. */
   setEarlier?(): Promise<readonly RequestRecord[]>;
   /**

@@ -41,6 +41,8 @@ export interface ProbeAnswer {
   readonly log?: readonly string[];
   /** The state is not reached yet, but Proxmox still works on it: HA has the order, or the sync runs. */
   readonly underWay?: boolean;
+  /** The state is unknown, and no later probe can tell more. */
+  readonly isFinal?: boolean;
   /** The state is absent, the call has had its time, and it is proved that nothing works on it. */
   readonly neverBegan?: boolean;
   /** The state is reached, but not quite as people expect. This text goes on the result card. */

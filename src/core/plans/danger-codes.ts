@@ -21,6 +21,7 @@ export const PLAN_DANGER_CODES = {
   'replaces-guest': ['grave', 'A restore deletes the guest’s current disks.'],
   'half-written': ['grave', 'A task is stopped while it restores, rolls back or deletes disks.'],
   'ends-shutdown': ['caution', 'A forced stop first ends Bascule’s own shutdown or reboot of the guest.'],
+  'ends-script': ['serious', 'A forced stop cuts off Bascule’s own script in the guest.'],
   'task-holds-guest': ['serious', 'A running task may keep the guest from being forced off.'],
   'half-done': ['serious', 'An interrupted task may have left its work unfinished.'],
   'newer-disk': ['grave', 'The disk has the only copy of what was written before it was replaced.'],

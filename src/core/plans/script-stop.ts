@@ -1,4 +1,5 @@
 import type { Store } from '../store/store.ts';
+import { guestLock } from './lock-names.ts';
 import { type Effect, isNodeCall, type NodeCall, type Plan } from './plan.ts';
 import type { RequestRecord, StepRecord } from './request.ts';
 
@@ -17,6 +18,30 @@ export const isScriptUnderWay = ({ plan }: RequestRecord, steps: readonly StepRe
   plan.steps.some(
     ({ call, name }) => isScriptCall(call) && steps.some((row) => row.name === name && row.state === 'intent'),
   );
+
+/** A script that runs in a guest, or whose result there is unknown. */
+export interface OpenScript {
+  readonly run: string;
+  readonly name: string;
+  readonly isLost: boolean;
+}
+
+/** Finds the script for which a run holds the lock of this guest. */
+export async function findOpenScript(
+  store: Pick<Store, 'lockHolder' | 'request' | 'steps'>,
+  cluster: string,
+  vmid: number,
+): Promise<OpenScript | undefined> {
+  const run = await store.lockHolder([guestLock(cluster, vmid)], '');
+  if (run === undefined) return undefined;
+  const [holder, rows] = await Promise.all([store.request(run), store.steps(run)]);
+  for (const { n, state } of rows) {
+    const call = state === 'intent' || state === 'in-doubt' ? holder?.plan.steps[n]?.call : undefined;
+    if (call && isNodeCall(call) && call.verb === 'script.run' && call.args.vmid === vmid)
+      return { run, name: call.args.name, isLost: state === 'in-doubt' };
+  }
+  return undefined;
+}
 
 /**
  * Half of a risky script is not what was approved, so its requester cannot decide on that alone. A setup script runs in a

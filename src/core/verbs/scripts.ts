@@ -11,7 +11,15 @@ import { SecretMasker } from '../text/mask-secrets.ts';
 import { maskPrintedEnd, maskScriptOutput } from '../text/printed-lines.ts';
 import { truncate } from '../text/untrusted.ts';
 import { arg, line, MAX_LINE_LENGTH, mac, run, shortLine, vmid, wholeNumber } from './fields.ts';
-import { asReported, defineChangingVerb, defineReadingVerb, guestOf, unknownWhile, type VerbCall } from './verb.ts';
+import {
+  asReported,
+  defineChangingVerb,
+  defineReadingVerb,
+  guestOf,
+  type ProbeReader,
+  unknownWhile,
+  type VerbCall,
+} from './verb.ts';
 
 /**
  * Scripts and units. The node runs a site's script or restarts a unit once for a run and a target, goes on when the bot
@@ -51,6 +59,10 @@ const siteScriptEnd = () =>
 type SiteScriptEnd = z.output<ReturnType<typeof siteScriptEnd>>;
 type SiteScriptCall = VerbCall<{ vmid?: number; name: string; seconds: number }>;
 
+/** The node itself says `unknown` only of a run that is over and has left no result. */
+const probeOfKeptRun: ProbeReader = (reported, told) =>
+  reported.state === 'unknown' ? { ...reported, isFinal: true } : unknownWhile('running')(reported, told);
+
 export const SCRIPT_VERBS = {
   'ct.script': defineChangingVerb({
     since: '1.0',
@@ -81,7 +93,7 @@ export const SCRIPT_VERBS = {
     },
     answer: siteScriptEnd,
     result: describeSiteScriptEnd,
-    probe: unknownWhile('running'),
+    probe: probeOfKeptRun,
     undo: { none: 'nobody knows what a script has changed' },
     seconds: ({ seconds }) => seconds + NODE_MARGIN,
     asIs: ['script', 'values'],
@@ -100,7 +112,7 @@ export const SCRIPT_VERBS = {
       const what = `${unit} in ${args.vmid} is NOT active`;
       throw new EndedBadly(what, `${unit} is not active: ${why ?? 'the cause is unknown'}`, 'read the end of its log');
     },
-    probe: unknownWhile('running'),
+    probe: probeOfKeptRun,
     undo: { none: 'a restart cannot be taken back' },
     // The node waits 200 s. By default systemd gives a unit 90 s to stop and 90 s to start.
     seconds: 200 + NODE_MARGIN,

@@ -65,7 +65,7 @@ export interface ReadingVerb<Fields = z.ZodRawShape, Answer = z.ZodType> extends
 /** The verbs that may undo a call, or why there is no undo. `api` stands for a call of Proxmox's API. */
 type VerbUndo = { readonly by: readonly string[] } | { readonly none: string };
 
-type ProbeReader = (reported: ProbeAnswer, whole: Json) => ProbeAnswer | undefined;
+export type ProbeReader = (reported: ProbeAnswer, whole: Json) => ProbeAnswer | undefined;
 
 /** Such a verb can be a step of a plan. */
 export interface ChangingVerb<Fields extends z.ZodRawShape, Answer, Undo = VerbUndo, Args = ArgsOfFields<Fields>>

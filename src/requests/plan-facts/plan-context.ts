@@ -18,6 +18,7 @@ import type { Github } from '../../core/people/github.ts';
 import type { Person } from '../../core/people/person.ts';
 import type { PolicyJudge, WhyHeldBack } from '../../core/people/policy.ts';
 import type { Plan } from '../../core/plans/plan.ts';
+import { findOpenScript } from '../../core/plans/script-stop.ts';
 import type { Defaults } from '../../core/site/house-rules.ts';
 import { readStoreDoubt } from '../../core/store/store-doubt.ts';
 import type { SystemReport } from '../../core/systems/systems.ts';
@@ -99,6 +100,7 @@ export async function makePlanContext(parts: PlanningParts, views: Views, asking
     bot: botHome(config),
     reserved: await store.reserved(asking.cluster, asking.except),
     underWay: () => (underWay ??= readPlansUnderWay(store, asking.cluster, asking.except, parts.clock.now())),
+    openScriptIn: (vmid) => findOpenScript(store, asking.cluster, vmid),
     setEarlier: () => (setEarlier ??= readSetEarlier(store, asking.cluster, at, asking.previous !== undefined)),
     storeDoubt: await readStoreDoubt(store),
     showProgress: asking.showProgress,

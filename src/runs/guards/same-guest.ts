@@ -6,7 +6,7 @@ import type { CurrentGuest, GuestLookup } from '../../core/cluster/guest-lookup.
 import { Failed, unlessFailed } from '../../core/failure.ts';
 import { operationOf } from '../../core/operations/index.ts';
 import { guestLock } from '../../core/plans/lock-names.ts';
-import { fillPlaceholders, isRecordWrite, type PlannedStep, RUN_MARKER } from '../../core/plans/plan.ts';
+import { fillPlaceholders, isNodeCall, isRecordWrite, type PlannedStep, RUN_MARKER } from '../../core/plans/plan.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { hasMarker } from '../../core/pve/guest-config.ts';
 import { hasSameIdentity } from '../../core/pve/guest-identity.ts';
@@ -147,7 +147,11 @@ export class SameGuestCheck {
     const overtaken = guestChanges(step).find((change) =>
       lostLocks.includes(guestLock(change.cluster ?? cluster, change.vmid)),
     );
-    return overtaken && `the node of guest ${overtaken.vmid} failed, and its recovery has taken over`;
+    if (!overtaken) return undefined;
+    // The run of a script also loses its guest to a forced stop or a start.
+    if (plan.steps.some(({ call }) => isNodeCall(call) && call.verb === 'script.run'))
+      return `another run has taken over guest ${overtaken.vmid}`;
+    return `the node of guest ${overtaken.vmid} failed, and its recovery has taken over`;
   }
 
   async #firstObjection(n: number, findObjection: (checked: CheckedChange) => Promise<string | undefined>) {

@@ -29,7 +29,7 @@ export interface NormalCourse {
  * - If it did not, it is repeated, but only where Proxmox itself would refuse a second one. A call that became a task is
  *   not repeated, since somebody may have stopped that task on purpose.
  * - If it must not be repeated, and is proved never to have begun, the step fails.
- * - If it stays unclear, the step ends in doubt and waits for a person.
+ * - If it stays unclear, or the result is lost for good, the step ends in doubt and waits for a person.
  */
 export class LostAnswer {
   readonly #step: JournaledStep;
@@ -53,6 +53,7 @@ export class LostAnswer {
       step.tools.onLog(`checking the result: ${seen.evidence}`);
       const isUnfinished = seen.state === 'absent' || seen.again === true;
       absentInARow = isUnfinished ? absentInARow + 1 : 0;
+      if (seen.isFinal) break;
       if (seen.state === 'unknown') continue;
       if (!isUnfinished) return this.continueFrom(seen, reason);
       if (absentInARow < ABSENT_PROBES_NEEDED) continue;

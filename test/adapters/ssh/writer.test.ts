@@ -144,6 +144,7 @@ test('a probe tells what the lost answer would have told', async () => {
   expect(JSON.stringify(done)).not.toContain('hunter2');
   const late = await probe({ state: 'partial', evidence: '', answer: { ...answer, end: 'late', exit: null } });
   expect(late).toMatchObject({ state: 'partial', evidence: expect.stringContaining('it still ran after 5 s') });
-  expect((await probe({ state: 'running', evidence: 'it still runs' })).state).toBe('unknown');
+  expect(await probe({ state: 'running', evidence: 'it runs' })).toEqual({ state: 'unknown', evidence: 'it runs' });
+  expect(await probe({ state: 'unknown', evidence: 'lost' })).toMatchObject({ state: 'unknown', isFinal: true });
   expect((await probe({ state: 'done', evidence: '', answer: {} })).state).toBe('unknown');
 });

@@ -46,6 +46,7 @@ describe('an answer that is lost', () => test.each<Case>([
   ['and the node works on by itself', { ...noAnswer, work: SETTLED, probes: [sees('running', { underWay: true }), sees('done')] }, done(1)],
   ['and the node works on, with no state to wait for', { ...noAnswer, probes: [sees('running', { underWay: true })] }, inDoubt(1)],
   ['and something unknown runs', { ...noAnswer, work: SETTLED, probes: [sees('running'), sees('done')] }, inDoubt(1)],
+  ['and its result is lost for good', { ...noAnswer, probes: [sees('unknown', { isFinal: true }), sees('done')] }, inDoubt(1)],
   ['and the state is there', { ...noAnswer, work: START_GUEST, probes: [sees('already', TASK)] }, wasSo(1)],
   ['and the thing is somebody else’s', { ...noAnswer, probes: [sees('already')] }, fails(1)],
   ['and half of it is done', { ...noAnswer, probes: [sees('partial')] }, fails(1, { note: 'no answer\nseen partial' })],
