@@ -7,6 +7,7 @@ import { toMs } from './core/basics/time-units.ts';
 import { PLATFORMS } from './core/chat/platforms.ts';
 import type { RecallGuest } from './core/cluster/cluster.ts';
 import { shortMenuSpelling } from './core/commands/short-menu.ts';
+import { withGuardedAgents } from './core/old-programs/guarded-agents.ts';
 import type { StoredOffer, StoreFault } from './core/store/store.ts';
 import { ChatHealth } from './health/chat-health.ts';
 import { Heartbeat } from './health/heartbeat.ts';
@@ -92,7 +93,11 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     return seen.marks(cluster, vmid);
   };
   const backupJobs = (cluster: string) => monitoredBackupJobs(poller.memory(cluster));
-  const parts: BotParts = { ...given, chats, clusters: connections };
+  const guardedSsh = given.ssh.map((connection) => {
+    const cluster = connections.find(({ name }) => name === connection.cluster);
+    return cluster ? { ...connection, reader: withGuardedAgents(connection.reader, cluster, clock) } : connection;
+  });
+  const parts: BotParts = { ...given, chats, clusters: connections, ssh: guardedSsh };
   const findAlertFallback = createFallbackFinder(config);
   const outbox = new Outbox({
     store,
@@ -128,7 +133,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     ...requestParts,
     closeIfCardIsAhead: (request) => closeIfCardIsAhead(request, requestParts),
   });
-  const nodes = new Map(given.ssh.map(({ cluster, reader }) => [cluster, reader]));
+  const nodes = new Map(parts.ssh.map(({ cluster, reader }) => [cluster, reader]));
   const agentQuestion = (cluster: string, vmid: number) =>
     recallGuest(cluster, vmid).then(() => seen.agentQuestion(cluster, vmid));
   const boots = new BootChecks({ ...requestParts, nodes, agentQuestion });

@@ -5,6 +5,7 @@ import type { ApiCall } from '../../src/core/plans/plan.ts';
 import { PermissionsAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
 import { assertCleanApiPath, assertTokenForm, failOnBadAddress, isCleanApiPath, parseBaseUrl } from './addresses.ts';
+import { AgentGuard, FREEZE_STATUS_PATH, type GuardedLine } from './agent-guard.ts';
 import { isEntryNodeBroken, isPmxcfsDown, isTimeoutAnswer, isTimeoutError, sentStateOf } from './error-kinds.ts';
 import {
   type ApiAttempt,
@@ -61,6 +62,7 @@ export class ProxmoxClient {
   readonly nodeNames = new Map<string, string>();
   readonly #options: ProxmoxClientOptions;
   readonly #wire: ProxmoxWire;
+  readonly #agents: AgentGuard;
   readonly #urls: readonly string[];
   readonly #closing = new AbortController();
   /** The base URL that answered last. */
@@ -75,6 +77,7 @@ export class ProxmoxClient {
     this.gate = new WorkerGate(options.name, options.clock ?? systemClock, ({ path, query }, timeoutMs) =>
       this.#wire.readPastGate(this.#preferredUrl, this.attempt({ path, query: {}, says: path }), query, timeoutMs),
     );
+    this.#agents = new AgentGuard(options.clock ?? systemClock);
   }
 
   get name(): string {
@@ -106,15 +109,30 @@ export class ProxmoxClient {
 
   attempt(read: ApiRead): ApiAttempt {
     const { name, token } = this.#options;
-    return { cluster: name, method: 'GET', path: read.path, says: read.says, token };
+    const method = FREEZE_STATUS_PATH.test(read.path) ? 'POST' : 'GET';
+    return { cluster: name, method, path: read.path, says: read.says, token };
   }
 
   /** This reads one answer, or throws Failed. With `url`, only that address is asked. */
   async get(read: ApiRead, url?: string): Promise<SuccessfulAnswer> {
-    const { answer, base } = await this.#askInTurn(read, url, (base, attempt) =>
-      this.#wire.read(base, attempt, read.query),
-    );
+    const { answer, base } = await this.#askInTurn(read, url, (base) => this.#agents.send(read, this.#lineTo(base)));
     return this.#unwrap(this.attempt(read), answer, base);
+  }
+
+  /** It never throws: where the cluster does not answer, that is the reason. */
+  async whyLeaveAgentAlone(node: string, vmid: number): Promise<string | undefined> {
+    try {
+      const objection = await this.#agents.objection(node, vmid, this.#lineTo(this.#preferredUrl));
+      return objection && (refusalMessage(objection) || `HTTP ${objection.status}`);
+    } catch (error) {
+      if (error instanceof Failed) return error.why;
+      this.#reportUnreachable(this.#preferredUrl, error);
+      return 'the API does not answer';
+    }
+  }
+
+  #lineTo(base: string, timeoutMs?: number): GuardedLine {
+    return { base, send: (read) => this.#wire.read(base, this.attempt(read), read.query, timeoutMs) };
   }
 
   /** This returns at most `limit` bytes of a file, or throws Failed. */
@@ -185,7 +203,7 @@ export class ProxmoxClient {
     for (const base of urls) {
       if (skip.has(base)) continue;
       try {
-        const answer = await this.#wire.read(base, attempt, read.query, timeoutMs);
+        const answer = await this.#agents.send(read, this.#lineTo(base, timeoutMs));
         if (isSlow && isTimeoutAnswer(answer)) return { url: base, answer };
         if (!isEntryNodeBroken(answer, read.path)) {
           // A late answer must not lead back to an address that was left meanwhile.

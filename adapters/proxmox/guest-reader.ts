@@ -16,7 +16,7 @@ import { readUpid } from '../../src/core/pve/upid.ts';
 import type { ReadOnlyClient } from './client.ts';
 import { guestDetailFrom, guestDetailFromConfig, guestsFrom, guestTemplatesFrom, hasPendingChanges } from './guests.ts';
 import { historySamplesFrom } from './history.ts';
-import { ContainerInterfacesAnswer, VmInterfacesAnswer } from './networks.ts';
+import { ContainerInterfacesAnswer, VmInterfacesOrRefusal } from './networks.ts';
 import { guestSettingsFrom } from './settings.ts';
 import { snapshotsFrom } from './snapshots.ts';
 import { StorageReader } from './storage-reader.ts';
@@ -134,8 +134,8 @@ export class GuestReader extends StorageReader {
     return this.get(apiReads.containerInterfaces(node, vmid), ContainerInterfacesAnswer);
   }
 
-  vmInterfaces({ node, vmid }: Pick<Guest, 'node' | 'vmid'>): Promise<readonly VmInterface[]> {
-    return this.get(apiReads.vmInterfaces(node, vmid), VmInterfacesAnswer);
+  vmInterfaces({ node, vmid }: Pick<Guest, 'node' | 'vmid'>): Promise<readonly VmInterface[] | 'frozen' | 'forbidden'> {
+    return this.get(apiReads.vmInterfaces(node, vmid), VmInterfacesOrRefusal);
   }
 
   async nextVmid(skip: ReadonlySet<number>, range?: readonly [number, number]): Promise<number> {

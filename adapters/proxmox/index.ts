@@ -32,6 +32,7 @@ export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
     observeAllNodes: (endpoint) => rawReader.observeAllNodes(endpoint),
     answersAnywhere: () => answersAnywhere(client),
     gate: client.gate,
+    whyLeaveAgentAlone: (node, vmid) => client.whyLeaveAgentAlone(node, vmid),
     writer: new ProxmoxWriter(client, options.clock, { ...DEFAULT_TASK_POLLING, ...options.patience }),
     guestLookup: {
       find: (expected) => readGuestNow(probed, expected),

@@ -49,7 +49,7 @@ export const ContainerInterfacesAnswer = z
   );
 
 /** An agent that is set to refuse the question gives an error in place of the list. */
-export const VmInterfacesAnswer = z
+const VmInterfacesAnswer = z
   .object({
     result: z.array(
       z.object({ name: text, 'hardware-address': maybe(text), 'ip-addresses': maybe(z.array(AddressRow)) }),
@@ -62,3 +62,10 @@ export const VmInterfacesAnswer = z
       addresses: (row['ip-addresses'] ?? []).map((address) => `${address['ip-address']}/${address.prefix}`),
     })),
   );
+
+/** Proxmox passes on the errors of a guest agent with status 200. */
+const AgentRefusal = z
+  .object({ result: z.object({ error: z.object({}) }), freeze: z.unknown().optional() })
+  .transform(({ freeze }) => (freeze === 'frozen' ? 'frozen' : 'forbidden'));
+
+export const VmInterfacesOrRefusal = z.union([VmInterfacesAnswer, AgentRefusal]);

@@ -29,6 +29,7 @@ export class SshNodes {
       world,
       tasks,
       effects,
+      faults,
       disks,
       sha256: options.programSha256,
       keyFingerprint: simulatedKeyFingerprint(key.public),

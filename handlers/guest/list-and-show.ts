@@ -47,9 +47,10 @@ import { nodeOption, optional, poolOption, tagOption } from '../options/index.ts
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
 import { volumesNotBackedUp } from './backups.ts';
 import { splitNotes } from './bot-notes.ts';
-import { readAgentAddressFacts, readNetworkFacts } from './network-facts.ts';
+import { agentAddressFacts, readNetworkFacts, readReportedAddresses } from './network-facts.ts';
 import { showSettings } from './settings/shown.ts';
-import { NOT_RESPONDING, readAgentCheck, readUnresponsiveVmids } from './unresponsive-vms.ts';
+import { FROZEN, NOT_RESPONDING, readAgentCheck, readUnresponsiveVms } from './unresponsive-vms.ts';
+import type { AgentAddresses } from './vm-addresses.ts';
 
 /** This file answers `list` and `show` for containers and VMs, which differ in little. */
 
@@ -75,14 +76,15 @@ export async function listGuests(
   if (filter.pool && !guests.some(({ pool }) => pool?.toLowerCase() === filter.pool?.toLowerCase()))
     await requireSightOfPool(filter.pool, reader, 'check the name of the pool, or give the token that right');
   const shown = guests.filter((guest) => matchesFilter(guest, type, filter));
-  let [running, unknown, silent] = [0, 0, 0];
-  const unresponsive = await readUnresponsiveVmids(context);
+  let [running, unknown, silent, frozen] = [0, 0, 0, 0];
+  const unresponsive = await readUnresponsiveVms(context);
   const problems: number[] = [];
   const rows = shown.map((guest, index) => {
     const listed = guestStatusText(guest, offline);
-    const status = listed === 'running' && unresponsive.has(guest.vmid) ? NOT_RESPONDING : listed;
+    const status = listed === 'running' ? (unresponsive.get(guest.vmid) ?? listed) : listed;
     if (status === 'running') running += 1;
     else if (status === NOT_RESPONDING) silent += 1;
+    else if (status === FROZEN) frozen += 1;
     else if (status.startsWith('unknown')) unknown += 1;
     if (toneOf(guest, status) === 'warning' || guest.hastate === 'error') problems.push(index);
     const memory = status === 'running' ? formatUsedOfTotal(guest.memoryUsed, guest.memoryTotal) : '';
@@ -94,11 +96,12 @@ export async function listGuests(
   const needsNotes = shown.some(({ lock, hastate }) => Boolean(lock) || hastate === 'error');
   let counts = `${countOf(shown.length, listedWord(type))}, ${running} running`;
   if (silent > 0) counts += `, ${silent} ${NOT_RESPONDING}`;
+  if (frozen > 0) counts += `, ${frozen} ${FROZEN}`;
   if (unknown > 0) counts += `, ${unknown} UNKNOWN`;
   return {
     title: `${counts}: cluster ${reader.name}`,
     nodes: unknown > 0 ? [...new Set(shown.map(({ node }) => node))] : undefined,
-    tone: unknown + silent > 0 ? 'warning' : 'plain',
+    tone: unknown + silent + frozen > 0 ? 'warning' : 'plain',
     table: {
       columns: ['Guest', 'Status', 'Node', 'CPU', 'Memory', 'Notes'],
       detailColumns: needsNotes ? ['CPU', 'Memory'] : ['CPU', 'Memory', 'Notes'],
@@ -194,11 +197,15 @@ export async function showGuest(
   const copies = await readVisibleZfsCopies(context);
   const zfsCopy = diskCopyStatusOf(copiedDisks(guest, copies), now, wereCopiesSearched(guest, copies));
 
-  const facts: CardFact[] = [...usageFacts(current, status), ...(await configurationFacts(detail, context))];
+  const reported = await readReportedAddresses(answerOf(detail), context);
+  const facts: CardFact[] = [...usageFacts(current, status), ...(await configurationFacts(detail, reported, context))];
   const table = 'value' in settings ? showSettings(settings.value, type) : undefined;
   if ('value' in detail)
     facts.push(...(table?.facts ?? [{ label: 'Settings', value: describeAttempt(settings, () => '') }]));
-  const agent = type === 'qemu' && status === 'running' ? await readAgentCheck(guest, context) : undefined;
+  const agent =
+    type === 'qemu' && status === 'running'
+      ? await readAgentCheck(guest, context, reported?.agent === 'frozen')
+      : undefined;
   if (agent) facts.unshift({ label: 'Response', value: agent.says });
   // On a single node there is nowhere to replicate to, and HA is worth a line only where it is used.
   const lacksHa = guest.template || (nodes.length <= 2 && answerOf(services)?.length === 0);
@@ -222,7 +229,7 @@ export async function showGuest(
     notes.length > 1 && context.mayRun('set') ? [cardText`Notes: ${quoted(maskSecrets(notes.join('\n')))}`] : [];
 
   const card: CardWithOffers = {
-    title: `${guestLabel(current)}: ${agent?.tone === 'warning' ? NOT_RESPONDING : status} on ${guest.node}`,
+    title: `${guestLabel(current)}: ${agent?.status ?? status} on ${guest.node}`,
     tone: describeUnknownHaState(haServiceFor(guest, answerOf(services) ?? []))
       ? 'warning'
       : toneOf(current, status, agent?.tone),
@@ -241,7 +248,14 @@ export async function showGuest(
 }
 
 function toneOf(guest: Guest, status: string, ifRunning: Card['tone'] = 'good'): Card['tone'] {
-  if (status.startsWith('unknown') || status === NOT_RESPONDING || guest.lock || guest.hasCrashed || guest.hasIoError)
+  if (
+    status.startsWith('unknown') ||
+    status === NOT_RESPONDING ||
+    status === FROZEN ||
+    guest.lock ||
+    guest.hasCrashed ||
+    guest.hasIoError
+  )
     return 'warning';
   if (describeUnknownHaState({ state: guest.hastate })) return 'warning';
   return status === 'running' ? ifRunning : 'plain';
@@ -262,14 +276,15 @@ function usageFacts(guest: Guest, status: string): readonly Fact[] {
 
 async function configurationFacts(
   detail: Attempt<GuestDetail>,
-  { reader, nodes }: ReadContext,
+  reported: AgentAddresses | undefined,
+  { reader }: ReadContext,
 ): Promise<readonly CardFact[]> {
   if ('failed' in detail) return [{ label: 'Configuration', value: `cannot be read: ${detail.failed}` }];
   const guest = detail.value;
   const facts: CardFact[] = [
     { label: 'Size', value: sizeText(guest) },
     ...(await readNetworkFacts(guest, reader)),
-    ...(await readAgentAddressFacts(guest, { reader, nodes })),
+    ...agentAddressFacts(guest, reported),
     ...guest.volumes.map(volumeFact),
     { label: 'Options', value: optionsText(guest) },
   ];

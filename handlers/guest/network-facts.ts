@@ -7,7 +7,7 @@ import { listAtMost } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { asksForAddress } from './guest-networks.ts';
 import { readLeasedAddresses } from './taken-addresses.ts';
-import { askGuestAgent } from './vm-addresses.ts';
+import { type AgentAddresses, askGuestAgent } from './vm-addresses.ts';
 
 const MAX_ADDRESSES = 8;
 
@@ -28,19 +28,28 @@ export const readNetworkFacts = (
   );
 
 /** Proxmox knows the address of a VM only where cloud-init sets a fixed one, and the VM may have taken another. */
-export async function readAgentAddressFacts(
-  guest: GuestDetail,
+export async function readReportedAddresses(
+  guest: GuestDetail | undefined,
   sources: Pick<ReadContext, 'reader' | 'nodes'>,
-): Promise<readonly CardFact[]> {
-  if (guest.type !== 'qemu' || guest.status !== 'running' || guest.networks.length === 0) return [];
-  const reported = await askGuestAgent(guest, sources);
+): Promise<AgentAddresses | undefined> {
+  if (guest?.type !== 'qemu' || guest.status !== 'running' || guest.networks.length === 0) return undefined;
+  return askGuestAgent(guest, sources);
+}
+
+export function agentAddressFacts(guest: GuestDetail, reported: AgentAddresses | undefined): readonly CardFact[] {
+  if (!reported) return [];
   if ('value' in reported) {
     return [
       { label: 'Address', value: `${listAtMost(reported.value, MAX_ADDRESSES) || 'none'}, says its guest agent` },
     ];
   }
   const isFixed = guest.networks.every(({ ip }) => canonicalIp(ip) !== undefined);
-  return [{ label: 'Address', value: untyped(`${isFixed ? 'not checked' : 'unknown'}: ${reported.failed}`) }];
+  return [
+    {
+      label: 'Address',
+      value: untyped(`${isFixed || reported.agent === 'skipped' ? 'not checked' : 'unknown'}: ${reported.failed}`),
+    },
+  ];
 }
 
 function networkFact(

@@ -14,13 +14,17 @@ const BOOT_LINES = {
     `Bascule got no answer from its guest agent within ${BOOT_WAIT_MINUTES} minutes. The VM may hang or boot slowly, or only the agent has not started.`,
     'Next: look at its console in Proxmox.',
   ],
+  skipped: [
+    'The boot was not checked: Bascule leaves a guest agent alone during a lock, backup, clone or replication.',
+    'Next: look at its console in Proxmox.',
+  ],
 };
 
 /** Proxmox also calls a VM running whose kernel has panicked at boot. */
 export function powerResultCard(title: string, plan: Plan, run: RunRecord): CardWithOffers {
   if (awaitedBoots(plan, run.steps).length > 0) return { title: `${title}; waiting for its guest agent`, tone: 'busy' };
-  const { boot } = powerResultOf(run.steps.at(-1));
-  const card = resultCard(title, run, boot && BOOT_LINES[boot]);
+  const { boot, wasAgentSkipped } = powerResultOf(run.steps.at(-1));
+  const card = resultCard(title, run, boot && BOOT_LINES[wasAgentSkipped ? 'skipped' : boot]);
   if (!boot || boot === 'confirmed') return card;
   return { ...card, title: `${title}, but its boot was not confirmed`, tone: 'warning' };
 }

@@ -5,6 +5,7 @@ import { fail } from '../../src/core/failure.ts';
 import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import type { GuestType, Plan } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
+import { howToThaw, readAgentsOfNode } from '../../src/core/pve/guest-agent.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { HALF_DONE, HIBERNATED_LOCK, taskExplainsLock } from '../../src/core/pve/locks.ts';
 import { handleOfTask } from '../../src/core/pve/task-handle.ts';
@@ -13,13 +14,20 @@ import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts'
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { howToUnlock, requireGuestReachable } from '../operations/preconditions.ts';
 import { rehearseOnNode } from '../operations/rehearse-on-node.ts';
 import { tokenHasPrivilege } from '../operations/token-rights.ts';
 
 /** `ct unlock` and `vm unlock` remove a lock that no running task explains. */
 
-export type UnlockIntent = { readonly node: string; readonly vmid: number; readonly lock: string };
+export type UnlockIntent = {
+  readonly node: string;
+  readonly vmid: number;
+  readonly lock: string;
+  /** The task has left the file systems of the VM frozen, or may have. */
+  readonly freeze?: 'stays' | 'unknown';
+};
 
 /** The task of a migration or a clone runs on the node that the guest or its original comes from. */
 const HELD_FROM_OTHER_NODES = ['migrate', 'clone', 'create'];
@@ -55,17 +63,29 @@ export async function planUnlock(guest: LockedGuest, context: PlanContext): Prom
     });
   await assertNoTaskHoldsLock(guest, byHand, context);
   const call = nodeCall({ cluster, node }, 'guest.unlock', { vmid, type, lock });
-  await rehearseOnNode(call, what, byHand, context);
+  const [, freeze] = await Promise.all([rehearseOnNode(call, what, byHand, context), readFreeze(guest, context)]);
   return {
     refusal: what,
     target: guestTarget(guest),
     title: `Unlock ${guestLabel(guest)} on ${node}`,
-    intent: { node, vmid, lock },
+    intent: { node, vmid, lock, ...(freeze && { freeze }) },
     guards: [`locked:${lock}`],
     observations: [{ label: 'Lock', value: lock }],
     risks: [{ code: 'half-done', says: halfDone }],
     steps: [nodeProgramStep(call, { name: 'unlock', says: `Unlocking ${guestLabel(guest)}` })],
   };
+}
+
+/** Only the node program may ask the agent of a locked VM. */
+async function readFreeze(guest: LockedGuest, { reader, nodes }: PlanContext): Promise<UnlockIntent['freeze']> {
+  const { node, type, vmid, lock, status } = guest;
+  if (type !== 'qemu' || status !== 'running' || !['backup', 'snapshot'].includes(lock)) return undefined;
+  if (!(await reader.guestDetail(guest)).hasAgent) return undefined;
+  const answer = answerOf(await attempt(() => nodes.systemFacts(node, { filesystems: { vmids: [vmid] } })))?.[
+    'filesystems'
+  ];
+  const [vm] = (answer?.state === 'ok' && readAgentsOfNode(answer.facts)) || [];
+  return vm?.state === 'frozen' ? 'stays' : 'unknown';
 }
 
 async function assertNoTaskHoldsLock(guest: LockedGuest, byHand: CardText, context: PlanContext): Promise<void> {
@@ -93,8 +113,14 @@ export const unlockPreview = (plan: Plan): Card =>
   previewCard(plan, ['Only the lock is removed. The node first checks again that no task uses it.']);
 
 export function unlockResult(type: GuestType, { intent, target, risks }: Plan<UnlockIntent>, run: RunRecord): Card {
-  const { vmid } = intent;
+  const { node, vmid, freeze } = intent;
   const halfDone = risks.filter(({ code }) => code === 'half-done').map(({ says }) => says);
   const next = cardText`Next: see which task failed: ${asCode(`{root}task list vmid:${vmid}`)}`;
-  return resultCard(`${guestLabel({ type, vmid, name: target.name })} is unlocked`, run, [...halfDone, next]);
+  const title = `${guestLabel({ type, vmid, name: target.name })} is unlocked`;
+  if (freeze === 'stays') {
+    const thaw = cardText`Next: its file systems are frozen, so writes in it hang. To thaw them, ${howToThaw(node, vmid)}`;
+    return { ...resultCard(`${title}, but still FROZEN`, run, [...halfDone, thaw]), tone: 'warning' };
+  }
+  const ifFrozen = freeze ? [cardText`If writes in the VM hang, ${howToThaw(node, vmid)}`] : [];
+  return resultCard(title, run, [...halfDone, ...ifFrozen, next]);
 }

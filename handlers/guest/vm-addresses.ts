@@ -6,6 +6,7 @@ import type { ReadContext } from '../../src/core/commands/command.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { canonicalIp, networkHolds, parseIpAddress, parseIpInNetwork } from '../../src/core/network/ip-addresses.ts';
 import type { NodeReader } from '../../src/core/node-program/nodes.ts';
+import { AGENT_SKIPPED } from '../../src/core/pve/guest-agent.ts';
 import { within } from '../../src/core/waiting/within.ts';
 import { type Attempt, attempt } from '../cluster/reading/attempt.ts';
 
@@ -44,30 +45,41 @@ const AGENT_PATIENCE_OVER_SSH = 3;
 const MAY_NOT_ASK_AGENT =
   'the bot may not ask its guest agent. That needs VM.GuestAgent.Audit on Proxmox VE 9, or SSH to the node';
 
-/** Finds the addresses of a running VM for a card: with the token if that may ask, and else through the node's program. */
+export type AgentAddresses = Attempt<readonly string[]> & { readonly agent?: 'frozen' | 'skipped' };
+
+/**
+ * Finds the addresses of a running VM for a card. The token comes first, since it is quicker and also learns those of
+ * IPv6. The node's program asks where the token may not, and around a freeze.
+ */
 export async function askGuestAgent(
   vm: GuestDetail,
   { reader, nodes }: Pick<ReadContext, 'reader' | 'nodes'>,
-): Promise<Attempt<readonly string[]>> {
+): Promise<AgentAddresses> {
   if (!vm.hasAgent) return { failed: 'QEMU Guest Agent is off in its options' };
-  const askByToken = async (): Promise<Attempt<readonly string[]> | 'not allowed'> => {
+  const askByToken = async (): Promise<AgentAddresses | 'not allowed'> => {
     try {
+      const interfaces = await reader.vmInterfaces(vm);
+      if (interfaces === 'frozen') return { failed: 'its file systems are frozen', agent: 'frozen' };
+      if (interfaces === 'forbidden') return { failed: 'its guest agent does not allow network-get-interfaces' };
       const macs = vm.networks.flatMap(({ mac }) => mac?.toLowerCase() ?? []);
       // Docker's bridges and tunnels have other MAC addresses than the cards that Proxmox gave the VM.
-      const cards = (await reader.vmInterfaces(vm)).filter(({ mac = '' }) => macs.includes(mac.toLowerCase()));
+      const cards = interfaces.filter(({ mac = '' }) => macs.includes(mac.toLowerCase()));
       const written = cards.flatMap((card) => reachableAddresses([card], card.name));
       return { value: [...new Set(written.flatMap((cidr) => canonicalIp(cidr) ?? []))] };
     } catch (error) {
       if (!(error instanceof Failed)) throw error;
+      if (error.failure.status === AGENT_SKIPPED) return { failed: error.why, agent: 'skipped' };
       if (error.failure.kind !== 'no-privilege') return { failed: error.why };
       return 'not allowed';
     }
   };
-  const answer = (await within(toMs(AGENT_PATIENCE), askByToken())) ?? lateAgent(AGENT_PATIENCE);
-  if (answer !== 'not allowed') return answer;
-  if (!nodes.has(vm.node)) return { failed: MAY_NOT_ASK_AGENT };
-  const overSsh = await within(toMs(AGENT_PATIENCE_OVER_SSH), readAgentAddresses(vm, nodes));
-  return overSsh ?? lateAgent(AGENT_PATIENCE_OVER_SSH);
+  const answer: AgentAddresses | 'not allowed' =
+    (await within(toMs(AGENT_PATIENCE), askByToken())) ?? lateAgent(AGENT_PATIENCE);
+  if (answer !== 'not allowed' && answer.agent !== 'skipped') return answer;
+  if (!nodes.has(vm.node)) return answer === 'not allowed' ? { failed: MAY_NOT_ASK_AGENT } : answer;
+  const overSsh =
+    (await within(toMs(AGENT_PATIENCE_OVER_SSH), readAgentAddresses(vm, nodes))) ?? lateAgent(AGENT_PATIENCE_OVER_SSH);
+  return answer === 'not allowed' || 'value' in overSsh ? overSsh : answer;
 }
 
 const lateAgent = (seconds: number) => ({ failed: `its guest agent gave no answer within ${seconds} s` });

@@ -4,9 +4,9 @@ import { unlessFailed } from '../core/failure.ts';
 import type { NodeReader } from '../core/node-program/nodes.ts';
 import { awaitedBoots, BOOT_WAIT_MINUTES, type PowerResult } from '../core/plans/power-results.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
+import { AGENT_SKIPPED, readAgentsOfNode } from '../core/pve/guest-agent.ts';
 import type { AgentQuestion } from '../monitoring/conditions/guest-agents/memory.ts';
 import { agentEndpoint } from '../monitoring/conditions/guest-agents/queries.ts';
-import { agentsOfNode } from '../monitoring/systems/space/record-vms.ts';
 import { knownChanges } from '../runs/queue.ts';
 import type { ResultRechecksParts } from './result-rechecks.ts';
 import { Rounds } from './rounds.ts';
@@ -40,35 +40,47 @@ export class BootChecks extends Rounds<Parts> {
       const request = await store.request(id);
       if (request?.endedAt === undefined) continue;
       for (const { row, vmid } of awaitedBoots(request.plan, await store.steps(id))) {
-        const boot = await this.#judgeBoot(request, vmid, row.endedAt ?? request.endedAt);
+        const result = await this.#judgeBoot(request, vmid, row.endedAt ?? request.endedAt);
         this.#lookedAt.set(id, clock.now());
-        if (!boot) continue;
-        const entry = { at: clock.now(), id, kind: 'boot', who: 'bot', body: { step: row.name, boot } };
-        await store.writeStep({ ...row, result: { boot } }, [entry]);
+        if (!result) continue;
+        const entry = { at: clock.now(), id, kind: 'boot', who: 'bot', body: { step: row.name, ...result } };
+        await store.writeStep({ ...row, result }, [entry]);
         await messages.draw(id);
       }
     }
   }
 
-  async #judgeBoot({ cluster, id }: RequestRecord, vmid: number, since: number): Promise<PowerResult['boot']> {
+  async #judgeBoot({ cluster, id }: RequestRecord, vmid: number, since: number): Promise<PowerResult | undefined> {
     const { clock, clusters, store } = this.parts;
     const later = await store.requests({ cluster, states: ['done'], endedSince: since + 1 });
     const changes = later.filter((other) => other.id !== id).flatMap(knownChanges);
-    if (changes.some((change) => change.kind === 'stop' && change.vmid === vmid)) return 'later-run';
+    if (changes.some((change) => change.kind === 'stop' && change.vmid === vmid)) return { boot: 'later-run' };
     // HA may have started the VM on another node.
     const guests = await unlessFailed(async () => clusters.get(cluster)?.reader().guests());
     const vm = guests?.find((guest) => guest.vmid === vmid);
-    if (vm && (await unlessFailed(() => this.#agentAnswers(cluster, vm.node, vmid)))) return 'confirmed';
-    return clock.now() - since >= toMs(BOOT_WAIT_MINUTES * MINUTE) ? 'no-answer' : undefined;
+    const said = vm && (await unlessFailed(() => this.#askAgent(cluster, vm.node, vmid)));
+    if (said === 'answers') return { boot: 'confirmed' };
+    if (clock.now() - since < toMs(BOOT_WAIT_MINUTES * MINUTE)) return undefined;
+    return said === 'skipped' ? { boot: 'no-answer', wasAgentSkipped: true } : { boot: 'no-answer' };
   }
 
-  /** Asks as monitoring does: an agent may block other questions, and on Proxmox VE 8 only the node program may ask. */
-  async #agentAnswers(cluster: string, node: string, vmid: number): Promise<boolean> {
+  /**
+   * Asks what monitoring asks, since an agent may block other questions. On Proxmox VE 8, and around a freeze, only the
+   * node program may ask.
+   */
+  async #askAgent(cluster: string, node: string, vmid: number): Promise<'answers' | 'skipped' | undefined> {
     const { agentQuestion, clusters, nodes } = this.parts;
     const question = (await agentQuestion(cluster, vmid)) ?? 'info';
-    const byApi = await clusters.get(cluster)?.observe(agentEndpoint(node, vmid, question));
-    if (byApi?.status !== 403 || question === 'info') return byApi?.status === 200;
-    const byNode = (await nodes.get(cluster)?.systemFacts(node, { filesystems: { vmids: [vmid] } }))?.['filesystems'];
-    return byNode?.state === 'ok' && agentsOfNode({ status: 200, data: byNode.facts })?.[0]?.state === 'ok';
+    const status = (await clusters.get(cluster)?.observe(agentEndpoint(node, vmid, question)))?.status;
+    if (status === 200) return 'answers';
+    const program = nodes.get(cluster);
+    const isSkipped = status === AGENT_SKIPPED;
+    const mayAskNode = (isSkipped || status === 403) && question !== 'info' && program?.has(node);
+    const byNode = mayAskNode
+      ? (await program?.systemFacts(node, { filesystems: { vmids: [vmid] } }))?.['filesystems']
+      : undefined;
+    const state = byNode?.state === 'ok' ? readAgentsOfNode(byNode.facts)?.[0]?.state : undefined;
+    if (state === 'ok' || state === 'forbidden' || state === 'frozen') return 'answers';
+    return state === 'skipped' || (isSkipped && state !== 'silent') ? 'skipped' : undefined;
   }
 }

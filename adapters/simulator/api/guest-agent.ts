@@ -1,3 +1,4 @@
+import { AGENT_COMMANDS, agentAllows, freezeUnderWay } from '../cluster/guest-agents.ts';
 import { ipv4OfGuest } from '../cluster/guest-ipv4.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { fileSystemsOf } from '../systems/space.ts';
@@ -21,26 +22,39 @@ const listInterfaces: Question = (guest, { world }) => {
 
 const QUESTIONS: Readonly<Record<string, Question>> = {
   ping: () => ({}),
-  info: () => ({ version: '10.0.0', supported_commands: [] }),
+  info: (guest) => ({
+    version: '10.0.0',
+    supported_commands: AGENT_COMMANDS.map((name) => ({ name: `guest-${name}`, enabled: agentAllows(guest, name) })),
+  }),
+  'fsfreeze-status': (guest) => (guest.isFrozen ? 'frozen' : 'thawed'),
   'get-fsinfo': fileSystemsOf,
   'network-get-interfaces': listInterfaces,
 };
 
-function askAgent(call: RouteCall, question: Question): unknown {
+/** An error of the agent itself comes with status 200. */
+function askAgent(call: RouteCall, name: string, question: Question): unknown {
   const guest = requireGuestOnNode(call, 'qemu');
   if (guest.config.agent === undefined) throw serverError('No QEMU guest agent configured\n');
   if (!guest.running) throw serverError(`VM ${guest.vmid} is not running\n`);
-  if (guest.isAgentSilent || guest.halted) throw serverError('QEMU guest agent is not running\n');
-  return { result: question(guest, call) };
+  const work = freezeUnderWay(call.world, call.tasks, guest);
+  if (work)
+    call.world.harms.note(
+      'thaw',
+      `${name} was sent to VM ${guest.vmid} during the freeze of its ${work}, which can make the thaw fail`,
+    );
+  if (work || guest.isAgentSilent || guest.halted) throw serverError('QEMU guest agent is not running\n');
+  if (agentAllows(guest, name)) return { result: question(guest, call) };
+  const desc = `Command guest-${name} has been disabled: the command is not allowed`;
+  return { result: { error: { class: 'CommandNotFound', desc } } };
 }
 
 const AGENT_PRIVILEGES = { '8.4': ['VM.Monitor'], '9.2': ['VM.GuestAgent.Audit', 'VM.GuestAgent.Unrestricted'] };
 
 export const guestAgentRoutes: ApiRoute[] = Object.entries(QUESTIONS).map(([name, question]) => ({
-  method: name === 'ping' ? 'POST' : 'GET',
+  method: name === 'ping' || name === 'fsfreeze-status' ? 'POST' : 'GET',
   path: `/nodes/{node}/qemu/{vmid}/agent/${name}`,
   rules: { node: nodeParam, vmid: vmidParam },
   checkRights: (call) =>
     requireAnyPrivilege(call, `/vms/${call.params.vmid ?? ''}`, ...AGENT_PRIVILEGES[call.world.pve]),
-  run: (call) => askAgent(call, question),
+  run: (call) => askAgent(call, name, question),
 }));

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { GIB, MIB } from '../../../src/core/basics/byte-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
+import { beginFreeze } from '../cluster/guest-agents.ts';
 import { identityRefusal, setIdentity } from '../cluster/identity.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
@@ -210,6 +211,7 @@ async function copyVm(call: RouteCall, original: SimulatedGuest, vm: SimulatedGu
   config.name = name ?? `Copy-of-VM-${original.config.name ?? original.vmid}`;
   if (description !== undefined) config.description = storedConfigValue('description', description);
   vm.config = config;
+  beginFreeze(call.world, original);
   copyFiles(call, original, vm);
   await run.pass(0.1, 'complete');
 }

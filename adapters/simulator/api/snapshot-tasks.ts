@@ -1,4 +1,5 @@
 import { nowInSeconds } from '../cluster/clock.ts';
+import { beginFreeze } from '../cluster/guest-agents.ts';
 import { identityIn, noteConfigWrite, setIdentity } from '../cluster/identity.ts';
 import { replicatableVolumes, replicationStateOn } from '../cluster/replication.ts';
 import type { SimulatedGuest, SimulatedReplicationJob, SimulatedSnapshot } from '../cluster/state.ts';
@@ -79,6 +80,7 @@ export async function createSnapshot(
   guest.lock = 'snapshot';
   noteConfigWrite(call.world, guest);
   guest.snapshots.push(snapshot);
+  if (!snapshot.vmstate) beginFreeze(call.world, guest);
   try {
     if (guest.kind === 'qemu')
       for (const [key, volid] of disksOf(guest)) run.log(`snapshotting 'drive-${key}' (${volid})`);

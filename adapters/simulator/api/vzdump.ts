@@ -1,5 +1,6 @@
 import { toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
 import { backupsToPrune, retentionFromProxmox } from '../../../src/core/pve/retention.ts';
+import { beginFreeze } from '../cluster/guest-agents.ts';
 import { noteConfigWrite } from '../cluster/identity.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
@@ -204,6 +205,7 @@ async function writeArchive(
   const ctime = firstFreeSecond(call.world, guest, Math.floor(toSeconds(startedAt)));
   const mode = logModeAndContents(call, guest, run);
   if (mode === 'snapshot' && kind === 'lxc') logFreeze(guest, run);
+  if (mode === 'snapshot') beginFreeze(call.world, guest);
   const { volid, format, description, file } = nameArchive(
     call.world,
     storage,

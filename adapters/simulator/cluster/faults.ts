@@ -129,6 +129,17 @@ export class Faults {
     return this.#requests.some((armed) => armed.fault === fault);
   }
 
+  /** The result that a test has put into the mouth of a guest agent. It is the same agent, whoever asks it. */
+  takeAgentResult(node: string, vmid: number, command: string): unknown {
+    const path = `/nodes/${node}/qemu/${vmid}/agent/${command}`;
+    const armed = this.#requests.find(
+      ({ match, fault }) =>
+        fault.kind === 'answer' && fault.status === 200 && match.path instanceof RegExp && match.path.test(path),
+    );
+    const fault = armed && takeFault(this.#requests, (match) => match === armed.match);
+    return fault?.kind === 'answer' ? Object(fault.body).data?.result : undefined;
+  }
+
   /** `verb` and `mode` are empty when the request could not be read. */
   takeSsh(node: string, verb: string, mode: string): SshFault | undefined {
     return takeFault(

@@ -60,6 +60,13 @@ export interface SimulatedGuest {
   filled?: Record<string, number>;
   /** Its guest agent is configured, and does not answer. */
   isAgentSilent?: boolean;
+  /** Its file systems were frozen and never thawed. A stop ends that. */
+  isFrozen?: boolean;
+  /** How long the freeze of a backup, snapshot, clone or replication lasts, and when a task last began one. */
+  freezeSeconds?: number;
+  freezeBeganAt?: number;
+  /** Its guest agent is set up to refuse these commands, such as `get-fsinfo`. */
+  agentForbids?: readonly string[];
   /** Its guest agent answers, but may run no commands, runs in Windows, or is confined by SELinux. */
   agentTrouble?: 'blocked' | 'windows' | 'selinux';
   /** A test may make its package manager fail. */

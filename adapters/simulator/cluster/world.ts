@@ -248,6 +248,7 @@ export function haltGuest(guest: SimulatedGuest): void {
   delete guest.halted;
   if (guest.hung) delete guest.isAgentSilent;
   delete guest.hung;
+  delete guest.isFrozen;
   guest.pid = undefined;
   guest.startedAt = undefined;
 }

@@ -1,7 +1,7 @@
 import type { AllowedMount, NodeAllowances } from '../../../src/core/node-program/node-allowances.ts';
 import type { NextBoot } from '../../../src/core/node-program/node-updates.ts';
 import type { ChangingVerbName, RawVerbAnswer, VerbArgs, VerbName } from '../../../src/core/verbs/index.ts';
-import type { EffectLog } from '../cluster/faults.ts';
+import type { EffectLog, Faults } from '../cluster/faults.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
@@ -32,6 +32,7 @@ export interface ProgramState {
   readonly world: World;
   readonly tasks: SimulatedTasks;
   readonly effects: EffectLog;
+  readonly faults: Faults;
   readonly disks: SimulatedDisks;
   /** The program's hash is lower-case hex, as `hello` answers it. */
   readonly sha256: string;

@@ -31,6 +31,13 @@ export function assertVmReachable(guest: SimulatedGuest, mac: string | undefined
   if (guest.lock !== undefined)
     fault('conflict', what, `VM ${vmid} is locked (${guest.lock})`, 'wait until the lock is gone');
   assertAgentAnswers(guest, what);
+  if (guest.isFrozen)
+    fault(
+      'conflict',
+      what,
+      `the file systems of VM ${vmid} are frozen`,
+      `ask again in a minute; if no backup, snapshot or replication of it runs, thaw them on this node: qm guest cmd ${vmid} fsfreeze-thaw`,
+    );
   if (guest.agentTrouble === 'blocked')
     fault(
       'conflict',

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import { SCRIPT_RUNNING_VERBS } from '../../../src/core/plans/script-stop.ts';
 import { isReadingVerb, isVerb, VERB_NAMES, type VerbName } from '../../../src/core/verbs/index.ts';
-import type { EffectLog } from '../cluster/faults.ts';
+import type { EffectLog, Faults } from '../cluster/faults.ts';
 import type { SimulatedTasks } from '../cluster/tasks.ts';
 import type { World } from '../cluster/world.ts';
 import type { SimulatedDisks } from '../disks/index.ts';
@@ -47,6 +47,7 @@ export class SimulatedNodeProgram implements ProgramState {
   readonly world: World;
   readonly tasks: SimulatedTasks;
   readonly effects: EffectLog;
+  readonly faults: Faults;
   readonly disks: SimulatedDisks;
   sha256: string;
   /** `hello` reports this, and no verb depends on it. */
@@ -74,6 +75,7 @@ export class SimulatedNodeProgram implements ProgramState {
     world: World;
     tasks: SimulatedTasks;
     effects: EffectLog;
+    faults: Faults;
     disks: SimulatedDisks;
     sha256: string;
     script: SimulatedNodeProgram['script'];
@@ -83,6 +85,7 @@ export class SimulatedNodeProgram implements ProgramState {
     this.world = parts.world;
     this.tasks = parts.tasks;
     this.effects = parts.effects;
+    this.faults = parts.faults;
     this.disks = parts.disks;
     this.sha256 = parts.sha256;
     this.script = parts.script;

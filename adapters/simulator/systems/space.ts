@@ -5,8 +5,10 @@ import {
   storageIdOfDisk,
   usedDiskBytes,
 } from '../api/guest-rows.ts';
+import { agentAllows, freezeSecondsOf, freezeUnderWay } from '../cluster/guest-agents.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
+import type { ProgramState } from '../node-program/call.ts';
 import { rawMounts } from '../node-program/node-folders.ts';
 import { mayTouch } from '../node-program/vmid-ranges.ts';
 import { diskSettings } from '../node-program/volumes.ts';
@@ -71,11 +73,18 @@ const mountFolders = (world: World, guest: SimulatedGuest) =>
       return { volume, folders: [{ name: `${path}/log`, bytes }] };
     });
 
-function guestAgentAnswer(guest: SimulatedGuest | undefined) {
+/** The program waits this many seconds for a socket that Proxmox holds, which outlasts a usual freeze. */
+const SOCKET_WAIT = 6;
+
+function guestAgentAnswer({ world, tasks, faults, node }: ProgramState, guest: SimulatedGuest | undefined) {
   if (guest && guest.config.agent === undefined) return { state: 'none' };
-  const answers = guest?.running && !guest.lock && !guest.isAgentSilent;
-  if (!answers) return { state: 'silent' };
-  return { state: 'ok', result: fileSystemsOf(guest) };
+  if (!guest?.running || guest.isAgentSilent) return { state: 'silent' };
+  if (freezeSecondsOf(guest) > SOCKET_WAIT && freezeUnderWay(world, tasks, guest)) return { state: 'silent' };
+  const result = faults.takeAgentResult(node, guest.vmid, 'get-fsinfo') ?? fileSystemsOf(guest);
+  if (!guest.lock && agentAllows(guest, 'get-fsinfo') && Array.isArray(result)) return { state: 'ok', result };
+  const isFrozen = guest.isFrozen || faults.takeAgentResult(node, guest.vmid, 'fsfreeze-status') === 'frozen';
+  if (isFrozen) return { state: 'silent', why: 'frozen' };
+  return { state: 'silent', why: guest.lock ? 'locked' : 'forbidden' };
 }
 
 const guestsOn = (world: World, node: string, kind: SimulatedGuest['kind']): SimulatedGuest[] =>
@@ -93,11 +102,17 @@ export const spaceQuestions: FactsQuestions = {
     },
   },
   filesystems: {
-    answer({ world, node }, fields, config) {
-      const localVms = guestsOn(world, node, 'qemu');
+    answer(program, fields, config) {
+      const localVms = guestsOn(program.world, program.node, 'qemu');
       const vms = (fields['vmids'] as number[]).map((asked) => {
         if (!mayTouch(config, asked)) return { vmid: asked, state: 'refused' };
-        return { vmid: asked, ...guestAgentAnswer(localVms.find((guest) => guest.vmid === asked)) };
+        return {
+          vmid: asked,
+          ...guestAgentAnswer(
+            program,
+            localVms.find((guest) => guest.vmid === asked),
+          ),
+        };
       });
       return { state: 'ok', facts: { vms } };
     },

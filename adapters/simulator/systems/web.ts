@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import { DAY, toMs } from '../../../src/core/basics/time-units.ts';
 import type { NodeAnswer } from '../../../src/core/systems/systems.ts';
+import { agentAllows } from '../cluster/guest-agents.ts';
 import { ipv4OfGuest } from '../cluster/guest-ipv4.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { World } from '../cluster/world.ts';
@@ -170,6 +171,8 @@ function vmAddresses(
   if (vm?.kind !== 'qemu' || vm.node !== node) return { state: 'absent', why: 'it is not on this node' };
   if (vm.config.agent === undefined) return { state: 'absent', why: 'it has no guest agent' };
   if (!vm.running || vm.isAgentSilent) return { state: 'failed', why: 'qm failed: QEMU guest agent is not running' };
+  if (!agentAllows(vm, 'network-get-interfaces'))
+    return { state: 'failed', why: 'its guest agent refuses to tell its addresses (guest-network-get-interfaces)' };
   return { state: 'ok', facts: { addresses: vm.agentAddresses ?? ipv4OfGuest(world, vm) } };
 }
 

@@ -9,6 +9,7 @@ export const ALERT_KEYS = {
   corosyncLink: keyShape('link/{link}'),
   haltedVm: keyShape('guest/{vmid}/halted'),
   unresponsiveVm: keyShape('guest/{vmid}/unresponsive'),
+  frozenGuest: keyShape('guest/{vmid}/frozen'),
   backup: keyShape('backup/{...subject}'),
   runningBackup: keyShape('backup/{node}/running/{start}'),
   nodeService: keyShape('nodes/{node}/service/{unit}'),

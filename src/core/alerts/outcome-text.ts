@@ -77,7 +77,12 @@ export function summarizeOutcomes(
 
 function badHeadline(bad: readonly Outcome[]): string {
   const silent = { noun: 'VM', bad: 'NOT RESPONDING' };
-  const byQuestion = [...Map.groupBy(bad, (one) => (one.agentSilentSince ? silent : WORDS[one.question]))];
+  const frozen = { noun: 'VM', bad: 'FROZEN' };
+  const wordsOf = (one: Outcome) => {
+    if (one.frozenSince) return frozen;
+    return one.agentSilentSince ? silent : WORDS[one.question];
+  };
+  const byQuestion = [...Map.groupBy(bad, wordsOf)];
   return byQuestion.map(([words, { length }]) => `${countOf(length, words.noun)} ${words.bad}`).join(', ');
 }
 

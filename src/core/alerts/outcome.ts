@@ -34,6 +34,10 @@ export type Outcome = Verdict & {
   readonly lastSuccessAt?: number;
   /** Proxmox lists the VM as running, but its guest agent has stopped answering. */
   readonly agentSilentSince?: number;
+  /** Proxmox lists the VM as running, but its guest agent says that its file systems are frozen. */
+  readonly frozenSince?: number;
+  /** For a long time, no moment was safe for a question to its guest agent. */
+  readonly isAgentSkipped?: true;
   /** How old a good backup may be, in seconds. */
   readonly promisedAge?: number;
   /** The key of the alert that tells it when it is bad. */

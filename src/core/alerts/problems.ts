@@ -126,6 +126,7 @@ export function problemOfOutcome(outcome: Outcome): Problem[] {
   const common = { key, vmid: guest?.vmid, isOfGuest: true, nodes: [node], storages: [], failedOn: [], history: [] };
   switch (question) {
     case 'guest-runs':
+      if (outcome.frozenSince) return [{ ...common, kind: 'guest-locked', needs: [node] }];
       if (outcome.agentSilentSince) return [{ ...common, kind: 'guest-unresponsive', needs: [] }];
       return [{ ...common, kind: 'guest-down', needs: [node] }];
     case 'replica':

@@ -131,8 +131,8 @@ export interface ClusterReader {
   vnetSubnets(vnet: string): Promise<readonly Subnet[]>;
   /** The interfaces inside a container. One that does not run has none. */
   containerInterfaces(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly ContainerInterface[]>;
-  /** Asks a VM's guest agent, which may hang. It needs VM.GuestAgent.Audit, or VM.Monitor on Proxmox VE 8. */
-  vmInterfaces(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly VmInterface[]>;
+  /** Asks a VM's guest agent, unless a freeze is near. It needs VM.GuestAgent.Audit, or VM.Monitor on Proxmox VE 8. */
+  vmInterfaces(guest: Pick<Guest, 'vmid' | 'node'>): Promise<readonly VmInterface[] | 'frozen' | 'forbidden'>;
   /**
    * The smallest free vmid that is not in `skip`, within `range` if one is given. It asks Proxmox, since guests may be
    * hidden from the bot's token.
@@ -291,6 +291,8 @@ export interface ClusterConnection {
   /** Asks every address at once for what it knows by heart, and resolves with the first answer. It never throws. */
   answersAnywhere(): Promise<boolean>;
   readonly gate?: WorkerGateControl | undefined;
+  /** Why this VM's guest agent must not be asked now. Reads of the API check this themselves. It never throws. */
+  whyLeaveAgentAlone(node: string, vmid: number): Promise<string | undefined>;
   readonly writer: ClusterWriter;
   readonly guestLookup: GuestLookup;
   close(): Promise<void>;

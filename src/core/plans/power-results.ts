@@ -9,6 +9,8 @@ export type PowerResult = {
   readonly overruledBy?: string;
   /** `later-run` means that another run took the VM down before its agent had answered. */
   readonly boot?: 'confirmed' | 'no-answer' | 'later-run';
+  /** With `no-answer`: when the wait ended, the agent could not be asked safely. */
+  readonly wasAgentSkipped?: true;
 };
 
 export const BOOT_WAIT_MINUTES = 5;

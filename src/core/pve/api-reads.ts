@@ -122,6 +122,8 @@ export const apiReads = {
     read(`how many backups ${storage} keeps`, ['nodes', node, 'vzdump', 'defaults'], { storage }),
   runningBackups: (node: string) =>
     read(`the backups running on ${node}`, ['nodes', node, 'tasks'], { source: 'active', typefilter: 'vzdump' }),
+  runningTasksOf: (node: string, vmid: number) =>
+    read(`the running tasks of ${vmid}`, ['nodes', node, 'tasks'], { source: 'active', vmid }),
   /** `filepath` is `/` for the archives, or base64 of `/root.pxar.didx/etc`. */
   backupFiles: (node: string, storage: string, volume: string, filepath: string) =>
     read(`the files in ${volume}`, ['nodes', node, 'storage', storage, 'file-restore', 'list'], { volume, filepath }),

@@ -8,6 +8,7 @@ import { isAboutWholeQuestion, outcomeId, type Question, type ShownOutcome } fro
 import { doubtLines, listOutcomes } from '../../core/alerts/outcome-text.ts';
 import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
 import type { CardText } from '../../core/chat/card.ts';
+import { howToThaw } from '../../core/pve/guest-agent.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { linesAtMost } from '../../core/text/format.ts';
 import { describeNewsSubject } from '../cards/group-card.ts';
@@ -31,7 +32,14 @@ const ALERTS: Readonly<Record<Question, { bad: NewsKind; ok: NewsKind; next: Car
     next: 'check the job and its last task on the Backup Server.',
   },
 };
-const SILENT_VM = { bad: 'guest-unresponsive', next: 'look at its console in Proxmox.' } as const;
+
+function alertOf({ question, guest, node, frozenSince, agentSilentSince }: ShownOutcome): {
+  bad: NewsKind;
+  next: CardText;
+} {
+  if (frozenSince && guest && node) return { bad: 'guest-locked', next: howToThaw(node, guest.vmid) };
+  return agentSilentSince ? { bad: 'guest-unresponsive', next: 'look at its console in Proxmox.' } : ALERTS[question];
+}
 
 type BadOutcome = Extract<ShownOutcome, { state: 'bad' }>;
 
@@ -87,7 +95,7 @@ export class UncoveredOutcomes {
   #problemNews(cluster: string, bad: readonly BadOutcome[], at: number, told?: News): News[] {
     const [first] = bad;
     if (!first) return [];
-    const { bad: kind, next } = first.agentSilentSince ? SILENT_VM : ALERTS[first.question];
+    const { bad: kind, next } = alertOf(first);
     const lines = linesAtMost(doubtLines(bad, at, this.#parts.config.clusters[cluster]?.zone ?? 'UTC'), MAX_LINES);
     const guests = [...new Map(bad.flatMap(({ guest }) => (guest ? [[guest.vmid, guest]] : []))).values()];
     const seconds = Math.floor(toSeconds(at));

@@ -5,6 +5,7 @@ import type { Outcome } from '../../core/alerts/outcome.ts';
 import { MINUTE } from '../../core/basics/time-units.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart, timePart } from '../../core/text/parts.ts';
+import { frozenGuestAlert } from '../detectors/backups/frozen-guests.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
 import { GUEST_CONFIG_PATH } from '../detectors/resources.ts';
 import { forceRebootOffer } from '../detectors/start-offer.ts';
@@ -23,7 +24,7 @@ import {
 
 /**
  * Proxmox lists a VM as running after a kernel panic, and with a frozen QEMU. Only its agent falls silent (PVE 9.2).
- * guest-agents/memory.ts decides which VMs are checked, and when one counts as hung.
+ * Nor does Proxmox show file systems that stay frozen. guest-agents/memory.ts decides when a VM counts as hung or frozen.
  */
 
 type Told = { readonly vmid: number; readonly node: string };
@@ -41,10 +42,14 @@ export const unresponsiveVmsDetector = defineCondition<{ readonly agents: GuestA
   readAnswer: ({ agents }, observation, context) => void record(agents, observation, context),
   passTime: ({ agents }, { world }) => ({
     troubles: Object.entries(agents).flatMap(([vmid, agent]) => {
-      const vm = agent.isUnresponsive && world.guests[Number(vmid)];
-      return vm ? unresponsiveVm(vm, agent, world) : [];
+      const vm = (agent.isUnresponsive || agent.staysFrozen) && world.guests[Number(vmid)];
+      if (!vm) return [];
+      return [
+        agent.isUnresponsive && unresponsiveVm(vm, agent, world),
+        agent.staysFrozen && frozenVm(vm, agent, world),
+      ].filter((trouble) => !!trouble);
     }),
-    endOf: ({ vmid }) => endOfSilence(vmid, agents[vmid], world),
+    endOf: ({ vmid }, { key }) => endOfTrouble(vmid, ALERT_KEYS.frozenGuest.matches(key), agents[vmid], world),
   }),
 });
 
@@ -85,26 +90,57 @@ function unresponsiveVm(
   };
 }
 
-function endOfSilence(vmid: number, agent: GuestAgent | undefined, { guests }: DetectorWorld): TroubleEnd {
+function frozenVm(vm: ListedGuest, { frozenSince = 0 }: GuestAgent, world: DetectorWorld): Trouble<Told> {
+  const { vmid, type, name, node } = vm;
+  const time = timePart(frozenSince, world.limits.zone);
+  const { incident: key, ...alert } = frozenGuestAlert(
+    { vmid, type, name },
+    node,
+    cardText`VM FROZEN: ${guestPart(vm)} on ${node}`,
+    [
+      cardText`Its file systems have been frozen since ${time} or longer, so programs that write to them hang.`,
+      'A backup, snapshot or replication probably froze them and failed to thaw them.',
+    ],
+  );
+  return { ...alert, key, told: { vmid, node }, since: frozenSince, facts: { reason: `Frozen since ${time.text}` } };
+}
+
+function endOfTrouble(
+  vmid: number,
+  wasFrozen: boolean,
+  agent: GuestAgent | undefined,
+  { guests }: DetectorWorld,
+): TroubleEnd {
   const vm = guests[vmid];
   if (!vm || !agent) return { ...endsAs(false), guest: { vmid }, ...worded(`${vmid}, which was removed or replaced`) };
   const { type, name, node, status } = vm;
-  const answers = agent.last?.state === 'ok';
+  const answers = agent.last?.state === 'ok' || agent.last?.state === 'frozen';
   const why = status === 'running' ? 'whose guest agent is no longer checked' : `which is ${status} now`;
   const title = answers
-    ? cardText`${guestPart(vm)} responds again`
-    : cardText`unresponsive VM ${guestPart(vm)}, ${why}`;
+    ? cardText`${guestPart(vm)} ${wasFrozen ? 'is no longer frozen' : 'responds again'}`
+    : cardText`${wasFrozen ? 'frozen' : 'unresponsive'} VM ${guestPart(vm)}, ${why}`;
   return { ...endsAs(answers), guest: { vmid, type, name }, node, ...worded(title) };
 }
 
 /** A VM whose agent used to answer runs well only while it still does. */
 export function judgeByAgent(outcome: Outcome, agents: GuestAgents): Outcome {
   const vmid = outcome.guest?.vmid ?? 0;
-  const { answeredAt, silentSince, isUnresponsive, last } = agents[vmid] ?? {};
-  if (outcome.state !== 'good' || answeredAt === undefined) return outcome;
-  if (silentSince === undefined) {
-    const isOutdated = last?.state === 'failed' && last.at - answeredAt > KNOWN_WITHIN;
-    return isOutdated ? { ...outcome, state: 'unknown', why: 'its guest agent cannot be asked' } : outcome;
+  const { answeredAt, silentSince, isUnresponsive, frozenSince, staysFrozen, skippedSince, last } = agents[vmid] ?? {};
+  if (outcome.state !== 'good') return outcome;
+  // One sighting may be that of an ordinary freeze.
+  if (frozenSince !== undefined && (last?.at ?? 0) > frozenSince && (staysFrozen || !isUnresponsive)) {
+    const frozen = { ...outcome, alertKey: ALERT_KEYS.frozenGuest.of({ vmid }), frozenSince, lastSuccessAt: undefined };
+    if (staysFrozen) return { ...frozen, state: 'bad', why: 'its file systems are frozen' };
+    return { ...frozen, state: 'excused', by: 'the thaw of its file systems', until: frozenSince + KNOWN_WITHIN };
+  }
+  if (answeredAt === undefined || silentSince === undefined) {
+    const isOutdated = (since?: number) => last !== undefined && last.at - (since ?? last.at) > KNOWN_WITHIN;
+    if (last?.state === 'skipped' && isOutdated(answeredAt ?? skippedSince)) {
+      const why = 'not checked: its guest agent is left alone during a lock, backup, clone or replication';
+      return { ...outcome, state: 'unknown', why, isAgentSkipped: true };
+    }
+    const cannotAsk = last?.state === 'failed' && isOutdated(answeredAt);
+    return cannotAsk ? { ...outcome, state: 'unknown', why: 'its guest agent cannot be asked' } : outcome;
   }
   const alertKey = ALERT_KEYS.unresponsiveVm.of({ vmid });
   const silent = { ...outcome, alertKey, agentSilentSince: silentSince, lastSuccessAt: answeredAt };

@@ -61,6 +61,7 @@ export function withKnownBackups(connection: ClusterConnection, sources: BackupS
     guestLookup: connection.guestLookup,
     observeAllNodes: (endpoint) => connection.observeAllNodes(endpoint),
     answersAnywhere: () => connection.answersAnywhere(),
+    whyLeaveAgentAlone: (node, vmid) => connection.whyLeaveAgentAlone(node, vmid),
     close: () => connection.close(),
     observe: async (endpoint, options) => fillEmptyList(await connection.observe(endpoint, options)),
     reader(recallGuest) {

@@ -25,6 +25,7 @@ export function withBackupOwners(parts: NeighbourParts): readonly ClusterConnect
     guestLookup: connection.guestLookup,
     observeAllNodes: (endpoint) => connection.observeAllNodes(endpoint),
     answersAnywhere: () => connection.answersAnywhere(),
+    whyLeaveAgentAlone: (node, vmid) => connection.whyLeaveAgentAlone(node, vmid),
     close: () => connection.close(),
     observe: async (endpoint, options) =>
       withSignsOfOwners(await connection.observe(endpoint, options), connection.name, neighbours),

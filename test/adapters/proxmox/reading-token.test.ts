@@ -66,9 +66,10 @@ describe.each(['8.4', '9.2'] as const)('on PVE %s', (pve) => {
     await client.ended(started.data);
     const effectsBefore = simulator.effects.all.length;
 
-    // A ping is a POST that changes nothing, and Proxmox VE 9.2 answers it for the reading token.
+    // These two are POSTs that change nothing, and Proxmox VE 9.2 answers them for the reading token.
     const changing = simulatorRoutes().filter(
-      ({ method, path, only = pve }) => method !== 'GET' && only === pve && !path.endsWith('/agent/ping'),
+      ({ method, path, only = pve }) =>
+        method !== 'GET' && only === pve && !/\/agent\/(ping|fsfreeze-status)$/.test(path),
     );
     const notRefused: string[] = [];
     for (const { method, path } of changing) {

@@ -50,12 +50,11 @@
   openFault: true
 
 - part: idle-calls
-  releases: fa1f9fab
-  id: '*: API GET /nodes/{node}/qemu/{vmid}/agent/get-fsinfo'
-  what: asks much more
-  reason: Guest agents are asked every five minutes instead of hourly, also during a freeze, where that can make the thaw fail.
-  openFault: true
-
+  releases: [fa1f9fab, 79ee7c8d]
+  id: '*: node question filesystems'
+  what: new kind of call
+  reason: It replaces the API's question to each guest agent, which could make a thaw fail, and goes along with other questions.
+  changelog: The node program asks them where it can
 
 - part: commands
   releases: fa1f9fab

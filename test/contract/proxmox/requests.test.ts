@@ -118,6 +118,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   disks: [['ovh1', 'local-zfs', 103]],
   backupDefaults: [['ovh1', 'pbs.old_1']],
   runningBackups: [['ovh1']],
+  runningTasksOf: [['ovh1', 200]],
   replicationStatus: [['ovh1', '103-0']],
   backupFiles: [
     ['ovh1', 'pbs', 'pbs:backup/ct/103/2026-11-12T01:00:01Z', '/'],

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { readAgentCheck, readUnresponsiveVmids } from '../../../handlers/guest/unresponsive-vms.ts';
+import { readAgentCheck, readUnresponsiveVms } from '../../../handlers/guest/unresponsive-vms.ts';
 import { DOWN, NOW, runs, T } from '../../src/incidents/outcomes/sample-outcomes.ts';
 
 test.each([
@@ -11,9 +11,19 @@ test.each([
   expect((await readAgentCheck({ vmid: 200 } as never, context as never)).says).toContain(words);
 });
 
-test('list marks a hung VM as NOT RESPONDING, unless that is expected', async () => {
+test('list marks a hung VM as NOT RESPONDING and a frozen one as FROZEN, unless that is expected', async () => {
   const hung = (vmid: number) => ({ ...runs(vmid, DOWN), agentSilentSince: T });
-  const outcomes = async () => [hung(200), { ...hung(201), isAccepted: true }, runs(202, DOWN)];
+  const outcomes = async () => [
+    hung(200),
+    { ...hung(201), isAccepted: true },
+    runs(202, DOWN),
+    { ...runs(203, DOWN), frozenSince: T },
+  ];
   const list = async () => [{ news: [{ kind: 'guest-unresponsive' }] }];
-  expect(await readUnresponsiveVmids({ alerts: { list, outcomes }, reader: {} } as never)).toEqual(new Set([200]));
+  expect(await readUnresponsiveVms({ alerts: { list, outcomes }, reader: {} } as never)).toEqual(
+    new Map([
+      [200, 'NOT RESPONDING'],
+      [203, 'FROZEN'],
+    ]),
+  );
 });

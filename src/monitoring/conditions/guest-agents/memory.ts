@@ -1,5 +1,6 @@
 import type { DetectorWorld, ListedGuest, Observation } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { type AgentState, stateOfAgentAnswer } from '../../../core/pve/guest-agent.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { guestRows } from '../../detectors/resources.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
@@ -17,19 +18,25 @@ export type AgentQuestion = 'get-fsinfo' | 'info';
 export interface GuestAgent {
   readonly name?: string;
   /** `failed`: the question says nothing about the agent, as when it did not reach the node. */
-  last?: { readonly at: number; readonly state: 'ok' | 'silent' | 'none' | 'refused' | 'failed' };
+  last?: { readonly at: number; readonly state: Exclude<State, 'forbidden'> };
   answeredAt?: number;
   /** What it answered then. */
   question?: AgentQuestion;
   silentSince?: number;
   isUnresponsive?: boolean;
+  frozenSince?: number;
+  staysFrozen?: boolean;
+  /** Since then, no moment was safe for a question. */
+  skippedSince?: number;
   tokenRefusedAt?: number;
+  /** The node program could not ask it well, so the API does until then. */
+  leftToApiUntil?: number;
 }
 
 /** By vmid. */
 export type GuestAgents = Record<number, GuestAgent>;
 
-/** A VM is NOT RESPONDING after this. Proxmox shows no sign of a reboot from inside, so that has to fit in. */
+/** A VM is NOT RESPONDING or FROZEN after this. Proxmox shows no sign of a reboot from inside, so that has to fit in. */
 export const SILENCE_ALLOWED = 6 * MINUTE;
 
 /** A VM is not checked while it is paused, backed up or migrated. A backup needs the agent to thaw file systems. */
@@ -40,26 +47,47 @@ export const shouldAnswer = ({ vmid, type, status, node }: ListedGuest, world: D
 export const questionFor = (vmid: number, context: SystemContext): AgentQuestion =>
   isIgnoredInConfig('space', context) || tagIgnoringCheck('space', vmid, context.world) ? 'info' : 'get-fsinfo';
 
-type State = NonNullable<GuestAgent['last']>['state'];
+type State = AgentState | 'failed';
 
-export function recordAgent(agents: GuestAgents, vmid: number, state: State, { at, world }: SystemContext): void {
+/** A missing right is tried again after this many intervals of `watch.health`. */
+const REFUSAL_LASTS = 24;
+
+export const isTokenRefused = ({ tokenRefusedAt = -Infinity }: GuestAgent, { at, world }: SystemContext): boolean =>
+  Math.abs(at - tokenRefusedAt) < REFUSAL_LASTS * world.limits.pace.health;
+
+/** What is known of the ways to an agent outlasts what it has said. */
+const waysTo = ({ tokenRefusedAt, leftToApiUntil }: GuestAgent): GuestAgent => ({ tokenRefusedAt, leftToApiUntil });
+
+export function recordAgent(agents: GuestAgents, vmid: number, told: State, { at, world }: SystemContext): void {
   const vm = world.guests[vmid];
   if (!vm) return;
-  const before = agents[vmid];
-  const isSettled = state !== 'silent' && state !== 'failed';
-  const kept = isSettled ? { tokenRefusedAt: before?.tokenRefusedAt } : before;
-  const agent: GuestAgent = { ...kept, name: vm.name, last: { at, state } };
+  const before = agents[vmid] ?? {};
+  // An agent that forbids a command is alive.
+  const state = told === 'forbidden' ? 'ok' : told;
+  const isSettled = state !== 'silent' && state !== 'failed' && state !== 'skipped';
+  const skippedSince = state === 'skipped' ? Math.min(before.skippedSince ?? at, at) : undefined;
+  const agent: GuestAgent = {
+    ...(isSettled ? waysTo(before) : before),
+    name: vm.name,
+    last: { at, state },
+    skippedSince,
+  };
   agents[vmid] = agent;
-  if (state === 'ok') Object.assign(agent, { answeredAt: at, question: questionFor(vmid, { at, world }) });
+  if (state === 'ok' || state === 'frozen')
+    Object.assign(agent, { answeredAt: at, question: questionFor(vmid, { at, world }) });
+  if (state === 'frozen') {
+    agent.frozenSince = Math.min(before.frozenSince ?? at, at);
+    agent.staysFrozen = before.staysFrozen || at - agent.frozenSince >= SILENCE_ALLOWED;
+  }
   if (state !== 'silent' || !shouldAnswer(vm, world)) return;
   agent.silentSince = Math.min(agent.silentSince ?? at, at);
   agent.isUnresponsive ||= agent.answeredAt !== undefined && at - agent.silentSince >= SILENCE_ALLOWED;
 }
 
 export function seeApiAnswer(agents: GuestAgents, vmid: number, answer: Observation, context: SystemContext): void {
-  const { status, error = '', at } = answer;
+  const { status, data, error = '', at } = answer;
   const { guests, limits } = context.world;
-  let state: State = status === 200 ? 'ok' : failureOfAgent(status, error);
+  let state: State = status === 200 ? stateOfAgentAnswer(data) : failureOfAgent(status, error);
   if (state === 'silent' && !/guest agent is not running|'guest-[\w-]+' failed - got timeout/i.test(error))
     state = 'failed';
   const isLeftToNode = state === 'refused' && limits.withAgent.includes(guests[vmid]?.node ?? '');
@@ -67,17 +95,29 @@ export function seeApiAnswer(agents: GuestAgents, vmid: number, answer: Observat
   agents[vmid] = { name: guests[vmid]?.name, ...agents[vmid], tokenRefusedAt: state === 'refused' ? at : undefined };
 }
 
+/**
+ * Where the token may ask, the API takes over from a node program that fails, does not allow the VM or is old. An old one
+ * is no safer than the API, and calls an agent silent that is frozen or forbids the command.
+ */
 export function seeNodeAnswer(agents: GuestAgents, answer: Observation, context: SystemContext): void {
+  const { at, world } = context;
   const failure: State = answer.status === NODE_ANSWER_STATUS.refused ? 'refused' : 'failed';
   const vms =
     agentsOfNode(answer) ??
-    Object.values(context.world.guests)
-      .filter(({ vmid, node }) => agents[vmid]?.tokenRefusedAt && node === askedNodeOf(answer.endpoint))
-      .map(({ vmid }) => ({ vmid, state: failure }));
-  for (const { vmid, state } of vms) recordAgent(agents, vmid, state, context);
+    Object.values(world.guests)
+      .filter((vm) => vm.node === askedNodeOf(answer.endpoint) && shouldAnswer(vm, world))
+      .map(({ vmid }) => ({ vmid, state: failure, usesQm: false }));
+  for (const { vmid, state, usesQm } of vms) {
+    const isUnanswered = state === 'refused' || state === 'failed';
+    const isLeftToApi = (usesQm || isUnanswered) && !isTokenRefused(agents[vmid] ?? {}, context);
+    if (!isLeftToApi || (!isUnanswered && state !== 'silent')) recordAgent(agents, vmid, state, context);
+    if (!isLeftToApi) continue;
+    const leftToApiUntil = at + (state === 'failed' ? 1 : REFUSAL_LASTS) * world.limits.pace.health;
+    agents[vmid] = { name: world.guests[vmid]?.name, ...agents[vmid], leftToApiUntil };
+  }
 }
 
-/** Takes `/cluster/resources`. Whatever explains a silence lets its time begin anew. */
+/** Takes `/cluster/resources`. Whatever explains a silence or a freeze lets its time begin anew. */
 export function seeVms(agents: GuestAgents, data: unknown, { at, world }: SystemContext): void {
   for (const vmid of Object.keys(agents).map(Number)) if (world.guests[vmid]?.type !== 'qemu') delete agents[vmid];
   for (const { vmid, uptime, status } of guestRows(data)) {
@@ -86,12 +126,16 @@ export function seeVms(agents: GuestAgents, data: unknown, { at, world }: System
     const { name, answeredAt, question, tokenRefusedAt } = agent;
     const hasStartedSince = (time = at) => !!uptime && at - uptime > time;
     const isOtherVm = vm.name !== name && hasStartedSince(answeredAt);
-    const isExplained = !shouldAnswer(vm, world) || hasStartedSince(agent.silentSince);
+    const isExplained = (since?: number) => !shouldAnswer(vm, world) || hasStartedSince(since);
     if (isOtherVm) delete agents[vmid];
     else if (tokenRefusedAt && questionFor(vmid, { at, world }) === 'info') agents[vmid] = { name, tokenRefusedAt };
     else if (status !== 'running' && status !== 'unknown')
-      agents[vmid] = { name, answeredAt, question, tokenRefusedAt };
-    else if (isExplained && !agent.isUnresponsive) agent.silentSince = undefined;
+      agents[vmid] = { name, answeredAt, question, ...waysTo(agent) };
+    else {
+      if (isExplained(agent.silentSince) && !agent.isUnresponsive) agent.silentSince = undefined;
+      if (isExplained(agent.frozenSince) && !agent.staysFrozen) agent.frozenSince = undefined;
+      if (isExplained(agent.skippedSince)) agent.skippedSince = undefined;
+    }
   }
 }
 

@@ -1,11 +1,25 @@
 import { HOUR, MINUTE } from '../../../core/basics/time-units.ts';
 import { nodeQuestionEndpoint } from '../../systems/readings.ts';
 import type { SystemContext, SystemQuery } from '../../systems/system.ts';
-import { type GuestAgent, type GuestAgents, questionFor, SILENCE_ALLOWED, shouldAnswer } from './memory.ts';
+import {
+  type GuestAgent,
+  type GuestAgents,
+  isTokenRefused,
+  questionFor,
+  SILENCE_ALLOWED,
+  shouldAnswer,
+} from './memory.ts';
 
-/** Decides which guest agents are asked. One question shows both that a VM responds and how full its disks are. */
+/**
+ * Decides which guest agents are asked, and by which way. One question shows both that a VM responds and how full its
+ * disks are. The node program comes first: it holds no worker of the API, and may ask at any moment.
+ */
 
 const CHECK_EVERY = 5 * MINUTE;
+/** Replications start at full minutes. These pauses are no whole minutes, so that they do not meet each one. */
+const SECOND_OPINION_AFTER = 75;
+const RETRY_SKIPPED = { first: 15, later: 65, atLast: CHECK_EVERY + 5 };
+const QUICK_RETRIES_FOR = 3 * MINUTE;
 const NEW_VMS_PER_POLL = 6;
 /** The node program takes no more. */
 const VMS_PER_NODE_CALL = 8;
@@ -17,38 +31,50 @@ export const agentEndpoint = (node: string, vmid: number, question: string) =>
 
 export function guestAgentQueries(agents: GuestAgents, context: SystemContext): SystemQuery[] {
   const { at, world } = context;
-  const { systems: every, health } = world.limits.pace;
   const running = Object.values(world.guests).filter((vm) => shouldAnswer(vm, world));
-  const isRefused = ({ tokenRefusedAt = -Infinity }: Vm) => Math.abs(at - tokenRefusedAt) < 24 * health;
   return [...Map.groupBy(running, ({ node }) => node)].flatMap(([node, guests]) => {
-    const vms = guests.map(({ vmid }) => ({ ...agents[vmid], vmid }));
-    const byToken = vms.filter((vm) => !isRefused(vm));
-    // A dead agent holds one of the three API workers of its node for 3 s, so one is asked at a time.
-    const queue = `agents of ${node}`;
-    const ofApi = dueVms(byToken, context).map(({ vmid }) => ({
-      endpoint: agentEndpoint(node, vmid, questionFor(vmid, context)),
-      every,
-      queue,
-    }));
-    const byNode = vms.filter((vm) => isRefused(vm) && questionFor(vm.vmid, context) !== 'info');
-    return world.limits.withAgent.includes(node) ? [...ofApi, ...nodeQueries(node, byNode, context)] : ofApi;
+    const isForNode = (vm: Vm) =>
+      world.limits.withAgent.includes(node) &&
+      questionFor(vm.vmid, context) !== 'info' &&
+      (isTokenRefused(vm, context) || at >= (vm.leftToApiUntil ?? 0));
+    const vms = guests
+      .map(({ vmid }) => ({ ...agents[vmid], vmid }))
+      .filter((vm) => isForNode(vm) || !isTokenRefused(vm, context));
+    const due = dueVms(vms, context);
+    const byNode = due.filter(isForNode).slice(0, VMS_PER_NODE_CALL);
+    const byApi = due.filter((vm) => !byNode.includes(vm) && !isTokenRefused(vm, context));
+    return [
+      ...byApi.map((vm) => ({
+        endpoint: agentEndpoint(node, vm.vmid, questionFor(vm.vmid, context)),
+        every: paceOf([vm], context),
+        // A dead agent holds one of the three API workers of its node for 3 s, so one is asked at a time.
+        queue: `agents of ${node}`,
+      })),
+      // The node program also calls an agent silent that is switched off in the options.
+      ...vms
+        .filter((vm) => hasFallenSilent(vm) && isForNode(vm))
+        .map(({ vmid }) => ({ endpoint: `/nodes/${node}/qemu/${vmid}/config`, every: CHECK_EVERY })),
+      ...nodeQueries(node, byNode, context),
+    ];
   });
 }
 
-function nodeQueries(node: string, vms: readonly Vm[], context: SystemContext): SystemQuery[] {
-  const due = dueVms(vms, context).slice(0, VMS_PER_NODE_CALL);
-  // The node program also calls an agent silent that is switched off in the options.
-  const configs = vms
-    .filter(hasFallenSilent)
-    .map(({ vmid }) => ({ endpoint: `/nodes/${node}/qemu/${vmid}/config`, every: CHECK_EVERY }));
-  if (due.length === 0) return configs;
+function nodeQueries(node: string, due: readonly Vm[], context: SystemContext): SystemQuery[] {
+  if (due.length === 0) return [];
   const endpoint = nodeQuestionEndpoint(node, 'filesystems');
-  const [every, isEarly] = [context.world.limits.pace.systems, due.every(({ last }) => last)];
-  return [...configs, { endpoint, every, isEarly, fields: { vmids: due.map(({ vmid }) => vmid) } }];
+  const isEarly = due.every((vm) => vm.last && !isInDoubt(vm) && !isJustSkipped(vm));
+  return [{ endpoint, every: paceOf(due, context), isEarly, fields: { vmids: due.map(({ vmid }) => vmid) } }];
 }
 
+const paceOf = (due: readonly Vm[], { world }: SystemContext) =>
+  Math.min(world.limits.pace.systems, due.some(isJustSkipped) ? RETRY_SKIPPED.first : Infinity);
+
 const hasFallenSilent = ({ answeredAt, silentSince }: Vm) => answeredAt !== undefined && silentSince !== undefined;
+const isInDoubt = (vm: Vm) =>
+  (hasFallenSilent(vm) && !vm.isUnresponsive) || (vm.frozenSince !== undefined && !vm.staysFrozen);
 const askedAt = ({ last }: Vm) => last?.at ?? 0;
+const skippedFor = (vm: Vm) => askedAt(vm) - (vm.skippedSince ?? askedAt(vm));
+const isJustSkipped = (vm: Vm) => vm.last?.state === 'skipped' && skippedFor(vm) < QUICK_RETRIES_FOR;
 const byLongestWait = (a: Vm, b: Vm) => askedAt(a) - askedAt(b);
 
 /** What decides about an alert is always due. Beyond that, the silent agents of a node take turns, one a minute. */
@@ -57,7 +83,7 @@ function dueVms(vms: readonly Vm[], { at, world }: SystemContext): Vm[] {
   const due = vms.filter((vm) => ageOf(vm) >= pauseOf(vm, world.limits.pace.health)).sort(byLongestWait);
   const isDecisive = (vm: Vm) => !vm.isUnresponsive && at - (vm.silentSince ?? 0) >= SILENCE_ALLOWED;
   const known = due.filter(({ answeredAt }) => answeredAt !== undefined);
-  const turns = vms.some((vm) => hasFallenSilent(vm) && ageOf(vm) < MINUTE) ? 0 : 1;
+  const turns = vms.some((vm) => hasFallenSilent(vm) && vm.last?.state !== 'skipped' && ageOf(vm) < MINUTE) ? 0 : 1;
   return [
     ...known.filter(isDecisive),
     ...known.filter((vm) => !isDecisive(vm)).slice(0, turns),
@@ -66,9 +92,12 @@ function dueVms(vms: readonly Vm[], { at, world }: SystemContext): Vm[] {
 }
 
 function pauseOf(vm: Vm, health: number): number {
-  const silentFor = askedAt(vm) - (vm.silentSince ?? 0);
-  if (vm.answeredAt !== undefined) return Math.min(silentFor < HOUR ? MINUTE : CHECK_EVERY, health);
+  if (isJustSkipped(vm)) return RETRY_SKIPPED.first;
+  if (vm.last?.state === 'skipped') return skippedFor(vm) < HOUR ? RETRY_SKIPPED.later : RETRY_SKIPPED.atLast;
+  if (isInDoubt(vm)) return Math.min(SECOND_OPINION_AFTER, health);
+  const troubledFor = askedAt(vm) - (vm.silentSince ?? vm.frozenSince ?? 0);
+  if (vm.answeredAt !== undefined) return Math.min(troubledFor < HOUR ? MINUTE : CHECK_EVERY, health);
   if (vm.last?.state === 'refused') return 24 * health;
   // An agent that has never answered may be about to start.
-  return Math.min(Math.max(3 * silentFor, CHECK_EVERY), 4 * health);
+  return Math.min(Math.max(3 * troubledFor, CHECK_EVERY), 4 * health);
 }

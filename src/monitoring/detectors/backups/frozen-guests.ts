@@ -1,7 +1,10 @@
 import { worded } from '../../../core/alerts/advice.ts';
+import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import { type DetectedNews, type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
+import type { GuestName } from '../../../core/alerts/news-facts.ts';
+import type { CardText } from '../../../core/chat/card.ts';
+import { howToThaw } from '../../../core/pve/guest-agent.ts';
 import type { GuestBackup } from '../../../core/pve/vzdump-log.ts';
-import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { capitalize } from '../../../core/text/format.ts';
 import { quoted, vmidAndName } from '../../../core/text/parts.ts';
 
@@ -18,6 +21,14 @@ export type FrozenGuests = Record<number, number | true>;
 
 const ALERT_ENDS = { kind: 'guest-up', severity: 'info' } as const;
 
+/** The log of a backup and the guest's agent raise the same alert, so that one freeze has one thread. */
+export function frozenGuestAlert(guest: GuestName, node: string, title: CardText, lines: readonly CardText[]) {
+  const { vmid } = guest;
+  const wording = worded(title, lines, { id: 'thaw', says: howToThaw(node, vmid), needs: [node] });
+  const incident = ALERT_KEYS.frozenGuest.of({ vmid });
+  return { kind: 'guest-locked', severity: 'critical', incident, guest, node, ...wording } as const;
+}
+
 export function checkFrozenGuests(
   frozen: FrozenGuests,
   backups: readonly GuestBackup[],
@@ -26,22 +37,17 @@ export function checkFrozenGuests(
 ): DetectedNews[] {
   return backups.flatMap(({ vmid, name, type, result, notFrozen, notThawed, thawed }): DetectedNews[] => {
     const guest = { vmid, name: (name ?? world.guests[vmid]?.name) || undefined, type };
-    const common = { incident: `guest/${vmid}/frozen`, guest, node, at };
+    const common = { incident: ALERT_KEYS.frozenGuest.of({ vmid }), guest, node, at };
     const frozenSince = frozen[vmid];
     // A guest that was never frozen cannot be thawed. After a timeout, it is unknown whether it was.
     const mayHaveFrozen = notFrozen === undefined || /timeout/i.test(notFrozen);
     if (notThawed !== undefined && mayHaveFrozen) {
       frozen[vmid] = at ?? true;
-      const wording = worded(
-        `Guest may HANG since its backup: ${vmidAndName(guest)} on ${node}`,
-        [
-          'The guest’s file systems were frozen and could not be thawed, so programs that write to them hang.',
-          [quoted(capitalize(notThawed))],
-        ],
-        { id: 'thaw', says: cardText`run on ${node}: ${asCode(`qm guest cmd ${vmid} fsfreeze-thaw`)}`, needs: [node] },
-      );
-      const phase = frozenSince ? 'goes-on' : 'opens';
-      return [{ kind: 'guest-locked', severity: 'critical', phase, ...wording, ...common }];
+      const alert = frozenGuestAlert(guest, node, `Guest may HANG since its backup: ${vmidAndName(guest)} on ${node}`, [
+        'The guest’s file systems were frozen and could not be thawed, so programs that write to them hang.',
+        [quoted(capitalize(notThawed))],
+      ]);
+      return [{ ...alert, phase: frozenSince ? 'goes-on' : 'opens', at }];
     }
 
     const isEarlierBackup = typeof frozenSince === 'number' && at !== undefined && at < frozenSince;
@@ -68,7 +74,14 @@ export function endAlertsOfStoppedFrozenGuests(
     if (guest && guest.status !== 'stopped') continue;
     delete frozen[vmid];
     const wording = worded(guest ? `${vmidAndName(guest)}, which was stopped` : `${vmid}, which was removed`);
-    news.push({ ...ALERT_ENDS, ...NO_LONGER_SEEN, incident: `guest/${vmid}/frozen`, guest: { vmid }, at, ...wording });
+    news.push({
+      ...ALERT_ENDS,
+      ...NO_LONGER_SEEN,
+      incident: ALERT_KEYS.frozenGuest.of({ vmid }),
+      guest: { vmid },
+      at,
+      ...wording,
+    });
   }
   return news;
 }

@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import type { DetectorWorld, Observation } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { AGENT_SKIPPED } from '../../../core/pve/guest-agent.ts';
 import { UNKNOWN_FORM } from '../../systems/readings.ts';
 import { nodeRows } from '../resources.ts';
 import { type MonitoringQuestion, monitoringQuestionOf, nodeReportQuestion, outcomeOfQuestion } from './questions.ts';
@@ -75,7 +76,8 @@ export function recordOutcome(memory: UnansweredMemory, observation: Observation
   }
 
   const asked = monitoringQuestionOf(observation);
-  if (!asked) return;
+  // The outcome of its VM shows for how long a guest agent was not asked.
+  if (!asked || (asked.source === 'guest' && observation.status === AGENT_SKIPPED)) return;
   // Any node can list a shared storage.
   const isShared = asked.source === 'storage' && world.storages[asked.name ?? '']?.shared;
   const { explainedBy, ...question } = isShared ? { ...asked, id: `storage/${asked.name ?? ''}` } : asked;

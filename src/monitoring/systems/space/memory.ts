@@ -29,8 +29,8 @@ export interface DiskGauge extends SpaceGauge {
 
 export interface GuestAgentResult {
   readonly at: number;
-  /** `none`: the VM has no agent. `refused`: whoever asked may not. */
-  readonly state: 'ok' | 'none' | 'silent' | 'refused';
+  /** `none`: the VM has no agent. `refused`: whoever asked may not. `forbidden`: the agent does not allow it. */
+  readonly state: 'ok' | 'none' | 'silent' | 'refused' | 'forbidden';
 }
 
 export interface GuestSpace {

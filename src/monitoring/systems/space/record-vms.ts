@@ -1,12 +1,13 @@
 import { z } from 'zod';
 import type { Observation } from '../../../core/alerts/news.ts';
 import { maybe, num, orElse } from '../../../core/pve/answers/fields.ts';
+import { AGENT_SKIPPED, type AgentState, readAgentsOfNode, stateOfAgentAnswer } from '../../../core/pve/guest-agent.ts';
 import { readableRows, strictName, strictText } from '../../detectors/read-answers.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { askedNodeOf, NODE_ANSWER_STATUS } from '../readings.ts';
 import type { SystemContext } from '../system.ts';
 import { updateGauge } from './gauge.ts';
-import { type GuestAgentResult, type SpaceMemory, trackGuestSpace } from './memory.ts';
+import { type SpaceMemory, trackGuestSpace } from './memory.ts';
 import { fillLevelFrom } from './record-storages.ts';
 import { diskFillRule } from './rules.ts';
 
@@ -80,35 +81,36 @@ export function recordGuestAgentAnswer(
   { status, data, error = '' }: Observation,
   context: SystemContext,
 ): void {
-  if (tagIgnoringCheck('space', vmid, context.world)) return;
-  const result = status === 200 ? (data as { result?: unknown } | null | undefined)?.result : undefined;
-  const state = recordFileSystems(memory, vmid, result, context) ? 'ok' : failureOfAgent(status, error);
-  trackGuestSpace(memory, vmid).byApi = { at: context.at, state };
+  const told = status === 200 ? stateOfAgentAnswer(data) : failureOfAgent(status, error);
+  recordAnswer(memory, { vmid, state: told, result: Object(data).result }, 'byApi', context);
 }
 
-export function failureOfAgent(status: number, error: string): GuestAgentResult['state'] {
+function recordAnswer(
+  memory: SpaceMemory,
+  { vmid, state, result }: { readonly vmid: number; readonly state: AgentState; readonly result: unknown },
+  way: 'byApi' | 'byNode',
+  context: SystemContext,
+): void {
+  // A freeze passes, or has an alert of its own.
+  if (state === 'skipped' || state === 'frozen' || tagIgnoringCheck('space', vmid, context.world)) return;
+  const isUnread = state === 'ok' && !recordFileSystems(memory, vmid, result, context);
+  trackGuestSpace(memory, vmid)[way] = { at: context.at, state: isUnread ? 'silent' : state };
+}
+
+export function failureOfAgent(status: number, error: string): AgentState {
+  if (status === AGENT_SKIPPED) return 'skipped';
   if (status === 403) return 'refused';
   if (/no qemu guest agent configured/i.test(error)) return 'none';
   return 'silent';
 }
 
-const nodeAnswer = z.object({
-  vms: z.array(
-    z.object({ vmid: z.int(), state: z.enum(['ok', 'none', 'silent', 'refused']), result: z.unknown().optional() }),
-  ),
-});
-
 export const agentsOfNode = ({ status, data }: Pick<Observation, 'status' | 'data'>) =>
-  status === 200 ? nodeAnswer.safeParse(data).data?.vms : undefined;
+  status === 200 ? readAgentsOfNode(data) : undefined;
 
 export function recordGuestAgentsOfNode(memory: SpaceMemory, observation: Observation, context: SystemContext): void {
   const { at, world } = context;
   const answer = agentsOfNode(observation);
-  for (const { vmid, state, result } of answer ?? []) {
-    if (tagIgnoringCheck('space', vmid, world)) continue;
-    const isUnread = state === 'ok' && !recordFileSystems(memory, vmid, result, context);
-    trackGuestSpace(memory, vmid).byNode = { at, state: isUnread ? 'silent' : state };
-  }
+  for (const vm of answer ?? []) recordAnswer(memory, vm, 'byNode', context);
   if (answer) return;
   const node = askedNodeOf(observation.endpoint);
   const state = observation.status === NODE_ANSWER_STATUS.refused ? 'refused' : 'silent';

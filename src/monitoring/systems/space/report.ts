@@ -58,9 +58,10 @@ export function spaceTable(
   };
 }
 
+/** Of the ways by which the bot may ask, the one that was used last counts. */
 function stateOfAgent({ byApi, byNode }: GuestSpace): GuestAgentResult['state'] | undefined {
-  if (byApi?.state === 'refused') return (byNode ?? byApi).state;
-  return byApi?.state;
+  if (!byApi || byApi.state === 'refused') return (byNode ?? byApi)?.state;
+  return byNode && byNode.state !== 'refused' && byNode.at > byApi.at ? byNode.state : byApi.state;
 }
 
 const MAX_NAMED = 5;
@@ -80,10 +81,14 @@ export function describeSpaceGaps(
     if (state === undefined || state === 'ok' || guest?.status !== 'running') continue;
     isRefused ||= state === 'refused';
     const wasSeen = Object.keys(space.disks).length > 0;
+    const isForbidden = state === 'forbidden';
     if (wasSeen && silent.length < MAX_NAMED)
-      silent.push(cardText`Disks of ${guestPart(guest)}: its guest agent does not answer`);
+      silent.push(
+        cardText`Disks of ${guestPart(guest)}: its guest agent does not ${isForbidden ? 'allow get-fsinfo' : 'answer'}`,
+      );
+    const why = isForbidden ? 'whose guest agent does not allow get-fsinfo' : 'which has no guest agent running';
     if (!wasSeen && state !== 'refused' && withoutAgent.length < MAX_NAMED)
-      withoutAgent.push(cardText`Not seen: the disks of ${guestPart(guest)}, which has no guest agent running.`);
+      withoutAgent.push(cardText`Not seen: the disks of ${guestPart(guest)}, ${why}.`);
   }
   const { tooOld = [], others = [] } = Object.groupBy(Object.entries(memory.volumes), ([, { failed }]) =>
     failed?.status === NODE_ANSWER_STATUS.refused ? 'tooOld' : 'others',

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { ANSWERS, silentSite } from './guest-agents/site-with-agents.ts';
+import { judgeByAgent } from '../../../../src/monitoring/conditions/unresponsive-vms.ts';
+import { guestAgentsIn } from '../../../../src/monitoring/detectors/index.ts';
+import { ANSWERS, FORBIDS, FROZEN, openSite, SKIPPED, silentSite } from './guest-agents/site-with-agents.ts';
 
 test('a guest agent that stays silent for 6 minutes raises VM NOT RESPONDING once, and no alert about disk space', async () => {
   const site = await silentSite();
@@ -47,3 +49,31 @@ test.each([
   await site.passes(15);
   expect(await Object.assign(site, change).passes(20)).toEqual([expect.stringContaining(words)]);
 });
+
+const stateOf = ({ memory }: ReturnType<typeof openSite>) =>
+  judgeByAgent({ question: 'guest-runs', state: 'good', guest: { vmid: 200 } }, guestAgentsIn(memory)).state;
+
+test.each(['API', 'SSH'])('by %s, only file systems that stay frozen raise VM FROZEN', async (route) => {
+  const site = openSite(1, route);
+  expect(await Object.assign(site, { agent: FORBIDS }).passes(30)).toEqual([]);
+  expect(await Object.assign(site, { agent: FROZEN }).passes(6)).toEqual([]);
+  expect(await Object.assign(site, { agent: ANSWERS }).passes(5)).toEqual([]);
+  expect(await Object.assign(site, { agent: FROZEN }).passes(15)).toEqual(['VM FROZEN: 200 erp on pve1']);
+  expect(stateOf(site)).toBe('bad');
+  expect(await Object.assign(site, { agent: ANSWERS }).passes(2)).toEqual([
+    expect.stringContaining('no longer frozen'),
+  ]);
+  expect(stateOf(site)).toBe('good');
+});
+
+test.each([0, 10])(
+  'a VM for which no safe moment comes after %i minutes is not green, and raises nothing',
+  async (minutes) => {
+    const site = openSite();
+    await site.passes(minutes);
+    expect(await Object.assign(site, { agent: SKIPPED }).passes(20)).toEqual([]);
+    expect(stateOf(site)).toBe('unknown');
+    await Object.assign(site, { agent: ANSWERS }).passes(2);
+    expect(stateOf(site)).toBe('good');
+  },
+);

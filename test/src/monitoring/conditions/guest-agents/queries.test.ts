@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { openSite, SILENT, silentSite } from './site-with-agents.ts';
+import { FORBIDS, openSite, SILENT, silentSite } from './site-with-agents.ts';
 
 test.each(['API', 'SSH'])('fifty dead agents are told in time by %s, and then asked one a minute', async (route) => {
   const site = await silentSite(50, route);
@@ -37,4 +37,17 @@ test('a guest agent that answers is asked every 5 minutes', async () => {
   const site = openSite();
   await site.passes(30);
   expect(site.asked).toBe(6);
+});
+
+test('the node program asks the agents, also where the token may', async () => {
+  const site = await silentSite(1, 'both');
+  expect(await site.passes(15)).toEqual([expect.stringContaining('NOT RESPONDING')]);
+  expect([...site.endpoints]).toEqual([]);
+});
+
+test.each(['old', 'refuses', 'fails'] as const)('the API takes over from a node program that %s', async (program) => {
+  const site = Object.assign(openSite(1, 'both'), { program });
+  await site.passes(3);
+  expect(await Object.assign(site, { agent: FORBIDS }).passes(20)).toEqual([]);
+  expect(await Object.assign(site, { agent: SILENT }).passes(15)).toEqual([expect.stringContaining('NOT RESPONDING')]);
 });

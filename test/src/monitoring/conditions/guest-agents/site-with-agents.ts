@@ -10,11 +10,19 @@ import { SystemPoller } from '../../../../../src/monitoring/polling/system-polle
 
 export const SILENT = { status: 500, error: 'QEMU guest agent is not running' };
 export const ANSWERS = { status: 200, data: { result: [] } };
+export const FORBIDS = { status: 200, data: { result: { error: { class: 'CommandNotFound' } }, freeze: 'thawed' } };
+export const FROZEN = { status: 200, data: { ...FORBIDS.data, freeze: 'frozen' } };
+export const SKIPPED = { status: 423, error: 'its replication is running' };
 
-/** One node with VMs that all behave alike. Over SSH, the token may not ask their agents. */
+const WHY_SILENT = new Map<object, string>([
+  [FORBIDS, 'forbidden'],
+  [FROZEN, 'frozen'],
+]);
+
+/** One node with VMs that all behave alike. With the route `SSH`, the token may not ask their agents; with `both`, it may. */
 export function openSite(count = 1, route = 'API') {
   const memory = blankDetectorMemory('off');
-  const limits = { ...DEFAULT_MONITORING_LIMITS, withAgent: route === 'SSH' ? ['pve1'] : [] };
+  const limits = { ...DEFAULT_MONITORING_LIMITS, withAgent: route === 'API' ? [] : ['pve1'] };
   const site = {
     at: 1_795_000_000,
     agent: ANSWERS as object,
@@ -22,6 +30,8 @@ export function openSite(count = 1, route = 'API') {
     online: 1,
     count,
     option: '1',
+    program: 'current' as 'current' | 'old' | 'refuses' | 'fails',
+    memory,
     tasks: [] as object[],
     asked: 0,
     endpoints: new Set<string>(),
@@ -54,8 +64,17 @@ export function openSite(count = 1, route = 'API') {
   }
   async function systemFacts(_node: string, { filesystems }: { filesystems: { vmids: number[] } }) {
     site.asked += filesystems.vmids.length;
-    const vms = filesystems.vmids.map((vmid) => ({ vmid, state: site.agent === ANSWERS ? 'ok' : 'silent' }));
-    return { filesystems: { state: 'ok', facts: { vms } } };
+    if (site.program === 'fails') return { filesystems: { state: 'failed', why: 'out of memory' } };
+    const usesQm = site.program === 'old';
+    const said = {
+      state: site.agent === ANSWERS ? 'ok' : 'silent',
+      why: usesQm ? undefined : WHY_SILENT.get(site.agent),
+    };
+    const vms = filesystems.vmids.map((vmid) => ({
+      vmid,
+      ...(site.program === 'refuses' ? { state: 'refused' } : said),
+    }));
+    return { filesystems: { state: 'ok', facts: { vms, usesQm } } };
   }
   const systemQuestions = () =>
     systemQuestionsToAsk(memory, site.at, limits).filter(({ endpoint }) => /qemu|filesystems/.test(endpoint));
@@ -85,7 +104,7 @@ export function openSite(count = 1, route = 'API') {
       poller.begin(true);
       await poller.settled();
     }
-    const ofAgents = news.splice(0).filter(({ incident }) => /unresponsive|unanswered\/guest/.test(incident));
+    const ofAgents = news.splice(0).filter(({ incident }) => /unresponsive|frozen|unanswered\/guest/.test(incident));
     site.reasons = ofAgents.map(({ facts }) => facts?.reason);
     return ofAgents.map(({ text }) => text.split('\n')[0]!);
   }

@@ -44,11 +44,10 @@ test('a VM whose agent falls silent or says nonsense keeps its alert, and is not
   expect(watch.sees(AGENT, { result: [fs('sda1', '/', 50)] })[0]).toMatch(/^ends/);
 });
 
-test('a VM is asked through its node where the token may not', () => {
+test('a VM is asked through its node where there is SSH', () => {
   const watch = new SpaceDriver({ withAgent: ['pve1'] });
   watch.lists(node(), vm());
-  expect(watch.asked).not.toContain('ssh:pve1/filesystems');
-  watch.sees(AGENT, undefined, { status: 403 });
+  expect(watch.asked).not.toContain(AGENT);
   expect(watch.asked).toContain('ssh:pve1/filesystems');
   const vms = [{ vmid: 200, state: 'ok', result: [fs('sda1', '/', 100)] }];
   expect(watch.sees('ssh:pve1/filesystems', { vms })).toEqual(['opens critical: Disk FULL: / of 200 erp, 100 GiB']);
