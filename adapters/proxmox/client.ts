@@ -306,7 +306,7 @@ export type ReadOnlyClient = Pick<
   | 'hangingNodes'
   | 'slots'
   | 'nodeNames'
-> & { readonly gate: Pick<WorkerGate, 'isSlow'> };
+> & { readonly gate: Pick<WorkerGate, 'isSlow' | 'underWayMs' | 'keepsBack'> };
 
 /** The answer may have any status. Without one, `error` says why. */
 export interface AnswerOrError {

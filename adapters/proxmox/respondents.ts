@@ -14,7 +14,8 @@ export function respondentOf(client: ReadOnlyClient, { node, storage }: Subject)
     storage,
     ping: () => client.get(apiReads.nodeVersion(node)),
     isKnownToHang: client.hangingNodes.has(node),
-    isKeptBack: () => client.slots.keepsBack(node),
+    isKeptBack: () =>
+      client.slots.keepsBack(node) || (storage?.id !== undefined && client.gate.keepsBack(node, storage.id)),
   };
 }
 

@@ -32,6 +32,8 @@ const placeOf = (node: string, storage: string): string => `${node.toLowerCase()
  */
 export class StorageStateReader extends CachingReader {
   readonly #neededPlaces = new Set<string>();
+  /** By place, the first list that was asked of it. */
+  readonly #firstLists = new Map<string, ApiRead>();
 
   async storages(node: string, needed: readonly (string | undefined)[] = []): Promise<readonly Storage[]> {
     for (const id of needed) if (id !== undefined) this.#neededPlaces.add(placeOf(node, id));
@@ -92,11 +94,13 @@ export class StorageStateReader extends CachingReader {
       await asBystander(() => this.#ask(node, storage, apiReads.storageAnswers(node, storage)));
       involve([storage]);
     }
-    const timer = setTimeout(() => this.#involveIfServerIsAlive(node, storage), LATE_MS);
+    const timer = setInterval(() => {
+      if ((this.client.gate.underWayMs(node, storage) ?? 0) >= LATE_MS) this.#involveIfServerIsAlive(node, storage);
+    }, LATE_MS / 5);
     try {
       return await asBystander(() => this.#ask(node, storage, read));
     } finally {
-      clearTimeout(timer);
+      clearInterval(timer);
     }
   }
 
@@ -187,8 +191,15 @@ export class StorageStateReader extends CachingReader {
 
   /** It throws where there is no answer at all. */
   async #isWorking(node: string, storage: string): Promise<boolean> {
+    // A node takes only two such reads at a time, so a list that was asked for anyway spares this one.
+    const list = this.#firstLists.get(placeOf(node, storage));
+    if (list && (await this.#isListed(node, storage, list))) return true;
+    return this.#isListed(node, storage, apiReads.storageAnswers(node, storage));
+  }
+
+  async #isListed(node: string, storage: string, read: ApiRead): Promise<boolean> {
     try {
-      await this.listOrFail(node, storage, apiReads.storageAnswers(node, storage));
+      await this.listOrFail(node, storage, read);
       return true;
     } catch (error) {
       if (error instanceof Failed && error.failure.sent === 'refused') return false;
@@ -216,6 +227,7 @@ export class StorageStateReader extends CachingReader {
   }
 
   #ask(node: string, storage: string, read: ApiRead): Promise<Rows> {
+    if (!this.#firstLists.has(placeOf(node, storage))) this.#firstLists.set(placeOf(node, storage), read);
     return this.get(read, schema.StorageContentAnswer).catch((error: unknown) => {
       throw blameStorage(error, node, storage);
     });

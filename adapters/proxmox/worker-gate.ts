@@ -39,6 +39,7 @@ interface Read {
 }
 
 interface Running extends WorkerRead {
+  readonly began: number;
   readonly ended: Promise<void>;
   /** Its worker is counted in the records. */
   isRecorded: boolean;
@@ -99,6 +100,18 @@ export class WorkerGate implements WorkerGateControl {
     return this.#slowSubjects.has(`storage/${storage}`);
   }
 
+  /** For how long a read of this storage has been under way, if one is. */
+  underWayMs(node: string, storage: string): number | undefined {
+    const read = this.#runningOn(node).find(({ subject }) => subject === `storage/${storage}`);
+    return read && performance.now() - read.began;
+  }
+
+  /** Whether a read of this storage can only be waiting for its turn in a queue that moves. */
+  keepsBack(node: string, storage: string): boolean {
+    const isMoving = this.#runningOn(node).some(({ began }) => performance.now() - began < SLOW_MS);
+    return isMoving && this.underWayMs(node, storage) === undefined;
+  }
+
   saved(): Promise<void> {
     return this.#records.saved;
   }
@@ -147,7 +160,7 @@ export class WorkerGate implements WorkerGateControl {
   async #run(work: WorkerRead, { path, query }: Read, send: () => Promise<ApiResponse>, isRetry = false) {
     const { node, subject } = work;
     const [at, began, ended] = [this.#now(), performance.now(), Promise.withResolvers<void>()];
-    const running: Running = { ...work, ended: ended.promise, isRecorded: false };
+    const running: Running = { ...work, began, ended: ended.promise, isRecorded: false };
     const record = () => {
       const before = this.#records.find(work);
       if (running.isRecorded && before) return;
@@ -159,7 +172,10 @@ export class WorkerGate implements WorkerGateControl {
     const takeBack = () => {
       const counted = running.isRecorded ? this.#records.find(work) : undefined;
       if (!counted) return;
-      this.#records.set(work, counted.workers > 1 ? { ...(earlier ?? counted), workers: counted.workers - 1 } : undefined);
+      this.#records.set(
+        work,
+        counted.workers > 1 ? { ...(earlier ?? counted), workers: counted.workers - 1 } : undefined,
+      );
     };
     const noteTimeout = async () => {
       record();

@@ -26,7 +26,7 @@ function told(answers: Told): ReadOnlyClient {
     urls: [],
     closing: new AbortController().signal,
     hangingNodes: new HangingNodes(),
-    gate: { isSlow: () => false },
+    gate: { isSlow: () => false, underWayMs: () => undefined, keepsBack: () => false },
     slots: new ReadSlots(),
     nodeNames: new Map(),
     prefer: () => undefined,

@@ -36,7 +36,7 @@ function asker(bodyFor: (path: string) => unknown): ReadOnlyClient {
     urls: [url],
     closing: new AbortController().signal,
     hangingNodes: new HangingNodes(),
-    gate: { isSlow: () => false },
+    gate: { isSlow: () => false, underWayMs: () => undefined, keepsBack: () => false },
     slots: new ReadSlots(),
     nodeNames: new Map(),
     prefer: () => undefined,
