@@ -114,6 +114,11 @@ export const GUESTS = {
       'The lock is gone.',
     ],
     ['A backup froze a guest’s file systems and could not thaw them.', 'critical', 'A later backup thaws them.'],
+    [
+      'The guest agent of a running VM has reported for 6 min that its file systems are frozen.',
+      'critical',
+      'The agent reports the thaw, or the VM stops.',
+    ],
   ],
   'guest-runs-twice': [['A guest runs on two nodes.', 'critical', 'The second copy has stopped.']],
   'guest-service-failed': [

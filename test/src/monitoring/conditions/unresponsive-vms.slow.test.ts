@@ -67,6 +67,6 @@ test('a VM that a dead task left locked and frozen is told, and show and unlock 
   await alice.says('show 102113');
   await alice.reads('z2-g13: FROZEN', thaw);
   await alice.says('vm unlock 102113');
-  await alice.fills('Run it…', { reason: '102113' });
+  await alice.fills('Run it…', { typed: '102113' });
   await alice.reads('but still FROZEN', thaw);
 });
