@@ -42,7 +42,7 @@ export function auditedRequests(answer: string, more: Partial<RequestRecord> = {
     },
     onApproved: () => desk.events.push('wakes'),
   } as never);
-  const command = { name: 'ct start', action: 'ct.start', risk: 'routine' } as never;
+  const command = { name: 'ct start', action: 'ct.start', risk: 'routine', options: {} } as never;
   const submitter = { person: { id: 'alice' } as never, actor: actorOf('alice'), place: PLACE };
   const submit = (plan: Plan = PLAN, extra = {}) =>
     requests.submit(command, { vmid: '103', reason: 'hangs' }, plan, { ...submitter, ...extra });
