@@ -9,6 +9,9 @@ const MORE = [
   'reboot 200',
   'node update ovh2 down:yes',
   'ct create hostname:visitor person:@alice expires:2d',
+  // The examples of these two are refused on every site.
+  'ha add 117',
+  'proxy add wiki.example.org 117 80',
 ];
 
 /** These are typed again after a node has failed. */
