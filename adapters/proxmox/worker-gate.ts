@@ -63,7 +63,11 @@ export class HeldBack extends Failed {
       }),
     );
     const isStorage = storageOfSubject(subject) !== undefined;
-    this.unread = isStorage ? { cluster, name: asked.name } : { cluster, node, name: `${asked.name} on ${node}` };
+    // A card goes on with ", which does not answer".
+    const blame = isForAnother ? ` because of ${culprit.name}` : '';
+    this.unread = isStorage
+      ? { cluster, name: `${asked.name}${blame}` }
+      : { cluster, node, name: `${asked.name} on ${node}${blame}` };
     this.isForAnother = isForAnother;
   }
 }
@@ -270,8 +274,10 @@ export class WorkerGate implements WorkerGateControl {
         continue;
       }
       // No word of a person counts against what the node itself shows.
-      const isOver = person !== undefined && (held === 0 || (person === 'confirmed' && (held ?? 0) < MAX_HELD_WORKERS));
-      const isWanted = sign === 'possible' || (person !== undefined && !held);
+      const isAway = storageOfSubject(read.subject) !== undefined && this.#reports.isAway(read);
+      const isVouchedFor = person === 'confirmed' && !isAway && (held ?? 0) < MAX_HELD_WORKERS;
+      const isOver = isVouchedFor || (person !== undefined && held === 0);
+      const isWanted = sign === 'possible' || (person !== undefined && !held && !isAway);
       const isLikely = (sign === 'likely' || isOver) && this.#runningOn(node).length === 0;
       if (isLikely || (isWanted && this.#workersInUse(node) < MAX_HELD_WORKERS)) await this.#retry(read);
       // A sign that has proved wrong is not believed for the next read.

@@ -1,4 +1,10 @@
-import { describeSubject, type HungRead } from '../../src/core/cluster/hung-reads.ts';
+import {
+  describeSubject,
+  type HungRead,
+  heldWorkers,
+  MAX_HELD_WORKERS,
+  storageOfSubject,
+} from '../../src/core/cluster/hung-reads.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { capitalize } from '../../src/core/text/format.ts';
@@ -28,10 +34,25 @@ export const alertRecheck = defineCommand({
       const lines = ['Commands can use it again, and monitoring reads it within a few minutes.'];
       return { title: `${capitalize(namesOf(before))} on ${node}: no longer hanging`, tone: 'good', lines };
     }
+    const names = namesOf(after);
+    if (heldWorkers(after, node) > MAX_HELD_WORKERS) {
+      const lines = [
+        `The last try ran out of time too, and may hold the last worker of pvedaemon. Then logins and changes on ${node} fail until the hang is over.`,
+        `Next: log in to ${node} over SSH or at its console, read dmesg, and end the hang.`,
+      ];
+      return { title: `Still HANGS on ${node}: ${names}`, tone: 'bad', lines };
+    }
+    if (after.every(({ subject, wasAway }) => wasAway && storageOfSubject(subject))) {
+      const lines = [
+        'Proxmox has reported it as not available, so another question would only hang too.',
+        'Next: bring the storage back, or disable it in Proxmox. Bascule notices either by itself.',
+      ];
+      return { title: `Still NOT READ on ${node}: ${names}`, tone: 'warning', lines };
+    }
     const checks = after.map(({ subject }) => describeSubject(subject).check).join('; ');
     const forced = asCode(`${root}alert recheck node:${node} force:yes`);
     return {
-      title: `Still NOT READ on ${node}: ${namesOf(after)}`,
+      title: `Still NOT READ on ${node}: ${names}`,
       tone: 'warning',
       lines: [
         `Each question that hangs keeps one of the three workers of pvedaemon. With none left, nobody can log in to ${node} or stop a guest there, so Bascule does not risk the last one.`,

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
+import { unlessFailed } from '../../../src/core/failure.ts';
 import { makeLog } from '../../../src/core/log.ts';
+import { withDeadline } from '../../../src/core/waiting/bystanders.ts';
 import { openCluster } from './simulated-cluster.ts';
 
 const POOLS = '/nodes/ovh1/disks/zfs';
@@ -59,6 +61,8 @@ test('a hung zpool costs two workers at most, however many ask, over restarts an
   }
   expect(site.held()).toBe(2);
   expect(await site.reads('/cluster/status', LOCAL, '/nodes/ovh2/disks/zfs')).toEqual([200, 0, 200]);
+  const { missed } = await withDeadline(() => unlessFailed(() => site.bot.reader().storedBackups('ovh1', 'backups')));
+  expect(missed.map(({ name }) => name)).toEqual(['storage backups because of ZFS']);
   site.zpool(true);
   expect((await site.bot.gate!.recheck('ovh1', true)).after).toEqual([]);
   expect(await site.reads(POOLS, LOCAL)).toEqual([200, 200]);
@@ -92,6 +96,7 @@ test('a storage is left alone while pvestatd misses it, and read again once that
   site.sim.world.state.storages.get('backups')!.offlineSince = 0;
   expect(await site.passes(2)).toEqual(['storage/backups']);
   await expect(site.bot.reader().storedBackups('ovh1', 'backups')).rejects.toThrow('Storage backups does not answer');
+  for (const isForced of [false, true, true]) await site.bot.gate!.recheck('ovh1', isForced);
   expect([site.held(), ...(await site.reads(LOCAL))]).toEqual([1, 200]);
   site.sim.switchStorage('backups', true);
   expect(await site.passes(2)).toEqual([]);
