@@ -71,6 +71,10 @@ const mayResetNode = ({ kind, news }: Problem) => kind === 'quorum-lost' && (new
 /** The notice of a shutdown is still posted, and a run names by kind what else it causes. */
 const coversOwnSubject = ({ source, kind }: Exception) => (source === 'run' ? Boolean(kind) : source !== 'shutdown');
 
+/** Until 0.6.0, a ZFS that does not answer had the key of the node's stalled disks, and silences have stored that. */
+const isKeyOf = (stored: string, { key }: Pick<Problem, 'key'>): boolean =>
+  key === stored || (stored.startsWith('storage/stalls/') && key === `${stored}/zfs`);
+
 export function isAbout(subject: ExceptionSubject, problem: Problem): boolean {
   const isAmong = <T>(wanted: T | undefined, ...found: readonly T[]) => wanted === undefined || found.includes(wanted);
   return (
@@ -80,7 +84,7 @@ export function isAbout(subject: ExceptionSubject, problem: Problem): boolean {
     isAmong(subject.storage, ...problem.storages, subject.datastore || subject.job ? problem.server : undefined) &&
     isAmong(subject.datastore, problem.datastore) &&
     isAmong(subject.job, problem.job) &&
-    (subject.alerts?.includes(problem.key) ?? true)
+    (subject.alerts?.some((key) => isKeyOf(key, problem)) ?? true)
   );
 }
 
@@ -147,7 +151,7 @@ function isWorseThanAccepted(exception: Exception, problem: Problem): boolean {
 
 /** Earlier releases stored no state, but the alert still knows how it stood then. */
 function statesWhenSet({ accepted, since = 0 }: Exception, { key, history }: Problem): AcceptedState[] {
-  if (accepted) return accepted.filter((state) => state.key === key);
+  if (accepted) return accepted.filter((state) => isKeyOf(state.key, { key }));
   const then = history.findLast(({ at }) => at !== undefined && toMs(at) <= since);
   return then ? [stateOf(then)] : [];
 }

@@ -85,6 +85,18 @@ test.each<[string, Said, Said]>([
   expect(applyExceptions(exceptions, alertOf(worse))).toBeUndefined();
 });
 
+test('the silence of an earlier release for a ZFS that does not answer still applies, but none for slow disks', () => {
+  const stalled: Said = { kind: 'drive-trouble', incident: 'storage/stalls/a', node: 'a', severity: 'error' };
+  const verdictAfter = (then: Said, now: string) => {
+    const subject = subjectOfAlert(alertOf(then), []);
+    const stored = silence({ ...subject, accepted: acceptedStates(subject, [alertOf(then)]) });
+    return applyExceptions([stored], alertOf({ ...stalled, incident: `storage/stalls/a/${now}` }))?.verdict;
+  };
+  expect(verdictAfter(stalled, 'zfs')).toBe('accepted');
+  expect(verdictAfter(stalled, 'lvm')).toBeUndefined();
+  expect(verdictAfter({ ...stalled, severity: 'warning' }, 'zfs')).toBeUndefined();
+});
+
 test('a node that may be off is no longer expected once it has lost changes', () => {
   const off: Said = { kind: 'node-shutdown', incident: 'node/b', node: 'b' };
   const note = { ...off, phase: 'note', severity: 'info', facts: { oldCopies: [{ vmid: 1 } as never] } } as const;
