@@ -17,6 +17,7 @@ export const ALERT_KEYS = {
   ofNode: keyShape('nodes/{node}/{...matter}'),
   nodeStorage: keyShape('storage/{node}/{storage}'),
   share: keyShape('storage/share/{...name}'),
+  hungRead: keyShape('storage/stalls/{node}/{...subject}'),
   backupServer: keyShape('storage/pbs:{server}'),
   datastore: keyShape('storage/pbs:{server}/{...datastore}'),
   datastoreMaintenance: keyShape('pbs/{server}/{store}/maintenance/{mode}'),

@@ -6,6 +6,7 @@ import type { News } from '../../core/alerts/news.ts';
 import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
 import { asText } from '../../core/basics/json.ts';
 import type { Card, CardText, Table } from '../../core/chat/card.ts';
+import { describeSubject } from '../../core/cluster/hung-reads.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
 import { listFirstNames } from '../../core/text/format.ts';
 import { vmidAndName } from '../../core/text/parts.ts';
@@ -99,6 +100,8 @@ function subjectNames(news: News): readonly string[] {
   if (isKind(kind, 'link-down', 'link-up'))
     return [`corosync link ${ALERT_KEYS.corosyncLink.read(incident)?.link ?? incident}`];
   if (kind === 'node-crashed' && node) return [node];
+  const hung = ALERT_KEYS.hungRead.read(incident);
+  if (hung) return [`${describeSubject(hung.subject).name} on ${hung.node}`];
   const inMaintenance = ALERT_KEYS.datastoreMaintenance.read(incident);
   if (inMaintenance) return [`${inMaintenance.store} on ${inMaintenance.server}`];
   const guests = guestsWithProblem(news);

@@ -40,7 +40,7 @@ interface ToldRead {
   readonly isNodeFull: boolean;
 }
 
-const keyOf = ({ node, subject }: HungRead): string => `${diskStallKey(node)}/${subject}`;
+const keyOf = ({ node, subject }: HungRead): string => ALERT_KEYS.hungRead.of({ node, subject });
 
 export const hungReadsDetector = defineCondition<HungReadsMemory, ToldRead>({
   name: 'hung reads',
@@ -74,6 +74,7 @@ function troubleOf(
 ): Trouble<ToldRead> {
   const { node, subject, since } = read;
   const { name, check } = describeSubject(subject);
+  const id = storageOfSubject(subject);
   const isNodeFull = heldWorkers(all, node) >= MAX_HELD_WORKERS;
   const [, , pool] = ZFS_POOL_PATH.exec(read.path) ?? [];
   const pools = pool ? [decodeURIComponent(pool)] : (memory.pools[node] ?? []);
@@ -93,6 +94,8 @@ function troubleOf(
     severity: subject === 'journal' && !isNodeFull ? 'warning' : 'error',
     node,
     since,
+    // Proxmox takes minutes to report the storage as not available. That alert then joins this one.
+    explainedBy: id && !isNodeFull ? [`storage/${id}`, ALERT_KEYS.nodeStorage.of({ node, storage: id })] : undefined,
     after: isExplained(read, isNodeFull, world) ? 'shown' : waitFor(read),
     ...worded(title, lines, { id: 'end-hang', says, needs: [node] }),
     offers: [{ label: 'Check again', command: 'alert recheck', options: { node } }],

@@ -43,3 +43,33 @@ test.each([
   expect(await world.store.incidents({ cluster: 's1', states: ['open'] })).toEqual([]);
   expect(world.logged).toEqual([]);
 });
+
+test('a share that hangs and is then reported as not available calls people once', async () => {
+  const world = await openFleetWorld({
+    at: '2027-01-12T09:00',
+    clusters: ['s1'],
+    isTidy: true,
+    automations: [],
+    nights: 1,
+    snapshots: 0,
+  });
+  onTestFinished(() => world.close());
+  const sim = world.fleet.cluster('s1');
+  sim.world.workers.proxyTimeoutMs = 0;
+  await world.startBot();
+  await world.passes(8, 4);
+
+  sim.switchStorage('nas', false, 'hang');
+  await world.alice.says('backup list 100');
+  await world.alice.reads('Not read');
+  const { messages, replies } = await world.hears(() => world.passes(14, 2));
+  const calling = [...messages, ...replies].filter(({ calls }) => calls);
+  expect(calling.map(({ text }) => text)).toEqual([expect.stringMatching(/NOT MONITORED: storage nas on s1a/)]);
+  await world.alice.says('alert recheck s1a force:yes');
+  await world.alice.reads('bring the storage back');
+  expect(sim.world.workers.heldOn('s1a')).toHaveLength(1);
+
+  sim.switchStorage('nas', true);
+  await world.passes(9, 3);
+  expect(await world.store.incidents({ cluster: 's1', states: ['open'] })).toEqual([]);
+});
