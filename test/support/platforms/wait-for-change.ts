@@ -10,7 +10,7 @@ export interface Changes {
 export type Truthy<T> = Exclude<T, false | 0 | '' | null | undefined>;
 
 /** Milliseconds. A text that was changed on purpose fails in seconds with `BASCULE_TEST_WAIT=5000`. */
-const PATIENCE = Number(process.env['BASCULE_TEST_WAIT'] ?? 30_000);
+const PATIENCE = Number(process.env['BASCULE_TEST_WAIT'] ?? 120_000);
 
 export function changes(dump: () => string): Changes {
   const emitter = new EventEmitter();

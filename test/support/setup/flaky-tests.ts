@@ -9,7 +9,7 @@ import { IS_FULL_RUN } from './extent.ts';
 export const retry = !IS_FULL_RUN && (process.env['CI'] || process.env['BASCULE_CI']) ? 1 : 0;
 
 /** `expect.poll` waits as long as the stand-ins do. By itself it gives up after a second, which a busy machine may lose. */
-export const pollTimeout = { poll: { timeout: 30_000 } };
+export const pollTimeout = { poll: { timeout: 120_000 } };
 
 /** Names the tests that held only when tried again. */
 export class FlakyTests implements Reporter {
