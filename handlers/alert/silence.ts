@@ -1,4 +1,8 @@
-import { describeCoverage } from '../../src/core/alerts/exception-text.ts';
+import { isAboutLostQuorum } from '../../src/core/alerts/accepted.ts';
+import { wasAcceptedBefore } from '../../src/core/alerts/exception-choice.ts';
+import { endsWithItsProblem } from '../../src/core/alerts/exception-record.ts';
+import { ALWAYS_POSTED, describeCoverage, UNTIL_IT_ENDS } from '../../src/core/alerts/exception-text.ts';
+import { allowsAbsentNode } from '../../src/core/alerts/exceptions.ts';
 import { readSilenceRecords, SILENCE_RECORDS, type Silence, serverOfSilence } from '../../src/core/alerts/incident.ts';
 import type { Fact } from '../../src/core/chat/card.ts';
 import { ALL_CLUSTERS, defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
@@ -21,6 +25,7 @@ import {
   silencedStorageOption,
   silenceForOption,
   untilTimeOption,
+  yesNoOption,
 } from '../options/index.ts';
 import { describePeriod, readPeriod, recordedEnd } from '../options/period.ts';
 import { actionsElsewhere, coverAllClusters } from './silences/all-clusters.ts';
@@ -63,20 +68,29 @@ export const alertSilence = defineCommand({
     storage: optional(silencedStorageOption),
     job: optional(silencedJobOption),
     id: optional(alertIdOption, 'One alert; if it is about a past event, it is closed'),
+    regular: optional(
+      yesNoOption('regular', 'This happens regularly: with yes, that alert is not posted when it comes back'),
+    ),
   },
   action: 'alert.silence',
   risk: 'routine',
   version: 1,
   spansClusters: true,
   plansSlowly: true,
-  buttonForm: (offered) => ({
-    title: 'This is expected',
-    note:
-      'for' in offered
-        ? 'This problem is no longer posted, also when it comes back. Other problems still are. With no end, you are notified if it gets worse; otherwise, if it is still there at the end.'
-        : 'This closes the alert and resolves its page. If it happens again, you get a new alert.',
-    required: ['reason'],
-  }),
+  async buttonForm(offered, { alert: readAlert, kept, now }) {
+    const form = { title: 'This is expected', required: ['reason'] };
+    if (!('for' in offered))
+      return {
+        ...form,
+        note: 'This closes the alert and resolves its page. If it happens again, you get a new alert.',
+      };
+    const alert = await readAlert(offered['id'] ?? '');
+    const promise =
+      'This problem is no longer posted until it ends. If it gets worse, you are notified. If it comes back, you get a new alert, unless you say that it happens regularly.';
+    if (!alert || !(await wasAcceptedBefore(alert, kept, now))) return { ...form, note: promise };
+    const note = `This was accepted before and has come back, so it may happen regularly. ${promise}`;
+    return { ...form, note, values: { regular: 'yes' } };
+  },
   plan: (options, context): Promise<PlanBody<SilenceIntent>> => plan(options, context),
   preview: (plan) => previewCard(plan, []),
   result(plan, run) {
@@ -95,7 +109,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext<SilenceIntent>)
   const period = readPeriod(wanted, { ...context, ...limits }, NOT_SILENCED);
   const { seconds, until } = period ?? {};
   // What was agreed to is saved, and not a state that has got worse since.
-  const cover = previous
+  const cover: Cover = previous
     ? { ...previous.intent, records: recordsOf(previous), facts: [], guests: previous.guests }
     : await findCover({ ...wanted, for: seconds, until }, context);
   const { id, what, records } = cover;
@@ -106,8 +120,13 @@ async function plan(wanted: SilenceOptions, context: PlanContext<SilenceIntent>)
   const allAccepted = (key: string, { accepted = [] }: Scope) => [
     ...new Map([...acceptedAt(key), ...accepted].map((state) => [silenceId(state), state])).values(),
   ];
+  // A held alert differs from its stored state by its id alone, unless the person now says that it happens regularly.
+  const isDeclaredSo = (key: string, { accepted = [] }: Scope) =>
+    acceptedAt(key).some(({ declared }) => declared === 'regular' || declared === accepted[0]?.declared);
   const addsSomething = records.some(
-    ({ key, scope }) => scope.closes || allAccepted(key, scope).length > acceptedAt(key).length,
+    ({ key, scope }) =>
+      scope.closes ||
+      (allAccepted(key, scope).length > acceptedAt(key).length && !(cover.isHeld && isDeclaredSo(key, scope))),
   );
   if (active[0] && !addsSomething)
     fail('conflict', {
@@ -131,10 +150,15 @@ async function plan(wanted: SilenceOptions, context: PlanContext<SilenceIntent>)
     });
   });
   const events = await hashClosedEvents(cover, context);
-  const length = describePeriod(period, context.zone);
+  const isOnce = records.every(({ scope }) => scope.closes || endsWithItsProblem(scope));
+  const length = isOnce && !period ? UNTIL_IT_ENDS : describePeriod(period, context.zone);
   const where = clusters.length === 1 ? `cluster ${reader.name}` : countOf(clusters.length, 'cluster');
   const title = onlyCloses(records) ? `Close ${what} on ${where}` : `Silence ${what} on ${where}, ${length}`;
-  const facts = [...coverageFacts(cover, seconds !== undefined), ...cover.facts];
+  const facts = [
+    ...coverageFacts(cover, seconds !== undefined),
+    ...(await pausedChecks(cover, context)),
+    ...cover.facts,
+  ];
   return {
     target: { kind: 'cluster', id: reader.name, name: reader.name },
     title: previous?.title ?? title,
@@ -147,7 +171,10 @@ async function plan(wanted: SilenceOptions, context: PlanContext<SilenceIntent>)
       ...(events && { events }),
     },
     observations: previous?.observations ?? [...(reason === '' ? [] : [{ label: 'Reason', value: reason }]), ...facts],
-    risks: seconds === undefined && !onlyCloses(records) ? [{ code: 'no-end', says: 'This silence has no end.' }] : [],
+    risks:
+      seconds === undefined && !onlyCloses(records)
+        ? [{ code: 'no-end', says: `This silence has no ${isOnce ? 'fixed ' : ''}end.` }]
+        : [],
     steps,
     locks: [silenceLock(id)],
     unchangedGuests: await concernedGuests(cover, context),
@@ -160,7 +187,13 @@ async function findCover(wanted: SilenceOptions, context: PlanContext): Promise<
   const hasSubject = (wanted.node ?? wanted.vmid ?? wanted.kind ?? wanted.storage ?? wanted.job) !== undefined;
   if (!hasSubject && !wanted.id)
     refuse('You did not say what to silence', 'add id:, node:, vmid:, storage:, job: or kind:');
-  if (hasSubject && wanted.id) refuse('id: already says what to silence', 'give id: with only for: and reason:');
+  if (hasSubject && wanted.id)
+    refuse('id: already says what to silence', 'give id: with only for:, regular: and reason:');
+  if (hasSubject && wanted.regular !== undefined)
+    refuse(
+      'regular: is for one alert, and a silence of a subject also applies when a problem comes back',
+      'leave out regular:',
+    );
   if (wanted.for === undefined && !wanted.reason)
     refuse('Without an end, a reason is needed', 'add for:4h, or reason:"…"');
   if (wanted.id) return coverAlert(wanted.id, wanted, context);
@@ -191,6 +224,16 @@ async function hashClosedEvents({ records }: Cover, { monitored, previous }: Pla
   });
 }
 
+/** Without quorum, Proxmox does not say which guests run. So a standby can cost more than its own alert. */
+async function pausedChecks({ records }: Cover, { monitored, reader }: PlanContext): Promise<Fact[]> {
+  const scopes = records.map(({ scope }) => scope);
+  const isOneOfTwo = scopes.some(allowsAbsentNode) && (await monitored?.lastSeen(reader.name))?.nodes.length === 2;
+  if (!isOneOfTwo && !scopes.some(({ accepted }) => accepted?.some(isAboutLostQuorum))) return [];
+  const value =
+    'while the cluster has no quorum, checks of guests are paused, so a crash on a running node is not noticed';
+  return [{ label: 'Not checked', value, stands: 'in-summary' }];
+}
+
 function coverageFacts({ records }: Cover, hasEnd: boolean): Fact[] {
   const scopes = records.map(({ scope }) => scope);
   // The record of a whole Backup Server speaks for those of its storages.
@@ -198,11 +241,19 @@ function coverageFacts({ records }: Cover, hasEnd: boolean): Fact[] {
   const coverage = (server ? [server] : scopes).map((scope) =>
     scope.closes
       ? { hidden: 'reminders of what has already happened', posted: 'the next time that it happens' }
-      : describeCoverage(scope, hasEnd),
+      : describeCoverage(scope, hasEnd, scope.accepted?.[0]?.declared),
   );
+  const unlessTyped = scopes.some(
+    ({ kind, node, accepted }) => kind && !node && (accepted?.[0]?.declared ?? 'typed') === 'typed',
+  )
+    ? ', unless that is the kind named here'
+    : '';
   const join = (phrases: readonly string[]) => linesAtMost([...new Set(phrases)], 5).join('; ');
   return [
     { label: 'Not posted', value: join(coverage.map(({ hidden }) => hidden)), stands: 'in-summary' },
     { label: 'Still posted', value: join(coverage.map(({ posted }) => posted)), stands: 'in-summary' },
+    ...(onlyCloses(records)
+      ? []
+      : [{ label: 'Always posted', value: `${ALWAYS_POSTED}${unlessTyped}`, stands: 'in-summary' } as const]),
   ];
 }

@@ -71,6 +71,7 @@ const LABELS = new Map(
     protection: 'Protect against removal',
     overwrite: 'Overwrite the original',
     reason: 'Reason',
+    regular: 'This happens regularly',
     replicas: 'What becomes of its replicas',
     replicate: 'Replicate to',
     rule: 'House rule',

@@ -28,10 +28,10 @@ import { isNoteOnCopies, loadAlertsOfNotes } from './failover/alert-copies.ts';
 import { isExisting, MonitoringStarted } from './first-card/monitoring-started.ts';
 import { FLAP_WINDOW_MS, groupNewsInSteps, resolveIfOver } from './grouping/grouping.ts';
 import { KeepOffOrders } from './keep-off-orders.ts';
-import { readExceptions } from './muting/exception-sources.ts';
+import { readAbsences, readExceptions } from './muting/exception-sources.ts';
 import { reviewMutes, withRepeats } from './muting/mutes.ts';
 import { overdueRebootNews, readPlannedDowntimes } from './muting/planned-downtime.ts';
-import { deleteSpentSilences, newsOfClosings } from './muting/spent-silences.ts';
+import { endSpentSilences, newsOfClosings } from './muting/spent-silences.ts';
 import { findHold } from './muting/stages.ts';
 import { AlertSaver } from './notifying/alert-saver.ts';
 import { CatchUp } from './notifying/catch-up-after-start.ts';
@@ -167,7 +167,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   /** Handles what depends on time: the end of silences, snoozes, quiet hours and mutes, reminders and daily reports. */
   async tick(): Promise<void> {
-    await this.#runIsolated('the silences', () => deleteSpentSilences(this.#parts));
+    await this.#runIsolated('the silences', () => endSpentSilences(this.#parts));
     for await (const cluster of eachInSlices(Object.keys(this.#parts.config.clusters))) {
       await this.#clusterQueue.run(cluster, () => this.#tickCluster(cluster));
     }
@@ -333,6 +333,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   exceptions(cluster: string) {
     return readExceptions(this.#parts, cluster);
+  }
+
+  absences(cluster: string) {
+    return readAbsences(this.#parts, cluster);
   }
 
   systems(cluster: string) {

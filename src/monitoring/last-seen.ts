@@ -1,3 +1,4 @@
+import type { NodePresence } from '../core/alerts/exception-record.ts';
 import type { Guest } from '../core/cluster/cluster.ts';
 import type { LastSeenCluster, LastSeenGuest } from '../core/cluster/last-seen.ts';
 import { backupRunsDetector } from './detectors/backups/index.ts';
@@ -55,5 +56,18 @@ export function nodePresenceIn(memory: DetectorMemory | undefined) {
   const { parts = {} } = memory ?? {};
   const { lost: { missing = [] } = {}, deniedAt } = memoryOf(parts, quorumDetector);
   const nodes = nodePresence(memoryOf(parts, haDetector), (node) => isSilentIn(memory) || missing.includes(node));
-  return nodes.map((node) => (missing.includes(node.name) ? { ...node, missedAt: deniedAt } : node));
+  return nodes.map((node) => ({
+    ...node,
+    ...(missing.includes(node.name) && { missedAt: deniedAt }),
+    ...(memory && node.isAway && { guests: guestsGoneWith(node, memory) }),
+  }));
+}
+
+/** After a shutdown they are listed as stopped, so those count that ran when it began. */
+function guestsGoneWith({ name, shutDownAt = 0, backAt }: NodePresence, { parts, world }: DetectorMemory) {
+  const stopped = shutDownAt > backAt ? memoryOf(parts, haDetector).nodes[name]?.stoppedGuests : undefined;
+  return Object.values(world.guests)
+    .filter(({ node }) => node === name)
+    .filter(({ vmid, status, lastStatus = status }) => lastStatus === 'running' || stopped?.includes(vmid))
+    .map(({ vmid }) => ({ vmid }));
 }

@@ -9,7 +9,7 @@ export const NOT_SILENCED = 'Nothing was silenced';
 
 export type SilenceOptions = {
   readonly [Name in 'id' | 'node' | 'vmid' | 'storage' | 'job' | 'kind' | 'reason' | 'cluster']?: string;
-} & PeriodOptions;
+} & PeriodOptions & { readonly regular?: boolean };
 
 /** What a silence is about. It is recorded, so what was not named stays out. */
 export type Scope = Omit<Silence, 'id' | 'cluster' | 'until' | 'reason' | 'by'>;
@@ -20,6 +20,8 @@ export interface Cover {
   readonly what: string;
   readonly records: readonly { readonly key: string; readonly cluster: string; readonly scope: Scope }[];
   readonly facts: readonly Fact[];
+  /** Its alert is held back by a silence already. */
+  readonly isHeld?: boolean;
   /** The policies about these guests hold too. */
   readonly guests?: readonly { readonly cluster: string; readonly vmid: number }[];
 }

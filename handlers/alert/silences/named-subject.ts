@@ -1,4 +1,6 @@
+import { ALERT_KEYS } from '../../../src/core/alerts/alert-keys.ts';
 import { acceptedStates } from '../../../src/core/alerts/exception-choice.ts';
+import { type AcceptedState, allowsAbsentNode } from '../../../src/core/alerts/exceptions.ts';
 import { describeSilence, serverAsStorage } from '../../../src/core/alerts/incident.ts';
 import type { NewsKind } from '../../../src/core/alerts/news.ts';
 import { problemsOfAlert } from '../../../src/core/alerts/problems.ts';
@@ -47,13 +49,30 @@ export async function coverNamedSubject(wanted: SilenceOptions, context: PlanCon
   if (wanted.kind !== undefined) scope = { ...scope, kind: wanted.kind as NewsKind };
 
   const id = silenceId({ cluster, ...scope, seconds: wanted.until ?? wanted.for ?? null });
-  const accepted = acceptedStates(scope, open);
+  const absences = await monitored?.alerts.absences?.(cluster);
+  const accepted = acceptedStates(scope, open, 'typed', { allNodes: seen?.nodes.map(({ name }) => name), absences });
+  if (
+    scope.node &&
+    wanted.for === undefined &&
+    allowsAbsentNode(scope) &&
+    !accepted.some((one) => 'isOrderly' in one)
+  ) {
+    const running = seen?.guests.filter(({ node, status }) => node === scope.node && status === 'running');
+    accepted.push(shutdownOf(scope.node, absences?.find(({ node }) => node === scope.node)?.guests ?? running ?? []));
+  }
   // The id of a replication job begins with the vmid of its guest.
   const vmids = [scope.vmid ?? Number(/^(\d+)-\d+$/.exec(scope.job ?? '')?.[1])].filter(Number.isInteger);
   if (scope.job) vmids.push(...accepted.flatMap(({ guests }) => guests.map(({ vmid }) => vmid)));
-  if (wanted.for === undefined && accepted.length > 0) scope = { ...scope, accepted };
+  if (accepted.length > 0) scope = { ...scope, accepted };
   const guests = vmids.map((vmid) => ({ cluster, vmid }));
   return { id, what: describeSilence(scope), records: [{ key: id, cluster, scope }], facts: [], guests };
+}
+
+/** Whoever says that a node may be off agrees that its present guests are shut down. An empty one may go in any way. */
+function shutdownOf(node: string, running: readonly { readonly vmid: number }[]): AcceptedState {
+  const guests = running.map(({ vmid }) => ({ vmid }));
+  const state = { key: ALERT_KEYS.node.of({ node }), kind: 'node-shutdown', severity: 'notice', parts: [] } as const;
+  return { ...state, guests, declared: 'typed', isOrderly: guests.length > 0 };
 }
 
 type Names = readonly (string | undefined)[];

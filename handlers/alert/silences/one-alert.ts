@@ -1,5 +1,6 @@
 import { isAboutPastEvent } from '../../../src/core/alerts/closing.ts';
 import { acceptedStates, subjectOfAlert } from '../../../src/core/alerts/exception-choice.ts';
+import type { Exception } from '../../../src/core/alerts/exception-record.ts';
 import { type Incident, withoutAges } from '../../../src/core/alerts/incident.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
 import { problemsOfAlert } from '../../../src/core/alerts/problems.ts';
@@ -28,10 +29,16 @@ export async function coverAlert(alertId: string, wanted: SilenceOptions, contex
         why: 'This alert is not only about your guests',
         next: cardText`ask somebody who sees all of it; or silence your own guest: ${commandText('alert silence', { vmid: '…' })}`,
       });
-    const nodes = (await monitored.lastSeen(alert.cluster))?.nodes.map(({ name }) => name) ?? [];
-    found.push(...scopesOf(alert, nodes).map((scope) => ({ cluster: alert.cluster, scope })));
+    const allNodes = (await monitored.lastSeen(alert.cluster))?.nodes.map(({ name }) => name) ?? [];
+    const absences = await monitored.alerts.absences?.(alert.cluster);
+    const scopes = scopesOf(alert, wanted.regular ? 'regular' : 'once', { allNodes, absences });
+    found.push(...scopes.map((scope) => ({ cluster: alert.cluster, scope })));
   }
   if (found.length === 0) refuse(`Alert ${named.id} has already ended`, 'nothing to do');
+  if (!wanted.regular && alerts.every(({ state }) => state !== 'open'))
+    refuse(`Alert ${named.id} has already ended`, 'nothing to do. If it happens regularly, add regular:yes');
+  if (wanted.regular && found.every(({ scope }) => scope.closes))
+    refuse('This alert is about a past event, so it can only be closed', 'leave out regular:');
   if (wanted.for !== undefined && found.every(({ scope }) => scope.closes))
     refuse(
       'This alert is about a past event, so it can only be closed',
@@ -46,6 +53,7 @@ export async function coverAlert(alertId: string, wanted: SilenceOptions, contex
     id,
     what: `“${(await monitored.alerts.card(withoutAges(named))).title}”`,
     records: found.map((record, index) => ({ ...record, key: index === 0 ? id : `${id}/${index}` })),
+    isHeld: alerts.every(({ heldFor }) => heldFor === 'silenced'),
     facts: clustersOf(onCard).length > 1 ? clusterFacts(clustersOf(alerts), leftOut) : [],
     guests: alerts.flatMap((alert) =>
       problemsOfAlert(alert, []).flatMap(({ vmid, isOfGuest }) =>
@@ -68,15 +76,21 @@ export const pastEventsOf = (alert: Incident): string[] =>
     .map(({ incident, startedAt, at }) => `${incident}@${startedAt ?? at ?? 0}`);
 
 /** Each member gets its own subject, since a habit does not bring the same ones together every time. */
-function scopesOf(alert: Incident, nodes: readonly string[]): Scope[] {
+function scopesOf(
+  alert: Incident,
+  declared: 'once' | 'regular',
+  nodes: Pick<Exception, 'allNodes' | 'absences'>,
+): Scope[] {
   const members = membersOf(alert);
   const subjects = keysOf(members.filter((news) => !isPast(news))).map((key) =>
-    subjectOfAlert({ news: alert.news.filter(({ incident }) => incident === key) }, nodes),
+    subjectOfAlert({ news: alert.news.filter(({ incident }) => incident === key) }, nodes.allNodes ?? []),
   );
   const lasting = [...new Map(subjects.filter(({ alerts }) => !alerts).map((one) => [silenceId(one), one])).values()];
   const keys = subjects.flatMap(({ alerts = [] }) => alerts);
   if (keys.length > 0) lasting.push({ alerts: keys });
-  const scopes = lasting.map((subject): Scope => ({ ...subject, accepted: acceptedStates(subject, [alert]) }));
+  const scopes = lasting.map(
+    (subject): Scope => ({ ...subject, accepted: acceptedStates(subject, [alert], declared, nodes) }),
+  );
   const past = keysOf(members.filter(isPast));
   return past.length > 0 && alert.state === 'open' ? [...scopes, { alerts: past, closes: alert.id }] : scopes;
 }

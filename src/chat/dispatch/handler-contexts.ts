@@ -121,6 +121,8 @@ export class HandlerContexts {
         const visible = exceptions.filter(({ source }) => source !== 'config' || !sight.isLimited);
         return redactHiddenGuestsInJson(visible, sight);
       },
+      absences: async (cluster) =>
+        redactHiddenGuestsInJson(await incidents.absences(cluster), await viewer.sight(cluster)),
       async systems(cluster) {
         const sight = await viewer.sight(cluster);
         const orders = await incidents.orders(cluster);

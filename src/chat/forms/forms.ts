@@ -116,12 +116,19 @@ export class ChatForms {
     if (emptyOptions.length === 0) return undefined;
     // The button may be from before the set-up changed.
     if (await this.#parts.setups.currentObstacle(offer.cluster, command)) return undefined;
-    const { title = offer.command.slice(0, 24), note, required: needed } = command.buttonForm?.(offer.options) ?? {};
+    const { store, clock } = this.#parts;
+    const words = await command.buttonForm?.(offer.options, {
+      alert: (id) => store.incident(id),
+      kept: { entries: (shelf) => store.keptRecords(shelf) },
+      now: clock.now(),
+    });
+    const { title = offer.command.slice(0, 24), note, required: needed, values } = words ?? {};
     const fields = emptyOptions.map(({ name, summary, required }) => ({
       name,
       label: labelOfOption(offer.command, { name, summary }),
       hint: hintOfOption(offer.command, { name, summary }),
       optional: !required && !needed?.includes(name),
+      ...(values?.[name] && { value: values[name] }),
     }));
     fields.sort((a, b) => Number(a.optional) - Number(b.optional));
     return { title, note, fields: withPickers(fields, command, actor, this.#parts.people) };

@@ -1,7 +1,10 @@
-import { type AcceptedState, type ExceptionSubject, isAbout } from './exceptions.ts';
-import type { Incident } from './incident.ts';
+import { DAY, toMs } from '../basics/time-units.ts';
+import type { KeptRecords } from '../store/kept-records.ts';
+import { type Exception, isSpent } from './exception-record.ts';
+import { type AcceptedState, allowsAbsentNode, type ExceptionSubject, isAbout } from './exceptions.ts';
+import { type Incident, readActiveSilences } from './incident.ts';
 import { isKind, kindWithAliases } from './news-kinds.ts';
-import { type Problem, problemsOfAlert, stateOf } from './problems.ts';
+import { type JudgedAlert, type Problem, problemsOfAlert, stateOf } from './problems.ts';
 
 /** This file chooses the exception that fits an alert. */
 
@@ -16,8 +19,7 @@ function subjectOf(problem: Problem): ExceptionSubject | undefined {
   const { kind, vmid, needs, storages, server, datastore, news } = problem;
   if (problem.isRefusal) return undefined;
   if (problem.swappedOutOf) return { storage: problem.swappedOutOf, kind: 'storage-offline' };
-  if (needs[0] && (problem.isNodeAbsence || isKind(kind, 'cluster-blind', 'quorum-lost')))
-    return { node: needs[0], kind: 'node-lost' };
+  if (needs[0] && problem.isAbsence) return { node: needs[0], kind: 'node-lost' };
   const storage = server ?? storages[0];
   if (storage && kindWithAliases(kind).includes('storage-offline'))
     return {
@@ -31,8 +33,50 @@ function subjectOf(problem: Problem): ExceptionSubject | undefined {
     : undefined;
 }
 
+/** Whether the problem is one for which that subject is named: its own, or the sign of its absence. */
+const concerns = (subject: ExceptionSubject, problem: Problem): boolean =>
+  isAbout(subject, problem) ||
+  (problem.isAbsence === true && allowsAbsentNode(subject) && problem.needs.includes(subject.node)) ||
+  (problem.swappedOutOf !== undefined && problem.swappedOutOf === subject.storage);
+
 /** Returns how bad the subject is now, by the open alerts of its cluster. */
-export function acceptedStates(subject: ExceptionSubject, open: readonly Pick<Incident, 'news'>[]): AcceptedState[] {
-  const problems = open.flatMap((alert) => problemsOfAlert(alert, [])).filter((problem) => isAbout(subject, problem));
-  return [...new Set(problems.flatMap(({ news }) => news ?? []))].map(stateOf);
+export function acceptedStates(
+  subject: ExceptionSubject,
+  open: readonly JudgedAlert[],
+  declared: AcceptedState['declared'] = 'typed',
+  { allNodes = [], absences }: Pick<Exception, 'allNodes' | 'absences'> = {},
+): AcceptedState[] {
+  return open.flatMap((alert) => {
+    const problems = problemsOfAlert(alert, allNodes, absences).filter((problem) => concerns(subject, problem));
+    return [...Map.groupBy(problems, ({ news }) => news)].flatMap(([news, ofNews]) => {
+      if (!news || !ofNews[0]) return [];
+      const { cause, alwaysTold } = ofNews[0];
+      const away = ofNews.flatMap(({ absence }) => absence ?? []);
+      const isOrderly = away.every((absence) => absence.isOrderly);
+      return {
+        ...stateOf(news),
+        declared,
+        ...(alert.id && { alert: alert.id }),
+        ...(cause !== undefined && { cause }),
+        ...(alwaysTold.length > 0 && { alwaysTold }),
+        ...(away.length > 0 && { isOrderly, guests: away.flatMap(({ guests }) => guests) }),
+      };
+    });
+  });
+}
+
+/** What comes back within this time may be a monthly habit. */
+const HABIT_WITHIN_MS = toMs(40 * DAY);
+
+/** Whether somebody has lately accepted this problem for one time, and it is back. `now` is in epoch milliseconds. */
+export async function wasAcceptedBefore(alert: Incident, kept: Pick<KeptRecords, 'entries'>, now: number) {
+  const recent = await readActiveSilences(kept, alert.cluster, now - HABIT_WITHIN_MS);
+  return problemsOfAlert(alert, []).some(
+    ({ key, vmid, alwaysTold }) =>
+      alwaysTold.length === 0 &&
+      recent.some(
+        (silence) =>
+          (silence.vmid ?? vmid) === vmid && silence.accepted?.some((state) => isSpent(state) && state.key === key),
+      ),
+  );
 }

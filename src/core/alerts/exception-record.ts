@@ -24,7 +24,33 @@ export type AcceptedState = {
   readonly severity: Severity;
   readonly parts: readonly string[];
   readonly guests: readonly { readonly vmid: number }[];
+  /**
+   * A subject was typed, or the button was pressed for this one time or for what happens regularly. Earlier releases stored
+   * nothing from here on. They ignore these fields in a state, but could not read a silence that had new ones itself.
+   */
+  readonly declared?: 'typed' | 'once' | 'regular';
+  /** The id of the alert in which the person saw it, and after its end for how many seconds the problem lasted. */
+  readonly alert?: string;
+  readonly lasted?: number;
+  readonly cause?: string;
+  /** Only the absence of a node has this. Its `guests` are then those that ran there. */
+  readonly isOrderly?: boolean;
+  readonly alwaysTold?: readonly string[];
 };
+
+/** The very problem that the person saw still lasts. */
+export const isOngoing = ({ alert, lasted }: AcceptedState): boolean => alert !== undefined && lasted === undefined;
+/** It was accepted for one time, which is over. */
+export const isSpent = ({ declared, lasted }: AcceptedState): boolean => declared === 'once' && lasted !== undefined;
+export const endsWithItsProblem = ({ accepted = [] }: Pick<Exception, 'accepted'>): boolean =>
+  accepted.length > 0 && accepted.every(({ declared }) => declared === 'once');
+
+/** How a node that is away has gone, and the guests that ran on it until then. */
+export interface Absence {
+  readonly node: string;
+  readonly isOrderly: boolean;
+  readonly guests: readonly { readonly vmid: number }[];
+}
 
 /** A node that went down in order has this many seconds to come back. */
 export const LONGEST_REBOOT = 15 * MINUTE;
@@ -37,6 +63,8 @@ export interface NodePresence {
   readonly missedAt?: number;
   readonly shutDownAt?: number;
   readonly backAt: number;
+  /** While it is away, the guests that ran on it until then. */
+  readonly guests?: Absence['guests'];
 }
 
 export interface Exception extends ExceptionSubject {
@@ -59,6 +87,8 @@ export interface Exception extends ExceptionSubject {
   readonly effects?: readonly (ExceptionSubject & Pick<Exception, 'upTo' | 'begunBy'>)[];
   /** The rest is filled in when it is read: the cluster's nodes, and for how many seconds its own is back (0 while away). */
   readonly allNodes?: readonly string[];
+  readonly absences?: readonly Absence[];
+  readonly readAt?: number;
   readonly nodeBackFor?: number;
   /** The server of its storage, or the storages of its server. */
   readonly awayWith?: readonly Pick<ExceptionSubject, 'storage' | 'datastore'>[];

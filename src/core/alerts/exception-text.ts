@@ -2,7 +2,7 @@ import type { CardText } from '../chat/card.ts';
 import { cardEndTime, cardText, commandText } from '../text/card-text.ts';
 import { listAtMost } from '../text/format.ts';
 import { quoted } from '../text/parts.ts';
-import type { Exception, ExceptionSubject } from './exception-record.ts';
+import { type AcceptedState, type Exception, type ExceptionSubject, endsWithItsProblem } from './exception-record.ts';
 import { allowsAbsentNode, allowsAbsentStorage } from './exceptions.ts';
 import { describeSilence, serverOfSilence } from './incident.ts';
 import { KINDS } from './news-kinds.ts';
@@ -17,6 +17,10 @@ interface Scene {
 
 const MAX_SUBJECTS = 8;
 
+export const UNTIL_IT_ENDS = 'until the problem ends';
+export const ALWAYS_POSTED =
+  'new failovers, lost changes and damaged data, a guest that runs twice, and a loss of quorum that makes HA reset a node';
+
 /** Words the exceptions of all sources, each with the way to end it. Records of one declaration share a line. */
 export function exceptionLines(exceptions: readonly Listed[], scene: Scene): CardText[] {
   const lasting = exceptions.filter(({ closes }) => closes === undefined);
@@ -27,7 +31,8 @@ export function exceptionLines(exceptions: readonly Listed[], scene: Scene): Car
     // `groupBy` makes no empty group.
     const first = records[0]!;
     const { source, until, by, reason } = first;
-    const end = until === undefined ? 'with no end' : cardText`until ${cardEndTime(until, scene.now, scene.zone)}`;
+    const open = records.every(endsWithItsProblem) ? UNTIL_IT_ENDS : 'with no end';
+    const end = until === undefined ? open : cardText`until ${cardEndTime(until, scene.now, scene.zone)}`;
     const clusters = [...new Set(records.flatMap(({ shownCluster }) => shownCluster ?? []))].join(', ');
     const subjects = listAtMost([...new Set(records.map(describeSubject))].sort(), MAX_SUBJECTS);
     const what = `${clusters && ` on ${clusters}`}: ${subjects}${by ? ` by ${scene.nameOf(by)}` : ''}`;
@@ -51,23 +56,41 @@ function howToEnd({ source, id = '', vmid = 0 }: Exception): CardText {
 }
 
 /** Both are phrases, to follow `Not posted:` and `Still posted:`. */
-export function describeCoverage(subject: ExceptionSubject, hasEnd: boolean): { hidden: string; posted: string } {
+export function describeCoverage(
+  subject: ExceptionSubject,
+  hasEnd: boolean,
+  declared: AcceptedState['declared'] = 'typed',
+): { hidden: string; posted: string } {
   const name = describeSilence({ ...subject, kind: undefined });
-  const later = hasEnd ? 'whatever is still wrong at the end' : 'any state that gets worse';
+  const isWindow = hasEnd && declared === 'typed';
+  const later = [
+    isWindow ? 'a problem that is open now and gets worse' : 'anything worse than now',
+    declared === 'regular' && 'a much longer absence',
+    declared === 'once' && 'the same problem if it comes back',
+    hasEnd && 'whatever is still wrong at the end',
+  ];
+  const when = { typed: '', once: `, ${UNTIL_IT_ENDS}`, regular: ', also when it happens again' }[declared];
+  const covers = (hidden: string, ...others: readonly (string | false)[]) => {
+    const posted = [...others, ...later].filter(Boolean);
+    const last = posted.pop();
+    return { hidden: `${hidden}${when}`, posted: posted.length > 0 ? `${posted.join(', ')}, and ${last}` : `${last}` };
+  };
   if (allowsAbsentNode(subject)) {
-    const isAll = hasEnd && !subject.kind;
-    return {
-      hidden: `${isAll ? `alerts about ${name}` : `that ${name} is off`}, and what its absence does to quorum, guests, links and replication`,
-      posted: `a loss of quorum that makes HA reset a node, ${isAll ? '' : 'failovers, new faults while it runs, '}and ${later}`,
-    };
+    const isAll = isWindow && !subject.kind;
+    return covers(
+      `${isAll ? `alerts about ${name}` : `that ${name} is off`}, and what its absence does to quorum, guests, links and replication`,
+      !isAll && 'new faults while it runs',
+      declared === 'typed' && !hasEnd && 'a power cut or crash with running guests, a shutdown with other guests',
+      declared === 'regular' && 'more guests that go down with it, a power cut in place of a shutdown',
+    );
   }
   if (!allowsAbsentStorage(subject))
-    return {
-      hidden: subject.alerts ? 'this alert, also when it comes back' : `alerts about ${describeSilence(subject)}`,
-      posted: `all other problems, and ${later}`,
-    };
+    return covers(
+      declared === 'typed' ? `alerts about ${describeSilence(subject)}` : 'this alert',
+      'all other problems',
+    );
   const hidden = `that ${name} is ${subject.kind ? '' : 'almost full or '}unreachable`;
   if (hasEnd && serverOfSilence(subject) && !subject.kind && !subject.datastore)
-    return { hidden: `${hidden}, and the backups that fail because of it`, posted: later };
-  return { hidden, posted: `backups that fail or become too old, and ${later}` };
+    return covers(`${hidden}, and the backups that fail because of it`);
+  return covers(hidden, 'backups that fail or become too old');
 }

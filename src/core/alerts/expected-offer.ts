@@ -9,7 +9,11 @@ export function expectedOffers(alert: Incident, label = EXPECTED_LABEL): readonl
   const { id, state, heldFor, kind } = alert;
   if (state !== 'open' || heldFor === 'silenced' || kind === 'test') return [];
   return [
-    { label, command: 'alert silence', options: { id, reason: '', ...(!isAboutPastEvent(alert) && { for: '' }) } },
+    {
+      label,
+      command: 'alert silence',
+      options: { id, reason: '', ...(!isAboutPastEvent(alert) && { for: '', regular: '' }) },
+    },
   ];
 }
 

@@ -8,7 +8,7 @@ import type { SystemReport } from '../systems/systems.ts';
 import { cardTextParts } from '../text/card-text.ts';
 import { listAtMost } from '../text/format.ts';
 import type { Wording } from './advice.ts';
-import type { Exception, ExceptionSubject } from './exception-record.ts';
+import type { Absence, Exception, ExceptionSubject } from './exception-record.ts';
 import type { NodeOrders } from './keep-off.ts';
 import type { News, NewsKind, Severity } from './news.ts';
 import type { ShownOutcome } from './outcome.ts';
@@ -116,6 +116,12 @@ const acceptedSchema = z.object({
   severity: z.enum(SEVERITIES),
   parts: z.array(z.string()),
   guests: z.array(z.object({ vmid: z.number() })),
+  declared: z.enum(['typed', 'once', 'regular']).optional(),
+  alert: z.string().optional(),
+  lasted: z.number().optional(),
+  cause: z.string().optional(),
+  isOrderly: z.boolean().optional(),
+  alwaysTold: z.array(z.string()).optional(),
 });
 
 /** A silence as it is stored. `until` is a stamp, which was filled in at the approval. */
@@ -211,6 +217,8 @@ export interface AlertReader {
   silences(cluster: string): Promise<readonly Silence[]>;
   /** The exceptions that are in force now, from all sources. */
   exceptions(cluster: string): Promise<readonly Exception[]>;
+  /** The nodes that are away now, as far as monitoring knows. */
+  absences?(cluster: string): Promise<readonly Absence[]>;
   /** Whether guests run and their copies are current. What monitoring has not checked is unknown, never left out. */
   outcomes(cluster: string): Promise<readonly ShownOutcome[]>;
   /** Whether monitoring checks the VM through its guest agent. That holds also while it is stopped or silent. */

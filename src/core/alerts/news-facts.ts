@@ -89,6 +89,8 @@ type BackupFacts = FailureFacts & {
   oldBackups?: readonly { vmid: number; storage: string; isSwappedOut?: boolean }[];
   /** What a backup server did, as `Sync`, and to what. */
   work?: { task: string; target: string };
+  /** The backups that a verification has found damaged. */
+  snapshots?: readonly string[];
   /** The run wrote to a datastore that has lost chunks, so its backups do not count yet. */
   isUnproven?: boolean;
   unfinished?: boolean;
@@ -107,6 +109,7 @@ type SystemFacts = FailureFacts & {
   percent?: number;
   everywhere?: boolean;
   isDamaged?: boolean;
+  dataErrors?: number;
   /** Only a bond has this. It says that one node alone has lost a leg. */
   local?: boolean;
   /** The unit whose restart may help, or `true` if it is not known which. */

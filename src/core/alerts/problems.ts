@@ -1,5 +1,6 @@
 import { ALERT_KEYS } from './alert-keys.ts';
-import type { AcceptedState } from './exception-record.ts';
+import type { Absence, AcceptedState } from './exception-record.ts';
+import { gistOfFailure } from './failure-gist.ts';
 import { type Incident, serverAsStorage } from './incident.ts';
 import { guestsWithProblem, newestPerMember, openMembers } from './members.ts';
 import type { News } from './news.ts';
@@ -8,6 +9,9 @@ import { hasTrait, isKind, KINDS, type NewsKind } from './news-kinds.ts';
 import { type Outcome, outcomeId } from './outcome.ts';
 
 type Names = readonly (string | undefined)[];
+
+/** What a card merely asks about has neither an id nor a time. */
+export type JudgedAlert = Pick<Incident, 'news'> & Partial<Pick<Incident, 'id' | 'openedAt'>>;
 
 /** Alerts and outcomes are split into these, one for each guest or missing node, so that exceptions can add up. */
 export interface Problem {
@@ -32,14 +36,25 @@ export interface Problem {
   readonly oldOn?: readonly string[];
   /** The guest has a recent backup on a disk that was taken out of this storage. */
   readonly swappedOutOf?: string;
-  /** It says that a node is away, and no more. */
-  readonly isNodeAbsence?: boolean;
+  /** It says that the node in `needs` is away, and no more: by itself, as lost quorum, or as a missing answer. */
+  readonly isAbsence?: boolean;
+  readonly absence?: Absence;
+  /** Names each failover, loss or damage in it, which no exception hides. */
+  readonly alwaysTold: readonly string[];
+  /** Why a job fails or an answer is refused, in words that stay the same while the reason does. */
+  readonly cause?: string;
+  /** When its alert was opened, in epoch milliseconds. */
+  readonly openedAt?: number;
   /** A token or a certificate is refused, so the other side is not off. */
   readonly isRefusal?: boolean;
   /** An outcome has no news. `history` has all with this key, oldest first. */
   readonly news?: News;
   readonly history: readonly News[];
 }
+
+/** Until 0.6.0, a ZFS that does not answer had the key of the node's stalled disks, and silences have stored that. */
+export const isKeyOf = (stored: string, { key }: Pick<Problem, 'key'>): boolean =>
+  key === stored || (stored.startsWith('storage/stalls/') && key === `${stored}/zfs`);
 
 /** A backup that was never made is worse than one that has left with a rotated disk. */
 const oldOn = (backups: NewsFacts['oldBackups'] = []): string[] => [
@@ -54,23 +69,26 @@ export function stateOf(news: News): AcceptedState {
 }
 
 /** An alert that has ended is judged by what was last wrong. */
-export function problemsOfAlert(alert: Pick<Incident, 'news'>, allNodes: readonly string[]): Problem[] {
+export function problemsOfAlert(
+  alert: JudgedAlert,
+  allNodes: readonly string[],
+  absences: readonly Absence[] = [],
+): Problem[] {
   // Lines that only inform, as of a replication that has turned round, say nothing about what is wrong.
   const said = alert.news.filter(({ severity, phase }) => severity !== 'info' || phase === 'ends');
   const wrong = said.filter(({ phase }) => phase !== 'ends');
   const members = [openMembers({ news: said }), newestPerMember(wrong)].find(({ length }) => length > 0) ?? alert.news;
   const histories = Map.groupBy(wrong, ({ incident }) => incident);
   return members.flatMap((news) => {
-    const problem = problemOfNews(news, members, histories.get(news.incident) ?? []);
-    // Lost changes are noted before their failover is, and also when the guest never starts.
-    if (problem.isNodeAbsence && alert.news.some(({ facts }) => facts?.oldCopies?.length))
-      return [{ ...problem, isNodeAbsence: false, needs: [] }];
+    const problem = problemOfNews(news, alert, members, histories.get(news.incident) ?? []);
+    const away = (node = '') => ({ isAbsence: true, needs: [node], absence: absenceOf(node, news, absences) });
+    if (problem.isAbsence) return { ...problem, ...away(problem.needs[0]) };
     // The check after a reboot names each storage that it misses by the key of that storage's alert.
     const missed = news.parts?.map((part) => ALERT_KEYS.nodeStorage.read(part)?.storage) ?? [];
     if (missed.length > 0 && missed.every(Boolean)) return missed.map((needsStorage) => ({ ...problem, needsStorage }));
     let missing = news.kind === 'quorum-lost' ? (news.facts?.missingNodes ?? news.nodes) : undefined;
     if (news.incident === 'blind' && !problem.isRefusal) missing = allNodes;
-    if (missing?.length) return missing.map((node) => ({ ...problem, needs: [node] }));
+    if (missing?.length) return missing.map((node) => ({ ...problem, ...away(node) }));
     const old = news.facts?.oldBackups;
     if (old?.length)
       return old.map((one) => ({
@@ -84,8 +102,46 @@ export function problemsOfAlert(alert: Pick<Incident, 'news'>, allNodes: readonl
   });
 }
 
-function problemOfNews(news: News, members: readonly News[], history: readonly News[]): Problem {
-  const { incident: key, kind, facts = {}, advice } = news;
+/** A node's own alert knows of a shutdown that only HA has announced, and of the guests that HA wants there. */
+function absenceOf(node: string, { kind, guests = [] }: News, absences: readonly Absence[]): Absence | undefined {
+  const seen = absences.find((absence) => absence.node === node);
+  if (!hasTrait(kind, 'nodeAway')) return seen;
+  const vmids = new Set([...guests, ...(seen?.guests ?? [])].map(({ vmid }) => vmid));
+  const isOrderly = kind !== 'node-lost' || seen?.isOrderly === true;
+  return { node, isOrderly, guests: [...vmids].map((vmid) => ({ vmid })) };
+}
+
+/** The steps that follow on damaged backups, on lost chunks, and on copies in Ceph that differ. */
+const ADVICE_ON_DAMAGE = ['replace-backups', 'verify-all', 'repair-copies'];
+
+/** `ofNode` is all that the alert says if it is that of a node, since lost changes are only noted there. */
+function alwaysToldIn(news: News, ofNode: readonly News[]): string[] {
+  const { kind, facts = {}, advice, parts = [] } = news;
+  const names = [news, ...ofNode].flatMap((one) => [
+    ...(hasTrait(one.kind, 'failover') ? [`${one.kind} ${one.guest?.vmid}`] : []),
+    ...(one.facts?.recovered ?? []).map(({ vmid }) => `recovered ${vmid}`),
+    ...(one.facts?.oldCopies ?? []).map(({ vmid }) => `lost changes ${vmid}`),
+  ]);
+  if (facts.soonOff) names.push('keep off');
+  if (kind === 'guest-runs-twice' || (kind === 'quorum-lost' && (facts.haReset ?? 'no') !== 'no')) names.push(kind);
+  if (facts.isDamaged || ADVICE_ON_DAMAGE.includes(advice?.id ?? ''))
+    names.push(...[facts.dataErrors ?? 'data', ...(facts.snapshots ?? []), ...parts].map((what) => `damaged ${what}`));
+  return [...new Set(names)];
+}
+
+const isRefusal = ({ advice }: News) => advice?.id === 'renew-token' || advice?.id === 'accept-certificate';
+
+function causeOf(news: News): string | undefined {
+  const { kind, advice, facts = {} } = news;
+  if (isRefusal(news)) return advice?.id;
+  if (kind === 'replication-failed') return facts.rootCause ?? gistOfFailure(facts.error ?? '');
+  return isKind(kind, 'backup-sync-failed', 'backup-verify-failed', 'datastore-gc-failed', 'datastore-prune-failed')
+    ? gistOfFailure(facts.reason ?? '')
+    : undefined;
+}
+
+function problemOfNews(news: News, alert: JudgedAlert, members: readonly News[], history: readonly News[]): Problem {
+  const { incident: key, kind, facts = {} } = news;
   const { topic } = KINDS[kind];
   const ownNode = ALERT_KEYS.node.read(key)?.node;
   // A full datastore is named like a storage, as `pbs:<server>/<datastore>`.
@@ -93,8 +149,8 @@ function problemOfNews(news: News, members: readonly News[], history: readonly N
   const server = facts.server ? serverAsStorage(facts.server) : ownDatastore && ownServer;
   const causes = kind === 'backup-too-old' ? members : [news];
   const blaming = causes.filter(({ blames }) => topic === 'backup' && (blames?.includes('storage') ?? true));
-  const hasFailover = facts.soonOff || facts.recovered || history.some((earlier) => hasTrait(earlier.kind, 'failover'));
-  const isNodeAbsence = ownNode !== undefined && ['node', 'replication'].includes(topic) && !hasFailover;
+  const alwaysTold = alwaysToldIn(news, ownNode === undefined ? [] : alert.news);
+  const isAbsence = ownNode !== undefined && ['node', 'replication'].includes(topic) && alwaysTold.length === 0;
   return {
     key,
     kind,
@@ -104,10 +160,13 @@ function problemOfNews(news: News, members: readonly News[], history: readonly N
     server,
     datastore: server && (facts.datastore ?? ownDatastore ?? facts.storage),
     job: news.jobId ?? undefined,
-    needs: isNodeAbsence ? [ownNode] : nodesNeededBy(news),
+    needs: isAbsence ? [ownNode] : nodesNeededBy(news),
     failedOn: blaming.map((cause) => cause.facts?.storage),
-    isNodeAbsence,
-    isRefusal: advice?.id === 'renew-token' || advice?.id === 'accept-certificate',
+    isAbsence,
+    alwaysTold,
+    cause: alwaysTold.length > 0 ? undefined : causeOf(news),
+    isRefusal: isRefusal(news),
+    openedAt: alert.openedAt,
     news,
     history,
   };
@@ -123,7 +182,8 @@ function nodesNeededBy({ kind, node, nodes = [], from, to, facts }: News): Names
 export function problemOfOutcome(outcome: Outcome): Problem[] {
   const { question, state, guest, node, subject, alertKey: key = `outcome/${outcomeId(outcome)}` } = outcome;
   if (state === 'good') return [];
-  const common = { key, vmid: guest?.vmid, isOfGuest: true, nodes: [node], storages: [], failedOn: [], history: [] };
+  const empty = { storages: [], failedOn: [], alwaysTold: [], history: [] };
+  const common = { ...empty, key, vmid: guest?.vmid, isOfGuest: true, nodes: [node] };
   switch (question) {
     case 'guest-runs':
       if (outcome.frozenSince) return [{ ...common, kind: 'guest-locked', needs: [node] }];

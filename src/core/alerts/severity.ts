@@ -3,3 +3,5 @@ export const SEVERITIES = ['info', 'notice', 'warning', 'error', 'critical'] as 
 export type Severity = (typeof SEVERITIES)[number];
 
 export const severityRank = (severity: Severity): number => SEVERITIES.indexOf(severity);
+
+export const exceeds = (severity: Severity, limit: Severity): boolean => severityRank(severity) > severityRank(limit);

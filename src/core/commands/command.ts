@@ -1,4 +1,5 @@
 import type { z } from 'zod';
+import type { Incident } from '../alerts/incident.ts';
 import type { ButtonForm, Card, CardText, CommandOffer } from '../chat/card.ts';
 import type { Guest } from '../cluster/guests.ts';
 import type { VisibleLastSeen } from '../cluster/last-seen.ts';
@@ -20,6 +21,18 @@ export type { PlanBody } from '../plans/plan.ts';
 export type { BotLocation, ClusterSite } from '../site/locations.ts';
 export type * from './command-contexts.ts';
 export type { RiskLevel } from './risk-level.ts';
+
+/** A form must open at once, so only the bot's own records are at hand. */
+export interface ButtonFormContext {
+  readonly alert: (id: string) => Promise<Incident | undefined>;
+  readonly kept: Pick<KeptRecords, 'entries'>;
+  readonly now: number;
+}
+
+export interface ButtonFormWords extends Omit<ButtonForm, 'fields'> {
+  readonly required: readonly string[];
+  readonly values?: Readonly<Record<string, string>>;
+}
 
 /** The value of `cluster:` that stands for every cluster that the person may see. */
 export const ALL_CLUSTERS = 'all';
@@ -182,8 +195,8 @@ interface CommandBase<O extends CommandOptions> {
   readonly private?: boolean;
   /** The default is true. It is false for commands such as `help`, `whoami` and `approval list`. */
   readonly needsCluster?: boolean;
-  /** The words of the form that its button opens, and the fields that must be filled there. */
-  buttonForm?(offered: CommandOffer['options']): Omit<ButtonForm, 'fields'> & { readonly required: readonly string[] };
+  /** The words of the form that its button opens, the fields that must be filled there, and the values that it suggests. */
+  buttonForm?(offered: CommandOffer['options'], context: ButtonFormContext): Promise<ButtonFormWords>;
   /** Its guest may have been destroyed, and then no list of guests tells its cluster. */
   readonly findsDestroyed?: true;
 }

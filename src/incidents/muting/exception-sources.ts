@@ -1,4 +1,4 @@
-import { LONGEST_REBOOT, type NodePresence } from '../../core/alerts/exception-record.ts';
+import { type Absence, LONGEST_REBOOT, type NodePresence } from '../../core/alerts/exception-record.ts';
 import type { Exception } from '../../core/alerts/exceptions.ts';
 import {
   type Incident,
@@ -38,10 +38,24 @@ export async function readExceptions(
       .flatMap((node) => exceptionOfShutdown(node, now)),
     parts.exceptions?.(cluster).filter(({ until }) => until === undefined || until > parts.clock.now()) ?? [],
   ];
-  return sources
-    .flat()
-    .map((one) => ({ ...one, ...nodeFacts(one, nodes, now), ...storageFacts(one, silences, parts, cluster) }));
+  const scene = { allNodes: nodes.map(({ name }) => name), absences: absencesOf(nodes), readAt: now };
+  return sources.flat().map((one) => ({
+    ...one,
+    ...((one.source === 'silence' || one.node !== undefined) && scene),
+    ...nodeFacts(one, nodes, now),
+    ...storageFacts(one, silences, parts, cluster),
+  }));
 }
+
+export async function readAbsences(parts: IncidentParts, cluster: string): Promise<Absence[]> {
+  const nodes = parts.presence?.(cluster) ?? [];
+  return absencesOf(await Promise.all(nodes.map((node) => withOwnShutdown(node, parts, cluster))));
+}
+
+const absencesOf = (nodes: readonly NodePresence[]): Absence[] =>
+  nodes
+    .filter(({ isAway }) => isAway)
+    .map(({ name, shutDownAt = 0, backAt, guests = [] }) => ({ node: name, isOrderly: shutDownAt > backAt, guests }));
 
 /** A node can go off between two polls, so that monitoring never sees its `stopall`. */
 async function withOwnShutdown(node: NodePresence, { store, clock }: IncidentParts, cluster: string) {
@@ -69,7 +83,7 @@ function exceptionOfShutdown(presence: NodePresence, now: number): Exception[] {
 
 function nodeFacts({ node }: Exception, nodes: readonly NodePresence[], now: number) {
   const own = nodes.find(({ name }) => name === node);
-  return own && { allNodes: nodes.map(({ name }) => name), nodeBackFor: own.isAway ? 0 : toSeconds(now) - own.backAt };
+  return own && { nodeBackFor: own.isAway ? 0 : toSeconds(now) - own.backAt };
 }
 
 function storageFacts(

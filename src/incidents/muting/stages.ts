@@ -1,5 +1,6 @@
 import { applyExceptions, type Exception } from '../../core/alerts/exceptions.ts';
 import { describeSilence, type Incident } from '../../core/alerts/incident.ts';
+import type { JudgedAlert } from '../../core/alerts/problems.ts';
 import { inQuotes } from '../../core/text/parts.ts';
 import { routeQuietUntil } from '../quiet-hours.ts';
 import type { AlertRoute } from '../routes.ts';
@@ -74,7 +75,7 @@ export const findMessageHold = (alert: Incident, facts: MessageFacts): string | 
 
 const isPlanned = ({ source }: Exception): boolean => source === 'run' || source === 'shutdown';
 
-export function expectedReason(alert: Pick<Incident, 'news'>, exceptions: readonly Exception[]): string | undefined {
+export function expectedReason(alert: JudgedAlert, exceptions: readonly Exception[]): string | undefined {
   const { by } = applyExceptions(exceptions, alert) ?? {};
   if (!by) return undefined;
   const first = by.find(isPlanned) ?? by[0];

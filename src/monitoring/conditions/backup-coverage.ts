@@ -37,6 +37,8 @@ export interface BackupCoverageMemory extends BackupAgeMemory {
   /** When the list of all guests was read. */
   guestsAt?: number;
   templates: number[];
+  /** When these were destroyed. A guest that has such a vmid at once is new, although no list has missed it. */
+  destroyed?: Record<number, number>;
   /** When both checks last ran. */
   judgedAt?: number;
 }
@@ -126,6 +128,7 @@ function rememberAnswer(memory: BackupCoverageMemory, observation: Observation, 
     memory.jobs = jobs;
   } else if (path === '/cluster/tasks') {
     memory.created ??= creationTimesIn(data);
+    rememberDestroyed(memory, data, at);
   } else if (path === NOT_BACKED_UP_PATH) {
     memory.noneAt = at;
     const listed = readableRows(NotBackedUpRow, data);
@@ -142,6 +145,18 @@ function creationTimesIn(data: unknown): Record<number, number> {
     .filter(({ type }) => /^(vz|qm)(create|restore)$/.test(type))
     .sort((a, b) => a.start - b.start);
   return Object.fromEntries(creations.map(({ id, start }) => [id, start]));
+}
+
+function rememberDestroyed(memory: BackupCoverageMemory, data: unknown, at: number): void {
+  const { since, begun = at } = memory;
+  const destroyed = Object.entries(memory.destroyed ?? {}).filter(([, then]) => at - then < NEW_GUEST_GRACE);
+  for (const { upid, status } of tasksWithUpid(data)) {
+    const task = status === 'OK' ? readUpid(upid) : undefined;
+    if (!task || !/^(vz|qm)destroy$/.test(task.type) || task.start <= Math.max(begun, at - NEW_GUEST_GRACE)) continue;
+    destroyed.push([task.id, task.start]);
+    if ((since[Number(task.id)] ?? Infinity) < task.start) since[Number(task.id)] = task.start;
+  }
+  if (memory.destroyed || destroyed.length > 0) memory.destroyed = Object.fromEntries(destroyed);
 }
 
 /** A vmid may be given out again: what was backed up before a guest existed belongs to another guest. */
@@ -186,7 +201,7 @@ export function guestsWithoutBackupJob(
 }
 
 function findUncovered(
-  { none, jobs, since }: BackupCoverageMemory,
+  { none, jobs, since, destroyed }: BackupCoverageMemory,
   all: readonly PlacedGuest[],
   at: number,
   open: CoverageWithAlerts['open'],
@@ -194,7 +209,8 @@ function findUncovered(
   if (!none || !jobs) return [];
   const inNoJob = none.map(({ vmid }) => vmid);
   return guestsWithoutBackupJob(jobs, inNoJob, all).filter(
-    ({ vmid }) => at - (since[vmid] ?? at) >= NEW_GUEST_GRACE || open[KEY]?.told?.vmids.includes(vmid),
+    ({ vmid }) =>
+      at - (since[vmid] ?? at) >= NEW_GUEST_GRACE || (open[KEY]?.told?.vmids.includes(vmid) && !destroyed?.[vmid]),
   );
 }
 
@@ -227,7 +243,7 @@ function describeMissingJobs(guests: readonly GuestWithoutBackupJob[], hasJobToJ
 }
 
 function endOfMissingJobs(memory: BackupCoverageMemory, { vmids }: ToldGuests, world: DetectorWorld) {
-  const { templates, jobs = [], guestsAt = 0, noneAt = 0 } = memory;
+  const { templates, jobs = [], guestsAt = 0, noneAt = 0, destroyed } = memory;
   // A destroyed guest leaves Proxmox's list of guests without a job before it is missed in the list of all guests.
   const mayBeDestroyed = (vmid: number) => {
     const guest = world.guests[vmid];
@@ -235,7 +251,7 @@ function endOfMissingJobs(memory: BackupCoverageMemory, { vmids }: ToldGuests, w
     return !jobs.some((job) => job.enabled && backupJobIncludes(job, guest));
   };
   if (guestsAt < noneAt && vmids.some(mayBeDestroyed)) return undefined;
-  const removed = vmids.filter((vmid) => !(vmid in world.guests) || templates.includes(vmid));
+  const removed = vmids.filter((vmid) => !(vmid in world.guests) || templates.includes(vmid) || destroyed?.[vmid]);
   if (removed.length === 0)
     return { ...PROVEN_WELL, ...worded(cardText`Now in a backup job: ${listGuestsByVmid(vmids, world)}`) };
   const title = cardText`${listGuestsByVmid(removed, world)} without a backup job`;

@@ -31,24 +31,6 @@
     Released in 79ee7c8d. The silenced storage and its datastore are the same space, which was posted under its other name.
   changelog: A silence of a Backup Server’s storage also covers its full datastore
 
-- part: outages
-  releases: fa1f9fab
-  id:
-    - 'one host: power cut, endless silence'
-    - 'two nodes: node dies with guests, endless silence'
-  what: loses the *
-  reason: A stored silence of a node, without an end, hides that the node dies with running guests.
-  openFault: true
-
-- part: outages
-  releases: fa1f9fab
-  id:
-    - 'one host: no return from a reboot, endless silence'
-    - 'two nodes: no return from a reboot, endless silence'
-  what: loses the *
-  reason: A stored silence of a node, without an end, hides that the node and its guests stay off after a reboot.
-  openFault: true
-
 - part: idle-calls
   releases: [fa1f9fab, 79ee7c8d]
   id: '*: node question filesystems'

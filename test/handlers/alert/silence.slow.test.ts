@@ -1,4 +1,5 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { alertSilence } from '../../../handlers/alert/silence.ts';
 import { EXPECTED_LABEL } from '../../../src/core/alerts/expected-offer.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
 import { NODE_UNREACHABLE } from '../../../src/core/text/common-words.ts';
@@ -33,8 +34,8 @@ test('the card of a storage that is switched off on purpose silences that storag
 });
 
 describe('“This is expected…” on a card', () => {
-  async function ask(world: World, reason: string) {
-    await world.oscar.fills(EXPECTED_LABEL, { reason });
+  async function ask(world: World, reason: string, more: Record<string, string> = {}) {
+    await world.oscar.fills(EXPECTED_LABEL, { reason, ...more });
     return (await world.becomes('waiting', 'alert silence')).id;
   }
   async function confirm(world: World, id: string) {
@@ -45,10 +46,33 @@ describe('“This is expected…” on a card', () => {
     await world.settled();
   }
 
-  test('the silence applies when the state comes back, and a worse state is posted and can be accepted too', async () => {
+  test('the silence ends with its problem, and when that comes back, the form suggests that it is regular', async () => {
+    const { world, take, tick, at, firstOpenAlert } = await open();
+    const form = async () =>
+      alertSilence.buttonForm?.(
+        { id: (await firstOpenAlert()).id, for: '' },
+        {
+          alert: (id) => world.store.incident(id),
+          kept: { entries: (shelf) => world.store.keptRecords(shelf) },
+          now: world.clock.now(),
+        },
+      );
+    await take(full(92));
+    expect((await form())?.values).toBeUndefined();
+    await confirm(world, await ask(world, 'one large copy'));
+    expect(await firstOpenAlert()).toMatchObject({ heldFor: 'silenced' });
+    await take(full(50, { kind: 'storage-ok', severity: 'info', phase: 'ends' }));
+    await tick(2 * HOUR);
+    expect(await world.bot.incidents.silences('off')).toEqual([]);
+    await take(full(92, { at: at() }));
+    expect((await firstOpenAlert()).heldFor).toBeUndefined();
+    expect((await form())?.values).toEqual({ regular: 'yes' });
+  });
+
+  test('a regular silence applies when the state comes back, and a worse state is posted and can be accepted too', async () => {
     const { world, take, tick, at, cards, firstOpenAlert } = await open();
     await take(full(92, { at: at() + 200 }));
-    await confirm(world, await ask(world, 'archive'));
+    await confirm(world, await ask(world, 'archive', { regular: 'yes' }));
     const posts = cards().length;
     await take(full(50, { kind: 'storage-ok', severity: 'info', phase: 'ends' }));
     world.clock.passes(2 * HOUR);

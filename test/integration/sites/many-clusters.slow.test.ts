@@ -122,7 +122,7 @@ test('a full datastore is one card and one page, and one click acknowledges the 
   await world.alice.types('Snooze 1 h…', '', 'reason');
   await world.alice.reads('Snoozed until', `${CLUSTERS - 1} alerts`);
   await world.alice.types('This is expected…', 'being replaced', 'reason');
-  await world.alice.runsIt(`on ${CLUSTERS - 1} clusters, with no end`);
+  await world.alice.runsIt(`on ${CLUSTERS - 1} clusters, until the problem ends`);
   await world.alice.reads('Silenced: “');
   await world.passes(1);
   const posted = (await world.bot.incidents.list({ states: ['open'] })).filter(({ heldFor }) => !heldFor);

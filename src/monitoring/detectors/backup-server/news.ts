@@ -1,4 +1,5 @@
 import { worded } from '../../../core/alerts/advice.ts';
+import { NO_SPACE, UNREACHABLE } from '../../../core/alerts/failure-gist.ts';
 import { type DetectedNews, endFields, type NewsKind, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
 import type { FactsToReport } from '../../../core/alerts/news-kinds.ts';
 import type { Advice, CardText } from '../../../core/chat/card.ts';
@@ -34,9 +35,6 @@ export const JOB_TITLE: Readonly<Record<PbsJobType, string>> = {
 const MAX_BACKUPS_ON_CARD = 3;
 const MAX_GROUPS_ON_CARD = 8;
 const MAX_BACKUPS_IN_FACTS = 50;
-
-const UNREACHABLE = /connect|timed? ?out|no route|unreachable|dns error/i;
-const NO_SPACE = /no space left|ENOSPC|quota exceeded/i;
 
 export function describeDatastore(
   { datastore, facts: { remote, namespace } }: NamedPbsJob,
@@ -140,14 +138,6 @@ const laterBackups = ({ later, backups }: BackupDamage): string[] => later.filte
 function runsWithoutNames({ backups, unnamed }: BackupDamage): string[] {
   if (backups.length > 0) return [];
   return unnamed.filter((runId) => runId.startsWith('UPID:'));
-}
-
-/** Returns what stays the same while a job fails for one reason. Addresses, chunks and times change from run to run. */
-export function gistOfFailureReason({ reason = '' }: PbsRun): string {
-  if (NO_SPACE.test(reason)) return 'full';
-  if (UNREACHABLE.test(reason)) return 'unreachable';
-  const words = reason.toLowerCase().split(/\s+/);
-  return words.filter((word) => !/[\d/]/.test(word)).join(' ');
 }
 
 function describeReason({ run, damage, warning, groups = [] }: PbsAlert): string | undefined {

@@ -1,3 +1,4 @@
+import { gistOfFailure } from '../../../core/alerts/failure-gist.ts';
 import type { DetectedNews } from '../../../core/alerts/news.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/basics/time-units.ts';
 import { addDamagedBackups, blankDamage, clearDamagedBackups, isDamageCleared, noteFoundDamage } from './damage.ts';
@@ -12,7 +13,7 @@ import {
   type PbsRun,
   pbsJobKey,
 } from './memory.ts';
-import { damageClearedNews, gistOfFailureReason, pbsFailureNews, pbsNoLongerSeenNews, pbsSuccessNews } from './news.ts';
+import { damageClearedNews, pbsFailureNews, pbsNoLongerSeenNews, pbsSuccessNews } from './news.ts';
 import type { PbsLog } from './task-log.ts';
 
 /** Decides which alert a run opens, goes on with or ends. Each job has its own alert, and only that job ends it. */
@@ -159,7 +160,7 @@ export function seeListedDamage(memory: PbsMemory, job: PbsJob, damaged: readonl
 
 function replaceFailedRun(alert: PbsAlert, run: PbsRun): void {
   const previous = alert.run;
-  if (hasNewReason(previous, run)) alert.newReason = gistOfFailureReason(run);
+  if (hasNewReason(previous, run)) alert.newReason = gistOfFailure(run.reason ?? '');
   if (isFromMail(run)) {
     // Only the task of a prune job names its namespace.
     const facts = { ...run.facts };
@@ -177,7 +178,7 @@ function replaceFailedRun(alert: PbsAlert, run: PbsRun): void {
 /** The task and the mail of one run may word its reason differently. */
 function hasNewReason(previous: PbsRun, run: PbsRun): boolean {
   if (mayBeTaskAndItsMail(previous, run) || run.damaged || !previous.reason || !run.reason) return false;
-  return gistOfFailureReason(previous) !== gistOfFailureReason(run);
+  return gistOfFailure(previous.reason) !== gistOfFailure(run.reason);
 }
 
 function seeSuccessfulRun(memory: PbsMemory, run: PbsRun): DetectedNews[] {

@@ -20,6 +20,8 @@ export interface Habit {
   readonly name: string;
   /** Matches the title of the one alert that it may cost. Without this, it may cost none. */
   readonly alert?: RegExp;
+  /** It ends and comes back, and people say so in the form. */
+  readonly isRegular?: true;
   /** Once it is declared, every daily report says this. */
   readonly inReports?: RegExp;
   equip?(cluster: WorldSpec): void;
@@ -73,6 +75,7 @@ export const FULL_STORAGE: Habit = {
 
 export const SERVER_SLEEPS_BY_DAY: Habit = {
   name: 'only on at night',
+  isRegular: true,
   alert: /attic|keep/,
   inReports: /attic|keep/,
   begin: (world) => [
@@ -90,6 +93,7 @@ export const SERVER_SLEEPS_BY_DAY: Habit = {
 
 export const SERVER_RUNS_WEEKLY: Habit = {
   name: 'only on once a week',
+  isRegular: true,
   alert: /cellar|keep/,
   inReports: /cellar|keep/,
   equip({ storages, backupJobs }) {
@@ -124,6 +128,7 @@ export const SERVER_RUNS_WEEKLY: Habit = {
 /** Two disks take turns under one mount point. The second is empty at first. */
 export const ROTATED_DISKS: Habit = {
   name: 'one disk is in the safe',
+  isRegular: true,
   alert: /usb|photos/,
   inReports: /usb|photos/,
   equip({ storages, guests, backupJobs }) {
@@ -161,6 +166,7 @@ export const REBOOTS_IN_TURN: Habit = {
 /** It runs while the others are rebooted, since HA would otherwise reset the last node. */
 export const COLD_STANDBY: Habit = {
   name: 'cold standby',
+  isRegular: true,
   alert: /pve3/,
   inReports: /pve3/,
   begin: (world) => [
@@ -178,6 +184,7 @@ export const COLD_STANDBY: Habit = {
 
 export const HOST_OFF_BY_DAY: Habit = {
   name: 'nobody is at home',
+  isRegular: true,
   alert: /pve1|NO ANSWER/,
   inReports: /nobody is at home/,
   begin: (world) => [

@@ -105,7 +105,10 @@ export class Team implements Routine {
     const { title } = message.card;
     const button = (await this.user.buttonsOn([message])).find(({ label }) => label.startsWith(EXPECTED));
     if (!button) return this.#complain(`no button on: ${title}`);
-    const { request, card } = await this.user.presses(button, { reason: habit.name });
+    const { request, card } = await this.user.presses(button, {
+      reason: habit.name,
+      regular: habit.isRegular ? 'yes' : '',
+    });
     if (request?.state !== 'done') this.#complain(`a declaration that failed: ${card.title}`);
     // The first alert's page may still be on its way.
     await this.world.passes(10);

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { acceptedStates, subjectOfAlert } from '../../../../src/core/alerts/exception-choice.ts';
+import type { Absence, AcceptedState } from '../../../../src/core/alerts/exception-record.ts';
 import { applyExceptions, type Exception } from '../../../../src/core/alerts/exceptions.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
-import { HOUR, toMs } from '../../../../src/core/basics/time-units.ts';
+import { DAY, HOUR, MINUTE, toMs } from '../../../../src/core/basics/time-units.ts';
 import { expectedReason } from '../../../../src/incidents/muting/stages.ts';
 import { backup, lived, node } from '../../incidents/grouping/sample-news.ts';
 import { openMultiClusterAlerting } from '../../incidents/several-clusters.ts';
@@ -78,9 +79,9 @@ test.each<[string, Said, Said]>([
   ['another guest', noJob(1, 2), noJob(1, 3)],
   ['another storage', old('usb'), old('pbs')],
   ['a job that stops writing to rotated disks', old('usb', true), old('usb')],
-])('a silence with no end applies when the state comes back, but not to %s', (_, now, worse) => {
+])('a regular silence applies when the state comes back, but not to %s', (_, now, worse) => {
   const subject = subjectOfAlert(alertOf(now), []);
-  const exceptions = [silence({ ...subject, accepted: acceptedStates(subject, [alertOf(now)]) })];
+  const exceptions = [silence({ ...subject, accepted: acceptedStates(subject, [alertOf(now)], 'regular') })];
   expect(applyExceptions(exceptions, alertOf({ ...now, at: 9000 }))?.verdict).toBe('accepted');
   expect(applyExceptions(exceptions, alertOf(worse))).toBeUndefined();
 });
@@ -95,6 +96,95 @@ test('the silence of an earlier release for a ZFS that does not answer still app
   expect(verdictAfter(stalled, 'zfs')).toBe('accepted');
   expect(verdictAfter(stalled, 'lvm')).toBeUndefined();
   expect(verdictAfter({ ...stalled, severity: 'warning' }, 'zfs')).toBeUndefined();
+});
+
+const WEEK_MS = toMs(7 * DAY);
+const LOST: Said = { kind: 'node-lost', incident: 'node/b', node: 'b', severity: 'critical' };
+const POOL: Said = { kind: 'zfs-degraded', incident: 'zfs/b/tank', node: 'b', severity: 'error', parts: ['sda'] };
+const failover = (vmid: number): Said => ({ ...LOST, kind: 'ha-failover', from: 'b', guest: { vmid } });
+const damage = (dataErrors: number): Said => ({
+  ...POOL,
+  incident: 'zfs/b/tank/data',
+  facts: { isDamaged: true, dataErrors },
+});
+const sync = (reason: string): Said => ({ kind: 'backup-sync-failed', incident: 'pbs/usb/sync', facts: { reason } });
+const gone = (isOrderly: boolean, ...vmids: number[]): Absence[] => [
+  { node: 'b', isOrderly, guests: vmids.map((vmid) => ({ vmid })) },
+];
+
+/** Presses the button on an alert. With `lasted`, its problem has ended since. */
+function press(said: Said[], declared: AcceptedState['declared'], more: Partial<Exception> & { lasted?: number } = {}) {
+  const { lasted, ...scene } = { allNodes: ['b'], ...more };
+  const alert = { ...alertOf(...said), id: 'first' };
+  const subject = subjectOfAlert(alert, scene.allNodes);
+  const accepted = acceptedStates(subject, [alert], declared, scene).map((state) => ({ ...state, lasted }));
+  return silence({ ...subject, ...scene, accepted });
+}
+const isHeld = (exception: Exception, ...said: Said[]) => applyExceptions([exception], alertOf(...said)) !== undefined;
+
+test.each<[string, Said[]]>([
+  ['a failover', [LOST, failover(1)]],
+  ['a failover that later news of its node follow', [failover(1), LOST]],
+  ['a node that must soon stay off', [{ ...LOST, facts: { soonOff: true } }]],
+  ['a guest that runs twice', [{ kind: 'guest-runs-twice', incident: 'guest/1/twice', node: 'b' }]],
+  ['damaged data', [damage(3)]],
+  ['a loss of quorum that resets a node', [quorum('will', 'b')]],
+])('%s is told during a maintenance window, a run and a shutdown', (_, said) => {
+  const effects = [{ node: 'b' }, { node: 'b', kind: said.at(-1)?.kind }];
+  expect(isHeld(silence({ ...NODE_OFF, until: WEEK_MS }), ...said)).toBe(false);
+  expect(isHeld(silence({ ...NODE_OFF, kind: 'node-lost', until: WEEK_MS }), ...said)).toBe(false);
+  expect(isHeld({ source: 'run', reason: '', effects }, ...said)).toBe(false);
+  expect(isHeld({ source: 'shutdown', reason: '', ...NODE_OFF }, ...said)).toBe(false);
+});
+
+test('whoever types that very kind is not told of it', () => {
+  expect(isHeld(silence({ kind: 'ha-failover' }), LOST, failover(1))).toBe(true);
+  expect(isHeld(silence({ kind: 'quorum-lost', until: WEEK_MS }), quorum('will', 'b'))).toBe(true);
+});
+
+describe.each([undefined, WEEK_MS])('with the end %s', (until) => {
+  test.each<[string, Said[], Said[]]>([
+    ['a pool that stops', [POOL], [{ ...POOL, severity: 'critical' }]],
+    ['a second disk', [POOL], [{ ...POOL, parts: ['sda', 'sdb'] }]],
+    ['a full storage that goes away', [FULL], [{ ...FULL, kind: 'storage-offline' }]],
+    ['a sync that fails for another reason', [sync('usb is not mounted')], [sync('owner check failed')]],
+    [
+      'a refused token',
+      [{ ...BLIND, incident: 'blind/ha' }],
+      [{ ...BLIND, incident: 'blind/ha', advice: { id: 'renew-token', says: '', needs: [] } }],
+    ],
+    ['more damaged data', [damage(3)], [damage(6)]],
+    ['the failover of one more guest', [failover(1)], [failover(1), failover(2)]],
+  ])('the button accepts what was seen, but not %s', (_, seen, worse) => {
+    expect(isHeld(press(seen, 'once', { until }), ...seen)).toBe(true);
+    expect(isHeld(press(seen, 'once', { until }), ...worse)).toBe(false);
+    expect(isHeld(press(seen, 'once', { until, lasted: HOUR }), ...seen)).toBe(false);
+  });
+});
+
+test.each<[string, Absence[], Absence[], number, boolean]>([
+  ['the same shutdown', gone(true, 1), gone(true, 1), 15 * HOUR, true],
+  ['a much longer one', gone(true, 1), gone(true, 1), 19 * HOUR, false],
+  ['one with more guests', gone(true, 1), gone(true, 1, 2), MINUTE, false],
+  ['a power cut in place of a shutdown', gone(true), gone(false), MINUTE, false],
+  ['a shutdown in place of a power cut', gone(false), gone(true), MINUTE, true],
+])('after a regular absence of nine hours, %s is judged by what was seen', (_, seen, absences, away, held) => {
+  for (const said of [LOST, BLIND, quorum('no', 'b')]) {
+    const exception = press([said], 'regular', { absences: seen, lasted: 9 * HOUR });
+    expect(isHeld({ ...exception, absences, readAt: toMs(away) }, { ...said, startedAt: 0 })).toBe(held);
+  }
+});
+
+test('a node that dies with running guests is covered by a maintenance window, without a tick, and by no endless silence', () => {
+  for (const said of [LOST, BLIND, quorum('no', 'b')]) {
+    const judged = (more: Partial<Exception>) =>
+      applyExceptions([silence({ ...NODE_OFF, allNodes: ['b'], absences: gone(false, 1), ...more })], alertOf(said))
+        ?.verdict;
+    expect(judged({ until: WEEK_MS })).toBe('put-off');
+    expect(judged({})).toBeUndefined();
+    expect(judged({ kind: 'node-lost', accepted: [] })).toBeUndefined();
+    expect(judged({ absences: gone(false) })).toBe('accepted');
+  }
 });
 
 test('a node that may be off is no longer expected once it has lost changes', () => {

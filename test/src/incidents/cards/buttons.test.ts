@@ -4,8 +4,8 @@ import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
 import { cardContext, news, of } from '../failover/failover-samples.ts';
 
 test.each([
-  ['storage-offline', { reason: '', for: '' }],
-  ['not-monitored', { reason: '', for: '' }],
+  ['storage-offline', { reason: '', for: '', regular: '' }],
+  ['not-monitored', { reason: '', for: '', regular: '' }],
   ['backup-aborted', { reason: '' }],
 ] as const)(
   'an alert about %s can be acknowledged, snoozed or called expected, whose form asks for %o',

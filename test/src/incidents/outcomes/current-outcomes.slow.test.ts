@@ -110,7 +110,9 @@ test('a host that is off on purpose allows green, until its backups are too old'
   await world.startBot();
   await world.passes(8, 4);
   await declare('alert silence node:s1a reason:sleeps', 's1');
-  await cluster.unplug('s1a', 'reset');
+  const off = cluster.shutDown('s1a', 'shutdown');
+  while (cluster.world.node('s1a').powered) await world.passes(0.25, 0.25);
+  await off;
   await world.passes(8 * 60, 120);
   expect(await answerTo('alert list')).toMatch(/^✅.*5 guests have a backup.*Expected: NO ANSWER/s);
   expect(await answerTo('cluster status')).toMatch(/^Expected: NO ANSWER/);
