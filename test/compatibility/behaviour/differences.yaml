@@ -46,6 +46,13 @@
   changelog: One without an end no longer covers new or worse faults
 
 - part: commands
+  releases: 79ee7c8d
+  id: ['*: alert silence storage:nas *', '*: alert silence id:*']
+  what: [drops RECORD silences * accepted=*, adds RECORD silences * accepted=*declared*]
+  reason: A silence also notes in which alert it saw a state, and how it was declared, so that it hides nothing worse.
+  changelog: unless you say that it happens regularly
+
+- part: commands
   releases: fa1f9fab
   id: '*: alert silence storage:* cluster:all *'
   what: ['drops *RECORD silences *', 'adds *RECORD silences *']
