@@ -87,15 +87,18 @@ function isMaintenanceWindow(exception: Exception, problem: Problem, seen: reado
   const { until, accepted, alerts } = exception;
   const isTyped = !alerts && (accepted?.some(({ declared }) => declared === 'typed') ?? true);
   const hasLostItsState = !accepted && !problem.isAbsence && wasOpenWhenSet(exception, problem);
-  // One alert says both that a storage is full and that it is away.
-  const isUnseen = seen.every(({ kind }) => kind === 'storage-full' && problem.kind === 'storage-offline');
+  // Whoever takes some hours to give a full storage new disks expects it to go away.
+  const isWorkedOn = isForHours(exception) && problem.kind === 'storage-offline';
+  const isUnseen = seen.every(({ kind }) => isWorkedOn && kind === 'storage-full');
   return isTyped && until !== undefined && isUnseen && !hasLostItsState;
 }
 
+const isForHours = ({ since, until }: Exception) => until !== undefined && until - (since ?? until) <= toMs(DAY);
+
 /** A failure with an end, or anything for some hours, is still to be mended. */
-function isOnlyPutOff({ since, until }: Exception, { kind }: Problem): boolean {
-  if (until === undefined || kind === 'backup-not-covered') return false;
-  return ['backup', 'datastore', 'replication'].includes(KINDS[kind].topic) || until - (since ?? until) <= toMs(DAY);
+function isOnlyPutOff(exception: Exception, { kind }: Problem): boolean {
+  if (exception.until === undefined || kind === 'backup-not-covered') return false;
+  return ['backup', 'datastore', 'replication'].includes(KINDS[kind].topic) || isForHours(exception);
 }
 
 /** Whether the problem is about the exception's subject, or `follows` from the absence of that. */

@@ -58,7 +58,7 @@ export function isWorse(reach: Reach, problem: Problem, seen: readonly AcceptedS
   if ((alerts || isOnItsNode) && isNewFault(seen, problem)) return true;
   if (problem.isRefusal) return !alerts && problem.kind === 'storage-offline';
   // A missing answer becomes critical by time alone.
-  return news !== undefined && problem.kind !== 'cluster-blind' && hasWorsened(seen, problem, news);
+  return news !== undefined && problem.kind !== 'cluster-blind' && hasWorsened(exception, seen, problem, news);
 }
 
 const isStorageAbsence = (kind: NewsKind) => kindWithAliases(kind).includes('storage-offline');
@@ -130,14 +130,17 @@ function isNewFault(seen: readonly AcceptedState[], problem: Problem): boolean {
   return isOtherGuest(seen, problem) || !seen.some(({ kind }) => isAnyKind || kind === problem.kind);
 }
 
-function hasWorsened(seen: readonly AcceptedState[], { kind, history }: Problem, news: News): boolean {
+function hasWorsened(exception: Exception, seen: readonly AcceptedState[], problem: Problem, news: News): boolean {
+  const { kind, history } = problem;
   const isWithin = ({ severity, parts }: AcceptedState) =>
     !exceeds(news.severity, severity) && (news.parts ?? []).every((part) => parts.includes(part));
   const ofKind = seen.filter((state) => state.kind === kind);
   if (ofKind.length > 0) return !ofKind.some(isWithin);
   if (seen.length > 0 && seen.every(({ severity }) => exceeds(news.severity, severity))) return true;
+  if (!['storage', 'system'].includes(KINDS[kind].topic) || isStorageAbsence(kind)) return false;
+  // No state was stored, and the alert has changed since, so nothing says how it stood.
+  if (!exception.accepted && seen.length === 0 && wasOpenWhenSet(exception, problem)) return true;
   // The silence was set before the alert, so it accepts the state in which that began, unless that is critical.
-  const hasDegrees = ['storage', 'system'].includes(KINDS[kind].topic) && !isStorageAbsence(kind);
   const first = history.find((earlier) => earlier.kind === kind) ?? news;
-  return hasDegrees && (news.severity === 'critical' || !isWithin(stateOf(first)));
+  return news.severity === 'critical' || !isWithin(stateOf(first));
 }

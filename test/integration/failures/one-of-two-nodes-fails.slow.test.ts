@@ -83,7 +83,7 @@ test('with a token alone quorum comes before the lines to type, and a standby is
   expect(await alice.reads('qm start 101')).toMatch(STEPS);
 
   await alice.says('alert silence node:pve2 reason:standby');
-  await alice.reads('silence node pve2');
+  await alice.reads('silence node pve2', 'checks of guests are paused');
   await alice.runsIt();
   await world.becomes('done');
   await passes(world, 2, 400);

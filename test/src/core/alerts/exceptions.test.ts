@@ -175,6 +175,21 @@ test.each<[string, Absence[], Absence[], number, boolean]>([
   }
 });
 
+test('a silence that is typed for a full storage lets it go away for some hours of work, but not for a week', () => {
+  const subject = { storage: FULL.facts?.storage };
+  const accepted = acceptedStates(subject, [alertOf(FULL)]);
+  const away: Said = { ...FULL, kind: 'storage-offline', severity: 'critical' };
+  expect(isHeld(silence({ ...subject, accepted, since: 0, until: toMs(4 * HOUR) }), away)).toBe(true);
+  expect(isHeld(silence({ ...subject, accepted, since: 0, until: WEEK_MS }), away)).toBe(false);
+});
+
+test('a silence without a stored state hides no alert that was open then and has changed since', () => {
+  const stored = silence({ storage: FULL.facts?.storage, since: toMs(HOUR), until: WEEK_MS });
+  const judged = (at: number) => applyExceptions([stored], { ...alertOf({ ...FULL, at }), openedAt: 0 })?.verdict;
+  expect(judged(0)).toBe('accepted');
+  expect(judged(2 * HOUR)).toBeUndefined();
+});
+
 test('a node that dies with running guests is covered by a maintenance window, without a tick, and by no endless silence', () => {
   for (const said of [LOST, BLIND, quorum('no', 'b')]) {
     const judged = (more: Partial<Exception>) =>
