@@ -89,6 +89,10 @@ export class ApiListener {
     return `https://${this.#settings.host}:${this.#port.port}`;
   }
 
+  get answers(): boolean {
+    return this.#port.answers;
+  }
+
   listen(): Promise<void> {
     return this.#port.listen();
   }

@@ -1,7 +1,7 @@
 import { startGuest, stopGuest } from '../api/power.ts';
 import type { EffectLog } from './faults.ts';
 import type { LrmMode, SimulatedGuest } from './state.ts';
-import type { SimulatedTasks, TaskRun } from './tasks.ts';
+import type { SimulatedTasks, TaskRun, TaskWork } from './tasks.ts';
 import { haSidOf, kindLabel, simulatedTaskType, type World } from './world.ts';
 
 /** A node that shuts down or reboots cleanly stops its guests first, with the tasks that Proxmox writes (PVE 9.2). */
@@ -12,26 +12,36 @@ interface Parts {
   readonly effects: EffectLog;
 }
 
-/** Resolves when all guests of the node are stopped; then its power may go. */
+/**
+ * Resolves when all guests of the node are stopped or moved; then its power may go. The unit pve-guests ends before
+ * pve-ha-lrm, so HA learns of the shutdown only after `stopall` has stopped the guests that it does not manage.
+ */
 export async function stopNodeGuests(parts: Parts, name: string, mode: LrmMode): Promise<void> {
   const { world, tasks } = parts;
-  const runningGuests = [...world.state.guests.values()].filter(({ node, running }) => node === name && running);
+  const runningGuests = () => [...world.state.guests.values()].filter(({ node, running }) => node === name && running);
   const isHaManaged = (guest: SimulatedGuest) => world.state.ha.resources.has(haSidOf(guest));
-  world.node(name).lrmMode = mode;
-  world.node(name).isGoingDown = true;
   const stop = (guest: SimulatedGuest) =>
     runGuestTask(parts, guest, 'shutdown', (run) => stopGuest(rootContext(parts), guest, run, 'shutdown'));
-  if (mode === 'maintenance') await waitUntilMoved(world, name, runningGuests.filter(isHaManaged));
-  else await Promise.all(runningGuests.filter(isHaManaged).map(stop));
-  const ended = Promise.withResolvers<void>();
-  tasks.start({ node: name, type: 'stopall', id: '' }, async (run) => {
-    for (const guest of runningGuests.filter((guest) => !isHaManaged(guest))) {
+  const stopAll: TaskWork = async (run) => {
+    for (const guest of runningGuests().filter((guest) => !isHaManaged(guest))) {
       run.log(`Stopping ${kindLabel(guest)} ${guest.vmid} (timeout = 180 seconds)`);
       await stop(guest);
     }
-    ended.resolve();
-  });
-  await ended.promise;
+  };
+  world.node(name).isGoingDown = true;
+  await new Promise<void>((ended) => tasks.start({ node: name, type: 'stopall', id: '' }, stopAll, ended));
+
+  announceMode(world, name, mode);
+  const managed = runningGuests().filter(isHaManaged);
+  if (mode === 'maintenance') await waitUntilMoved(world, name, managed);
+  else await Promise.all(managed.map(stop));
+}
+
+/** The LRM writes its new mode at once, without waiting for its next round. That takes quorum. */
+function announceMode(world: World, name: string, mode: LrmMode): void {
+  const { lrm } = world.state.ha.manager;
+  world.node(name).lrmMode = mode;
+  if (lrm[name] && world.quorate(name)) lrm[name] = { ...lrm[name], mode };
 }
 
 /** In maintenance HA moves its guests away before the node goes down. */

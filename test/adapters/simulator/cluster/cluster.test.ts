@@ -65,6 +65,19 @@ test('a node that reboots stops its guests, keeps what HA manages, and starts th
   expect(tasks('ovh2')).toContain('startall  OK');
 });
 
+test('HA learns of a shutdown, and stops its guests, only after stopall', async () => {
+  const { simulator, clock } = await opened('2026-10-07T10:00:00Z');
+  simulator.onTask({ type: 'stopall' }, { delayMs: MINUTE });
+  const off = simulator.shutDown('ovh2', 'restart');
+  await clock.advance(MINUTE / 2);
+  const { lrm } = simulator.world.state.ha.manager;
+  expect([lrm['ovh2']?.mode, simulator.world.guest(103)?.running]).toEqual(['active', true]);
+  await clock.advance(MINUTE);
+  await off;
+  expect(lrm['ovh2']?.mode).toBe('restart');
+  expect(simulator.tasks.of('ovh2')[0]).toMatchObject({ type: 'vzshutdown', id: '103', exitstatus: 'OK' });
+});
+
 test('of a node that is shut down HA starts the guests elsewhere, and takes them home when it is back', async () => {
   const { simulator, passes, clock } = await opened('2026-10-07T10:00:00Z');
   const off = simulator.shutDown('ovh2');
