@@ -61,6 +61,8 @@ export interface NodePresence {
   readonly isAway: boolean;
   /** While it is away, when the other nodes last listed it as offline. */
   readonly missedAt?: number;
+  /** When monitoring noticed its latest shutdown, and when that had stopped or moved its guests. */
+  readonly shutdownSeenAt?: number;
   readonly shutDownAt?: number;
   readonly backAt: number;
   /** While it is away, the guests that ran on it until then. */

@@ -169,9 +169,20 @@ export interface DetectorWorld {
    * The key is the name. `online` is as a node with quorum reports it, or else as the alert about quorum does.
    * `lastAlive` is the last sign of life in epoch seconds.
    * If the node's clock is wrong, `skew` is how many seconds it is behind the bot's.
+   * `stoppedAll` is when its latest shutdown had stopped or moved its guests.
    */
   readonly nodes: Readonly<
-    Record<string, Readonly<{ online: boolean; lastAlive?: number; skew?: number; state?: string; isFenced?: true }>>
+    Record<
+      string,
+      Readonly<{
+        online: boolean;
+        lastAlive?: number;
+        skew?: number;
+        state?: string;
+        isFenced?: true;
+        stoppedAll?: number;
+      }>
+    >
   >;
   /** The guests in /cluster/resources, by vmid. Their names are kept when the node that reported them is gone. */
   readonly guests: Readonly<

@@ -17,6 +17,7 @@ import { guestPart, guestsPart } from '../../core/text/parts.ts';
 import { isHeldByTask } from '../conditions/guest-downtime/tasks.ts';
 import { guestList } from './guest-names.ts';
 import { isQuorateByAnswer } from './ha/answers.ts';
+import { hadShutDown } from './nodes/shutdowns.ts';
 import { pathWithoutQuery } from './read-answers.ts';
 import { guestRows, nodeRows } from './resources.ts';
 import { isGuestStart, readStartedTasks, taskSucceededAt } from './task-rows.ts';
@@ -63,8 +64,6 @@ const SHORTEST_OUTAGE = 45;
 /** After an outage its guests are waited for, so that one message reports them all. */
 const MIN_WAIT_FOR_GUESTS = 45;
 const MAX_WAIT_FOR_GUESTS = 5 * MINUTE;
-/** A node that stopped all its guests up to this long before the outage was shut down in order. */
-const SHUTDOWN_TAKES = 5 * MINUTE;
 
 const STATUS_PATH = /^\/cluster\/(status|ha\/status\/current)$/;
 
@@ -74,12 +73,12 @@ export const restartedGuestsDetector: Detector<RestartedGuestsMemory> = {
   seesWithoutQuorum: true,
   readsEndpoint: (endpoint) =>
     STATUS_PATH.test(pathWithoutQuery(endpoint)) || /^\/cluster\/(resources|tasks)$/.test(pathWithoutQuery(endpoint)),
-  readAnswer(memory, observation) {
+  readAnswer(memory, observation, world) {
     const path = pathWithoutQuery(observation.endpoint);
     // Until some node has quorum again, lists of tasks and resources describe the time before the outage.
     const isCurrent = observation.status === 200 && !ongoingOutage(memory);
     if (STATUS_PATH.test(path)) seeQuorumAnswer(memory, observation);
-    else if (isCurrent && path === '/cluster/tasks') seeStartsAndShutdowns(memory, observation);
+    else if (isCurrent && path === '/cluster/tasks') seeStartsAndShutdowns(memory, observation, world);
     else if (isCurrent) seeResources(memory, observation);
     return [];
   },
@@ -155,12 +154,18 @@ function seeResources(memory: RestartedGuestsMemory, { data, at }: Observation):
 }
 
 /** The tasks give more exact times of starts, and show which nodes were shut down in order rather than reset. */
-function seeStartsAndShutdowns({ outage, ran }: RestartedGuestsMemory, { data }: Observation): void {
+function seeStartsAndShutdowns(
+  { outage, ran }: RestartedGuestsMemory,
+  { data }: Observation,
+  world: DetectorWorld,
+): void {
   if (!outage) return;
-  for (const task of readStartedTasks(data)) {
-    const { type, node, id, starttime } = task;
-    const isShutdown = type === 'stopall' && starttime > outage.since - SHUTDOWN_TAKES;
-    if (isShutdown && !outage.ordered.includes(node)) outage.ordered.push(node);
+  const tasks = readStartedTasks(data);
+  for (const node of new Set(Object.values(ran).map((guest) => guest.node)))
+    if (!outage.ordered.includes(node) && hadShutDown(node, { leftAt: outage.since }, tasks, world))
+      outage.ordered.push(node);
+  for (const task of tasks) {
+    const { node, id, starttime } = task;
     const guest = ran[Number(id)];
     if (!isGuestStart(task) || guest?.node !== node || starttime <= outage.since) continue;
     outage.down[guest.vmid] ??= guest;

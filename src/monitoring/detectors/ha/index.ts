@@ -185,11 +185,18 @@ function withClusterTime(context: HaContext): HaContext {
 
 type NodeSummary = DetectorWorld['nodes'][string];
 
-function summarizeNode({ online, open: outage, alive, lastOnline, skew }: NodeMemory): NodeSummary {
+function summarizeNode({ online, open: outage, alive, lastOnline, skew, stoppedAll }: NodeMemory): NodeSummary {
   const isAway = outage !== undefined && (outage.kind === 'node-lost' || outage.wasAway === true);
   const lastAlive = Math.max(alive ?? 0, lastOnline ?? 0) || undefined;
   const isFenced = (outage?.fencedAt !== undefined && !online) || undefined;
-  return { online: !isAway && online !== false, lastAlive, skew: skew || undefined, state: outage?.kind, isFenced };
+  return {
+    online: !isAway && online !== false,
+    lastAlive,
+    skew: skew || undefined,
+    state: outage?.kind,
+    isFenced,
+    stoppedAll,
+  };
 }
 
 type NodeTables = Pick<DetectorWorld, 'nodes' | 'trouble'>;

@@ -16,8 +16,10 @@ import type { FailoverDisk } from './failover-disks.ts';
 export interface NodeMemory {
   /** The timestamp that its LRM last wrote, by the node's clock. */
   stamp?: number;
-  /** When `stopall` last stopped all its guests, as each shutdown in order does. */
+  /** When `stopall`, and HA after it, last stopped or moved its guests, as in each orderly shutdown. */
   stoppedAll?: number;
+  /** When that `stopall` was first seen. */
+  shutdownSeenAt?: number;
   /** These guests ran until then. */
   stoppedGuests?: number[];
   /** When `startall` last ended. That task runs at each boot, and waits for quorum. */

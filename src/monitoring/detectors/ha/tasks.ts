@@ -1,7 +1,7 @@
 import { vmidOfService } from '../../../core/ha/ha-moves.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import { openOutageFoundLate, updateNodeOutages } from '../nodes/index.ts';
-import { seeStopAll } from '../nodes/shutdowns.ts';
+import { seeShutdowns } from '../nodes/shutdowns.ts';
 import { isGuestStart, readStartedTasks, type StartedTask, taskSucceededAt } from '../task-rows.ts';
 import { seeFailedHaTasks } from './failed-tasks.ts';
 import { type HaContext, type HaMemory, type HaMove, servicesWithMove } from './memory.ts';
@@ -19,10 +19,7 @@ export function seeClusterTasks(context: HaContext, data: unknown): StartedTask[
   const { memory } = context;
   memory.tasksAt = context.at;
   const tasks = readStartedTasks(data).map((task) => withBotClock(memory, task));
-  for (const task of tasks) {
-    const node = memory.nodes[task.node];
-    if (node && task.type === 'stopall') seeStopAll(context, node, task);
-  }
+  seeShutdowns(context, tasks);
   seeBoots(memory, data);
 
   seeFailedHaTasks(context, tasks);

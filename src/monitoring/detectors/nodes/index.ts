@@ -15,7 +15,7 @@ import { endNodeMaintenance, endNodeReboot, hasFailedFailover, isFollowedUp, rep
 import { type AbsenceEvidence, ensureNodeMemory, isGivenUpByHa, weighAbsence } from './evidence.ts';
 import { collectGuestsOfOutage } from './guests.ts';
 import { reportNodeOutage } from './news.ts';
-import { noteOverdueShutdown, SHUTDOWN_TAKES } from './shutdowns.ts';
+import { noteOverdueShutdown, wasOrderly } from './shutdowns.ts';
 
 /** Decides for each node whether it is away, what kind of outage that is, and when it has ended. Lengths are seconds. */
 
@@ -246,7 +246,7 @@ function orderlyShutdownTime({ memory }: HaContext, name: string, node: NodeMemo
   // A reboot that took quorum with it was no outage of this node, and has set no `backAt`. No poll need have
   // seen the node online since.
   if (stoppedAll <= startedAll && startedAll < onlineAt) return undefined;
-  if (Math.max(alive, lastOnline) - stoppedAll > SHUTDOWN_TAKES) return undefined;
+  if (!wasOrderly(stoppedAll, Math.max(alive, lastOnline))) return undefined;
   const hasServices = Object.values(memory.services).some(
     (service) => service.node === name && isRequestedToRun(service),
   );

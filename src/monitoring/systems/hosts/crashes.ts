@@ -5,6 +5,7 @@ import { HOUR, MINUTE, toMs } from '../../../core/basics/time-units.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { stated } from '../../../core/text/stated.ts';
+import { hadShutDown, wasOrderly } from '../../detectors/nodes/shutdowns.ts';
 import { readStartedTasks, tasksListedSince } from '../../detectors/task-rows.ts';
 import { isIgnoredInConfig } from '../detector.ts';
 import type { SystemContext, SystemQuery } from '../system.ts';
@@ -17,8 +18,6 @@ import type { RebootsMemory, UnexplainedBoot } from './reboots.ts';
 
 export const SHUTDOWN_TASKS_ENDPOINT = /^\/nodes\/([^/]+)\/tasks\?typefilter=stopall&/;
 
-/** A node is still seen for up to this long after it has stopped its guests. */
-const SHUTDOWN_TAKES = 5 * MINUTE;
 /** After this time without its tasks, a boot is posted with an unknown cause. */
 const WAIT_FOR_TASKS = 3 * MINUTE;
 
@@ -45,12 +44,14 @@ export function recordPowerTasks(
   }
   for (const [node, boot] of Object.entries(unexplained)) {
     const own = tasks.filter((task) => task.node === node);
-    const since = Math.max(boot.leftAt - SHUTDOWN_TAKES, boot.upSince) - skewOf(node);
-    const hasRun = (wanted: string, after: number) =>
-      own.some(({ type, starttime, endtime = starttime }) => type === wanted && endtime >= after);
+    const hasStartedAll = own.some(
+      ({ type, starttime, endtime = starttime }) => type === 'startall' && endtime + skewOf(node) >= boot.leftAt,
+    );
+    const listedSince = tasksListedSince(own) + skewOf(node);
+    const mayLackShutdown = listedSince > boot.upSince && wasOrderly(listedSince, boot.leftAt);
     // The cluster's list of a node is from before its boot until that has begun to start its guests.
-    const isComplete = hasRun('startall', boot.leftAt - skewOf(node)) && tasksListedSince(own) <= since;
-    if (hasRun('stopall', since)) boot.wasShutDown = true;
+    const isComplete = hasStartedAll && !mayLackShutdown;
+    if (hadShutDown(node, boot, own, world)) boot.wasShutDown = true;
     else if (askedNode === node || isComplete) boot.wasShutDown ??= false;
   }
 }

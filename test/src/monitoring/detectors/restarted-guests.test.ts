@@ -51,6 +51,7 @@ describe('guests that were down while nobody could look', () => {
     expect(afterSilence(9200, 60)).toEqual([]);
     const stopall = { node: 'ovh1', type: 'stopall', id: '', user: 'root@pam', starttime: T + 5, endtime: T + 9 };
     expect(afterSilence(100, 60, [stopall])).toEqual([]);
+    expect(afterSilence(100, 60, [{ ...stopall, starttime: T - 600 }])).toEqual([]);
   });
 });
 

@@ -43,6 +43,41 @@ describe('a node that has booted unseen', () => {
   });
 });
 
+test.each<[string, [type: string, from: number, to: number, status?: string, id?: string][], number]>([
+  ['HA has moved a guest until then', [['vzmigrate', 90, 500]], 0],
+  ['HA has stopped a guest until then', [['vzshutdown', 90, 500]], 0],
+  [
+    'HA has moved a guest at the second try',
+    [
+      ['vzmigrate', 90, 400, 'migration aborted'],
+      ['vzmigrate', 420, 500],
+    ],
+    0,
+  ],
+  ['nothing has happened since', [], 1],
+  ['the move was cut off', [['vzmigrate', 90, 500, 'unexpected status']], 1],
+  ['a move began much later', [['vzmigrate', 400, 500]], 1],
+  ['somebody has moved a guest without HA', [['vzmigrate', 90, 500, 'OK', '999']], 1],
+])('a node boots unseen seven minutes after its stopall, and %s', (_, tasks, crashes) => {
+  const line = cluster().until(60);
+  const listUptime = (since: number) =>
+    line.see('ovh1', '/cluster/resources', 200, [
+      { type: 'node', node: 'ovh3', status: 'online', uptime: line.at - T0 - since },
+    ]);
+  task(line, 'stopall', 'ovh3', 50, 60);
+  line.until(500);
+  for (const [type, from, to, status, id] of tasks) task(line, type, 'ovh3', from, to, status, id);
+  line.until(550);
+  listUptime(-90_000);
+  // The cluster's list has lost the whole shutdown when the node is back.
+  const [stopall] = line.tasks.splice(0);
+  fillTaskList(line, 'ovh3', 660);
+  returnAt(line, 700);
+  listUptime(640);
+  line.see('ovh1', '/nodes/ovh3/tasks?typefilter=stopall&source=all&limit=10', 200, [stopall]);
+  expect(replayed(line.until(900).observations).filter(({ kind }) => kind === 'node-crashed')).toHaveLength(crashes);
+});
+
 test('a node that was seen to fail gets no second alert, although it returns with its old uptime at first', () => {
   const line = cluster();
   const listAt = (t: number, status: string, uptime: number) =>
