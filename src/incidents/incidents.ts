@@ -44,6 +44,7 @@ import { UncoveredOutcomes } from './outcomes/uncovered-outcomes.ts';
 import type { Pagers, PagersParts } from './pagers.ts';
 import type { IncidentParts } from './parts.ts';
 import { postNodeFullyBack } from './post-all-back.ts';
+import { postShutdowns } from './post-shutdowns.ts';
 import { postStoppedGuests } from './post-stopped-guests.ts';
 import type { GuestRoutingFacts } from './routes.ts';
 import { endsOfUnconfigured, showInFormerChannels } from './unconfigured.ts';
@@ -191,6 +192,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     for await (const id of eachInSlices(this.#messages.resolvedWithWorkLeft)) {
       await this.#runIsolated(id, () => this.#showResolved(id, cluster));
     }
+    await this.#runIsolated('the shutdowns', () => postShutdowns(this.#parts, this.#messages, cluster));
     await this.#runIsolated('the first look', () => this.#monitoringStarted.show(cluster, at));
     await this.#runIsolated('quiet hours', () => this.#quietSummary.postIfDue(cluster, at));
     // Monitoring has yet to see the backups of a night in which the bot was down.

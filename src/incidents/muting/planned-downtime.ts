@@ -102,13 +102,19 @@ async function downtimesOfRun(
   return downtimes;
 }
 
-/** Returns when a run has lately told the node to shut down, in epoch seconds. The run ends once the node is off. */
-export async function readShutdownOrder(store: Journal, cluster: string, node: string, now: number) {
+/** Returns when a run has lately told the node to go off, or what else `wants` names, in epoch seconds. It may have ended since. */
+export async function readShutdownOrder(
+  store: Journal,
+  cluster: string,
+  node: string,
+  now: number,
+  wants: readonly string[] = ['off'],
+) {
   const lately = { since: now - toMs(10 * DAY), endedSince: now - toMs(LONGEST_REBOOT) };
   const running = await store.requests({ states: ['running'], cluster });
   for (const { id, plan } of [...running, ...(await store.requests({ states: ['done'], cluster, ...lately }))]) {
     const step = plan.steps.find(
-      ({ probe }) => probe.kind === 'node-power' && probe.want === 'off' && probe.node === node,
+      ({ probe }) => probe.kind === 'node-power' && wants.includes(probe.want) && probe.node === node,
     );
     const row = step && (await store.steps(id)).find(({ name, sent }) => name === step.name && sent > 0);
     if (row?.startedAt) return toSeconds(row.startedAt);

@@ -117,7 +117,7 @@ test.each([
   await world.oscar.reads(result);
   await timePasses(3);
   expect(await alerts('blind')).toMatchObject([{ state: 'resolved' }]);
-  expect(posted()).not.toMatch(/NO ANSWER|answers again/);
+  expect(posted()).not.toMatch(/NO ANSWER|answers again|Shutdown started/);
 });
 
 test('a single host that is not back 15 minutes after its reboot is critical', async () => {
@@ -169,7 +169,7 @@ test.each([true, false])('the reboot of one of two nodes raises no alarm (draine
   await approve('node reboot ovh2', 'reboot node ovh2');
   await goesOff('ovh2');
   await timePasses(5);
-  expect(posted()).not.toMatch(/Quorum LOST|NO quorum|Must NOT go off|critical/);
+  expect(posted()).not.toMatch(/Quorum LOST|NO quorum|Must NOT go off|critical|Shutdown started/);
   expect(world.guest(102)).toMatchObject({ node: 'ovh1', running: true });
 });
 

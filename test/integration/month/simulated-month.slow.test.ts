@@ -16,7 +16,9 @@ const posted = (month: Month, channel: string): Message[] =>
 const isReport = (message: Message): boolean => titleOf(message).startsWith('Daily report');
 /** With the node program, the bot says after each start of a node whether all on it runs again. */
 const isAllBack = (message: Message): boolean => titleOf(message).startsWith('All back after the ');
-const alerts = (month: Month) => posted(month, OPS).filter((one) => !isReport(one) && !isAllBack(one));
+const isShutdown = (message: Message): boolean => titleOf(message).startsWith('Shutdown started on ');
+const alerts = (month: Month) =>
+  posted(month, OPS).filter((one) => !isReport(one) && !isAllBack(one) && !isShutdown(one));
 const KEEP_OFF =
   'Do not start or reconnect pve2. Failover from pve2: 104 mail and 108 monitor DOWN, 103 db starts on pve3';
 /** Nobody has announced this shutdown, and it lasts an hour instead of 15 minutes. */
