@@ -30,6 +30,7 @@ export const quorum = defineCommand({
   action: 'quorum.show',
   aliases: ['votes', 'pvecm', 'pvecm status', 'corosync-quorumtool …'],
   risk: 'read',
+  isSummary: true,
   everyCluster: true,
   async answer({ details }, context) {
     const early = askEarly(context);

@@ -2,6 +2,7 @@ import { exceptionLines } from '../../src/core/alerts/exception-text.ts';
 import { expectedOffersInAnswer, offersForEach } from '../../src/core/alerts/expected-offer.ts';
 import { alertSince, type Incident, withoutAges } from '../../src/core/alerts/incident.ts';
 import { keepOffText } from '../../src/core/alerts/keep-off.ts';
+import { isError } from '../../src/core/alerts/open-errors.ts';
 import { checkedLines, type OutcomeSummary, summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
 import type { CardText, Tone } from '../../src/core/chat/card.ts';
 import { ALL_CLUSTERS, defineCommand } from '../../src/core/commands/command.ts';
@@ -94,7 +95,7 @@ function titleOf(open: readonly Incident[], judged: readonly JudgedCluster[]): s
 }
 
 function toneOf(open: readonly Incident[], judged: readonly JudgedCluster[]): Tone {
-  if (open.some(({ severity }) => severity === 'critical' || severity === 'error')) return 'bad';
+  if (open.some(isError)) return 'bad';
   if (open.length > 0 || judged.some(({ tone }) => tone === 'warning')) return 'warning';
   return judged.every(({ tone }) => tone === 'good') ? 'good' : 'plain';
 }

@@ -27,6 +27,7 @@ export const backupCalendar = defineCommand({
   options: {},
   action: 'backup.calendar',
   risk: 'read',
+  isSummary: true,
   everyCluster: true,
   async answer(_, context) {
     const { alerts, reader, root, zone } = context;

@@ -20,6 +20,7 @@ export const backupJobs = defineCommand({
   action: 'backup.jobs',
   aliases: ['pvesh get /cluster/backup', 'cat /etc/pve/jobs.cfg'],
   risk: 'read',
+  isSummary: true,
   everyCluster: 'rows',
   async answer(_options, context) {
     const { reader } = context;

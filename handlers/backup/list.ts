@@ -46,6 +46,7 @@ export const backupList = defineCommand({
   positional: ['vmid'],
   action: 'backup.list',
   risk: 'read',
+  isSummary: true,
   everyCluster: true,
   findsDestroyed: true,
   async answer({ vmid }, context) {

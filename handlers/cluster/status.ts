@@ -1,8 +1,10 @@
-import { lacksQuorumAsExpected, mayNodeBeOff } from '../../src/core/alerts/accepted.ts';
+import { isAboutLostQuorum, lacksQuorumAsExpected, mayNodeBeOff } from '../../src/core/alerts/accepted.ts';
 import { ALERT_KEYS } from '../../src/core/alerts/alert-keys.ts';
+import { type AlertReader, type Incident, withoutAges } from '../../src/core/alerts/incident.ts';
+import { isError } from '../../src/core/alerts/open-errors.ts';
 import { checkedLines, summarizeOutcomes } from '../../src/core/alerts/outcome-text.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
-import type { Fact, Tone } from '../../src/core/chat/card.ts';
+import type { CardText, Fact, Tone } from '../../src/core/chat/card.ts';
 import type { Guest, HaService, Node, ReplicationJob, ReplicationState } from '../../src/core/cluster/cluster.ts';
 import { describeUnknownGuests, describeUnknownNodeStatus, isSingleNode } from '../../src/core/cluster/membership.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
@@ -24,6 +26,7 @@ import { nodesThatMayFail } from './quorum/votes.ts';
 import { answerOf, attempt, describeAttempt } from './reading/attempt.ts';
 
 const MAX_NAMED_JOBS = 5;
+const MAX_NAMED_ALERTS = 5;
 
 /** Whether guests, backups and replicas allow a green tick is decided in src/core/alerts/outcome-text.ts. */
 export const clusterStatus = defineCommand({
@@ -80,13 +83,27 @@ export const clusterStatus = defineCommand({
     // Without quorum a node does not report on its replication jobs.
     const isPartlyUnread = 'failed' in services || 'failed' in jobs || (states.unreachable.length > 0 && !isAsExpected);
     const outcomes = summarizeOutcomes(judged, { now: clock.now(), zone });
-    const lines = [...troubles, ...outcomes.doubts, ...checkedLines([outcomes.counts]), ...expected];
-    const bad = outcomes.tone === 'warning' && outcomes.headline ? `, ${outcomes.headline}` : '';
+    // A silence that has not accepted its alert only puts it off, as a maintenance window does.
+    const withoutTick = open.filter((alert) => isError(alert) || alert.heldFor === 'silenced');
+    const isShown = (alert: Incident) =>
+      (!membership.quorate && isAboutLostQuorum(alert)) ||
+      down.some(({ name: node }) => alert.key === ALERT_KEYS.node.of({ node })) ||
+      judged.some((outcome) => outcome.state === 'bad' && outcome.alert === alert.id);
+    const others = await alertLines(
+      withoutTick.filter((alert) => !isShown(alert)),
+      alerts,
+    );
+    const lines = [...troubles, ...others, ...outcomes.doubts, ...checkedLines([outcomes.counts]), ...expected];
+    let bad = outcomes.tone === 'warning' && outcomes.headline ? `, ${outcomes.headline}` : '';
     const disabled = known.filter((job) => job.disabled);
     const hasBadJob = jobsNotOk.length > describeJobsNotOk(disabled, states, now, zone).length;
     let tone: Tone = outcomes.tone === 'good' && (disabled.length > 0 || isAsExpected) ? 'plain' : outcomes.tone;
     if (!membership.quorate && !isAsExpected) tone = 'bad';
     else if (down.length > off.length || troubles.length > 0 || hasBadJob || isPartlyUnread) tone = 'warning';
+    else if (tone !== 'warning' && open.some(isError)) {
+      tone = 'warning';
+      bad = `, but ${countOf(open.filter(isError).length, 'open error')}`;
+    } else if (tone === 'good' && withoutTick.length > 0) tone = 'plain';
     const guestsFact = { label: 'Guests', value: guestsText(guests, unreachable) };
     const haFact = { label: 'HA', value: describeAttempt(services, (all) => haText(all, unreachable)) };
     const versionFact = { label: 'Version', value: describeAttempt(version, ({ text }) => text) };
@@ -137,6 +154,18 @@ export const clusterStatus = defineCommand({
   },
   answerFromMemory: (_options, seen, context) => lastSeenNodeList(seen, context),
 });
+
+/** Each title links to the card of its alert. */
+async function alertLines(worstFirst: readonly Incident[], alerts: AlertReader): Promise<CardText[]> {
+  const lines = await Promise.all(
+    worstFirst.slice(0, MAX_NAMED_ALERTS).map(async (alert) => {
+      const { title } = await alerts.card(withoutAges(alert));
+      return cardText`${{ says: title, to: { alert: alert.id } }}${alert.held ? ` (${alert.held})` : ''}`;
+    }),
+  );
+  const more = worstFirst.length - lines.length;
+  return more > 0 ? [...lines, `and ${countOf(more, 'more alert')}`] : lines;
+}
 
 function nodeFact(node: Node): Fact {
   if (!node.online) return { label: node.name, value: 'UNREACHABLE' };

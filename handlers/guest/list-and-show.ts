@@ -1,4 +1,6 @@
 import { nextStep } from '../../src/core/alerts/advice.ts';
+import { guestsWithProblem, openMembers } from '../../src/core/alerts/members.ts';
+import { withoutTickBesideErrors } from '../../src/core/alerts/open-errors.ts';
 import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Card, CardFact, Fact } from '../../src/core/chat/card.ts';
@@ -242,9 +244,12 @@ export async function showGuest(
   const membership = offline.has(guest.node) ? answerOf(await attempt(() => reader.membership())) : undefined;
   const advice = membership && adviceForOneOfTwo(membership, context.usesHa?.());
   if (advice) return { ...card, lines: ['The cluster has no quorum.', nextStep(advice)] };
-  if ('failed' in detail) return card;
-  const lines = bindMountWarning(detail.value, 'all');
-  return lines.length > 0 ? { ...card, lines } : card;
+  const lines = 'failed' in detail ? [] : bindMountWarning(detail.value, 'all');
+  return withoutTickBesideErrors(lines.length > 0 ? { ...card, lines } : card, context, reader.name, (alert) =>
+    openMembers(alert)
+      .flatMap(guestsWithProblem)
+      .some(({ vmid }) => vmid === guest.vmid),
+  );
 }
 
 function toneOf(guest: Guest, status: string, ifRunning: Card['tone'] = 'good'): Card['tone'] {

@@ -43,6 +43,7 @@ export const haList = defineCommand({
   action: 'ha.list',
   aliases: ['ha', 'ha status'],
   risk: 'read',
+  isSummary: true,
   everyCluster: 'rows',
   async answer(_options, context) {
     const { reader } = context;

@@ -13,6 +13,7 @@ export const nodeList = defineCommand({
   action: 'node.list',
   aliases: ['node', 'nodes', 'uptime', 'top', 'pvecm nodes …'],
   risk: 'read',
+  isSummary: true,
   everyCluster: 'rows',
   async answer(_options, { reader, root }) {
     const [nodes, guests] = await Promise.all([reader.nodes(), reader.guests()]);

@@ -21,6 +21,7 @@ export const nodeShow = defineCommand({
   action: 'node.show',
   aliases: ['node {node}'],
   risk: 'read',
+  isSummary: true,
   async answer({ node: wanted, graph: period }, context) {
     const { reader } = context;
     const [nodes, guests] = await Promise.all([reader.nodes(), reader.guests()]);

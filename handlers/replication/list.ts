@@ -18,6 +18,7 @@ export const replicationList = defineCommand({
   action: 'replication.list',
   aliases: ['pvesr', 'pvesr list', 'pvesr status'],
   risk: 'read',
+  isSummary: true,
   everyCluster: 'rows',
   async answer({ vmid }, context) {
     const { reader, clock } = context;

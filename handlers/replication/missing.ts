@@ -13,6 +13,7 @@ export const replicationMissing = defineCommand({
   options: {},
   action: 'replication.missing',
   risk: 'read',
+  isSummary: true,
   everyCluster: true,
   async answer(_options, context) {
     const { reader, root } = context;

@@ -24,6 +24,7 @@ export const rulesCheck = defineCommand({
   action: 'rules.check',
   private: true,
   risk: 'read',
+  isSummary: true,
   everyCluster: true,
   async answer(_options, context) {
     context.reader.readAhead?.();

@@ -25,6 +25,7 @@ export const systemList = defineCommand({
   action: 'system.list',
   aliases: ['systems', 'system status'],
   risk: 'read',
+  isSummary: true,
   everyCluster: true,
   async answer(_options, context) {
     const { alerts, mayRun, monitoring, reader, root } = context;

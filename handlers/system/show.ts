@@ -26,6 +26,7 @@ export const systemShow = defineCommand({
   // Only the asker sees the reply, since it names addresses, peers and pods.
   private: true,
   risk: 'read',
+  isSummary: true,
   everyCluster: true,
   async answer({ system: name }, context) {
     const statuses = (await readSystemStatuses(context))?.filter(({ report }) => report.system === name);

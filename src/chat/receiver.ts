@@ -2,6 +2,7 @@ import { YOU_WERE_REMOVED } from '../access/removed-people.ts';
 import { checkOptions, type ParsedCommand, parseCommandText, parseStructuredCommand } from '../commands/parse.ts';
 import { adviceOf } from '../core/alerts/advice.ts';
 import { applyOrdersToCard } from '../core/alerts/keep-off.ts';
+import { withoutTickBesideErrors } from '../core/alerts/open-errors.ts';
 import type { ButtonForm, Card, CardButton } from '../core/chat/card.ts';
 import type {
   Actor,
@@ -263,9 +264,8 @@ export class ChatReceiver implements ChatListener {
       if (!command || !('answer' in command)) continue;
       await this.#replyToErrors(addCard, async () => {
         const values = checkOptions({ command, options: {} }, '');
-        cards.push(
-          await command.answer(values as never, this.#contexts.readContext(command, person, place, undefined)),
-        );
+        const context = this.#contexts.readContext(command, person, place, undefined);
+        cards.push(await withoutTickBesideErrors(await command.answer(values as never, context), context, undefined));
       });
     }
     return cards;

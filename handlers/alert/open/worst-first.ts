@@ -1,4 +1,4 @@
-import { isAccepted } from '../../../src/core/alerts/accepted.ts';
+import { isProblem } from '../../../src/core/alerts/accepted.ts';
 import type { AlertReader, Incident } from '../../../src/core/alerts/incident.ts';
 import { withoutAges } from '../../../src/core/alerts/incident.ts';
 import type { Severity } from '../../../src/core/alerts/news.ts';
@@ -22,7 +22,7 @@ export async function readOpenAlerts(
   const ordering = new Set(keepOff.map(({ alert }) => alert));
   const byCluster = await Promise.all(clusters.map((name) => alerts.exceptions(name)));
   const accepted = unsorted.filter(
-    (alert) => !ordering.has(alert.id) && isAccepted(byCluster[clusters.indexOf(alert.cluster)] ?? [], alert),
+    (alert) => !isProblem(alert, byCluster[clusters.indexOf(alert.cluster)] ?? [], keepOff),
   );
   const expected = await Promise.all(
     accepted.map(async (alert) => {

@@ -1,6 +1,7 @@
 import { checkOptions } from '../../commands/parse.ts';
 import { isClusterOffAsExpected } from '../../core/alerts/accepted.ts';
 import { applyOrdersToCard } from '../../core/alerts/keep-off.ts';
+import { withoutTickBesideErrors } from '../../core/alerts/open-errors.ts';
 import { toSeconds } from '../../core/basics/time-units.ts';
 import type { Card } from '../../core/chat/card.ts';
 import type { VisibleLastSeen } from '../../core/cluster/last-seen.ts';
@@ -141,6 +142,7 @@ async function getAnswer(
       planning.plan(offered, given, asking),
     );
     fitted = await setups.fit(cluster, checked);
+    if (command.isSummary) fitted = await withoutTickBesideErrors(fitted, context, cluster);
   }
   return applyOrdersToCard(fitted, await nodeOrdersFor(asked, tools.parts));
 }

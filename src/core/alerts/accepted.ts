@@ -3,6 +3,7 @@ import { ALERT_KEYS } from './alert-keys.ts';
 import type { Exception } from './exception-record.ts';
 import { applyExceptions } from './exceptions.ts';
 import { type AlertReader, type Incident, isAboutSilentCluster } from './incident.ts';
+import type { KeepOffOrder } from './keep-off.ts';
 import type { News } from './news.ts';
 import type { StoragePlace } from './outcome.ts';
 
@@ -10,6 +11,13 @@ import type { StoragePlace } from './outcome.ts';
 
 export const isAccepted = (...args: Parameters<typeof applyExceptions>): boolean =>
   applyExceptions(...args)?.verdict === 'accepted';
+
+/** An alert that keeps a node off stays a problem, even if somebody has accepted it. */
+export const isProblem = (
+  alert: Incident,
+  exceptions: readonly Exception[],
+  keepOff: readonly KeepOffOrder[],
+): boolean => keepOff.some((order) => order.alert === alert.id) || !isAccepted(exceptions, alert);
 
 /** An absence may have no alert, or none yet, so it is judged as the alert that it would raise. */
 function alertOf(about: Pick<News, 'kind' | 'incident' | 'node' | 'facts'>): { news: News[] } {

@@ -209,6 +209,8 @@ export interface ReadCommand<O extends CommandOptions = CommandOptions> extends 
    * becomes one line. With `rows`, their tables are also joined into one.
    */
   readonly everyCluster?: true | 'rows';
+  /** People read its green tick as "all is well", so its answer loses that while the cluster has an open error. */
+  readonly isSummary?: true;
   /**
    * `answer` asks the policies itself (`may`), once it knows the guest or node. So somebody who is allowed its action
    * for some guests only is not refused beforehand.

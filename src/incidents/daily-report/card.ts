@@ -1,5 +1,5 @@
 import { DateTime } from 'luxon';
-import { isAccepted } from '../../core/alerts/accepted.ts';
+import { isProblem } from '../../core/alerts/accepted.ts';
 import type { Exception } from '../../core/alerts/exception-record.ts';
 import { exceptionLines } from '../../core/alerts/exception-text.ts';
 import { alertSince, type Incident, withoutAges } from '../../core/alerts/incident.ts';
@@ -67,8 +67,8 @@ const leavesDoubt = (incident: Incident): boolean =>
 
 /** What a cluster's report says, in the sections that a report of several clusters arranges in its own way. */
 export function reportSections(scene: DailyReportFacts) {
-  const { incidents, notes, outcomes = [], exceptions = [] } = scene;
-  const problems = incidents.filter((incident) => !isAccepted(exceptions, incident));
+  const { incidents, notes, outcomes = [], exceptions = [], keepOff = [] } = scene;
+  const problems = incidents.filter((incident) => isProblem(incident, exceptions, keepOff));
   const open = problems.filter(({ state }) => state === 'open');
   const accepted = incidents.filter((incident) => incident.state === 'open' && !open.includes(incident));
   const listed = open.slice(0, MAX_OPEN_LINES);

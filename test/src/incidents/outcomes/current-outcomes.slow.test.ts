@@ -3,6 +3,7 @@ import { haltGuest } from '../../../../adapters/simulator/cluster/world.ts';
 import { summarizeOutcomes } from '../../../../src/core/alerts/outcome-text.ts';
 import { MONITORING_STARTED } from '../../../../src/core/text/common-words.ts';
 import { ClusterSummaries, summarizeCluster } from '../../../../src/spread/summaries.ts';
+import { PEOPLE } from '../../../support/fakes/bot-world.ts';
 import { type FleetWorld, openFleetWorld } from '../../../support/fakes/fleet-world.ts';
 
 /** Everything that may show green gives the same answer. */
@@ -68,6 +69,25 @@ async function declare(line: string, cluster: string): Promise<void> {
   if ((await answerTo(line)).includes('[Run it')) await world.alice.runsIt();
   await expect.poll(() => world.passes(0.25, 0.25).then(count), { timeout: 30_000 }).toBeGreaterThan(before);
 }
+
+test('no summary is green beside an open error, until that is accepted', async () => {
+  const site = { at: '2027-01-12T09:00', isTidy: true, automations: [], nights: 1, snapshots: 0, scale: 0.25 };
+  world = await openFleetWorld({ ...site, clusters: ['z3'] });
+  await world.startBot();
+  await world.passes(8, 4);
+  const summaries = ['cluster status', 'quorum', 'node list', 'node show z3a', 'backup list'];
+  for (const line of summaries) expect(await answerTo(line), line).toMatch(/^✅/);
+
+  world.fleet.cluster('z3').world.node('z3a').pools = new Map([['local-zfs', 'DEGRADED']]);
+  await world.passes(18, 9);
+  for (const line of summaries) expect(await answerTo(line), line).toMatch(/^[^✅].*1 open error/s);
+  expect(await answerTo('cluster status')).toMatch(/^⚠.*but 1 open error.*local-zfs/s);
+  const [home] = await world.bot.receiver.home({ platform: 'slack', id: PEOPLE.alice.slack, name: 'alice' });
+  expect(home).toMatchObject({ title: 'No pending requests', tone: 'plain' });
+
+  await declare('alert silence kind:zfs-degraded reason:"the disk is on order"', 'z3');
+  for (const line of summaries) expect(await answerTo(line), line).toMatch(/^✅/);
+}, 120_000);
 
 test('a guest that is exempt from backups allows green and is named, until its exception ends', async () => {
   const cluster = await openSite('2027-01-12T19:00');
