@@ -149,13 +149,15 @@ function problemOfNews(news: News, alert: JudgedAlert, members: readonly News[],
   const server = facts.server ? serverAsStorage(facts.server) : ownDatastore && ownServer;
   const causes = kind === 'backup-too-old' ? members : [news];
   const blaming = causes.filter(({ blames }) => topic === 'backup' && (blames?.includes('storage') ?? true));
+  // Guests that went down with a single node belong to its maintenance window.
+  const restartedOn = kind === 'guest-restarted' && facts.nodes?.length === 1 ? facts.nodes[0] : undefined;
   const alwaysTold = alwaysToldIn(news, ownNode === undefined ? [] : alert.news);
   const isAbsence = ownNode !== undefined && ['node', 'replication'].includes(topic) && alwaysTold.length === 0;
   return {
     key,
     kind,
     isOfGuest: news.guest !== undefined || topic === 'backup' || topic === 'guest',
-    nodes: [news.node, news.from, ownNode],
+    nodes: [news.node, news.from, ownNode, restartedOn],
     storages: topic === 'storage' || 'system' in facts ? [facts.storage, server] : [],
     server,
     datastore: server && (facts.datastore ?? ownDatastore ?? facts.storage),
