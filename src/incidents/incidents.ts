@@ -140,9 +140,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     }
     const stops = notes.filter(({ kind, phase }) => kind === 'guest-down' && phase === 'note');
     if (stops.length > 0) await postStoppedGuests(this.#parts, this.#messages, stops, await this.exceptions(cluster));
-    for (const note of notes.filter(({ kind }) => kind === 'host-back')) {
+    for (const note of notes.filter(({ kind }) => kind === 'host-back'))
       await postNodeFullyBack(this.#parts, this.#messages, note, known, await this.exceptions(cluster));
-    }
   }
 
   async #readExceptions(cluster: string, alerts: readonly Incident[], at: number) {
@@ -209,12 +208,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     let incident: Incident = { ...resolveIfOver(before, at), ...hold };
     const { due, muted } = reviewMutes(incident, this.#shared.mutesOf(incident), at);
     const change = changeOf(due, 'stays');
-    if (
-      change ||
-      incident.state !== 'open' ||
-      hold.held !== before.held ||
-      !isDeepStrictEqual(muted, before.muted ?? [])
-    )
+    const isHeldDifferently = hold.held !== before.held || !isDeepStrictEqual(muted, before.muted ?? []);
+    if (change || isHeldDifferently || incident.state !== 'open')
       incident = await this.#saver.saveChange(before, { ...incident, muted }, change, at);
     incident = await this.#saver.remindIfDue(incident, at);
     await this.#messages.show(incident);
@@ -360,9 +355,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   /** Whether the button belongs to an alert, and a message still shows it. */
   async showsOffer(offer: StoredOffer): Promise<boolean> {
-    return (offer.notice.startsWith(incidentKeyPrefix('')) ? this.#messages : this.#monitoringStarted).showsOffer(
-      offer,
-    );
+    const owner = offer.notice.startsWith(incidentKeyPrefix('')) ? this.#messages : this.#monitoringStarted;
+    return owner.showsOffer(offer);
   }
 
   /** After a start, this catches up on cards and threads that had fallen behind when the previous process ended. */

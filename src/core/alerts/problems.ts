@@ -118,7 +118,7 @@ const ADVICE_ON_DAMAGE = ['replace-backups', 'verify-all', 'repair-copies'];
 function alwaysToldIn(news: News, ofNode: readonly News[]): string[] {
   const { kind, facts = {}, advice, parts = [] } = news;
   const names = [news, ...ofNode].flatMap((one) => [
-    ...(hasTrait(one.kind, 'failover') ? [`${one.kind} ${one.guest?.vmid}`] : []),
+    ...(hasTrait(one.kind, 'failover') ? [`${one.kind} ${String(one.guest?.vmid)}`] : []),
     ...(one.facts?.recovered ?? []).map(({ vmid }) => `recovered ${vmid}`),
     ...(one.facts?.oldCopies ?? []).map(({ vmid }) => `lost changes ${vmid}`),
   ]);

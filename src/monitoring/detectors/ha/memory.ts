@@ -16,9 +16,8 @@ import type { FailoverDisk } from './failover-disks.ts';
 export interface NodeMemory {
   /** The timestamp that its LRM last wrote, by the node's clock. */
   stamp?: number;
-  /** When `stopall`, and HA after it, last stopped or moved its guests, as in each orderly shutdown. */
+  /** When `stopall`, and HA after it, last stopped or moved its guests, and when that shutdown was first seen. */
   stoppedAll?: number;
-  /** When that `stopall` was first seen. */
   shutdownSeenAt?: number;
   /** These guests ran until then. */
   stoppedGuests?: number[];
