@@ -71,9 +71,9 @@ export function describeCoverage(
   ];
   const when = { typed: '', once: `, ${UNTIL_IT_ENDS}`, regular: ', also when it happens again' }[declared];
   const covers = (hidden: string, ...others: readonly (string | false)[]) => {
-    const posted = [...others, ...later].filter(Boolean);
-    const last = posted.pop();
-    return { hidden: `${hidden}${when}`, posted: posted.length > 0 ? `${posted.join(', ')}, and ${last}` : `${last}` };
+    const posted = [...others, ...later].flatMap((phrase) => phrase || []);
+    const last = posted.pop() ?? '';
+    return { hidden: `${hidden}${when}`, posted: posted.length > 0 ? `${posted.join(', ')}, and ${last}` : last };
   };
   if (allowsAbsentNode(subject)) {
     const isAll = isWindow && !subject.kind;
