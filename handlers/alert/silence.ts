@@ -88,7 +88,8 @@ export const alertSilence = defineCommand({
     const promise =
       'This problem is no longer posted until it ends. If it gets worse, you are notified. If it comes back, you get a new alert, unless you say that it happens regularly.';
     if (!alert || !(await wasAcceptedBefore(alert, kept, now))) return { ...form, note: promise };
-    const note = `This was accepted before and has come back, so it may happen regularly. ${promise}`;
+    const note =
+      'This was accepted before and has come back, so it may happen regularly. With yes, it is not posted when it comes back again, unless it is worse. Clear that field to accept it only this once.';
     return { ...form, note, values: { regular: 'yes' } };
   },
   plan: (options, context): Promise<PlanBody<SilenceIntent>> => plan(options, context),

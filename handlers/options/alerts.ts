@@ -29,7 +29,7 @@ export const snoozeForOption = defineOption<number | 'morning'>({
 
 /** The value is in seconds. */
 export const silenceForOption = defineOption({
-  summary: 'For how long: 4h or 14d, for example; default: no end, which needs a reason',
+  summary: 'For how long: at most this long, such as 4h or 14d; without it, give a reason',
   example: 'for:4h',
   takes: 'words',
   read: durationReader(MINUTE, MAX_SILENCE),

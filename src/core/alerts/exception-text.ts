@@ -6,6 +6,7 @@ import { type AcceptedState, type Exception, type ExceptionSubject, endsWithItsP
 import { allowsAbsentNode, allowsAbsentStorage } from './exceptions.ts';
 import { describeSilence, serverOfSilence } from './incident.ts';
 import { KINDS } from './news-kinds.ts';
+import { isAway } from './worse.ts';
 
 type Listed = Exception & { readonly shownCluster?: string };
 
@@ -57,15 +58,18 @@ function howToEnd({ source, id = '', vmid = 0 }: Exception): CardText {
 
 /** Both are phrases, to follow `Not posted:` and `Still posted:`. */
 export function describeCoverage(
-  subject: ExceptionSubject,
+  subject: ExceptionSubject & Pick<Exception, 'accepted'>,
   hasEnd: boolean,
   declared: AcceptedState['declared'] = 'typed',
 ): { hidden: string; posted: string } {
   const name = describeSilence({ ...subject, kind: undefined });
   const isWindow = hasEnd && declared === 'typed';
+  const { accepted = [] } = subject;
+  const isAbsence = accepted.some(({ kind, isOrderly }) => isOrderly !== undefined || isAway(kind));
+  const sudden = accepted.find(({ isOrderly }) => isOrderly === false);
   const later = [
     isWindow ? 'a problem that is open now and gets worse' : 'anything worse than now',
-    declared === 'regular' && 'a much longer absence',
+    declared === 'regular' && isAbsence && 'a later absence that lasts much longer than this one',
     declared === 'once' && 'the same problem if it comes back',
     hasEnd && 'whatever is still wrong at the end',
   ];
@@ -75,13 +79,16 @@ export function describeCoverage(
     const last = posted.pop() ?? '';
     return { hidden: `${hidden}${when}`, posted: posted.length > 0 ? `${posted.join(', ')}, and ${last}` : last };
   };
+  if (allowsAbsentNode(subject) && declared === 'regular' && sudden?.kind === 'cluster-blind')
+    return covers(`that ${name} does not answer, whether the line is down or the power`, 'new faults while it runs');
   if (allowsAbsentNode(subject)) {
     const isAll = isWindow && !subject.kind;
     return covers(
       `${isAll ? `alerts about ${name}` : `that ${name} is off`}, and what its absence does to quorum, guests, links and replication`,
       !isAll && 'new faults while it runs',
       declared === 'typed' && !hasEnd && 'a power cut or crash with running guests, a shutdown with other guests',
-      declared === 'regular' && 'more guests that go down with it, a power cut in place of a shutdown',
+      declared === 'regular' && 'more guests that go down with it',
+      declared === 'regular' && !sudden && 'a power cut in place of a shutdown',
     );
   }
   if (!allowsAbsentStorage(subject))

@@ -73,10 +73,13 @@ const AWAY: readonly NewsKind[] = [
   'vpn-trouble',
 ];
 
+/** Whether it says that something other than a node is away, which can last too long. */
+export const isAway = (kind: NewsKind): boolean => isStorageAbsence(kind) || isKind(kind, ...AWAY);
+
 /** A regular absence may take somewhat longer than the one that was accepted. */
 function lastsMuchLonger({ readAt = 0 }: Exception, problem: Problem, seen: readonly AcceptedState[]): boolean {
   const { kind, news, openedAt = readAt } = problem;
-  if (!news || !(problem.isAbsence || isStorageAbsence(kind) || isKind(kind, ...AWAY))) return false;
+  if (!news || !(problem.isAbsence || isAway(kind))) return false;
   const awayMs = readAt - (news.startedAt === undefined ? openedAt : toMs(news.startedAt));
   const inForce = seen.filter((state) => !isSpent(state));
   return inForce.length > 0 && inForce.every((state) => awayMs > toMs(longestAbsence(state)));

@@ -1,5 +1,7 @@
 import { isAboutLostQuorum, isAccepted, mayStorageBeAway } from '../../core/alerts/accepted.ts';
+import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
 import type { Exception } from '../../core/alerts/exception-record.ts';
+import { allowsAbsentNode } from '../../core/alerts/exceptions.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import { isAboutSilentCluster } from '../../core/alerts/incident.ts';
 import { openMembers } from '../../core/alerts/members.ts';
@@ -10,6 +12,7 @@ import {
   outcomeId,
   type ShownOutcome,
 } from '../../core/alerts/outcome.ts';
+import { problemsOfAlert } from '../../core/alerts/problems.ts';
 import { MINUTE, toSeconds } from '../../core/basics/time-units.ts';
 import type { IncidentParts } from '../parts.ts';
 
@@ -27,6 +30,9 @@ export function currentOutcomes(
 ): ShownOutcome[] {
   const alerts = new Map(open.flatMap((alert) => openMembers(alert).map(({ incident }) => [incident, alert])));
   const accepted = new Set(open.filter((alert) => isAccepted(exceptions, alert)));
+  // An outcome does not know how its node went away. If that was worse than accepted, nothing expected follows from it.
+  const missed = open.filter((alert) => !accepted.has(alert)).flatMap(absentNodesOf);
+  const inForce = exceptions.filter((one) => !(allowsAbsentNode(one) && missed.includes(one.node)));
   return (lastKnownOutcomes(parts, cluster, [...accepted]) ?? trustedOutcomes(parts, cluster)).map((judged) => {
     const mayBeAway = judged.ifAway && mayStorageBeAway(exceptions, judged.ifAway.place);
     const outcome = mayBeAway ? byLastListing(judged) : judged;
@@ -35,10 +41,21 @@ export function currentOutcomes(
     const alert = keys.map((key) => alerts.get(key)).find(Boolean);
     // All old backups share one alert, which may be accepted for other guests, or have got worse since.
     const isByAlert = alert && outcome.question !== 'backup' && accepted.has(alert);
-    const isToldAsOld = alert && !accepted.has(alert) && outcome.question === 'backup' && outcome.subject;
-    const isIntended = isByAlert || (!isToldAsOld && isAccepted(exceptions, outcome));
+    const isIntended = isByAlert || (!(alert && isToldIn(alert, outcome, exceptions)) && isAccepted(inForce, outcome));
     return { ...outcome, ...(alert && { alert: alert.id }), ...(isIntended && { isAccepted: true }) };
   });
+}
+
+const absentNodesOf = (alert: Incident) =>
+  problemsOfAlert(alert, []).flatMap(({ key, isAbsence, needs }) =>
+    isAbsence ? needs : (ALERT_KEYS.node.read(key)?.node ?? []),
+  );
+
+/** Only the alert knows for how long and why something is wrong, so its part about this outcome has the last word. */
+function isToldIn(alert: Incident, outcome: Outcome, exceptions: readonly Exception[]): boolean {
+  if (outcome.question === 'backup') return Boolean(outcome.subject) && !isAccepted(exceptions, alert);
+  const news = alert.news.filter(({ incident }) => incident === alertKeyOf(outcome));
+  return news.length > 0 && !isAccepted(exceptions, { ...alert, news });
 }
 
 function lastKnownOutcomes({ outcomes, isSilent }: IncidentParts, cluster: string, accepted: readonly Incident[]) {

@@ -110,6 +110,37 @@ test('a guest that is exempt from backups allows green and is named, until its e
   expect(await answerTo('cluster status')).toContain('1 backup MISSING');
 }, 120_000);
 
+test('a guest that stays down much longer than was accepted is no longer shown as expected', async () => {
+  const cluster = await openSite('2027-01-12T09:00');
+  await world.startBot();
+  await world.passes(8, 4);
+  const guest = cluster.world.guest(101)!;
+  haltGuest(guest);
+  await world.passes(4, 1);
+  const [alert] = await world.store.incidents({ states: ['open'] });
+  await declare(`alert silence id:${alert!.id} regular:yes reason:sleeps`, 's1');
+  Object.assign(guest, { running: true, startedAt: world.now() });
+  await world.passes(40, 10);
+  haltGuest(guest);
+  await world.passes(4, 1);
+  expect(await answerTo('cluster status')).toMatch(/^✅.*Expected: Guest/s);
+  await world.passes(120, 30);
+  expect(await answerTo('cluster status')).toMatch(/^⚠️.*1 guest DOWN/);
+}, 120_000);
+
+test('the guests of a node that may be off are not shown as expected after a power cut', async () => {
+  const site = { at: '2027-01-12T09:00', isTidy: true, automations: [], nights: 1, snapshots: 0 };
+  world = await openFleetWorld({ ...site, clusters: ['z1'], scale: 0.25 });
+  await world.startBot();
+  await world.passes(8, 4);
+  await declare('alert silence node:z1b reason:standby', 'z1');
+  await world.fleet.cluster('z1').unplug('z1b');
+  await world.passes(4, 1);
+  const list = await answerTo('alert list');
+  expect(list).toContain('NO quorum');
+  expect(list).not.toContain('Expected:');
+}, 120_000);
+
 test('the last listing of a sleeping Backup Server counts until its job is due again', async () => {
   await openSite('2027-01-12T09:00');
   await world.startBot();

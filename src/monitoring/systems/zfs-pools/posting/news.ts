@@ -129,8 +129,9 @@ export function updateDamageAlert(
   }
   if (!errors) return [];
   const counted = errors === 'mailed' ? 0 : errors;
-  // A scrub finds errors one by one, so they are posted again only when their number has doubled.
-  if (before !== undefined && counted < Math.max(2 * before, 1)) return [];
+  // A scrub or resilver finds errors one by one, so meanwhile they are posted again only when their number has doubled.
+  const isScanning = describeScanProgress(scan) !== undefined;
+  if (before !== undefined && (counted <= before || (isScanning && counted < 2 * before))) return [];
   memory.damaged[key] = counted;
   const finding = damagedDataFinding({ node, name }, counted);
   return [

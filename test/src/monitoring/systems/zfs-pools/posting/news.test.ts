@@ -14,13 +14,19 @@ describe('a ZFS pool', () => {
     damaged: damaged === undefined ? {} : { [POOL]: damaged },
   });
 
+  test('that is being scrubbed is told again only when its data errors have doubled', () => {
+    const memory = memoryWith(4, 'ONLINE');
+    memory.unwell[POOL].scan = 'scrub in progress since Sun Jan 10 00:24:01 2027';
+    expect([7, 8].map((errors) => updateDamageAlert(memory as never, POOL, errors, NOW).length)).toEqual([0, 1]);
+  });
+
   // A count of 0 in the memory stands for errors that only a mail has reported.
   test.each<[number | undefined, string, number | 'mailed' | undefined, string | undefined]>([
     [4, 'ONLINE', 0, 'resolved'],
     [0, 'DEGRADED', 0, 'resolved'],
     [4, 'ONLINE', undefined, undefined],
-    [4, 'ONLINE', 7, undefined],
-    [4, 'ONLINE', 8, 'goes-on'],
+    [4, 'ONLINE', 4, undefined],
+    [4, 'ONLINE', 5, 'goes-on'],
     [4, 'SUSPENDED', 0, undefined],
     [0, 'SUSPENDED', 9, 'no longer seen'],
     [0, 'ONLINE', 'mailed', undefined],

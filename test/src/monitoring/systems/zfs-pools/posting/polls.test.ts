@@ -38,7 +38,7 @@ describe('a ZFS pool', () => {
     expect(watch.sees(endpoint!, state, NOW + 900)).toEqual([]);
   });
 
-  test('with damaged data is told again only when it gets much worse, and when it is mended', () => {
+  test('with damaged data is told again only when more is damaged, and when it is mended', () => {
     const watch = new DetectorDriver();
     const errors = (said: string) => gistOf(watch.sees('/nodes/ovh2/disks/zfs/data', { errors: said }, NOW)).join();
     expect(
@@ -47,7 +47,7 @@ describe('a ZFS pool', () => {
         "1 data errors, use '-v' for a list",
         '1 data errors',
         '2 data errors',
-        '3 data errors',
+        '1 data errors',
         'List of errors unavailable',
         'No known data errors',
       ].map(errors),
