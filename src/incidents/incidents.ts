@@ -205,7 +205,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   async #tickIncident(before: Incident, exceptions: readonly Exception[], at: number): Promise<void> {
     const hold = findHold(before, { isExisting: before.heldFor === 'existing', exceptions, at });
-    let incident: Incident = { ...resolveIfOver(before, at), ...hold };
+    let incident: Incident = { ...resolveIfOver(before, at, hold.heldFor), ...hold };
     const { due, muted } = reviewMutes(incident, this.#shared.mutesOf(incident), at);
     const change = changeOf(due, 'stays');
     const isHeldDifferently = hold.held !== before.held || !isDeepStrictEqual(muted, before.muted ?? []);

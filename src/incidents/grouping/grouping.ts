@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Incident } from '../../core/alerts/incident.ts';
 import { hasMember, newestPerMember, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
+import { isKind } from '../../core/alerts/news-kinds.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../core/basics/time-units.ts';
 import { canonicalJson } from '../../core/plans/plan.ts';
@@ -214,9 +215,13 @@ export function worstKindAndSeverity(earlier: readonly Rated[], news: News): Pic
   return { kind: worst.kind, severity: worst.severity };
 }
 
-/** An alert ends with its last problem, and a one-off event ends after a day. */
-export function resolveIfOver(incident: Incident, at: number): Incident {
-  const hasLapsed = at - incident.changedAt >= ONE_OFF_OPEN_MS && isOneOffEvent(incident);
+/**
+ * An alert ends with its last problem, and a one-off event ends after a day. A restart that a silence has covered ends at
+ * once, or the end of a maintenance window would call people about work that is done.
+ */
+export function resolveIfOver(incident: Incident, at: number, heldFor?: Incident['heldFor']): Incident {
+  const isCovered = heldFor === 'silenced' && isKind(incident.kind, 'guest-restarted', 'node-crashed');
+  const hasLapsed = (isCovered || at - incident.changedAt >= ONE_OFF_OPEN_MS) && isOneOffEvent(incident);
   if (!hasLapsed && openMembers(incident).length > 0) return incident;
   return { ...incident, state: 'resolved', resolvedAt: at, changedAt: at };
 }
