@@ -31,7 +31,9 @@ import { requireGuestReachable } from '../operations/preconditions.ts';
 import { takeTimeWords } from '../options/files.ts';
 import { fileVersionOption, guestOption, optional, overwriteOption, pathOption } from '../options/index.ts';
 import { loadedCopyWarnings, whyCopyStaysReadable } from './restore/copy-beside.ts';
+import { databaseLogDangers } from './restore/database-log.ts';
 import { checkSkippedFiles } from './restore/incomplete.ts';
+import { refuseForObstacle } from './restore/obstacles.ts';
 import { guessedOwnerLines } from './restore/owner.ts';
 import {
   type FileRestoreIntent,
@@ -114,12 +116,14 @@ function preview(plan: Plan<FileRestoreIntent>): PlanPreview {
 
 function result(plan: Plan<FileRestoreIntent>, run: RunRecord): CardWithOffers {
   const { intent } = plan;
-  const lines = [...warningLines(intent), ...resultLines(plan, run), ...loadedCopyWarnings(plan)];
+  const logs = plan.risks.filter(({ code }) => code === 'database-log');
+  const warnings = [...warningLines(intent), ...logs.map(({ says }) => says)];
+  const lines = [...warnings, ...resultLines(plan, run), ...loadedCopyWarnings(plan)];
   if (intent.replaces) lines.push(NEEDS_RESTART);
   if (!intent.inPlace && !intent.incomplete) lines.push(HOW_TO_REPLACE);
   const offers = restoredFileNames(plan, run) ? [{ label: 'Undo', command: 'file undo', options: { id: run.id } }] : [];
   const card = { ...resultCard(resultTitle(intent), run, lines), offers };
-  return warningLines(intent).length === 0 ? card : { ...card, tone: 'warning' };
+  return warnings.length === 0 ? card : { ...card, tone: 'warning' };
 }
 
 function resultTitle({ path, guest, from, inPlace, replaces }: FileRestoreIntent): string {
@@ -170,12 +174,13 @@ async function plan(
   // Where nothing is, nothing can be in the way: a deleted file comes back under its own name.
   const inPlace = wanted.overwrite ?? live === undefined;
   const replaces = inPlace && live !== undefined;
-  if (replaces && version.identity === live.identity && version.type === 'file')
-    fail('conflict', {
-      what,
-      why: `${shown} has not changed since ${from}`,
-      next: cardText`choose another version: ${asCode('{root}file versions')}`,
-    });
+  const logs = await databaseLogDangers({ guest, path: wanted.path, context }, found, name, inPlace);
+  if (replaces && version.identity === live.identity && version.type === 'file') {
+    // All the changes of a database may be in its log.
+    const why = [`${shown} has not changed since ${from}`, ...logs.map(({ says }) => says)].join('. ');
+    const next = cardText`${logs.length > 0 ? 'do that, or ' : ''}choose another version: ${asCode('{root}file versions')}`;
+    refuseForObstacle({ why, next, offers: logs[0]?.offers }, what);
+  }
   const incomplete = version.type === 'directory' ? checkSkippedFiles(found.backup, replaces, what) : undefined;
   const location = { cluster: reader.name, node: guest.node, type: guest.type };
   const call = restoreCall(location, found, guest.vmid, wanted.path, inPlace);
@@ -214,6 +219,7 @@ async function plan(
       ...uncheckedFacts(unchecked.map(cardTextAsString)),
     ],
     risks: [
+      ...logs,
       ...(found.ownerDangers ?? []),
       ...(found.backup ? damagedBackupDangers(found.backup) : []),
       ...restoreDangers(

@@ -17,6 +17,7 @@ import { requireGuestReachable } from '../operations/preconditions.ts';
 import { defineOption } from '../options/index.ts';
 import { containerOrVm } from '../ssh/grants/granted-guest.ts';
 import { loadedCopyWarnings } from './restore/copy-beside.ts';
+import { databaseLogDangersOfUndo } from './restore/database-log.ts';
 import {
   type FileRestoreIntent,
   type RestoredFileNames,
@@ -107,6 +108,7 @@ async function plan({ id: wanted }: { readonly id: string }, context: PlanContex
       ...(unchecked ? { unchecked } : {}),
     },
     guards: [`restore:${request.id}`],
+    risks: names.kept ? await databaseLogDangersOfUndo({ guest, path: filePathIn(call.args), context }) : [],
     observations: [
       { label: 'Restored', value: formatIsoDateTime(request.endedAt ?? request.createdAt, zone) },
       { label: 'From', value: restore.from },

@@ -31,6 +31,7 @@ import { findLockObstacle, findStorageObstacle, refuseForObstacle, stoppedContai
 /** These functions find the version that a restore would bring back, or say why it cannot be restored. */
 
 export interface RestorableVersion extends MountSharing, Pick<PickedVersion, 'ownerDangers' | 'backup'> {
+  readonly picked: PickedVersion;
   readonly version: FileVersion;
   /** How it comes to the container's own node, when it is not there. */
   readonly archive?: ArchivedVersion['archive'];
@@ -96,7 +97,7 @@ export async function findRestorableVersion(
     });
   const { ownerDangers, backup } = picked;
   if (picked.source === 'backup' && picked.inVm)
-    return { ...(await planFileFromVmBackup(picked.inVm, guest, path, what, context)), ownerDangers, backup };
+    return { ...(await planFileFromVmBackup(picked.inVm, guest, path, what, context)), picked, ownerDangers, backup };
   if (picked.source === 'backup' && !nodes.has(guest.node)) refuseRestoreWithoutSsh(picked, guest, path, what, context);
   // The node would refuse a locked container too, but only after a whole vzdump file was read.
   const lock = await findLockObstacle(guest, context);
@@ -124,7 +125,7 @@ export async function findRestorableVersion(
       : await resolveVersion(picked, ownVersions, guest, path, what, context);
   // A snapshot that has to be opened serves one call at a time, and the dry run would give up waiting for it.
   if (isOpened) await found.weight;
-  return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live, ownerDangers, backup };
+  return { ...found, bind: ownVersions.bind, sharers: ownVersions.sharers, live, picked, ownerDangers, backup };
 }
 
 /** The dry run needs these answers too, and they do not depend on the versions that the container's node lists. */
@@ -160,7 +161,7 @@ async function resolveVersion(
   path: FilePath,
   what: string,
   context: PlanContext,
-): Promise<Omit<RestorableVersion, 'live'>> {
+): Promise<Omit<RestorableVersion, 'live' | 'picked'>> {
   let snapshot = picked.from;
   if (picked.source === 'replica') {
     const resolved = await resolveReplicaVersion(picked, ownVersions, guest, what, context);
@@ -210,7 +211,7 @@ async function resolveReplicaVersion(
   guest: Guest,
   what: string,
   context: PlanContext,
-): Promise<string | Omit<RestorableVersion, 'live'>> {
+): Promise<string | Omit<RestorableVersion, 'live' | 'picked'>> {
   const { node, from, path, volume } = picked;
   if (from === 'live') return planLostChanges(picked, guest, what, context);
   const onReplica = await withRefusalTitle(what, () => context.nodes.versions(node, guest.vmid, path, volume));

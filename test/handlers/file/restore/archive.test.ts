@@ -191,7 +191,7 @@ describe('a restore from a backup', () => {
     ['nor from that of a folder', { approvedIn: { inBackup: FOLDER } }, gets({ uid: 33 })],
     ['refuses a hard link', { inBackup: { size: null } }, refused('conflict', 'hard link')],
     ['refuses a symbolic link', { inBackup: { type: 'symlink' } }, refused('conflict', 'a symlink')],
-    ['takes a file of 1 GiB', { inBackup: { size: GIB } }, accepted],
+    ['takes a file of 1 GiB', { inBackup: { size: GIB }, versions: [] }, accepted],
     ['refuses a byte more', { inBackup: { size: GIB + 1 } }, refused('conflict', 'has 1', 'storage pbs')],
     [
       'takes a folder of 1 GiB, and counts what is in it',

@@ -1,0 +1,83 @@
+import { expect, test } from 'vitest';
+import type { FilePath } from '../../../../src/core/node-program/nodes.ts';
+import { silent } from '../../../support/commands/outcomes.ts';
+import {
+  LIVE,
+  listingOf,
+  mounted,
+  old,
+  onServer,
+  PATH,
+  pbsName,
+  planRestore,
+  REPLACE,
+  type Scenario,
+  unopened,
+  VZDUMP,
+  VZDUMP_NAME,
+} from '../scenario.ts';
+import { VM, withBackup } from '../vm/vm-scenario.ts';
+
+const PAGE = { size: 4096 };
+const isLog = (path: FilePath) => 'path' in path && path.path !== PATH;
+
+/** The database is in every version. Its log is in those that `holders` name: `live`, `old`, `ovh3:old` or a volid. */
+function logIn(holders: readonly string[], more: Scenario = {}, suffix = '-wal'): Scenario {
+  const lists = (node: string, path: FilePath, names: readonly string[]) => {
+    const all = names.map((from) => (from === 'live' ? LIVE : old({ ...PAGE, from, guid: node })));
+    if (!isLog(path)) return listingOf(all, more.listing);
+    const held = all.filter(({ from }) => holders.includes(node === 'ovh1' ? from : `${node}:${from}`));
+    return listingOf('path' in path && path.path === PATH + suffix ? held : [], more.listing);
+  };
+  const nodes: Scenario['nodes'] = {
+    versions: async (node, _vmid, path) => lists(node, path, more.listing?.unopened ? ['live'] : ['live', 'old']),
+    openVersion: async (node, _vmid, path, from) => lists(node, path, ['live', from]),
+    ...more.nodes,
+  };
+  return { ...more, typed: { ...REPLACE, ...more.typed }, nodes };
+}
+const dangerOf = async (scenario: Scenario) =>
+  (await planRestore(scenario)).risks.find(({ code }) => code === 'database-log');
+
+const SAVED = `incomplete without SQLite's log ${PATH}-wal`;
+const fromDump = { backups: [VZDUMP], typed: { from: VZDUMP_NAME } };
+const backupFiles = { [onServer(24).volid]: { [PATH]: { text: 'x'.repeat(512) }, [`${PATH}-wal`]: { text: 'log' } } };
+
+test.each<[string, Scenario, string]>([
+  ['a current write-ahead log', logIn(['live']), `${PATH}-wal lies beside it now`],
+  ['a current journal', logIn(['live'], {}, '-journal'), `${PATH}-journal lies beside it now`],
+  ['a log in the snapshot', logIn(['old']), SAVED],
+  ['a log in a snapshot that must be opened', logIn(['old'], { listing: { unopened: [unopened('old', 5)] } }), SAVED],
+  ['a log in the replica', logIn(['ovh3:old'], { typed: { from: 'ovh3:old' } }), SAVED],
+  ['a log in the vzdump file', logIn([VZDUMP.volid], fromDump), SAVED],
+  [
+    'a log on the Backup Server',
+    logIn([], { backups: [onServer(24)], world: { backupFiles }, typed: { from: pbsName(24) } }),
+    SAVED,
+  ],
+  ['a log that a copy would lack', logIn(['old'], { typed: { overwrite: 'no' } }), SAVED],
+])('the plan names %s, and offers the folder', async (_, scenario, says) => {
+  expect(await dangerOf(scenario)).toMatchObject({
+    says: expect.stringContaining(says),
+    offers: [{ command: 'file restore', options: { path: '/srv/app', from: 'old', ...scenario.typed } }],
+  });
+});
+
+test('a database without a log has no such danger, and one that could not be checked has', async () => {
+  expect(await dangerOf(logIn([]))).toBeUndefined();
+  const versions = async (_node: string, _vmid: number, path: FilePath) =>
+    isLog(path) ? silent() : listingOf([LIVE, old(PAGE)]);
+  expect((await dangerOf(logIn([], { nodes: { versions } })))?.says).toContain('could not be checked');
+});
+
+test('where the folder cannot be restored, the files come back one by one', async () => {
+  const inVm = withBackup({ ...VM, entry: PAGE });
+  const opened = await inVm.reader!.openVmBackup!('', '', '');
+  const find = (path: string) => opened.find(path.replace(/-wal$/, ''));
+  const vm = logIn([], { ...inVm, reader: { openVmBackup: async () => ({ ...opened, find }) } });
+  for (const scenario of [vm, logIn(['old'], mounted({ mountpoint: '/srv/app' }))])
+    expect(await dangerOf(scenario)).toMatchObject({
+      says: expect.stringMatching(/Then move .* and then its log/),
+      offers: [],
+    });
+});
