@@ -1,4 +1,4 @@
-import { isUsableBackup } from '../../src/core/backups/usable-backups.ts';
+import { isUsableBackup, REPAIR_ORDER } from '../../src/core/backups/usable-backups.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import type { Backup } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
@@ -101,12 +101,16 @@ async function plan(
     title: `Delete the backup of ${label} of ${made}`,
     intent: { guest: label, volume: backup.volid, made },
     guards: [onlineGuard, `backup:${backup.volid}`],
-    observations: [{ label: 'Backup', value: `${backup.volid}, ${formatBytes(backup.size)}` }],
+    observations: [
+      { label: 'Backup', value: `${backup.volid}, ${formatBytes(backup.size)}` },
+      ...(backup.verified === 'failed' ? [MIND_THE_ORDER] : []),
+    ],
     risks: [...(archived.mac === undefined ? otherOwnerDangers(backup) : []), ...lossDangers(backup, backups)],
     steps: [deleteBackupStep(storageNode.name, backup)],
   };
 }
 
+const MIND_THE_ORDER = { label: 'To repair', value: REPAIR_ORDER.slice(0, -1), stands: 'in-summary' } as const;
 const MAX_SUGGESTED = 3;
 
 function suggestVolumes(backups: readonly Backup[]): string {

@@ -11,6 +11,7 @@ import {
   describeBackupDamage,
   describeLostChunks,
   isUsableBackup,
+  REPAIR_ORDER,
 } from '../../src/core/backups/usable-backups.ts';
 import { toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Card, CardText, Fact, Table } from '../../src/core/chat/card.ts';
@@ -147,7 +148,7 @@ function overviewLines(
     rows.filter(({ flaw }) => flaw === 'damaged'),
   );
   name(
-    'The newest backup is not verified since the loss',
+    'The newest backup is not verified since the damage',
     rows.filter(({ flaw }) => flaw === 'unproven'),
   );
   name(
@@ -332,7 +333,8 @@ function backupsTable(backups: readonly Backup[], { clock, zone }: ReadContext):
 
 function backupAdvice(row: GuestBackupState, inventory: BackupInventory, { mayRun }: ReadContext): CardText {
   // A new backup would take over the lost chunks.
-  if (lostChunksLines([row], inventory).length > 0) return 'Next: verify the backups on the Backup Server.';
+  if (lostChunksLines([row], inventory).length > 0)
+    return `Next: ${row.flaw === 'damaged' ? REPAIR_ORDER : 'verify the backups on the Backup Server, without skipping verified ones.'}`;
   return cardText`Next: ${mayRun('backup run') ? '' : 'ask an operator to run '}${backupRunCommand(row, inventory)}`;
 }
 
@@ -355,7 +357,7 @@ function backupNote(backup: Backup): string {
   if (backup.owner) notes.push(OWNER_NOTES[backup.owner]);
   const damage = describeBackupDamage(backup);
   if (damage) notes.push(`${backup.verified === 'unknown' ? 'may be ' : ''}damaged: ${damage}`);
-  else if (backup.isUnproven) notes.push('may be damaged: not checked since chunks were lost');
+  else if (backup.isUnproven) notes.push('may be damaged: not verified since damage was found');
   else if (backup.skipped) notes.push('incomplete: files were skipped');
   else if (backup.verified === 'ok') notes.push('verified');
   if (backup.protected) notes.push('protected');

@@ -47,7 +47,7 @@ type RunIntent = {
   readonly node: string;
   readonly storage: string;
   readonly interrupts?: true;
-  /** The datastore has lost chunks. */
+  /** The backup may take over damaged or lost chunks. */
   readonly isUnproven?: true;
   /** Disks and mounts that the backup leaves out. */
   readonly leftOut?: readonly string[];
@@ -145,7 +145,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   const leftOut = disksNotBackedUp(detail);
   let intent: RunIntent = { guest: label, node: found.node, storage: chosen.id };
   if (leftOut.length > 0) intent = { ...intent, leftOut };
-  if (await hasLostChunks(chosen.id, everything)) intent = { ...intent, isUnproven: true };
+  if (await hasLostChunks(chosen.id, stored, everything)) intent = { ...intent, isUnproven: true };
   if (mode !== 'snapshot') intent = { ...intent, interrupts: true };
   const free = measured.free === undefined ? 'unknown' : `${formatBytes(measured.free)} on ${chosen.id}`;
   return {

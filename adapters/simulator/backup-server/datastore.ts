@@ -32,6 +32,8 @@ export class SimulatedDatastore {
   gcSchedule: string | undefined;
   /** The last garbage collection that ran to its end. */
   collected: { readonly upid: string; readonly stillBad: number } | undefined;
+  /** The digests of the corrupt chunks that a verification has renamed. They stay so when its backup is deleted. */
+  setAside = new Set<string>();
   mountStatus: 'nonremovable' | 'mounted' | 'notmounted' = 'nonremovable';
   #usedShare = 1 / 3;
   #maintenance: { readonly mode: 'offline' | 'read-only'; readonly message: string } | undefined;

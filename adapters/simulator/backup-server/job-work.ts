@@ -73,6 +73,7 @@ export function verifyBackups(run: PbsTaskRun, { ns, ignoreVerified = true }: Pb
     run.log(heading);
     volume.verification = { upid, state: volume.damage ? 'failed' : 'ok' };
     if (!volume.damage) continue;
+    for (const bad of volume.damage) datastore.setAside.add(missingChunkOf(volume, bad));
     run.log(`${heading}/${mainArchiveOf(volume)} failed: chunks could not be verified`);
     failed.push(folder);
   }
@@ -104,7 +105,7 @@ export function pruneBackups(run: PbsTaskRun, { ns, keepLast }: PbsJobSpec): voi
  */
 export function markUsedChunks({ datastore, upid, warn }: PbsTaskRun): void {
   const isSetAside = ({ volume }: StoredBackup) =>
-    volume.damage?.some(({ chunk }) => chunk === 'corrupt') && volume.verification?.state === 'failed';
+    volume.damage?.some((bad) => bad.chunk === 'corrupt' && datastore.setAside.has(missingChunkOf(volume, bad)));
   const backups = datastore.backupsAtOrBelow().sort((a, b) => b.volume.ctime - a.volume.ctime);
   const missed = new Set<string>();
   for (const backup of backups) {
@@ -117,5 +118,6 @@ export function markUsedChunks({ datastore, upid, warn }: PbsTaskRun): void {
       warn(`warning: unable to access non-existent chunk ${digest}, required by "${index}"`);
     }
   }
+  datastore.setAside = datastore.setAside.intersection(missed);
   datastore.collected = { upid, stillBad: backups.filter(isSetAside).length };
 }

@@ -83,6 +83,6 @@ function describeLastBackup({ backups, unread: storages, onlyLogged = [] }: Back
   if (unread.length > 0) return `unknown: ${unread.join(', ')} could not be read`;
   if (onlyLogged.length > 0) return 'unknown: none in the task logs';
   const unproven = backups.find((backup) => backup.isUnproven && isOwnBackup(backup));
-  if (unproven) return `none verified since ${unproven.storage} lost chunks`;
+  if (unproven) return `none verified since damage was found on ${unproven.storage}`;
   return backups.some(isOwnBackup) ? 'only damaged ones' : 'none found';
 }

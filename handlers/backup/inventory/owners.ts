@@ -61,9 +61,12 @@ export function damagedBackupDangers(backup: Backup): readonly PlanDanger[] {
   return [{ code: 'damaged-backup', says: 'The backup server found this backup damaged: data may be missing.' }];
 }
 
-/** Whether a backup that is made there now would be unproven. */
-export const hasLostChunks = async (storage: string, reader: ClusterReader): Promise<boolean> =>
-  (await reader.storagesWithLostChunks?.())?.includes(storage) ?? false;
+/** Whether a backup that is made there now would be unproven. `backups` are the guest's. */
+export async function hasLostChunks(storage: string, backups: readonly Backup[], reader: ClusterReader) {
+  const stored = backups.filter((backup) => backup.storage === storage).sort((a, b) => b.at - a.at);
+  const base = stored.find(({ verified }) => verified !== 'failed');
+  return (base ? base.isUnproven : stored.length > 0) || (await reader.storagesWithLostChunks?.())?.includes(storage);
+}
 
 export const incompleteBackupDangers = ({ skipped }: Backup): readonly PlanDanger[] =>
   skipped ? [{ code: 'damaged-backup', says: describeSkippedFiles(skipped) }] : [];

@@ -121,7 +121,7 @@ async function planOverGuest(
       { label: 'Backup', value: `${backupTime}, on ${backup.storage}`, stands: 'in-summary' },
       ...source.unread,
     ],
-    risks: [...losses, ...source.risks, ...safety.risks],
+    risks: [...losses, ...source.risks],
     steps,
     locks: [guestLock(reader.name, guest.vmid), nodeBackupLock(reader.name, guest.node)],
   };

@@ -3,7 +3,7 @@ import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster/clust
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { safetyBackupStep } from '../../../src/core/operations/backups.ts';
-import type { PlanDanger, PlanGuard, PlannedStep } from '../../../src/core/plans/plan.ts';
+import type { PlanGuard, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import {
   assertNoBackupRuns,
@@ -12,7 +12,7 @@ import {
   pickBackupStorage,
 } from '../../backup/destination/storage.ts';
 import { readGuestBackups } from '../../backup/inventory/guest-backups.ts';
-import { clusterForNotes } from '../../backup/inventory/owners.ts';
+import { clusterForNotes, hasLostChunks } from '../../backup/inventory/owners.ts';
 import { backupJobsIfPermitted, takesBackups, volumesNotBackedUp } from '../backups.ts';
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 
@@ -21,7 +21,6 @@ import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 interface SafetyBackup {
   readonly storage?: string;
   readonly guards: readonly PlanGuard[];
-  readonly risks: readonly PlanDanger[];
   readonly steps: readonly PlannedStep[];
 }
 
@@ -36,9 +35,8 @@ export async function planSafetyBackup(
   const { node } = detail;
   // Proxmox deletes no path of the node. A check says that the guest would lose it.
   const volumes = detail.volumes.filter(({ volid }) => !volid.startsWith('/'));
-  if (volumes.length === 0) return { guards: [], risks: [], steps: [] };
-  const withLostChunks = (await everything.storagesWithLostChunks?.()) ?? [];
-  if (withLostChunks.includes(source.storage) && !isIntactBackup(source))
+  if (volumes.length === 0) return { guards: [], steps: [] };
+  if (source.at > 0 && !isIntactBackup(source))
     fail('conflict', {
       what,
       why: `${describeLostChunks(source.storage)} This one has not, and Proxmox deletes the guest’s disks before it reads the backup`,
@@ -62,14 +60,16 @@ export async function planSafetyBackup(
   const preferred = approvedStorage ?? (jobs.some(({ storage }) => storage) ? undefined : source.storage);
   const storages = await everything.storages(node);
   const usual = pickBackupStorage(preferred, jobs, storages, node, what);
+  const { backups } = await readGuestBackups(context.reader, detail);
+  const ids = [usual.id, ...jobs.map(({ storage }) => storage), source.storage];
+  const candidates = ids.flatMap((id) => storages.filter((storage) => storage.id === id));
+  const isInDoubt = await Promise.all(candidates.map(({ id }) => hasLostChunks(id, backups, everything)));
   const store =
-    [usual.id, ...jobs.map(({ storage }) => storage), source.storage]
-      .flatMap((id) => storages.filter((storage) => storage.id === id))
-      .find((storage) => storage.active && takesBackups(storage) && !withLostChunks.includes(storage.id)) ??
+    candidates.find((storage, index) => storage.active && takesBackups(storage) && !isInDoubt[index]) ??
     fail('conflict', {
       what,
       why: `${describeLostChunks(usual.id)} So the backup that is made first would be no way back`,
-      next: 'restore a copy: leave overwrite: out. Or delete the damaged backups, and run garbage collection again',
+      next: 'restore a copy: leave overwrite: out. Or verify all backups there, delete those that fail, and run garbage collection',
     });
   const guard = await assertNoBackupRuns(node, context, what);
   const last = newestUsableBackup(await listStoredBackups(detail.vmid, node, store, context, what));
@@ -81,18 +81,8 @@ export async function planSafetyBackup(
   return {
     storage: store.id,
     guards: [guard, ...assertRoomForBackup(store, last, node, what)],
-    risks: sharedDamageDangers(source, (await readGuestBackups(context.reader, detail)).backups),
     steps: [safetyBackupStep(detail, { storage: store.id, compress, cluster }, disks)],
   };
-}
-
-/** Verify jobs skip what has passed before, so damage that they find in a new backup may be in the older ones too. */
-function sharedDamageDangers(source: Backup, all: readonly Backup[]): readonly PlanDanger[] {
-  const hasFailedSince = ({ storage, verified, verifiedAt = 0 }: Backup) =>
-    storage === source.storage && verified === 'failed' && verifiedAt > (source.verifiedAt ?? source.at);
-  if (!all.some(hasFailedSince)) return [];
-  const says = 'This backup shares data with one that has failed its verification since. Verify it first.';
-  return [{ code: 'damaged-backup', says }];
 }
 
 /** Starts the reads of the safety backup early, since it can be planned only once the backup to restore is found. */

@@ -61,7 +61,7 @@ export function judgeBackup(standing: BackupStanding, now: number): Verdict {
     const excuse = excuses.find(({ until }) => now <= until);
     if (excuse) return { state: 'excused', until: excuse.until, by: excuse.by };
   }
-  if (flaw === 'unproven') return { state: 'bad', why: 'no recent one was verified since its datastore lost chunks' };
+  if (flaw === 'unproven') return { state: 'bad', why: 'no recent one was verified since damage was found' };
   if (flaw === 'damaged') return { state: 'bad', why: 'the newest one is damaged' };
   return { state: 'bad', why: lastAt === undefined ? 'no backup was found' : 'the last successful one is too old' };
 }

@@ -16,7 +16,7 @@ export interface Backup {
   readonly verified?: 'ok' | 'failed' | 'unknown';
   /** When that verification began, in epoch seconds by the server's clock. */
   readonly verifiedAt?: number | undefined;
-  /** Its datastore has lost chunks, and it has not passed a verification since. It may need them, however new it is. */
+  /** It may need chunks that are lost or damaged, however new it is, and has not passed a verification since. */
   readonly isUnproven?: true;
   /** The Backup Server has reported lost data, as after a garbage collection. Its last verification may still say `ok`. */
   readonly lacksChunks?: true;

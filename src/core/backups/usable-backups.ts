@@ -22,7 +22,11 @@ export const mayBeIntactBackup = (backup: Backup): boolean =>
   describeBackupDamage(backup) === undefined && backup.at > 0;
 
 export const describeLostChunks = (storage: string): string =>
-  `The datastore of ${storage} has lost chunks, so a backup there counts only after it passes a new verification.`;
+  `The datastore of ${storage} has damaged or lost chunks. A backup that may need them counts only after it passes a new verification.`;
+
+/** Once a failed backup is deleted, the next one builds on the one before it, and takes over its bad chunks. */
+export const REPAIR_ORDER =
+  'back up again, then verify all backups of the guest on the Backup Server, without skipping verified ones. Delete those that fail only afterwards, or new backups take over the damage.';
 
 export const isUsableBackup = (backup: Backup): boolean => isIntactBackup(backup) && isOwnBackup(backup);
 
@@ -38,6 +42,25 @@ export function withLostChunks(backup: Backup, lost: LostChunks | undefined): Ba
   if (!lost || (backup.verified === 'ok' && (backup.verifiedAt ?? 0) > lost.foundAt)) return backup;
   if (lost.volids.includes(backup.volid)) return { ...backup, lacksChunks: true };
   return backup.verified === 'failed' ? backup : { ...backup, isUnproven: true };
+}
+
+/**
+ * A failed verification does the same to the backups of one guest on one storage. `failedAt` is when the last one began
+ * that monitoring remembers. A later backup builds on the one before it, unless that has failed, so it counts if that does.
+ */
+export function withSharedDamage(backups: readonly Backup[], lost: LostChunks | undefined, failedAt = -1): Backup[] {
+  const failed = backups.filter(({ verified }) => verified === 'failed');
+  const began = Math.max(failedAt, ...failed.map(({ verifiedAt, at }) => verifiedAt ?? at));
+  const judged = new Map<Backup, Backup>();
+  let isBaseSound = false;
+  for (const backup of began < 0 ? [] : backups.toSorted((a, b) => a.at - b.at)) {
+    if (backup.verified === 'failed' || (isBaseSound && backup.at > began)) continue;
+    // A backup that passed in that very task was read in full.
+    const marked = withLostChunks(backup, { foundAt: began - 1, volids: [] });
+    judged.set(backup, marked);
+    isBaseSound = !marked.isUnproven;
+  }
+  return backups.map((backup) => withLostChunks(judged.get(backup) ?? backup, lost));
 }
 
 /** A card that presents a backup as usable carries this claim. */

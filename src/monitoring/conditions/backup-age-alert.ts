@@ -1,7 +1,7 @@
 import { type Wording, worded } from '../../core/alerts/advice.ts';
 import { type DetectorWorld, type ListedGuest, NO_LONGER_SEEN, PROVEN_WELL } from '../../core/alerts/news.ts';
 import { UNKNOWN_OWNER_LINE } from '../../core/backups/backup-owner.ts';
-import { describeLostChunks } from '../../core/backups/usable-backups.ts';
+import { describeLostChunks, REPAIR_ORDER } from '../../core/backups/usable-backups.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart, guestsPart, timePart } from '../../core/text/parts.ts';
@@ -155,7 +155,7 @@ function describeOldBackups(
         ? `no usable backup found${where}`
         : stated.backupTime({ kind: 'usable-backup', vmid: guest.vmid, at, storage }, zone, hasSeveralStorages);
     const damage = flaw
-      ? `; its newest backup is ${flaw === 'damaged' ? 'damaged' : 'not verified since the loss'}`
+      ? `; its newest backup is ${flaw === 'damaged' ? 'damaged' : 'not verified since the damage'}`
       : '';
     lines.push(cardText`${guestPart(guest)}: ${when}${damage}`);
   }
@@ -169,8 +169,13 @@ function describeOldBackups(
       id: 'check-backup-task',
       says: 'read the log of that task in Proxmox, and stop it if it hangs.',
     };
-  if (unprovenOn.length > 0)
-    advice = { ...advice, id: 'verify-backups', says: 'verify these backups on the Backup Server.' };
+  if (bad.some(({ flaw }) => flaw === 'damaged')) advice = { ...advice, id: 'verify-backups', says: REPAIR_ORDER };
+  else if (unprovenOn.length > 0)
+    advice = {
+      ...advice,
+      id: 'verify-backups',
+      says: 'verify these backups on the Backup Server, without skipping verified ones.',
+    };
   return worded(cardText`${title}: ${guestList(guests, 2)}`, lines, advice);
 }
 

@@ -146,7 +146,7 @@ function judgeStorage(
     else if (at - (memory.unconfirmed?.[storage]?.[vmid] ?? 0) <= promisedAge)
       doubt = 'the owner of the newest one is unknown';
     // By then a backup would have been made while the bot was looking.
-    else if (lastAt === undefined && !isListWhole && at - begun <= promisedAge)
+    else if (lastAt === undefined && !isListWhole && !damaged.has(vmid) && at - begun <= promisedAge)
       doubt = 'the bot may not see all backups';
 
     const since = Math.max(

@@ -1,6 +1,6 @@
 import type { Observation } from '../../core/alerts/news.ts';
 import type { Backup, LostChunks } from '../../core/backups/backups.ts';
-import { withLostChunks } from '../../core/backups/usable-backups.ts';
+import { withSharedDamage } from '../../core/backups/usable-backups.ts';
 import type { ClusterConnection, ClusterReader } from '../../core/cluster/cluster.ts';
 import { unlessFailed } from '../../core/failure.ts';
 import { backupsFailingVerification, backupsWithMissingChunks, pbsDetector } from '../detectors/backup-server/index.ts';
@@ -33,7 +33,7 @@ interface DamageSources {
 /**
  * Only the log of a garbage collection says that a datastore has lost chunks: its backups stay verified. This
  * connection adds what monitoring has read there to every list, for commands and for monitoring alike. Commands also
- * get the files that a backup's own log names as skipped. Lists from task logs also get the failed verifications.
+ * get the files that a backup's own log names as skipped. All get the failed verifications that monitoring remembers.
  */
 export function withKnownDamage(
   connection: ClusterConnection,
@@ -41,7 +41,7 @@ export function withKnownDamage(
 ): ClusterConnection {
   /** The result is by storage. All namespaces of a datastore share its chunks. */
   async function locateDamage(reader: ClusterReader, fact: keyof typeof SERVER_DAMAGE_IN = 'lostBackups') {
-    const byStorage = new Map<string, LostChunks>();
+    const byStorage = new Map<string, LostChunks & { readonly byVmid: Record<number, number> }>();
     const all = await serverDamage(fact);
     if (all.length === 0) return byStorage;
     for (const storage of await reader.backupStorages()) {
@@ -49,10 +49,11 @@ export function withKnownDamage(
         .filter(({ server }) => servers[server] && isServerOf(storage, servers[server]))
         .filter(({ datastore }) => datastore === storage.settings['datastore']);
       if (lost.length === 0) continue;
-      const volids = lost
-        .filter(({ namespace }) => namespace === (storage.settings['namespace'] ?? ''))
-        .map(({ name }) => `${storage.id}:backup/${name}`);
-      byStorage.set(storage.id, { foundAt: Math.max(...lost.map(({ foundAt }) => foundAt)), volids });
+      const own = lost.filter(({ namespace }) => namespace === (storage.settings['namespace'] ?? ''));
+      const volids = own.map(({ name }) => `${storage.id}:backup/${name}`);
+      const ofGuests = own.filter(({ name }) => !name.startsWith('host/')).sort((a, b) => a.foundAt - b.foundAt);
+      const byVmid = Object.fromEntries(ofGuests.map(({ name, foundAt }) => [Number(name.split('/')[1]), foundAt]));
+      byStorage.set(storage.id, { foundAt: Math.max(...lost.map(({ foundAt }) => foundAt)), volids, byVmid });
     }
     return byStorage;
   }
@@ -62,21 +63,30 @@ export function withKnownDamage(
     if (answer.status !== 200 || !storage) return answer;
     const reader = connection.reader();
     const byStorage = await unlessFailed(() => locateDamage(reader));
-    const damaged = answer.fromLogs && (await unlessFailed(() => locateDamage(reader, 'damagedBackups')));
-    if (!byStorage || (answer.fromLogs && !damaged))
+    const damaged = await unlessFailed(() => locateDamage(reader, 'damagedBackups'));
+    if (!byStorage || !damaged)
       return { ...answer, status: 502, data: undefined, error: 'the configuration of the storages could not be read' };
-    const lostChunks = byStorage.get(storage);
-    return lostChunks || damaged ? { ...answer, lostChunks, damagedVolids: damaged?.get(storage)?.volids } : answer;
+    const [lostChunks, { volids: damagedVolids, byVmid: failedAt } = {}] = [
+      byStorage.get(storage),
+      damaged.get(storage),
+    ];
+    return lostChunks || failedAt ? { ...answer, lostChunks, damagedVolids, failedAt } : answer;
   }
 
   function markingReader(reader: ClusterReader): ClusterReader {
     const mark = async (list: readonly Backup[]) => {
       const incomplete = await incompleteBackups(connection.name);
-      const lost = await locateDamage(reader);
-      return list.map((backup) => {
-        const skipped = incomplete[backup.volid];
-        return withLostChunks(skipped ? { ...backup, skipped } : backup, lost.get(backup.storage));
+      const [lost, failed] = await Promise.all([locateDamage(reader), locateDamage(reader, 'damagedBackups')]);
+      const byGuest = Map.groupBy(list, ({ storage, vmid }) => `${storage} ${vmid}`);
+      const judged = [...byGuest.values()].flatMap((own) => {
+        const { storage, vmid } = own[0]!;
+        return withSharedDamage(own, lost.get(storage), failed.get(storage)?.byVmid[vmid]);
       });
+      const byVolid = new Map(judged.map((backup) => [backup.volid, backup]));
+      return list.map(({ volid }) => ({
+        ...byVolid.get(volid)!,
+        ...(incomplete[volid] && { skipped: incomplete[volid] }),
+      }));
     };
     reader.storagesWithLostChunks = async () => [...(await locateDamage(reader)).keys()];
     const backups = reader.backups.bind(reader);

@@ -11,7 +11,7 @@ import { haConfigToAsk } from '../detectors/ha/view.ts';
 import type { DetectorMemory } from '../detectors/index.ts';
 import { isHaStatusStale, noAnswerDetector } from '../detectors/silent-cluster.ts';
 import { clusterConfigOf } from '../from-config.ts';
-import { lostBackupsIn } from '../known-backups/lost-chunks.ts';
+import { damagedBackupsIn, lostBackupsIn } from '../known-backups/lost-chunks.ts';
 import { corosyncLinksWholeAt } from '../systems/index.ts';
 import { askInOrder } from './ask-in-order.ts';
 import { pollBackupServer } from './backup-server-poll.ts';
@@ -176,7 +176,7 @@ export class ClusterPoller {
   }
 
   async #pollDueQuestions(): Promise<void> {
-    const lost = JSON.stringify(lostBackupsIn(this.#memory.loaded));
+    const lost = JSON.stringify([lostBackupsIn(this.#memory.loaded), damagedBackupsIn(this.#memory.loaded)]);
     if (lost !== this.#lostAtListing) this.#schedule.makeDue((endpoint) => endpoint.includes('/content?'));
     this.#lostAtListing = lost;
     const due = this.#takeDueQuestions();

@@ -4,7 +4,7 @@ import { readUpid } from '../../../core/pve/upid.ts';
 import { isWebhookEndpoint, readNotification } from '../notification-text.ts';
 import { decodePathPart, pathWithoutQuery, readableRows, strictName, strictText } from '../read-answers.ts';
 import { wouldBeListed } from '../rights/sight.ts';
-import { clearDamagedBackups, damageListsToAsk, seePbsSnapshotList } from './damage.ts';
+import { clearDamagedBackups, damageListsToAsk, failedBackupsIn, seePbsSnapshotList } from './damage.ts';
 import {
   notePbsDatastores,
   notePbsJobList,
@@ -39,6 +39,7 @@ import {
   seePbsRuns,
   upgradeOldPbsAlerts,
 } from './open-and-end.ts';
+import { endLossOfNewDatastores, forgetFailedBefore, rememberFailed } from './shared-damage.ts';
 import { parseKnownSnapshotName } from './snapshots.ts';
 import { forgetSurveysExcept, noteSurveyed, reportUnknownDamage } from './survey.ts';
 import { notePbsContent, relistDoubtedTargets } from './sync-targets.ts';
@@ -136,6 +137,8 @@ function serverOfWebhook(memory: PbsMemory, endpoint: string, { limits }: Detect
 function takeInRuns(memory: PbsMemory, runs: readonly PbsRun[], at: number): DetectedNews[] {
   for (const { server, datastore } of runs) upgradeOldPbsAlerts(memory, server, datastore);
   for (const run of runs) if (run.good) notePbsRecovery(memory, run, at);
+  // A mail has no start, and does not tell of missing chunks.
+  for (const run of runs) if (run.good && run.work === 'gc') forgetFailedBefore(memory, run, run.startedAt ?? 0);
   return seePbsRuns(memory, runs, at);
 }
 
@@ -165,6 +168,7 @@ function seeAnswer(memory: PbsMemory, server: string, observation: Observation, 
     return [
       ...takeInRuns(memory, takeLastPbsRuns(memory, jobs), at),
       ...endAlertsOfRemovedJobs(memory, jobs, at, isVisible),
+      ...endLossOfNewDatastores(memory, jobs, at),
     ];
   }
   if (datastore) {
@@ -174,6 +178,7 @@ function seeAnswer(memory: PbsMemory, server: string, observation: Observation, 
     const namespace = query.get('ns') ?? '';
     const seesAllOwners = isVisible(namespaceAclPath(datastore, namespace));
     if (seesAllOwners && !query.has('backup-type')) notePbsContent(memory, place, namespace, list, at);
+    rememberFailed(memory, place, failedBackupsIn(namespace, list), at);
     const changes = changeDatastoreDamage(memory, place, at, (damage) =>
       seePbsSnapshotList(damage, query, list, namespaces, seesAllOwners),
     );
@@ -199,6 +204,8 @@ function seeTaskLog(memory: PbsMemory, server: string, upid: string, answer: Obs
   delete memory.unread[upid];
   const log = readPbsLog(status === 200 ? data : undefined);
   notePbsJobLog(memory, upid, log, answer);
+  const damaged = log.damaged.map((name) => ({ name, upid }));
+  if (run) rememberFailed(memory, run, damaged, run.at);
   const task = readUpid(upid);
   if (!task || log.passed.length === 0) return run ? seePbsRunLog(memory, run, log) : [];
 
@@ -291,5 +298,8 @@ export const backupsWithMissingChunks = ({ troubles }: PbsMemory) =>
     withMissingChunks.map((backup) => locateBackup(run, backup, lostChunks?.foundAt ?? run.at)),
   );
 
-export const backupsFailingVerification = ({ troubles }: PbsMemory) =>
-  troubles.flatMap(({ run, damage }) => damage?.backups.map((backup) => locateBackup(run, backup, run.at)) ?? []);
+/** An alert does not say when each verification began. It knows of more only until a log or list was read. */
+export const backupsFailingVerification = ({ troubles, failed = [] }: PbsMemory) => [
+  ...troubles.flatMap(({ run, damage }) => damage?.backups.map((backup) => locateBackup(run, backup, 0)) ?? []),
+  ...failed.map((one) => locateBackup(one, one.name, one.began)),
+];

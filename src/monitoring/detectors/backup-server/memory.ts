@@ -160,6 +160,8 @@ export interface PbsMemory {
   heard: { key: string; at: number; good: boolean; server?: string; isMail?: boolean }[];
   /** The open alerts. */
   troubles: PbsAlert[];
+  /** The backups that failed a verification, which `began` then. They outlive their alerts and the backups themselves. */
+  failed?: (PbsDatastore & { readonly name: string; readonly began: number; readonly seenAt: number })[];
   /** For each job, when it last worked. */
   worked: Record<string, number>;
   /** The UPID that the list of jobs last showed for each `server/type/job`. */

@@ -2,6 +2,7 @@ import { worded } from '../../../core/alerts/advice.ts';
 import { NO_SPACE, UNREACHABLE } from '../../../core/alerts/failure-gist.ts';
 import { type DetectedNews, endFields, type NewsKind, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
 import type { FactsToReport } from '../../../core/alerts/news-kinds.ts';
+import { REPAIR_ORDER } from '../../../core/backups/usable-backups.ts';
 import type { Advice, CardText } from '../../../core/chat/card.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { capitalize, countOf, listFirstNames } from '../../../core/text/format.ts';
@@ -119,8 +120,7 @@ function failureAdvice({ run, damage, withMissingChunks }: PbsAlert): Advice {
     return { id: 'verify-all', says, needs: [] };
   }
   if (!damage) return { id: 'read-task-log', says: `read the task log on backup server ${run.server}.`, needs: [] };
-  const says = `back up the guests of the damaged backups again. Then delete these on ${run.server}, or verify them again.`;
-  return { id: 'replace-backups', says, needs: [] };
+  return { id: 'replace-backups', says: REPAIR_ORDER, needs: [] };
 }
 
 /** The first ones are left out: the alert was posted for them, also when their names come a moment later. */

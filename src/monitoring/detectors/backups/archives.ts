@@ -6,7 +6,7 @@ import {
   possibleTwins,
 } from '../../../core/backups/backup-owner.ts';
 import { flawOfNewestBackup } from '../../../core/backups/backup-verdict.ts';
-import { isIntactBackup, newestUsableBackup, withLostChunks } from '../../../core/backups/usable-backups.ts';
+import { isIntactBackup, newestUsableBackup, withSharedDamage } from '../../../core/backups/usable-backups.ts';
 import { cachePerObject } from '../../../core/basics/cache-per-object.ts';
 import { backupsFrom, StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
 import { oncePerAnswerInSteps, readableRowsInSteps } from '../read-answers.ts';
@@ -37,7 +37,7 @@ export interface ArchiveMemory {
   unconfirmed?: Record<string, Record<number, number>>;
   /** The newest backup of these guests on that storage is damaged. */
   damaged?: Record<string, number[]>;
-  /** The same for a newest backup that was not verified since its datastore lost chunks. */
+  /** The same for a newest backup that was not verified since damage was found. */
   unproven?: Record<string, number[]>;
 }
 
@@ -53,7 +53,7 @@ export const archiveRows = oncePerAnswerInSteps(function* (data) {
 
 type BackupSigns = Pick<
   Observation,
-  'cluster' | 'foreignGuests' | 'hasUnseenNeighbour' | 'hasNamelessNotes' | 'lostChunks' | 'damagedVolids'
+  'cluster' | 'foreignGuests' | 'hasUnseenNeighbour' | 'hasNamelessNotes' | 'lostChunks' | 'damagedVolids' | 'failedAt'
 > & { readonly storage: string };
 
 interface Listing extends BackupSigns {
@@ -72,10 +72,10 @@ const groupByVmid = cachePerObject((guests: readonly ForeignGuest[]) => Map.grou
 export function judgeArchives(
   archives: readonly Archive[],
   vmid: number,
-  { cluster, foreignGuests, hasUnseenNeighbour, hasNamelessNotes, storage, lostChunks }: BackupSigns,
+  { cluster, foreignGuests, hasUnseenNeighbour, hasNamelessNotes, storage, lostChunks, failedAt }: BackupSigns,
   guests: Guests,
 ) {
-  const backups = backupsFrom(storage, archives).map((backup) => withLostChunks(backup, lostChunks));
+  const backups = withSharedDamage(backupsFrom(storage, archives), lostChunks, failedAt?.[vmid]);
   const ours = guests[vmid] && { name: guests[vmid].name, cluster, hasNamelessNotes };
   const twins = (foreignGuests && groupByVmid(foreignGuests).get(vmid)) ?? [];
   const amongKnown = judgeBackupOwners(backups, ours, twins);
@@ -198,18 +198,19 @@ function forgetVanishedArchives(
  * the newest backup may be among them, and the storage counts as not listed.
  */
 export function rememberLoggedBackups(memory: ArchiveMemory, listing: Listing, isWhole: boolean) {
-  const { node, storage, data, at, lostChunks } = listing;
+  const { node, storage, data, at, lostChunks, failedAt = {} } = listing;
   const damaged = new Set(listing.damagedVolids);
   for (const { vmid, ctime, volid } of archiveRows(data)) {
-    if (vmid === undefined || !damaged.has(volid)) continue;
+    if (vmid === undefined || (!damaged.has(volid) && ctime > (failedAt[vmid] ?? 0))) continue;
     for (const times of timesPerNode(memory, storage)) if (times[vmid] === ctime) delete times[vmid];
     refreshNewestTimes(memory, [vmid]);
   }
   memory.goodOn ??= {};
   const times = { ...memory.goodOn[`${node}/${storage}`] };
-  // After a loss of chunks only a verification counts, and logs show none.
+  // After damage was found only a verification counts, and logs show none.
   for (const { vmid, ctime, volid } of lostChunks ? [] : archiveRows(data)) {
-    if (vmid === undefined || damaged.has(volid) || ctime < (times[vmid] ?? memory.since[vmid] ?? 0)) continue;
+    if (vmid === undefined || damaged.has(volid) || vmid in failedAt) continue;
+    if (ctime < (times[vmid] ?? memory.since[vmid] ?? 0)) continue;
     times[vmid] = ctime;
     memory.good[vmid] = Math.max(ctime, memory.good[vmid] ?? 0);
   }

@@ -41,8 +41,8 @@ test.each([
   expect(textOf(alert.card)).toContain('No USABLE');
   expect(textOf(alert.card)).not.toContain('Resolved');
 
-  // A new backup takes over a lost chunk, so only a verification could make it count.
+  // A new backup may take over a bad chunk, so only a verification could make it count.
   await world.backsUp();
-  expect((await listLater()).includes('Backups OK')).toBe(chunk === 'corrupt');
-  expect(textOf(alert.card).includes('Resolved')).toBe(chunk === 'corrupt');
+  expect(await listLater()).not.toContain('Backups OK');
+  expect(textOf(alert.card)).not.toContain('Resolved');
 });

@@ -24,10 +24,11 @@ export function* failuresIn(world: BackupWorld): Generator<Failure> {
   for (const vmid of Object.values(GUESTS)) {
     const backups = simulator.backups.of(vmid).filter(({ unfinished }) => !unfinished);
     for (const { storage } of simulator.world.state.backupJobs.values()) {
-      const last = backups.findLast((backup) => backup.storage === storage);
+      const made = [...backups, ...world.deleted.filter((backup) => backup.vmid === vmid)];
       // A job that cannot open its storage reaches no guest.
       const names = simulator.world.state.storages.get(storage)?.offline ? [storage] : [String(vmid), storage];
-      if (!last || last.ctime < lastNight) yield { sort: 'failed backup', names };
+      if (!made.some((backup) => backup.storage === storage && backup.ctime >= lastNight))
+        yield { sort: 'failed backup', names };
     }
     if (backups.some((backup) => foundDamaged.has(backup))) yield { sort: 'damaged backup', names: [String(vmid)] };
   }

@@ -42,7 +42,7 @@ test('after a lost chunk, no guest is replaced on the strength of a backup that 
   expect(claimsOn(list).filter(({ claim }) => 'storage' in claim && claim.storage === STORAGES.server)).toEqual([]);
   for (const vmid of [ledger, mail]) {
     const { card, request } = await replacing(vmid);
-    expect([request, textOf(card)]).toEqual([undefined, expect.stringContaining('has lost chunks')]);
+    expect([request, textOf(card)]).toEqual([undefined, expect.stringContaining('lost chunks')]);
   }
   const copy = await user.considers(`restore ${ledger} from:${onServer(ledger)[0]!.volid}`);
   expect(copy.request?.plan.risks).toContainEqual(expect.objectContaining({ code: 'damaged-backup' }));
@@ -57,4 +57,42 @@ test('after a lost chunk, no guest is replaced on the strength of a backup that 
   expect((await replacing(mail)).request?.plan.intent).toMatchObject({ safety: STORAGES.share });
   simulator.world.state.backupJobs.delete('nightly-1');
   expect(textOf((await replacing(mail)).card)).toContain('the backup that is made first would be no way back');
+});
+
+test('a guest stays in doubt when its failed backup is deleted and the bot restarts, until a backup has passed', async () => {
+  const settings = { onlyWatches: false, hasSecondJob: false, verifiesAgain: false, collectsGarbage: false };
+  const world = await BackupWorld.open({ ...scenarioOf(2), ...settings });
+  onTestFinished(() => world.close());
+  const { backups } = world.simulator;
+  const user = new ChatUser(world);
+  const usable = async (vmid: number) => {
+    for (const pause of [11 * MINUTE, MINUTE, MINUTE]) await world.pollsAfter(pause);
+    const { card } = await user.types(`backup list ${vmid}`);
+    return new Set(claimsOn(card).flatMap(({ claim }) => (claim.kind === 'usable-backup' ? claim.at : []))).size;
+  };
+  await world.backsUp();
+  await world.startBot();
+  await world.pollsAfter(MINUTE);
+  backups.damage(backups.of(ledger)[0]!.volid);
+  await world.backsUp();
+  expect([await usable(ledger), await usable(mail)]).toEqual([0, 2]);
+  const deleting = await user.considers(`backup delete ${ledger} volume:${backups.of(ledger)[1]!.volid}`);
+  expect(textOf(deleting.card)).toContain('new backups take over the damage');
+
+  world.deletesFailedBackups();
+  expect(await usable(ledger)).toBe(0);
+  await world.killBot();
+  await world.startBot();
+  world.simulator.world.guest(ledger)!.running = false;
+  expect(await usable(ledger)).toBe(0);
+  const { card, request } = await user.considers(`restore ${ledger} overwrite:yes`);
+  expect([request, textOf(card)]).toEqual([undefined, expect.stringContaining('lost chunks')]);
+  const copy = await user.considers(`restore ${ledger}`);
+  expect(copy.request?.plan.risks).toContainEqual(expect.objectContaining({ code: 'damaged-backup' }));
+
+  // The first new backup takes the chunk over and fails. The next is sent in full, and the last builds on that.
+  await world.backsUp();
+  await world.backsUp();
+  backups.add(ledger, { storage: STORAGES.server });
+  expect(await usable(ledger)).toBe(2);
 });

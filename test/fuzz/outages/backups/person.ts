@@ -35,7 +35,9 @@ export class Person {
     for (const backup of this.#backupsOf(vmid).filter(({ storage }) => storage === STORAGES.server)) {
       const { volid, ctime, unfinished } = backup;
       const isClaimed = times.includes(ctime);
-      if (!isClaimed && this.#world.isNearLoss(backup) && this.#world.seemsUsable(backup)) continue;
+      if (!isClaimed && this.#world.isInDoubt(vmid) && this.#world.seemsUsable(backup)) continue;
+      if (backup.damage && !this.#world.seemsUsable(backup) && this.#world.deleted.some((one) => one.vmid === vmid))
+        this.#oracle.holds('damage outlives the deleted backup', !isClaimed, `${volid} counts`);
       if (backup.skipped && isClaimed)
         this.#oracle.holds('incomplete backup is marked', textOf(card).includes('incomplete:'), `${volid} is not`);
       if (this.#world.seemsUsable(backup)) this.#oracle.holds('sound backup is listed', isClaimed, `${volid} is not`);
@@ -59,7 +61,7 @@ export class Person {
     const { request, card } = await this.#user.considers(`restore ${vmid}`);
     const newest = this.#usableOf(vmid).at(-1);
     if (!request && (!newest || this.#isAnythingInTheWay())) return;
-    if (request && this.#world.lossFoundAt !== undefined) {
+    if (request && this.#world.isInDoubt(vmid)) {
       const isSound = this.#usableOf(vmid).some(({ volid }) => JSON.stringify(request.plan.steps).includes(volid));
       const warns = request.plan.risks.some(({ code }) => code === 'damaged-backup');
       this.#oracle.holds('unproven backup is restored with a warning', isSound || warns, card.title);
@@ -77,7 +79,7 @@ export class Person {
     const world = this.#world;
     const { random, disk } = world;
     const onServer = this.#backupsOf(GUESTS.ledger).filter(({ storage }) => storage === STORAGES.server);
-    const asksForLatest = random.chance(0.3) && world.lossFoundAt === undefined;
+    const asksForLatest = random.chance(0.3) && !world.isInDoubt(GUESTS.ledger);
     const chosen = asksForLatest ? this.#usableOf(GUESTS.ledger).at(-1) : random.pick(onServer);
     const offered = chosen && world.sources.get(chosen);
     if (!offered) return;

@@ -57,6 +57,8 @@ export function scenarioOf(seed: number) {
     verifiesAgain: random.chance(0.4),
     /** Without a garbage collection, only its failed verification shows that a backup is damaged. */
     collectsGarbage: !random.chance(0.3) || troubles.includes('collection fails'),
+    /** The admin deletes what has failed its verification, without making a new backup first. */
+    deletesFailed: random.chance(0.4),
   };
 }
 

@@ -5,15 +5,16 @@ import { describeScenario, scenarioOf } from './scenario.ts';
 import { playBackups } from './story.ts';
 
 /**
- * These seeds have every kind of token, and put every rule to the test. In 5318, a verification fails without a garbage
- * collection. The last damages one backup twice.
+ * These seeds have every kind of token, and put every rule to the test. In 1353, a backup fails its verification and is
+ * deleted, without a garbage collection. The last damages one backup twice.
  */
-const SAMPLE = [50, 73, 7046, 7125, 5318, 7147, 7152, 225_401_962, 9116];
+const SAMPLE = [50, 73, 7046, 7125, 1353, 7147, 7152, 225_401_962, 9116];
 
 const RULES = [
   ...Object.keys(ALERT_KINDS).flatMap((sort) => [`${sort} is posted`, `${sort} stays open`]),
   'alerts end',
   'backup that only failed verification does not count',
+  'damage outlives the deleted backup',
   'damaged backup does not count',
   'green file equals its source',
   'green folder equals its source',

@@ -54,6 +54,10 @@ export async function playBackups(scenario: Scenario): Promise<OracleReport> {
     await botWatches();
 
     await person.listsBackups();
+    if (scenario.deletesFailed && world.deletesFailedBackups()) {
+      await botWatches();
+      await person.listsBackups();
+    }
     if (!scenario.onlyWatches) {
       await person.considersDeleting();
       await person.considersRestoringGuest();

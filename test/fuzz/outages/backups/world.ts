@@ -24,6 +24,9 @@ const SERVER_JOBS = [
 
 export type ServerJob = (typeof SERVER_JOBS)[number]['id'] | 'collection';
 
+const chunksOf = ({ vmid, damage = [] }: SimulatedVolume) =>
+  damage.map(({ chunk, path }) => `${vmid} ${chunk} ${path ?? ''}`);
+
 /** One node and its Backup Server. The clock jumps from one event to the next, so that days cost little. */
 export class BackupWorld extends StoryWorld {
   readonly scenario: Scenario;
@@ -43,6 +46,10 @@ export class BackupWorld extends StoryWorld {
   readonly sources = new Map<SimulatedVolume, Files>();
   /** The backups whose damage a job of the server has found. */
   readonly foundDamaged = new Set<SimulatedVolume>();
+  /** The bad chunks that a verification has met. Every backup that needs one must be known to be in doubt. */
+  readonly #foundChunks = new Set<string>();
+  /** The backups that were deleted after they had failed their verification. */
+  readonly deleted: SimulatedVolume[] = [];
   /** When the backup jobs last began, in epoch seconds. */
   lastNight = 0;
   nights = 0;
@@ -83,8 +90,27 @@ export class BackupWorld extends StoryWorld {
   seemsUsable(backup: SimulatedVolume): boolean {
     const verifiedAt = readUpid(backup.verification?.upid)?.start ?? 0;
     if (this.isNearLoss(backup) && verifiedAt <= (this.lossFoundAt ?? 0)) return false;
-    const isDamageHidden = !backup.unfinished && !this.foundDamaged.has(backup);
+    const isDamageHidden =
+      !backup.unfinished &&
+      !this.foundDamaged.has(backup) &&
+      !chunksOf(backup).some((chunk) => this.#foundChunks.has(chunk));
     return this.simulator.backups.canRestore(backup.volid) || isDamageHidden;
+  }
+
+  /** Whether the bot may doubt sound backups of this guest. */
+  isInDoubt(vmid: number): boolean {
+    return this.lossFoundAt !== undefined || this.#foundChunks.values().some((chunk) => chunk.startsWith(`${vmid} `));
+  }
+
+  /** Returns whether there were any. */
+  deletesFailedBackups(): boolean {
+    const failed = this.simulator.world.volumes.filter(({ verification }) => verification?.state === 'failed');
+    for (const { volid } of failed) {
+      this.tell(`TRUTH ${volid} is deleted`);
+      this.simulator.world.dropVolume(volid);
+    }
+    this.deleted.push(...failed);
+    return failed.length > 0;
   }
 
   /** Its datastore has lost chunks. Whether it still counts depends on which garbage collection the bot has seen first. */
@@ -119,6 +145,8 @@ export class BackupWorld extends StoryWorld {
   #runServerJobs(): void {
     const { jobs } = this.server;
     for (const { id } of SERVER_JOBS) jobs.run(id, this.endings.get(id));
+    for (const volume of this.simulator.world.volumes.filter(({ verification }) => verification?.state === 'failed'))
+      for (const chunk of chunksOf(volume)) this.#foundChunks.add(chunk);
     for (const happen of this.afterVerification.splice(0)) happen();
     const collection = this.scenario.collectsGarbage
       ? jobs.collectGarbage(DATASTORE, this.endings.get('collection'))

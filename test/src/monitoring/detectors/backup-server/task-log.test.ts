@@ -66,7 +66,7 @@ test('a verification that finds damage names the damaged backups', () => {
     [
       'Verification FAILED: datastore backups',
       '2 backups damaged: vm/101/2026-12-01T01:00:00Z, ct/7/2026-12-02T01:00:00Z',
-      'Next: back up the guests of the damaged backups again. Then delete these on Vault, or verify them again.',
+      'Next: back up again, then verify all backups of the guest on the Backup Server, without skipping verified ones. Delete those that fail only afterwards, or new backups take over the damage.',
     ].join('\n'),
   );
 });

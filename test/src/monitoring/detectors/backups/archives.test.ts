@@ -8,13 +8,20 @@ import { failed, fresh, monitoring, NOW, old } from './listed-archives.ts';
 test.each([
   ['is finished', fresh, fresh],
   ['still runs or has crashed', { ...fresh, size: 1 }, old],
-  ['failed its verification', failed, old],
 ])('commands and monitoring agree on the last backup when the newest %s', (_, newest, last) => {
   const { memory, sees } = monitoring();
   sees([old, fresh], { node: 'pve2' });
   sees([old, newest]);
   expect(memory.good[102]).toBe(last.ctime);
   expect(newestUsableBackup(backupsFrom('pbs', [old, newest]))?.at).toBe(last.ctime);
+});
+
+test('when the newest backup fails its verification, the older one is in doubt, and the alert gives the safe order', () => {
+  const { memory, sees } = monitoring();
+  sees([old, fresh], { node: 'pve2' });
+  expect(sees([old, failed])).toMatch(/^No USABLE backup.*back up again, then verify/s);
+  expect(sees([old], { failedAt: { 102: NOW } })).toMatch(/^No USABLE backup.*not verified since/s);
+  expect(memory.good).toEqual({});
 });
 
 describe('beside a cluster that was never seen', () => {

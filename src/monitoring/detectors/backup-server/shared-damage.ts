@@ -1,0 +1,33 @@
+import { readUpid } from '../../../core/pve/upid.ts';
+import { type JobList, readPbsJobRows } from './jobs.ts';
+import { type PbsDatastore, type PbsMemory, pbsDatastoreKey } from './memory.ts';
+import { endPbsAlertsWithoutProof } from './open-and-end.ts';
+
+/** Deleting a damaged backup leaves its bad chunks in the others. This file says for how long those stay in doubt. */
+
+type Found = readonly { readonly name: string; readonly upid?: string | undefined }[];
+
+export function rememberFailed(memory: PbsMemory, { server, datastore }: PbsDatastore, found: Found, seenAt: number) {
+  const dated = found.map(({ name, upid }) => ({ name, began: readUpid(upid)?.start ?? seenAt, seenAt }));
+  const all = [...(memory.failed ?? []), ...dated.map((one) => ({ server, datastore, ...one }))];
+  all.sort((a, b) => a.began - b.began);
+  memory.failed = [...new Map(all.map((one) => [`${pbsDatastoreKey(one)}/${one.name}`, one])).values()];
+}
+
+/** A verification sets bad chunks aside. So once a later garbage collection misses none, no backup needs them. */
+export function forgetFailedBefore(memory: PbsMemory, place: PbsDatastore, time: number): void {
+  memory.failed &&= memory.failed.filter(
+    (one) => pbsDatastoreKey(one) !== pbsDatastoreKey(place) || one.seenAt >= time,
+  );
+}
+
+/** A datastore keeps the result of its last garbage collection on its own disk. One without any is new, whatever its name. */
+export function endLossOfNewDatastores(memory: PbsMemory, list: JobList, at: number) {
+  const fresh = list.work === 'gc' ? readPbsJobRows(list).filter(({ upid }) => !upid) : [];
+  return endPbsAlertsWithoutProof(memory, at, ({ run, withMissingChunks }) => {
+    const isNew = run.server === list.server && fresh.some(({ id }) => id === run.datastore);
+    if (!withMissingChunks || !isNew) return undefined;
+    forgetFailedBefore(memory, run, at);
+    return 'The datastore that had lost chunks was replaced by a new one.';
+  });
+}

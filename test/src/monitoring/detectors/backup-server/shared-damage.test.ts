@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { DAY } from '../../../../../src/core/basics/time-units.ts';
+import { damagedBackupsIn, lostBackupsIn } from '../../../../../src/monitoring/known-backups/lost-chunks.ts';
+import { taskOfLog, VAULT } from './recorded-answers.ts';
+import { answeringServer, NOW, task } from './task-lists.ts';
+
+test('a failed verification outlives its backup, until a later garbage collection misses no chunk', () => {
+  const pbs = answeringServer();
+  pbs.ran(task('verificationjob', 'backups:v-1', 'verification failed - please check the log for details'));
+  pbs.logs('Failed to verify the following snapshots/groups:', '\tvm/101/2026-12-01T01:00:00Z');
+  expect(pbs.answers('/admin/datastore/backups/snapshots', [])[0]).toMatch(/^unseen/);
+  // The first ran beside the verification, before that had set the chunk aside.
+  pbs.ran(task('garbage_collection', 'backups', 'OK', NOW - 500));
+  pbs.ran(
+    task('garbage_collection', 'other', 'OK', NOW + DAY),
+    task('garbage_collection', 'backups', 'WARNINGS: 1', NOW + DAY),
+  );
+  expect(damagedBackupsIn(pbs.watch.memory)).toMatchObject([
+    { name: 'vm/101/2026-12-01T01:00:00Z', foundAt: NOW - 600 },
+  ]);
+  pbs.ran(task('garbage_collection', 'backups', 'OK', NOW + 2 * DAY));
+  expect(damagedBackupsIn(pbs.watch.memory)).toEqual([]);
+});
+
+test('a reinstalled server inherits no lost chunks, unless it has kept its datastore', () => {
+  const { watch, upid, at, see } = taskOfLog('log-gc-missing-chunk', 'WARNINGS: 1');
+  see();
+  const lists = (...rows: object[]) => watch.sees('/admin/gc', rows, at + 600, VAULT);
+  expect([...lists(), ...lists({ store: 'main', upid }, { store: 'other', upid: null })]).toEqual([]);
+  expect(lostBackupsIn(watch.memory)).toHaveLength(1);
+  expect(lists({ store: 'main', upid: null })).toMatchObject([{ phase: 'ends', unseen: true, severity: 'info' }]);
+  expect(lostBackupsIn(watch.memory)).toEqual([]);
+});
