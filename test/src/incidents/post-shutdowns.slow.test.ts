@@ -4,7 +4,7 @@ import { SILENCE_RECORDS } from '../../../src/core/alerts/incident.ts';
 import { formatStamp } from '../../../src/core/plans/plan.ts';
 import { openFleetWorld } from '../../support/fakes/fleet-world.ts';
 
-async function openSite(name = 'z1') {
+async function openSite(name: 'z1' | 's1' = 'z1') {
   const site = { at: '2027-01-12T09:00', isTidy: true, automations: [], nights: 1, snapshots: 0, scale: 0.25 };
   const world = await openFleetWorld({ ...site, clusters: [name] });
   onTestFinished(() => world.close());
