@@ -80,8 +80,14 @@ function resourceEntities(resource: PolicyResource): EntityJson[] {
   }
 }
 
+/** All that a policy can learn of a guest, by itself or in a request: its attributes, and its id with its ancestors'. */
+export function factsOfGuest(guest: Extract<PolicyResource, { readonly type: 'Guest' }>) {
+  const entities = resourceEntities(guest);
+  return { ...entities[0]?.attrs, ...guestAttributes({ guests: [guest] }), lineage: entities.map(({ uid }) => uid) };
+}
+
 /** Cedar has no loops, so it gets sets. A guest without a pool counts as `""`, so that `pools == ["dev"]` is false with it. */
-function guestAttributes({ guests = [] }: Extract<PolicyResource, { readonly type: 'Request' }>) {
+function guestAttributes({ guests = [] }: Pick<Extract<PolicyResource, { readonly type: 'Request' }>, 'guests'>) {
   const tags = [...new Set(guests.flatMap((guest) => guest.tags))];
   return {
     vmids: guests.map(({ vmid }) => vmid),

@@ -8,6 +8,7 @@ import {
   type PolicyCircumstances,
   type PolicyJudge,
   type PolicyQuestion,
+  type PolicyResource,
   type PolicyVerdict,
   type Relabelling,
 } from '../src/core/people/policy.ts';
@@ -17,7 +18,7 @@ import { authorizer } from './authorize.ts';
 import { actionUid, contextFor, entitiesFor, principalUid, resourceUid } from './entities.ts';
 import { GuestEquivalence } from './guest-equivalence.ts';
 import { appliesToAction, attributesRead, mayReadTime, mentionsOf, turningMinutesOf } from './inspect.ts';
-import { policiesReadingLabels, readsLabelChange } from './label-readers.ts';
+import { policiesEscaped, policiesReadingLabels, readsLabelChange } from './label-readers.ts';
 import { askLoosenedRules } from './loosened-rules.ts';
 import { findNeeds, withEverythingGiven } from './needs.ts';
 import { PreparsedPolicies } from './preparsed.ts';
@@ -147,6 +148,10 @@ export class CedarJudge implements PolicyJudge {
 
   policiesReading(before: GuestLabels, after: GuestLabels): readonly string[] {
     return this.#labelReaders.filter((policy) => readsLabelChange(policy, before, after)).map(({ id }) => id);
+  }
+
+  policiesEscaped(original: PolicyResource, copy: Relabelling): readonly string[] {
+    return policiesEscaped(original, copy, this.#loaded).map(({ id }) => id);
   }
 
   riskOf(action: string): string | undefined {

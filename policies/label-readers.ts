@@ -1,10 +1,12 @@
-// Finds the policies that read a changed tag, pool or name. It goes by their text, so it holds for everybody and any hour.
+// Finds the policies that read a changed label, or that a copy escapes. It goes by their text, so for everybody and any hour.
 import { isDeepStrictEqual } from 'node:util';
 import type { PatternElem, PolicyJson } from '@cedar-policy/cedar-wasm/nodejs';
 import { type GuestLabels, isProductionTag, PRODUCTION_DANGER } from '../src/core/cluster/guests.ts';
+import type { PolicyResource, Relabelling } from '../src/core/people/policy.ts';
+import { factsOfGuest } from './entities.ts';
 import { appliesToAction, attributesRead, mentionsOf, resourceTypeInHead } from './inspect.ts';
 import type { LoadedPolicies, Policy } from './read.ts';
-import { actionAndGroups } from './schema.ts';
+import { actionAndGroups, type SchemaAction } from './schema.ts';
 
 const attributesOf = ({ name, pool, tags }: GuestLabels) =>
   new Map<string, unknown>([
@@ -45,6 +47,35 @@ export function readsLabelChange({ json }: Policy, before: GuestLabels, after: G
   return isNamed || !isDeepStrictEqual(remainingCondition(json, old), remainingCondition(json, wanted));
 }
 
+/** Lists the policies that hold a copy back less than its original, whatever they read of the two. */
+export function policiesEscaped(original: PolicyResource, copy: Relabelling, loaded: LoadedPolicies): Policy[] {
+  if (!copy.isCopy || original.type !== 'Guest' || copy.resource.type !== 'Guest') return [];
+  const facts = [original, copy.resource].map((guest) => new Map(Object.entries(factsOfGuest(guest))));
+  const later = loaded.actions.filter((action) => action.on.join() === 'Request' || actsOnGuest(action, copy.types));
+  return loaded.policies.filter(({ json }) => {
+    if (!hasLabels(resourceTypeInHead(json) ?? 'Guest')) return false;
+    if (!later.some((action) => appliesToAction(json.action, actionAndGroups(action)))) return false;
+    const head = 'in' in json.resource ? json.resource.in : json.resource;
+    const isOutside = (of: Attributes) => head && 'entity' in head && !isWithin(head.entity, of);
+    const [before, after] = facts.map((of) => (isOutside(of) ? literal(false) : remainingCondition(json, of)));
+    const isForbid = json.effect === 'forbid';
+    return !isDeepStrictEqual(before, after) && literalIn(before) !== !isForbid && literalIn(after) !== isForbid;
+  });
+}
+
+export function actsOnGuest({ action, on }: SchemaAction, types: Relabelling['types']): boolean {
+  if (!on.includes('Guest') || /^(ct|vm)\.create$/.test(action)) return false;
+  if (action.startsWith('ct.')) return types.includes('lxc');
+  return !action.startsWith('vm.') || types.includes('qemu');
+}
+
+/** Whether one of these entities is the guest, or one of its first ancestors. */
+function isWithin(entities: unknown, attributes: Attributes, depth?: number): boolean {
+  const uids = [entities].flat().map((entity) => (entity as Expression)['__entity'] ?? entity);
+  const lineage = (attributes.get('lineage') as unknown[]).slice(0, depth);
+  return lineage.some((own) => uids.some((uid) => isDeepStrictEqual(uid, own)));
+}
+
 const asSet = (value: unknown): ReadonlySet<unknown> => new Set([value].flat());
 
 /** In Cedar's JSON, an expression has one key: its operator, or `Value` for a literal. */
@@ -72,7 +103,19 @@ function simplify(node: unknown, attributes: Attributes): unknown {
   if (Array.isArray(operands))
     return operator === 'Set' && operands.every(isLiteral) ? literal(operands.map(literalIn)) : kept;
   const named = operands as Expression;
-  return fillIn(operator, named, attributes) ?? shortCircuit(operator, named) ?? compute(operator, named) ?? kept;
+  const known = identify(operator, named, attributes) ?? fillIn(operator, named, attributes);
+  return known ?? shortCircuit(operator, named) ?? compute(operator, named) ?? kept;
+}
+
+/** Works out `resource == Guest::"ovh/103"` and its like. What cannot be worked out keeps the guest's id in it. */
+function identify(operator: string, operands: Expression, attributes: Attributes): unknown {
+  const { left, right, in: within } = operands;
+  const isResource = (node: unknown) => isDeepStrictEqual(node, { Var: 'resource' });
+  const other = within ?? (isResource(left) ? right : left);
+  if (!attributes.has('lineage') || !other || ![left, right].some(isResource)) return undefined;
+  if (!isLiteral(other)) return { operator, operands, lineage: attributes.get('lineage') };
+  const depth = operator === 'in' || within ? undefined : 1;
+  return literal(isWithin(literalIn(other), attributes, depth) !== (operator === '!='));
 }
 
 function fillIn(operator: string, { left, attr, entity_type }: Expression, attributes: Attributes): unknown {
@@ -110,6 +153,12 @@ function compute(operator: string, { pattern, ...operands }: Expression): Expres
       return literal(isDeepStrictEqual(left, right));
     case '!=':
       return literal(!isDeepStrictEqual(left, right));
+    case '<':
+    case '>=':
+      return literal(Number(first) < Number(literalIn(operands['right'])) === (operator === '<'));
+    case '>':
+    case '<=':
+      return literal(Number(first) > Number(literalIn(operands['right'])) === (operator === '>'));
     case 'containsAll':
       return literal(left.isSupersetOf(right));
     case 'containsAny':

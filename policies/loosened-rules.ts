@@ -13,7 +13,7 @@ import {
 import type { Answer, Ask } from './answer.ts';
 import { approvalsFrom } from './entities.ts';
 import { appliesToAction, attributesRead, mentionsOf } from './inspect.ts';
-import { policiesReadingLabels, readsLabelChange } from './label-readers.ts';
+import { actsOnGuest, policiesEscaped, policiesReadingLabels, readsLabelChange } from './label-readers.ts';
 import { withEverythingGiven } from './needs.ts';
 import type { LoadedPolicies, Policy } from './read.ts';
 import { actionAndGroups, actionGroupsOf, type SchemaAction } from './schema.ts';
@@ -35,7 +35,7 @@ interface LaterRequest {
 
 const PASSES: Answer = { allowed: true, policies: [], errors: [] };
 
-/** Only the policies that read a changed label count. Without any, the result allows everything. */
+/** Only the policies that read a changed label, or that a copy escapes, count. Without any, the result allows everything. */
 export function askLoosenedRules(
   question: PolicyQuestion,
   becomes: Relabelling,
@@ -49,7 +49,8 @@ export function askLoosenedRules(
   // The original of a copy stays under its rules.
   const loosened = becomes.isCopy ? [] : readers;
   const demands = loosened.flatMap((policy) => demandsOf(policy, question, { becomes, loaded, askers }));
-  if (readers.length > 0 && question.resource.type === 'Guest') demands.push(demandAdmin(readers, question, loaded));
+  const affected = [...new Set([...readers, ...policiesEscaped(question.resource, becomes, loaded)])];
+  if (affected.length > 0 && question.resource.type === 'Guest') demands.push(demandAdmin(affected, question, loaded));
   return (circumstances) => {
     for (const demand of demands) {
       const answer = demand(circumstances);
@@ -138,11 +139,7 @@ function actionsToTry(
   { actions, policies }: LoadedPolicies,
 ): readonly SchemaAction[] {
   const applies = (action: SchemaAction) => appliesToAction(policy.json.action, actionAndGroups(action));
-  const possible = actions.filter(({ action, risk, on }) => {
-    if (risk === 'control' || !on.includes('Guest') || /^(ct|vm)\.create$/.test(action)) return false;
-    if (action.startsWith('ct.')) return types.includes('lxc');
-    return !action.startsWith('vm.') || types.includes('qemu');
-  });
+  const possible = actions.filter((action) => action.risk !== 'control' && actsOnGuest(action, types));
   // Whether a permit adds anything depends on all other permits.
   const rivals = policy.json.effect === 'permit' ? policies.filter(({ json }) => json.effect === 'permit') : [policy];
   let candidates = possible.filter(applies);

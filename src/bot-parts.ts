@@ -27,6 +27,7 @@ import { ClusterSetups, type ClusterSetupsParts } from './messages/cluster-setup
 import { Notices } from './messages/notices.ts';
 import { OfferChecks } from './messages/offer-checks.ts';
 import type { Outbox } from './messages/outbox.ts';
+import { examineDeparture } from './requests/approvers.ts';
 import { EmergencyOverride } from './requests/emergency-override.ts';
 import type { LastCheck } from './requests/last-check.ts';
 import { RequestMessages } from './requests/messages.ts';
@@ -112,6 +113,7 @@ export function buildRequestPipeline(parts: BotParts, outbox: Outbox, later: Lat
     people,
     clock,
     factor,
+    departureOf: (person) => examineDeparture(person, { config, people, chats }),
     registry,
     systems,
     monitored: later.monitored,

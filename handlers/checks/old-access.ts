@@ -1,6 +1,8 @@
 import { toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { isAmongGuests } from '../../src/core/node-program/node-allowances.ts';
+import { allowsVm } from '../../src/core/node-program/vm-allowance.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
@@ -25,10 +27,19 @@ export const oldAccessCheck = defineCheck({
       !context.changes.some((other) => other.kind === 'destroy' && other.vmid === vmid);
     const risks = await Promise.all(changes.filter(stays).map((change) => findDangers(change, valid, context)));
     if (risks.flat().length === 0) return {};
+    const copy = changes.find((change) => change.kind === 'create');
     const note = 'Once the guest runs, the bot checks who can log in, and reports what differs where alerts go.';
-    return { risks: risks.flat(), notes: [note] };
+    return { risks: risks.flat(), notes: [(copy && (await whyNotChecked(copy, context))) ?? note] };
   },
 });
+
+/** A copy has another number than its original, which the node may not allow. */
+async function whyNotChecked({ node, type, vmid }: ChangeOf<'create'>, { nodes }: CheckContext) {
+  const program = answerOf(await attempt(() => nodes.hello(node)));
+  if (program && (type === 'qemu' ? allowsVm(program, vmid) : isAmongGuests(program.vmids, vmid))) return undefined;
+  const why = program ? `does not allow SSH access in ${vmid}` : 'cannot be asked over SSH';
+  return `The bot cannot check or remove these keys, since ${node} ${why}. Remove them by hand.`;
+}
 
 async function findDangers(
   change: DiskChange,

@@ -6,7 +6,7 @@ import type { NodeReader } from '../../src/core/node-program/nodes.ts';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { outsideDeadline } from '../../src/core/waiting/bystanders.ts';
 import { within } from '../../src/core/waiting/within.ts';
-import { readOriginalOfCopy } from './restore/copy-notes.ts';
+import { originalOfRestoredCopy } from './restore/copy-notes.ts';
 
 /**
  * The API tells the networks of guests one by one, and the node program tells all of them in one call. What it does not
@@ -64,7 +64,7 @@ export const networkedGuestOf = (detail: GuestDetail): NetworkedGuest => ({
   ...detail,
   nextNetworks: detail.next?.networks,
   isMadeByBascule: /^Made for \S+ by Bascule\b/.test(detail.description),
-  copyOf: readOriginalOfCopy(detail.description)?.vmid,
+  copyOf: originalOfRestoredCopy(detail.description),
 });
 
 /** Returns by vmid those of these guests that the node program tells, which may be none. Their node may be off. */

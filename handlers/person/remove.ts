@@ -28,6 +28,7 @@ import {
 } from '../ssh/grants/plan-revoke.ts';
 import { planStrayRemoval } from '../ssh/grants/plan-strays.ts';
 import {
+  NOT_SEARCHED,
   type RevokeIntent,
   removalLines,
   revocationResult,
@@ -115,6 +116,7 @@ async function plan(
   const lockout = locksOut ? await planLockout(id, name, sources, context) : undefined;
   const vms = await findKeysInVms({ id, login }, context);
   const left = [
+    ...(lockout?.left ? [lockout.left] : []),
     ...keysInVmsLines(vms.found),
     ...perCluster.flatMap(notRemovedOnCluster),
     ...unknown,
@@ -184,7 +186,7 @@ function uncheckedFacts(containers: readonly string[], sources: readonly RoleSou
   if (containers.length > 0) {
     const shown = containers.slice(0, MAX_CONTAINERS_SHOWN);
     if (containers.length > MAX_CONTAINERS_SHOWN) shown.push(`${containers.length - MAX_CONTAINERS_SHOWN} more`);
-    facts.push({ label: 'Not checked for keys added by hand', value: shown.join(', '), stands: 'among-dangers' });
+    facts.push({ label: NOT_SEARCHED, value: shown.join(', '), stands: 'among-dangers' });
   }
   for (const { doubt } of sources)
     if (doubt !== undefined) facts.push({ label: 'Unknown', value: doubt, stands: 'among-dangers' });

@@ -114,7 +114,10 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
     ? NO_UNMANAGED_KEYS
     : await findUnmanagedKeys({ person: id, login: who?.github, vmid }, { name: reader.name, reader, nodes }, context);
   const { strays } = unmanaged;
-  const strayRemoval = planStrayRemoval(strays, wanted.account);
+  // Of several guests, two may lead to the same copy. Its keys are removed once.
+  const unclaimed = async (earlier: readonly (readonly StrayKeys[])[]) =>
+    strays.filter(({ guest }) => !earlier.flat().some((other) => other.guest.vmid === guest.vmid));
+  const strayRemoval = planStrayRemoval((await context.joint?.inTurn(unclaimed)) ?? strays, wanted.account);
   const revocations = await Promise.all(
     held.grants.map((grant) => {
       const queued = queuedForGrant(held, grant);
@@ -216,7 +219,7 @@ function refuseWithoutAccess(
       sparesOthers: true,
       next: 'ask again later',
     });
-  const unchecked = unseen.find(({ hadAccess }) => hadAccess || vmid !== undefined);
+  const unchecked = unseen.find(({ guest, hadAccess }) => hadAccess || guest.vmid === vmid);
   if (unchecked) {
     const { guest } = unchecked;
     const start = cardText`start it, and ask again: ${startGuestCommand(guest)}`;
@@ -225,7 +228,7 @@ function refuseWithoutAccess(
       why: `${name} has no access in the bot's records. Not checked for old keys: ${describeUnseenGuest(unchecked)}`,
       ...(unchecked.hadAccess ? { sparesOthers: true } : { needless: true }),
       next:
-        guest.status === 'stopped'
+        guest.status === 'stopped' && !guest.template
           ? start
           : cardText`ask again once ${asCode(`${root}ssh who vmid:${guest.vmid}`)} can check it`,
     });
@@ -303,13 +306,14 @@ function listGuests(revocations: readonly Revocation[], strays: readonly StrayKe
 
 function revokeTarget(
   revocations: readonly Revocation[],
-  [stray]: readonly StrayKeys[],
+  strays: readonly StrayKeys[],
   who: { readonly id: string; readonly name: string },
   vmid: number | undefined,
 ): PlanTarget {
   if (vmid !== undefined) {
     const revocation = revocations.find(({ guest }) => guest?.vmid === vmid);
     if (revocation?.guest) return guestTarget(revocation.guest, { identity: revocation.grant.identity });
+    const stray = strays.find(({ guest }) => guest.vmid === vmid);
     if (stray) return guestTarget(stray.guest, { identity: stray.mac });
   }
   return { kind: 'person', ...who };

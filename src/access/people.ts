@@ -216,6 +216,10 @@ export class People {
     return Object.fromEntries(accounts.filter(([, listed]) => listed !== undefined));
   }
 
+  givesRolesOn(platform: Platform): boolean {
+    return this.#config.everyone === 'viewer' || this.#groupsByRole(platform).some(([, groups]) => groups.length > 0);
+  }
+
   /** An account that has left is not named or mentioned as one to ask. Its roles stay, since it may come back. */
   noteMembership(platform: Platform, account: string, hasLeft: boolean): void {
     if (hasLeft) this.#departed.add(`${platform}:${account}`);

@@ -2,7 +2,7 @@ import type { ChangedGuest, ChangeKind, PlannedSizes } from '../core/changes/cha
 import { largestSizes } from '../core/changes/planned-sizes.ts';
 import { highestRisk, isRiskAbove, riskOfPlan } from '../core/changes/risk.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
-import type { PolicyAspect, PolicyResource } from '../core/people/policy.ts';
+import type { PolicyAspect, PolicyResource, Relabelling } from '../core/people/policy.ts';
 import { dangerKey, type Plan, type PlanDanger } from '../core/plans/plan.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { accessMinutesOf } from './access-length.ts';
@@ -163,13 +163,16 @@ function aspectsOfLoosenedRules(guest: ChangedGuest, { action, context }: PlanAs
   });
 }
 
-/** A restored copy holds the data of its original, which other labels may open to other people. */
+/** A copy holds the data of its original, which another number or other labels may open to other people. */
 function aspectsOfCopy(plan: JudgedPlan, guest: ChangedGuest, aspect: PlanAspect): readonly PlanAspect[] {
   if (!guest.restoredAs) return [];
-  const copy = changedGuestResource({ ...guest, ...guest.restoredAs });
-  return [
-    { ...aspect, resource: targetResource(plan), becomes: { resource: copy, types: [guest.type], isCopy: true } },
-  ];
+  return [{ ...aspect, resource: targetResource(plan), becomes: asCopy(guest, guest.restoredAs) }];
+}
+
+/** Neither a clone nor a restored copy is protected. */
+export function asCopy(guest: ChangedGuest, labels: ChangedGuest['restoredAs']): Relabelling {
+  const resource = changedGuestResource({ ...guest, ...labels, protected: false });
+  return { resource, types: [guest.type], isCopy: true };
 }
 
 export const letsRequestRun = (action: string): boolean => action === 'approve' || action === 'break-glass';

@@ -1,6 +1,7 @@
 import { type Failure, failure } from '../core/failure.ts';
 import type { PolicyJudge, PolicyVerdict } from '../core/people/policy.ts';
 import { type KeptRecord, removalSchema } from '../core/store/kept-records.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
 import { NOT_ALLOWED } from '../core/text/common-words.ts';
 
 interface Identities {
@@ -11,7 +12,7 @@ interface Identities {
 export const YOU_WERE_REMOVED: Failure = failure('forbidden', {
   what: `Access ${NOT_ALLOWED}`,
   why: 'Your access was removed',
-  next: 'if that is a mistake, ask an admin to readmit you',
+  next: cardText`if that is a mistake, ask an admin to readmit you. If no admin is left, run ${asCode('bascule readmit')} on the bot’s machine`,
 });
 
 /** Knows whom `person remove` has locked out. It also goes by their accounts, so no edit of the config lets them in. */

@@ -13,7 +13,7 @@ import type { Requests } from '../requests/requests.ts';
 import type { ChangeHold } from '../runs/change-hold.ts';
 
 /** The rest of the bot, as the code that handles commands and clicks needs it. */
-export interface ChatParts extends Omit<PlanningParts, 'checks' | 'ssh' | 'systems' | 'orders'> {
+export interface ChatParts extends Omit<PlanningParts, 'checks' | 'ssh' | 'systems' | 'orders' | 'departureOf'> {
   readonly changeHold: ChangeHold;
   readonly log: Log;
   readonly setups: ClusterSetups;

@@ -64,6 +64,19 @@ export async function lacksApprovers(request: RequestRecord, needs: readonly Pol
   return false;
 }
 
+export async function examineDeparture(id: string, parts: CountingParts) {
+  const { chats = [], config, people } = parts;
+  const isShort = (role: string, wanted: number, gone: string[]) => hasFewerHolders(role, wanted, gone, parts);
+  const leavesFewer = (role: string, wanted: number) =>
+    unlessFailed(async () => (await isShort(role, wanted, [id])) && !(await isShort(role, wanted, [])));
+  const platforms = chats.map(({ platform }) => platform);
+  return {
+    unlinked: platforms.filter((platform) => !people.accountsOf(id)[platform] && people.givesRolesOn(platform)),
+    isLastAdmin: await leavesFewer('admin', 1),
+    isLastApprover: config.policy.preset !== 'solo' && (await leavesFewer('operator', 2)),
+  };
+}
+
 /** Somebody in two groups counts twice, so a shortage is certain. Throws Failed if a group cannot be read. */
 async function hasFewerHolders(role: string, wanted: number, excluded: readonly string[], parts: CountingParts) {
   const { chats, config, people } = parts;

@@ -52,7 +52,7 @@ test('a killed clone of a container says how to free the original and remove the
   expect(left).toMatch(/pct unlock 117.*pct destroy 100.*pct delsnapshot 117 clone-100/s);
 });
 
-test('the clone of a VM gets DHCP, keeps only its owner of the notes, and is known as a copy at its start', async () => {
+test('the clone of a VM gets DHCP, keeps only its owner of the notes, and is warned of its address only when it is connected', async () => {
   const world = await openTestWorld();
   const owner = 'SSH keys of oscar (GitHub oscar-hub)';
   Object.assign(world.guest(200)!.config, {
@@ -69,10 +69,11 @@ test('the clone of a VM gets DHCP, keeps only its owner of the notes, and is kno
   expect(config['description']).toContain(owner);
   expect(config['description']).not.toContain('hunter2');
   expect(Number(config['onboot'])).toBe(0);
-  await approve(world, 'set trial network:yes', 'trial');
+  await world.oscar.says('set trial network:yes');
+  await world.nina.clicks('Approve', 'may use its original’s address');
   await world.becomes('done', 'set');
   await world.oscar.says('start trial');
-  await world.oscar.reads('Address conflict', 'its original');
+  expect((await world.becomes('waiting', 'vm start')).plan.risks).toEqual([]);
 });
 
 test.each<[string, number, (simulator: World['simulator']) => unknown]>([

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { policiesReadingLabels, readsLabelChange } from '../../policies/label-readers.ts';
+import { policiesEscaped, policiesReadingLabels, readsLabelChange } from '../../policies/label-readers.ts';
 import type { GuestLabels } from '../../src/core/cluster/guests.ts';
-import { forbid, only, smallPolicies } from '../support/fakes/small-policies.ts';
+import { forbid, only, permit, smallPolicies } from '../support/fakes/small-policies.ts';
 
 type Labels = Partial<GuestLabels>;
 
@@ -51,4 +51,38 @@ test.each([
   forbid('when { resource.name like "pve*" }', only('cluster.see')),
 ])('the name of a guest is not read by %s', (text) => {
   expect(reads(text, {}, { name: 'pve-docs' })).toBe(false);
+});
+
+const ORIGINAL = { type: 'Guest', cluster: 'a', vmid: 117, name: 'db', node: 'n1', tags: [], protected: true } as const;
+
+// biome-ignore format: this is a table
+test.each<[string, boolean]>([
+  [forbid('when { resource.protected }'), true],
+  [forbid('unless { resource.protected }'), false],
+  [forbid('when { context.weekday == 3 && resource.vmid == 117 }'), true],
+  [forbid('when { resource.vmid == 120 }'), false],
+  [forbid('when { resource.vmid == 130 } unless { context.typed }'), false],
+  [forbid('when { resource.vmid >= 100 && resource.vmid <= 117 }'), true],
+  [forbid('when { resource.vmid > 100 && resource.vmid < 131 }'), false],
+  [forbid('when { resource.vmid < context.cores }'), true],
+  [forbid('when { resource.node == "n1" }'), true],
+  [forbid('when { resource.cluster == "a" }'), false],
+  [forbid('when { resource.vmids.contains(117) }', only('approve')), true],
+  [forbid('when { resource.requester == principal.id }', only('approve')), false],
+  [forbid('when { resource == Guest::"a/117" }'), true],
+  [forbid('when { resource != Guest::"a/117" }'), false],
+  [forbid('when { [Guest::"a/117", Guest::"a/1"].contains(resource) }'), true],
+  [forbid('when { resource in [Node::"a/n1"] }'), true],
+  [forbid('when { resource is Guest in Cluster::"a" }'), false],
+  ['forbid (principal, action, resource == Guest::"a/117");', true],
+  ['forbid (principal, action, resource == Guest::"a/120");', false],
+  ['forbid (principal, action, resource is Guest in Node::"a/n1");', true],
+  ['forbid (principal, action, resource in Cluster::"a");', false],
+  ['permit (principal, action, resource == Guest::"a/117");', false],
+  [permit('when { resource.vmid >= 130 }'), true],
+  [permit('unless { resource.protected }'), true],
+])('the unprotected copy 130 on another node escapes %s: %s', (text, escapes) => {
+  const resource = { ...ORIGINAL, vmid: 130, node: 'n2', protected: false };
+  const escaped = policiesEscaped(ORIGINAL, { resource, types: ['lxc'], isCopy: true }, smallPolicies({ mine: text }));
+  expect(escaped.length > 0).toBe(escapes);
 });

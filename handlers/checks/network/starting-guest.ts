@@ -4,7 +4,7 @@ import type { CheckContext } from '../../../src/core/changes/check.ts';
 import { type Guest, type GuestSetup, type NetworkCard, setupAtNextStart } from '../../../src/core/cluster/guests.ts';
 import { haIsStarting, haServiceFor } from '../../../src/core/ha/ha.ts';
 import { type GuestConfig, parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
-import { readOriginalOfCopy } from '../../guest/restore/copy-notes.ts';
+import { originalOfRestoredCopy } from '../../guest/restore/copy-notes.ts';
 import { makesHaStart } from '../changes/ha-state.ts';
 
 type NetworkSetup = Pick<GuestSetup, 'networks' | 'description' | 'onboot'>;
@@ -38,7 +38,7 @@ export async function readStartingGuest(
   const runsWithSameNetworks = now !== undefined && canonicalJson(now.networks) === canonicalJson(setup.networks);
   const isReplugged = now !== undefined && canonicalJson(next.networks) !== canonicalJson(setup.networks);
   if (isReplugged || (isStarted && !runsWithSameNetworks) || (isRenewed && startsByItself))
-    return { ...setup, guest, copyOf: readOriginalOfCopy(setup.description)?.vmid };
+    return { ...setup, guest, copyOf: originalOfRestoredCopy(setup.description) };
   return undefined;
 }
 

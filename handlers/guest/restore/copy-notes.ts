@@ -19,6 +19,10 @@ export function cloneDescription(original: GuestDetail, asker: string): string {
 export const withAddressWarning = (description: string): string =>
   `${description}\nDo not start it yet: it still has the addresses of its original.`;
 
+/** A restored copy is short-lived, and likely has its original's address inside. A clone stays, and gets its own. */
+export const originalOfRestoredCopy = (description = ''): number | undefined =>
+  /, restored for .+ by Bascule/.test(description) ? readOriginalOfCopy(description)?.vmid : undefined;
+
 /** The line counts wherever it stands, since people add notes of their own. */
 export function readOriginalOfCopy(description = ''): OriginalOfCopy | undefined {
   const found = /^(CT|VM) (\d+) (?:(\S+|VM \d+) )?(?:as of .+, restored|cloned) for .+ by Bascule/m.exec(description);

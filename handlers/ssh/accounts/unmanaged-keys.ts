@@ -1,10 +1,12 @@
-import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import type { ClusterReader, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import type { CtKey, CtUser } from '../../../src/core/node-program/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/store/kept-records.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { isGrantActive } from '../github/key-changes.ts';
 import { findGrantOfKey, type GrantPeriod, isKeyOfGrant, readGrantHistory } from '../grants/history.ts';
+import { findCopies } from './copied-keys.ts';
 import { readGuestAccounts, withoutForbiddenVms } from './guest-accounts.ts';
 
 /**
@@ -57,11 +59,11 @@ interface Search {
 /** So many guests of one node are checked at a time. */
 const AT_ONCE = 3;
 
-/** Searches one guest, or all of the cluster. It does not fail, since the recorded grants must still be revoked. */
+/** Searches one guest and its copies, or all of the cluster. It does not fail, since the recorded grants must still be revoked. */
 export async function findUnmanagedKeys(
   { person, login, vmid }: { readonly person: string; readonly login?: string; readonly vmid?: number },
   cluster: Cluster,
-  { kept, github }: Pick<PlanContext, 'kept' | 'github'>,
+  { kept, github, records, clock, everything }: PlanContext,
 ): Promise<UnmanagedKeys> {
   const history = await readGrantHistory(kept);
   const recorded = (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(
@@ -73,17 +75,25 @@ export async function findUnmanagedKeys(
   const fingerprints = new Set([...everGranted.flatMap((grant) => grant.fingerprints), ...onGitHub.fingerprints]);
   if (fingerprints.size === 0 && vmid === undefined) return { ...NO_UNMANAGED_KEYS, unread };
 
-  const guests = answerOf(await attempt(() => listGuests(cluster, vmid)));
-  if (!guests) return { ...NO_UNMANAGED_KEYS, unread: [...unread, `the guests of ${cluster.name}`] };
+  const whole = cluster.name === everything.name ? everything : cluster.reader;
+  const listed = answerOf(await attempt(() => listGuests(cluster, whole, vmid)));
+  if (!listed) return { ...NO_UNMANAGED_KEYS, unread: [...unread, `the guests of ${cluster.name}`] };
+  const isTheirsIn = (guest: Guest) => (grant: Grant) =>
+    grant.person === person && grant.cluster === cluster.name && grant.vmid === guest.vmid;
+  // sshd itself refuses a key after its end, also in a copy.
+  const live = history.filter(
+    ({ grant }) => grant.person === person && (vmid ?? grant.vmid) === grant.vmid && isGrantActive(grant, clock.now()),
+  );
+  const copies = await findCopies(listed.all, live, { reader: whole, records, byName: vmid === undefined });
+  const wanted = listed.all.filter((guest) => copies.has(guest) || listed.searched.has(guest.vmid));
+  const guests = wanted.filter((guest) => listed.visible.has(guest.vmid));
+  if (guests.length < wanted.length) unread.push('a copy that you may not see');
   const found = new Map<Guest, UnmanagedKeys>();
   await forEachByNode(guests, async (guest) => {
     const search = () => searchGuest(guest, cluster, { person, fingerprints, recorded, history });
-    const result = guest.status === 'running' ? await attempt(search) : { failed: guest.status };
-    const isTheirsThere = (grant: Grant) =>
-      grant.person === person && grant.cluster === cluster.name && grant.vmid === guest.vmid;
-    // Proxmox does not record what a guest is a copy of, but a copy mostly has the original's name within its own.
-    const mayBeCopy = everGranted.some((grant) => `-${guest.name}-`.includes(`-${grant.guest}-`));
-    const hadAccess = (mayBeCopy || everGranted.some(isTheirsThere)) && !recorded.some(isTheirsThere);
+    const state = guest.template ? 'a template' : guest.status;
+    const result = state === 'running' ? await attempt(search) : { failed: state };
+    const hadAccess = (copies.has(guest) || everGranted.some(isTheirsIn(guest))) && !recorded.some(isTheirsIn(guest));
     found.set(
       guest,
       'value' in result ? result.value : { ...NO_UNMANAGED_KEYS, unseen: [{ guest, why: result.failed, hadAccess }] },
@@ -148,13 +158,13 @@ async function forEachByNode(guests: readonly Guest[], check: (guest: Guest) => 
 export const isRemovableKey = ({ home }: CtUser, { ours, marker, file }: CtKey): boolean =>
   ours && Boolean(marker) && file === `${home}/.ssh/authorized_keys`;
 
-async function listGuests({ reader, nodes }: Cluster, vmid: number | undefined): Promise<readonly Guest[]> {
-  const guests = await reader.guests();
-  if (vmid !== undefined) return guests.filter((guest) => guest.vmid === vmid);
-  return withoutForbiddenVms(
-    guests.filter(({ node }) => nodes.has(node)),
-    nodes,
-  );
+/** Only a copy is looked at where the bot has no SSH access, or root has not allowed the VM. */
+async function listGuests({ reader, nodes }: Cluster, whole: ClusterReader, vmid: number | undefined) {
+  const vmidsOf = (guests: readonly Guest[]) => new Set(guests.map((guest) => guest.vmid));
+  const withTemplates = async (from: ClusterReader) => [...(await from.guests()), ...(await from.guestTemplates())];
+  const meant = (await reader.guests()).filter((guest) => (vmid ? guest.vmid === vmid : nodes.has(guest.node)));
+  const searched = vmidsOf(vmid ? meant : await withoutForbiddenVms(meant, nodes));
+  return { all: await withTemplates(whole), visible: vmidsOf(await withTemplates(reader)), searched };
 }
 
 /** Keys that are too weak to be granted count too, since somebody may have added them by hand. */

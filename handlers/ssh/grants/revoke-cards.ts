@@ -2,7 +2,7 @@ import type { Card, CardText, Fact } from '../../../src/core/chat/card.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { cardText } from '../../../src/core/text/card-text.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { bold } from '../../../src/core/text/parts.ts';
 import { resultCard } from '../../cards/change-cards.ts';
 import type { UnmanagedKeys } from '../accounts/unmanaged-keys.ts';
@@ -43,6 +43,9 @@ export const removalLines = ({ ends, left }: RevokeIntent): CardText[] => [
   ...left.map((line) => cardText`${bold('Not removed:')} ${line.replace(NOT_REMOVED, '')}`),
 ];
 
+/** The label of the guests that were not searched, whether or not anything points to them. */
+export const NOT_SEARCHED = 'Not checked for keys added by hand';
+
 type Titles = Readonly<Record<'left' | 'unchecked' | 'deferred' | 'whole', string>>;
 
 export function revocationResult(
@@ -53,10 +56,11 @@ export function revocationResult(
   const { name, left, unchecked, unread } = intent;
   const lines = removalLines(intent);
   for (const { isInResult, value } of observations) if (isInResult) lines.push(`Also ended: ${value}.`);
+  for (const { label, value } of observations) if (label === NOT_SEARCHED) lines.push(`${label}: ${value}.`);
   if (unchecked)
     lines.push(
       `Not checked: ${unchecked.join(', ')}. A rollback, restore or clone may have brought old keys there.`,
-      'Next: ask again once each of these runs and answers.',
+      cardText`Next: ask again once ${commandText('ssh who')} can check each of these, or delete copies that nobody needs.`,
     );
   if (unread)
     lines.push(

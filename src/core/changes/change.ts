@@ -212,7 +212,7 @@ export interface ChangedGuest {
   readonly joins?: string;
   /** Its tags and its pool afterwards, if the plan sets one of them. Its name is there if a policy reads the change. */
   readonly becomes?: GuestLabels;
-  /** The labels of a guest that is made from a backup, if a policy can tell them from those of its original. */
+  /** The labels of a clone or restored copy, if a policy reads their difference, or the copy escapes one. */
   readonly restoredAs?: GuestLabels;
   /**
    * If the guest shows no pool, these are the pools that policies name and the bot's token cannot read. The guest may be

@@ -3,7 +3,7 @@ import type { KeepOffOrder } from '../alerts/keep-off.ts';
 import type { Severity } from '../alerts/news.ts';
 import type { PlanChange } from '../changes/change.ts';
 import type { Card } from '../chat/card.ts';
-import type { MenuEntry } from '../chat/chat.ts';
+import type { MenuEntry, Platform } from '../chat/chat.ts';
 import type { Clock } from '../clock.ts';
 import type { BackupStorage, ClusterReader, Guest, GuestDetail, VisibleCluster } from '../cluster/cluster.ts';
 import type { JudgedGuest } from '../cluster/guests.ts';
@@ -153,6 +153,8 @@ export interface PlanContext<I extends Intent = AnyIntent>
   readonly records: Pick<RequestHistory, 'run' | 'request' | 'requests'>;
   /** Where a person's roles come from. Roles that everybody has are left out. */
   rolesOf(person: string): Promise<readonly RoleSource[]>;
+  /** `unlinked` are the platforms where no account of theirs is known, and an unlisted one can hold a role. */
+  departureOf(person: string): Promise<{ unlinked: Platform[]; isLastAdmin?: boolean; isLastApprover?: boolean }>;
   /** Who is locked out of Bascule and by which records, and the accounts that a new record must name. */
   readonly removed: {
     has(person: string): boolean;

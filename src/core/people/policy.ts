@@ -189,6 +189,8 @@ export interface PolicyJudge {
   readonly turningMinutes: readonly number[];
   /** The ids of the policies that read a label in which the two differ. */
   policiesReading(before: GuestLabels, after: GuestLabels): readonly string[];
+  /** The ids of the policies that hold a copy back less than its original. */
+  policiesEscaped(original: PolicyResource, copy: Relabelling): readonly string[];
   /** It never throws for a well-formed question. An error in the evaluation becomes a denial that names it. */
   decide(question: PolicyQuestion): PolicyVerdict;
   /**

@@ -1,3 +1,4 @@
+import { asCopy } from '../../access/plan-aspects.ts';
 import { targetResource } from '../../access/policy-questions.ts';
 import { type ChangedGuest, type GuestChange, isGuestChange } from '../../core/changes/change.ts';
 import { changesOfPlan } from '../../core/changes/step-changes.ts';
@@ -10,18 +11,18 @@ import type { Plan } from '../../core/plans/plan.ts';
 
 /** A guest's labels are its tags, its pool and its name. This file is about changes to those that a site policy reads. */
 
-type LabelJudge = Pick<PolicyJudge, 'readsLabels' | 'policiesReading'>;
+type LabelJudge = Pick<PolicyJudge, 'readsLabels' | 'policiesReading' | 'policiesEscaped'>;
 
 /**
  * Adds a new name to the guests of a plan, and the labels that come out of a snapshot or a backup. It does so only where
- * a policy reads the difference, so that all other plans keep their fingerprint.
+ * a policy reads the difference or a copy escapes one, so that all other plans keep their fingerprint.
  */
 export async function withLabelChanges(
   plan: Plan,
   judge: LabelJudge,
   { everything, previous }: Pick<PlanContext, 'everything' | 'previous'>,
 ): Promise<Plan> {
-  if (!judge.readsLabels || !plan.guests) return plan;
+  if (!plan.guests?.some(({ isNew }) => isNew || judge.readsLabels)) return plan;
   const changesByVmid = Map.groupBy(changesOfPlan(plan).filter(isGuestChange), ({ vmid }) => vmid);
   // During a run, the plan has only the next steps, and the previous one has all.
   const steps = [...plan.steps, ...(previous?.steps ?? [])];
@@ -29,8 +30,13 @@ export async function withLabelChanges(
   const guests = plan.guests.map(async (guest): Promise<ChangedGuest> => {
     // The copy that tests a backup does not outlast its run.
     if (destroyed.some(({ vmid }) => vmid === guest.vmid)) return guest;
-    const after = await readLabelsAfter(guest, changesByVmid.get(guest.vmid) ?? [], everything);
+    const changes = changesByVmid.get(guest.vmid) ?? [];
+    const after = judge.readsLabels ? await readLabelsAfter(guest, changes, everything) : undefined;
     const before = guest.isNew ? targetResource(plan) : guest;
+    const labels = after ?? { pool: guest.pool, tags: guest.tags, name: guest.name };
+    const isCopy = changes.some((change) => change.kind === 'create' && (change.backup ?? change.original));
+    if (isCopy && judge.policiesEscaped(targetResource(plan), asCopy(guest, labels)).length > 0)
+      return { ...guest, restoredAs: labels };
     if (!after || !('tags' in before) || judge.policiesReading(before, after).length === 0) return guest;
     return guest.isNew ? { ...guest, restoredAs: after } : { ...guest, becomes: after };
   });
@@ -67,11 +73,13 @@ export function describeLabelChanges(aspects: readonly PolicyAspect[], judge: La
   const lines = aspects.flatMap(({ resource, becomes }) => {
     if (resource.type !== 'Guest' || becomes?.resource.type !== 'Guest') return [];
     const policies = judge.policiesReading(resource, becomes.resource);
-    if (policies.length === 0) return [];
+    const others = judge.policiesEscaped(resource, becomes).filter((id) => !policies.includes(id));
+    const escaped = others.map((id) => `The site policy ${id} restricts the new guest less than its original.`);
+    if (policies.length === 0) return escaped;
     const subject = becomes.isCopy ? 'The new guest' : 'The guest';
     const differences = describeDifferences(resource, becomes.resource).join(' and ');
     const noun = policies.length === 1 ? 'policy' : 'policies';
-    return [`${subject} ${differences}. That affects the site ${noun} ${policies.join(', ')}.`];
+    return [`${subject} ${differences}. That affects the site ${noun} ${policies.join(', ')}.`, ...escaped];
   });
   return [...new Set(lines)];
 }

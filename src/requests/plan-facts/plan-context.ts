@@ -45,6 +45,7 @@ export interface PlanningParts extends Pick<BasicParts, 'config' | 'store' | 'cl
   readonly orders: (cluster: string) => Promise<NodeOrders>;
   /** Finds the second factor that counts for a person. */
   readonly factor: PlanContext['factor'];
+  readonly departureOf: PlanContext['departureOf'];
 }
 
 export interface Asking {
@@ -117,6 +118,7 @@ export async function makePlanContext(parts: PlanningParts, views: Views, asking
     github: { keys: (login, options) => github.keys(login, options) },
     factor: parts.factor,
     rolesOf: (person) => people.roleSourcesOf(person),
+    departureOf: (person) => parts.departureOf(person),
     removed: people.removed,
     findPerson: personFinder(people, kept, asking.place.platform, asking.person.id),
     people: () => listKnownPeople(people, kept),

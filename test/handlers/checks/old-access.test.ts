@@ -3,7 +3,7 @@ import { oldAccessCheck } from '../../../handlers/checks/old-access.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
 import { grantEntry, granted } from '../../support/commands/fake-access.ts';
 import { backup, NOW, prunable } from '../../support/commands/fake-cluster-reader.ts';
-import { zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
+import { fakeNodes, helloWithoutVms, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import { around, guest, off, ssh, unanswered, world } from '../../support/commands/scenario.ts';
 import { expectFindings, NOTHING, note, type Row, risk } from './findings.ts';
 import { create, destroy, recover, replace, restore, rollback } from './sample-changes.ts';
@@ -45,6 +45,12 @@ const backedUp = world({
   backups: [backup(103, 1), { vmid: 103, volid: VOLID, storage: 'backups', at: TAKEN / 1000, size: 1 }],
 });
 const copyOf103 = restore({ backup: VOLID });
+const allows = (more = {}) =>
+  ssh({
+    hello: async (node) => ({ ...(await helloWithoutVms(node)), ...more }),
+    zfsSnapshots: fakeNodes([]).zfsSnapshots,
+  });
+const UNCHECKED = [risk('access-returns', 150), note('cannot check', 'does not allow SSH access in 150')];
 
 // biome-ignore format: this is a table
 test.each<Row>([
@@ -81,6 +87,9 @@ test.each<Row>([
   ['goes by the time of that backup', replace({ vmid: 103, backup: VOLID }), NOTHING, backedUp, held(AFTER, AFTER + 1)],
   ['warns that a copy gets the keys of its original', copyOf103, [risk('access-returns', 150, 'nobody granted'), CHECKED], backedUp, history([[BEFORE, {}]])],
   ['says whose keys a clone gets', create({ original: 103 }), [risk('access-returns', 150, 'nobody granted them here: alice'), CHECKED], history([[BEFORE, {}]])],
+  ['promises no check of a VM that the node does not allow', create({ original: 103, type: 'qemu' }), UNCHECKED, history([[BEFORE, {}]])],
+  ['promises one of a VM that it allows', create({ original: 103, type: 'qemu' }), [risk('access-returns', 150), CHECKED], history([[BEFORE, {}]]), allows({ vms: ['150'] })],
+  ['promises none of a container outside its numbers', create({ original: 103 }), UNCHECKED, history([[BEFORE, {}]]), allows({ vmids: ['100-120'] })],
   ['does not for a copy that is destroyed again', [copyOf103, destroy({ vmid: 150 })], NOTHING, backedUp, history([[BEFORE, {}]])],
   ['says nothing where sudo stays', rollback(), NOTHING, changed({ sudo: true }, { sudo: true })],
   ['warns although another guest is destroyed', [rollback(), destroy({ vmid: 110 })], [BACK, CHECKED], held(BEFORE, AFTER)],
@@ -97,7 +106,7 @@ test.each<Row>([
   ['says of each person whether that had sudo', rollback(), [risk('access-lost', 103, ': alice, bob (sudo).'), CHECKED], history([[AFTER, {}], [AFTER, { person: 'bob', user: 'bob', sudo: true }], [AFTER, { person: 'bob', user: 'bob2' }]])],
   ['warns that access is lost where the backup is of another guest', replace({ backup: VOLID }), [risk('access-lost', 110), CHECKED], backedUp, history([[BEFORE, { vmid: 110, identity: 'BC:24:11:00:01:10' }]])],
   ['does not take the old access to a replaced guest for that on the backup of another', replace({ backup: VOLID }), NOTHING, backedUp, unanswered('backupGuest'), held(BEFORE, AFTER, { vmid: 110 })],
-])('the check old-access %s', (_name, ...row) => expectFindings(oldAccessCheck, ...row));
+])('the check old-access %s', (_name, changes, finds, ...given) => expectFindings(oldAccessCheck, changes, finds, allows(), ...given));
 
 /** Alice had access for a minute, which began an hour ago. */
 const hadAccess = held(NOW - 3_600_000, NOW - 3_540_000);

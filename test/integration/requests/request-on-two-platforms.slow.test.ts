@@ -186,6 +186,7 @@ test('an operator by a Discord role gets no answer, completion or mention from r
   await world.alice.says(`person remove person:${person}`);
   await world.nina.clicks('Approve', 'can do nothing in Bascule');
   await world.becomes('done', 'person remove');
+  await world.alice.reads('Access removed, but NOT everywhere', 'any account of theirs on Slack');
   await world.settled();
   const notice = await world.store.message(outcomeCardKey(id, (await world.store.request(id))!.endedAt!));
   expect(notice?.card.mentions).toEqual([]);
