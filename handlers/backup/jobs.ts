@@ -1,3 +1,4 @@
+import { copyLines } from '../../src/core/alerts/outcome-text.ts';
 import type { ServerPruneJob } from '../../src/core/backups/backups.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import type { CardText, Table } from '../../src/core/chat/card.ts';
@@ -7,7 +8,7 @@ import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { describeBackupRetention } from '../../src/core/pve/retention.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { countOf, formatDayNear } from '../../src/core/text/format.ts';
+import { countOf, formatDayNear, linesAtMost } from '../../src/core/text/format.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
 import { deletesOnStorage, describeServerPruning, readServerPruning } from './inventory/server-pruning.ts';
 import { backupJobStorage } from './inventory/storages.ts';
@@ -46,22 +47,27 @@ export const backupJobs = defineCommand({
     if (jobs.length === 0)
       return { title: `There is no backup job: cluster ${reader.name}`, tone: 'plain', lines: outside };
     const title = `${countOf(jobs.length, 'backup job')}, every guest is in one: cluster ${reader.name}`;
-    return { title, tone: 'good', lines: outside, table, details };
+    if (server.badSyncs === 0) return { title, tone: 'good', lines: outside, table, details };
+    const next = cardText`Next: ${commandText('alert list')} has more on ${countOf(server.badSyncs, 'sync job')} with a problem.`;
+    return { title, tone: 'warning', lines: [...outside, next], table, details };
   },
 });
 
-/** The lines say what the Backup Server deletes, and the details list all its jobs on the same datastore. */
-async function readServerJobs(jobs: readonly BackupJob[], { reader }: ReadContext) {
+/** The lines say what the Backup Server deletes and copies, and the details list all its jobs on the same datastore. */
+async function readServerJobs(jobs: readonly BackupJob[], { reader, alerts, zone }: ReadContext) {
   const storages = [...new Set(jobs.map(backupJobStorage))];
   const read = await Promise.all(storages.map(async (id) => [id, await readServerPruning(reader, id)] as const));
-  const lines: string[] = [];
+  const lines: CardText[] = [];
   const details: string[] = [];
   for (const [storage, pruning] of read) {
     if (!pruning) continue;
     lines.push(describeServerPruning(storage, pruning));
     if ('value' in pruning) details.push(...pruning.value.map((job) => describeServerJob(job, storage)));
   }
-  return { lines, details };
+  const syncs = (await alerts.outcomes(reader.name)).filter(({ copy }) => copy);
+  const copies = syncs.flatMap((sync) => copyLines(sync, zone));
+  lines.push(...linesAtMost(copies, MAX_NAMED));
+  return { lines, details, badSyncs: syncs.filter(({ state, isAccepted }) => state === 'bad' && !isAccepted).length };
 }
 
 function describeServerJob(job: ServerPruneJob, storage: string): string {

@@ -13,6 +13,7 @@ export function clusterConfigOf(config: Config, cluster: string): Config['cluste
 
 export function monitoringLimitsOf(config: Config, cluster: string): MonitoringLimits {
   const { watch, sites, shell, zone } = clusterConfigOf(config, cluster);
+  const servers = Object.entries(config.pbs).filter(([, server]) => server.cluster === cluster);
   return {
     ...DEFAULT_MONITORING_LIMITS,
     zone,
@@ -21,6 +22,7 @@ export function monitoringLimitsOf(config: Config, cluster: string): MonitoringL
     sites: Object.entries(sites).map(([name, nodes]) => ({ name, nodes })),
     withAgent: Object.keys(shell?.nodes ?? {}),
     copyHosts: Object.fromEntries(Object.entries(shell?.copyHosts ?? {}).map(([name, { host }]) => [name, host])),
+    pbsAddresses: Object.fromEntries(servers.map(([name, { url, fingerprints }]) => [name, { url, fingerprints }])),
     storageFull: watch.storageFull / 100,
     diskFull: watch.diskFull / 100,
     driveWorn: watch.driveWorn,

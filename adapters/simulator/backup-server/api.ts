@@ -9,6 +9,7 @@ import type { PbsJob, PbsJobs, PbsTask } from './jobs.ts';
 interface PbsState {
   readonly access: PbsAccess;
   readonly jobs: PbsJobs;
+  readonly remotes: readonly { readonly name: string }[];
   readonly datastores: readonly SimulatedDatastore[];
 }
 
@@ -36,6 +37,8 @@ export function answerPbsRequest(state: PbsState, { pathname, searchParams: quer
       return { data: visibleDatastores(state).map((datastore) => usageRow(state, datastore)) };
     case '/admin/datastore':
       return { data: visibleDatastores(state).map(datastoreRow) };
+    case '/config/remote':
+      return { data: state.remotes.filter(({ name }) => state.access.has(`/remote/${name}`, 'Remote.Audit')) };
     case '/admin/gc':
       return { data: listCollections(state) };
     case '/admin/sync':
@@ -187,6 +190,11 @@ function jobRow({ jobs }: PbsState, job: PbsJob): object {
     'sync-direction': job.direction,
     'ignore-verified': job.ignoreVerified,
     'verified-only': job.verifiedOnly,
+    'encrypted-only': job.encryptedOnly,
+    'remote-ns': job.remoteNs,
+    'max-depth': job.maxDepth,
+    'group-filter': job.groupFilter,
+    'run-on-mount': job.runOnMount,
     'keep-last': job.keepLast,
     'last-run-upid': lastRun?.upid,
     ...lastRunFields(lastRun),

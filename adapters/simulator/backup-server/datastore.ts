@@ -75,9 +75,11 @@ export class SimulatedDatastore {
       );
   }
 
-  backupsAtOrBelow(top = ''): StoredBackup[] {
+  backupsAtOrBelow(top = '', depth = Infinity): StoredBackup[] {
+    const levels = (ns: string) => ns.split('/').filter(Boolean).length;
     return this.namespaces
       .filter((ns) => top === '' || `${ns}/`.startsWith(`${top}/`))
+      .filter((ns) => levels(ns) - levels(top) <= depth)
       .flatMap((ns) => this.backupsIn(ns));
   }
 

@@ -26,6 +26,7 @@ export class SimulatedBackupServer {
   readonly access = new PbsAccess();
   readonly jobs: PbsJobs;
   readonly datastores: SimulatedDatastore[];
+  readonly remotes: { name: string; host: string; port?: number; fingerprint?: string }[] = [];
   readonly #https: Server;
   readonly #port: SwitchablePort;
 

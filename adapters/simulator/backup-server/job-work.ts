@@ -20,6 +20,11 @@ export interface PbsJobSpec {
   /** By default a verify job skips what was verified before, even if that failed. */
   readonly ignoreVerified?: boolean;
   readonly verifiedOnly?: boolean;
+  readonly encryptedOnly?: boolean;
+  readonly remoteNs?: string;
+  readonly maxDepth?: number;
+  readonly groupFilter?: readonly string[];
+  readonly runOnMount?: boolean;
   readonly keepLast?: number;
   readonly disable?: boolean;
 }
@@ -60,10 +65,12 @@ export function syncGroups(run: PbsTaskRun, { direction }: PbsJobSpec, troubles:
   }
 }
 
-export function verifyBackups(run: PbsTaskRun, { ns, ignoreVerified = true }: PbsJobSpec): void {
+export function verifyBackups(run: PbsTaskRun, { ns, maxDepth, ignoreVerified = true }: PbsJobSpec): void {
   const { datastore, upid } = run;
   const failed: string[] = [];
-  for (const { volume, name, folder } of datastore.backupsAtOrBelow(ns)) {
+  const backups = datastore.backupsAtOrBelow(ns, maxDepth);
+  run.log(`found ${new Set(backups.map((backup) => `${backup.ns}/${backup.group}`)).size} groups`);
+  for (const { volume, name, folder } of backups) {
     if (volume.unfinished) continue;
     const heading = `verify ${datastore.name}:${name}`;
     if (ignoreVerified && volume.verification) {

@@ -174,7 +174,11 @@ export const BACKUPS = {
     ['A prune job on a Backup Server failed or could not delete.', ['warning', 'error'], JOB_SUCCEEDS],
   ],
   'backup-server-job-late': [
-    ['A job on a Backup Server hangs, was not started, or copies nothing.', ['warning', 'error'], JOB_SUCCEEDS],
+    [
+      'A job on a Backup Server hangs, was not started, verifies nothing, or leaves backups uncopied.',
+      ['warning', 'error'],
+      JOB_SUCCEEDS,
+    ],
   ],
   'system-backup-missing': [
     ['Something [other than a guest](#other-backups) has no recent backup.', 'notice', 'It has one.'],

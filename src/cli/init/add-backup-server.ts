@@ -1,9 +1,9 @@
 import { isIP } from 'node:net';
 import { connectPbs, PBS_TOKEN_LINES } from '../../../adapters/proxmox/pbs.ts';
 import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
+import { isServerOf } from '../../core/backups/pbs.ts';
 import { systemClock } from '../../core/clock.ts';
 import { explainMonitoringGap, findMonitoringGaps, readRightsTable } from '../../core/site/monitoring-rights.ts';
-import { isServerOf } from '../../monitoring/known-backups/backup-server.ts';
 import { type ClusterInDraft, readDraftClusters, withDraftCluster } from './habits/index.ts';
 import { readPastedToken } from './pasted-token.ts';
 import { BACKUP_SERVER_PORT, fetchServerCertificate, parseProxmoxAddress, sameFingerprint } from './probe-address.ts';

@@ -309,6 +309,8 @@ export interface MonitoringLimits {
   readonly withAgent: readonly string[];
   /** The addresses of the machines outside the cluster that hold copies, by name. It is undefined without a config. */
   readonly copyHosts?: Readonly<Record<string, string>>;
+  /** How this cluster's backup servers are recognised as the remote of a sync, by name. */
+  readonly pbsAddresses?: Readonly<Record<string, { url: string; fingerprints?: readonly string[] }>>;
 }
 
 export interface StoredMonitoring {

@@ -30,6 +30,8 @@ interface GoodCounts {
   readonly exempt: readonly string[];
   /** These lines name all else that is accepted. */
   readonly expected: readonly CardText[];
+  /** These lines name the syncs that succeed, but whose copies were not compared with their source. */
+  readonly uncompared: readonly CardText[];
 }
 
 type Doubt = Exclude<Outcome, { state: 'good' }>;
@@ -60,9 +62,12 @@ export function summarizeOutcomes(
   const unlisted = bad.filter(({ alert }) => alert === undefined || !isListed(alert));
   const lines = doubtLines([...unlisted, ...unknown, ...excused], now, zone);
   const more = lines.length > MAX_LINES ? [`and ${countOf(lines.length - MAX_LINES, 'more line')} like these`] : [];
+  const uncompared = all.flatMap((one) =>
+    one.state === 'good' && one.copy && 'whyNot' in one.copy ? copyLines(one, zone) : [],
+  );
   const words = {
     doubts: [...lines.slice(0, MAX_LINES), ...more],
-    counts: { ...countGood(all), ...nameAccepted(all, now, zone) },
+    counts: { ...countGood(all), ...nameAccepted(all, now, zone), uncompared },
   };
   if (bad.length > 0) return { tone: 'warning', headline: badHeadline(bad), ...words };
   if (unknown.length > 0) {
@@ -146,6 +151,22 @@ function nameAccepted(outcomes: readonly ShownOutcome[], now: number, zone: stri
   };
 }
 
+/** Says what is known of the copy that a sync makes. Other outcomes have no such line. */
+export function copyLines({ copy, subject = '', lastSuccessAt }: Outcome, zone: string): CardText[] {
+  if (!copy) return [];
+  if ('whyNot' in copy) {
+    const last = lastSuccessAt ? cardText` Last success: ${timePart(lastSuccessAt, zone)}.` : ' No success is known.';
+    return [
+      cardText`The copy of ${subject} was not compared with its source: ${copy.whyNot}.${copy.isOnMount ? last : ''}`,
+    ];
+  }
+  const copied = `${copy.copied} of ${countOf(copy.owed, 'group')}`;
+  const leftOut = copy.leftOut > 0 ? ` Its filters leave out ${countOf(copy.leftOut, 'group')}.` : '';
+  return [
+    cardText`${capitalize(subject)} had copied the newest backup of ${copied} by ${timePart(copy.listedAt, zone)}.${leftOut}`,
+  ];
+}
+
 export const expectedLine = (what: CardText): CardText => cardText`Expected: ${what}`;
 
 export const lastListingLines = (away: readonly string[]): string[] =>
@@ -168,7 +189,7 @@ function countGood(outcomes: readonly Outcome[]) {
     areAllBackedUp: backedUp.symmetricDifference(running).size === 0 && about('backup', false).length === 0,
     backupAge: about('backup', true).reduce((most, { promisedAge = 0 }) => Math.max(most, promisedAge), 0),
     replicas: about('replica', true).length,
-    jobs: about('backup-server-job', true).length,
+    jobs: about('backup-server-job', true).filter(({ copy }) => !(copy && 'isOnMount' in copy)).length,
   };
 }
 
@@ -195,7 +216,8 @@ export function checkedLines(clusters: readonly GoodCounts[]): CardText[] {
     say(total('jobs'), 'Backup Server job', 'is on schedule', 'are on schedule'),
   ].filter(Boolean);
   const expected = clusters.flatMap((counts) => counts.expected);
-  return [...(sentences.length > 0 ? [`${sentences.join('. ')}.`] : []), ...linesAtMost(expected, MAX_LINES)];
+  const notes = [...expected, ...clusters.flatMap((counts) => counts.uncompared)];
+  return [...(sentences.length > 0 ? [`${sentences.join('. ')}.`] : []), ...linesAtMost(notes, MAX_LINES)];
 }
 
 const describeBackup = (age: number): string =>

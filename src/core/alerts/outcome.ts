@@ -22,6 +22,8 @@ export interface StoragePlace {
   readonly server?: string;
 }
 
+export type CopiedGroups = Readonly<Record<'copied' | 'owed' | 'leftOut' | 'listedAt', number>>;
+
 /** The answer for one guest or job. What promises nothing, such as a guest that was stopped on purpose, has none. */
 export type Outcome = Verdict & {
   readonly question: Question;
@@ -32,6 +34,8 @@ export type Outcome = Verdict & {
   /** Where the job of a Backup Server runs. A garbage collection has no `job`. */
   readonly backupServer?: { readonly server: string; readonly datastore?: string; readonly job?: string };
   readonly lastSuccessAt?: number;
+  /** Of a sync: how many backup groups had their newest backup at both ends, or why these were not compared. */
+  readonly copy?: CopiedGroups | { readonly whyNot: string; readonly isOnMount?: true };
   /** Proxmox lists the VM as running, but its guest agent has stopped answering. */
   readonly agentSilentSince?: number;
   /** Proxmox lists the VM as running, but its guest agent says that its file systems are frozen. */

@@ -1,4 +1,5 @@
 import type { Observation } from '../alerts/news.ts';
+import type { BackupStorage } from './backups.ts';
 
 /** Read-only access to one Proxmox Backup Server. */
 export interface PbsConnection {
@@ -13,4 +14,31 @@ export interface PbsConnection {
    */
   read(endpoint: string, options?: { readonly isSlow: boolean }): Promise<Omit<Observation, 'cluster'>>;
   close(): Promise<void>;
+}
+
+const hexDigitsOf = (fingerprint: string): string => fingerprint.replaceAll(':', '').toLowerCase();
+
+/** The name of the datastore proves nothing: a second server that copies it mostly calls it the same. */
+export function isServerOf(
+  storage: Pick<BackupStorage, 'settings'>,
+  { url, fingerprints = [] }: { readonly url: string; readonly fingerprints?: readonly string[] | undefined },
+): boolean {
+  const { fingerprint } = storage.settings;
+  if (fingerprint && fingerprints.map(hexDigitsOf).includes(hexDigitsOf(fingerprint))) return true;
+  return pbsOriginOf(storage) === new URL(url).origin;
+}
+
+export function pbsOriginOf({ settings }: Pick<BackupStorage, 'settings'>): string | undefined {
+  const { server = '', port = '8007' } = settings;
+  const host = server.includes(':') && !server.startsWith('[') ? `[${server}]` : server;
+  return URL.parse(`https://${host}:${port}`)?.origin;
+}
+
+export const levelsOf = (namespace: string): readonly string[] => namespace.split('/').filter(Boolean);
+
+/** Without a depth a job works on all namespaces below its own, and with 0 none of them. */
+export function reachesNamespace(job: { ns?: string; 'max-depth'?: number }, namespace: string) {
+  const { ns = '', 'max-depth': depth = Infinity } = job;
+  const [ofJob, ofStorage] = [levelsOf(ns), levelsOf(namespace)];
+  return ofJob.every((level, index) => ofStorage[index] === level) && ofStorage.length - ofJob.length <= depth;
 }

@@ -3,8 +3,8 @@ import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { isKind } from '../../core/alerts/news-kinds.ts';
 import type { RemoteStorage } from '../../core/backups/backups.ts';
+import { isServerOf, pbsOriginOf } from '../../core/backups/pbs.ts';
 import { HOUR, MINUTE } from '../../core/basics/time-units.ts';
-import { isServerOf, pbsOriginOf } from '../../monitoring/known-backups/backup-server.ts';
 import { isFailedBackup } from '../kinds.ts';
 
 /**

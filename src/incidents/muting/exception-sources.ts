@@ -7,8 +7,8 @@ import {
   type Silence,
   serverAsStorage,
 } from '../../core/alerts/incident.ts';
+import { isServerOf } from '../../core/backups/pbs.ts';
 import { toMs, toSeconds } from '../../core/basics/time-units.ts';
-import { isServerOf } from '../../monitoring/known-backups/backup-server.ts';
 import type { IncidentParts } from '../parts.ts';
 import { exceptionOfRun, type PlannedDowntime, readPlannedDowntimes, readShutdownOrder } from './planned-downtime.ts';
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { BackupStorage } from '../../core/backups/backups.ts';
-import type { PbsConnection } from '../../core/backups/pbs.ts';
+import { isServerOf, type PbsConnection } from '../../core/backups/pbs.ts';
 import { epochSeconds } from '../../core/pve/answers/fields.ts';
 import { type StorageContentRow, UNFINISHED_BACKUP_SIZE } from '../../core/pve/answers/storage.ts';
 import { mayAudit, parseRightsTable } from '../../core/site/monitoring-rights.ts';
@@ -47,24 +47,6 @@ export async function listOnBackupServer(
   const snapshots = await inSlices(data, (slice) => z.array(Snapshot).safeParse(slice).data ?? [], 1000);
   if (snapshots.length < data.length) return undefined;
   return snapshots.filter(isGuestBackup).map((snapshot) => contentRowOf(snapshot, storage.id));
-}
-
-const hexDigitsOf = (fingerprint: string): string => fingerprint.replaceAll(':', '').toLowerCase();
-
-/** The name of the datastore proves nothing: a second server that copies it mostly calls it the same. */
-export function isServerOf(
-  storage: Pick<BackupStorage, 'settings'>,
-  { url, fingerprints = [] }: Omit<ConfiguredBackupServer, 'connection'>,
-): boolean {
-  const { fingerprint } = storage.settings;
-  if (fingerprint && fingerprints.map(hexDigitsOf).includes(hexDigitsOf(fingerprint))) return true;
-  return pbsOriginOf(storage) === new URL(url).origin;
-}
-
-export function pbsOriginOf({ settings }: Pick<BackupStorage, 'settings'>): string | undefined {
-  const { server = '', port = '8007' } = settings;
-  const host = server.includes(':') && !server.startsWith('[') ? `[${server}]` : server;
-  return URL.parse(`https://${host}:${port}`)?.origin;
 }
 
 const isGuestBackup = (snapshot: z.output<typeof Snapshot>): boolean =>

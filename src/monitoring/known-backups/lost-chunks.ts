@@ -1,5 +1,6 @@
 import type { Observation } from '../../core/alerts/news.ts';
 import type { Backup, LostChunks } from '../../core/backups/backups.ts';
+import { isServerOf } from '../../core/backups/pbs.ts';
 import { withSharedDamage } from '../../core/backups/usable-backups.ts';
 import type { ClusterConnection, ClusterReader } from '../../core/cluster/cluster.ts';
 import { unlessFailed } from '../../core/failure.ts';
@@ -9,7 +10,7 @@ import { backupRunsDetector } from '../detectors/backups/index.ts';
 import { memoryOf } from '../detectors/detector-list.ts';
 import type { DetectorMemory } from '../detectors/index.ts';
 import { ARCHIVE_LIST_PATH } from '../systems/backups/memory.ts';
-import { type ConfiguredBackupServer, isServerOf } from './backup-server.ts';
+import type { ConfiguredBackupServer } from './backup-server.ts';
 
 type LostBackup = ReturnType<typeof backupsWithMissingChunks>[number];
 

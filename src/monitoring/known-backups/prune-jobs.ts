@@ -1,9 +1,10 @@
 import { z } from 'zod';
 import type { BackupStorage, ServerPruneJob } from '../../core/backups/backups.ts';
+import { isServerOf, reachesNamespace } from '../../core/backups/pbs.ts';
 import { fail } from '../../core/failure.ts';
 import { retentionFromProxmox } from '../../core/pve/retention.ts';
 import { parseRightsTable } from '../../core/site/monitoring-rights.ts';
-import { type ConfiguredBackupServer, isServerOf } from './backup-server.ts';
+import type { ConfiguredBackupServer } from './backup-server.ts';
 
 /** Reads the prune jobs of the datastore behind a PBS storage, on the server itself. */
 
@@ -54,12 +55,4 @@ export async function readServerPruneJobs(
       depth: row['max-depth'],
       reachesStorage: reachesNamespace(row, namespace),
     }));
-}
-
-const levelsOf = (namespace: string): readonly string[] => namespace.split('/').filter(Boolean);
-
-/** Without a depth a job prunes all namespaces below its own, and with 0 none of them. */
-function reachesNamespace({ ns, 'max-depth': depth = Infinity }: z.output<typeof PruneJobRow>, namespace: string) {
-  const [ofJob, ofStorage] = [levelsOf(ns), levelsOf(namespace)];
-  return ofJob.every((level, index) => ofStorage[index] === level) && ofStorage.length - ofJob.length <= depth;
 }

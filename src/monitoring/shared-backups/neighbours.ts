@@ -1,5 +1,6 @@
 import type { ForeignGuest, SharedVmids } from '../../core/backups/backup-owner.ts';
 import type { RemoteStorage } from '../../core/backups/backups.ts';
+import { pbsOriginOf } from '../../core/backups/pbs.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { ClusterConnection, ClusterReader, Guest } from '../../core/cluster/cluster.ts';
@@ -9,7 +10,6 @@ import type { Store } from '../../core/store/store.ts';
 import { outsideDeadline } from '../../core/waiting/bystanders.ts';
 import { BYSTANDER_PATIENCE_MS } from '../../core/waiting/deadline.ts';
 import { within } from '../../core/waiting/within.ts';
-import { pbsOriginOf } from '../known-backups/backup-server.ts';
 
 export interface NeighbourParts {
   readonly clusters: readonly ClusterConnection[];

@@ -6,6 +6,7 @@ import type { BasicParts } from '../../config/basic-parts.ts';
 import { botHome } from '../../config/bot-home.ts';
 import type { Config } from '../../config/schema.ts';
 import type { NodeOrders } from '../../core/alerts/keep-off.ts';
+import { isServerOf } from '../../core/backups/pbs.ts';
 import type { PlanCheck } from '../../core/changes/check.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import { PLATFORMS } from '../../core/chat/platforms.ts';
@@ -24,7 +25,6 @@ import { readStoreDoubt } from '../../core/store/store-doubt.ts';
 import type { SystemReport } from '../../core/systems/systems.ts';
 import { findZfsCopyReport } from '../../core/systems/zfs-copies.ts';
 import type { OnLongWait } from '../../core/waiting/deadline.ts';
-import { isServerOf } from '../../monitoring/known-backups/backup-server.ts';
 import { readPlansUnderWay, readSetEarlier } from '../under-way.ts';
 import { readNodeOutage } from './outages.ts';
 

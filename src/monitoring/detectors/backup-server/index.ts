@@ -1,5 +1,7 @@
 import { z } from 'zod';
 import type { DetectedNews, Detector, DetectorWorld, Observation } from '../../../core/alerts/news.ts';
+import { isServerOf } from '../../../core/backups/pbs.ts';
+import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { isWebhookEndpoint, readNotification } from '../notification-text.ts';
 import { decodePathPart, pathWithoutQuery, readableRows, strictName, strictText } from '../read-answers.ts';
@@ -42,7 +44,8 @@ import {
 import { endLossOfNewDatastores, forgetFailedBefore, rememberFailed } from './shared-damage.ts';
 import { parseKnownSnapshotName } from './snapshots.ts';
 import { forgetSurveysExcept, noteSurveyed, reportUnknownDamage } from './survey.ts';
-import { notePbsContent, relistDoubtedTargets } from './sync-targets.ts';
+import { compareSyncEnds } from './sync-copies.ts';
+import { notePbsContent, notePbsGroups, relistDoubtedTargets } from './sync-targets.ts';
 import { pbsLogEndpoint, readPbsLog } from './task-log.ts';
 import { takeNewPbsRuns, unescapePbsTaskId } from './tasks.ts';
 
@@ -54,7 +57,8 @@ import { takeNewPbsRuns, unescapePbsTaskId } from './tasks.ts';
 const TASKS_PATH = /^\/nodes\/[^/]+\/tasks$/;
 const LOG_PATH = /^\/nodes\/[^/]+\/tasks\/([^/]+)\/log$/;
 const DATASTORES_PATH = /^\/status\/datastore-usage$/;
-const CONTENT_PATH = /^\/admin\/datastore\/([^/]+)\/(snapshots|namespace)$/;
+const CONTENT_PATH = /^\/admin\/datastore\/([^/]+)\/(snapshots|groups|namespace)$/;
+const REMOTES = '/config/remote';
 const SETTINGS_PATH = /^\/admin\/datastore$/;
 const ALL_PATHS = [TASKS_PATH, LOG_PATH, DATASTORES_PATH, CONTENT_PATH, PBS_JOBS_PATH, SETTINGS_PATH];
 
@@ -74,6 +78,9 @@ export const pbsDetector: Detector<PbsMemory> = {
     unread: {},
     answered: {},
     namespaces: {},
+    namespacesAt: {},
+    remotes: {},
+    opened: {},
     surveyed: {},
     jobs: {},
     jobsListed: {},
@@ -83,12 +90,17 @@ export const pbsDetector: Detector<PbsMemory> = {
     contents: {},
   },
   readsEndpoint: (endpoint) =>
-    isWebhookEndpoint(endpoint) || ALL_PATHS.some((pattern) => pattern.test(pathWithoutQuery(endpoint))),
+    isWebhookEndpoint(endpoint) ||
+    endpoint === REMOTES ||
+    ALL_PATHS.some((pattern) => pattern.test(pathWithoutQuery(endpoint))),
   readAnswer(memory, observation, world) {
     const { endpoint, via } = observation;
     if (isWebhookEndpoint(endpoint)) return seeMail(memory, observation, world);
     if (!via.startsWith('pbs:')) return [];
     const news = seeAnswer(memory, via.slice('pbs:'.length), observation, world);
+    if (/^\/(admin\/(sync|datastore\/)|config\/)/.test(endpoint))
+      for (const state of Object.values(memory.jobs).filter(({ job }) => job.work === 'sync'))
+        state.comparison = state.listing && compareSyncEnds(memory, state, world, observation.at);
     relistDoubtedTargets(memory);
     return [
       ...news,
@@ -153,14 +165,15 @@ function seeAnswer(memory: PbsMemory, server: string, observation: Observation, 
   const [, work] = PBS_JOBS_PATH.exec(path) ?? [];
   const [, datastore, content] = CONTENT_PATH.exec(path) ?? [];
   const query = new URLSearchParams(endpoint.slice(path.length));
-  if (path.startsWith('/admin/') || query.has('running')) noteAnswered(memory, server, endpoint, at);
+  if (/^\/(admin|config)\//.test(path) || query.has('running')) noteAnswered(memory, server, endpoint, at);
+  if (list && path === REMOTES) memory.remotes[server] = findConfiguredRemotes(list, world);
   if (status === 0 && DATASTORES_PATH.test(path)) notePbsSilence(memory, server, at);
   // A server before 3.2 has no list of garbage collections.
   if (work === 'gc' && status === 404) memory.jobsListed[`${server}/gc`] = at;
   if (datastore) noteSurveyed(memory, { server, datastore }, observation);
   if (datastore && content === 'namespace') return seeNamespaces(memory, { server, datastore }, list, at, isVisible);
-  if (list && SETTINGS_PATH.test(path)) notePbsDatastores(memory, server, list, at, isVisible);
-  if (!list || SETTINGS_PATH.test(path)) return [];
+  if (list && SETTINGS_PATH.test(path)) notePbsDatastores(memory, server, list, at);
+  if (!list || SETTINGS_PATH.test(path) || path === REMOTES) return [];
 
   if (work) {
     const jobs = { server, work: work as PbsJobType, query, data: list };
@@ -177,6 +190,10 @@ function seeAnswer(memory: PbsMemory, server: string, observation: Observation, 
     const namespaces = seesAllNamespaces ? (memory.namespaces[pbsDatastoreKey(place)] ?? ['']) : [];
     const namespace = query.get('ns') ?? '';
     const seesAllOwners = isVisible(namespaceAclPath(datastore, namespace));
+    if (content === 'groups') {
+      if (seesAllOwners) notePbsGroups(memory.contents[pbsDatastoreKey(place)]?.[namespace], list, at);
+      return [];
+    }
     if (seesAllOwners && !query.has('backup-type')) notePbsContent(memory, place, namespace, list, at);
     rememberFailed(memory, place, failedBackupsIn(namespace, list), at);
     const changes = changeDatastoreDamage(memory, place, at, (damage) =>
@@ -193,6 +210,17 @@ function seeAnswer(memory: PbsMemory, server: string, observation: Observation, 
   return seeDatastores(memory, server, list, at, isVisible);
 }
 
+const RemoteRow = z.object({ name: strictName, host: strictName, port: maybe(num), fingerprint: maybe(strictName) });
+
+function findConfiguredRemotes(data: readonly unknown[], { limits }: DetectorWorld): Record<string, string> {
+  const found = readableRows(RemoteRow, data).flatMap(({ name, host, port = 8007, fingerprint = '' }) => {
+    const settings = { server: host, port: String(port), fingerprint };
+    const match = Object.entries(limits.pbsAddresses ?? {}).find(([, server]) => isServerOf({ settings }, server));
+    return match ? [[name, match[0]] as const] : [];
+  });
+  return Object.fromEntries(found);
+}
+
 function noteAnswered(memory: PbsMemory, server: string, endpoint: string, at: number): void {
   const recent = Object.entries(memory.answered).filter(([, answeredAt]) => at - answeredAt < LIST_PBS_EVERY);
   memory.answered = { ...Object.fromEntries(recent), [`${server} ${endpoint}`]: at };
@@ -207,7 +235,9 @@ function seeTaskLog(memory: PbsMemory, server: string, upid: string, answer: Obs
   const damaged = log.damaged.map((name) => ({ name, upid }));
   if (run) rememberFailed(memory, run, damaged, run.at);
   const task = readUpid(upid);
-  if (!task || log.passed.length === 0) return run ? seePbsRunLog(memory, run, log) : [];
+  // The log of a job does not say in which namespace a backup has passed.
+  if (!task || task.type === 'verificationjob' || log.passed.length === 0)
+    return run ? seePbsRunLog(memory, run, log) : [];
 
   const [datastore = ''] = task.id.split(':');
   const place = { server, datastore };
@@ -232,18 +262,28 @@ function seeDatastores(
   at: number,
   isVisible: IsVisible,
 ): DetectedNews[] {
-  const datastores = readableRows(z.object({ store: strictName }), data).map(({ store }) => store);
+  const rows = readableRows(z.object({ store: strictName, total: maybe(num) }), data);
+  const datastores = rows.map(({ store }) => store);
   for (const datastore of datastores) upgradeOldPbsAlerts(memory, server, datastore);
   if (datastores.length < data.length) return [];
   notePbsMounts(memory, server, data, at);
+  // Jobs are listed more seldom than datastores, and must not be judged by a state that is over.
+  const opened = rows
+    .flatMap(({ store, total }) => (total === undefined ? [] : store))
+    .sort()
+    .join();
+  if (opened !== memory.opened[server]) memory.answered = {};
+  memory.opened[server] = opened;
+  const isRemoved = (datastore: string) => !datastores.includes(datastore) && isVisible(namespaceAclPath(datastore));
+  for (const state of Object.values(memory.jobs))
+    if (state.job.server === server) state.isOrphan = isRemoved(state.job.datastore) || undefined;
   const inSight = datastores.filter((datastore) => isVisible(namespaceAclPath(datastore)));
   forgetSurveysExcept(memory, server, inSight);
-  return endPbsAlertsWithoutProof(memory, at, (alert) => {
-    const { run } = alert;
-    if (run.server !== server || datastores.includes(run.datastore)) return undefined;
-    if (!isVisible(namespaceAclPath(run.datastore))) return undefined;
-    return `Backup server ${server} no longer lists this datastore.`;
-  });
+  return endPbsAlertsWithoutProof(memory, at, ({ run }) =>
+    run.server === server && isRemoved(run.datastore)
+      ? `Backup server ${server} no longer lists this datastore.`
+      : undefined,
+  );
 }
 
 function seeNamespaces(
@@ -256,6 +296,7 @@ function seeNamespaces(
   const listed = readableRows(z.object({ ns: strictText }), data).map(({ ns }) => ns);
   const isWholeList = listed.length > 0 && listed.length === data?.length;
   memory.namespaces[pbsDatastoreKey(place)] = isWholeList ? listed : [];
+  memory.namespacesAt[pbsDatastoreKey(place)] = at;
   if (!isWholeList) return [];
   const isInRemovedNamespace = (backup: string) => {
     const { namespace } = parseKnownSnapshotName(backup);
@@ -274,10 +315,19 @@ export function pbsLogsToAsk(memory: PbsMemory, server: string): string[] {
   return [...pbsJobLogsToAsk(memory, server), ...ofEndedRuns];
 }
 
-/** Returns the endpoints of the lists that show whether damaged backups are still there. */
+/** Returns the endpoints of the lists that show whether damaged backups are still there, and overdue copies have come. */
 export function pbsListsToAsk(memory: PbsMemory, server: string, at: number): string[] {
   const { troubles = [], namespaces = {} } = memory;
   const endpoints = new Set<string>();
+  // The daily lists suffice until a copy is overdue. Then the groups of its namespace are listed after each run.
+  for (const { job, row, comparison, success } of Object.values(memory.jobs)) {
+    if (job.server === server && row?.remote) endpoints.add(REMOTES);
+    for (const list of comparison?.lists ?? []) {
+      if (list.server !== server || isUnmounted(memory, list) || list.at >= (success?.seenAt ?? 0)) continue;
+      const path = list.exists ? `groups${list.ns && `?ns=${encodeURIComponent(list.ns)}`}` : 'namespace';
+      endpoints.add(`/admin/datastore/${encodeURIComponent(list.datastore)}/${path}`);
+    }
+  }
   for (const { run, damage } of troubles) {
     if (run.server !== server || !damage || isUnmounted(memory, run)) continue;
     const base = `/admin/datastore/${encodeURIComponent(run.datastore)}`;

@@ -5,7 +5,8 @@ import { maybe } from '../../../core/pve/answers/fields.ts';
 import { longestPauseBetweenRuns } from '../../../core/pve/calendar-event.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { readableRows, strictName } from '../read-answers.ts';
-import { aclPathsOfJob, type JobList, namespaceAclPath, type PbsJobRow, readPbsJobRows } from './jobs.ts';
+import type { PbsJobRow } from './job-row.ts';
+import { aclPathsOfJob, type JobList, namespaceAclPath, readPbsJobRows } from './jobs.ts';
 import {
   isUnmounted,
   LIST_PBS_EVERY,
@@ -16,6 +17,7 @@ import {
   type PbsJobState,
   type PbsMemory,
   type PbsRun,
+  pbsDatastoreKey,
   pbsJobKey,
   REMEMBER_PBS_RUNS_FOR,
 } from './memory.ts';
@@ -28,6 +30,7 @@ import { readPbsRuns, readRunningPbsTasks } from './tasks.ts';
 const CATCHES_UP_WITHIN = 5 * MINUTE;
 /** The log of a task is followed once it has run this long. */
 const FOLLOW_LOG_AFTER = HOUR;
+const LINES_UP_TO_GROUP_COUNT = 10;
 /** The task of a prune job does not name its job, so only the list of jobs tells of those. */
 const TASK_OF_NAMED_JOB = /:(syncjob|verificationjob|garbage_collection):/;
 
@@ -47,6 +50,7 @@ const asJobRun = ({ upid, startedAt, at, reason, damaged }: PbsRun): PbsJobRun =
 function noteRun(state: PbsJobState, run: PbsJobRun, at: number): void {
   const { last, success } = state;
   const { endedAt } = run;
+  if (endedAt !== undefined && endedAt <= (state.resetAt ?? -1)) return;
   // A time in the future comes from a clock that has been set right since.
   const isOlder = (time: number, known = 0) => time < known && known <= at + HOUR;
   if (endedAt !== undefined && !run.error && endedAt !== success?.endedAt && !isOlder(endedAt, success?.endedAt))
@@ -102,14 +106,15 @@ export function notePbsJobList(
     if (state.job.work !== work || listed.includes(state)) continue;
     // A datastore that cannot be opened is missing from the list of garbage collections.
     const isOmitted = work === 'gc' || (state.way?.startsWith('to ') && !query.has('sync-direction'));
-    if (!isOmitted && state.aclPaths.every(isVisible)) delete state.listing;
+    if (!isOmitted && state.aclPaths.every(isVisible)) state.listing = state.row = undefined;
     const lastSeenAt = Math.max(state.listing?.at ?? 0, state.last?.endedAt ?? 0);
     const isInUse = isPbsJobRunning(state) || latePbsJobKey(key) in memory.late;
     if (!isInUse && at - lastSeenAt > REMEMBER_PBS_RUNS_FOR) delete memory.jobs[key];
   }
 }
 
-function noteJobRow(memory: PbsMemory, { server, work }: JobList, row: PbsJobRow, at: number): PbsJobState {
+function noteJobRow(memory: PbsMemory, list: JobList, row: PbsJobRow, at: number): PbsJobState {
+  const { server, work } = list;
   const { store: datastore = 'unknown', ns = '', remote, 'remote-store': otherStore = '', schedule } = row;
   const name = work === 'gc' ? '' : row.id;
   const job: NamedPbsJob =
@@ -127,7 +132,22 @@ function noteJobRow(memory: PbsMemory, { server, work }: JobList, row: PbsJobRow
       ? undefined
       : { namespace: ns, owner: row.owner ?? 'root@pam', isVerifiedOnly: row['verified-only'] };
   }
-  for (const run of runsInRow(server, row)) noteRun(state, run, at);
+  state.row = row;
+  const runs = runsInRow(server, row);
+  // A server never forgets the last run of a job, unless the job or the whole server was made anew.
+  if (state.hasListedRun && runs.length === 0 && !isPbsJobRunning(state)) {
+    memory.jobs[key] = { job, aclPaths: state.aclPaths, resetAt: Math.max(at, state.last?.endedAt ?? 0) };
+    delete memory.held[pbsJobKey(job)];
+    delete memory.surveyed[pbsDatastoreKey(job)];
+    return noteJobRow(memory, list, row, at);
+  }
+  state.hasListedRun = runs.length > 0;
+  for (const run of runs) noteRun(state, run, at);
+  if (state.listing && (!schedule || row.disable) && state.last?.error) {
+    state.resetAt = Math.max(at, state.last.endedAt ?? 0);
+    delete state.last;
+    delete memory.held[pbsJobKey(job)];
+  }
 
   // During a run and after a failure, the server names the run after the one that is owed.
   const isNextRunOwed = row['last-run-state'] === 'OK' || !(state.last ?? state.success);
@@ -186,40 +206,33 @@ export function notePbsMounts(memory: PbsMemory, server: string, data: readonly 
   for (const [, state] of statesOfServer(memory, server)) {
     if (!isUnmounted(memory, state.job) || unmounted.includes(state.job.datastore)) continue;
     state.waitsUntil = at + Math.min(state.listing?.pause ?? 0, DAY) + PBS_JOB_GRACE;
-    memory.answered = {};
   }
   memory.unmounted[server] = unmounted;
 }
 
 const DatastoreRow = z.object({ store: strictName, maintenance: maybe(strictName) });
 
-/** Takes in the list of datastores. The jobs of one that was removed are forgotten. */
-export function notePbsDatastores(
-  memory: PbsMemory,
-  server: string,
-  data: readonly unknown[],
-  at: number,
-  isVisible: (path: string) => boolean,
-): void {
+/** Takes in the list of datastores. It says which are in maintenance mode. */
+export function notePbsDatastores(memory: PbsMemory, server: string, data: readonly unknown[], at: number): void {
   const rows = readableRows(DatastoreRow, data);
   if (rows.length < data.length) return;
-  for (const [key, state] of statesOfServer(memory, server)) {
+  for (const [, state] of statesOfServer(memory, server)) {
     const { datastore } = state.job;
     const row = rows.find(({ store }) => store === datastore);
-    if (!row && isVisible(namespaceAclPath(datastore))) delete memory.jobs[key];
     const isPaused = /(^|type=|,)(offline|read-only)(,|$)/.test(row?.maintenance ?? '');
     if (state.pausedSince !== undefined && !isPaused) state.waitsUntil = at + CATCHES_UP_WITHIN;
     state.pausedSince = isPaused ? (state.pausedSince ?? at) : undefined;
   }
 }
 
-/** Returns the logs of tasks that have run for long, and that of each scheduled sync's last success. */
+/** Returns the logs of tasks that have run for long, and that of the last success of each scheduled sync and verification. */
 export function pbsJobLogsToAsk(memory: PbsMemory, server: string): string[] {
   return statesOfServer(memory, server).flatMap(([, state]) => {
     const { job, log, success, listing } = state;
     if (isPbsJobRunning(state)) return log?.awaited ? pbsLogEndpoint(log.upid, log.lines) : [];
-    const isUnchecked = job.work === 'sync' && listing && !success?.isLogRead;
-    return isUnchecked && success?.upid ? pbsLogEndpoint(success.upid) : [];
+    if (!listing || !success?.upid || success.isLogRead || success.upid in memory.unread) return [];
+    if (job.work === 'verify') return pbsLogEndpoint(success.upid, 0, LINES_UP_TO_GROUP_COUNT);
+    return job.work === 'sync' ? pbsLogEndpoint(success.upid) : [];
   });
 }
 

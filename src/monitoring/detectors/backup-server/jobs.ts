@@ -1,9 +1,10 @@
-import { z } from 'zod';
-import { flag, maybe, num } from '../../../core/pve/answers/fields.ts';
+import { maybe } from '../../../core/pve/answers/fields.ts';
 import { taskSucceeded } from '../../../core/pve/upid.ts';
 import { readableRows, strictName } from '../read-answers.ts';
+import { JobRow, type PbsJobRow } from './job-row.ts';
 import {
   alertsOfDatastore,
+  isAlertOf,
   isPbsListDue,
   latePbsJobKey,
   type NamedPbsJob,
@@ -37,26 +38,6 @@ export interface JobList {
   readonly data: readonly unknown[];
 }
 
-const JobRow = z.object({
-  id: strictName,
-  disable: maybe(flag),
-  'last-run-upid': maybe(strictName),
-  'last-run-state': maybe(strictName),
-  'last-run-endtime': maybe(num),
-  'next-run': maybe(num),
-  schedule: maybe(strictName),
-  store: maybe(strictName),
-  ns: maybe(strictName),
-  remote: maybe(strictName),
-  'remote-store': maybe(strictName),
-  'sync-direction': maybe(strictName),
-  'verified-only': maybe(flag),
-  owner: maybe(strictName),
-  /** The last garbage collection that ran to its end. */
-  upid: maybe(strictName),
-});
-export type PbsJobRow = z.output<typeof JobRow>;
-
 const CollectionRow = JobRow.extend({ id: maybe(strictName), store: strictName });
 
 export function readPbsJobRows({ work, data }: JobList): PbsJobRow[] {
@@ -88,7 +69,7 @@ export function takeLastPbsRuns(memory: PbsMemory, list: JobList): PbsRun[] {
   return runs.sort((a, b) => a.at - b.at);
 }
 
-/** A job that was removed or disabled will never work again, so its alert ends. The damage that it found stays. */
+/** A job that was removed or switched off will never work again, so its alert ends. The damage that it found stays. */
 export function endAlertsOfRemovedJobs(
   memory: PbsMemory,
   { server, work, query, data }: JobList,
@@ -96,9 +77,13 @@ export function endAlertsOfRemovedJobs(
   isVisible: (path: string) => boolean,
 ) {
   const jobs = readableRows(JobRow, data);
-  if (jobs.length < data.length) return [];
   return endPbsAlertsWithoutProof(memory, at, (alert) => {
     const { run, way } = alert;
+    const states = Object.values(memory.jobs).filter(({ job }) => isAlertOf(alert, job));
+    const isReset = states.length > 0 && states.every(({ resetAt = -1 }) => resetAt >= run.at);
+    if (isReset && !alert.damage && !alert.withMissingChunks)
+      return states[0]?.listing ? 'The job was set up anew.' : 'The job was disabled, or its schedule was removed.';
+    if (jobs.length < data.length) return undefined;
     const names = failingJobNames(alert);
     if (run.server !== server || run.work !== work || names.length === 0) return undefined;
     if ((query.get('store') ?? run.datastore) !== run.datastore) return undefined;
@@ -141,5 +126,10 @@ export function aclPathsOfPbsAlerts({ troubles, jobs, late }: PbsMemory, server:
       ...aclPathsOfJob(run),
       ...(damage?.backups ?? []).map((name) => namespaceAclPath(run.datastore, parseKnownSnapshotName(name).namespace)),
     ]);
-  return [...new Set([...paths, ...ofLateJobs].map((path) => path.replace(/\/\*$/, '')))];
+  // A namespace with the role NoAccess is left out of its list, and would look like a copy that was never made.
+  const ofCopies = Object.values(jobs)
+    .flatMap(({ comparison }) => comparison?.lists ?? [])
+    .filter((list) => list.server === server && !list.exists)
+    .map(({ datastore, ns }) => namespaceAclPath(datastore, ns));
+  return [...new Set([...paths, ...ofLateJobs, ...ofCopies].map((path) => path.replace(/\/\*$/, '')))];
 }

@@ -4,7 +4,7 @@ import { type DetectedNews, type DetectorWorld, NO_LONGER_SEEN, PROVEN_WELL } fr
 import type { Advice, CardText, CardTextPart } from '../../../core/chat/card.ts';
 import { describeSchedule } from '../../../core/pve/calendar-event.ts';
 import { cardText, cardTextAsString } from '../../../core/text/card-text.ts';
-import { capitalize } from '../../../core/text/format.ts';
+import { capitalize, countOf, listFirstNames } from '../../../core/text/format.ts';
 import { quoted, timePart } from '../../../core/text/parts.ts';
 import { type Trouble, type TroubleEnd, trackTroubles } from '../../systems/tracking.ts';
 import {
@@ -16,14 +16,14 @@ import {
   pbsJobKey,
   type ToldPbsProblem,
 } from './memory.ts';
-import { describeDatastore, JOB_TITLE, jobName, NEWS_KIND, runFacts } from './news.ts';
-import { judgePbsJob, PBS_PROBLEMS, type PbsJudgement } from './outcomes.ts';
+import { describeDatastore, JOB_TITLE, jobName, MAX_GROUPS_ON_CARD, NEWS_KIND, runFacts } from './news.ts';
+import { judgePbsJob, missedGroupsOf, PBS_PROBLEMS, type PbsJudgement } from './outcomes.ts';
 
 /** Posts each bad outcome of a job that no failed run has told of: it hangs, was not started, or copies nothing. */
 
 const RULES = {
   kinds: { bad: 'backup-server-job-late', ok: 'backup-sync-finished' },
-  postsAgainOn: ['problem', 'lastSuccessAt'],
+  postsAgainOn: ['problem', 'lastSuccessAt', 'groups'],
   hasNoDuration: true,
 } as const;
 
@@ -31,6 +31,8 @@ const TITLE_WORDS: Partial<Record<PbsProblem, string>> = {
   hangs: 'HANGS',
   failed: 'FAILED',
   'found-nothing': 'copies NOTHING',
+  'verifies-nothing': 'checks NOTHING',
+  'not-copied': 'INCOMPLETE',
   'old-target': 'copies NOTHING new',
   'empty-target': 'target is EMPTY',
 };
@@ -45,22 +47,26 @@ export function trackLatePbsJobs(memory: PbsMemory, world: DetectorWorld, at: nu
   const troubles = [...judged].flatMap(([key, { state, judgement }]) =>
     judgement?.problem ? troubleOf(key, state, judgement.problem, judgement, world, at) : [],
   );
-  function endOf(told: ToldPbsProblem, { key }: { readonly key: string }): TroubleEnd | undefined {
+  function endOf(
+    told: ToldPbsProblem,
+    { key, since }: { readonly key: string; readonly since: number },
+  ): TroubleEnd | undefined {
     const { state, judgement } = judged.get(key) ?? {};
     const { job } = told;
     const end = { kind: NEWS_KIND[job.work].ok, jobId: jobName(job), facts: runFacts(job) };
     const hasSucceeded = !state?.listing && (state?.success?.endedAt ?? 0) > (told.lastSuccessAt ?? Infinity);
+    const title = `late ${JOB_TITLE[job.work].toLowerCase()} of ${describeDatastore(job)}`;
+    const unseen = (why: string) => ({ ...end, ...NO_LONGER_SEEN, ...worded(title, [why]) });
+    if (state?.isOrphan) return unseen('The datastore was removed.');
+    if (state?.listing && since <= (state.resetAt ?? -1)) return unseen('The job was set up anew.');
+    if (told.problem === 'not-copied' && judgement?.state === 'good' && state?.comparison?.whyNot)
+      return unseen(`The copy is no longer compared: ${state.comparison.whyNot}.`);
     if (judgement?.state === 'good' || hasSucceeded)
       return { ...end, ...PROVEN_WELL, ...worded(`${JOB_TITLE[job.work]} OK: ${describeDatastore(job, state?.way)}`) };
-    const title = `late ${JOB_TITLE[job.work].toLowerCase()} of ${describeDatastore(job)}`;
     if (told.problem === 'not-run' && isUnmounted(memory, job))
-      return {
-        ...end,
-        ...NO_LONGER_SEEN,
-        ...worded(title, ['The datastore is not mounted, so its jobs are skipped.']),
-      };
+      return unseen('The datastore is not mounted, so its jobs are skipped.');
     if (state?.listing || judgement?.state === 'unknown') return undefined;
-    return { ...end, ...NO_LONGER_SEEN, ...worded(title, ['The job was removed, or has no schedule.']) };
+    return unseen('The job was removed, or has no schedule.');
   }
   return trackTroubles<ToldPbsProblem>(RULES, memory.late, { troubles, endOf }, at);
 }
@@ -76,7 +82,10 @@ function troubleOf(
   const { job, way, success, listing } = state;
   const { server, datastore, work } = job;
   const time = (seconds: number) => timePart(seconds, world.limits.zone);
-  const isAboutCopies = ['found-nothing', 'old-target', 'empty-target'].includes(problem);
+  const isAboutCopies = ['found-nothing', 'verifies-nothing', 'not-copied', 'old-target', 'empty-target'].includes(
+    problem,
+  );
+  const groups = problem === 'not-copied' ? missedGroupsOf(state) : undefined;
   let age: CardText = success
     ? cardText`Last successful run: ${time(success.endedAt)}.`
     : 'No successful run is known.';
@@ -86,7 +95,8 @@ function troubleOf(
   return {
     key,
     // Each run of a sync that copies nothing is a success, and no news.
-    told: { job, problem, lastSuccessAt: isAboutCopies ? undefined : (success?.endedAt ?? 0) },
+    told: { job, problem, lastSuccessAt: isAboutCopies ? undefined : (success?.endedAt ?? 0), groups },
+    parts: groups,
     severity: work === 'sync' && problem !== 'runs-long' ? 'error' : 'warning',
     jobId: jobName(job),
     explainedBy: [pbsJobKey(job), ALERT_KEYS.datastore.of({ server, datastore })],
@@ -114,6 +124,17 @@ function explain(state: PbsJobState, problem: PbsProblem, time: (seconds: number
       return `${name} has not succeeded again yet.`;
     case 'found-nothing':
       return `${name} ends with OK, but finds no backups at its source.`;
+    case 'verifies-nothing':
+      return `${name} ends with OK, but finds none of the backups in this datastore.`;
+    case 'not-copied': {
+      const missed = missedGroupsOf(state);
+      const oldest = Math.min(...missed.map((group) => state.comparison?.behind?.[group]?.copyAt ?? 0));
+      const groups = `${countOf(missed.length, 'group')}: ${listFirstNames(missed, MAX_GROUPS_ON_CARD)}`;
+      const age = oldest ? cardText`The oldest copy is from ${time(oldest)}.` : 'At least one has no copy at all.';
+      const only = (['verified', 'encrypted'] as const).filter((kind) => state.row?.[`${kind}-only`]);
+      const filter = only.length > 0 ? ` The job copies only ${only.join(' and ')} backups.` : '';
+      return cardText`${name} ends with OK, but has not copied the newest backups of ${groups}. ${age}${filter}`;
+    }
     case 'old-target':
       if (state.target?.isVerifiedOnly)
         return `${name} brings no new backups. It copies only those that were verified at its source.`;
@@ -130,6 +151,9 @@ function adviceFor(problem: PbsProblem, server: string): Advice | undefined {
   if (problem === 'hangs')
     return advice('stop-task', `check the task ${where}. If it is stuck, stop it and run it again.`);
   if (problem === 'not-run' || problem === 'empty-target') return advice('run-job', `run it by hand ${where}.`);
+  if (problem === 'verifies-nothing') return advice('check-source', `check the job's namespace and depth ${where}.`);
+  if (problem === 'not-copied')
+    return advice('check-source', `check the job's options ${where}, and that its user may read these groups.`);
   if (problem === 'failed' || problem === 'runs-long') return advice('read-task-log', `read the task log ${where}.`);
   return advice(
     'check-source',

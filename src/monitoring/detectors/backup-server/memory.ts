@@ -1,6 +1,8 @@
 import type { FactsToReport } from '../../../core/alerts/news-kinds.ts';
+import type { CopiedGroups } from '../../../core/alerts/outcome.ts';
 import { DAY, HOUR, MINUTE } from '../../../core/basics/time-units.ts';
 import type { OpenTroubles } from '../../systems/tracking.ts';
+import type { PbsJobRow } from './job-row.ts';
 
 /** What monitoring stores about backup servers. It is plain JSON, and times are epoch seconds. */
 
@@ -93,6 +95,25 @@ export interface PbsJobRun {
   readonly error?: string;
 }
 
+export type PbsNamespace = PbsDatastore & { readonly ns: string };
+
+export interface SyncComparison {
+  readonly whyNot?: string;
+  /** When both of its ends were first known, and when their backups were. */
+  readonly since?: number;
+  readonly firstListedAt?: number;
+  readonly counts?: CopiedGroups;
+  /**
+   * By `namespace/group`, the first backup that was seen at the source and is newer than the copy. It is missed once both
+   * ends were listed after a run that had to bring it.
+   */
+  readonly behind?: Record<string, Lag>;
+  /** The lists that show whether those backups have arrived. */
+  readonly lists?: readonly (PbsNamespace & { readonly exists: boolean; readonly at: number })[];
+}
+
+type Lag = { backupAt: number; seenAt: number; runSeenAt?: number; copyAt?: number; isMissed?: boolean };
+
 /** What the lists of jobs and tasks last showed of one job. */
 export interface PbsJobState {
   readonly job: NamedPbsJob;
@@ -104,6 +125,13 @@ export interface PbsJobState {
   /** Only for an enabled job with a schedule. It was first listed `since`, and last `at`. */
   listing?: { since: number; at: number; schedule: string; pause: number; nextRun?: number };
   isWithoutSchedule?: true;
+  row?: PbsJobRow;
+  /** Its datastore was removed. */
+  isOrphan?: boolean;
+  comparison?: SyncComparison;
+  hasListedRun?: boolean;
+  /** The job was switched off or made anew at this time, so earlier runs no longer count. */
+  resetAt?: number;
   last?: PbsJobRun;
   success?: PbsJobRun & { readonly endedAt: number; readonly seenAt: number; isLogRead?: true; isRelisted?: true };
   /** The log of the running task. `awaited` spans the polls in which it was asked for and not received. */
@@ -112,7 +140,7 @@ export interface PbsJobState {
   waitsUntil?: number;
   /** Its datastore has been in maintenance mode since then. */
   pausedSince?: number;
-  /** The last successful sync saw no backup group at its source. */
+  /** The last successful sync or verification saw no backup group. */
   foundNothing?: boolean;
 }
 
@@ -123,6 +151,8 @@ export type PbsProblem =
   | 'failed'
   | 'no-success'
   | 'found-nothing'
+  | 'verifies-nothing'
+  | 'not-copied'
   | 'old-target'
   | 'empty-target';
 
@@ -131,6 +161,7 @@ export interface ToldPbsProblem {
   readonly problem: PbsProblem;
   /** Only a later success ends the alert. Undefined where the job succeeds, and its copies are the problem. */
   readonly lastSuccessAt?: number;
+  readonly groups?: readonly string[];
 }
 
 export interface BackupsOfOwner {
@@ -142,11 +173,20 @@ export interface BackupsOfOwner {
   readonly advance?: { readonly at: number; readonly steps: readonly number[] };
 }
 
+/** The newest finished backup of each group, such as `vm/101`. */
+export interface GroupList {
+  readonly at: number;
+  readonly byName: Record<string, { newestAt: number; isEncrypted?: boolean }>;
+}
+
 /** The backups of one namespace, as listed `at`. */
 interface NamespaceContent {
   readonly at: number;
   readonly owners: readonly BackupsOfOwner[];
   readonly hadBackups?: boolean;
+  /** Each list since then had backups. */
+  readonly filledSince?: number;
+  groups?: GroupList;
 }
 
 export interface PbsMemory {
@@ -172,6 +212,11 @@ export interface PbsMemory {
   answered: Record<string, number>;
   /** The namespaces of each `server/datastore`. An empty list means that they could not be read. */
   namespaces: Record<string, string[]>;
+  namespacesAt: Record<string, number>;
+  /** For each server, those of its remotes that are servers in the config, with their names there. */
+  remotes: Record<string, Record<string, string>>;
+  /** For each server, the datastores that it can open. */
+  opened: Record<string, string>;
   /** For each `server/datastore`, when each list of its content was last answered. */
   surveyed: Record<string, Record<string, number>>;
   jobs: Record<string, PbsJobState>;
@@ -200,6 +245,12 @@ export const isUnmounted = ({ unmounted }: PbsMemory, { server, datastore }: Pbs
 export function pbsJobKey(job: PbsJob): string {
   const key = `pbs/${pbsDatastoreKey(job)}/${job.work}`;
   return job.id ? `${key}/${job.id}` : key;
+}
+
+/** Prune jobs of one namespace share an alert, which names those that fail. */
+export function isAlertOf({ run, names }: PbsAlert, job: NamedPbsJob): boolean {
+  if (job.name === undefined || names.length === 0) return pbsJobKey(run) === pbsJobKey(job);
+  return run.server === job.server && run.work === job.work && names.includes(job.name);
 }
 
 export const latePbsJobKey = (jobKey: string): string => `${jobKey}/late`;

@@ -34,7 +34,7 @@ export const JOB_TITLE: Readonly<Record<PbsJobType, string>> = {
 };
 
 const MAX_BACKUPS_ON_CARD = 3;
-const MAX_GROUPS_ON_CARD = 8;
+export const MAX_GROUPS_ON_CARD = 8;
 const MAX_BACKUPS_IN_FACTS = 50;
 
 export function describeDatastore(
@@ -150,7 +150,8 @@ function describeReason({ run, damage, warning, groups = [] }: PbsAlert): string
   if (runCount > 1) return `damage found again, in ${runCount} runs so far: their task logs name the backups`;
   const [firstGroup] = groups;
   if (!firstGroup || groups.length < 2) return firstGroup ?? warning ?? run.reason;
-  const others = groups.slice(1).map((group) => group.split(' ')[0]!);
+  const sameReason = firstGroup.slice(firstGroup.indexOf(' '));
+  const others = groups.slice(1).map((group) => (group.endsWith(sameReason) ? group.split(' ')[0]! : group));
   return `${countOf(groups.length, 'group')} not synced: ${firstGroup}; also ${listFirstNames(others, MAX_GROUPS_ON_CARD)}`;
 }
 

@@ -5,15 +5,16 @@ import { DAY, HOUR, MINUTE } from '../../../core/basics/time-units.ts';
 import { wouldBeListed } from '../rights/sight.ts';
 import { isPbsJobRunning } from './job-states.ts';
 import {
+  isAlertOf,
   isUnmounted,
   LIST_PBS_EVERY,
   latePbsJobKey,
   type NamedPbsJob,
   PBS_JOB_GRACE,
-  type PbsAlert,
   type PbsJobState,
   type PbsMemory,
   type PbsProblem,
+  pbsDatastoreKey,
   pbsJobKey,
 } from './memory.ts';
 import { JOB_TITLE, jobName } from './news.ts';
@@ -42,6 +43,8 @@ export const PBS_PROBLEMS: Readonly<Record<PbsProblem, string>> = {
   failed: 'its last run failed',
   'no-success': 'it has not succeeded again yet',
   'found-nothing': 'it finds no backups to copy',
+  'verifies-nothing': 'it finds no backups to verify',
+  'not-copied': 'it does not copy all new backups',
   'old-target': 'its target has no recent backups',
   'empty-target': 'its target has no backups any more',
 };
@@ -77,10 +80,10 @@ export function judgePbsJob(
   at: number,
 ): PbsJudgement | undefined {
   const state = memory.jobs[key];
-  if (!state) return undefined;
+  if (!state || state.isOrphan) return undefined;
   const judgement = judgeState(memory, state, world, at);
-  const told = memory.late[latePbsJobKey(key)]?.told;
-  if (!told || judgement?.problem || judgement?.state === 'unknown') return judgement;
+  const { told, since = 0 } = memory.late[latePbsJobKey(key)] ?? {};
+  if (!told || since <= (state.resetAt ?? -1) || judgement?.problem || judgement?.state === 'unknown') return judgement;
   if (told.problem === 'not-run' && isUnmounted(memory, state.job)) return judgement;
   // Neither a new attempt nor a line in the log ends an alert.
   const hasNoNewSuccess = told.lastSuccessAt !== undefined && (state.success?.endedAt ?? 0) <= told.lastSuccessAt;
@@ -104,7 +107,7 @@ function judgeState(memory: PbsMemory, state: PbsJobState, world: DetectorWorld,
   if (!listing || lateAt === undefined)
     return isPbsJobHidden(state, world) ? { state: 'unknown', why: 'the token may not read its schedule' } : undefined;
 
-  if (success && !last?.error && at < lateAt) return judgeCopies(memory, state);
+  if (success && !last?.error && at < lateAt) return judgeCopies(memory, state, at);
   if (run) return run;
   const limit = Math.max(last?.error ? 0 : lateAt, waitsUntil);
   if (pausedSince !== undefined && at >= limit) {
@@ -146,20 +149,31 @@ function judgeRun({ last, log, success, listing }: PbsJobState, lateAt: number |
   return excusedOrUnread('its running task', Math.min(hangsAt, tooLongAt), at, tooLongAt);
 }
 
-function judgeCopies(memory: PbsMemory, state: PbsJobState): PbsJudgement {
+export const missedGroupsOf = ({ comparison }: PbsJobState) =>
+  Object.keys(comparison?.behind ?? {})
+    .filter((group) => comparison?.behind?.[group]?.isMissed)
+    .sort();
+
+/** A verification may find nothing only if its datastore was empty. */
+function judgeVerification({ contents, namespaces }: PbsMemory, { job, success, foundNothing }: PbsJobState) {
+  const key = pbsDatastoreKey(job);
+  const wasFilled = (namespace: string) => (contents[key]?.[namespace]?.filledSince ?? Infinity) <= success!.startedAt;
+  return foundNothing && namespaces[key]?.some(wasFilled) ? bad('verifies-nothing', success?.endedAt) : GOOD;
+}
+
+function judgeCopies(memory: PbsMemory, state: PbsJobState, at: number): PbsJudgement {
+  if (state.job.work === 'verify') return judgeVerification(memory, state);
   const since = state.success?.endedAt;
+  if (!state.foundNothing && missedGroupsOf(state).length > 0) return bad('not-copied', since);
   const target = checkSyncTarget(memory, state);
+  const { since: foundAt = 0, counts } = state.comparison ?? {};
+  if (target.state === 'old' && !counts && at - foundAt < HOUR)
+    return { state: 'unknown', why: 'its source has not been listed yet' };
   const newestCopyAt = target.state === 'old' ? target.newestAt : undefined;
   if (state.foundNothing) return { ...bad('found-nothing', since), newestCopyAt };
   if (target.state === 'old') return { ...bad('old-target', since), newestCopyAt };
   if (target.state === 'emptied') return bad('empty-target');
   return target.state === 'unread' ? { state: 'unknown', why: 'the backups in its target could not be listed' } : GOOD;
-}
-
-/** Prune jobs of one namespace share an alert, which names those that fail. */
-function isAlertOf({ run, names }: PbsAlert, job: NamedPbsJob): boolean {
-  if (job.name === undefined || names.length === 0) return pbsJobKey(run) === pbsJobKey(job);
-  return run.server === job.server && run.work === job.work && names.includes(job.name);
 }
 
 function describePbsJob({ server, datastore, work, id, name = id }: NamedPbsJob): string {
@@ -185,14 +199,25 @@ function judgeIfAway(memory: PbsMemory, key: string, world: DetectorWorld, at: n
   return { place, verdict };
 }
 
+/** A sync that starts when its disk is plugged in promises no time, but the age of its copy is shown. */
+function describeCopy(memory: PbsMemory, { job, row, listing, comparison }: PbsJobState): Outcome['copy'] {
+  if (listing && comparison) return comparison.whyNot ? { whyNot: comparison.whyNot } : comparison.counts;
+  if (listing || !row?.['run-on-mount']) return undefined;
+  const ends = [job.datastore, row.remote ? '' : (row['remote-store'] ?? '')];
+  const away = ends.find((datastore) => isUnmounted(memory, { ...job, datastore }));
+  return { whyNot: away ? `datastore ${away} is not mounted` : 'it has no schedule', isOnMount: true };
+}
+
 export function backupServerOutcomes(memory: PbsMemory, world: DetectorWorld, at: number): Outcome[] {
   const question = 'backup-server-job';
-  const outcomes = Object.entries(memory.jobs).flatMap(([key, { job, success }]): Outcome | [] => {
-    const judgement = judgePbsJob(memory, key, world, at);
+  const outcomes = Object.entries(memory.jobs).flatMap(([key, state]): Outcome | [] => {
+    const { job, success } = state;
+    const copy = describeCopy(memory, state);
+    const judgement = judgePbsJob(memory, key, world, at) ?? (copy && state.isWithoutSchedule && GOOD);
     if (!judgement) return [];
     const { problem: _, since: __, newestCopyAt: ___, ...verdict } = judgement;
     const backupServer = { server: job.server, datastore: job.datastore, job: jobName(job) ?? undefined };
-    const about = { subject: describePbsJob(job), backupServer, lastSuccessAt: success?.endedAt };
+    const about = { subject: describePbsJob(job), backupServer, lastSuccessAt: success?.endedAt, copy };
     const ifAway =
       verdict.state === 'good' || verdict.state === 'bad' ? undefined : judgeIfAway(memory, key, world, at);
     return { question, alertKey: latePbsJobKey(key), ...about, ...verdict, ...(ifAway && { ifAway }) };

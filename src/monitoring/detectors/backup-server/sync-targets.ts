@@ -3,11 +3,18 @@ import { DAY, HOUR, WEEK } from '../../../core/basics/time-units.ts';
 import { epochSeconds, maybe, num } from '../../../core/pve/answers/fields.ts';
 import { isAclPathWithin } from '../../../core/site/monitoring-rights.ts';
 import { readableRows, strictName } from '../read-answers.ts';
-import { type BackupsOfOwner, type PbsDatastore, type PbsJobState, type PbsMemory, pbsDatastoreKey } from './memory.ts';
+import {
+  type BackupsOfOwner,
+  type GroupList,
+  type PbsDatastore,
+  type PbsJobState,
+  type PbsMemory,
+  pbsDatastoreKey,
+} from './memory.ts';
 
 /**
- * A sync also succeeds when its source shows nothing new, so its target is checked too. The schedule of the backups at
- * the source is not known, and is taken from the times of those that have arrived.
+ * Keeps what the datastores hold. A sync also succeeds when its source shows nothing new, so where the source cannot be
+ * read, its target is checked alone. The schedule of the backups is then taken from the times of those that have arrived.
  */
 
 /** A backup is named after its start, and is copied only once it has finished. */
@@ -15,7 +22,31 @@ const BACKUP_TAKES = 6 * HOUR;
 const LONGEST_PAUSE = 32 * DAY;
 const STEPS_KEPT = 8;
 
-const SnapshotRow = z.object({ 'backup-time': epochSeconds, owner: maybe(strictName), size: maybe(num) });
+const GROUP = { 'backup-type': maybe(strictName), 'backup-id': maybe(strictName) };
+const SnapshotRow = z.object({
+  ...GROUP,
+  'backup-time': epochSeconds,
+  owner: maybe(strictName),
+  size: maybe(num),
+  files: maybe(z.array(z.object({ 'crypt-mode': maybe(strictName) }))),
+});
+const GroupRow = z.object({ ...GROUP, 'last-backup': epochSeconds, files: z.array(strictName) });
+
+const groupOf = (row: { 'backup-type'?: string; 'backup-id'?: string }) =>
+  [row['backup-type'], row['backup-id']].join('/');
+
+/** A list of groups may name an unfinished backup as the last. That has no manifest, and says nothing new. */
+export function notePbsGroups(content: { groups?: GroupList } | undefined, data: readonly unknown[], at: number): void {
+  const rows = readableRows(GroupRow, data);
+  if (!content?.groups || rows.length < data.length) return;
+  const byName: GroupList['byName'] = {};
+  for (const row of rows) {
+    const known = content.groups.byName[groupOf(row)];
+    const group = row.files.includes('index.json.blob') ? { ...known, newestAt: row['last-backup'] } : known;
+    if (group) byName[groupOf(row)] = group;
+  }
+  content.groups = { at, byName };
+}
 
 export function notePbsContent(
   { contents }: PbsMemory,
@@ -34,7 +65,13 @@ export function notePbsContent(
     return { owner, newestAt: times[0]!, pause: usualPause(times), advance: advanceSince(before, times[0]!, at) };
   });
   const hadBackups = owners.length > 0 || contents[key]?.[namespace]?.hadBackups;
-  contents[key] = { ...contents[key], [namespace]: { at, owners, hadBackups } };
+  const filledSince = owners.length > 0 ? (contents[key]?.[namespace]?.filledSince ?? at) : undefined;
+  const byName: GroupList['byName'] = {};
+  for (const row of finished.sort((a, b) => a['backup-time'] - b['backup-time'])) {
+    const isEncrypted = row.files?.some((file) => file['crypt-mode'] === 'encrypt') || undefined;
+    byName[groupOf(row)] = { newestAt: row['backup-time'], isEncrypted };
+  }
+  contents[key] = { ...contents[key], [namespace]: { at, owners, hadBackups, filledSince, groups: { at, byName } } };
 }
 
 function advanceSince(before: BackupsOfOwner | undefined, newestAt: number, at: number): BackupsOfOwner['advance'] {
@@ -81,6 +118,7 @@ export function checkSyncTarget({ contents, namespaces }: PbsMemory, state: PbsJ
   const all = lists.flatMap(({ owners }) => owners);
   if (all.length === 0 && lists.some(({ hadBackups }) => hadBackups))
     return { state: isReadSince ? 'emptied' : 'unread' };
+  if (state.comparison && !state.comparison.whyNot) return { state: 'recent' };
   // Backups that are made straight into the same namespace have another owner.
   const own = all.filter(({ owner }) => owner === target.owner);
   const copies = own.length > 0 ? own : all;

@@ -24,7 +24,7 @@ export interface PbsLog {
   readonly withMissingChunks: readonly string[];
   /** Nothing went wrong except that backups were locked by an upload or a restore. */
   readonly metOnlyBackupsInUse: boolean;
-  /** A sync found no backup group in any namespace of its source. */
+  /** A sync or a verification found no backup group in any namespace. */
   readonly foundNothing: boolean;
   /** The number of the last line in the answer, and when it was written. */
   readonly lastLine: number;
@@ -38,8 +38,8 @@ export interface PbsLog {
 const MAX_LINES = 5000;
 
 /** Lines are counted from 1. */
-export const pbsLogEndpoint = (upid: string, firstLine = 0): string =>
-  `/nodes/localhost/tasks/${encodeURIComponent(upid)}/log?start=${firstLine}&limit=${MAX_LINES}`;
+export const pbsLogEndpoint = (upid: string, firstLine = 0, limit = MAX_LINES): string =>
+  `/nodes/localhost/tasks/${encodeURIComponent(upid)}/log?start=${firstLine}&limit=${limit}`;
 
 const LogRow = z.object({ n: maybe(num), t: strictText });
 /** The server writes its time in front of each line. */
@@ -69,7 +69,7 @@ export function readPbsLog(data: unknown): PbsLog {
   const [lastTime] = TIMESTAMP.exec(rows.at(-1)?.t ?? '') ?? [];
   const isCut = rows.length >= MAX_LINES;
   const captureAll = (pattern: RegExp) => lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
-  const groupCounts = captureAll(/^found (\d+) groups to sync/i);
+  const groupCounts = captureAll(/^found (\d+) groups( to sync|$)/i);
   return {
     name: captureAll(/^(?:prune job|pull datastore '[^']*' from) '([^']+)'/)[0],
     way: captureAll(/^sync datastore '[^']*' ((?:to|from) '[^']+')/i)[0]?.replaceAll("'", ''),
@@ -116,7 +116,7 @@ const PUSH_ERROR = /Encountered errors: (.+)/;
 function groupNotSynced(line: string, lineBefore: string): string | undefined {
   const [, pulled, error] = /\bsync group (\S+) failed - (.+)$/.exec(line) ?? [];
   if (pulled && error) return `${pulled} failed - ${shortReason(error)}`;
-  const [, skipped, why] = /^Group '([^']+)' (.+), skipping/.exec(line) ?? [];
+  const [, skipped, why] = /^Group '([^']+)' (.+), skip/i.exec(line) ?? [];
   if (skipped && why) return `${skipped} skipped - ${why}`;
   const [, pushed] = /^Failed to push group (\S+) to remote/.exec(line) ?? [];
   const [, reason] = PUSH_ERROR.exec(lineBefore) ?? [];

@@ -151,7 +151,10 @@ describe('a task', () => {
   /** Times, numbers of guests, digests and the details of an error differ from run to run. */
   const linesOf = (rows: Row[]) =>
     rows.map((row) =>
-      String(row['t']).replace(/\d{4}-[\d-]+T[\d:+]+|(?<=ct\/)\d+|[\da-f-]{36,}|(?<=Encountered errors: ).*/g, '…'),
+      String(row['t']).replace(
+        /\d{4}-[\d-]+T[\d:+]+|(?<=ct\/)\d+|(?<=found )\d+(?= groups$)|[\da-f-]{36,}|(?<=Encountered errors: ).*/g,
+        '…',
+      ),
     );
   const workerIn = (upid: string) => upid.split(':').slice(6, 8);
 

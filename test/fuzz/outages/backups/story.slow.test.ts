@@ -19,6 +19,7 @@ const RULES = [
   'green file equals its source',
   'green folder equals its source',
   'guest comes from its newest usable backup',
+  'guest that stops arriving is not called copied',
   'incomplete backup is marked',
   'last backup is guarded',
   'lost owner is told',
@@ -28,6 +29,7 @@ const RULES = [
   'sound backup is listed',
   'unfinished backup does not count',
   'usable backup',
+  'what is called copied can be restored',
 ];
 
 const askedFor = process.env['BASCULE_OUTAGES'];

@@ -53,6 +53,7 @@ export async function playBackups(scenario: Scenario): Promise<OracleReport> {
     await endHindrance();
     await botWatches();
 
+    await world.secondCopy.checkCard(user, oracle);
     await person.listsBackups();
     if (scenario.deletesFailed && world.deletesFailedBackups()) {
       await botWatches();

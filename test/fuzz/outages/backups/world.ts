@@ -12,6 +12,7 @@ import { SeededRandom } from '../../requests/seeded-random.ts';
 import { BEGINNING, StoryWorld } from '../story-world.ts';
 import { type Files, isWithin, readFiles, writeDayOfWork } from './files.ts';
 import { clusterOf, DATASTORE, GUESTS, type Scenario, STORAGES } from './scenario.ts';
+import { SecondCopy } from './second-copy.ts';
 
 export const tokenLinesOf = ({ token }: Scenario) => (token === 'current' ? PBS_TOKEN_LINES : RELEASED_PBS_TOKEN_LINES);
 
@@ -32,6 +33,7 @@ export class BackupWorld extends StoryWorld {
   readonly scenario: Scenario;
   readonly server: SimulatedBackupServer;
   readonly random: SeededRandom;
+  readonly secondCopy: SecondCopy;
   readonly interventions = [];
   /** How each job of the server ends, unless it goes well. */
   readonly endings = new Map<ServerJob, PbsRunOptions>();
@@ -79,6 +81,7 @@ export class BackupWorld extends StoryWorld {
     if (namespace) simulator.world.state.storages.get(STORAGES.server)!.place = { namespace };
     server.serve(simulator.world, STORAGES.server);
     for (const job of SERVER_JOBS) server.jobs.add({ ...job, ignoreVerified: !verifiesAgain });
+    this.secondCopy = new SecondCopy(this);
   }
 
   /** The folder with the container's current files. */
@@ -147,6 +150,7 @@ export class BackupWorld extends StoryWorld {
     for (const { id } of SERVER_JOBS) jobs.run(id, this.endings.get(id));
     for (const volume of this.simulator.world.volumes.filter(({ verification }) => verification?.state === 'failed'))
       for (const chunk of chunksOf(volume)) this.#foundChunks.add(chunk);
+    this.secondCopy.runs();
     for (const happen of this.afterVerification.splice(0)) happen();
     const collection = this.scenario.collectsGarbage
       ? jobs.collectGarbage(DATASTORE, this.endings.get('collection'))

@@ -35,7 +35,8 @@ const isReport = ({ key }: Message) => key.startsWith('digest/');
 const isAboutAlert = ({ key }: Message) => key.startsWith('incident/');
 const isAlarming = ({ card }: Message) => card.tone === 'warning' || card.tone === 'bad';
 /** The first card also says what is good, excused or unknown, which tells nobody of a problem. */
-const NO_ALARM = /waiting for .* until|: unknown \(|\d guests? (run|ha)|(is|are) (current|on schedule)|^Try:/;
+const NO_ALARM =
+  /waiting for .* until|: unknown \(|\d guests? (run|ha)|(is|are) (current|on schedule)|not compared|^Try:/;
 
 function alarmOn({ card }: Message): string {
   const lines = linesOf({ ...card, details: [] }).map(cardTextAsString);

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
-import { DAY } from '../../../../../src/core/basics/time-units.ts';
+import { DAY, MINUTE } from '../../../../../src/core/basics/time-units.ts';
 import { monitorBackupServer } from '../../monitored-backup-server.ts';
+import { JOBS, withJob } from './scheduled-job.ts';
 import { answeringServer, task } from './task-lists.ts';
 
 test('the alert of a job that was removed ends as no longer seen', () => {
@@ -40,4 +41,46 @@ test('a sync that failed weeks ago is posted, and ends when its job is removed b
   server.access.revoke('/remote/far');
   server.jobs.remove('s-1');
   expect(await poll()).toEqual([`unseen ${SYNC}`]);
+});
+
+test.each(['push', 'verify', 'gc'] as const)('the alert of a failed %s ends with its schedule', async (sort) => {
+  const { server, poll, run, jobs, key, outcomes } = await withJob(sort);
+  run();
+  await poll();
+  run({ error: 'EIO' });
+  expect(await poll()).toEqual([`opens ${key}`]);
+  if (sort === 'gc') server.datastore().gcSchedule = undefined;
+  else jobs.add({ ...JOBS[sort], id: 'j' });
+  expect([await poll(), await poll(2 * DAY), outcomes()]).toEqual([[`unseen ${key}`], [], []]);
+});
+
+test('removing a datastore ends the alert of its job and raises none, although the job is still listed', async () => {
+  const { server, poll, run, key } = await withJob('pull');
+  run({ error: 'EIO' });
+  await poll();
+  server.datastores.shift();
+  expect([await poll(MINUTE), await poll()]).toEqual([[`unseen ${key}`], []]);
+});
+
+test('the end of maintenance counts for the jobs in the same poll', async () => {
+  const { server, poll, run, outcomes } = await withJob('prune');
+  run();
+  server.datastore().setMaintenance('offline');
+  await poll();
+  await poll(2 * DAY);
+  server.datastore().setMaintenance(undefined);
+  run();
+  expect([await poll(MINUTE), outcomes()]).toEqual([['ends pbs/vault/main/maintenance/offline'], ['good']]);
+});
+
+test.each([
+  ['failed', { error: 'EIO' }, ''],
+  ['late', {}, '/late'],
+])('a %s job starts anew on a reinstalled server', async (_, options, suffix) => {
+  const { poll, run, jobs, key, outcomes } = await withJob('pull');
+  run(options);
+  expect(await poll(2 * DAY)).toEqual([`opens ${key}${suffix}`]);
+  jobs.remove('j');
+  jobs.add({ ...JOBS.pull, id: 'j', schedule: 'daily' });
+  expect([await poll(), await poll(), outcomes()]).toEqual([[`unseen ${key}${suffix}`], [], ['excused']]);
 });

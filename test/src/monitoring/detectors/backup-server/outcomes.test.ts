@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
+import { checkedLines, summarizeOutcomes } from '../../../../../src/core/alerts/outcome-text.ts';
 import { DAY, HOUR, MINUTE } from '../../../../../src/core/basics/time-units.ts';
+import { cardTextAsString } from '../../../../../src/core/text/card-text.ts';
+import { outcomesIn } from '../../../../../src/monitoring/outcomes.ts';
 import { withJob } from './scheduled-job.ts';
 
 test.each(['pull', 'verify'] as const)('a first %s whose log grows is excused for a week', async (sort) => {
@@ -78,4 +81,38 @@ test('a sync that fails because its datastore is not mounted says so', async () 
   run();
   expect(await poll()).toEqual([`opens ${key}`]);
   expect(watch.news.at(-1)?.text).toContain('is not mounted');
+});
+
+test('a verification that finds no group is posted only if its datastore had backups', async () => {
+  const { poll, run, jobs, server, late } = await withJob('verify');
+  const volumes: object[] = [];
+  const client = { world: { volumes, foreignVolumes: new Map() }, storage: { id: 'pbs', place: { namespace: 'a' } } };
+  server.datastore().serve(client as never);
+  jobs.add({ kind: 'verify', id: 'j', schedule: 'daily', maxDepth: 0 });
+  run();
+  volumes.push({
+    storage: 'pbs',
+    volid: 'pbs:backup/vm/7/1',
+    vmid: 7,
+    format: 'pbs-vm',
+    ctime: 1e9,
+    size: 1,
+    config: '',
+  });
+  expect(await poll()).toEqual([]);
+  expect(run() && (await poll())).toEqual([`opens ${late}`]);
+  jobs.add({ kind: 'verify', id: 'j', schedule: 'daily' });
+  expect(run() && (await poll())).toEqual([`ends ${late}`]);
+});
+
+test('a disk that is synced when it is plugged in is named while it is away, with its last success', async () => {
+  const { poll, run, jobs, server, watch, now } = await withJob('local');
+  jobs.add({ kind: 'sync', id: 'j', remoteStore: 'second', runOnMount: true });
+  run();
+  server.datastore().setMounted(false);
+  expect(await poll(14 * DAY)).toEqual([]);
+  const ofJobs = outcomesIn(watch.memory, now()).filter(({ backupServer }) => backupServer);
+  expect(checkedLines([summarizeOutcomes(ofJobs, { now: 0, zone: 'UTC' }).counts]).map(cardTextAsString)).toEqual([
+    'The copy of sync job j on vault was not compared with its source: datastore main is not mounted. Last success: Fri 11 Dec 14:40 UTC.',
+  ]);
 });

@@ -33,15 +33,22 @@ test.each([
   expect(before.split('\n')[0]).toBe(`Sync FAILED: datastore backups${remote === '-' ? '' : ' with offsite'}`);
 });
 
-test('a sync of which some groups failed names them, and the reason of the first', () => {
+test('a sync of which some groups failed names them, and each reason once', () => {
   const [text] = said('syncjob', 'offsite:mirror:backups:ns:s-1', 'sync failed with some errors.', [
     "sync datastore 'backups' from 'offsite/mirror'",
     'sync group vm/101 failed - owner check failed (a@pbs != b@pbs)',
     'sync group ct/7 failed - connection reset',
+    'sync group ct/8 failed - owner check failed (a@pbs != b@pbs)',
   ]);
   expect(text.split('\n')[1]).toBe(
-    '2 groups not synced: vm/101 failed - owner check failed (a@pbs != b@pbs); also ct/7',
+    '3 groups not synced: vm/101 failed - owner check failed (a@pbs != b@pbs); also ct/7 failed - connection reset, ct/8',
   );
+});
+
+test('a sync that ends with warnings names the groups that it skipped, with the reason', () => {
+  const log = ["group 'vm/7' not owned by remote user 'sync@pbs' on target, skip", 'TASK WARNINGS: 1'];
+  const [text] = said('syncjob', 'offsite:mirror:backups::s-1', 'WARNINGS: 1', log);
+  expect(text.split('\n')[1]).toMatch(/^vm\/7 skipped - not owned by remote user/i);
 });
 
 test('a warning of a sync is quoted also in words that were never seen before', () => {
