@@ -1,4 +1,4 @@
-import { isUsableBackup, REPAIR_ORDER } from '../../src/core/backups/usable-backups.ts';
+import { canStartFrom, isUsableBackup, REPAIR_ORDER } from '../../src/core/backups/usable-backups.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import type { Backup } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
@@ -122,7 +122,9 @@ function suggestVolumes(backups: readonly Backup[]): string {
 }
 
 function lossDangers(backup: Backup, backups: readonly Backup[]): readonly PlanDanger[] {
-  const others = backups.filter((other) => other.volid !== backup.volid && isUsableBackup(other));
+  const others = backups.filter(
+    (other) => other.volid !== backup.volid && isUsableBackup(other) && canStartFrom(other),
+  );
   if (others.length === 0) return [{ code: 'last-backup', says: 'No other usable backup of this guest was found.' }];
   if (others.every(({ at }) => at < backup.at))
     return [{ code: 'newest-backup', says: 'This is the guest’s newest backup.' }];

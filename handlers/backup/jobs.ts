@@ -4,14 +4,15 @@ import { toMs } from '../../src/core/basics/time-units.ts';
 import type { CardText, Table } from '../../src/core/chat/card.ts';
 import type { BackupJob, Guest } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
-import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
+import { unlessFailed } from '../../src/core/failure.ts';
+import { backupJobIncludes, longestGapBetweenRuns } from '../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
-import { describeBackupRetention } from '../../src/core/pve/retention.ts';
+import { describeBackupRetention, historyKeptBy } from '../../src/core/pve/retention.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatDayNear, linesAtMost } from '../../src/core/text/format.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
 import { deletesOnStorage, describeServerPruning, readServerPruning } from './inventory/server-pruning.ts';
-import { backupJobStorage } from './inventory/storages.ts';
+import { BackupStorages, backupJobStorage } from './inventory/storages.ts';
 
 export const backupJobs = defineCommand({
   name: 'backup jobs',
@@ -27,11 +28,12 @@ export const backupJobs = defineCommand({
     const { reader } = context;
     const [jobs, guests] = await Promise.all([reader.backupJobs(), reader.guests()]);
     const jobless = guests.filter((guest) => !jobs.some((job) => job.enabled && backupJobIncludes(job, guest)));
-    const [mounts, server] = await Promise.all([
+    const [pruning, mounts, server] = await Promise.all([
+      readMutualPruning(jobs, guests, context),
       readBindMountWarning(guests, 'backup', reader),
       readServerJobs(jobs, context),
     ]);
-    const outside = [...mounts, ...server.lines];
+    const outside = [...pruning, ...mounts, ...server.lines];
     const details = server.details.length > 0 ? server.details : undefined;
     const table = jobsTable(jobs, guests, context);
     if (jobless.length > 0) {
@@ -47,11 +49,34 @@ export const backupJobs = defineCommand({
     if (jobs.length === 0)
       return { title: `There is no backup job: cluster ${reader.name}`, tone: 'plain', lines: outside };
     const title = `${countOf(jobs.length, 'backup job')}, every guest is in one: cluster ${reader.name}`;
-    if (server.badSyncs === 0) return { title, tone: 'good', lines: outside, table, details };
+    if (server.badSyncs === 0)
+      return { title, tone: pruning.length > 0 ? 'warning' : 'good', lines: outside, table, details };
     const next = cardText`Next: ${commandText('alert list')} has more on ${countOf(server.badSyncs, 'sync job')} with a problem.`;
     return { title, tone: 'warning', lines: [...outside, next], table, details };
   },
 });
+
+/** A job prunes all that its guests have on its storage. That matters where it shortens the history of another job. */
+async function readMutualPruning(all: readonly BackupJob[], guests: readonly Guest[], { reader }: ReadContext) {
+  const jobs = all
+    .filter(({ enabled }) => enabled)
+    .map((job) => ({ job, taken: new Set(guests.filter((guest) => backupJobIncludes(job, guest))) }));
+  const lines: string[] = [];
+  for (const [storage, group] of Map.groupBy(jobs, ({ job }) => backupJobStorage(job)))
+    for (const [{ job, taken }, other] of group.flatMap((one) => group.map((two) => [one, two] as const))) {
+      const shared = job === other.job ? [] : [...taken.intersection(other.taken)];
+      if (!shared[0]) continue;
+      const [stores, { node }] = [await BackupStorages.open(reader), shared[0]];
+      const rules = await unlessFailed(() => Promise.all([stores.ruleOf(job, node), stores.ruleOf(other.job, node)]));
+      const [gap, ownGap] = [longestGapBetweenRuns(job.schedule), longestGapBetweenRuns(other.job.schedule)];
+      if (rules && historyKeptBy(rules[0], Math.min(gap, ownGap)) >= historyKeptBy(rules[1], ownGap)) continue;
+      const prunes = rules ? `(keeps ${describeBackupRetention(rules[0])}) also prunes` : 'may also prune';
+      lines.push(
+        `Job ${job.id} ${prunes} the backups of job ${other.job.id} on ${storage}, for ${nameGuests(shared)}.`,
+      );
+    }
+  return lines.length > 0 ? [...linesAtMost(lines, MAX_NAMED), 'A backup stays only if both jobs keep it.'] : [];
+}
 
 /** The lines say what the Backup Server deletes and copies, and the details list all its jobs on the same datastore. */
 async function readServerJobs(jobs: readonly BackupJob[], { reader, alerts, zone }: ReadContext) {

@@ -18,6 +18,7 @@ import type { Card, CardText, Fact, Table } from '../../src/core/chat/card.ts';
 import type { Backup, ClusterReader, Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
+import { describeMissingSystemDisk } from '../../src/core/pve/copied-disks.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatDayNear, formatIsoDateTime, linesAtMost } from '../../src/core/text/format.ts';
@@ -37,7 +38,13 @@ import {
 } from './inventory/all-backups.ts';
 import { backupsByGuest, type GuestBackupState, readBackupStates } from './inventory/backup-state.ts';
 import { formatBackupSize } from './inventory/known-backups.ts';
-import { confirmNewestOwners, isOfAnotherCluster, OWNER_NOTES, withoutOtherClusters } from './inventory/owners.ts';
+import {
+  confirmNewestOwners,
+  isOfAnotherCluster,
+  MAX_CONFIRMED,
+  OWNER_NOTES,
+  withoutOtherClusters,
+} from './inventory/owners.ts';
 
 export const backupList = defineCommand({
   name: 'backup list',
@@ -62,8 +69,8 @@ export const backupList = defineCommand({
     lastSeenCopies(vmid === undefined ? seen.guests : [seen.findGuest(vmid)], seen, context),
 });
 
-const needsAttention = ({ uncovered, overdue, isUnknown, flaw }: GuestBackupState): boolean =>
-  uncovered || overdue || isUnknown || flaw !== undefined;
+const needsAttention = ({ uncovered, overdue, isUnknown, flaw, missingDisk }: GuestBackupState): boolean =>
+  uncovered || overdue || isUnknown || (flaw ?? missingDisk) !== undefined;
 
 /** What is excused gets no tick either. */
 function toneOf(rows: readonly GuestBackupState[], { unread }: BackupInventory): Card['tone'] {
@@ -92,6 +99,7 @@ function lostChunksLines(rows: readonly GuestBackupState[], { backups }: BackupI
 }
 
 const LOOK_IN_PROXMOX = 'Next: look in Proxmox, under Backup of the guest.';
+const INCLUDE_DISK = 'Next: in Proxmox, make sure that Backup is ticked for that disk, then make a new backup.';
 
 const MAX_NAMED = 5;
 
@@ -105,11 +113,9 @@ async function overviewCard(inventory: BackupInventory, context: ReadContext): P
   const { reader, clock } = context;
   const now = toSeconds(clock.now());
   const guests = await reader.guests();
-  const [configured, rows] = await Promise.all([
-    mapWithLimit(guests, (guest) => readConfiguration(guest, reader)),
-    readBackupStates(guests, inventory, context),
-  ]);
+  const configured = await mapWithLimit(guests, (guest) => readConfiguration(guest, reader));
   const details = configured.filter((detail) => detail !== undefined);
+  const rows = await readBackupStates(guests, inventory, details, context);
   const leftOutDisks = new Map(details.map((detail) => [detail.vmid, volumesNotBackedUp(detail.volumes)]));
   rows.sort((a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0));
   if (rows.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
@@ -155,6 +161,10 @@ function overviewLines(
     'Last successful backup too old',
     overdue.filter(({ last, lacksOn, away }) => (last || away.length > 0) && lacksOn.length === 0),
   );
+  name(
+    'Cannot start from its backup, which lacks the system disk',
+    rows.filter(({ missingDisk }) => missingDisk),
+  );
   for (const storage of new Set(overdue.flatMap(({ lacksOn }) => lacksOn)))
     name(
       `No recent backup on ${storage}`,
@@ -171,6 +181,7 @@ function overviewLines(
   lines.push(...sharedNumberLines(rows, inventory), ...bindMountWarningOfAll(details, 'backup'));
   const [worst] = overdue;
   if (worst) lines.push(backupAdvice(worst, inventory, context));
+  else if (rows.some(({ missingDisk }) => missingDisk)) lines.push(INCLUDE_DISK);
   else if (unknown.length > 0) lines.push(LOOK_IN_PROXMOX);
   return lines;
 }
@@ -223,6 +234,8 @@ function overviewTitle(rows: readonly GuestBackupState[], { tokenCannotSee, unre
   if (uncovered > 0) return `${uncovered} ${ofAll} ${uncovered === 1 ? 'has' : 'have'} no backup job`;
   if (tokenCannotSee) return 'Backups cannot be read';
   if (overdue > 0) return `Backup OVERDUE for ${overdue} ${ofAll}`;
+  const diskless = rows.filter((row) => row.missingDisk).length;
+  if (diskless > 0) return `System disk NOT BACKED UP for ${diskless} ${ofAll}`;
   const unknown = rows.filter((row) => row.isUnknown).length;
   if (unknown > 0) return `Backup UNKNOWN for ${unknown} ${ofAll}`;
   const damaged = rows.filter((row) => row.flaw === 'damaged').length;
@@ -256,12 +269,10 @@ function destroyedGuestCard(guest: Guest, inventory: BackupInventory, context: R
 async function guestCard(guest: Guest, listed: BackupInventory, context: ReadContext): Promise<Card> {
   const { clock } = context;
   const now = toSeconds(clock.now());
-  const backups = await confirmNewestOwners(backupsOf(guest, listed), guest.node, context.reader);
+  const backups = await confirmNewestOwners(backupsOf(guest, listed), guest.node, context.reader, MAX_CONFIRMED);
   const inventory = { ...listed, backups };
-  const [detail, rows] = await Promise.all([
-    readConfiguration(guest, context.reader),
-    readBackupStates([guest], inventory, context),
-  ]);
+  const detail = await readConfiguration(guest, context.reader);
+  const rows = await readBackupStates([guest], inventory, detail ? [detail] : [], context);
   // There is one row for each guest.
   const row = rows[0]!;
   const { last, job, overdue, isUnknown, uncovered } = row;
@@ -272,7 +283,9 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
     ...sharedNumberLines(rows, inventory),
   ];
   if (detail) lines.push(...bindMountWarning(detail, 'backup'));
+  if (row.missingDisk) lines.push(describeMissingSystemDisk('backup', row.missingDisk));
   if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
+  else if (row.missingDisk) lines.push(INCLUDE_DISK);
   else if (overdue || uncovered || row.flaw) lines.push(backupAdvice(row, inventory, context));
   else if (isUnknown) lines.push(LOOK_IN_PROXMOX);
 
@@ -298,7 +311,7 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
 }
 
 function guestTitle(
-  { last, excuse, overdue, lacksOn, isUnknown, flaw, away, accepted }: GuestBackupState,
+  { last, excuse, overdue, lacksOn, isUnknown, flaw, away, accepted, missingDisk }: GuestBackupState,
   backups: number,
   { tokenCannotSee }: BackupInventory,
 ): string {
@@ -312,7 +325,7 @@ function guestTitle(
     return `${countOf(backups, 'backup')}, the newest is ${flaw === 'damaged' ? 'DAMAGED' : 'NOT VERIFIED'}`;
   if (lacksOn.length > 0) return `${countOf(backups, 'backup')}, but NO recent one on ${lacksOn.join(', ')}`;
   if (overdue) return `${countOf(backups, 'backup')}, the last successful one is too old`;
-  return countOf(backups, 'backup');
+  return `${countOf(backups, 'backup')}${missingDisk ? ', but the system disk is LEFT OUT' : ''}`;
 }
 
 function backupsTable(backups: readonly Backup[], { clock, zone }: ReadContext): Table {
@@ -360,6 +373,7 @@ function backupNote(backup: Backup): string {
   else if (backup.isUnproven) notes.push('may be damaged: not verified since damage was found');
   else if (backup.skipped) notes.push('incomplete: files were skipped');
   else if (backup.verified === 'ok') notes.push('verified');
+  if (backup.missingDisk) notes.push(`without the system disk ${backup.missingDisk}`);
   if (backup.protected) notes.push('protected');
   return notes.join(', ');
 }

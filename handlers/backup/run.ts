@@ -15,6 +15,7 @@ import { guestLock, nodeBackupLock } from '../../src/core/plans/lock-names.ts';
 import type { Plan, PlanDanger } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { describeMissingSystemDisk, disksOfCopy } from '../../src/core/pve/copied-disks.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { stated } from '../../src/core/text/stated.ts';
@@ -51,6 +52,7 @@ type RunIntent = {
   readonly isUnproven?: true;
   /** Disks and mounts that the backup leaves out. */
   readonly leftOut?: readonly string[];
+  readonly missingDisk?: string;
 };
 
 export const backupRun = defineCommand({
@@ -91,12 +93,14 @@ export const backupRun = defineCommand({
     const { guest, storage, leftOut, isUnproven } = plan.intent;
     const title = `${guest} is backed up to ${storage}`;
     if (isUnproven) return { ...resultCard(`${title}, but NOT verified`, run, caveatLines(plan)), tone: 'warning' };
-    return resultCard(leftOut ? `${title}, but NOT all of it` : title, run, caveatLines(plan));
+    const card = resultCard(leftOut ? `${title}, but NOT all of it` : title, run, caveatLines(plan));
+    return plan.intent.missingDisk ? { ...card, tone: 'warning' } : card;
   },
 });
 
-function caveatLines({ intent: { storage, leftOut, isUnproven } }: Plan<RunIntent>): readonly string[] {
+function caveatLines({ intent: { storage, leftOut, missingDisk, isUnproven } }: Plan<RunIntent>): readonly string[] {
   const lines = isUnproven ? [describeLostChunks(storage)] : [];
+  if (missingDisk) lines.push(describeMissingSystemDisk('backup', missingDisk));
   if (leftOut) lines.push(`The backup does not include ${leftOut.join(', ')}`);
   return lines;
 }
@@ -144,7 +148,9 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   const guards = [idleGuard, ...assertRoomForBackup(measured, last, found.node, what)];
   const leftOut = disksNotBackedUp(detail);
   let intent: RunIntent = { guest: label, node: found.node, storage: chosen.id };
-  if (leftOut.length > 0) intent = { ...intent, leftOut };
+  const { missingDisk } = disksOfCopy('backup', detail);
+  if (leftOut.length > 0) intent = { ...intent, leftOut, ...(missingDisk && { missingDisk }) };
+  const physical = detail.volumes.filter(({ volid, notBackedUp }) => volid.startsWith('/dev/') && !notBackedUp);
   if (await hasLostChunks(chosen.id, stored, everything)) intent = { ...intent, isUnproven: true };
   if (mode !== 'snapshot') intent = { ...intent, interrupts: true };
   const free = measured.free === undefined ? 'unknown' : `${formatBytes(measured.free)} on ${chosen.id}`;
@@ -161,6 +167,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
         value: doubtful ? `unknown: ${describeUnknownOwner(doubtful)}` : describeLastBackup(stored, chosen, context),
         ...(last && !doubtful && { claims: backupClaims([last]) }),
       },
+      ...physical.map(({ key, size = '' }) => ({ label: 'Also copies', value: `physical disk ${key} ${size}` })),
       { label: 'Free', value: free },
       { label: 'Job', value: describeJobs(jobs, allJobs !== undefined) },
       ...(await readServerPruningFacts(everything, [chosen.id])),

@@ -7,12 +7,12 @@ import { fail } from '../../src/core/failure.ts';
 import { haServiceFor } from '../../src/core/ha/ha.ts';
 import { haAllowsNode } from '../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
+import { judgeDiskReplication } from '../../src/core/pve/copied-disks.ts';
 import { diskContentType, isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { bytesToCopy } from '../guest/disk-contents.ts';
-import { judgeDiskReplication } from '../guest/replicated-disks.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 import { asHaRemoval } from './failover-ends.ts';
 

@@ -90,7 +90,7 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what 
   const lack = nearest.lacks;
   const refuse = (next: CardText) =>
     fail('conflict', { what, why: `The guest can run only on ${guest.node}: ${lack.why}`, next });
-  if (lack.kind !== 'disk') refuse(lack.next ?? 'leave it without HA, or give another node what it lacks');
+  if (lack.kind !== 'disk' || lack.next) refuse(lack.next ?? 'leave it without HA, or give another node what it lacks');
   if (lack.pending) refuse(waitForFirstCopy(lack.pending));
   if (lack.paused) refuse(adviceToEnableJob(lack.paused, nearest.node));
   refuse(cardText`replicate it first: ${commandText('replication add', { vmid: guest.vmid, target: nearest.node })}`);

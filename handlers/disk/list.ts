@@ -1,6 +1,7 @@
 import type { BackupJob, GuestDetail, ReplicationJob, Storage, Volume } from '../../src/core/cluster/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { type DiskReplication, judgeDiskReplication } from '../../src/core/pve/copied-disks.ts';
 import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
@@ -10,7 +11,6 @@ import { countOf, formatBytes } from '../../src/core/text/format.ts';
 import { jobsWorkingFor } from '../backup/losses/ended-jobs.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { volumesNotBackedUp } from '../guest/backups.ts';
-import { type DiskReplication, judgeDiskReplication } from '../guest/replicated-disks.ts';
 import { guestOption } from '../options/index.ts';
 import { isUnusedDisk } from './changes/guest.ts';
 
@@ -114,7 +114,6 @@ async function describeSizeOrKind(guest: GuestDetail, disk: Volume, reader: Read
 }
 
 function describeBackup(disk: Volume, { backupJobs }: Surroundings): string {
-  if (isUnusedDisk(disk)) return 'not in backups';
   if (volumesNotBackedUp([disk]).length > 0) return 'not in backups';
   if (!backupJobs) return 'backup job unknown';
   return backupJobs.length > 0 ? `backup job ${backupJobs.map(({ id }) => id).join(', ')}` : 'no backup job';

@@ -133,25 +133,13 @@ function missingCopy(disk: Volume, guest: GuestDetail, node: string, facts: Fail
     const why = `${key} belongs to the number ${owner}, and replication copies only a guest's own disks`;
     return { kind: 'foreign-disk', code, why, next: 'move that disk to shared storage, or take it out, in Proxmox' };
   }
-  if (hasCopy(disk, guest, node, facts)) return undefined;
   const job = facts.jobs.find((one) => one.guest === guest.vmid && one.target === node && !one.removing);
-  if (!job || !disk.replicate) return { kind: 'disk', code, why: `${node} has no copy of ${key}` };
-  if (job.disabled) return { kind: 'disk', code, why: `replication ${job.id} to ${node} is disabled`, paused: job.id };
-  return { kind: 'disk', code, why: `replication ${job.id} to ${node} has not finished a copy yet`, pending: job.id };
-}
-
-function hasCopy(
-  { replicate }: Volume,
-  guest: GuestDetail,
-  node: string,
-  { jobs, synced, unreachable }: FailoverFacts,
-): boolean {
+  const next = disk.replicate ? undefined : `in Proxmox, edit ${key} and untick Skip replication`;
+  if (!job || next) return { kind: 'disk', code, why: `${node} has no copy of ${key}`, next };
   // What a disabled job copied once is old by now, and HA would start it without a question.
-  const isActive = ({ disabled, removing }: ReplicationJob) => !disabled && !removing;
-  const job = jobs.find(
-    (candidate) => candidate.guest === guest.vmid && candidate.target === node && isActive(candidate),
-  );
-  return replicate && job !== undefined && (synced.has(job.id) || unreachable.has(guest.node));
+  if (job.disabled) return { kind: 'disk', code, why: `replication ${job.id} to ${node} is disabled`, paused: job.id };
+  if (facts.synced.has(job.id) || facts.unreachable.has(guest.node)) return undefined;
+  return { kind: 'disk', code, why: `replication ${job.id} to ${node} has not finished a copy yet`, pending: job.id };
 }
 
 export const ANY_NODE: NodePreference = { nodes: [], strict: false };

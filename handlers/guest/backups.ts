@@ -1,12 +1,11 @@
 import type { BackupJob, GuestDetail, Storage, Volume } from '../../src/core/cluster/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
+import { disksOfCopy } from '../../src/core/pve/copied-disks.ts';
 import { dataBindMountsOf } from './bind-mounts.ts';
 
 /** Names the disks and mounts that vzdump leaves out, as `mp0 /srv/data`. */
 export const volumesNotBackedUp = (volumes: readonly Volume[]): readonly string[] =>
-  volumes
-    .filter(({ notBackedUp, storage, volid }) => notBackedUp || (storage === undefined && volid.startsWith('/')))
-    .map(({ key, mountpoint, volid }) => `${key} ${mountpoint ?? volid}`);
+  disksOfCopy('backup', { volumes }).leftOut.map(({ key, mountpoint, volid }) => `${key} ${mountpoint ?? volid}`);
 
 /** Bind mounts are left out here, since cards name them in a line of their own (cards/bind-mounts.ts). */
 export function disksNotBackedUp(guest: GuestDetail): readonly string[] {

@@ -256,7 +256,7 @@ function failoverCell(
     if (lack.kind !== 'disk') return { ...cell, next: `make ${vmid} able to run elsewhere: ${lack.why}` };
     if (lack.pending) return { ...cell, next: waitForFirstCopy(lack.pending) };
     if (lack.paused) return { ...cell, next: adviceToEnableJob(lack.paused, wouldNotStart[0]?.node ?? firstTarget) };
-    return { ...cell, next: commandText('replication add', { vmid, target: firstTarget }) };
+    return { ...cell, next: lack.next ?? commandText('replication add', { vmid, target: firstTarget }) };
   }
   if (lack) {
     const workingNodes = to.filter((target) => !wouldNotStart.some(({ node }) => node === target));

@@ -1,6 +1,9 @@
+import type { Card } from '../../src/core/chat/card.ts';
 import { defineCommand, type PlanContext } from '../../src/core/commands/command.ts';
 import { ADD_REPLICATION } from '../../src/core/operations/replication.ts';
+import type { Plan } from '../../src/core/plans/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { describeMissingSystemDisk } from '../../src/core/pve/copied-disks.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { guestOption, optional, rateOption, scheduleOption, targetOption } from '../options/index.ts';
 import { type NewReplicationIntent, planReplicationJob } from './jobs/plan-add.ts';
@@ -33,8 +36,8 @@ export const replicationAdd = defineCommand({
       ? previewCard(plan, changeLines(plan.intent.before), {
           summary: `Job ${plan.intent.job} will be set to run ${describeRuns(plan.intent)}.`,
         })
-      : previewCard(plan, [], {
-          summary: `The guest’s disks will be copied to ${plan.intent.target} ${describeRuns(plan.intent)} (job ${plan.intent.job}).`,
+      : previewCard(plan, missingDiskLines(plan.intent), {
+          summary: `${plan.intent.missingDisk ? 'Only some of the' : 'The'} guest’s disks will be copied to ${plan.intent.target} ${describeRuns(plan.intent)} (job ${plan.intent.job}).`,
           details: ['The first run copies everything, later ones only the changes.'],
         }),
   result: (plan, run) =>
@@ -43,12 +46,18 @@ export const replicationAdd = defineCommand({
           `Job ${plan.intent.job} is set to run ${describeRuns(plan.intent)}.`,
           ...changeLines(plan.intent.before),
         ])
-      : resultCard(
-          `Replication added: ${plan.target.id} ${plan.target.name} to ${plan.intent.target}, first copy follows`,
-          run,
-          [`Job ${plan.intent.job} runs ${describeRuns(plan.intent)}. The first run copies everything.`],
-        ),
+      : addedCard(plan, run),
 });
+
+const missingDiskLines = ({ missingDisk }: NewReplicationIntent) =>
+  missingDisk ? [describeMissingSystemDisk('replica', missingDisk)] : [];
+
+function addedCard({ target, intent }: Plan<NewReplicationIntent>, run: Parameters<typeof resultCard>[1]): Card {
+  const title = `Replication added: ${target.id} ${target.name} to ${intent.target}, first copy follows`;
+  const [copies = 'The first run copies everything.'] = missingDiskLines(intent);
+  const card = resultCard(title, run, [`Job ${intent.job} runs ${describeRuns(intent)}. ${copies}`]);
+  return intent.missingDisk ? { ...card, tone: 'warning' } : card;
+}
 
 function changeLines(before: NonNullable<NewReplicationIntent['before']>): string[] {
   return [`Before: ${describeRuns(before)}.`, ...(before.disabled ? ['The job stays disabled.'] : [])];

@@ -1,13 +1,17 @@
+import { isAccepted } from '../../src/core/alerts/accepted.ts';
+import { withoutSystemDisk } from '../../src/core/alerts/outcome.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
-import type { ReplicationState } from '../../src/core/cluster/cluster.ts';
+import type { Guest, ReplicationState } from '../../src/core/cluster/cluster.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
+import { asOptional } from '../../src/core/waiting/bystanders.ts';
+import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
 import { lastSeenReplicas } from '../cluster/last-seen/cards.ts';
 import { guestOption, optional } from '../options/index.ts';
-import { acceptedJobIds, describeJobState, readReplicationJobStates } from './status/job-states.ts';
+import { acceptedJobIds, describeJobState, readReplicaDisks, readReplicationJobStates } from './status/job-states.ts';
 
 export const replicationList = defineCommand({
   name: 'replication list',
@@ -35,20 +39,24 @@ export const replicationList = defineCommand({
     }
     const [guests, nodes] = await Promise.all([reader.guests(), reader.nodes()]);
     const replicated = new Set(jobs.map((job) => job.guest));
+    const copied = guests.filter((candidate) => replicated.has(candidate.vmid));
     const [{ byJob: states }, bindMountLines] = await Promise.all([
       readReplicationJobStates(nodes, context),
-      readBindMountWarning(
-        guests.filter((candidate) => replicated.has(candidate.vmid)),
-        'replication',
-        reader,
-      ),
+      readBindMountWarning(copied, 'replication', reader),
     ]);
     const names = new Map(guests.map((candidate) => [candidate.vmid, candidate.name]));
     const now = toSeconds(clock.now());
     const accepted = acceptedJobIds(jobs, await context.alerts.outcomes(reader.name));
+    const exceptions = await context.alerts.exceptions(reader.name);
+    const read = async (guest: Guest) => [guest.vmid, await readReplicaDisks(guest, reader)] as const;
+    const disks = new Map(await asOptional(() => mapWithLimit(copied, read)));
     const rows = jobs.map((job) => {
-      const state = describeJobState(job, states.get(job.id), now, context.zone);
-      const isExpected = !state.well && !job.disabled && accepted.has(job.id);
+      let state = describeJobState(job, states.get(job.id), now, context.zone);
+      const { leftOut = [], missingDisk } = (state.well && !job.removing && disks.get(job.guest)) || {};
+      if (leftOut.length > 0) state = { ...state, why: `without ${leftOut.map(({ key }) => key).join(', ')}` };
+      const lack = missingDisk && withoutSystemDisk('replica', { vmid: job.guest }, missingDisk);
+      if (lack) state = { ...state, text: 'no system disk', well: false };
+      const isExpected = lack ? isAccepted(exceptions, lack) : !state.well && !job.disabled && accepted.has(job.id);
       return { job, isExpected, state: isExpected ? { ...state, text: `expected: ${state.text}`, well: true } : state };
     });
     const expected = rows.filter(({ isExpected }) => isExpected).length;

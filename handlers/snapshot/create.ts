@@ -126,10 +126,10 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
 }
 
 /** Bind mounts and disks on directories are the usual reasons. Proxmox does not say which one it is. */
-function refuseImpossibleSnapshot({ vmid, node, volumes }: GuestDetail, what: string): never {
+function refuseImpossibleSnapshot({ vmid, type, node, volumes }: GuestDetail, what: string): never {
   const backup = commandText('backup run', { vmid });
   const binds = volumes.filter(({ storage, volid }) => storage === undefined && volid.startsWith('/'));
-  if (binds.length > 0) {
+  if (type === 'lxc' && binds.length > 0) {
     const mounts = binds.map(({ key, volid }) => `${key} (${volid})`).join(', ');
     const areMounts = binds.length === 1 ? 'is a bind or device mount' : 'are bind or device mounts';
     return fail('conflict', {

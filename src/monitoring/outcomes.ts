@@ -3,6 +3,7 @@ import type { Outcome } from '../core/alerts/outcome.ts';
 import { HOUR } from '../core/basics/time-units.ts';
 import { backupCoverageDetector, backupOutcomes } from './conditions/backup-coverage.ts';
 import { guestOutcomes, stoppedGuestsDetector } from './conditions/stopped-guests.ts';
+import { judgeBySystemDisk, systemDisksDetector } from './conditions/system-disks.ts';
 import { judgeByAgent } from './conditions/unresponsive-vms.ts';
 import { pbsDetector } from './detectors/backup-server/index.ts';
 import { backupServerOutcomes } from './detectors/backup-server/outcomes.ts';
@@ -28,7 +29,9 @@ const JUDGES: readonly Judge[] = [
 /** `at` is in epoch seconds. */
 export function outcomesIn(memory: DetectorMemory, at: number, limits = DEFAULT_MONITORING_LIMITS): Outcome[] {
   const world = worldOf(memory, limits);
-  return JUDGES.flatMap((judge) => judge(memory.parts, world, Math.floor(at))).map((outcome) => asOf(at, outcome));
+  const disks = memoryOf(memory.parts, systemDisksDetector);
+  const judged = JUDGES.flatMap((judge) => judge(memory.parts, world, Math.floor(at)));
+  return judged.map((outcome) => judgeBySystemDisk(asOf(at, outcome), disks, world));
 }
 
 /** No excuse outlasts its end, and no promise is printed that a backup does not keep, as after a change of its job. */

@@ -165,6 +165,9 @@ export const BACKUPS = {
   ],
   'backup-too-old': [['A guest has no usable backup of the last 26 h (`watch.backupTooOld`).', 'warning', BACKED_UP]],
   'backup-not-covered': [['A guest is in no backup job. New guests get a day.', 'warning', 'It is in a job.']],
+  'system-disk-left-out': [
+    ['A backup or replica lacks the disk that its guest starts from.', 'warning', 'The newest one has that disk.'],
+  ],
   'backup-verify-failed': [['A verify job on a Backup Server failed.', 'error', 'The backups verify or are gone.']],
   'backup-sync-failed': [['A sync job on a Backup Server failed.', ['warning', 'error'], JOB_SUCCEEDS]],
   'datastore-gc-failed': [
@@ -187,6 +190,7 @@ export const BACKUPS = {
   'backup-succeeded-with-warnings': { reports: 'A backup job succeeded with warnings.' },
   'backup-node-died': { reports: 'Nothing. The name is accepted, but this event is reported as `backup-aborted`.' },
   'backup-covered': { reports: 'The end of `backup-not-covered`.' },
+  'system-disk-included': { reports: 'The end of `system-disk-left-out`.' },
   'backup-recent': { reports: 'The end of `backup-too-old` or `backup-hangs`.' },
   'backup-verify-finished': { reports: 'A verify job succeeded.' },
   'backup-sync-finished': { reports: 'A sync job succeeded.' },

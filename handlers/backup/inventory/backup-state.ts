@@ -1,4 +1,5 @@
-import type { ShownOutcome, Verdict } from '../../../src/core/alerts/outcome.ts';
+import { isAccepted } from '../../../src/core/alerts/accepted.ts';
+import { type ShownOutcome, type Verdict, withoutSystemDisk } from '../../../src/core/alerts/outcome.ts';
 import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
 import {
   type BackupExcuse,
@@ -11,10 +12,11 @@ import {
 import { newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import { DAY, toSeconds } from '../../../src/core/basics/time-units.ts';
-import type { Backup, BackupJob, Guest } from '../../../src/core/cluster/cluster.ts';
+import type { Backup, BackupJob, Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { scheduledRunsWithin } from '../../../src/core/pve/calendar-event.ts';
+import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { inSlices, mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import type { BackupInventory } from './all-backups.ts';
@@ -39,6 +41,8 @@ export interface GuestBackupState {
   readonly isOwnerUnknown: boolean;
   /** What is wrong with the newest backup on one of its storages. */
   readonly flaw: BackupFlaw | undefined;
+  /** Its newest or next backup lacks this system disk, and nobody has said that this is intended. */
+  readonly missingDisk?: string | undefined;
   /** No enabled job backs it up. */
   readonly uncovered: boolean;
   /** What it lacks on purpose. That makes it neither overdue nor uncovered. */
@@ -54,20 +58,33 @@ export const backupsByGuest = cachePerObject((backups: readonly Backup[]) => Map
 export async function readBackupStates(
   guests: readonly Guest[],
   inventory: BackupInventory,
+  details: readonly GuestDetail[],
   context: ReadContext,
 ): Promise<GuestBackupState[]> {
-  const [outcomes, createdAt] = await Promise.all([
+  const [outcomes, exceptions, createdAt] = await Promise.all([
     context.alerts.outcomes(context.reader.name),
+    context.alerts.exceptions(context.reader.name),
     readCreationTimes(guests, inventory, context),
   ]);
+  const disks = new Map(details.map((detail) => [detail.vmid, disksOfCopy('backup', detail).missingDisk]));
   const monitored = Map.groupBy(
     outcomes.filter(({ question }) => question === 'backup'),
     ({ guest }) => guest?.vmid,
   );
   return inSlices(guests, (slice) =>
-    slice.map((guest) =>
-      stateOf(guest, inventory, monitored.get(guest.vmid) ?? [], createdAt.get(guest.vmid), context),
-    ),
+    slice.map((guest) => {
+      const seen = monitored.get(guest.vmid) ?? [];
+      const ages = seen.map(
+        (one): ShownOutcome => (one.missingDisk ? { ...one, state: 'good', isAccepted: false } : one),
+      );
+      const state = stateOf(guest, inventory, ages, createdAt.get(guest.vmid), context);
+      const missingDisk = [state.last, ...seen].find((one) => one?.missingDisk)?.missingDisk ?? disks.get(guest.vmid);
+      if (!missingDisk || !state.last) return state;
+      const lack = { ...withoutSystemDisk('backup', guest, missingDisk), subject: state.last.storage };
+      const accepted = [...state.accepted, { ...lack, isAccepted: true }];
+      const judged = isAccepted(exceptions, lack) ? { accepted } : { missingDisk };
+      return { ...state, ...judged, last: { ...state.last, missingDisk } };
+    }),
   );
 }
 

@@ -74,6 +74,7 @@ function describeLastBackup({ backups, unread: storages, onlyLogged = [] }: Back
   const doubtful = findNewerOfUnknownOwner(backups);
   if (newest) {
     const parts = [stated.backupAge(backupClaim(newest), now, { namesStorage: true }).says, formatBackupSize(newest)];
+    if (newest.missingDisk) parts.push(`without the system disk ${newest.missingDisk}`);
     if (onlyLogged.includes(newest.storage)) parts.push('by its task log');
     let found = parts.filter(Boolean).join(', ');
     if (doubtful) found += `; ${describeUnknownOwner(doubtful)}`;

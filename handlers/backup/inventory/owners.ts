@@ -1,10 +1,11 @@
-import type { OtherOwner } from '../../../src/core/backups/backup-owner.ts';
+import { guestTypeOfBackup, type OtherOwner } from '../../../src/core/backups/backup-owner.ts';
 import { describeLostChunks, isIntactBackup, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { Backup, ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
+import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { describeSkippedFiles } from '../../../src/core/pve/skipped-files.ts';
-import { attempt } from '../../cluster/reading/attempt.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 
 /** This file is about backups that are not known to be this cluster's, or intact. Its texts name no other cluster and no guest of one. */
 
@@ -31,12 +32,21 @@ export async function confirmOwner(backup: Backup, node: string, reader: Cluster
 }
 
 /** Each costs a call, and Proxmox opens the archive for it. */
-const MAX_CONFIRMED = 6;
+export const MAX_CONFIRMED = 6;
 
-/** Confirms the first few of one guest's backups whose owner is unknown. The newest must come first. */
-export function confirmNewestOwners(backups: readonly Backup[], node: string, reader: ClusterReader) {
+/** Opens the first few of a guest's backups whose owner is unknown, and the first `count` of a VM. The newest comes first. */
+export async function confirmNewestOwners(backups: readonly Backup[], node: string, reader: ClusterReader, count = 1) {
   const asked = new Set(backups.filter(({ owner }) => owner === 'unknown').slice(0, MAX_CONFIRMED));
-  return Promise.all(backups.map(async (backup) => (asked.has(backup) ? confirmOwner(backup, node, reader) : backup)));
+  const confirm = async (backup: Backup, index: number): Promise<Backup> => {
+    const owned = asked.has(backup) ? await confirmOwner(backup, node, reader) : backup;
+    if (index >= count || guestTypeOfBackup(backup.volid) !== 'qemu') return owned;
+    const archived = answerOf(await attempt(() => reader.backupGuest(node, backup.volid)));
+    return { ...owned, missingDisk: archived && disksOfCopy('backup', archived.setup).missingDisk };
+  };
+  const confirmed = await Promise.all(backups.map(confirm));
+  // What the oldest opened one lacks is presumed to be missing in the older ones too.
+  const missingDisk = confirmed[count - 1]?.missingDisk;
+  return confirmed.map((backup, index) => (missingDisk && index >= count ? { ...backup, missingDisk } : backup));
 }
 
 /** Finds a backup that would be the guest's last one, if only it were known to be its own. */

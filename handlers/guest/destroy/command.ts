@@ -1,4 +1,4 @@
-import { newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
+import { canStartFrom, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import { HOUR, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { CardText, Fact } from '../../../src/core/chat/card.ts';
 import type { Guest, GuestDetail, Node, ReplicationJob, Volume } from '../../../src/core/cluster/cluster.ts';
@@ -293,7 +293,7 @@ function backupAgeDangers(read: GuestBackups | undefined, now: number): readonly
   const code = 'no-recent-backup';
   if (!read) return [{ code, says: 'Whether there is a backup is unknown.' }];
   const { backups, unread } = read;
-  const newest = newestUsableBackup(backups);
+  const newest = newestUsableBackup(backups.filter(canStartFrom));
   if (newest && now - newest.at <= RECENT_SECONDS) return [];
   if (unread.length > 0)
     return [{ code, says: `Whether there is a recent backup is unknown: ${nameStorages(unread)} could not be read.` }];

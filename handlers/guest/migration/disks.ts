@@ -1,4 +1,5 @@
 import type { GuestDetail, ReplicationJob, Storage, Volume } from '../../../src/core/cluster/cluster.ts';
+import { judgeDiskReplication } from '../../../src/core/pve/copied-disks.ts';
 import { volumeLabel } from '../../../src/core/pve/guest-label.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
@@ -12,7 +13,6 @@ import {
   type PlacementObstacle,
   type PlacementVerdict,
 } from '../placement/verdict.ts';
-import { judgeDiskReplication } from '../replicated-disks.ts';
 import type { MigrationFacts, MigrationTarget } from './facts.ts';
 
 /** This file works out what becomes of the disks when a guest moves (pve-container 6.1 and qemu-server 9.2, source). */

@@ -5,6 +5,7 @@ import type { GuestDetail, GuestType, ReplicationJob } from '../../../src/core/c
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { fail, unlessFailed } from '../../../src/core/failure.ts';
 import { migrateStep } from '../../../src/core/operations/guest/migrate.ts';
+import { judgeDiskReplication } from '../../../src/core/pve/copied-disks.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { assertStatusKnown } from '../../../src/core/pve/guest-status.ts';
 import { findLongRun, replicationQueueOf } from '../../../src/core/pve/replication-health.ts';
@@ -18,7 +19,6 @@ import { attempt } from '../../cluster/reading/attempt.ts';
 import { RemainingCapacity } from '../../node/drain/capacity.ts';
 import { requireGuestReachable, requireNode } from '../../operations/preconditions.ts';
 import { findHaService } from '../ha-and-tags.ts';
-import { judgeDiskReplication } from '../replicated-disks.ts';
 import { describeDowntime, estimateBytesToCopy, lastMigrationSpeed, migrationTimeout } from './downtime.ts';
 import type { MigrationFacts, MigrationTarget } from './facts.ts';
 import { readMigrationFacts } from './read-facts.ts';

@@ -4,11 +4,11 @@ import type { DiskSize } from '../../../src/core/cluster/guest-settings.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
+import { judgeDiskReplication } from '../../../src/core/pve/copied-disks.ts';
 import { type CurrentDiskSize, readDiskSize } from '../../../src/core/pve/disk-size.ts';
 import { describeNodePathKind, isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
-import { judgeDiskReplication } from '../replicated-disks.ts';
 import type { ResizeIntent } from './intent.ts';
 
 /** Finds the disk that `volume:` means, and its new size: `disk:+10G` adds to it, and `disk:50G` sets the total size. */

@@ -42,14 +42,11 @@ export async function planSafetyBackup(
       why: `${describeLostChunks(source.storage)} This one has not, and Proxmox deletes the guest’s disks before it reads the backup`,
       next: 'verify the backup on the Backup Server, or restore a copy: leave overwrite: out',
     });
-  const unsaved = [
-    ...volumesNotBackedUp(volumes),
-    ...volumes.filter(({ key }) => key.startsWith('unused')).map(({ key, volid }) => `${key} ${volid}`),
-  ];
+  const unsaved = volumesNotBackedUp(volumes);
   if (unsaved.length > 0)
     fail('conflict', {
       what,
-      why: `No backup holds ${[...new Set(unsaved)].join(', ')}, and Proxmox may delete that`,
+      why: `No backup holds ${unsaved.join(', ')}, and Proxmox may delete that`,
       next: `in Proxmox, tick Backup for it or take it from ${detail.vmid}; or restore a copy: leave overwrite: out`,
     });
   const jobs = ((await backupJobsIfPermitted(() => everything.backupJobs())) ?? []).filter((job) =>

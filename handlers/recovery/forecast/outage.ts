@@ -2,6 +2,7 @@ import type { Node } from '../../../src/core/cluster/cluster.ts';
 import { haGaveUp, haServiceFor } from '../../../src/core/ha/ha.ts';
 import { haStartsGuestsOn } from '../../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
+import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { copiedDisks, wereCopiesSearched } from '../../../src/core/systems/zfs-copies.ts';
 import { linesToRestore, linesToStart } from '../../failover/by-hand.ts';
 import {
@@ -194,7 +195,7 @@ function restoreFromBackup(
   holdings: FailoverFacts,
 ): Pick<StuckAfterOutage, 'to' | 'lines'> {
   const storage = detail.volumes.find((volume) => volume.storage !== undefined)?.storage;
-  if (!backup || storage === undefined) return {};
+  if (!backup || storage === undefined || disksOfCopy('backup', detail).missingDisk) return {};
   const hasStorage = (node: string, id: string) =>
     (holdings.storages.get(node) ?? []).some((candidate) => candidate.id === id && candidate.active);
   const others = holdings.nodes.filter((node) => haStartsGuestsOn(node) && node.name !== detail.node);

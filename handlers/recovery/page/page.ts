@@ -1,6 +1,7 @@
 import { keepOffLine } from '../../../src/core/alerts/keep-off.ts';
 import { isSingleNode } from '../../../src/core/cluster/membership.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
+import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../../src/core/text/format.ts';
 import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { inSlices } from '../../../src/core/waiting/slices.ts';
@@ -260,6 +261,7 @@ function stuckText({ member, why, copyMade, astray, mayStartOld, lines }: StuckA
   if (mayStartOld) return [...reason, ` HA moves it all the same, and there it ${STARTS_WITH_OLD_DATA}.`];
   if (astray) return [...reason, ' HA moves it all the same, and it fails there: see “When the failed node is back”.'];
   if (lines) return reason;
+  if (disksOfCopy('backup', member.detail).missingDisk) return [...reason, ' Backups leave out its system disk.'];
   if (member.isBackupUnknown) return [...reason, ' Whether it has a backup is unknown.'];
   if (member.backup?.isFromLog) return [...reason, ` A task log shows a backup in ${member.backup.storage}.`];
   if (member.backup) return [...reason, ` It has a backup in ${member.backup.storage}.`];

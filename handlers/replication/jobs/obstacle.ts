@@ -1,3 +1,4 @@
+import type { CardText } from '../../../src/core/chat/card.ts';
 import type { ClusterReader, GuestDetail, Node, Storage } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
@@ -33,7 +34,7 @@ export function requireReplicableStorage(
   storage: string,
   sides: readonly { readonly node: string; readonly storages: readonly Storage[] }[],
   what: string,
-  next: string,
+  next: CardText,
 ): PlanGuard {
   for (const { node, storages } of sides) {
     const found = storages.find((candidate) => candidate.id === storage);

@@ -1,4 +1,5 @@
-import type { ReplicationJob, Volume } from '../../../src/core/cluster/cluster.ts';
+import type { CardText } from '../../../src/core/chat/card.ts';
+import type { GuestDetail, ReplicationJob, Volume } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { type FailureText, fail } from '../../../src/core/failure.ts';
 import { otherNodeOfJob } from '../../../src/core/ha/old-copies.ts';
@@ -8,10 +9,16 @@ import {
   hasReplicationSettings,
   type ReplicationSettings,
 } from '../../../src/core/operations/replication-settings.ts';
+import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { guestLabel, volumeLabel } from '../../../src/core/pve/guest-label.ts';
 import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
+import { type FailoverFacts, readGuestWithFailoverFacts } from '../../failover/ha-forecast.ts';
+import { arrivingRestarted } from '../../guest/placement/arrival.ts';
+import { checkCanRunOn } from '../../guest/placement/can-run.ts';
+import { obstaclesAsDanger } from '../../guest/placement/verdict.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
 import { readVolumesWithSnapshots } from '../safeguards/first-copy.ts';
@@ -30,16 +37,19 @@ export type NewReplicationIntent = {
   readonly schedule: string;
   readonly rate?: number;
   readonly storages: readonly string[];
+  /** The job leaves out this system disk. */
+  readonly missingDisk?: string;
   /** The job exists, and is only changed. */
   readonly before?: { readonly schedule: string; readonly rate: number; readonly disabled: boolean };
 };
 
 /** Proxmox also copies disks that are unused or that only a snapshot still has, and refuses the job over one of them. */
-function howToFixStorage(disks: readonly Volume[]): string {
+function howToFixStorage(disks: readonly Volume[]): CardText {
   const [disk] = disks;
   if (disk?.snapshot !== undefined)
     return `${disk.volid} is ${volumeLabel(disk)}: delete that snapshot if nobody needs it`;
-  if (disk?.key.startsWith('unused')) return `${disk.volid} is ${disk.key}: delete it in Proxmox if nobody needs it`;
+  if (disk?.key.startsWith('unused'))
+    return cardText`${disk.volid} is ${disk.key}: ${commandText('disk remove')} deletes it if nobody needs it`;
   return 'move the disk to a ZFS storage that both nodes have';
 }
 
@@ -104,9 +114,11 @@ export async function planNewReplicationJob(
   const existingJob = ownJobs.find((job) => job.target === destination.name);
   if (existingJob) fail('conflict', { what, ...whyJobIsInTheWay(existingJob) });
   const unknownRights = await checkReplicationRight(context, guest, what);
+  const { leftOut, missingDisk } = disksOfCopy('replica', detail, (id) => sourceStorages.find((one) => one.id === id));
   const schedule = wanted.schedule ?? defaults.ct.replicateSchedule;
   const { rate } = wanted;
   const id = freeReplicationJobId(guest.vmid, ownJobs, context.reserved, reader.name);
+  const intent = { job: id, source: guest.node, target: destination.name, schedule, storages };
   const observations = [
     { label: 'Disks on', value: storages.join(' ') },
     { label: 'Other jobs', value: ownJobs.map((job) => `${job.id} to ${job.target}`).join(', ') || 'none' },
@@ -116,7 +128,8 @@ export async function planNewReplicationJob(
     refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
     title: `Replicate ${guestLabel(guest)} from ${guest.node} to ${destination.name}`,
-    intent: { job: id, source: guest.node, target: destination.name, schedule, storages, ...(rate && { rate }) },
+    intent: { ...intent, ...(rate && { rate }), ...(missingDisk && { missingDisk }) },
+    risks: startDangers(await readGuestWithFailoverFacts(guest, everything), destination.name, leftOut),
     guards: [
       destination.guard,
       ...storages.map((storage) =>
@@ -135,6 +148,15 @@ export async function planNewReplicationJob(
     ],
     reserves: [`replication/${reader.name}/${id}`],
   };
+}
+
+/** Proxmox replicates whatever it can, and the rest is missed only when the guest has to start there. */
+function startDangers([guest, facts]: readonly [GuestDetail, FailoverFacts], target: string, leftOut: Volume[]) {
+  const starting = { ...arrivingRestarted(guest, false), mappedOn: facts.mappedOn };
+  // The target was chosen among these nodes.
+  const { against, risks } = checkCanRunOn(starting, facts.nodes.find(({ name }) => name === target)!, facts);
+  const disks = leftOut.flatMap(({ key, storage }) => (storage ? { code: key, why: `The job leaves out ${key}` } : []));
+  return [...obstaclesAsDanger([...disks, ...against], target).risks, ...risks];
 }
 
 function whyJobIsInTheWay({ id, target, disabled, removing }: ReplicationJob): Omit<FailureText, 'what'> {

@@ -1,6 +1,7 @@
 import type { ClusterReader, Guest, GuestDetail, Volume } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
+import { judgeDiskReplication } from '../../../src/core/pve/copied-disks.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import {
   bytesKnownToBeIn,
@@ -9,7 +10,6 @@ import {
   readListedSizes,
   sizeOfCopy,
 } from '../../guest/placement/disk-copies.ts';
-import { judgeDiskReplication } from '../../guest/replicated-disks.ts';
 
 /** The first run of a replication job copies whole disks, which the target must be able to take. */
 

@@ -1,7 +1,9 @@
 import type { ShownOutcome } from '../../../src/core/alerts/outcome.ts';
 import type { CardText } from '../../../src/core/chat/card.ts';
-import type { Node, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
+import type { Guest, Node, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
+import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { readReplicationError } from '../../../src/core/pve/replication-cause.ts';
 import {
   findLongRun,
@@ -88,9 +90,18 @@ export const adviceToEnableJob = (job: string, target: string): CardText =>
 
 /** Returns the ids of the jobs whose replica may be old, such as those to a node that is off on purpose. */
 export function acceptedJobIds(jobs: readonly ReplicationJob[], outcomes: readonly ShownOutcome[]): Set<string> {
-  const accepted = outcomes.filter(({ question, isAccepted }) => question === 'replica' && isAccepted);
+  const accepted = outcomes.filter(
+    ({ question, isAccepted, missingDisk }) => question === 'replica' && isAccepted && !missingDisk,
+  );
   const replicas = new Set(
     accepted.flatMap(({ guest, subject }) => (guest && subject ? `${guest.vmid} ${subject}` : [])),
   );
   return new Set(jobs.filter(({ guest, target }) => replicas.has(`${guest} ${target}`)).map(({ id }) => id));
+}
+
+/** It is undefined where the guest's config cannot be read. */
+export async function readReplicaDisks(guest: Guest, reader: ReadContext['reader']) {
+  const read = () => Promise.all([reader.guestDetailFromConfig(guest), reader.storages(guest.node)]);
+  const [detail, storages] = (guest.status !== 'unknown' && (await unlessFailed(read))) || [];
+  return detail && disksOfCopy('replica', detail, (id) => storages?.find((storage) => storage.id === id));
 }

@@ -25,6 +25,7 @@ import { type Attempt, attempt } from '../../cluster/reading/attempt.ts';
 import { defaultReplicationTarget } from '../../ct/create/replication.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
 import { ONLY_BY_HAND, whyCannotReplicate } from '../jobs/obstacle.ts';
+import { readReplicaDisks } from './job-states.ts';
 
 /** A guest that another node could not start with its current data. */
 export interface GuestWithoutCopy {
@@ -108,6 +109,8 @@ export async function findGuestsWithoutCopy(
     }
     if (zfs.standing?.state === 'current' && !isHa) return undefined;
     const ownJobs = jobsByGuest.get(guest.vmid);
+    const disk = ownJobs && !zfs.standing && (await readReplicaDisks(guest, reader))?.missingDisk;
+    if (disk) return { state: 'none', says: `replicated without its system disk ${disk}` };
     if (ownJobs) return lackWithJobs(ownJobs, answers.states, zfs, now, context.zone);
     const detail = detailByVmid.get(guest.vmid);
     if (!detail) throw new Error(`The configuration of guest ${guest.vmid} was not read`);

@@ -115,7 +115,7 @@ function findTemplateFlaw(config: GuestConfig): { readonly why: string; readonly
 
 function findBootDisk(config: GuestConfig, disks: readonly Volume[]): Volume | undefined {
   const bootable = disks.filter(({ key }) => /^(scsi|virtio|sata|ide)\d/.test(key));
-  const order = parsePropertyString(config['boot'] ?? '')['order']?.split(';') ?? [config['bootdisk']];
+  const order = parseGuestSetup(config).bootOrder ?? [];
   const [first] = order.flatMap((key) => bootable.filter((disk) => disk.key === key));
   return first ?? (bootable.length === 1 ? bootable[0] : undefined);
 }

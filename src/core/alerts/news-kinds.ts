@@ -69,6 +69,8 @@ export const KINDS = {
   'backup-covered': row('backup', 'backup', 'Backup covered'),
   'backup-too-old': row('backup', 'backup-age', 'No RECENT backup', 'lasting', 'sideEffect'),
   'backup-recent': row('backup', 'backup', 'Backup recent', 'sideEffect'),
+  'system-disk-left-out': row('backup', 'system-disk', 'System disk MISSING', 'lasting'),
+  'system-disk-included': row('backup', 'system-disk', 'System disk included'),
   'backup-hangs': row('backup', 'backup', 'Backup HANGS'),
   'backup-verify-failed': row('backup', 'backup', 'Verification FAILED', 'counted'),
   'backup-verify-finished': row('backup', 'backup', 'Backup verify finished', 'daily', 'counted'),

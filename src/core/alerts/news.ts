@@ -1,5 +1,5 @@
 import type { ForeignGuest } from '../backups/backup-owner.ts';
-import type { LostChunks } from '../backups/backups.ts';
+import type { BackupJob, LostChunks } from '../backups/backups.ts';
 import type { CommandOffer } from '../chat/card.ts';
 import type { CurvesPicture } from '../chat/picture.ts';
 import type { RefusedCertificate } from '../network/refused-certificate.ts';
@@ -249,6 +249,11 @@ export interface DetectorWorld {
   readonly systems: readonly SystemReport[];
   /** The open alerts that can explain a missing answer: those of the systems, of offline storages and of HA's state. */
   readonly posted: readonly { readonly key: string; readonly nodes?: readonly string[] }[];
+  /** The backup jobs, and by vmid the time of the newest good backup. */
+  readonly backups?: {
+    readonly jobs?: readonly Pick<BackupJob, 'enabled' | 'all' | 'exclude' | 'pool' | 'vmids' | 'node'>[];
+    readonly good: Readonly<Record<number, number>>;
+  };
   backupActivity(node: string): BackupActivity;
   /** A storage has one alert for being full and for being offline, which ends only when it is neither. */
   storageAlert(id: string): { readonly isFull: boolean; readonly isOffline: boolean };

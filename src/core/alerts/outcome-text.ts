@@ -83,8 +83,10 @@ export function summarizeOutcomes(
 function badHeadline(bad: readonly Outcome[]): string {
   const silent = { noun: 'VM', bad: 'NOT RESPONDING' };
   const frozen = { noun: 'VM', bad: 'FROZEN' };
+  const diskless = { noun: 'system disk', bad: 'NOT COPIED' };
   const wordsOf = (one: Outcome) => {
     if (one.frozenSince) return frozen;
+    if (one.missingDisk) return diskless;
     return one.agentSilentSince ? silent : WORDS[one.question];
   };
   const byQuestion = [...Map.groupBy(bad, wordsOf)];
@@ -115,7 +117,7 @@ function lastSuccess(group: readonly Outcome[], zone: string): CardText {
   const [first] = group;
   const oldest = group.reduce((at, { lastSuccessAt = 0 }) => Math.min(at, lastSuccessAt), Number.POSITIVE_INFINITY);
   // The time of the others would make one that never succeeded look better than it is.
-  if (!first || oldest === 0) return '';
+  if (!first || first.missingDisk || oldest === 0) return '';
   const label = `${WORDS[first.question].last}${group.length > 1 ? ', for the oldest' : ''}`;
   return cardText` ${label}: ${timePart(oldest, zone)}.`;
 }

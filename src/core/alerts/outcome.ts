@@ -42,6 +42,8 @@ export type Outcome = Verdict & {
   readonly frozenSince?: number;
   /** For a long time, no moment was safe for a question to its guest agent. */
   readonly isAgentSkipped?: true;
+  /** The copy is recent, but lacks this system disk. */
+  readonly missingDisk?: string;
   /** How old a good backup may be, in seconds. */
   readonly promisedAge?: number;
   /** The key of the alert that tells it when it is bad. */
@@ -62,6 +64,11 @@ export type ShownOutcome = Outcome & {
   /** It is judged by the last listing of this storage or server. */
   readonly lastListingOf?: string;
 };
+
+export function withoutSystemDisk(copy: 'backup' | 'replica', guest: GuestName, missingDisk: string) {
+  const alertKey = `guest/${guest.vmid}/system-disk/${copy}`;
+  return { question: copy, guest, state: 'bad', why: 'its system disk is left out', missingDisk, alertKey } as const;
+}
 
 /** It stays the same while the verdict changes. */
 export const outcomeId = ({ question, guest, subject }: Outcome): string =>

@@ -186,6 +186,7 @@ export function problemOfOutcome(outcome: Outcome): Problem[] {
   if (state === 'good') return [];
   const empty = { storages: [], failedOn: [], alwaysTold: [], history: [] };
   const common = { ...empty, key, vmid: guest?.vmid, isOfGuest: true, nodes: [node] };
+  if (outcome.missingDisk) return [{ ...common, kind: 'system-disk-left-out', needs: [] }];
   switch (question) {
     case 'guest-runs':
       if (outcome.frozenSince) return [{ ...common, kind: 'guest-locked', needs: [node] }];

@@ -22,6 +22,8 @@ export interface Backup {
   readonly lacksChunks?: true;
   /** Its log names these as unreadable, mostly without their folder. The rest of it can be restored. */
   readonly skipped?: readonly string[];
+  /** It lacks this system disk, so only its other disks can be restored. */
+  readonly missingDisk?: string | undefined;
   /** Backup jobs usually write the name of the guest here. */
   readonly notes?: string;
   /** It is set where the backup is, or may be, of another cluster's guest with the same vmid. */

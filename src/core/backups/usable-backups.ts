@@ -30,6 +30,9 @@ export const REPAIR_ORDER =
 
 export const isUsableBackup = (backup: Backup): boolean => isIntactBackup(backup) && isOwnBackup(backup);
 
+/** One without the system disk is still good for the files on its other disks. */
+export const canStartFrom = ({ missingDisk }: Backup): boolean => missingDisk === undefined;
+
 export function newestUsableBackup(backups: readonly Backup[]): Backup | undefined {
   return backups.filter(isUsableBackup).toSorted((a, b) => b.at - a.at)[0];
 }
@@ -72,4 +75,4 @@ export const backupClaim = ({ vmid, at, storage }: Backup): BackupClaim => ({
 });
 
 export const backupClaims = (backups: readonly (Backup | undefined)[]): readonly BackupClaim[] =>
-  backups.flatMap((backup) => (backup ? backupClaim(backup) : []));
+  backups.flatMap((backup) => (backup && canStartFrom(backup) ? backupClaim(backup) : []));

@@ -80,6 +80,8 @@ export interface GuestSetup {
   readonly pveIdentity?: PveIdentity;
   readonly networks: readonly NetworkCard[];
   readonly volumes: readonly Volume[];
+  /** The keys of the devices that a VM boots from. It is undefined if its configuration names none. */
+  readonly bootOrder?: readonly string[];
   /** The volume that holds the memory of a hibernating VM, or of a snapshot. */
   readonly vmstate?: string;
   /** Both are in MiB. If one is undefined, the default of Proxmox applies. */

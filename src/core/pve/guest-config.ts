@@ -197,6 +197,14 @@ function startupOrderOf(text = ''): number | undefined {
   return numberOf(/^(?:.*\border=)?(\d+)/.exec(text)?.[1]);
 }
 
+/** The older form is `boot: cdn`, where `c` stands for the `bootdisk` (qemu-server 9.2, source). */
+function bootOrderOf(config: GuestConfig): readonly string[] | undefined {
+  const { order, legacy, '': letters = legacy } = parsePropertyString(config['boot']?.trim() ?? '');
+  if (order === undefined && letters && !letters.includes('c')) return [];
+  const devices = (order ?? config['bootdisk'] ?? '').split(';').filter((key) => key in config);
+  return devices.length > 0 ? devices : undefined;
+}
+
 /** Reads what only a guest's configuration says. The description loses the line feed that Proxmox appends. */
 export function parseGuestSetup(config: GuestConfig): GuestSetup {
   const entries = Object.entries(config).sort(byKey);
@@ -223,6 +231,8 @@ export function parseGuestSetup(config: GuestConfig): GuestSetup {
   if (uuid) setup.uuid = uuid;
   const pveIdentity = pveIdentityFrom(parsePropertyString(config['meta'] ?? ''));
   if (pveIdentity) setup.pveIdentity = pveIdentity;
+  const bootOrder = bootOrderOf(config);
+  if (bootOrder) setup.bootOrder = bootOrder;
   const cpuType = cpuTypeOf(config);
   if (cpuType) setup.cpuType = cpuType;
   const agent = parsePropertyString(config['agent'] ?? '');

@@ -1,4 +1,5 @@
 import { DateTime } from 'luxon';
+import { DAY, HOUR } from '../basics/time-units.ts';
 
 /** A retention says how many backups of each guest are kept, as Proxmox counts them: `keep-daily=7,keep-weekly=4`. */
 
@@ -71,6 +72,14 @@ export function describeBackupRetention(keep: BackupRetention): string {
   }
   return phrases.join(', ');
 }
+
+const PERIODS = { last: 0, hourly: HOUR, daily: DAY, weekly: 7 * DAY, monthly: 30 * DAY, yearly: 365 * DAY };
+
+/** Estimates how many seconds of history a rule keeps, with a backup every `gap` seconds. */
+export const historyKeptBy = (keep: BackupRetention, gap: number): number =>
+  keep === 'all'
+    ? Infinity
+    : RETENTION_KINDS.reduce((sum, kind) => sum + (keep[kind] ?? 0) * Math.max(gap, PERIODS[kind]), 0);
 
 /** Two backups of the same hour, day and so on give the same text in these formats, in the time zone of the node. */
 const PERIOD_FORMATS: Readonly<Record<RetentionKind, string>> = {

@@ -51,7 +51,7 @@ type ClusterSize = ReturnType<NonNullable<IncidentParts['size']>>;
 const isAboutOneOutcome = ({ kind }: News): boolean =>
   isKind(kind, 'guest-down', 'replication-failed', 'replication-overdue', 'replication-never-run') ||
   isKind(kind, 'backup-server-job-late', 'backup-sync-failed', 'backup-verify-failed') ||
-  isKind(kind, 'datastore-gc-failed', 'datastore-prune-failed');
+  isKind(kind, 'datastore-gc-failed', 'datastore-prune-failed', 'system-disk-left-out');
 
 /** Systems, guests and jobs are listed one by one even when they share a card, and so is each kind of backup problem. */
 function problemsOf(incident: Incident): readonly (Pick<Incident, 'id'> & News)[] {

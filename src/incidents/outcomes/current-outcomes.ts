@@ -53,7 +53,8 @@ const absentNodesOf = (alert: Incident) =>
 
 /** Only the alert knows for how long and why something is wrong, so its part about this outcome has the last word. */
 function isToldIn(alert: Incident, outcome: Outcome, exceptions: readonly Exception[]): boolean {
-  if (outcome.question === 'backup') return Boolean(outcome.subject) && !isAccepted(exceptions, alert);
+  if (outcome.question === 'backup' && !outcome.missingDisk)
+    return Boolean(outcome.subject) && !isAccepted(exceptions, alert);
   const news = alert.news.filter(({ incident }) => incident === alertKeyOf(outcome));
   return news.length > 0 && !isAccepted(exceptions, { ...alert, news });
 }

@@ -33,10 +33,9 @@ const ALERTS: Readonly<Record<Question, { bad: NewsKind; ok: NewsKind; next: Car
   },
 };
 
-function alertOf({ question, guest, node, frozenSince, agentSilentSince }: ShownOutcome): {
-  bad: NewsKind;
-  next: CardText;
-} {
+function alertOf(outcome: ShownOutcome): { bad: NewsKind; next: CardText } {
+  const { question, guest, node, frozenSince, agentSilentSince } = outcome;
+  if (outcome.missingDisk) return { ...ALERTS[question], bad: 'system-disk-left-out' };
   if (frozenSince && guest && node) return { bad: 'guest-locked', next: howToThaw(node, guest.vmid) };
   return agentSilentSince ? { bad: 'guest-unresponsive', next: 'look at its console in Proxmox.' } : ALERTS[question];
 }

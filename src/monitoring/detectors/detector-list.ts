@@ -11,6 +11,7 @@ import { missingRightsDetector } from '../conditions/missing-rights.ts';
 import { qdeviceDetector } from '../conditions/qdevice.ts';
 import { runningTwiceDetector, secondCopiesToAsk } from '../conditions/running-twice.ts';
 import { stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
+import { systemDisksDetector } from '../conditions/system-disks.ts';
 import { unresponsiveVmsDetector } from '../conditions/unresponsive-vms.ts';
 import { votesDetector } from '../conditions/votes.ts';
 import { earlierCephIncidentDetector, withImmediateCephAssessment } from '../systems/ceph/earlier-releases.ts';
@@ -47,6 +48,7 @@ export const allDetectors: readonly Detector[] = [
   exemptGuestsDetector,
   backupCoverageDetector,
   replicationDetector,
+  systemDisksDetector,
   votesDetector,
   qdeviceDetector,
   corosyncLinksDetector,

@@ -10,9 +10,11 @@ import type {
 import { hasTrait } from '../../core/alerts/news-kinds.ts';
 import { DAY, HOUR, MINUTE } from '../../core/basics/time-units.ts';
 import { runInOneGo, type Stepwise } from '../../core/waiting/give-way.ts';
+import { backupCoverageDetector } from '../conditions/backup-coverage.ts';
 import { guestAgentQueries } from '../conditions/guest-agents/queries.ts';
 import { leftLocksDetector } from '../conditions/left-locks.ts';
 import { stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
+import { systemDiskQueries, systemDisksDetector } from '../conditions/system-disks.ts';
 import { unresponsiveVmsDetector } from '../conditions/unresponsive-vms.ts';
 import { systemQueries, systemReports } from '../systems/index.ts';
 import { isPostedAsFull } from '../systems/space/earlier-releases.ts';
@@ -141,7 +143,8 @@ export function detectTimedNewsInSteps(
 /** Returns what the detectors of systems, such as Ceph or a SAN, want to have asked. */
 export function systemQuestionsToAsk(memory: DetectorMemory, at: number, limits = DEFAULT_MONITORING_LIMITS) {
   const context = { at: Math.floor(at), world: new World(memory, limits) };
-  return [...systemQueries(memory.parts, context), ...guestAgentQueries(guestAgentsIn(memory), context)];
+  const configs = systemDiskQueries(memoryOf(memory.parts, systemDisksDetector), context.world);
+  return [...systemQueries(memory.parts, context), ...configs, ...guestAgentQueries(guestAgentsIn(memory), context)];
 }
 
 export const guestAgentsIn = (memory?: Pick<DetectorMemory, 'parts'>) =>
@@ -289,6 +292,10 @@ class World implements DetectorWorld {
 
   get posted() {
     return postedAlerts(this.#parts);
+  }
+
+  get backups() {
+    return memoryOf(this.#parts, backupCoverageDetector);
   }
 
   backupActivity(node: string): BackupActivity {

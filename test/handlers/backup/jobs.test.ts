@@ -29,6 +29,21 @@ describe('backup jobs', () => {
     expect((await answerOf('backup jobs', {}, world)).title).toBe('1 backup job, every guest is in one: cluster off');
   });
 
+  // biome-ignore format: one case on each line
+  test.each([
+    ['both keep the last 4', { last: 4 }, { keep: { last: 4 } }, true],
+    ['the weekly one never prunes', { daily: 7 }, { neverPrunes: true }, true],
+    ['both keep months', { monthly: 6 }, { keep: { monthly: 6 } }, false],
+    ['they write to two storages', { last: 4 }, { keep: { last: 4 }, storage: 'local' }, false],
+    ['they share no guest', { last: 4 }, { keep: { last: 4 }, all: false, vmids: [] }, false],
+    ['one is disabled', { last: 4 }, { keep: { last: 4 }, enabled: false }, false],
+  ] as const)('a daily job is named only if it shortens the history of a weekly one: %s', async (_, keep, weekly, warns) => {
+    const world = fourNodes();
+    world.backupJobs = [backupJob('daily', [], { all: true, keep }), backupJob('weekly', [], { all: true, schedule: 'sun 01:00', ...weekly })];
+    const { tone, lines } = await answerOf('backup jobs', {}, world);
+    expect([tone, /Job daily .* prunes the backups of job weekly/.test(JSON.stringify(lines))]).toEqual([warns ? 'warning' : 'good', warns]);
+  });
+
   test('names no guest that the asker may not see', async () => {
     const card = await answerOf('backup jobs', {}, fourNodes(), { sees: (vmid) => vmid === 103 });
     expect(card.title).toContain('every guest is in one');

@@ -17,6 +17,7 @@ test.each([
     { scsi0: 'z:vm-2-disk-0', scsi1: 'z:vm-2-disk-1,backup=0' },
     ['scsi1 z:vm-2-disk-1'],
   ],
+  ['a VM with physical disks', { scsi1: '/dev/sdb', scsi2: '/dev/sdc,backup=0' }, ['scsi2 /dev/sdc']],
   ['an unused disk', { rootfs: 'z:subvol-1-disk-0', unused0: 'z:subvol-1-disk-3' }, ['unused0 z:subvol-1-disk-3']],
 ])('no backup holds what vzdump leaves out of %s', (_what, config, expected) => {
   expect(volumesNotBackedUp(parseGuestSetup(config).volumes)).toEqual(expected);
@@ -28,8 +29,8 @@ test('a backup leaves out excluded disks, devices and bind mounts', async () => 
   const volumes = [
     ...guest.volumes,
     { key: 'mp0', storage: 'tank', volid: 'tank:cache', mountpoint: '/cache', notBackedUp: true, replicate: true },
-    { key: 'mp1', volid: '/dev/sdb', replicate: false },
-    { key: 'mp2', volid: '/mnt/photos', mountpoint: '/photos', replicate: false },
+    { key: 'mp1', volid: '/dev/sdb', notBackedUp: true, replicate: false },
+    { key: 'mp2', volid: '/mnt/photos', mountpoint: '/photos', notBackedUp: true, replicate: false },
   ] as const;
   expect(volumesNotBackedUp(volumes)).toEqual(['mp0 /cache', 'mp1 /dev/sdb', 'mp2 /photos']);
   expect(disksNotBackedUp({ ...guest, volumes })).toEqual(['mp0 /cache', 'mp1 /dev/sdb']);

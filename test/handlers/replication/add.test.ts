@@ -130,3 +130,16 @@ test('replication add takes the next number and the schedule of the config', () 
     },
     typed({ vmid: '103', target: 'ovh4' }),
   ));
+
+test('the plan and the list say what would keep a replica from starting', async () => {
+  const world = await openReplicated();
+  const { config } = world.guest(104)!;
+  config['rootfs'] = `${config['rootfs']},replicate=0`;
+  config['mp0'] = `${String(config['rootfs']).split(':')[0]}:subvol-104-disk-1,mp=/srv,size=1G`;
+  config['mp1'] = '/mnt/photos,mp=/photos,replicate=0';
+  await world.oscar.says('replication list 104');
+  expect(await world.oscar.reads('NOT OK')).toContain('no system disk: without mp1, rootfs');
+  await world.oscar.says('replication add 104 ovh4');
+  const plan = await world.oscar.reads('The replica lacks the system disk rootfs');
+  expect(plan).toContain('mp1 is /mnt/photos of ovh2, which does not move along');
+});

@@ -1,5 +1,7 @@
 import type { DetectorWorld } from '../../../core/alerts/news.ts';
 import { GuestConfigAnswer } from '../../../core/pve/answers/guest-config.ts';
+import { disksOfCopy } from '../../../core/pve/copied-disks.ts';
+import { parseGuestSetup } from '../../../core/pve/guest-config.ts';
 
 export interface FailoverDisk {
   /** Its key in the config, such as `rootfs`, `mp0` or `scsi0`. */
@@ -16,18 +18,15 @@ export function readFailoverDisks(data: unknown, storages: DetectorWorld['storag
   const config = GuestConfigAnswer.safeParse(data).data;
   if (!config) return undefined;
   const disks: FailoverDisk[] = [];
-  for (const [disk, value] of Object.entries(config).sort()) {
-    if (!/^(rootfs|(mp|scsi|virtio|sata|ide|efidisk|tpmstate)\d+)$/.test(disk)) continue;
-    const [volume = '', ...options] = value.split(',');
-    if (volume === 'none' || options.includes('media=cdrom')) continue;
-    if (volume.startsWith('/')) {
-      disks.push({ disk, shared: options.includes('shared=1'), leftOut: true });
-      continue;
-    }
-    const [storageId = ''] = volume.split(':');
-    const storage = storages[storageId];
-    if (!storage) return undefined;
-    disks.push({ disk, storage: storageId, shared: storage.shared, leftOut: options.includes('replicate=0') });
+  const setup = parseGuestSetup(config);
+  const { leftOut } = disksOfCopy('replica', setup, (id) => storages[id]);
+  for (const volume of setup.volumes) {
+    const { key: disk, storage, everywhere = false } = volume;
+    if (disk.startsWith('unused') || config[disk]?.includes('media=cdrom')) continue;
+    if (storage === undefined) disks.push({ disk, shared: everywhere, leftOut: true });
+    else if (storages[storage])
+      disks.push({ disk, storage, shared: storages[storage].shared, leftOut: leftOut.includes(volume) });
+    else return undefined;
   }
   // The root disk comes first, as people think of a container.
   disks.sort((a, b) => Number(b.disk === 'rootfs') - Number(a.disk === 'rootfs'));

@@ -90,6 +90,14 @@ export const TROUBLE_EVENTS: Record<Scenario['troubles'][number], Event> = {
   },
 };
 
+export function excludeDisk({ simulator, scenario: { excludedDisk } }: BackupWorld): Mend {
+  const { config } = simulator.world.guest(GUESTS.mail)!;
+  if (!excludedDisk) return () => undefined;
+  const line = config[excludedDisk] ?? `local-zfs:vm-${GUESTS.mail}-disk-9,size=8G`;
+  config[excludedDisk] = `${line},backup=0`;
+  return () => (config[excludedDisk] = line);
+}
+
 const onServer =
   (change: (access: BackupWorld['server']['access'], holder: string) => void): Event =>
   ({ server: { access }, scenario, random }) => {

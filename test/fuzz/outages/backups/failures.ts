@@ -12,6 +12,7 @@ export interface Failure {
 export const ALERT_KINDS = {
   'failed backup': ['backup-failed', 'backup-partial', 'backup-aborted'],
   'damaged backup': ['backup-verify-failed', 'datastore-gc-failed'],
+  'missing system disk': ['system-disk-left-out'],
   'failed sync': ['backup-sync-failed'],
   'failed prune': ['datastore-prune-failed'],
   'failed collection': ['datastore-gc-failed'],
@@ -32,6 +33,8 @@ export function* failuresIn(world: BackupWorld): Generator<Failure> {
     }
     if (backups.some((backup) => foundDamaged.has(backup))) yield { sort: 'damaged backup', names: [String(vmid)] };
   }
+  if (String(simulator.world.guest(GUESTS.mail)?.config['scsi0']).includes('backup=0'))
+    yield { sort: 'missing system disk', names: [String(GUESTS.mail)] };
   const { jobs } = server;
   for (const { id, lastRun } of jobs.ofKind('sync'))
     if (lastRun?.status !== 'OK') yield { sort: 'failed sync', names: [id] };

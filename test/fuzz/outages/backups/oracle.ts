@@ -57,6 +57,8 @@ export class Oracle implements OracleReport {
       const isTrue = world.simulator.backups
         .of(claim.vmid)
         .filter(({ ctime, storage }) => ctime === claim.at && storage === (claim.storage ?? storage))
+        // An alert names the last successful backup. That this lacks the system disk has an alert of its own.
+        .filter((backup) => message.isAlert || world.canStartFrom(backup))
         .some((backup) => (isInformed ? world.seemsUsable(backup) || isTrueOfOldCard(backup) : !backup.unfinished));
       const source = `${JSON.stringify(claim)} on ${message.key}`;
       this.holds('usable backup', isTrue, `"${says}" is of a backup that cannot be restored (${source})`);
@@ -76,6 +78,9 @@ export class Oracle implements OracleReport {
       else if (isInformed || isOpen) this.holds(`${sort} is posted`, isOpen, `no open alert tells of ${failure}`);
     }
     this.#posted = posted;
+    if (this.#world.scenario.excludedDisk !== 'scsi1') return;
+    const isQuiet = !alerts.some((alert) => isOfSort(alert, 'missing system disk'));
+    this.holds('excluded data disk raises nothing', isQuiet, 'it has an alert');
   }
 
   /** Alerts that never ended would pass every other check. */

@@ -35,6 +35,7 @@ export class Person {
     for (const backup of this.#backupsOf(vmid).filter(({ storage }) => storage === STORAGES.server)) {
       const { volid, ctime, unfinished } = backup;
       const isClaimed = times.includes(ctime);
+      if (!this.#world.canStartFrom(backup)) continue;
       if (!isClaimed && this.#world.isInDoubt(vmid) && this.#world.seemsUsable(backup)) continue;
       if (backup.damage && !this.#world.seemsUsable(backup) && this.#world.deleted.some((one) => one.vmid === vmid))
         this.#oracle.holds('damage outlives the deleted backup', !isClaimed, `${volid} counts`);
@@ -44,6 +45,23 @@ export class Person {
       else
         this.#oracle.holds(`${unfinished ? 'unfinished backup' : damaged} does not count`, !isClaimed, `${volid} does`);
     }
+  }
+
+  async asksAboutExcludedDisk(): Promise<void> {
+    const { excludedDisk = '', onlyWatches } = this.#world.scenario;
+    for (const line of ['backup list', `backup list ${GUESTS.mail}`]) {
+      const { card } = await this.#user.types(line);
+      const isTrue = textOf(card).includes(excludedDisk) && (excludedDisk !== 'scsi0' || card.tone !== 'good');
+      this.#oracle.holds('excluded disk is named', isTrue, `${line}: ${card.title}`);
+    }
+    if (onlyWatches) return;
+    const { request, card } = await this.#user.considers(`restore ${GUESTS.mail}`);
+    const chosen = this.#backupsOf(GUESTS.mail).find(({ volid }) =>
+      JSON.stringify(request?.plan.steps ?? []).includes(volid),
+    );
+    const warns = textOf(card).includes('lacks the system disk');
+    if (chosen)
+      this.#oracle.holds('restore says whether it starts', warns !== this.#world.canStartFrom(chosen), card.title);
   }
 
   async considersDeleting(): Promise<void> {

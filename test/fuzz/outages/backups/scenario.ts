@@ -47,6 +47,8 @@ export function scenarioOf(seed: number) {
     seed,
     troubles,
     hindrance: HINDRANCES[seed % HINDRANCES.length]!,
+    /** This disk of the VM has `backup=0` after the first night. */
+    excludedDisk: ({ 0: 'scsi0', 4: 'scsi1' } as Record<number, 'scsi0' | 'scsi1' | undefined>)[seed % 7],
     pve: random.pick(['8.4', '9.2'] as const),
     token: random.pick(['current', 'released'] as const),
     onlyWatches: random.chance(0.2),

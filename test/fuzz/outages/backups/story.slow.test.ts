@@ -16,6 +16,8 @@ const RULES = [
   'backup that only failed verification does not count',
   'damage outlives the deleted backup',
   'damaged backup does not count',
+  'excluded data disk raises nothing',
+  'excluded disk is named',
   'green file equals its source',
   'green folder equals its source',
   'guest comes from its newest usable backup',

@@ -1,7 +1,7 @@
 import { HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { ChatUser } from '../chat-user.ts';
 import type { OracleReport } from '../oracle.ts';
-import { HINDRANCE_EVENTS, TROUBLE_EVENTS } from './events.ts';
+import { excludeDisk, HINDRANCE_EVENTS, TROUBLE_EVENTS } from './events.ts';
 import { Oracle } from './oracle.ts';
 import { Person } from './person.ts';
 import type { Scenario } from './scenario.ts';
@@ -40,6 +40,7 @@ export async function playBackups(scenario: Scenario): Promise<OracleReport> {
     if (scenario.hindrance !== 'bot comes late') await world.startBot();
     await world.pollsAfter(MINUTE);
 
+    const includeDisk = excludeDisk(world);
     const mendFirst = await TROUBLE_EVENTS[first](world);
     await world.backsUp(personGlances);
     await botWatches();
@@ -54,6 +55,7 @@ export async function playBackups(scenario: Scenario): Promise<OracleReport> {
     await botWatches();
 
     await world.secondCopy.checkCard(user, oracle);
+    if (scenario.excludedDisk) await person.asksAboutExcludedDisk();
     await person.listsBackups();
     if (scenario.deletesFailed && world.deletesFailedBackups()) {
       await botWatches();
@@ -70,6 +72,8 @@ export async function playBackups(scenario: Scenario): Promise<OracleReport> {
     world.tell('TRUTH all is mended');
     await mendFirst();
     await mendSecond();
+    includeDisk();
+    if (scenario.excludedDisk) await world.pollsAfter(15 * MINUTE);
     await world.backsUp();
     for (const pause of PAUSES) await world.pollsAfter(pause);
     await oracle.checkAllIsWell();

@@ -116,6 +116,11 @@ export class BackupWorld extends StoryWorld {
     return failed.length > 0;
   }
 
+  /** Whether the guest would start after a restore, by the config that the backup holds. */
+  canStartFrom({ config }: SimulatedVolume): boolean {
+    return !/^scsi0: .*backup=0/m.test(config ?? '');
+  }
+
   /** Its datastore has lost chunks. Whether it still counts depends on which garbage collection the bot has seen first. */
   isNearLoss({ storage }: SimulatedVolume): boolean {
     return this.lossFoundAt !== undefined && storage === STORAGES.server;

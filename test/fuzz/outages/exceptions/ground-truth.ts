@@ -96,6 +96,7 @@ function faultsOfGuest({ simulator: { world, tasks } }: HangingWorld, guest: Sim
     ...fault(`${vmid} is locked`, subjects, lock),
     ...fault(`the disk of ${vmid} is full`, subjects, share >= 0.9, share >= 0.995),
     ...fault(`${vmid} has no backup job`, subjects, !hasJob),
+    ...fault(`backups lack the system disk of ${vmid}`, subjects, String(guest.config['scsi0']).includes('backup=0')),
     ...fault(`the backup of ${vmid} has failed`, subjects, backup && backup.exitstatus !== 'OK'),
     ...fault(`the replication of ${vmid}: ${error}`, subjects, failCount > 0),
   ];

@@ -11,7 +11,7 @@ export const LEFT_OUT: Readonly<Record<string, readonly NewsKind[]>> = {
     'replication-direction-switched', 'storage-ok', 'disk-ok', 'drive-ok', 'zfs-ok', 'ceph-ok', 'san-ok', 'network-ok',
     'vpn-ok', 'share-ok', 'kubernetes-ok', 'host-ok', 'host-back', 'system-backup-ok', 'site-ok', 'copy-ok',
     'certificate-ok', 'updates-available', 'test', 'ct-created', 'guest-up', 'guest-service-ok', 'cluster-seen',
-    'monitored-again', 'bot-ok', 'backup-node-died',
+    'monitored-again', 'system-disk-included', 'bot-ok', 'backup-node-died',
   ],
   'It is a stage or the aftermath of a node’s outage. The stories judge the alert of the node, up to its failover.': [
     'node-reboot', 'node-fencing-started', 'node-fenced', 'fencing-stalled', 'ha-failover', 'ha-failover-failed',

@@ -131,6 +131,11 @@ function setBackedUp({ simulator }: HangingWorld, ...vmids: number[]): void {
   simulator.world.state.backupJobs.get('nightly')!.vmid = [shop, spare, crm, ...vmids].join();
 }
 
+function setSystemDiskBackup(world: HangingWorld, vmid: number, flag: 0 | 1): void {
+  const { config } = guestOf(world, vmid);
+  config['scsi0'] = `${String(config['scsi0']).replace(/,backup=\d/, '')},backup=${flag}`;
+}
+
 function failReplication({ simulator }: HangingWorld, fail: string, ...vmids: number[]): void {
   simulator.faults.clear();
   for (const vmid of vmids) simulator.onTask({ type: 'replication', id: `${vmid}-0`, times: Infinity }, { fail });
@@ -325,6 +330,18 @@ export const PROBLEMS: readonly Problem[] = [
     begin: (world) => setBackedUp(world, mailer),
     end: (world) => setBackedUp(world, mailer, ledger),
     worsens: { 'another guest has none': (world) => setBackedUp(world) },
+  },
+  {
+    name: 'the system disk is left out of backups',
+    raises: everywhere('system-disk-left-out'),
+    subject: `vmid:${mailer}`,
+    looks: [61, 63],
+    begin: (world) => setSystemDiskBackup(world, mailer, 0),
+    end(world) {
+      setSystemDiskBackup(world, mailer, 1);
+      world.simulator.backups.addRunOfEachJob(world.now() + 1);
+    },
+    worsens: { 'that of another guest is too': (world) => setSystemDiskBackup(world, crm, 0) },
   },
   {
     name: 'a backup fails',

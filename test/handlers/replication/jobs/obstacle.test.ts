@@ -54,7 +54,7 @@ test.each<Row>([
   ['needs it on the source', conflict(/ovh1 has no storage/), beside({ mp0: 'fast:subvol-103-disk-1' })],
   ['needs it active', { refused: 'unavailable', why: /not active on ovh4/ }, storage('local-zfs', { active: false }, 'ovh4')],
   ['advises moving a disk to ZFS', { ...conflict(/only ZFS/), next: /^move/ }, beside({ mp0: ON_DIR })],
-  ['advises deleting an unused one', { next: /unused0: delete/ }, beside({ unused0: ON_DIR })],
+  ['advises deleting an unused one', { next: /unused0: .*disk remove/ }, beside({ unused0: ON_DIR })],
   ['names the snapshot that holds one', { next: /delete that snapshot/ }, world({ snapshotVolumes: { 103: [{ key: 'mp0', storage: 'local', volid: ON_DIR, replicate: true, snapshot: 'old' }] } })],
 ])('replication add %s', (_name, expected, ...given) => expectPlan('replication add', expected, typed({ vmid: '103' }), toOvh4, ...given));
 
