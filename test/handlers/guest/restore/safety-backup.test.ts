@@ -24,7 +24,7 @@ test('a restore in place is refused where something would be lost that no backup
   const unused = { key: 'unused0', storage: 'tank', volid: 'tank:subvol-110-disk-2', replicate: true };
   for (const [volume, named] of [
     [{ ...data, notBackedUp: true as const }, 'mp0 /srv'],
-    [unused, 'unused0 tank:subvol-110-disk-2'],
+    [{ ...unused, notBackedUp: true as const }, 'unused0 tank:subvol-110-disk-2'],
   ] as const) {
     world.guests[1] = { ...world.guests[1]!, volumes: [volume] };
     expect((await refusal(world)).why).toContain(`No backup holds ${named}`);
