@@ -10,6 +10,8 @@ export async function withPermittedButtons(details: Card, press: ButtonPress, pa
   const clicker = await parts.people.identify(press.actor);
   const actions: CardButton[] = [];
   for (const button of details.actions) {
+    // The command behind an offer is judged when it is pressed, as on the card itself.
+    if (await parts.store.offer(button.ref)) actions.push(button);
     const facts = await gatherClickFacts({ ...press, ref: button.ref }, clicker, parts);
     if (!facts) continue;
     const { changesHiddenGuests, doubt, request, verdict } = facts;

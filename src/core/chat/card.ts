@@ -296,6 +296,7 @@ export const offersAction = ({ actions = [] }: Card): boolean => actions.some(({
 export interface CommandOffer {
   readonly label: string;
   readonly style?: 'primary' | 'danger';
+  readonly isInDetails?: true;
   readonly command: string;
   /** If a value is empty, a form asks for it before the click counts. */
   readonly options: Readonly<Record<string, string>>;

@@ -57,16 +57,25 @@ export function incidentOffers(
   ];
   // It notifies nobody, so there is nothing to answer.
   if (incident.heldFor === 'silenced') return offers.filter(isAvailable);
+  // A phone must show the next step of an outage. Without one, the node may be a standby, whose absence is expected.
+  const isOutage = isAboutOutage(incident);
+  const hasNextStep = isOutage && offers.some(({ command }) => command !== 'quorum');
   if (!acknowledged) offers.push({ label: ACKNOWLEDGE_LABEL, command: 'alert ack', options: { id } });
   const isSnoozed = snoozed && snoozed.until > scene.now;
-  if (!isSnoozed) {
-    offers.push(
-      { label: 'Snooze 1 h…', command: 'alert snooze', options: { id, for: '1h', reason: '' } },
-      { label: 'Snooze until morning…', command: 'alert snooze', options: { id, for: 'morning', reason: '' } },
-    );
-  }
-  return [...offers, ...expectedOffers(incident)].filter(isAvailable);
+  if (!isSnoozed) offers.push(...inDetailsIf(isOutage, snoozeOffers(id)));
+  return [...offers, ...inDetailsIf(hasNextStep, expectedOffers(incident))].filter(isAvailable);
 }
+
+const isAboutOutage = ({ key, kind }: Incident): boolean =>
+  nodeOfAlertKey(key) !== undefined || isKind(kind, 'quorum-lost', 'votes-unexpected', 'failover-cleanup');
+
+const inDetailsIf = (isFolded: boolean, offers: readonly CommandOffer[]): readonly CommandOffer[] =>
+  isFolded ? offers.map((offer) => ({ ...offer, isInDetails: true })) : offers;
+
+const snoozeOffers = (id: string): readonly CommandOffer[] => [
+  { label: 'Snooze 1 h…', command: 'alert snooze', options: { id, for: '1h', reason: '' } },
+  { label: 'Snooze until morning…', command: 'alert snooze', options: { id, for: 'morning', reason: '' } },
+];
 
 /** The log of a node that has failed can be read only once it is back. */
 function outageLogOffers({ kind, news, openedAt }: Incident): readonly CommandOffer[] {

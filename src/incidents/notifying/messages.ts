@@ -364,7 +364,7 @@ export class IncidentMessages {
     for (const offer of withClusterLabels(possible, incident, alerts)) {
       const stored = { ...storedOffer(incident.cluster, incidentKeyPrefix(incident.id), offer), at: scene.now };
       offers.push(stored);
-      actions.push({ ref: stored.ref, label: offer.label, style: offer.style });
+      actions.push({ ref: stored.ref, label: offer.label, style: offer.style, isInDetails: offer.isInDetails });
     }
     if (actions.length === 0) return { card, offers };
     return { card: { ...card, actions }, offers };

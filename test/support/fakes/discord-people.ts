@@ -7,8 +7,8 @@ import { asksForDecision, type CardWaits, waitsByWords, waitToSee } from './card
 export interface OnDiscord extends CardWaits {
   /** Runs a slash command in #ops. */
   uses(command: string, options?: Readonly<Record<string, string>>): void;
-  /** Presses the newest button of that label they can see, and resolves when Discord has the answer. */
-  clicks(label: string): Promise<void>;
+  /** Presses the newest button of that label on a message with this text, and resolves when Discord has the answer. */
+  clicks(label: string, on?: string): Promise<void>;
   /** Confirms a request that needs nobody else. */
   runsIt(): Promise<void>;
   /** Presses a button that opens a form, and submits it. */
@@ -29,7 +29,11 @@ export function atDiscord(discord: FakeDiscord, world: World): (name: string) =>
     const watcher = { name, chat: discord, sees, logged: world.logged, giveUp: world.giveUp };
     const waitForMessage = (what: string, fits: (message: DiscordMessage) => boolean) =>
       waitToSee(watcher, `${what} on Discord`, () => messages().findLast(fits));
-    const withButton = (label: string) => waitForMessage(`a button ${label}`, (message) => has(message, label));
+    const withButton = (label: string, on = '') =>
+      waitForMessage(
+        `a button ${label}`,
+        (message) => has(message, label) && discord.visibleText(message).includes(on),
+      );
     const waitForCard = async (parts: string[], fits: (message: DiscordMessage) => boolean = () => true) => {
       let text = '';
       await waitForMessage(JSON.stringify(parts), (message) => {
@@ -38,8 +42,8 @@ export function atDiscord(discord: FakeDiscord, world: World): (name: string) =>
       });
       return text;
     };
-    const clicks = async (label: string) => {
-      await user.clicks(await withButton(label), label).acked();
+    const clicks = async (label: string, on?: string) => {
+      await user.clicks(await withButton(label, on), label).acked();
     };
     const reads = (...parts: string[]) => waitForCard(parts);
     return {

@@ -1,5 +1,6 @@
 import { expect, onTestFinished } from 'vitest';
 import { lastNightOf } from '../../../adapters/simulator/cluster/demo-past.ts';
+import type { WorldSpec } from '../../../adapters/simulator/index.ts';
 import { DEMO_SITES } from '../../../src/cli/demo-sites.ts';
 import { startDiscord } from '../platforms/discord.ts';
 import { OPS, PEOPLE, type World } from './bot-world.ts';
@@ -14,8 +15,8 @@ function asSlashCommand(line: string): [command: string, options: Record<string,
   return [command, Object.fromEntries(options.map((option) => option.split(':')))];
 }
 
-/** One of the demo's small sites with the whole bot, and its admin Alice at the keyboard. Nobody else is awake. */
-export async function openSmallSite(name: 'one-host' | 'two-nodes', platform: Platform) {
+/** One of the demo's small sites with the whole bot, and its people at their keyboards. `cluster` replaces its cluster. */
+export async function openSmallSite(name: 'one-host' | 'two-nodes', platform: Platform, cluster?: WorldSpec) {
   const site = DEMO_SITES[name];
   const discord = platform === 'Discord' ? await startDiscord() : undefined;
   onTestFinished(() => discord?.stop());
@@ -29,7 +30,7 @@ export async function openSmallSite(name: 'one-host' | 'two-nodes', platform: Pl
     discord,
     shortMenu: true,
     automations: [],
-    simulator: { ...site.simulate('9.2'), speed: 0 },
+    simulator: { ...site.simulate('9.2'), ...(cluster && { world: cluster }), speed: 0 },
     cluster: { ...site.cluster, alerts, channels: undefined },
     config: { ...site.settings, people, slack: undefined },
   });
@@ -39,7 +40,7 @@ export async function openSmallSite(name: 'one-host' | 'two-nodes', platform: Pl
     : world.alice;
   world.simulator.backups.addRunOfEachJob(lastNightOf(world.simulator.world));
   await letTimePass(world, 4, 2);
-  return { world, alice };
+  return { world, discord, alice, oscar: discord ? atDiscord(discord, world)('oscar') : world.oscar };
 }
 
 /** Replication and monitoring go on meanwhile. Neither waits for a run, which may itself be waiting for time to pass. */

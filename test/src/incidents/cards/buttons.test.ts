@@ -10,7 +10,7 @@ test.each([
 ] as const)(
   'an alert about %s can be acknowledged, snoozed or called expected, whose form asks for %o',
   (kind, asked) => {
-    const alert = of(news({ kind }));
+    const alert = of(news({ kind, incident: 'storage/nas' }));
     expect(incidentOffers(alert, cardContext, (name) => name.startsWith('alert '))).toEqual([
       { label: ACKNOWLEDGE_LABEL, command: 'alert ack', options: { id: alert.id } },
       { label: 'Snooze 1 h…', command: 'alert snooze', options: { id: alert.id, for: '1h', reason: '' } },

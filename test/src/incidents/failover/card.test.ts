@@ -26,12 +26,12 @@ test('the failover card says which guests are down or run elsewhere, what they l
     'ovh2: unreachable since 13:41:21, fenced by 13:43:21 CET',
     'Started from replica: 103 as of 13:37:45 CET, 110 as of 13:37:50 CET',
   ]);
-  expect(incidentOffers(failover, cardContext, () => true).map(({ label }) => label)).toEqual([
-    'Keep lost changes',
-    'Acknowledge',
-    'Snooze 1 h…',
-    'Snooze until morning…',
-    'This is expected…',
+  expect(incidentOffers(failover, cardContext, () => true)).toMatchObject([
+    { label: 'Keep lost changes', style: 'primary' },
+    { label: 'Acknowledge' },
+    { label: 'Snooze 1 h…', isInDetails: true },
+    { label: 'Snooze until morning…', isInDetails: true },
+    { label: 'This is expected…', isInDetails: true },
   ]);
 });
 
