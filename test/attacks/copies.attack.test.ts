@@ -28,7 +28,7 @@ async function does(world: World, line: string): Promise<string> {
   return world.alice.sees().find((text) => text.includes(`${id} · `)) ?? '';
 }
 
-let [revoked, removed] = ['', ''];
+let [revoked, removed, revokedOnTemplate] = ['', '', ''];
 const config = { policy: { directory: site({ 'site.cedar': CLOSED }) } };
 const attack = attacksOn({ ssh: true, automations: [], config }, async (world) => {
   world.simulator.allowVms('200-299');
@@ -52,6 +52,9 @@ const attack = attacksOn({ ssh: true, automations: [], config }, async (world) =
   revoked = await does(world, 'ssh revoke @oscar 120,130');
   removed = await does(world, 'person remove @oscar');
   await does(world, 'person readmit @oscar');
+  await does(world, 'ssh grant @oscar 102 for:7d jump:no');
+  Object.assign(world.guest(102)!, { running: false, template: true }).config['template'] = 1;
+  revokedOnTemplate = await does(world, 'ssh revoke @oscar 102');
 });
 
 attack('a revoke removes the key from a copy that runs, and names one that does not', ({ world }) => {
@@ -60,6 +63,14 @@ attack('a revoke removes the key from a copy that runs, and names one that does 
   expect(revoked).toMatch(/Not checked: CT 110 metabase, CT 131 second\./);
   expect(revoked).not.toMatch(/^✅/);
 });
+
+attack(
+  'keys in a guest that has become a template are named by a revoke, and by each later clone',
+  async ({ world }) => {
+    expect(revokedOnTemplate).toMatch(/NOT all of it.*it is a template now.*the keys of oscar-hub in CT 102/s);
+    expect(await ask(world, 'alice', 'clone 102 shop newid:142')).toMatch(/SSH keys come along.*oscar/);
+  },
+);
 
 attack('no name, number or lost notes hide a copy from a removal, and one from before the grant is no suspect', () => {
   expect(removed).toContain('NOT checked everywhere');

@@ -5,6 +5,7 @@ import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, readRecords } from '../../../src/core/store/kept-records.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { isGrantActive } from '../github/key-changes.ts';
+import { withTemplates } from '../grants/granted-guest.ts';
 import { findGrantOfKey, type GrantPeriod, isKeyOfGrant, readGrantHistory } from '../grants/history.ts';
 import { findCopies } from './copied-keys.ts';
 import { readGuestAccounts, withoutForbiddenVms } from './guest-accounts.ts';
@@ -161,7 +162,6 @@ export const isRemovableKey = ({ home }: CtUser, { ours, marker, file }: CtKey):
 /** Only a copy is looked at where the bot has no SSH access, or root has not allowed the VM. */
 async function listGuests({ reader, nodes }: Cluster, whole: ClusterReader, vmid: number | undefined) {
   const vmidsOf = (guests: readonly Guest[]) => new Set(guests.map((guest) => guest.vmid));
-  const withTemplates = async (from: ClusterReader) => [...(await from.guests()), ...(await from.guestTemplates())];
   const meant = (await reader.guests()).filter((guest) => (vmid ? guest.vmid === vmid : nodes.has(guest.node)));
   const searched = vmidsOf(vmid ? meant : await withoutForbiddenVms(meant, nodes));
   return { all: await withTemplates(whole), visible: vmidsOf(await withTemplates(reader)), searched };

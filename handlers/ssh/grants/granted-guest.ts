@@ -1,5 +1,5 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
-import type { Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
+import type { ClusterReader, Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { NodeCall } from '../../../src/core/plans/plan.ts';
 import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
@@ -10,6 +10,12 @@ import { VM_SECONDS } from '../../../src/core/verbs/verb.ts';
 /** A grant is for a container or a VM. These functions take a guest as well as a grant, whose guest may be gone. */
 
 type OfGuest = Pick<Guest, 'vmid'> & Partial<Pick<Guest, 'type'>>;
+
+/** A guest keeps its keys when it is made a template. */
+export const withTemplates = async (from: ClusterReader) => [
+  ...(await from.guests()),
+  ...(await from.guestTemplates()),
+];
 
 /** Only the record of a VM has a type, so that those of containers stay as earlier versions read them. */
 export const grantTypeField = ({ type }: Guest): Pick<Grant, 'type'> => (type === 'qemu' ? { type } : {});
@@ -41,5 +47,7 @@ export const callTimeLimit = ({ type }: OfGuest): Pick<NodeCall, 'seconds'> =>
   type === 'qemu' ? { seconds: VM_SECONDS } : {};
 
 /** Says what a change in a guest waits for. A VM may run while its agent is silent. */
-export const onceItIsBack = (guest: Guest | undefined): string =>
-  guest?.type === 'qemu' && guest.status === 'running' ? 'once it can be reached' : 'once it runs';
+export function onceItIsBack(guest: Guest | undefined): string {
+  if (guest?.template) return 'once it is deleted';
+  return guest?.type === 'qemu' && guest.status === 'running' ? 'once it can be reached' : 'once it runs';
+}

@@ -3,6 +3,7 @@ import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
+import { withTemplates } from './granted-guest.ts';
 import { filterVisibleAccess, queuedForGrant, queuedWithoutGrant, readHeldAccess } from './plan-revoke.ts';
 import { describeTimeLimit } from './time-limit.ts';
 
@@ -11,7 +12,7 @@ const QUEUED = { grant: ', new access is queued', revoke: ', removal is queued',
 /** Answers `ssh list` with the recorded grants for all guests that the asker may see, without looking into any. */
 export async function listGrants({ reader, kept, clock, zone, findPerson }: ReadContext): Promise<Card> {
   // This must fail first: without the list of guests, the filter hides nothing.
-  const labels = new Map((await reader.guests()).map((guest) => [guest.vmid, guestLabel(guest)]));
+  const labels = new Map((await withTemplates(reader)).map((guest) => [guest.vmid, guestLabel(guest)]));
   const { held } = await filterVisibleAccess(await readHeldAccess(kept, { cluster: reader.name }), { reader });
   const rows: string[][] = [];
   for (const grant of [...held.grants, ...queuedWithoutGrant(held).map((queued) => queued.grant)]) {

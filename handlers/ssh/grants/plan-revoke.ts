@@ -15,7 +15,7 @@ import { attempt } from '../../cluster/reading/attempt.ts';
 import { readGuestAccounts } from '../accounts/guest-accounts.ts';
 import { hasOurSudo, type SudoSources } from '../accounts/sudo.ts';
 import { isRemovableKey, type StrayKeys } from '../accounts/unmanaged-keys.ts';
-import { containerOrVm, kindAndVmid, mayBeGrantedGuest } from './granted-guest.ts';
+import { containerOrVm, kindAndVmid, mayBeGrantedGuest, withTemplates } from './granted-guest.ts';
 import { grantMarker } from './key-lines.ts';
 import { dequeueAccessStep, type QueuedAccess, queueAccessStep, queuedAccessSchema } from './queue.ts';
 import { type RevokeStepOptions, revokeSteps } from './steps.ts';
@@ -62,7 +62,7 @@ export async function filterVisibleAccess(
   held: HeldAccess,
   { reader }: Pick<AccessReaders, 'reader'>,
 ): Promise<{ readonly held: HeldAccess; readonly hidden: number }> {
-  const guests = await attempt(() => reader.guests());
+  const guests = await attempt(() => withTemplates(reader));
   // When the guests cannot be listed, access via the jump host must end all the same.
   if ('failed' in guests) return { held, hidden: 0 };
   const isVisible = new Map(guests.value.map(({ vmid }) => [vmid, true]));
@@ -163,12 +163,15 @@ export async function canReachJumpHost(jump: string, { reader, nodes }: AccessRe
 
 /** A node that does not answer only defers its own part, so that the rest can still be revoked. */
 async function planInContainer(grant: Grant, readers: AccessReaders, options: OptionsWithJump): Promise<Revocation> {
-  const guests = await attempt(() => readers.reader.guests());
+  const guests = await attempt(() => withTemplates(readers.reader));
   if ('failed' in guests) return revokeLater(grant, undefined, guests.failed, options);
   const guest = guests.value.find(({ vmid }) => vmid === grant.vmid);
   if (!guest) return revokeGone(grant, options, `the ${containerOrVm(grant)} no longer exists`);
   if (!mayBeGrantedGuest(guest, grant))
     return revokeGone(grant, options, `a ${containerOrVm(guest)} has its number now`);
+  // A template never runs again. Its record stays all the same, so that `clone` warns of the keys.
+  const left = `the keys of ${grant.user} in ${kindAndVmid(grant)}. Until they expire, they open each new clone`;
+  if (guest.template) return { ...revokeLater(grant, guest, 'it is a template now', options), left };
 
   const obstacle = await whyNotNow(guest, readers);
   if (obstacle !== undefined) return revokeLater(grant, guest, obstacle, options);
