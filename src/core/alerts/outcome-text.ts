@@ -154,7 +154,7 @@ function nameAccepted(outcomes: readonly ShownOutcome[], now: number, zone: stri
 }
 
 /** Says what is known of the copy that a sync makes. Other outcomes have no such line. */
-export function copyLines({ copy, subject = '', lastSuccessAt }: Outcome, zone: string): CardText[] {
+export function copyLines({ copy, state, subject = '', lastSuccessAt }: Outcome, zone: string): CardText[] {
   if (!copy) return [];
   if ('whyNot' in copy) {
     const last = lastSuccessAt ? cardText` Last success: ${timePart(lastSuccessAt, zone)}.` : ' No success is known.';
@@ -163,9 +163,10 @@ export function copyLines({ copy, subject = '', lastSuccessAt }: Outcome, zone: 
     ];
   }
   const copied = `${copy.copied} of ${countOf(copy.owed, 'group')}`;
+  const rest = state === 'good' && copy.copied < copy.owed ? ' No copy is known to be overdue.' : '';
   const leftOut = copy.leftOut > 0 ? ` Its filters leave out ${countOf(copy.leftOut, 'group')}.` : '';
   return [
-    cardText`${capitalize(subject)} had copied the newest backup of ${copied} by ${timePart(copy.listedAt, zone)}.${leftOut}`,
+    cardText`${capitalize(subject)} had copied the newest backup of ${copied} by ${timePart(copy.listedAt, zone)}.${rest}${leftOut}`,
   ];
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ShownOutcome } from '../../../../src/core/alerts/outcome.ts';
-import { checkedLines, summarizeOutcomes } from '../../../../src/core/alerts/outcome-text.ts';
+import { checkedLines, copyLines, summarizeOutcomes } from '../../../../src/core/alerts/outcome-text.ts';
 import { HOUR } from '../../../../src/core/basics/time-units.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { backup, DOWN, HEALTHY, NOW, replica, runs, T, UNREAD } from '../../incidents/outcomes/sample-outcomes.ts';
@@ -44,4 +44,14 @@ test.each<[string, ShownOutcome[], string, string[]]>([
   const summary = summarizeOutcomes(outcomes, { now: NOW, zone: 'UTC' });
   expect(summary.tone).toBe(tone);
   expect([...summary.doubts, ...checkedLines([summary.counts])].map(cardTextAsString)).toEqual(lines);
+});
+
+test('a sync that has not copied last night’s backups yet says that nothing is overdue, unless it is late', () => {
+  const copy = { copied: 0, owed: 3, leftOut: 0, listedAt: T };
+  const lineOf = (outcome: ShownOutcome) =>
+    copyLines({ ...outcome, copy }, 'UTC')
+      .map(cardTextAsString)
+      .join();
+  expect(lineOf(runs(101))).toMatch(/0 of 3 groups .* No copy is known to be overdue\.$/);
+  expect(lineOf(runs(101, DOWN))).not.toContain('overdue');
 });
