@@ -150,7 +150,9 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   let intent: RunIntent = { guest: label, node: found.node, storage: chosen.id };
   const { missingDisk } = disksOfCopy('backup', detail);
   if (leftOut.length > 0) intent = { ...intent, leftOut, ...(missingDisk && { missingDisk }) };
-  const physical = detail.volumes.filter(({ volid, notBackedUp }) => volid.startsWith('/dev/') && !notBackedUp);
+  const physical = detail.volumes
+    .filter(({ volid, notBackedUp }) => volid.startsWith('/dev/') && !notBackedUp)
+    .map(({ key, size = '' }) => `physical disk ${key} ${size}`);
   if (await hasLostChunks(chosen.id, stored, everything)) intent = { ...intent, isUnproven: true };
   if (mode !== 'snapshot') intent = { ...intent, interrupts: true };
   const free = measured.free === undefined ? 'unknown' : `${formatBytes(measured.free)} on ${chosen.id}`;
@@ -167,7 +169,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
         value: doubtful ? `unknown: ${describeUnknownOwner(doubtful)}` : describeLastBackup(stored, chosen, context),
         ...(last && !doubtful && { claims: backupClaims([last]) }),
       },
-      ...physical.map(({ key, size = '' }) => ({ label: 'Also copies', value: `physical disk ${key} ${size}` })),
+      ...physical.map((value) => ({ label: 'Also copies', value, stands: 'in-summary' as const })),
       { label: 'Free', value: free },
       { label: 'Job', value: describeJobs(jobs, allJobs !== undefined) },
       ...(await readServerPruningFacts(everything, [chosen.id])),

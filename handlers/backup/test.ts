@@ -12,6 +12,7 @@ import { RESTORE_GUEST } from '../../src/core/operations/guest/restore.ts';
 import { nodeProgramStep } from '../../src/core/operations/node-verb.ts';
 import { type NodeCall, type Plan, type PlannedStep, RUN_MARKER } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
+import { describeMissingSystemDisk } from '../../src/core/pve/copied-disks.ts';
 import { type GuestRef, guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { formatAge, formatDayNear } from '../../src/core/text/format.ts';
@@ -20,7 +21,7 @@ import { dangersOf, guestTarget, previewCard, resultCard } from '../cards/change
 import { missingFromCopyLines, rawLinesBlock, restoredGuestType } from '../guest/restore/copy-cards.ts';
 import { type StepOrReason, whyNodeWouldRefuse } from '../guest/restore/detach.ts';
 import type { CopyIntent } from '../guest/restore/intent.ts';
-import { summarizeRawLineKeys } from '../guest/restore/left-out.ts';
+import { lackingDisks, summarizeRawLineKeys } from '../guest/restore/left-out.ts';
 import {
   copyGuardsAndLocks,
   doubtfulBackupDangers,
@@ -69,6 +70,10 @@ async function plan(
   const what = `The backup of ${label} was not tested`;
   const chosen = await resolveRestoredCopy(guest, wanted, context, what);
   const { archived, backup, copy, detail, room } = chosen;
+  // The copy would pass, since a VM also runs when it finds nothing to boot.
+  const { missingDisk } = lackingDisks(archived);
+  const next = 'in Proxmox, make sure that Backup is ticked for that disk, then make a new backup';
+  if (missingDisk) fail('conflict', { what, why: describeMissingSystemDisk('backup', missingDisk), next });
   // Proxmox says how full the disks are only for running containers. A test must not fill the storage of others.
   const full = detail?.disk ? undefined : room.risks[0];
   if (full) fail('conflict', { what, why: full.says.replace(/\.$/, ''), next: 'free space there, then ask again' });

@@ -1,12 +1,11 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
-import { describeMissingSystemDisk, disksOfCopy } from '../../src/core/pve/copied-disks.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import {
   diskLabel,
-  emptyDisks,
   emptyDisksLines,
+  lackingDisks,
   nodePathsNotRestored,
   nodePathsNotRestoredLines,
 } from '../guest/restore/left-out.ts';
@@ -58,9 +57,7 @@ async function assertDiskSizesKnown(
 }
 
 function missingDataDangers({ archived, change: { type, vmid } }: PlannedRestore): readonly PlanDanger[] {
-  const { missingDisk } = disksOfCopy('backup', archived.setup);
-  const noStart = missingDisk ? `. ${describeMissingSystemDisk('backup', missingDisk)}` : '';
-  const lines = emptyDisksLines(type, emptyDisks(archived)).map((line) => line + noStart);
+  const lines = emptyDisksLines(type, lackingDisks(archived));
   return [
     ...lines.map((says) => ({ code: 'not-in-backup' as const, says, vmid })),
     ...nodePathsNotRestoredLines(type, nodePathsNotRestored(type, archived)).map((says) => ({

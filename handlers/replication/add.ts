@@ -3,9 +3,9 @@ import { defineCommand, type PlanContext } from '../../src/core/commands/command
 import { ADD_REPLICATION } from '../../src/core/operations/replication.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
-import { describeMissingSystemDisk } from '../../src/core/pve/copied-disks.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { guestOption, optional, rateOption, scheduleOption, targetOption } from '../options/index.ts';
+import { missingDiskLines } from './jobs/existing-job.ts';
 import { type NewReplicationIntent, planReplicationJob } from './jobs/plan-add.ts';
 
 /** `jobs/plan-add.ts` plans the new or changed job, and `jobs/obstacle.ts` checks its target and storages. */
@@ -48,9 +48,6 @@ export const replicationAdd = defineCommand({
         ])
       : addedCard(plan, run),
 });
-
-const missingDiskLines = ({ missingDisk }: NewReplicationIntent) =>
-  missingDisk ? [describeMissingSystemDisk('replica', missingDisk)] : [];
 
 function addedCard({ target, intent }: Plan<NewReplicationIntent>, run: Parameters<typeof resultCard>[1]): Card {
   const title = `Replication added: ${target.id} ${target.name} to ${intent.target}, first copy follows`;

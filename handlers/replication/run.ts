@@ -6,16 +6,17 @@ import { readReplicationError } from '../../src/core/pve/replication-cause.ts';
 import { findLongRun, replicationQueueOf } from '../../src/core/pve/replication-health.ts';
 import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
-import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { dangersOf, previewCard, resultCard } from '../cards/change-cards.ts';
 import { replicationJobOption } from '../options/index.ts';
 import {
   describeLastSync,
+  missingDiskLines,
   type ReplicationJobIntent,
   readStateOfJob,
   replicationJobPlan,
   requireReplicationJob,
 } from './jobs/existing-job.ts';
-import { adviceToEnableJob } from './status/job-states.ts';
+import { adviceToEnableJob, readReplicaDisks } from './status/job-states.ts';
 
 /** Proxmox's scheduler looks for due jobs once a minute. */
 const SCHEDULER_SECONDS = 90;
@@ -102,16 +103,22 @@ export const replicationRun = defineCommand({
       const { quote } = await readReplicationError(context.reader, guest.node, state);
       observations.push({ label: 'Failed', value: `${countOf(state.failCount, 'time')}: ${quote}` });
     }
-    return replicationJobPlan('Run', found, context, {
+    const missingDisk = (await readReplicaDisks(guest, context.reader))?.missingDisk;
+    const body = replicationJobPlan('Run', found, context, {
       step: runReplicationStep(found.job.id, guest.node, found.job.target, seconds),
       risks: [],
       observations,
     });
+    return missingDisk ? { ...body, intent: { ...body.intent, missingDisk } } : body;
   },
   preview: (plan) =>
-    previewCard(plan, [`Replication starts within a minute. ${plan.intent.target} then has the current data.`]),
-  result: (plan, run) =>
-    resultCard(`Replication job ${plan.intent.job} has run: the copy on ${plan.intent.target} is up to date`, run, [
-      `${plan.intent.target} now has the data from after this request.`,
-    ]),
+    previewCard(plan, [`Replication starts within a minute. ${plan.intent.target} then has the current data.`], {
+      dangers: dangersOf('caution', missingDiskLines(plan.intent)),
+    }),
+  result({ intent }, run) {
+    const title = `Replication job ${intent.job} has run: the copy on ${intent.target} is`;
+    if (intent.missingDisk)
+      return { ...resultCard(`${title} INCOMPLETE`, run, missingDiskLines(intent)), tone: 'warning' };
+    return resultCard(`${title} up to date`, run, [`${intent.target} now has the data from after this request.`]);
+  },
 });

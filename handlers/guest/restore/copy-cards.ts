@@ -50,10 +50,10 @@ function startLine(start: boolean, network: boolean | undefined): string {
 
 /** Names what the backup does not hold, and what the run takes away. */
 export function missingFromCopyLines(plan: CopyPlan): readonly string[] {
-  const { empty, folders, removed = [] } = plan.intent;
+  const { folders, removed = [] } = plan.intent;
   const type = restoredGuestType(plan);
   const names = removed.map((key) => (key === 'hookscript' ? 'its hook script' : key));
-  const lines = [...emptyDisksLines(type, empty), ...nodePathsNotRestoredLines(type, folders)];
+  const lines = [...emptyDisksLines(type, plan.intent), ...nodePathsNotRestoredLines(type, folders)];
   if (names.length > 0) lines.push(`Left out, since it belongs to the node: ${names.join(', ')}`);
   return lines;
 }
@@ -118,6 +118,7 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
   const state = start ? 'runs' : 'is stopped';
   const effect = gone ? 'Restored' : `Copy restored, ${guest} unchanged`;
   const card = { ...resultCard(`${effect}: ${vmid} ${name} ${state} on ${node}`, run, lines), details };
+  if (plan.intent.missingDisk) return { ...card, tone: 'warning' };
   if (toPutBack.length === 0) return card;
   return { ...card, code: [putBackRawLinesCommand(vmid, backup, { withoutIdMap: hasIdMap })] };
 }

@@ -44,11 +44,11 @@ function procedureLines({ back, guest, safety, start }: InPlaceIntent): readonly
 }
 
 export function restoreInPlaceResult(plan: Plan<InPlaceIntent>, run: RunRecord): CardWithOffers {
-  const { back, backup, empty, name, node, start, vmid } = plan.intent;
+  const { back, backup, name, node, start, vmid } = plan.intent;
   const type = restoredGuestType(plan);
   const safety = safetyBackupOf(plan, run);
   const { lines: rawLineWarnings, code } = howToPutBackRawLines(plan.intent, safety);
-  const warnings = [...rawLineWarnings, ...emptyDisksLines(type, empty)];
+  const warnings = [...rawLineWarnings, ...emptyDisksLines(type, plan.intent)];
 
   const lines: CardText[] = [
     back ? 'The guest has its old number, name and address.' : 'The guest now has the data of the backup.',

@@ -15,6 +15,7 @@ export type BaseRestoreIntent = {
   readonly rawLines?: readonly string[];
   /** Disks whose data the backup does not hold. */
   readonly empty?: readonly string[];
+  readonly missingDisk?: string;
 };
 
 export type CopyIntent = BaseRestoreIntent & {

@@ -1,6 +1,8 @@
 import type { ArchivedDisk, ArchivedGuest } from '../../../src/core/backups/backups.ts';
 import type { GuestSetup, GuestType, RawLxcLine } from '../../../src/core/cluster/guests.ts';
+import { describeMissingSystemDisk, disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { maskRawLxcLine } from '../../../src/core/pve/raw-lxc-lines.ts';
+import type { BaseRestoreIntent } from './intent.ts';
 
 /** A restore by a token does not bring everything back. Checks warn of that before, and the result says it again. */
 
@@ -28,17 +30,21 @@ export const diskLabel = ({ key, mountpoint }: Pick<ArchivedDisk, 'key' | 'mount
   mountpoint ? `${key} ${mountpoint}` : key;
 
 /** Disks whose data the backup does not hold: a container gets them empty, a VM not at all. */
-export const emptyDisks = ({ disks }: ArchivedGuest): readonly string[] =>
-  disks.filter(({ storage, held }) => storage !== undefined && !held).map(diskLabel);
+export function lackingDisks({ disks, setup }: ArchivedGuest): { empty: readonly string[]; missingDisk?: string } {
+  const empty = disks.filter(({ storage, held }) => storage !== undefined && !held).map(diskLabel);
+  const { missingDisk } = disksOfCopy('backup', setup);
+  return missingDisk ? { empty, missingDisk } : { empty };
+}
 
 /** Of a disk of the node that a VM's backup holds, Proxmox makes a disk like any other (qemu-server 9.2, source). */
 export const nodePathsNotRestored = (type: GuestType, { disks }: ArchivedGuest): readonly string[] =>
   disks.filter(({ storage, held }) => storage === undefined && (type === 'lxc' || !held)).map(diskLabel);
 
-export function emptyDisksLines(type: GuestType, empty: readonly string[] = []): readonly string[] {
-  if (empty.length === 0) return [];
+export function emptyDisksLines(type: GuestType, { empty = [], missingDisk }: Partial<BaseRestoreIntent>): string[] {
+  const noStart = missingDisk ? [describeMissingSystemDisk('backup', missingDisk)] : [];
+  if (empty.length === 0) return noStart;
   const state = type === 'lxc' ? 'empty' : 'missing';
-  return [`These disks are not in the backup, so they are ${state} after the restore: ${empty.join(', ')}`];
+  return [...noStart, `These disks are not in the backup, so they are ${state} after the restore: ${empty.join(', ')}`];
 }
 
 export function nodePathsNotRestoredLines(type: GuestType, paths: readonly string[]): readonly string[] {

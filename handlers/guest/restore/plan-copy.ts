@@ -35,7 +35,7 @@ import { copyAddressSetting, copyParameters, settingsTiedToNode } from './copy-p
 import { chooseCopyVmid, chooseTemporaryVmid } from './copy-vmid.ts';
 import { planDetachStep } from './detach.ts';
 import type { BaseRestoreIntent, CopyIntent } from './intent.ts';
-import { displayRawLines, emptyDisks, nodePathsNotRestored, rawLinesNotRestored } from './left-out.ts';
+import { displayRawLines, lackingDisks, nodePathsNotRestored, rawLinesNotRestored } from './left-out.ts';
 import { findNodeWithBackup, pickBackup, unreadBackupFacts } from './pick-backup.ts';
 import { chooseNodeForCopy } from './pick-node.ts';
 import { chooseRestoreStorage } from './storage.ts';
@@ -224,7 +224,7 @@ export function restoredCopyIntent(
     storage: room.storage.id,
     start,
     network,
-    empty: emptyDisks(archived),
+    ...lackingDisks(archived),
     folders: nodePathsNotRestored(type, archived),
     tied,
     address: ip ?? null,

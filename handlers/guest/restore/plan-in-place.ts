@@ -32,7 +32,7 @@ import { readTakenAddresses, type TakenAddresses } from '../taken-addresses.ts';
 import { assertBackupIsOfGuest, readArchivedGuest } from './archive.ts';
 import { disksOnStorages, restoredDiskSetting } from './copy-parameters.ts';
 import type { BaseRestoreIntent, GuestRestoreIntent, InPlaceIntent } from './intent.ts';
-import { displayRawLines, emptyDisks, rawLinesAddedSince, rawLinesNotRestored } from './left-out.ts';
+import { displayRawLines, lackingDisks, rawLinesAddedSince, rawLinesNotRestored } from './left-out.ts';
 import { jobsBrokenByRestore, oldCopiesIntent, planKeepingOldCopies } from './old-copies.ts';
 import { findNodeWithBackup, pickBackup, unreadBackupFacts } from './pick-backup.ts';
 import { doubtfulBackupDangers, type RestoreRequest } from './plan-copy.ts';
@@ -188,9 +188,9 @@ function intentOf(guest: Guest, { archived, backup }: Source, { start = false }:
   };
   const rawLines = displayRawLines(rawLinesNotRestored(archived.setup));
   if (rawLines.length > 0) intent = { ...intent, rawLines };
-  const empty = emptyDisks(archived);
+  const { empty, ...systemDisk } = lackingDisks(archived);
   if (empty.length > 0) intent = { ...intent, empty };
-  return intent;
+  return { ...intent, ...systemDisk };
 }
 
 /** Finds the backup, and makes sure that it is of this guest, that it fits, and that its old addresses are free. */

@@ -5,13 +5,22 @@ import { fail, unlessFailed } from '../../../src/core/failure.ts';
 import { otherNodeOfJob } from '../../../src/core/ha/old-copies.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import type { Plan, PlanDanger, PlanGuard, PlannedStep, PlanTarget } from '../../../src/core/plans/plan.ts';
+import { describeMissingSystemDisk } from '../../../src/core/pve/copied-disks.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
 
 /** The commands that change an existing replication job share this file, since they differ mainly in their step. */
 
-export type ReplicationJobIntent = { readonly job: string; readonly target: string; readonly guest: number };
+export type ReplicationJobIntent = {
+  readonly job: string;
+  readonly target: string;
+  readonly guest: number;
+  readonly missingDisk?: string;
+};
+
+export const missingDiskLines = ({ missingDisk }: Pick<ReplicationJobIntent, 'missingDisk'>) =>
+  missingDisk ? [describeMissingSystemDisk('replica', missingDisk)] : [];
 
 export interface FoundReplicationJob {
   readonly job: ReplicationJob;

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { backupLimitFrom } from '../../../adapters/proxmox/backup-jobs.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import { type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
+import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backup, backupJob, type FakeWorld, fourNodes, GIB } from '../../support/commands/fake-cluster-reader.ts';
 import {
@@ -28,6 +29,14 @@ describe('backup run', () => {
     const plan = await run({}, world);
     expect(paramsOf(plan)).toMatchObject({ storage: 'backups', compress: 'lzo', mode: 'snapshot', remove: 0 });
     expect(storageOf(await run({ storage: 'local' }, world))).toBe('local');
+  });
+
+  test('names a physical disk that it copies above the buttons', async () => {
+    const world = fourNodes();
+    world.guests[3] = { ...world.guests[3]!, ...parseGuestSetup({ scsi1: '/dev/sdb,size=2000G' }) };
+    const plan = await run({ vmid: '200', storage: 'backups' }, world);
+    const { lines } = (commandNamed('backup run') as ChangeCommand).preview(plan);
+    expect(lines).toContain('Also copies: physical disk scsi1 2000G.');
   });
 
   test.each(['stop', 'suspend'])('in %s mode says that it interrupts the guest', async (mode) => {

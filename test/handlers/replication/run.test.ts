@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { expectRefusedWithAdvice, isOff } from '../../support/commands/refusal-cases.ts';
 import { guest, hidden, itsJob, off, world } from '../../support/commands/scenario.ts';
@@ -30,6 +31,7 @@ test.each<Row>([
   ['waits for the scheduler and two minutes', waits(90 + 120)],
   ['waits five times as long as a slow job took', waits(90 + 500), state({ duration: 100 })],
   ['waits half an hour at most', waits(1800), state({ duration: 1000 })],
+  ['says before and after that the copy lacks the system disk', { preview: { dangers: [{ says: /lacks the system disk rootfs/ }] }, result: { tone: 'warning', title: /INCOMPLETE$/, lines: [/lacks the system disk rootfs/] } }, guest(103, parseGuestSetup({ rootfs: 'local-zfs:subvol-103-disk-0,replicate=0' }))],
   ['shows past failures', { facts: [/never/, /^Failed: 2 times: .*broken/] }, state({ lastSync: 0, duration: 0, failCount: 2, error: 'broken' })],
   ['says that the last copy is unknown', { facts: ['Last copy: unknown'] }, world({ broken: { replicationState: 'timeout' } })],
 ])('replication run %s', (_name, expected, ...given) => expectPlan('replication run', expected, theJob, ...given));

@@ -111,6 +111,27 @@ describe('disks', () => {
   });
 });
 
+describe.each(['local-zfs:vm-200-disk-1', '/dev/sdb'])('a backup without the system disk %s', (volume) => {
+  const withoutSystem = () => worldWith(`boot: order=scsi1\nscsi1: ${volume},backup=0,size=8G`);
+  const LACKS = 'The backup lacks the system disk scsi1';
+
+  test('is not tested, since the copy would run and pass', async () => {
+    expect((await refusalOf('backup test', { vmid: '200' }, withoutSystem())).why).toContain(LACKS);
+  });
+
+  test('can be restored as a copy, which is not green', async () => {
+    const { plan, asked, done } = await cardsOf('vm restore', { vmid: '200' }, withoutSystem());
+    for (const card of [asked, done]) expect(card).toContain(LACKS);
+    const run = { id: 'r-1', state: 'done', steps: [], left: [] } as const;
+    expect((commandNamed('vm restore') as ChangeCommand).result(plan, run).tone).toBe('warning');
+  });
+});
+
+test('a backup without a data disk is still tested', async () => {
+  const world = worldWith('boot: order=scsi0\nscsi1: local-zfs:vm-200-disk-1,backup=0,size=8G');
+  expect((await cardsOf('backup test', { vmid: '200' }, world)).done).toContain('missing after the restore: scsi1');
+});
+
 describe('a VM', () => {
   test.each([
     ['hostpci0: mapping=gpu', '/mapping/pci/gpu'],
