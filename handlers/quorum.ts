@@ -4,7 +4,7 @@ import type { Incident } from '../src/core/alerts/incident.ts';
 import type { Advice, Card, CardText } from '../src/core/chat/card.ts';
 import type { Membership } from '../src/core/cluster/cluster.ts';
 import { describeVoteCount } from '../src/core/cluster/membership.ts';
-import { adviceForOneOfTwo, REBOOT_LOSES_QUORUM } from '../src/core/cluster/regain-quorum.ts';
+import { adviceForOneOfTwo, REBOOT_LOSES_QUORUM, splitLines } from '../src/core/cluster/regain-quorum.ts';
 import { defineCommand, type ReadContext } from '../src/core/commands/command.ts';
 import type { QuorumFacts } from '../src/core/node-program/nodes.ts';
 import { cardText } from '../src/core/text/card-text.ts';
@@ -138,7 +138,9 @@ function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone,
   const blocked = 'facts' in votes && (votes.facts.blocked || !votes.facts.quorate) ? votes.node : undefined;
   const next = adviceForOneOfTwo(membership, mayReset) ?? (blocked ? CHECK_NETWORK : adviceFor(state));
   const summary = [votesText(membership), unreachableText(membership), qdeviceText(membership, votes)];
+  const split = splitLines(membership);
   const lines: CardText[] = [
+    ...split,
     summary.filter((text) => text !== '').join(' '),
     ...linkLines(state),
     ...reliabilityLines(membership, mayReset),
@@ -158,6 +160,7 @@ function quorumCard(state: QuorumState, details: boolean, { reader, sites, zone,
   const table = details && 'facts' in votes ? membersTable(votes.facts) : undefined;
   const body = { lines, table, details: detailLines, nodes: 'any' as const };
   if (state.isExpected) return { title: `No quorum, as expected: cluster ${reader.name}`, tone: 'plain', ...body };
+  if (split.length > 0) return { title: `NO quorum, SPLIT: cluster ${reader.name}`, tone: 'bad', ...body };
   if (blocked) return { title: `NO quorum on ${blocked}: cluster ${reader.name}`, tone: 'bad', ...body };
   return { title: titleOf(state, reader.name), tone: toneOf(state), ...body };
 }
@@ -189,8 +192,8 @@ function votesText(membership: Membership): string {
   return `${text} (${heavy.join(', ')}).`;
 }
 
-function unreachableText({ members }: Membership): string {
-  const down = members.filter(({ online }) => !online).map(({ name }) => name);
+function unreachableText({ cutOff, members, quorate }: Membership): string {
+  const down = members.flatMap(({ name, online }) => (online || (!quorate && cutOff.includes(name)) ? [] : name));
   return down.length > 0 ? `Unreachable: ${down.join(', ')}.` : '';
 }
 
@@ -288,9 +291,9 @@ function reliabilityLines({ asked, cutOff, quorate, votesKnown }: Membership, ma
     lines.push(
       `Nothing can be changed. Guests on nodes that are up keep running${mayReset ? `, but ${NODES_RESET}` : ''}.`,
     );
-    lines.push(`Only ${asked} says so: no node with quorum answered.`);
+    if (cutOff.length === 0) lines.push(`Only ${asked} says so: no node with quorum answered.`);
   }
-  if (cutOff.length > 0)
+  if (quorate && cutOff.length > 0)
     lines.push(`Cut off: ${cutOff.join(', ')}. A node without quorum still answers, but with outdated data.`);
   if (!votesKnown) lines.push('The list of votes cannot be read: one vote per node is assumed.');
   return lines;

@@ -186,7 +186,7 @@ export function wireBot(given: BotParts, isConnected: () => boolean) {
     outbox,
     clock,
     log,
-    known: (command) => registry.commands.has(command),
+    known: (command) => registry.commands.has(command) || registry.shortForms.has(command),
     setups,
     offerChecks,
     adminsOn,

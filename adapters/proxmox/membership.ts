@@ -40,7 +40,9 @@ export async function readMembership(client: ReadOnlyClient, clock: Clock): Prom
   const answers = await Promise.allSettled(others.map((url) => askNode(client, url)));
   const reports = answers.filter((answer) => answer.status === 'fulfilled').map(({ value }) => value);
   const quorate = reports.find(isQuorate);
-  if (!quorate) return membershipFrom(first, clock, []);
+  const isOnline = (node: string) => nodeRows(first).some(({ name, online }) => name === node && online);
+  const apart = new Set(reports.map(localName).filter((node) => !isOnline(node) && node !== localName(first)));
+  if (!quorate) return membershipFrom(first, clock, [...apart].sort());
   client.prefer(quorate.url);
   const cutOff = [first, ...reports].filter((report) => !isQuorate(report)).map(localName);
   return membershipFrom(await confirmQdevice(client, quorate, witness), clock, [...new Set(cutOff)].sort());

@@ -46,8 +46,10 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
     const schema = (options.schema ?? NODE_VERBS[verb].schema) as NonNullable<typeof options.schema>;
     const ask = () => access.ask(node, request, { looks: true, ...READ_LIMITS, seconds });
     const once = () => askOnce(JSON.stringify([cluster, node, verb, args]), ask, isFullyOpened);
-    // Plans and their checks repeat questions about files and accounts. Other verbs may be polled.
-    const answer = schema.safeParse(await withinDeadline(node, /^(?:file\.|ct\.users$)/.test(verb) ? once : ask));
+    // Plans and their checks repeat questions about files, accounts and the guests of a failed node. Other verbs may be polled.
+    const answer = schema.safeParse(
+      await withinDeadline(node, /^(?:file\.|(?:ct\.users|guest\.lost|zfs\.snapshots)$)/.test(verb) ? once : ask),
+    );
     if (answer.success) return answer.data;
     const [issue] = answer.error.issues;
     return fail('unavailable', {

@@ -1,5 +1,5 @@
 import { defineCheck } from '../../src/core/changes/check.ts';
-import { adviceForOneOfTwo, mayUseHa } from '../../src/core/cluster/regain-quorum.ts';
+import { adviceForOneOfTwo, describeNoQuorum, mayUseHa } from '../../src/core/cluster/regain-quorum.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 
@@ -19,12 +19,11 @@ export const quorumCheck = defineCheck({
 
 async function assertQuorum({ reader, everything }: PlanContext, what: string): Promise<void> {
   const membership = await reader.membership();
-  const { quorate, present, needed, asked } = membership;
-  if (quorate) return;
+  if (membership.quorate) return;
   const advice = adviceForOneOfTwo(membership, await mayUseHa(everything));
   fail('no-quorum', {
     what,
-    why: `The cluster has no quorum: ${present} of ${needed} needed votes, says ${asked}`,
+    why: describeNoQuorum(membership),
     next: advice?.says ?? 'bring a node or the network link back; until then nothing can be changed',
     needs: 'any',
     otherwise: advice?.otherwise,

@@ -10,11 +10,14 @@ import { DEMANDING_KINDS, type Demand, type DemandingChange, readDemands } from 
 /** The guests of one request may each fit into a node's memory or onto a storage, but not all together. */
 export const roomForAllCheck = defineCheck({
   name: 'room-for-all',
-  kinds: DEMANDING_KINDS,
+  kinds: [...DEMANDING_KINDS, 'recover'],
   async inspect([own], context) {
     if (!context.joint || !own) return {};
     const { vmid } = own;
-    const lists = (await context.joint.changes).filter(isDemanding).map(async (change) => {
+    const changes = await context.joint.changes;
+    // The other steps of a recovery take nothing more, and their guest cannot be read where it is.
+    const recoveries = changes.filter((change) => change.kind === 'recover');
+    const lists = (recoveries.length > 0 ? recoveries : changes.filter(isDemanding)).map(async (change) => {
       const read = () => (sharedBy(change).claims ??= readClaims(change, context));
       // A guest that cannot be read is refused by its own check, and so takes nothing.
       return change.vmid === vmid ? read() : ((await unlessFailed(read)) ?? []);
@@ -25,7 +28,7 @@ export const roomForAllCheck = defineCheck({
       const index = claims.findLastIndex((claim) => claim.vmid === vmid);
       const claim = claims[index];
       if (claim?.room === undefined || claims.every((other) => other.vmid === vmid)) continue;
-      const { place, room, risk, storage, ofTotal } = claim;
+      const { place, room, risk, laterRisk, storage, ofTotal } = claim;
       const needed = `${formatBytes(sum(claims))} of ${storage ? 'space' : 'memory'}`;
       const amounts = `${needed}, and ${place} has ${formatBytes(room)} ${ofTotal ? 'in all' : 'free'}`;
       // Only those that no longer fit are refused, so that the others can be offered.
@@ -34,7 +37,8 @@ export const roomForAllCheck = defineCheck({
         fail('conflict', { what: context.what, why: `Together the guests need ${amounts}`, next });
       }
       // Each guest has the danger, because its own check will find it once the run has dealt with those before it.
-      if (risk && sum(claims) > room) risks.push({ code: risk, says: `Together the guests may use ${amounts}.`, vmid });
+      for (const code of sum(claims) > room ? [risk, laterRisk] : [])
+        if (code) risks.push({ code, says: `Together the guests may use ${amounts}.`, vmid });
     }
     return { risks };
   },

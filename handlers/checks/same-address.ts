@@ -1,3 +1,4 @@
+import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { changesForCheck } from '../../src/core/changes/checked-plan.ts';
 import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
@@ -7,6 +8,7 @@ import { haIsStarting, haServiceFor } from '../../src/core/ha/ha.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { setupOfLostGuest } from '../failover/guest-config.ts';
 import { mayHoldLease, type NetworkedGuest } from '../guest/guest-networks.ts';
 import { readLeasedAddresses } from '../guest/taken-addresses.ts';
 import { makesHaStart } from './changes/ha-state.ts';
@@ -54,9 +56,10 @@ export const sameAddressCheck = defineCheck({
       if (!leased) leasesLeftOut.add(guest);
       return { ...guest, guest, networks: [...guest.networks, ...(leased ?? [])] };
     });
+    const inPlan = [...startingGuests, ...(await readRecoveredAlongside(context))];
     const found = await mapWithLimit(startingGuests, async (starting) => {
       const dangers = [
-        ...(await clashLines(starting, others, startingGuests, context)),
+        ...(await clashLines(starting, others, inPlan, context)),
         ...unreadOriginalLines(starting, unreadable, context),
       ];
       if (dangers.length === 0) return [];
@@ -65,13 +68,29 @@ export const sameAddressCheck = defineCheck({
     // What was approved as no routine stays so, and a node that falls silent or answers again changes no plan.
     const dangers = [...found.flat().map(({ guest }) => guest), ...approvedDangers(context)];
     const noRoutine = startingGuests.filter(({ guest }) => dangers.some(({ vmid }) => vmid === guest.vmid));
+    // Nothing runs on a node that the plan has proved to be off. Any other may only be cut off.
+    const mayRun = unreadable.filter(({ node }) => !context.plan.steps.some(({ whileOff }) => whileOff?.node === node));
     return {
       risks: found.flat().map(({ guest, says }) => ({ code: 'same-address', says, vmid: guest.vmid })),
       actions: noRoutine.map(({ guest }) => ({ action: START_ACTION[guest.type], risk: 'disruptive', guest })),
-      observations: notComparedFacts(unknown + unreadable.length + skipped + leasesLeftOut.size),
+      observations: notComparedFacts(unknown + mayRun.length + skipped + leasesLeftOut.size),
     };
   },
 });
+
+const sharedBy = cachePerObject((_change: object): { read?: Promise<StartingGuest | undefined> } => ({}));
+
+/** The other guests of a joint recovery cannot be read on their node. Each is read once, where it will start. */
+async function readRecoveredAlongside({ everything, joint, nodes, plan }: CheckContext) {
+  const changes = (await joint?.changes)?.filter((change) => change.kind === 'recover') ?? [];
+  const others = changes.filter(({ vmid }) => vmid !== plan.target.vmid);
+  const read = async ({ from, target, vmid }: (typeof others)[number]) => {
+    const guest = (await everything.guests()).find((one) => one.vmid === vmid);
+    const lost = guest && (await nodes.lostGuest(target, { vmid, type: guest.type, from }));
+    return lost && { ...setupOfLostGuest(lost), guest, copyOf: undefined };
+  };
+  return (await Promise.all(others.map((one) => (sharedBy(one).read ??= read(one))))).flatMap((found) => found ?? []);
+}
 
 const approvedDangers = ({ previous }: CheckContext) =>
   previous?.risks.filter(({ code }) => code === 'same-address') ?? [];

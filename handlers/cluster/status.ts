@@ -7,6 +7,7 @@ import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { CardText, Fact, Tone } from '../../src/core/chat/card.ts';
 import type { Guest, HaService, Node, ReplicationJob, ReplicationState } from '../../src/core/cluster/cluster.ts';
 import { describeUnknownGuests, describeUnknownNodeStatus, isSingleNode } from '../../src/core/cluster/membership.ts';
+import { splitLines } from '../../src/core/cluster/regain-quorum.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { describeUnknownHaState } from '../../src/core/ha/ha.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
@@ -123,7 +124,8 @@ export const clusterStatus = defineCommand({
         hints,
       };
     }
-    const noQuorum = isAsExpected ? 'No quorum, as expected' : 'NO quorum';
+    const split = splitLines(membership);
+    const noQuorum = isAsExpected ? 'No quorum, as expected' : `NO quorum${split.length > 0 ? ', SPLIT' : ''}`;
     const quorum = membership.quorate ? QUORUM_OK : noQuorum;
     const facts: Fact[] = [];
     if (membership.quorate)
@@ -145,7 +147,7 @@ export const clusterStatus = defineCommand({
     return {
       title: `${quorum}, ${nodes.length - down.length} of ${countOf(nodes.length, 'node')} up${unknown}${bad}: cluster ${reader.name}`,
       tone,
-      lines,
+      lines: [...split, ...lines],
       facts,
       details,
       hints: [cardText`${asCode(`${root}quorum`)} shows what happens if a node or link fails`],

@@ -8,13 +8,14 @@ import {
   type PlanPreview,
 } from '../../src/core/commands/command.ts';
 import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
-import { checksOldCopies } from '../../src/core/operations/old-copies.ts';
+import { checksOldCopies, joinOldCopies } from '../../src/core/operations/old-copies.ts';
 import { PRIVILEGES_IF_REPLICATED } from '../../src/core/operations/privileges.ts';
 import type { Danger } from '../../src/core/plans/dangers.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { GUEST_NOUN, GUEST_WORD } from '../../src/core/pve/type-words.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { sayOnce } from '../../src/core/text/say-once.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { recoverByHand } from '../operations/by-hand/guests.ts';
 import { ctOption, optional, seenOption, targetOption, vmOption } from '../options/index.ts';
@@ -42,7 +43,7 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
     examples: [`${noun} recover ${example} ${seenOption.example ?? ''}`, `${noun} recover ${example}`],
     options: {
       vmid,
-      seen: optional(seenOption),
+      seen: optional(seenOption, 'What you saw that proves that its node is off. Needed unless HA has fenced the node'),
       target: optional({ ...targetOption, summary: 'Node to start it on; default: the one with the newest copy' }),
     },
     positional: ['vmid'],
@@ -52,18 +53,18 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
     risk: 'disruptive',
     needsSsh: { verbs: ['guest.adopt', 'guest.rehome'] },
     version: 1,
+    severalGuests: true,
+    // That a node is off cannot be known ahead of time.
+    atSetTime: false,
+    buttonForm: async () => ({ title: 'Start elsewhere', required: ['seen'] }),
     async plan(wanted, context) {
       const guest = await context.reader.findGuest(wanted.vmid, type);
       return (await planBackToDisks(guest, wanted, context)) ?? planRecovery(guest, wanted, context);
     },
     preview,
     result: (plan, run) => result(type, plan, run),
+    resultOfSeveral,
   });
-}
-
-function staysDisabled(jobs: readonly string[]): string {
-  const stay = jobs.length === 1 ? 'stays' : 'stay';
-  return `Replication ${jobs.join(', ')} ${stay} disabled`;
 }
 
 function preview(plan: Plan<RecoverIntent>): PlanPreview {
@@ -82,27 +83,45 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
     );
   }
   if (jobs.length > 0) {
-    const them = jobs.length === 1 ? 'it' : 'them';
-    const says = `${staysDisabled(jobs)} until somebody enables ${them}, since replication would overwrite the newer data on ${from}.`;
+    const says = `Replication stays disabled until somebody enables it, since it would overwrite the newer data on ${from}.`;
     dangers.push({ code: 'caution', says });
   }
   const ofHa = previewHolds(holds);
   return previewCard(plan, [...lines, ...ofHa.lines], { dangers: [...dangers, ...ofHa.dangers] });
 }
 
+function resultLines({ intent: { replication: jobs }, observations, risks }: Plan<RecoverIntent>): CardText[] {
+  const lines: CardText[] = risks.filter(({ code }) => code === 'older-copy').map(({ says }) => says);
+  if (jobs.length > 0) lines.push('Replication stays disabled.');
+  return [...lines, ...observations.filter(({ isInResult }) => isInResult).map(({ value }) => `${value}.`)];
+}
+
+/** What the old node has, and what to do about it, is said once for all guests. */
+function resultOfSeveral(done: readonly { readonly plan: Plan<RecoverIntent>; readonly run: RunRecord }[]): Card {
+  const texts = done.flatMap(({ plan }) => resultLines(plan).map((says) => ({ guest: plan.target, says })));
+  const locked = done.filter(({ plan }) => plan.intent.lock !== null).map(({ plan }) => plan);
+  const lines = [...sayOnce(texts, done.length), ...locked.map(unlockAdvice)];
+  const run = joinOldCopies(done.filter(({ plan }) => checksOldCopies(plan)).map((one) => one.run));
+  const jobs = done.flatMap(({ plan }) => plan.intent.replication);
+  const holds = done.flatMap(({ plan }) => plan.intent.holds ?? []);
+  if (!run) return { title: '', tone: 'good', lines };
+  return resultWithOldCopies('', run, { lines, jobs, holds, hasTriedAll: true });
+}
+
+function unlockAdvice({ command, target }: Plan): CardText {
+  const typed = (verb: string) => commandText(command.replace('recover', verb), { vmid: target.id });
+  return nextStep({ id: 'unlock', says: cardText`${typed('unlock')}, then ${typed('start')}`, needs: [] });
+}
+
 function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Card {
   const { to, lock, replication: jobs, holds = [] } = plan.intent;
   const { id, name } = plan.target;
   const label = `${GUEST_NOUN[type].toUpperCase()} ${id} ${name}`.trim();
-  const lines: CardText[] = plan.risks.filter(({ code }) => code === 'older-copy').map(({ says }) => says);
-  if (jobs.length > 0) lines.push(`${staysDisabled(jobs)}.`);
-  lines.push(...plan.observations.filter(({ isInResult }) => isInResult).map(({ value }) => `${value}.`));
+  const lines = resultLines(plan);
   const cardWith = (title: string, next?: CardText) =>
     checksOldCopies(plan)
       ? resultWithOldCopies(title, run, { lines, jobs, holds, hasTriedAll: true, next })
       : resultCard(title, run, next ? [...lines, next] : lines);
   if (lock === null) return cardWith(`${label} runs on ${to}`);
-  const typed = (verb: string) => commandText(`${GUEST_NOUN[type]} ${verb}`, { vmid: id });
-  const next = nextStep({ id: 'unlock', says: cardText`${typed('unlock')}, then ${typed('start')}`, needs: [] });
-  return { ...cardWith(`NOT started yet: ${label} belongs to ${to} now`, next), tone: 'warning' };
+  return { ...cardWith(`NOT started yet: ${label} belongs to ${to} now`, unlockAdvice(plan)), tone: 'warning' };
 }

@@ -16,6 +16,9 @@ export function setupOfLostGuest({ config }: LostGuest): GuestSetup {
   return parseGuestSetup({ ...config, lxc: raw.map(([, line]) => line).join('\n') });
 }
 
+export const memoryOfLostGuest = (guest: Guest, lost: LostGuest): number =>
+  arrivingGuest(guest, setupOfLostGuest(lost), true).memoryTotal ?? 0;
+
 /**
  * Returns a verdict by node. A node program of an earlier release does not report cores and memory; then the last that
  * the cluster listed counts.

@@ -48,7 +48,7 @@ export type RecoverIntent = NodeSeenOff & {
   readonly lock: string | null;
 };
 
-const FORCED_QUORUM = { label: 'Quorum', value: REBOOT_LOSES_QUORUM, stands: 'in-summary', isInResult: true } as const;
+const FORCED_QUORUM = { label: 'Quorum', value: REBOOT_LOSES_QUORUM, isInResult: true } as const;
 
 export async function planRecovery(
   guest: Guest,
@@ -62,16 +62,18 @@ export async function planRecovery(
   const nodes = await everything.nodes();
   const membership = await reader.membership();
   const guards = [
-    await requireQuorum(membership, what, context),
+    await requireQuorum(membership, from, what, context),
     await requireNodeUnreachable(guest, what, context),
-    await requireNotManagedByHa(guest, what, context),
+    await leavingOutOfSeveral(context, () => requireNotManagedByHa(guest, what, context)),
   ];
   const jobs = (await everything.replicationJobs()).filter((job) => job.guest === vmid);
-  assertNoJobBeingRemoved(jobs, from, what);
-  const { copy, newer } = await chooseCopy(guest, wanted.target, jobs, nodes, what, context);
+  const { copy, newer, lock } = await leavingOutOfSeveral(context, async () => {
+    assertNoJobBeingRemoved(jobs, from, what);
+    const chosen = await chooseCopy(guest, wanted.target, jobs, nodes, what, context);
+    return { ...chosen, lock: requireHarmlessLock(chosen.copy, guest, what) };
+  });
   const to = copy.node;
   involve([to]);
-  const lock = requireHarmlessLock(copy, guest, what);
   const { since, ...proven } = await requireProofNodeIsOff(guest, wanted.seen, what, context);
   const whileOff = { node: from, since };
   const takeOver = takeOverStep(guest, to, context);
@@ -87,12 +89,24 @@ export async function planRecovery(
     guards: [...guards, `copy:${to}`],
     observations: [
       { label: `Why ${from} is off`, value: proven.proof, stands: 'in-summary' },
-      { label: `Disks on ${to}`, value: describeCopyAge(copy, context) },
+      { label: `Disks on ${to}`, value: describeCopyAge(copy, context), stands: context.joint && 'in-summary' },
       ...(membership.present < membership.needed ? [FORCED_QUORUM] : []),
     ],
     risks: [...lostChangesDangers(copy, from, zone), ...newer],
     steps: thenCheckOldCopies(steps, jobs.length > 0 ? [from] : [], [vmid]),
   };
+}
+
+/** An obstacle of one guest must not keep the others down. It is left out, and its line of the plan has the way on. */
+async function leavingOutOfSeveral<T>({ joint }: PlanContext, check: () => Promise<T>): Promise<T> {
+  try {
+    return await check();
+  } catch (error) {
+    if (!joint || !(error instanceof Failed)) throw error;
+    const { kind, needless, what, why, next, otherwise = cardText`Next: ${next}` } = error.failure;
+    if (kind !== 'conflict' || needless) throw error;
+    return fail(kind, { what, why: cardText`${why}. ${otherwise}`, next: '', sparesOthers: true }, error);
+  }
 }
 
 /**

@@ -1,7 +1,7 @@
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import type { Guest, Membership } from '../../src/core/cluster/cluster.ts';
-import { adviceToGoOnAlone, mayUseHa } from '../../src/core/cluster/regain-quorum.ts';
+import { adviceForSplit, adviceToGoOnAlone, describeNoQuorum, mayUseHa } from '../../src/core/cluster/regain-quorum.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha/ha.ts';
@@ -12,6 +12,7 @@ import { findSignOfLife } from '../../src/core/pve/sign-of-life.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { formatClockTime } from '../../src/core/text/format.ts';
+import { askOnce } from '../../src/core/waiting/bystanders.ts';
 import { readHaService } from '../guest/ha-and-tags.ts';
 import { isSeenExample } from '../options/index.ts';
 
@@ -21,18 +22,22 @@ import { isSeenExample } from '../options/index.ts';
  * 9.2).
  */
 
-export async function requireQuorum(
-  membership: Membership,
-  what: string,
-  { everything }: PlanContext,
-): Promise<PlanGuard> {
-  if (membership.quorate) return 'quorate';
-  const { asked, present, needed, members } = membership;
+/** A node that is off takes seconds not to answer, so all guests of a request share one question. */
+const signOfLifeOf = (node: string, { everything, nodes }: PlanContext) =>
+  askOnce(`sign of life of ${everything.name} ${node}`, () => findSignOfLife(node, everything, nodes));
+
+/** Nobody is told how to force quorum while the guest's node answers in any way. */
+export async function requireQuorum(listed: Membership, node: string, what: string, context: PlanContext) {
+  if (listed.quorate) return 'quorate';
+  const sign = listed.cutOff.length === 0 && (await signOfLifeOf(node, context));
+  const membership = sign && sign !== 'member' ? { ...listed, cutOff: [node] } : listed;
+  const { asked, members } = membership;
   const others = members.filter(({ name }) => name !== asked);
-  const { says, otherwise } = adviceToGoOnAlone(asked, others, await mayUseHa(everything));
+  const { says, otherwise } =
+    adviceForSplit(membership) ?? adviceToGoOnAlone(asked, others, await mayUseHa(context.everything));
   return fail('no-quorum', {
     what,
-    why: `The cluster has no quorum: ${present} of ${needed} needed votes, says ${asked}`,
+    why: describeNoQuorum(membership),
     next: says,
     otherwise,
     needs: 'any',
@@ -42,14 +47,15 @@ export async function requireQuorum(
 /** The guest's node must have left the cluster, and must not answer in any other way either. */
 export async function requireNodeUnreachable(guest: Guest, what: string, context: PlanContext): Promise<PlanGuard> {
   const { node } = guest;
-  const { everything, nodes } = context;
-  const sign = await findSignOfLife(node, everything, nodes);
+  const { everything, joint } = context;
+  const sign = await signOfLifeOf(node, context);
   if (sign === 'member') {
     const noun = GUEST_NOUN[guest.type];
     fail('conflict', {
       what,
       why: `The guest’s node ${node} is online`,
       next: cardText`start it there: ${commandText(`${noun} start`, { vmid: guest.vmid })}, or move it: ${commandText(`${noun} migrate`, { vmid: guest.vmid })}`,
+      ...(guest.status === 'running' ? { needless: true } : { sparesOthers: true }),
     });
   }
   if (sign) {
@@ -58,7 +64,7 @@ export async function requireNodeUnreachable(guest: Guest, what: string, context
     fail('conflict', {
       what,
       why: `${node} is still running: it is cut off from the cluster, but answers ${sign}`,
-      next: `${condition}switch ${node} off, then ask again; ${guest.vmid} may still run there`,
+      next: `${joint ? '' : condition}switch ${node} off, then ask again; ${joint ? 'the guests' : guest.vmid} may still run there`,
       nodes: [node],
     });
   }
@@ -81,6 +87,7 @@ export async function requireNotManagedByHa(guest: Guest, what: string, context:
     what,
     why: `HA manages this guest, and starts it on another node once ${guest.node} is fenced`,
     next: 'wait 3 min, then check Datacenter → HA; if it is in error there, the failover card says what to do',
+    needless: true,
   });
 }
 
@@ -104,9 +111,9 @@ export async function requireProofNodeIsOff(
   context: PlanContext<NodeSeenOff>,
 ): Promise<Proof> {
   const { node, type, vmid } = guest;
-  const { asker, zone, outage } = context;
-  const knownOutage = await outage(node);
-  const retryCommand = commandText(`${GUEST_NOUN[type]} recover`, { vmid });
+  const { asker, everything, joint, zone, outage } = context;
+  const knownOutage = await askOnce(`outage of ${everything.name} ${node}`, () => outage(node));
+  const retryCommand = joint ? 'the same request with' : commandText(`${GUEST_NOUN[type]} recover`, { vmid });
   const next = cardText`check whether ${node} is off, at the machine or in your provider's panel, and type what you saw: ${retryCommand} seen:"…"`;
   if (seen !== undefined) {
     if (isSeenExample(seen)) fail('bad-input', { what, why: 'These are the words of the example, not yours', next });
@@ -115,7 +122,7 @@ export async function requireProofNodeIsOff(
   }
   const since = knownOutage?.fencedAt;
   if (since !== undefined) return { proof: `HA fenced it at ${formatClockTime(since, zone)}`, since };
-  const why = `Nothing proves that ${node} is off. If it still runs, ${guestLabel(guest)} would run twice`;
+  const why = `Nothing proves that ${node} is off. If it still runs, ${joint ? 'its guests' : guestLabel(guest)} would run twice`;
   return fail('bad-input', { what, why, next });
 }
 

@@ -9,10 +9,11 @@ import { copiedDisks, diskCopyStatusOf } from '../../src/core/systems/zfs-copies
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { asOptional, involve } from '../../src/core/waiting/bystanders.ts';
 import { scoreBackupHarm } from '../backup/losses/harm-by-node.ts';
+import { freeMemoryOf } from '../guest/placement/hardware.ts';
 import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { linesToStart } from './by-hand.ts';
-import { checkCanBeRecoveredOn, setupOfLostGuest } from './guest-config.ts';
+import { checkCanBeRecoveredOn, memoryOfLostGuest, setupOfLostGuest } from './guest-config.ts';
 
 /** This file reads what other nodes have of a guest whose node is off, and chooses the copy to start from. */
 
@@ -135,7 +136,7 @@ export async function chooseCopy(
 
 /**
  * Chooses among the `candidates`: first a node where the guest can run and may stay, then the newest copy, then the
- * approved node, then the one where its backups are safest. An obstacle refuses that node only if another one has the same data, or newer, and
+ * approved node, then one with memory left beside the earlier guests of the request, then the one where its backups are safest. An obstacle refuses that node only if another one has the same data, or newer, and
  * can run the guest. `copies` are all that were read.
  */
 async function chooseBestReplica(
@@ -148,7 +149,8 @@ async function chooseBestReplica(
   const { everything, nodes } = context;
   const [first] = candidates;
   if (!first) return undefined;
-  const up = (await everything.nodes()).filter(({ name, online }) => online && nodes.has(name)).map(({ name }) => name);
+  const all = await everything.nodes();
+  const up = all.filter(({ name, online }) => online && nodes.has(name)).map(({ name }) => name);
   const [verdicts, emptied, harm] = await Promise.all([
     checkCanBeRecoveredOn(up, guest, first.guest, everything),
     readEmptiedNodes(context),
@@ -157,14 +159,23 @@ async function chooseBestReplica(
   const harmOn = (node: string) => harm?.get(guest.vmid)?.get(node) ?? 0;
   const obstaclesOn = (node: string) => verdicts.get(node)?.against ?? [];
   const approved = context.previous?.intent.to;
-  const [best = first] = candidates.toSorted(
-    (a, b) =>
-      obstaclesOn(a.node).length - obstaclesOn(b.node).length ||
-      Number(emptied.has(a.node)) - Number(emptied.has(b.node)) ||
-      (b.taken ?? 0) - (a.taken ?? 0) ||
-      Number(b.node === approved) - Number(a.node === approved) ||
-      harmOn(a.node) - harmOn(b.node),
-  );
+  const bytes = memoryOfLostGuest(guest, first.guest);
+  const choose = async (earlier: readonly { readonly copy: GuestReplica; readonly bytes: number }[]) => {
+    const needed = (node: string) =>
+      earlier.reduce((sum, one) => sum + (one.copy.node === node ? one.bytes : 0), bytes);
+    const isFull = (node: string) => all.some((one) => one.name === node && needed(node) > freeMemoryOf(one));
+    const [copy = first] = candidates.toSorted(
+      (a, b) =>
+        obstaclesOn(a.node).length - obstaclesOn(b.node).length ||
+        Number(emptied.has(a.node)) - Number(emptied.has(b.node)) ||
+        (b.taken ?? 0) - (a.taken ?? 0) ||
+        Number(b.node === approved) - Number(a.node === approved) ||
+        Number(isFull(a.node)) - Number(isFull(b.node)) ||
+        harmOn(a.node) - harmOn(b.node),
+    );
+    return { copy, bytes };
+  };
+  const { copy: best } = await (context.joint?.inTurn(choose) ?? choose([]));
   const { taken } = best;
   const hasSameData = (node: string) =>
     taken === undefined ||

@@ -25,6 +25,8 @@ export interface ParsedCommand {
   readonly guests?: readonly Guest[];
   /** It has just found the guests of a selection, so their plan need not ask the same questions again. */
   readonly reader?: ClusterReader;
+  /** What its plan says about how the guests of a node were selected. */
+  readonly notes?: readonly string[];
   /** The words that an alias has no option for, such as the node in `zpool status pve2`. */
   readonly ignored?: string;
 }

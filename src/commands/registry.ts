@@ -36,7 +36,7 @@ export function makeRegistry(
       if (byName.has(name)) throw new Error(`two commands are called ${name}`);
     const options: Record<string, CommandOption> = { ...command.options };
     if ('plan' in command && !('reason' in options)) options['reason'] = shared.reason;
-    if ('plan' in command && (command.severalGuests || command.atSetTime) && shared.at) options['at'] ??= shared.at;
+    if ('plan' in command && (command.atSetTime ?? command.severalGuests) && shared.at) options['at'] ??= shared.at;
     const { vmid } = options;
     if ('plan' in command && vmid && isGuestOption(vmid) && !vmid.isList)
       options['vmid'] = withGuestSelection(command, vmid, shared.guests);

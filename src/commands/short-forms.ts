@@ -15,7 +15,7 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   migrate: 'Move a container or VM to another node',
   resize: 'Change cores, memory or the size of a disk of a container or VM',
   restore: 'Restore a container or VM from a backup',
-  recover: 'Start a container or VM on another node, when its own is off or lacks its disks',
+  recover: 'Start the guests of a node that is off, or some of them, on another node',
   unlock: 'Remove a lock of a container or VM that no running task explains',
   rename: 'Give a container or VM another name',
   protect: 'Protect a container or VM against being destroyed or replaced',
@@ -38,7 +38,7 @@ export function makeShortForms(commands: ReadonlyMap<string, Command>): Readonly
       .map(([name, option]) => [name, { ...option, summary: `For a node: ${option.summary}` }]);
     let targets = 'Number or name of the guest';
     if ('findByAddress' in forContainers) targets = 'Number, name or address of the guest';
-    if (shortFor.includes(`node ${verb}`)) targets += ', or name of the node';
+    if (shortFor.includes(`node ${verb}`) || verb === 'recover') targets += ', or name of the node';
     if (takesSeveralGuests(forContainers)) targets += SEVERAL_GUESTS_HINT;
     shortForms.set(verb, {
       ...forContainers,

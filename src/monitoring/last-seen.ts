@@ -1,6 +1,7 @@
 import type { NodePresence } from '../core/alerts/exception-record.ts';
 import type { Guest } from '../core/cluster/cluster.ts';
 import type { LastSeenCluster, LastSeenGuest } from '../core/cluster/last-seen.ts';
+import { systemDisksDetector } from './conditions/system-disks.ts';
 import { backupRunsDetector } from './detectors/backups/index.ts';
 import { guestsToBackUp, lastBackupTime } from './detectors/backups/last-backups.ts';
 import { memoryOf } from './detectors/detector-list.ts';
@@ -20,13 +21,18 @@ const STATUSES: readonly Guest['status'][] = ['running', 'stopped', 'paused'];
 export function lastSeenIn(memory: DetectorMemory | undefined): LastSeenCluster | undefined {
   if (memory?.world.listedAt === undefined) return undefined;
   const { cluster, parts, world } = memory;
+  const configs = memoryOf(parts, systemDisksDetector).guests;
+  const gone = new Set(nodePresenceIn(memory).flatMap(({ guests = [] }) => guests.map(({ vmid }) => vmid)));
   const guests = guestsToBackUp(memory).flatMap(({ vmid }): LastSeenGuest[] => {
     const guest = world.guests[vmid];
     if (!guest?.type) return [];
     const { type, name = '', node, tags, pool, lock, hastate } = guest;
     const status = STATUSES.find((known) => known === guest.status) ?? 'unknown';
     const backupAt = lastBackupTime(memory, vmid);
-    return [{ vmid, type, name, node, status, tags, pool, lock, hastate, template: false, backupAt }];
+    const last = guest.lastStatus ?? status;
+    const wasRunning = gone.has(vmid) || (last === 'unknown' ? undefined : last !== 'stopped');
+    const remembered = { backupAt, wasRunning, startup: configs[vmid]?.startup };
+    return [{ vmid, type, name, node, status, tags, pool, lock, hastate, template: false, ...remembered }];
   });
   const { nodes, usesHa } = worldOf(memory, DEFAULT_MONITORING_LIMITS);
   return {

@@ -2,6 +2,7 @@ import { makeCheckedPlan } from '../core/changes/checked-plan.ts';
 import { makeJointPlan } from '../core/changes/joint-plan.ts';
 import type { ChangeCommand, PlanContext } from '../core/commands/command.ts';
 import { commandForKind, findSelectedGuests } from '../core/commands/guest-selection.ts';
+import { fail } from '../core/failure.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import type { PlanningParts } from './plan-facts/plan-context.ts';
 
@@ -24,5 +25,10 @@ export async function planForGuests(
     if (!own || !('plan' in own)) throw new Error(`${command.name} has no twin for ${guest.type}`);
     return { command: own, values: { ...values, vmid: String(guest.vmid) }, guest };
   });
+  const nodes = [...new Set(members.map(({ guest }) => guest.node))];
+  if (command.action.endsWith('.recover') && values['seen'] && nodes.length > 1 && !context.previous) {
+    const why = `The guests are on ${nodes.join(' and ')}, and seen: is the proof for one node`;
+    fail('bad-input', { what: 'Nothing was done', why, next: 'make one request for each node' });
+  }
   return makeJointPlan(members, context, checks);
 }

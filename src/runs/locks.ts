@@ -148,6 +148,8 @@ const allLocks = (plan: Plan): readonly string[] => [...plan.locks, ...impliedLo
 /** The locks that a run in parts holds only for a part. What all guests of a joint plan need, such as their person, lasts. */
 function passingLocks(plan: Plan): readonly string[] {
   if (triesEveryGuest(plan)) return allLocks(plan);
+  // A recovery holds all: only as it begins can it take locks from runs that hang on the failed node.
+  if (knownChanges({ plan }).some(({ kind }) => kind === 'recover')) return [];
   return plan.locks.filter((lock) => isOfGuestOrNode(lock) || plan.members?.some(({ locks }) => !locks.includes(lock)));
 }
 

@@ -63,6 +63,8 @@ export function knownChanges({ plan }: WithPlan): readonly PlanChange[] {
 
 export const isRecovery = (request: WithPlan): boolean => recoveries(request).length > 0;
 
+export const isJointRecovery = (request: WithPlan): boolean => !!request.plan.members && isRecovery(request);
+
 const recoveries = (request: WithPlan) => knownChanges(request).filter((change) => change.kind === 'recover');
 
 const isReplication = (change: PlanChange, how: 'run' | 'disable'): boolean =>

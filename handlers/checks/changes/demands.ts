@@ -6,6 +6,7 @@ import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
 import { readDiskSize } from '../../../src/core/pve/disk-size.ts';
 import { bytesForBackup, listStoredBackups } from '../../backup/destination/storage.ts';
+import { memoryOfLostGuest } from '../../failover/guest-config.ts';
 import { planDiskMove } from '../../guest/migration/disks.ts';
 import { migratesLive } from '../../guest/migration/live.ts';
 import { readMigrationFacts } from '../../guest/migration/read-facts.ts';
@@ -23,14 +24,22 @@ export interface Demand {
   readonly ofTotal?: true;
   /** The danger if it does not fit. Without one, that is refused. */
   readonly risk?: PlanDangerCode;
+  /** What the guest's own check may call that danger instead, once the guests before it run. */
+  readonly laterRisk?: PlanDangerCode;
 }
 
 export const DEMANDING_KINDS = ['start', 'move', 'configure', 'resize-disk', 'back-up', 'replication'] as const;
-export type DemandingChange = ChangeOf<(typeof DEMANDING_KINDS)[number]>;
+export type DemandingChange = ChangeOf<(typeof DEMANDING_KINDS)[number] | 'recover'>;
 
 export async function readDemands(change: DemandingChange, context: CheckContext): Promise<readonly Demand[]> {
   const { everything, reader, what } = context;
-  const guest = await everything.guestDetail(await reader.findGuest(String(change.vmid)));
+  const listed = await reader.findGuest(String(change.vmid));
+  if (change.kind === 'recover') {
+    const { from, target: node, vmid } = change;
+    const bytes = memoryOfLostGuest(listed, await context.nodes.lostGuest(node, { vmid, type: listed.type, from }));
+    return [{ node, bytes, risk: 'memory-tight', laterRisk: listed.type === 'qemu' ? 'may-not-start' : undefined }];
+  }
+  const guest = await everything.guestDetail(listed);
   const { node, memoryTotal = 0, memoryUsed = 0 } = guest;
   const findStorage = async (wanted?: string) => (await everything.storages(node)).find(({ id }) => id === wanted);
   switch (change.kind) {

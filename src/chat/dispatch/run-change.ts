@@ -21,7 +21,7 @@ export async function runChangeCommand(
   tools: DispatchTools,
 ): Promise<void> {
   assertRolesKnownUnlessStopping(command, asked.doubt);
-  const { forOtherKind, guests = [] } = asked.parsed;
+  const { forOtherKind, guests = [], notes = [] } = asked.parsed;
   const commands = forOtherKind && 'plan' in forOtherKind ? [command, forOtherKind] : [command];
   const denials = new Map(commands.map((own) => [own.name, earlyDenial(own, asked, tools.parts)]));
   for (const own of commands) {
@@ -46,7 +46,7 @@ export async function runChangeCommand(
   const reply = asked.isFromButton ? undefined : ask.reply;
   const submitter = { person, actor: ask.actor, place: ask.place, reply };
   await againIfReservationLost(async () => {
-    const plan = await withWaitingNote(asked, tools.parts, (onLongWait) =>
+    let plan = await withWaitingNote(asked, tools.parts, (onLongWait) =>
       planning.plan(command, values, {
         person,
         place: ask.place,
@@ -57,6 +57,7 @@ export async function runChangeCommand(
         onLongWait,
       }),
     );
+    if (notes.length > 0) plan = { ...plan, notes: [...(plan.notes ?? []), ...notes] };
     for (const vmid of plannedVmids(plan)) {
       const exceeded = tools.limits.countGuestChange(person.id, plan.cluster, vmid);
       if (exceeded) throw new Failed(exceeded.failure);

@@ -1,4 +1,4 @@
-import { guestsOrTemplates, pickGuest } from '../../access/pick-guest.ts';
+import { guestsCalled, guestsOrTemplates, pickGuest } from '../../access/pick-guest.ts';
 import { takesSeveralGuests } from '../../commands/guest-lists.ts';
 import { checkOptions, formatCommandLine, type ParsedCommand, parseStructuredCommand } from '../../commands/parse.ts';
 import { CLUSTER_OPTION } from '../../commands/registry.ts';
@@ -17,6 +17,7 @@ import { joinText } from '../../core/text/parts.ts';
 import { commandPrefixAt } from '../../requests/planning.ts';
 import type { ChatParts } from '../dependencies.ts';
 import type { HandlerContexts } from '../dispatch/handler-contexts.ts';
+import { selectGuestsOfNode } from './guests-of-node.ts';
 import { selectGuests } from './select-guests.ts';
 
 /** Where the guests and nodes come from. A silent cluster has only what was last seen. */
@@ -63,7 +64,7 @@ export const needsLookUp = ({ command, options }: ParsedCommand): boolean =>
 export async function toLongForm(
   parsed: ParsedCommand,
   { person, place, cluster = '' }: Asker,
-  { clusters, config, planning, registry }: ChatParts,
+  { clusters, config, memories, planning, registry }: ChatParts,
   contexts: HandlerContexts,
   seen?: LastSeenCluster,
 ): Promise<ParsedCommand> {
@@ -85,6 +86,11 @@ export async function toLongForm(
   }
   const target = asText(vmid);
   const line = { ...parsed, verb: shownCommandName(command), target, root };
+  const node = line.verb === 'recover' && findNodeByName(await view.nodes(), target);
+  if (node && guestsCalled(await view.guests(), target).length === 0) {
+    const { terms, notes } = await selectGuestsOfNode(node, view, memories.lastSeen(cluster));
+    return { ...(await selectGuests(parsed, terms, view, registry, root)), notes };
+  }
   const names = seen ? namesIn(seen) : view;
   const [name, longOptions] = await chooseLongLine(line, names);
   return parseStructuredCommand(name, longOptions, registry, root);

@@ -263,6 +263,7 @@ export function hasMisplacedWord({ command, options }: ParsedCommand, names: Nam
     const named = valuesNamedBy(text, names);
     const { completes } = option;
     if (isGuestOption(option)) {
+      if (command.shownAs === 'recover' && named.node !== undefined) return false;
       const type = guestNamed(text, names.guests)?.type;
       return type === undefined || completes === (type === 'lxc' ? 'vm' : 'ct');
     }

@@ -42,6 +42,8 @@ export async function makeJointPlan(
   // At least one guest was planned.
   const { command, version, cluster } = plans[0]!;
   const union = (key: 'guards' | 'locks' | 'reserves') => [...new Set(plans.flatMap((plan) => plan[key]))];
+  // The guests that an earlier plan has left out are not planned again, and are still to do.
+  const wasPartial = context.previous?.isPartial;
   return {
     command,
     version,
@@ -53,8 +55,8 @@ export async function makeJointPlan(
     locks: union('locks'),
     reserves: union('reserves'),
     observations: [],
-    notes: describeReasons(unplanned),
-    ...(unplanned.some(({ failure }) => !failure.needless) && { isPartial: true }),
+    notes: [...((wasPartial && context.previous?.notes) || []), ...describeReasons(unplanned)],
+    ...((wasPartial || unplanned.some(({ failure }) => !failure.needless)) && { isPartial: true }),
     risks: plans.flatMap(({ risks, target }) =>
       risks.map((danger) => ({ ...danger, vmid: danger.vmid ?? target.vmid })),
     ),

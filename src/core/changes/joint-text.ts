@@ -62,13 +62,16 @@ export class GuestsRefused extends Failed {
 
 export function jointRefusal(unplanned: readonly RefusedGuest[], planned: readonly PlannedGuest[]): Failed {
   const all = countOf(unplanned.length + planned.length, 'guest');
-  const why = describeReasons(unplanned).join('\n');
+  // A lack of quorum is not about any guest.
+  const ofCluster = unplanned.find(({ failure }) => failure.kind === 'no-quorum')?.failure.why;
+  const why = ofCluster ?? describeReasons(unplanned).join('\n');
   const refused = unplanned.filter(({ failure }) => !failure.needless);
+  const decisive = refused.filter(({ failure }) => !isLeftOut(failure));
   // An answer that is missing decides the kind, since planning then waits longer for it.
-  const main = refused.find(({ failure }) => failure.kind === 'unavailable') ?? refused[0];
+  const main = refused.find(({ failure }) => failure.kind === 'unavailable') ?? decisive[0] ?? refused[0];
   if (!main) return new Failed(failure('conflict', { what: `Nothing to do for ${all}`, why, next: '' }));
   const what = `Nothing was done: ${refused.length} of ${all} would be refused`;
-  const hasOneRemedy = refused.every(({ failure }) => plainFailure(failure).next === plainFailure(main.failure).next);
+  const hasOneRemedy = decisive.every(({ failure }) => plainFailure(failure).next === plainFailure(main.failure).next);
   const next = hasOneRemedy ? main.failure.next : cardText`for ${guestLabel(main.guest)}, ${main.failure.next}`;
   const others = planned.map(({ guest, plan }) => ({ command: plan.command, vmid: guest.vmid }));
   return new GuestsRefused(failure(main.failure.kind, { ...main.failure, what, why, next }), others);

@@ -1,6 +1,6 @@
 import type { Guest, GuestType, Node } from './cluster.ts';
 
-/** A cluster as monitoring last saw it. It is for finding names and for cards: no change of a cluster rests on it. */
+/** A cluster as monitoring last saw it. It is for finding guests and for cards: no check of a plan rests on it. */
 export interface LastSeenCluster {
   readonly name: string;
   /** When its guests were last listed, in epoch seconds. */
@@ -40,6 +40,10 @@ export interface VisibleLastSeen extends LastSeenCluster {
 export interface LastSeenGuest extends Guest {
   /** Its last successful backup, in epoch seconds. */
   readonly backupAt?: number;
+  /** Whether it ran when its node last reported, or began to shut down. It is undefined if that was never seen. */
+  readonly wasRunning?: boolean;
+  /** Its place in the start order of its node, if it has one and monitoring reads its config. */
+  readonly startup?: number;
 }
 
 /** What commands may ask monitoring about a cluster, without waiting for that cluster. */

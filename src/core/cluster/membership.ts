@@ -26,7 +26,7 @@ export interface Membership {
   readonly needed: number;
   /** It is false if the list of votes could not be read, so that one vote for each node was assumed. */
   readonly votesKnown: boolean;
-  /** The nodes that answered without quorum while another node has it. */
+  /** The nodes that answered without quorum while another node has it, or that `asked` does not reach. */
   readonly cutOff: readonly string[];
 }
 

@@ -23,18 +23,36 @@ export function adviceToGoOnAlone(
   const byHa = usesHa ? ' Any guests that HA manages may start there within 2 min.' : '';
   const check = `Make sure that ${areOff} really off. Otherwise the same guest could run twice and damage its data.`;
   const force = cardText`Restore quorum as root on ${survivor}: ${asCode('pvecm expected 1')}.${byHa}`;
-  const start = cardText`Start each missing guest there with ${asCode('{root}recover')}.`;
+  const start = cardText`Start the missing guests there with ${asCode(`{root}recover ${missing[0] ?? 'NODE'}`)}.`;
   const otherwise = cardText`To go on with ${survivor} alone:${BREAK}(1) ${check}${BREAK}(2) ${force}${BREAK}(3) ${start}${BREAK}${REBOOT_LOSES_QUORUM}.`;
   const says = cardText`check power and network, and bring ${nodePart(missing)} back if you can. ${otherwise}`;
   return { id: 'regain-quorum', says, needs: missing, otherwise };
 }
 
+/** It is one line, or none unless nodes answer the bot that do not reach each other. */
+export function splitLines({ asked, cutOff, quorate }: Pick<Membership, 'asked' | 'cutOff' | 'quorate'>): string[] {
+  if (quorate || cutOff.length === 0) return [];
+  return [`The cluster is split: ${cutOff.join(', ')} and ${asked} are running, but do not reach each other.`];
+}
+
+export function describeNoQuorum(membership: Membership): string {
+  const { present, needed, asked } = membership;
+  const count = `The cluster has no quorum: ${present} of ${needed} needed votes, says ${asked}`;
+  return [...splitLines(membership), count].join('\n');
+}
+
+export function adviceForSplit(membership: Membership): Advice | undefined {
+  const says = 'check the network between the nodes. Do not force quorum: the same guest could then run twice.';
+  return splitLines(membership).length > 0 ? { id: 'regain-quorum', says, needs: [] } : undefined;
+}
+
 /** In a larger cluster the unreachable nodes may have quorum among themselves, so the steps are not volunteered. */
-export function adviceForOneOfTwo({ quorate, members }: Membership, usesHa?: boolean): Advice | undefined {
+export function adviceForOneOfTwo(membership: Membership, usesHa?: boolean): Advice | undefined {
+  const { quorate, members } = membership;
   const survivor = members.find(({ online }) => online);
   const missing = members.find(({ online }) => !online);
   if (quorate || members.length !== 2 || !survivor || !missing) return undefined;
-  return adviceToGoOnAlone(survivor.name, [missing], usesHa);
+  return adviceForSplit(membership) ?? adviceToGoOnAlone(survivor.name, [missing], usesHa);
 }
 
 /** HA is mentioned unless it is seen to manage nothing, so `reader` must show all guests. */

@@ -257,7 +257,7 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
    * destroys, restores or rolls back may have it.
    */
   readonly severalGuests?: boolean;
-  /** It takes `at:`, as every command with `severalGuests` does. */
+  /** It takes `at:`, which by default the commands with `severalGuests` do. */
   readonly atSetTime?: boolean;
   /** If only this positional option is missing, that read command answers instead, and shows what can be chosen. */
   readonly listsChoices?: { readonly option: string; readonly command: string };
@@ -277,6 +277,8 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
   preview(plan: Plan<I>): PlanPreview;
   /** The card of a run that succeeded. The bot itself makes those of undos, and most of failures. */
   result(plan: Plan<I>, run: RunRecord): CardWithOffers;
+  /** For the finished guests of a request for several. Its lines take the place of those of their own results. */
+  resultOfSeveral?(done: readonly { readonly plan: Plan<I>; readonly run: RunRecord }[]): CardWithOffers;
   /** The card of a run that failed, where the command knows more than the bot's own card. Undefined leaves it to that. */
   failedResult?(plan: Plan<I>, run: RunRecord): CardWithOffers | undefined;
   /**

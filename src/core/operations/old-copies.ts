@@ -1,3 +1,4 @@
+import type { Json } from '../basics/json.ts';
 import { unlessFailed } from '../failure.ts';
 import { isCopyAtRisk, isCopyKept, type JudgedCopy } from '../ha/endangered-copy.ts';
 import { readHaView } from '../ha/ha-moves.ts';
@@ -68,4 +69,15 @@ export const checksOldCopies = ({ steps }: Pick<Plan, 'steps'>): boolean =>
 export function oldCopiesAfter({ steps }: RunRecord): readonly OldCopiesReport[] | undefined {
   const result = steps.at(-1)?.result as { readonly oldCopies?: readonly OldCopiesReport[] } | undefined;
   return result?.oldCopies;
+}
+
+/** Makes one run of those of several guests. What the last one has found of the node's other guests is the newest. */
+export function joinOldCopies(runs: readonly RunRecord[]): RunRecord | undefined {
+  const reports = runs.map(oldCopiesAfter);
+  const found = reports.flatMap((some) => some ?? []);
+  const byNode = Map.groupBy(found, ({ node }) => node);
+  const oldCopies = [...byNode.values()].map((all) => ({ ...all.at(-1), copies: all.flatMap(({ copies }) => copies) }));
+  const result = (reports.includes(undefined) ? {} : { oldCopies }) as Json;
+  const last = runs.at(-1);
+  return last && { ...last, steps: last.steps.map((step) => ({ ...step, result })) };
 }

@@ -20,7 +20,8 @@ export function sameRequestFor(
   const [first = '', ...others] = new Set(guests.map(({ command }) => command));
   // Only the short form, such as `reboot`, takes both containers and VMs.
   const command = others.length > 0 ? first.replace(/^\S+ /, '') : first;
-  const options = { ...typed, vmid: guests.map(({ vmid }) => vmid).join(',') };
+  // What somebody saw of a node holds only for that moment, so a form asks for it again.
+  const options = { ...typed, ...(typed['seen'] && { seen: '' }), vmid: guests.map(({ vmid }) => vmid).join(',') };
   return { command, options, line: formatCommandLine(command, options) };
 }
 

@@ -78,12 +78,13 @@ export function recoverGuestOffers(
   const copies = copiesOfAlert({ key, news, state }).filter(mayHoldChanges);
   if (copies.some(({ nodeIs }) => nodeIs === 'joined')) return [];
   const isFenced = lastOutageOfNode(news)?.fencedAt !== undefined;
-  const startOffer = (guest: GuestName) => startElsewhereOffer(guest, isFenced);
+  const startOffer = ({ vmid, type }: GuestName) =>
+    startElsewhereOffer(type === 'qemu' ? 'vm recover' : 'ct recover', String(vmid), String(vmid), isFenced);
   const cannotStart = stillDown.values().filter((guest) => typeof judge(startOffer(guest)) === 'object');
-  return [
-    ...firstThatStand(stillDown.values().map(startOffer), judge),
-    ...firstThatStand(cannotStart.map(restoreOffer), judge),
-  ];
+  const parts = firstThatStand(stillDown.values().map(startOffer), judge);
+  const node = nodeOfAlertKey(key);
+  const forAll = node && parts.length > 1 && startElsewhereOffer('recover', node, `guests of ${node}`, isFenced);
+  return [...(forAll ? [{ ...forAll, parts }] : parts), ...firstThatStand(cannotStart.map(restoreOffer), judge)];
 }
 
 /** Asks about no more offers than fill the buttons. If none stands, it returns a refused one, so that the card says why. */
@@ -105,8 +106,7 @@ function restoreOffer({ vmid, type }: GuestName): CommandOffer {
 }
 
 /** HA's fencing during this outage proves that the node is off. Without it, a person has to say what they saw. */
-function startElsewhereOffer({ vmid, type }: GuestName, isFenced: boolean): CommandOffer {
-  const command = type === 'qemu' ? 'vm recover' : 'ct recover';
-  if (isFenced) return { label: `Start ${vmid} elsewhere`, command, options: { vmid: String(vmid) } };
-  return { label: `Start ${vmid} elsewhere…`, command, options: { vmid: String(vmid), seen: '' } };
+function startElsewhereOffer(command: string, vmid: string, whom: string, isFenced: boolean): CommandOffer {
+  if (isFenced) return { label: `Start ${whom} elsewhere`, command, options: { vmid } };
+  return { label: `Start ${whom} elsewhere…`, command, options: { vmid, seen: '' } };
 }

@@ -19,8 +19,11 @@ interface Memory {
   /** By vmid, an enabled replication job. */
   jobs: Record<number, string>;
   /** `readAt` is 0 until the config gives an answer. `backupAt` is the newest backup that was known when it was asked. */
-  guests: Record<number, { readAt: number; backupAt?: number } & { [copy in CopyKind]?: MissingDisk }>;
+  guests: Record<number, Reading & { [copy in CopyKind]?: MissingDisk }>;
 }
+
+/** `recover` needs the start order when the guest's node can no longer be asked for it. */
+type Reading = { readAt: number; backupAt?: number; startup?: number };
 
 /** Once the config includes it again, the copies from before `until` still lack it. */
 type MissingDisk = { disk: string; until?: number };
@@ -64,8 +67,10 @@ function seeConfig({ guests }: Memory, { endpoint, status, data, at }: Observati
   if (!config) return;
   // People mend the setting and back up at once. After a pause in monitoring, the order of the two is unknown.
   const until = at - guest.readAt > 2 * HOUR ? at : guest.readAt;
+  const setup = parseGuestSetup(config);
+  guest.startup = setup.startup;
   for (const copy of COPIES) {
-    const disk = disksOfCopy(copy, { ...parseGuestSetup(config), vmid }, (id) => world.storages[id]).missingDisk;
+    const disk = disksOfCopy(copy, { ...setup, vmid }, (id) => world.storages[id]).missingDisk;
     guest[copy] = disk ? { disk } : guest[copy] && { until, ...guest[copy] };
   }
   guest.readAt = at;

@@ -9,7 +9,7 @@ import {
 } from '../../core/alerts/news.ts';
 import type { HaReset } from '../../core/alerts/news-facts.ts';
 import type { Advice, CardText } from '../../core/chat/card.ts';
-import { adviceToGoOnAlone } from '../../core/cluster/regain-quorum.ts';
+import { adviceToGoOnAlone, splitLines } from '../../core/cluster/regain-quorum.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { formatAge, formatDuration, formatUpperBound, listFirstNames } from '../../core/text/format.ts';
 import { guestPart, nodePart, timePart } from '../../core/text/parts.ts';
@@ -143,6 +143,7 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, wo
   const guests = isOneOfTwo
     ? missing.flatMap((node) => strandedGuestLines(node, memory.quorateAt ?? since, world))
     : [];
+  const lines = [...describeSplit(memory), means, ...guests];
   const others = missing.map((name) => ({ name, online: false }));
   const advice = isOneOfTwo ? adviceToGoOnAlone(via, others, haReset !== 'no') : howToRegainQuorum(missing);
   return [
@@ -154,7 +155,7 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, wo
       at,
       startedAt: since,
       nodes: missing.length > 0 ? missing : undefined,
-      ...worded(quorumLostTitle(withoutQuorum, isMajority, world.cluster), [means, ...guests], advice),
+      ...worded(quorumLostTitle(withoutQuorum, isMajority, world.cluster), lines, advice),
       facts: {
         asked: withoutQuorum,
         members: members.length > 0 ? members : undefined,
@@ -163,6 +164,12 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, wo
       },
     },
   ];
+}
+
+/** A list with the node itself in it only stands for one that is not known. */
+function describeSplit({ offlineFor = {} }: QuorumMemory): string[] {
+  const [asked = '', offline = []] = Object.entries(offlineFor).find(([node, list]) => !list.includes(node)) ?? [];
+  return splitLines({ asked, cutOff: offline.filter((node) => node in offlineFor), quorate: false });
 }
 
 /** One of two nodes gets no alert of its own, so this one names its guests and the age of their replicas at `seenAt`. */

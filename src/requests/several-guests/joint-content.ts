@@ -4,6 +4,7 @@ import type { Plan } from '../../core/plans/plan.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
 import { fillSlots, nameGuests, numberGuests, sayOnce } from '../../core/text/say-once.ts';
 import { triesEveryGuest } from '../../runs/locks.ts';
+import { isJointRecovery } from '../../runs/queue.ts';
 import { inPieces, type PlanContent } from '../cards/plan-layout.ts';
 
 /** So many guests get a line each. */
@@ -41,7 +42,8 @@ export function joinContents(
   const titles = titleSaysAll ? [] : sayOnce(ownTitles, members.length, { guest: 'each' });
   let order: readonly CardText[] = members.map(({ plan }, n) => `${n + 1}. ${plan.title}`);
   if (members.length > MOST_ROWS) order = [areNamesLong ? numberGuests(guests) : names, ...titles];
-  const onFailure = triesEveryGuest(joint) ? 'If one fails, the rest still follow.' : 'A failure stops the rest.';
+  const goesOn = triesEveryGuest(joint) || isJointRecovery({ plan: joint });
+  const onFailure = goesOn ? 'If one fails, the rest still follow.' : 'A failure stops the rest.';
   // The title names a guest that is the only one left.
   order = members.length > 1 ? [`One after the other, in this order. ${onFailure}`, ...order] : [];
   const lines = [...order, ...ofSet.lines, ...once(({ summary, lines }) => [...summary, ...lines])];

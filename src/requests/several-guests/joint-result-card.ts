@@ -41,9 +41,11 @@ export function jointResultCard(
   const warned = done.filter(({ card }) => card.tone !== 'good' && card.tone !== 'busy');
   const { commands, stillThere } = splitLeftovers(request, scene.adminLogin);
   const problems = problemLines(request, guests, stillThere);
-  const results = [warned, done.filter((guest) => !warned.includes(guest))].flatMap((some) =>
-    resultLines(some, guests.length),
-  );
+  const runs = done.map((guest) => ({ plan: guest.request.plan, run: { ...guest.request, steps: guest.scene.steps } }));
+  const summary = done.length > 0 ? scene.command?.resultOfSeveral?.(runs) : undefined;
+  const results = [warned, done.filter((guest) => !warned.includes(guest))]
+    .flatMap((some) => [...resultTitles(some), ...(summary ? [] : joinTexts(some, 'lines', guests.length))])
+    .concat(summary?.lines ?? []);
   const { lines: next, offers } = waysToGoOn(request, guests, scene.root);
   const notes = plan.notes ?? [];
   const byHand = commands.length > 0 ? [['# To check or clear it by hand:', ...new Set(commands)].join('\n')] : [];
@@ -57,13 +59,14 @@ export function jointResultCard(
   const toneIfWell = done.some(({ card }) => card.tone === 'busy') ? 'busy' : 'good';
   const toneIfDone = warned.length > 0 || plan.isPartial ? 'warning' : toneIfWell;
   const result = isAwaited ? 'Waiting for guest agents' : resultInWords(request, scene, guests, warned.length);
+  const details = summary?.details ?? joinTexts(done, 'details', guests.length);
   const card: CardWithOffers = {
     title: `${result}: ${titleInSentence(plan)}`,
     tone: state === 'done' ? toneIfDone : 'bad',
     lines: [...problems, ...listGuestsByState(inState(guests, 'not-begun')), ...results, ...notes, ...next],
     code: code.length > 0 ? code : undefined,
-    offers: [...offers, ...joinOffers([...failed, ...done], scene)].slice(0, MOST_OFFERS),
-    details: state === 'done' ? joinTexts(done, 'details', guests.length) : begunStepLines(scene.steps),
+    offers: [...offers, ...(summary?.offers ?? joinOffers([...failed, ...done], scene))].slice(0, MOST_OFFERS),
+    details: state === 'done' ? details : begunStepLines(scene.steps),
     footer: requestFooter(request, scene),
   };
   const fitted = fitFailureToCard(card, id, scene.root);
@@ -130,12 +133,11 @@ function troubleLines({ label, request, scene, state }: MemberResult): readonly 
   ];
 }
 
-function resultLines(done: readonly DoneGuest[], total: number): readonly CardText[] {
-  const titles = done.map(
+function resultTitles(done: readonly DoneGuest[]): readonly CardText[] {
+  return done.map(
     ({ card: { title, tone }, label }) =>
       `${MARKS[tone] ?? '⚠'} ${title.includes(label) ? title : `${label}: ${title}`}`,
   );
-  return [...titles, ...joinTexts(done, 'lines', total)];
 }
 
 function joinTexts(done: readonly DoneGuest[], part: 'lines' | 'details', total: number): readonly CardText[] {
@@ -196,7 +198,9 @@ function waysToGoOn(joint: RequestRecord, guests: readonly MemberResult[], root:
     const offer = { ...sameRequestFor(rest, typed), label: 'Go on with the rest' };
     const line = cardText`To go on with the rest: ${asCode(`${root}${offer.line}`)}`;
     offers.push(offer);
-    if (cardTextAsString(line).length <= LONGEST_CARD_LINE) lines.push(line);
+    // A value that only the button's form asks for cannot be copied.
+    if (cardTextAsString(line).length <= LONGEST_CARD_LINE && !Object.values(offer.options).includes(''))
+      lines.push(line);
   }
   const retried = failed[0] && failed.length === 1 ? failed[0].vmid : countOf(failed.length, 'guest');
   if (failed.length > 0) offers.push({ ...sameRequestFor(failed, typed), label: `Retry ${retried}` });

@@ -1,6 +1,7 @@
 import { currentMember, membersOfPlan, rowsOfMember } from '../../core/plans/members.ts';
 import { type RequestRecord, RUNNING_STATES, type StepRecord } from '../../core/plans/request.ts';
 import { vmidAndName } from '../../core/text/parts.ts';
+import { isJointRecovery } from '../../runs/queue.ts';
 import type { RequestCardContext } from '../cards/plan-card.ts';
 import { isUndoStep } from '../cards/step-lines.ts';
 
@@ -23,6 +24,8 @@ export function readMemberResults(request: RequestRecord, scene: RequestCardCont
   const stoppedBy = audit.find(({ kind }) => kind === 'undo')?.body['stoppedBy'];
   const isJournalBehind = audit.some(({ body }) => body['isUnknown']);
   const isRunning = RUNNING_STATES.includes(request.state);
+  // What is left may be that of any guest, and never makes a second recovery unsafe.
+  const left = isJointRecovery(request) ? [] : request.left;
 
   return membersOfPlan(request.plan).map((member) => {
     const { plan, first } = member;
@@ -39,7 +42,7 @@ export function readMemberResults(request: RequestRecord, scene: RequestCardCont
       command,
       vmid,
       label: vmidAndName({ vmid, name: target.name }),
-      request: { ...request, command, plan, left: isCurrent ? request.left : [], ...(state === 'done' && { state }) },
+      request: { ...request, command, plan, left: isCurrent ? left : [], ...(state === 'done' && { state }) },
       scene: { ...scene, command: scene.commandNamed?.(command), steps },
     };
   });

@@ -10,6 +10,7 @@ import { endsTemporaryStep, type PlannedStep } from '../../core/plans/plan.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { throwIfInterrupted } from '../abort-signal.ts';
+import { isJointRecovery } from '../queue.ts';
 import type { RunContext, RunJournal } from '../steps/journal.ts';
 
 /** With `again`, time has passed and nothing is decided. With `refused`, only this step is left out. */
@@ -101,7 +102,8 @@ export class PartChecks {
       return { kind: 'again', note: refusal.why };
     }
     const note = [`stopped by a new check. ${why}`, refusal.next && `Next: ${refusal.next}`].filter(Boolean).join('\n');
-    if (isIndependent && refusal.kind !== 'forbidden') return { kind: 'refused', note, by: 'check' };
+    const sparesOthers = isIndependent || (isJointRecovery(request) && refusal.kind !== 'no-quorum');
+    if (sparesOthers && refusal.kind !== 'forbidden') return { kind: 'refused', note, by: 'check' };
     this.#stop = { kind: 'stop', note, by: 'check' };
     return this.#stop;
   }

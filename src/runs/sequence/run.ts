@@ -5,19 +5,22 @@ import { canUndoAfterLastStep, endsTemporaryStep, type PlannedStep } from '../..
 import { type RequestRecord, RUNNING_STATES, type StoppedBy } from '../../core/plans/request.ts';
 import type { StoredStep } from '../../core/store/store.ts';
 import { throwIfInterrupted } from '../abort-signal.ts';
+import { objectionToDestroying } from '../guards/before-destroying.ts';
 import { noteStoppedGuests, startsAfterBoot } from '../guards/own-guests.ts';
 import { PartChecks } from '../guards/part-checks.ts';
 import { SameGuestCheck } from '../guards/same-guest.ts';
 import { leaveSharedStateToOthers } from '../guards/shared-state.ts';
 import { RunLocks, triesEveryGuest } from '../locks.ts';
+import { isJointRecovery } from '../queue.ts';
 import type { RunnerParts } from '../runner-hooks.ts';
-import { isStepNeedless, waitAtGate } from '../steps/gate.ts';
+import { isStepNeedless, stepsNeededBy, waitAtGate } from '../steps/gate.ts';
 import { type RunContext, RunJournal } from '../steps/journal.ts';
 import { waitUntilListed } from '../steps/listed-guests.ts';
 import { RunUndo } from '../undo/undo.ts';
 import { restrictToApprovedPlan } from '../writers/approved-writer.ts';
 import { routingWriter } from '../writers/routing-writer.ts';
 import { runSignature } from '../writers/signature.ts';
+import { findGivenUpStep, sparesOtherGuests } from './joint-recovery.ts';
 import { groupParallelSteps, type NumberedStep, runStepsInParallel } from './parallel-steps.ts';
 import { lastStepHasWaited, secondsSinceLastStep } from './pauses.ts';
 import { StepTurns, type TurnVerdict } from './step-turns.ts';
@@ -50,6 +53,8 @@ export class PlanRun {
   readonly #stepsInDoubt: StepInDoubt[] = [];
   /** The names of steps that run beside each other and have not ended. */
   readonly #unfinished = new Set<string>();
+  /** What the guests that a joint recovery has given up leave behind. It is stored, for a process that resumes the run. */
+  readonly #leftByOthers: string[];
   /** If another process began this run: the seconds for which nobody has worked on it. */
   #unattendedSeconds: number | undefined;
 
@@ -59,6 +64,7 @@ export class PlanRun {
     this.#parts = parts;
     this.#request = request;
     this.#signal = signal;
+    this.#leftByOthers = isJointRecovery(request) ? [...request.left] : [];
     const connection = parts.clusters.get(request.cluster);
     if (!connection)
       throw new Error(`run ${request.id} is for cluster ${request.cluster}, which is no longer in the config`);
@@ -101,7 +107,7 @@ export class PlanRun {
   async #performSteps(): Promise<void> {
     const { plan } = this.#request;
     for (const member of membersOfPlan(plan)) {
-      if (this.#hasFailures() && !triesEveryGuest(plan)) break;
+      if (this.#hasFailures() && !triesEveryGuest(plan) && !isJointRecovery({ plan })) break;
       const endRun = await this.#performMember(member);
       if (endRun) return endRun();
     }
@@ -112,16 +118,28 @@ export class PlanRun {
     await this.#end('failed', note, await this.#undoing.leftByIndependentSteps());
   }
 
-  async #performMember({ first, plan }: MemberPlan): Promise<EndRun | undefined> {
+  async #performMember(member: MemberPlan): Promise<EndRun | undefined> {
+    const { first, plan } = member;
     const end = first + plan.steps.length;
+    const givenUpAt = () => (isJointRecovery(this.#request) ? findGivenUpStep(member, this.#journal) : undefined);
     await this.#journal.beginTurn(first);
+    const whileOff = plan.steps.find((step) => step.whileOff)?.whileOff;
+    const danger = first > 0 && !this.#journal.hasBegun(first) && (await this.#whyNodeMayBeOn(whileOff));
+    if (danger) return () => this.#startUndo(`no further guest was started: ${danger}`);
     for (const group of groupParallelSteps(this.#request.plan.steps.slice(first, end), first)) {
-      if (this.#beginsStageAfterFailure(group)) break;
+      if (this.#beginsStageAfterFailure(group) || givenUpAt()) break;
       const endRun = await this.#performGroup(group);
       if (endRun) return endRun;
     }
+    const failed = givenUpAt();
+    if (failed) this.#failureLines.push(`${failed.says}: ${failed.note}`);
     // An earlier process has gone on to the next guest.
     if (this.#journal.stepRows.some(({ n }) => n >= end)) return undefined;
+    if (failed) {
+      const left = this.#leftByOthers;
+      left.push(...(await this.#undoing.undoAll()).filter((line) => !left.includes(line)));
+      await this.#parts.store.changeRequestState(this.#request.id, ['running'], 'running', { left }, []);
+    }
     await this.#waitUntilListed();
     // Somebody may have cancelled while the last step ran. What cannot be undone counts as done all the same.
     if (!canUndoAfterLastStep(plan) || !(await this.#isCancelled())) return undefined;
@@ -164,7 +182,8 @@ export class PlanRun {
     // A step that has begun is followed to its end, even after a cancel and a restart.
     const isNew = !this.#journal.hasBegun(n);
     if (isNew && (await this.#isCancelled())) return () => this.#startUndo(STOPPED_ON_REQUEST, 'person');
-    if (isNew && this.#lacksEarlierStep(planned)) {
+    const isLacking = (name: string) => !this.#journal.isDone(name) && !this.#unfinished.has(name);
+    if (isNew && stepsNeededBy(planned, this.#request.plan).some(isLacking)) {
       this.#failureLines.push(`${planned.says}: not tried, since an earlier step did not work`);
       return undefined;
     }
@@ -238,14 +257,6 @@ export class PlanRun {
     return () => this.#startUndo(`${planned.says}: not done, ${objection}`);
   }
 
-  #lacksEarlierStep({ needs = [] }: PlannedStep): boolean {
-    const needed = new Set(needs);
-    for (const step of this.#request.plan.steps.toReversed()) {
-      if (needed.has(step.name)) for (const name of step.needs ?? []) needed.add(name);
-    }
-    return [...needed].some((name) => !this.#journal.isDone(name) && !this.#unfinished.has(name));
-  }
-
   /** Ends the run if the bot was away for too long, or if the step would touch a guest that it must not. */
   async #checkBeforeStep(n: number, planned: PlannedStep): Promise<EndRun | undefined> {
     const cutOff = this.#cutOff;
@@ -256,7 +267,7 @@ export class PlanRun {
       if (notOurs) return () => this.#startUndo(`${planned.says}: not done, ${notOurs.why}`);
     }
     if (n === 0) return undefined;
-    const objection = await this.#objectionToDestroying(planned, n);
+    const objection = await objectionToDestroying(planned, n, this.#journal);
     if (!objection) return undefined;
     // Nothing is undone: the earlier steps were for a guest that is gone, and their undo would now hit another one.
     const left = [
@@ -268,14 +279,14 @@ export class PlanRun {
 
   #afterStep(planned: PlannedStep, row: StoredStep): EndRun | undefined {
     if (row.state === 'done') return undefined;
-    if (!planned.alone) {
+    if (!planned.alone && !(isJointRecovery(this.#request) && sparesOtherGuests(planned, row))) {
       if (row.state === 'in-doubt') return () => this.#endInDoubt(planned, row);
       return () => this.#startUndo(`${planned.says} failed: ${row.note}`);
     }
     // The run goes on even in doubt. Otherwise root of one container could, by an unclear answer, keep the access of
     // somebody who has left in all the others.
     if (row.state === 'in-doubt') this.#stepsInDoubt.push({ planned, row });
-    else this.#failureLines.push(`${planned.says}: ${row.note}`);
+    else if (planned.alone) this.#failureLines.push(`${planned.says}: ${row.note}`);
     return undefined;
   }
 
@@ -309,7 +320,11 @@ export class PlanRun {
     if (!whileOff || hasEnded) return undefined;
     const wasResumed = this.#unattendedSeconds !== undefined;
     if (!wasResumed && !lastStepHasWaited(this.#journal.rows, this.#parts.clock.now())) return undefined;
-    return this.#parts.side.whyNodeMayBeOn(this.#request.cluster, whileOff, this.#unattendedSeconds ?? 0);
+    return this.#whyNodeMayBeOn(whileOff);
+  }
+
+  async #whyNodeMayBeOn(off: PlannedStep['whileOff']): Promise<string | undefined> {
+    return off && this.#parts.side.whyNodeMayBeOn(this.#request.cluster, off, this.#unattendedSeconds ?? 0);
   }
 
   #currentRows(): readonly StoredStep[] {
@@ -334,17 +349,6 @@ export class PlanRun {
     ]);
     await this.#parts.side.changed(this.#request.id);
     return this.#undo(note);
-  }
-
-  /** Earlier steps may have taken minutes: the guest to be destroyed can be another by now, or newer than its backup. */
-  async #objectionToDestroying({ probe }: PlannedStep, n: number): Promise<string | undefined> {
-    if (probe.kind !== 'guest-gone' && probe.kind !== 'guest-replaced') return undefined;
-    const seen = await this.#journal.probe({ ...probe, kind: 'guest-gone' });
-    if (seen.state === 'already') return seen.evidence;
-    if (probe.kind === 'guest-gone') return undefined;
-    const backupRow = this.#journal.row(n - 1);
-    const { evidence, state } = await this.#journal.probe({ ...probe, kind: 'guest-unused' }, backupRow);
-    return state === 'done' ? undefined : evidence;
   }
 
   async #undo(note: string): Promise<void> {
@@ -379,7 +383,8 @@ export class PlanRun {
     await this.#end('in-doubt', `it is unknown whether ${names} took effect`, left);
   }
 
-  async #end(state: 'done' | 'failed' | 'in-doubt', note: string, left: readonly string[]): Promise<void> {
+  async #end(state: 'done' | 'failed' | 'in-doubt', note: string, own: readonly string[]): Promise<void> {
+    const left = [...this.#leftByOthers.filter((line) => !own.includes(line)), ...own];
     if (state === 'in-doubt') await new RunLocks(this.#parts.store, this.#request).keepForUnknown(this.#journal.rows);
     const endedAt = this.#parts.clock.now();
     const upids = this.#journal.rows.map(({ upid }) => upid).filter(Boolean);

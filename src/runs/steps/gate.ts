@@ -1,6 +1,6 @@
 import { toMs } from '../../core/basics/time-units.ts';
 import type { Clock } from '../../core/clock.ts';
-import type { PlannedStep } from '../../core/plans/plan.ts';
+import type { Plan, PlannedStep } from '../../core/plans/plan.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { throwIfInterrupted } from '../abort-signal.ts';
 import type { RunJournal } from './journal.ts';
@@ -49,4 +49,13 @@ export function isStepNeedless({ onlyIf }: PlannedStep, journal: RunJournal): bo
   const result = journal.rows.find(({ name }) => name === onlyIf.step)?.result;
   if (result === null || typeof result !== 'object') return false;
   return Object.entries(result).some(([key, value]) => key === onlyIf.reports && value === false);
+}
+
+/** Lists the earlier steps that must have succeeded before this one, with those that they need. */
+export function stepsNeededBy({ needs = [] }: PlannedStep, { steps }: Plan): readonly string[] {
+  const needed = new Set(needs);
+  for (const step of steps.toReversed()) {
+    if (needed.has(step.name)) for (const name of step.needs ?? []) needed.add(name);
+  }
+  return [...needed];
 }

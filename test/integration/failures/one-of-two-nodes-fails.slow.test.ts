@@ -46,7 +46,7 @@ test('the cards lead from the death of one of two nodes to its return with empty
 
   simulator.world.expect(1);
   await passes(world, 4);
-  expect(await oscar.reads('UNREACHABLE: pve2', 'Start 101 elsewhere')).toMatch(/^Next: .*recover/m);
+  expect(await oscar.reads('UNREACHABLE: pve2', 'Start guests of pve2 elsewhere')).toMatch(/^Next: .*recover/m);
   await oscar.says('recover 101 seen:"its mainboard is dead"');
   await nina.clicks('Approve', 'instead of pve2');
   await oscar.reads('101 docker runs on pve1', 'A reboot undoes');
@@ -73,7 +73,9 @@ test('the alerts know of the migrations between the last poll and the death of a
 
   world.simulator.world.expect(1);
   await passes(world, 4);
-  expect(await world.oscar.reads('UNREACHABLE: pve2', 'Start 100 elsewhere')).not.toContain('lost changes');
+  expect(await world.oscar.reads('UNREACHABLE: pve2', '100 homeassistant', 'Start guests of pve2')).not.toContain(
+    'lost changes',
+  );
 });
 
 test('with a token alone quorum comes before the lines to type, and a standby is no problem', async () => {

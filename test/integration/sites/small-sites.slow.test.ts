@@ -89,7 +89,7 @@ describe('two nodes', { timeout: 120_000 }, () => {
     await letTimePass(world, 3);
     world.simulator.world.expect(1);
     await letTimePass(world, 3);
-    await alice.reads('UNREACHABLE: pve2', 'Start 101 elsewhere');
+    await alice.reads('UNREACHABLE: pve2', 'Start guests of pve2 elsewhere');
   });
 
   test.each(IS_FULL_RUN ? [0, 0.25, 1] : [1])(
@@ -116,7 +116,7 @@ describe('two nodes', { timeout: 120_000 }, () => {
       await alice.reads('NO quorum', '101 docker was on pve2');
       world.simulator.world.expect(1);
       await letTimePass(world, 1.5, 0.25);
-      await alice.reads('UNREACHABLE: pve2', 'Start 101 elsewhere');
+      await alice.reads('UNREACHABLE: pve2', 'Start guests of pve2 elsewhere');
     },
   );
 
@@ -131,14 +131,12 @@ describe('two nodes', { timeout: 120_000 }, () => {
     expect(world.writes()).toEqual([]);
     world.simulator.world.expect(1);
     await letTimePass(world, 3);
-    for (const vmid of ON_PVE2) {
-      await alice.fills(`Start ${vmid} elsewhere…`, { seen: 'I pulled the plug of pve2' });
-      await alice.seesRequest(`${vmid}`, 'pve2 must be switched off');
-      await alice.fills(OVERRIDE, { reason: 'Oscar is asleep', code: phone.code() });
-      await finishRun(world);
-      expect(world.guest(vmid)).toMatchObject({ node: 'pve1', running: true });
-      await letTimePass(world, 1);
-    }
+    await alice.fills('Start guests of pve2 elsewhere…', { seen: 'I pulled the plug of pve2' });
+    await alice.seesRequest('3 guests', 'pve2 must be switched off');
+    await alice.fills(OVERRIDE, { reason: 'Oscar is asleep', code: phone.code() });
+    await finishRun(world);
+    for (const vmid of ON_PVE2) expect(world.guest(vmid)).toMatchObject({ node: 'pve1', running: true });
+    await letTimePass(world, 1);
     await alice.reads('104 pihole runs on pve1', 'reboot', 'quorum');
 
     await world.simulator.plug('pve2');

@@ -146,7 +146,7 @@ function outageAdvice(
   const check = `check ${subject} of ${name}`;
   // On two nodes this alert follows the one about quorum, whose last step is still to do.
   const isRecoveryDue = confirmed && state !== 'cut off' && Object.keys(context.memory.nodes).length === 2;
-  const recover = cardText` If it is off and stays off, start each missing guest with ${asCode('{root}recover')}.`;
+  const recover = cardText` If it is off and stays off, start its guests elsewhere with ${asCode(`{root}recover ${name}`)}.`;
   const says = cardText`${check}.${isRecoveryDue && stillDown.length > 0 ? recover : ''}`;
   if (!mustSoonStayOff) return { id, says, needs: [name] };
   return { id, says: cardText`${check}, but ${doNotRejoinText(name)} yet. ${SOON_AT_RISK}.`, needs: [name] };

@@ -1,0 +1,21 @@
+import type { MemberPlan } from '../../core/plans/members.ts';
+import { isNodeCall, type PlannedStep } from '../../core/plans/plan.ts';
+import type { StoredStep } from '../../core/store/store.ts';
+import type { RunJournal } from '../steps/journal.ts';
+
+/** The guests of a joint recovery are all down. So one that fails is undone as it would be alone, and the run goes on. */
+
+/**
+ * The node program pings the old node and the guest before it takes the guest over. Its refusal may thus be a sign of
+ * life, and ends the run. Of unknown results, only that of a start leaves nothing half done.
+ */
+export function sparesOtherGuests({ call, probe, whileOff }: PlannedStep, { sent, state }: StoredStep): boolean {
+  if (state === 'in-doubt') return probe.kind === 'guest-running';
+  return state === 'failed' && !(whileOff && isNodeCall(call) && sent > 0);
+}
+
+/** Finds the step at which the run has given this guest up. It follows from the journal, so a restart finds it too. */
+export function findGivenUpStep({ first, plan }: MemberPlan, journal: RunJournal): StoredStep | undefined {
+  const steps = plan.steps.map((step, index) => ({ step, row: journal.row(first + index) }));
+  return steps.find(({ step, row }) => row?.state === 'failed' && !step.alone && sparesOtherGuests(step, row))?.row;
+}

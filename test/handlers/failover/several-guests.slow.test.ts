@@ -1,0 +1,149 @@
+import { expect, test } from 'vitest';
+import { SITE_WORLDS } from '../../../adapters/simulator/cluster/site-worlds.ts';
+import type { World } from '../../support/fakes/bot-world.ts';
+import { letTimePass } from '../../support/fakes/small-site.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
+import { endOfRun, losePve2, openPair, runningOn, SAW, starts, vm } from './failed-node.ts';
+
+const THREE = [vm(101), vm(102), vm(103)];
+const count = (card: string, words: string) => card.split(words).length - 1;
+const show = (x: string) => {
+  console.log(x);
+  return x;
+};
+
+async function approve(world: World, line: string): Promise<void> {
+  await world.oscar.says(line);
+  await world.nina.clicks('Approve');
+}
+
+test('one button, one proof and one approval start the guests that ran on a node, in their start order', async () => {
+  const guests = [
+    vm(101),
+    vm(102, { config: { startup: 'order=2' } }),
+    vm(103, { kind: 'lxc', config: { startup: 'order=1' } }),
+    vm(104, { running: false }),
+    vm(105),
+  ];
+  const replication = [101, 102, 103, 104].map((vmid) => ({ id: `${vmid}-0`, target: 'pve1' }));
+  const world = await losePve2(await openPair(guests, {}, { replication }));
+  const { nina, oscar } = world;
+  expect(show(await oscar.reads('UNREACHABLE: pve2', 'Start guests of pve2 elsewhere…'))).not.toMatch(/Start 10\d/);
+  await oscar.fills('Start guests of pve2 elsewhere…', { seen: 'its lights are dark' });
+  const plan = show(await nina.reads('start 3 guests on pve1 instead of pve2'));
+  expect(plan).toMatch(/Disks on pve1: replicated at .* ago/);
+  expect(plan).toMatch(/Left out: 104, stopped before the outage.*recover/);
+  expect(plan).toMatch(/Left out: 105 guest105: No other node has a copy.*backup list/);
+  expect(plan).not.toContain('Addresses not compared');
+  for (const words of ['must be switched off', 'oscar saw', 'disabled until']) expect(count(plan, words)).toBe(1);
+
+  await nina.clicks('Approve');
+  expect(await endOfRun(world)).toBe('done');
+  expect(starts(world)).toEqual([103, 102, 101]);
+  expect(runningOn(world, 'pve1')).toEqual([101, 102, 103]);
+  const result = show(await oscar.reads('Done, but NOT for all guests', 'Left out: 105'));
+  for (const words of ['A reboot undoes', 'Next: ', 'are kept']) expect(count(result, words)).toBe(1);
+});
+
+test('a guest that fails to start is given back, and the others start, also across a restart of the bot', async () => {
+  const world = await losePve2(await openPair([vm(101, { startFails: true }), vm(102), vm(103)]));
+  world.simulator.hang({ method: 'POST', path: '/qemu/102/status/start' }, true);
+  await approve(world, `recover 101,102,103 ${SAW}`);
+  await expect.poll(() => starts(world), { timeout: 30_000 }).toContain(102);
+  await world.restart();
+  expect(await endOfRun(world)).toBe('failed');
+  expect(starts(world)).toEqual([101, 102, 103]);
+  expect(runningOn(world, 'pve1')).toEqual([102, 103]);
+  expect(world.guest(101)?.node).toBe('pve2');
+  show(await world.oscar.reads('FAILED, 2 of 3 done', '✗ 101', 'Replication 101-0 stays disabled', 'Retry 101'));
+});
+
+test.each([
+  ['answers again, still cut off', 'pve2 still runs'],
+  ['answers only a ping of pve1', 'pve2 still answers at'],
+])('if the node %s, no further guest is started, and going on needs a new proof', async (how, why) => {
+  const world = await losePve2(await openPair(THREE));
+  const { simulator } = world;
+  world.tasks.hold();
+  await approve(world, `recover pve2 ${SAW}`);
+  await expect.poll(() => starts(world), { timeout: 30_000 }).toEqual([101]);
+  if (how.includes('ping')) simulator.nodeProgram('pve1').answering.add(simulator.world.node('pve2').ip);
+  else {
+    simulator.partition(['pve1'], ['pve2']);
+    await simulator.plug('pve2');
+    simulator.world.expect(1);
+  }
+  world.tasks.release();
+  expect(await endOfRun(world)).toBe('failed');
+  expect(starts(world)).toEqual([101]);
+  expect([101, 102, 103].map((vmid) => world.guest(vmid)?.node)).toEqual(['pve1', 'pve2', 'pve2']);
+  await world.oscar.reads('FAILED, 1 of 3 done', why);
+  await world.oscar.fills('Go on with the rest', { seen: 'I have looked again' });
+});
+
+test('memory is counted for all guests together, and a guest that no longer fits is still started', async () => {
+  const world = await losePve2(await openPair([101, 102, 103].map((vmid) => vm(vmid, { config: { memory: 20_480 } }))));
+  await world.oscar.says(`recover pve2 ${SAW}`);
+  const plan = show(await world.nina.reads('start 3 guests'));
+  expect(count(plan, 'Together the guests may use 60 GiB of memory')).toBe(1);
+  await world.nina.clicks('Approve');
+  await endOfRun(world);
+  expect(starts(world)).toEqual([101, 102, 103]);
+});
+
+test('two guests of the node with the same address are a danger of the plan', async () => {
+  const card = (mac: string) => ({ net0: `name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:${mac},ip=192.168.1.50/24` });
+  const guests = [vm(101, { kind: 'lxc', config: card('01') }), vm(102, { kind: 'lxc', config: card('02') })];
+  const world = await losePve2(await openPair(guests));
+  await world.oscar.says(`recover 101,102 ${SAW}`);
+  await world.nina.reads('start 2 guests', 'Address conflict', 'is part of this plan too');
+});
+
+test('on shared storage the guests are spread by memory, and those of HA are left to HA', async () => {
+  const company = SITE_WORLDS['company']('9.2');
+  const large = { storage: 'ceph-vm', config: { memory: 150 * 1024 } };
+  const guests = [vm(101, large), vm(102, large), vm(103, { storage: 'ceph-vm' })];
+  const spec = { ...company, guests, replication: [], ha: [{ sid: 'vm:103' }], haRules: [], backupJobs: [] };
+  const world = await openPair(guests, {}, spec);
+  await world.simulator.unplug('pve2');
+  await world.oscar.says(`recover pve2 ${SAW}`);
+  const plan = show(await world.nina.reads('start 2 guests', 'guest101 on pve1', 'guest102 on pve3'));
+  expect(plan).toMatch(/Left out: 103 guest103: HA manages this guest, and starts it on another node/);
+  await world.oscar.says(`recover pve1 ${SAW}`);
+  await world.oscar.reads('No guest of pve1 was started elsewhere', 'pve1 is online');
+});
+
+test('a site policy about one guest holds in the request for its node, and so does the need for a proof', async () => {
+  const { folder: directory, put } = openTempFolder();
+  const rule = 'forbid (principal, action == Action::"vm.recover", resource is Guest) when { resource.vmid == 102 };';
+  put('site.cedar', `@id("site.stays") ${rule}`);
+  const world = await losePve2(await openPair(THREE, { config: { policy: { directory } } }));
+  const { oscar } = world;
+  await oscar.says('recover pve2');
+  expect(count(show(await oscar.reads('Nothing proves that pve2 is off')), 'Nothing proves')).toBe(1);
+  await oscar.says(`recover pve2 ${SAW}`);
+  show(await oscar.reads('NOT ALLOWED', '102 guest102'));
+  expect(world.writes()).toEqual([]);
+  await oscar.fills('Ask for the other 2', { seen: 'its lights are still dark' });
+  await world.nina.reads('start 2 guests', 'still dark');
+});
+
+test('a split cluster is said first, with no steps to force quorum', async () => {
+  const world = await openPair(THREE);
+  world.simulator.partition(['pve1'], ['pve2']);
+  await letTimePass(world, 2);
+  const titles = {
+    '': 'Quorum LOST',
+    quorum: 'NO quorum, SPLIT: cluster',
+    status: 'NO quorum, SPLIT, 1 of 2',
+    'start 101': 'was not started',
+    [`recover 101 ${SAW}`]: 'was not started on another node',
+    [`recover pve2 ${SAW}`]: 'would be refused',
+  };
+  for (const [line, title] of Object.entries(titles)) {
+    if (line) await world.oscar.says(line);
+    const card = show(await world.oscar.reads(title));
+    expect(card.split('\n')[1]).toMatch(/The cluster is split: pve. and pve. are running/);
+    expect(card).not.toContain('pvecm expected');
+  }
+});
