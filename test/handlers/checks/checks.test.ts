@@ -157,7 +157,7 @@ const CHANGES = {
   'exchange-disk': change.attachDisk({ replaces: change.ROOT_DISK }),
   'move-disk': change.moveDisk(),
   'remove-disk': change.removeDisk(none),
-  'resize-disk': change.resizeDisk(),
+  'recover resize-disk': change.resizeDisk(),
   'restore-file': change.restoreFile(),
   'undo-file': change.undoFile(),
   'join-job': change.joinJob(),

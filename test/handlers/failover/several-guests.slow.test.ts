@@ -7,10 +7,6 @@ import { endOfRun, losePve2, openPair, runningOn, SAW, starts, vm } from './fail
 
 const THREE = [vm(101), vm(102), vm(103)];
 const count = (card: string, words: string) => card.split(words).length - 1;
-const show = (x: string) => {
-  console.log(x);
-  return x;
-};
 
 async function approve(world: World, line: string): Promise<void> {
   await world.oscar.says(line);
@@ -28,9 +24,9 @@ test('one button, one proof and one approval start the guests that ran on a node
   const replication = [101, 102, 103, 104].map((vmid) => ({ id: `${vmid}-0`, target: 'pve1' }));
   const world = await losePve2(await openPair(guests, {}, { replication }));
   const { nina, oscar } = world;
-  expect(show(await oscar.reads('UNREACHABLE: pve2', 'Start guests of pve2 elsewhere…'))).not.toMatch(/Start 10\d/);
+  expect(await oscar.reads('UNREACHABLE: pve2', 'Start guests of pve2 elsewhere…')).not.toMatch(/Start 10\d/);
   await oscar.fills('Start guests of pve2 elsewhere…', { seen: 'its lights are dark' });
-  const plan = show(await nina.reads('start 3 guests on pve1 instead of pve2'));
+  const plan = await nina.reads('start 3 guests on pve1 instead of pve2');
   expect(plan).toMatch(/Disks on pve1: replicated at .* ago/);
   expect(plan).toMatch(/Left out: 104, stopped before the outage.*recover/);
   expect(plan).toMatch(/Left out: 105 guest105: No other node has a copy.*backup list/);
@@ -41,7 +37,7 @@ test('one button, one proof and one approval start the guests that ran on a node
   expect(await endOfRun(world)).toBe('done');
   expect(starts(world)).toEqual([103, 102, 101]);
   expect(runningOn(world, 'pve1')).toEqual([101, 102, 103]);
-  const result = show(await oscar.reads('Done, but NOT for all guests', 'Left out: 105'));
+  const result = await oscar.reads('Done, but NOT for all guests', 'Left out: 105');
   for (const words of ['A reboot undoes', 'Next: ', 'are kept']) expect(count(result, words)).toBe(1);
 });
 
@@ -55,7 +51,7 @@ test('a guest that fails to start is given back, and the others start, also acro
   expect(starts(world)).toEqual([101, 102, 103]);
   expect(runningOn(world, 'pve1')).toEqual([102, 103]);
   expect(world.guest(101)?.node).toBe('pve2');
-  show(await world.oscar.reads('FAILED, 2 of 3 done', '✗ 101', 'Replication 101-0 stays disabled', 'Retry 101'));
+  await world.oscar.reads('FAILED, 2 of 3 done', '✗ 101', 'Replication 101-0 stays disabled', 'Retry 101');
 });
 
 test.each([
@@ -84,7 +80,7 @@ test.each([
 test('memory is counted for all guests together, and a guest that no longer fits is still started', async () => {
   const world = await losePve2(await openPair([101, 102, 103].map((vmid) => vm(vmid, { config: { memory: 20_480 } }))));
   await world.oscar.says(`recover pve2 ${SAW}`);
-  const plan = show(await world.nina.reads('start 3 guests'));
+  const plan = await world.nina.reads('start 3 guests');
   expect(count(plan, 'Together the guests may use 60 GiB of memory')).toBe(1);
   await world.nina.clicks('Approve');
   await endOfRun(world);
@@ -107,7 +103,7 @@ test('on shared storage the guests are spread by memory, and those of HA are lef
   const world = await openPair(guests, {}, spec);
   await world.simulator.unplug('pve2');
   await world.oscar.says(`recover pve2 ${SAW}`);
-  const plan = show(await world.nina.reads('start 2 guests', 'guest101 on pve1', 'guest102 on pve3'));
+  const plan = await world.nina.reads('start 2 guests', 'guest101 on pve1', 'guest102 on pve3');
   expect(plan).toMatch(/Left out: 103 guest103: HA manages this guest, and starts it on another node/);
   await world.oscar.says(`recover pve1 ${SAW}`);
   await world.oscar.reads('No guest of pve1 was started elsewhere', 'pve1 is online');
@@ -120,9 +116,9 @@ test('a site policy about one guest holds in the request for its node, and so do
   const world = await losePve2(await openPair(THREE, { config: { policy: { directory } } }));
   const { oscar } = world;
   await oscar.says('recover pve2');
-  expect(count(show(await oscar.reads('Nothing proves that pve2 is off')), 'Nothing proves')).toBe(1);
+  expect(count(await oscar.reads('Nothing proves that pve2 is off'), 'Nothing proves')).toBe(1);
   await oscar.says(`recover pve2 ${SAW}`);
-  show(await oscar.reads('NOT ALLOWED', '102 guest102'));
+  await oscar.reads('NOT ALLOWED', '102 guest102');
   expect(world.writes()).toEqual([]);
   await oscar.fills('Ask for the other 2', { seen: 'its lights are still dark' });
   await world.nina.reads('start 2 guests', 'still dark');
@@ -142,7 +138,7 @@ test('a split cluster is said first, with no steps to force quorum', async () =>
   };
   for (const [line, title] of Object.entries(titles)) {
     if (line) await world.oscar.says(line);
-    const card = show(await world.oscar.reads(title));
+    const card = await world.oscar.reads(title);
     expect(card.split('\n')[1]).toMatch(/The cluster is split: pve. and pve. are running/);
     expect(card).not.toContain('pvecm expected');
   }
