@@ -13,6 +13,8 @@ export const GOALS = {
   sshCallsADay: 1500,
   /** This is the ratio of a command's calls among ten times the guests. */
   callsAmongTenfoldRatio: 2,
+  /** This is the ratio of the times to plan the recovery of 100 guests and of ten. */
+  tenfoldRecoveryRatio: 3,
   /** The card of one of the five jobs waits for so many calls of the node program, one after the other. */
   callsInARow: 2,
   /** One of the five jobs starts `qm`, `pct` and `pvesh` so many times together. Each start loads all of Proxmox. */

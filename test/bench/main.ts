@@ -16,6 +16,7 @@ import { hangRows } from './hangs.ts';
 import { rowsOf } from './in-process.ts';
 import { benchOpenSsh, noOpenSsh } from './openssh.ts';
 import { quorumAnswer } from './quorum.ts';
+import { recoverRows } from './recover.ts';
 import { requestRows } from './requests.ts';
 import { roundTripRows } from './round-trips.ts';
 import { median } from './stats.ts';
@@ -36,6 +37,7 @@ const parts = {
   'five-jobs': () => fiveJobRows(),
   'tool-starts': toolStarts,
   hangs: hangRows,
+  recover: recoverRows,
   lists: () => rowsOf('test/bench/lists.ts', folder),
   schedules: () => rowsOf('test/bench/schedules.ts', folder),
   watching: () => watching(folder, quick),

@@ -157,7 +157,7 @@ const CHANGES = {
   'exchange-disk': change.attachDisk({ replaces: change.ROOT_DISK }),
   'move-disk': change.moveDisk(),
   'remove-disk': change.removeDisk(none),
-  'recover resize-disk': change.resizeDisk(),
+  'resize-disk': change.resizeDisk(),
   'restore-file': change.restoreFile(),
   'undo-file': change.undoFile(),
   'join-job': change.joinJob(),
@@ -211,7 +211,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'ha-armed': `start shutdown reboot ${MOVES} ha-add ha-add-stopped ha-start ha-disable maintenance-on maintenance-off`,
   'ha-can-start': 'ha-add ha-add-stopped ha-start ha-disable ha-failback rule-set rule-remove',
   'ha-partners': `shutdown ${MOVES}`,
-  'room-for-all': `start ${MOVES} ${SIZES} onboot no-onboot tags address resize-disk back-up
+  'room-for-all': `start ${MOVES} ${SIZES} onboot no-onboot tags address recover resize-disk back-up
     job-add job-run job-enable job-disable job-remove`,
   'ha-state': `start shutdown reboot ${MOVES} replace destroy rollback ${OTHERS}`,
   'kept-off': `start ${MOVES} recover create ${RESTORES} job-add job-run job-enable ${HA_STAYS} ha-remove rule-set

@@ -143,3 +143,30 @@ test('a split cluster is said first, with no steps to force quorum', async () =>
     expect(card).not.toContain('pvecm expected');
   }
 });
+
+test('a hidden guest is neither started nor named with the guests of its node', async () => {
+  const { folder: directory, put } = openTempFolder();
+  const rule = 'forbid (principal == Person::"oscar", action == Action::"guest.see", resource is Guest)';
+  put('site.cedar', `@id("site.hidden") ${rule} when { resource.vmid >= 103 };`);
+  const guests = [...THREE, vm(104, { running: false })];
+  const world = await losePve2(await openPair(guests, { config: { policy: { directory } } }));
+  await world.oscar.says(`recover pve2 ${SAW}`);
+  expect(await world.oscar.reads('start 2 guests')).not.toMatch(/\b10[34]\b/);
+});
+
+test('a proof holds for one node, and the guests of another silent one may still have an address', async () => {
+  const company = SITE_WORLDS.company('9.2');
+  const nodes = [...company.nodes, { name: 'pve4' }, { name: 'pve5' }];
+  const shared = { storage: 'ceph-vm' };
+  const guests = [vm(101, shared), vm(102, shared), vm(103, { ...shared, node: 'pve3' })];
+  const world = await openPair(
+    guests,
+    {},
+    { ...company, nodes, guests, replication: [], ha: [], haRules: [], backupJobs: [] },
+  );
+  for (const node of ['pve2', 'pve3']) await world.simulator.unplug(node);
+  await world.oscar.says(`recover 101,103 ${SAW}`);
+  await world.oscar.reads('The guests are on pve2 and pve3, and seen: is the proof for one node');
+  await world.oscar.says(`recover pve2 ${SAW}`);
+  await world.nina.reads('start 2 guests', 'Addresses not compared: 1 guest,');
+});
