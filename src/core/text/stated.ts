@@ -158,7 +158,7 @@ function stateLoss(claims: readonly LossClaim[], { isForecast, sharedOn, isShort
   return claimed(`${amount} of changes${more}`, ...claims);
 }
 
-const DOWNTIME_WORDS = { sentence: 'was down at most', cell: 'at most', picture: 'down up to' };
+const DOWNTIME_WORDS = { sentence: 'was down at most', picture: 'down up to' };
 
 function stateDowntime(claim: DowntimeClaim, place: keyof typeof DOWNTIME_WORDS = 'sentence'): CardClaim {
   return claimed(`${DOWNTIME_WORDS[place]} ${formatUpperBound(claim.seconds)}`, claim);

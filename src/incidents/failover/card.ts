@@ -2,7 +2,7 @@ import { adviceLines } from '../../core/alerts/advice.ts';
 import { type Incident, withoutAge } from '../../core/alerts/incident.ts';
 import type { GuestName, News } from '../../core/alerts/news.ts';
 import { hasTrait, isKind, KINDS } from '../../core/alerts/news-kinds.ts';
-import type { Card, CardText, CommandOffer, Table } from '../../core/chat/card.ts';
+import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
 import { forbidsRejoin } from '../../core/ha/endangered-copy.ts';
 import { cardText, cardTextParts } from '../../core/text/card-text.ts';
 import { formatBytes } from '../../core/text/format.ts';
@@ -23,8 +23,6 @@ import {
   describeDowntime,
   describeDowntimeAndLoss,
   describeLoss,
-  downtimeAndLossCells,
-  downtimeAndLossClaims,
   type FailoverNews,
   nodeTimeLines,
   replicaLines,
@@ -35,7 +33,7 @@ import { describeOnNodes, followStartedGuests, nameOrCount, type PresentPlaces }
 
 /** The card of a node whose guests HA started elsewhere: which are down, which run where, and what was lost. */
 
-/** Up to this many guests get a line each, which a phone shows whole. More become a table. */
+/** Up to this many guests get a line each, which a phone shows whole. More are summed up, with their lines in the details. */
 const MAX_GUEST_LINES = 4;
 
 const isFailover = (news: News): news is FailoverNews => hasTrait(news.kind, 'failover') && news.guest !== undefined;
@@ -93,14 +91,13 @@ export function wasShutDownOnPurpose(moves: readonly FailoverNews[]): boolean {
   );
 }
 
-type Body = Pick<Card, 'title' | 'lines' | 'table' | 'details'>;
+type Body = Pick<Card, 'title' | 'lines' | 'details'>;
 
 export function failoverCard(incident: Incident, zone: string, present: PresentPlaces = {}): Body {
   const moves = failoversAndRecoveries(incident);
   const node = moves[0]?.from ?? incident.key;
   const isOpen = incident.state === 'open';
   const wasShutDown = wasShutDownOnPurpose(moves);
-  const hasTable = moves.length > MAX_GUEST_LINES;
   const unmanaged = isOpen ? unmanagedGuestNames(incident) : [];
 
   const isKeptOff = copiesOfAlert(incident).some(forbidsRejoin);
@@ -118,7 +115,8 @@ export function failoverCard(incident: Incident, zone: string, present: PresentP
   ];
 
   const details: CardText[] = [...lostChanges.details];
-  if (!hasTable) details.push(...moves.filter(({ endedAt }) => endedAt !== undefined).map(describeDowntime));
+  if (moves.length > MAX_GUEST_LINES) details.push(...moves.map(describeMove));
+  else details.push(...moves.filter(({ endedAt }) => endedAt !== undefined).map(describeDowntime));
   if (!isOpen) details.push(...unmanagedDowntimeLines(incident));
   if (unmanaged.length > 0) details.push(...sentCopyLines(incident));
   details.push(...nodeTimeLines(moves, node, zone, wasShutDown), ...replicaLines(moves, zone), ...memoryLines(moves));
@@ -128,7 +126,6 @@ export function failoverCard(incident: Incident, zone: string, present: PresentP
     title: isOpen ? openTitle(incident, moves, node, present) : resolvedTitle(incident, node),
     lines,
     details,
-    table: hasTable ? movesTable(moves) : undefined,
   };
 }
 
@@ -262,15 +259,9 @@ function lossLines(moves: readonly FailoverNews[]): readonly CardText[] {
   return [summarizeLosses(moved)];
 }
 
-function movesTable(moves: readonly FailoverNews[]): Table {
-  const rows = moves.map((move) => [vmidAndName(move.guest), runsOnCell(move), ...downtimeAndLossCells(move)]);
-  return { columns: ['Guest', 'Runs on', 'Was down', 'Changes'], rows, claims: moves.flatMap(downtimeAndLossClaims) };
-}
-
-function runsOnCell(move: FailoverNews): string {
-  if (isFailedFailover(move)) return 'failed';
-  const node = move.to ?? '';
-  return isRecoveredByHand(move) ? `${node}, by hand` : node;
+function describeMove(move: FailoverNews): CardText {
+  if (isFailedFailover(move) || move.endedAt === undefined) return describeCost(move);
+  return cardText`${describeCost(move)}. Started on ${move.to ?? 'another node'}${isRecoveredByHand(move) ? ' by hand' : ''}.`;
 }
 
 /** Returns the guests of the failed node that HA does not start elsewhere. */

@@ -2,7 +2,7 @@ import type { DataLoss, GuestName, News } from '../../core/alerts/news.ts';
 import { toMs } from '../../core/basics/time-units.ts';
 import type { CardText, CardTextPart } from '../../core/chat/card.ts';
 import type { Claim, EventClaim } from '../../core/chat/claims.ts';
-import { cardText, cardTextAsString } from '../../core/text/card-text.ts';
+import { cardText } from '../../core/text/card-text.ts';
 import { formatClockTime, formatZoneName } from '../../core/text/format.ts';
 import { joinText, vmidAndName } from '../../core/text/parts.ts';
 import { stated } from '../../core/text/stated.ts';
@@ -105,11 +105,4 @@ export function describeDowntimeAndLoss(move: FailoverNews): CardText {
 
 export function summarizeLosses(moves: readonly FailoverNews[]): CardText {
   return summarizeDataLosses(moves.map(({ guest, dataLoss }) => ({ vmid: guest.vmid, loss: dataLoss })));
-}
-
-/** Cells are plain strings, so their table carries `downtimeAndLossClaims`. */
-export function downtimeAndLossCells(move: FailoverNews): readonly string[] {
-  const downtime = downtimeOfNews(move);
-  const wasDown = downtime === undefined ? '…' : stated.downtime(downtimeClaim(move.guest.vmid, downtime), 'cell').says;
-  return [wasDown, cardTextAsString(lossPart(move))];
 }

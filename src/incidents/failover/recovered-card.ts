@@ -6,8 +6,8 @@ import { asText } from '../../core/basics/json.ts';
 import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
 import { mayHoldChanges } from '../../core/ha/endangered-copy.ts';
 import { NODE_UNREACHABLE } from '../../core/text/common-words.ts';
-import { vmidAndName } from '../../core/text/parts.ts';
 import type { JudgeOffer } from '../../messages/offer-checks.ts';
+import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
 import { startGuestOffer } from '../../monitoring/detectors/start-offer.ts';
 import { ENDING_LABELS } from '../grouping/ending.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
@@ -16,6 +16,7 @@ import { copiesOfAlert } from './alert-copies.ts';
 import { recoveredGuestsOf, unmanagedGuests, unmanagedLines } from './card.ts';
 import { describeRecovery } from './figures.ts';
 import { describeEndedOutage, describeLostChanges, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
+import { nameOrCount } from './title.ts';
 
 /** HA leaves some guests of a failed node to people. Here are the buttons that start them elsewhere, and the card after that. */
 
@@ -35,10 +36,11 @@ export function recoveredGuestsCard(
   const node =
     incident.news.find((news) => news.node !== undefined)?.node ?? nodeOfAlertKey(incident.key) ?? incident.key;
   const isOpen = incident.state === 'open';
-  const locations = guests.map((guest) => `${labelOf(guest)} on ${guest.to}`).join(', ');
+  const locations = (name: (some: readonly GuestName[]) => string) =>
+    [...Map.groupBy(guests, ({ to }) => to)].map(([to, some]) => `${name(some)} on ${to}`).join(', ');
 
   const lines: CardText[] = isOpen ? [...unmanagedLines(incident, node)] : [];
-  if (guests.length > MAX_GUEST_LINES) lines.push(`Started elsewhere: ${locations}.`);
+  if (guests.length > MAX_GUEST_LINES) lines.push(`Started elsewhere: ${locations(listVmidsAndNames)}.`);
   else lines.push(...guests.map((guest) => describeRecovery(guest, zone)));
   if (!isOpen && !wasNodeRemoved(incident)) {
     const pronoun = guests.length === 1 ? 'it' : 'them';
@@ -47,7 +49,7 @@ export function recoveredGuestsCard(
   const { lines: lostChanges, details } = describeLostChanges(incident, zone, orders);
   lines.push(...lostChanges);
 
-  if (isOpen) return { title: `${NODE_UNREACHABLE}: ${node}, started elsewhere: ${locations}`, lines };
+  if (isOpen) return { title: `${NODE_UNREACHABLE}: ${node}, started elsewhere: ${locations(nameOrCount)}`, lines };
   return { title: resolvedTitle(incident, node), lines, details };
 }
 
@@ -57,8 +59,6 @@ function resolvedTitle(incident: Incident, node: string): string {
   if (workLeft) return `${describeEndedOutage(incident, node)}, ${workLeft}`;
   return `${ENDING_LABELS.resolved}: ${node} is back`;
 }
-
-const labelOf = ({ vmid, name }: GuestName): string => vmidAndName({ vmid, name: name || undefined });
 
 /** The buttons start guests elsewhere once their node has been unreachable for long, and in place when it is back. */
 export function recoverGuestOffers(

@@ -12,7 +12,7 @@ import type { Advice, CardText } from '../../core/chat/card.ts';
 import { adviceToGoOnAlone, splitLines } from '../../core/cluster/regain-quorum.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { formatAge, formatDuration, formatUpperBound, listFirstNames } from '../../core/text/format.ts';
-import { guestPart, nodePart, timePart } from '../../core/text/parts.ts';
+import { nodePart, timePart } from '../../core/text/parts.ts';
 import { guestList } from './guest-names.ts';
 import { HA_STATUS_ENDPOINT, isQuorateByAnswer, readClusterStatus, readHaCurrent } from './ha/answers.ts';
 import { pathWithoutQuery } from './read-answers.ts';
@@ -27,7 +27,7 @@ const POLL_TAKES = 5;
 const LONGEST_POLL_GAP = 30;
 /** A replication job that was not listed for so many seconds may have been removed, with its replica. */
 const JOB_LISTED_WITHIN = 900;
-const MAX_GUEST_LINES = 8;
+const MAX_GUEST_LINES = 4;
 
 export interface QuorumMemory {
   /** The names of all members, online or not. */
@@ -179,14 +179,20 @@ function strandedGuestLines(node: string, seenAt: number, { guests, syncs, nodes
   const stopped = own.filter(({ status, lastStatus = status }) => lastStatus === 'stopped');
   const running = own.filter((guest) => !stopped.includes(guest));
   const replicas = Object.values(syncs).filter(({ target, at }) => target !== node && seenAt - at < JOB_LISTED_WITHIN);
-  const lines = running.slice(0, MAX_GUEST_LINES).map((guest) => {
-    const replica = replicas.find((one) => one.guest === guest.vmid);
-    if (!replica) return cardText`${guestPart(guest)} was on ${node}, and has no known replica.`;
-    const at = replica.lastSync + (nodes[node]?.skew ?? 0);
+  const lastSyncOf = ({ vmid }: { readonly vmid: number }) => replicas.find(({ guest }) => guest === vmid)?.lastSync;
+  // A line for each of many guests would push the next step off a phone.
+  const groups = Map.groupBy(running, (guest) =>
+    running.length > MAX_GUEST_LINES ? lastSyncOf(guest) === undefined : guest,
+  );
+  const lines = [...groups.values()].map((some) => {
+    const [was, has, replica] = some.length === 1 ? ['was', 'has', 'Its'] : ['were', 'have', 'Their oldest'];
+    const where = cardText`${guestList(some)} ${was} on ${node}`;
+    const times = some.flatMap((guest) => lastSyncOf(guest) ?? []);
+    if (times.length === 0) return cardText`${where}, and ${has} no known replica.`;
+    const at = Math.min(...times) + (nodes[node]?.skew ?? 0);
     const age = formatAge(Math.max(0, seenAt - at));
-    return cardText`${guestPart(guest)} was on ${node}. Its replica was ${age} old, from ${timePart(at, limits.zone)}.`;
+    return cardText`${where}. ${replica} replica was ${age} old, from ${timePart(at, limits.zone)}.`;
   });
-  if (running.length > lines.length) lines.push(cardText`Also on ${node}: ${guestList(running.slice(lines.length))}`);
   if (stopped.length > 0) lines.push(cardText`Already stopped on ${node}: ${guestList(stopped)}`);
   return lines;
 }

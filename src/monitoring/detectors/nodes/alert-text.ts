@@ -60,10 +60,10 @@ export function nodeOutageWording(
 }
 
 function recoveredLines({ recovered = [] }: NodeOutageMemory): CardText[] {
-  return recovered.map((guest) => {
-    const verb = guest.upAt === undefined ? 'was moved to' : 'was started on';
-    return cardText`${guestPart(guest)} ${verb} ${guest.to} by hand.`;
-  });
+  const byFate = Map.groupBy(recovered, ({ upAt, to }) => `${upAt === undefined ? 'moved to' : 'started on'} ${to}`);
+  return [...byFate].map(
+    ([fate, guests]) => cardText`${guestList(guests)} ${guests.length === 1 ? 'was' : 'were'} ${fate} by hand.`,
+  );
 }
 
 function unreachableTitle(
@@ -89,9 +89,10 @@ function unreachableTitle(
 }
 
 function guestLines(context: HaContext, name: string, outage: NodeOutageMemory, state: string): CardText[] {
-  const { confirmed, guests, stillDown, fencedAt, up } = outage;
+  const { confirmed, guests, stillDown, fencedAt, up, recovered = [] } = outage;
   const lines: CardText[] = [];
-  if (guests.length > 0 && fencedAt === undefined && up === undefined) {
+  // Whoever has started a guest elsewhere has read this warning, and each further plan has it again.
+  if (guests.length > 0 && fencedAt === undefined && up === undefined && recovered.length === 0) {
     const hasStartButtons = confirmed && stillDown.length > 0 && state !== 'cut off';
     if (hasStartButtons)
       lines.push(`The node’s guests may still run: start them elsewhere only if you have seen that ${name} is off.`);

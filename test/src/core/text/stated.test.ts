@@ -103,7 +103,6 @@ const ROWS: Record<keyof typeof stated, readonly Row[]> = {
   ],
   downtime: [
     one('was down at most 1 h 1 min', downtime, stated.downtime),
-    one('at most 1 h 1 min', downtime, (claim) => stated.downtime(claim, 'cell')),
     one('down up to 1 h 1 min', downtime, (claim) => stated.downtime(claim, 'picture')),
   ],
   eventTime: [

@@ -100,12 +100,17 @@ test('a guest for which HA finds no node counts as down until it has one, and no
   expect(JSON.stringify(cardAfter({ ...waits, endedAt: T + 300 }))).not.toMatch(/110 db|for 40 s/);
 });
 
-test('sixty guests are a table and one line', () => {
+test('sixty guests are one line, and each has its own in the details', () => {
   const card = drawnCard(of(...Array.from({ length: 60 }, (_, n) => moved(100 + n, `g${n}`, T - 60))), cardContext);
   expect(card.title).toBe('Failover from ovh2: 60 guests run on ovh3');
   expect(card.lines?.[0]).toBe('Each guest lost up to 1 min 10 s of changes.');
-  expect(card.table?.rows).toHaveLength(60);
-  expect(card.table?.rows[0]).toEqual(['100 g0', 'ovh3', 'at most 2 min 3 s', 'lost up to 1 min 10 s of changes']);
+  expect(card.details).toEqual(
+    expect.arrayContaining(
+      ['100 g0', '159 g59'].map(
+        (guest) => `${guest} was down at most 2 min 3 s, lost up to 1 min 10 s of changes. Started on ovh3.`,
+      ),
+    ),
+  );
 });
 
 test('of a node that somebody shut down it says what that cost, and calls nobody down who was stopped with it', () => {
