@@ -4,6 +4,7 @@ import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haServiceFor } from '../../src/core/ha/ha.ts';
 import { haMoveTo, readHaView } from '../../src/core/ha/ha-moves.ts';
+import { enablesJob } from '../../src/core/operations/replication.ts';
 import type { PlanDangerCode } from '../../src/core/plans/danger-codes.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
@@ -26,7 +27,11 @@ export const newerDataCheck = defineCheck({
     const found = await allInSlices(guestsNotRecovered(changes, context), async (guest) => {
       const newer = await findNewerData(guest, context.everything);
       const ofGuest = byGuest.get(guest.vmid) ?? [];
-      const risks = await Promise.all(ofGuest.map((change) => lossDangers(change, guest, newer, context)));
+      // A plan that replicates first names the loss there. Its run checks the move by itself, once that is over.
+      const afterJobs = newer.filter(({ job }) => !enablesJob(ofGuest, job.id));
+      const risks = await Promise.all(
+        ofGuest.map((change) => lossDangers(change, guest, change.kind === 'move' ? afterJobs : newer, context)),
+      );
       return { guest, risks: risks.flat() };
     });
     const endangered = found.filter(({ risks }) => risks.length > 0);
@@ -63,7 +68,10 @@ async function lossDangers(
   if (change.kind === 'replication') {
     const ofJob = newer.filter(({ job }) => job.id === change.job && !(change.how === 'change' && job.disabled));
     const code = change.how === 'remove' ? 'deletes-lost-changes' : 'overwrites-target';
-    return dangersFor(ofJob, code, 'This deletes them');
+    if (context.plan.target.kind !== 'node') return dangersFor(ofJob, code, 'This deletes them');
+    // Such a plan names its guests in its summary, and its card shows a sentence once.
+    const says = (node: string) => `Only ${node} may have their last changes, and replication overwrites them there.`;
+    return ofJob.map(({ node }) => ({ code, vmid: guest.vmid, says: `${says(node)} Copy what you need first.` }));
   }
   if (change.kind === 'start') {
     // While the node is away, a start deletes nothing, and the alert says what must come before it rejoins.

@@ -84,15 +84,19 @@ interface PlannedHolds {
   readonly locks: readonly Lock[];
 }
 
-/** What the set-up cannot do refuses nothing, and is left to a person. Hidden guests are left alone. */
-export async function planHaHolds(needed: readonly HaHold[], context: PlanContext): Promise<PlannedHolds> {
+/** What the set-up cannot do refuses nothing, and is left to a person. Hidden guests are left alone. `isOn` ends the holds. */
+export async function planHaHolds(
+  needed: readonly HaHold[],
+  context: PlanContext,
+  isOn = false,
+): Promise<PlannedHolds> {
   if (needed.length === 0) return { holds: [], steps: [], locks: [] };
   const { everything, reader } = context;
   const [setup, guests] = await Promise.all([everything.haSetup(), reader.guests()]);
   const planned = await Promise.all(
     needed.flatMap((hold) => {
       const guest = guests.find(({ vmid }) => vmid === hold.vmid);
-      return guest ? planHold(hold, guest, setup, context) : [];
+      return guest ? planHold(hold, guest, setup, context, isOn) : [];
     }),
   );
   const locks = planned.filter(({ hold }) => !hold.byHand).map(({ hold }) => guestLock(reader.name, hold.vmid));
@@ -106,38 +110,40 @@ async function planHold(
   guest: Guest,
   setup: HaSetup,
   context: PlanContext,
+  isOn: boolean,
 ): Promise<{ readonly hold: HaHold; readonly steps: readonly PlannedStep[] }> {
   try {
-    return { hold, steps: await holdSteps(hold, guest, setup, context) };
+    return { hold, steps: await holdSteps(hold, guest, setup, context, isOn) };
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
-    const byHand = { why: error.why, line: haSwitchLine(haSid(guest), hold.setting, false, setup) };
+    const byHand = { why: error.why, line: haSwitchLine(haSid(guest), hold.setting, isOn, setup) };
     return { hold: { ...hold, byHand }, steps: [] };
   }
 }
 
-async function holdSteps(hold: HaHold, guest: Guest, setup: HaSetup, context: PlanContext) {
+async function holdSteps(hold: HaHold, guest: Guest, setup: HaSetup, context: PlanContext, isOn: boolean) {
   const { vmid, setting } = hold;
   const subject = `${HA_SWITCH_NAMES[setting]} of ${guestLabel(guest)}`;
-  const what = `The ${subject} was not switched off`;
+  const state = isOn ? 'on' : 'off';
+  const what = `The ${subject} was not switched ${state}`;
   assertHaGroupsMigrated(setup, what);
   const channel = await chooseHaChannel(context, guest, what, 'ha-manager set');
   if (setting === 'rebalance') await requireRebalanceSwitch(channel, context, what, 'ha-manager set');
   const name = stepName(hold);
-  const says = `Switching off the ${subject}`;
-  let steps: readonly PlannedStep[] = [haStep(name, says, setHaResourceCall(guest, { [setting]: false }, channel))];
+  const says = `Switching ${state} the ${subject}`;
+  let steps: readonly PlannedStep[] = [haStep(name, says, setHaResourceCall(guest, { [setting]: isOn }, channel))];
   if (setup.kind === 'groups') {
     const home = setup.rules.find(({ guests }) => guests.includes(haSid(guest)));
     if (!home || home.unknown)
       fail('conflict', { what, why: home?.unknown ?? 'The guest is in no HA group', next: 'check Datacenter → HA' });
-    const group = planHaGroup(guest, home, false, setup, channel);
+    const group = planHaGroup(guest, home, isOn, setup, channel);
     steps = group.steps.map(({ undo: _, ...step }) => ({ ...step, name: `group-${vmid}` }));
     const join = haStep(name, says, setHaResourceCall(guest, group.settings, channel));
     if (group.settings.group) steps = [...steps, { ...join, needs: steps.map((step) => step.name) }];
     // A run checks the steps of one guest together, and must see its new group when it judges the move into it.
-    steps = steps.map((step) => ({ ...step, causes: [{ kind: 'ha', how: 'set', vmid, failback: false }] }));
+    steps = steps.map((step) => ({ ...step, causes: [{ kind: 'ha', how: 'set', vmid, failback: isOn }] }));
   }
   // Each step is rehearsed, since a node may allow one verb and not the other.
   await Promise.all(steps.map((step) => dryRunFirstHaStep([step], context, what, 'ha-manager set')));
-  return steps.map((step) => (step === steps.at(-1) ? { ...step, stays: `The ${subject} stays off.` } : step));
+  return steps.map((step) => (step === steps.at(-1) ? { ...step, stays: `The ${subject} stays ${state}.` } : step));
 }

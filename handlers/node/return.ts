@@ -22,28 +22,32 @@ import { visibleGuestNamer } from '../cards/guest-names.ts';
 import { describeConcurrency } from '../guest/migration/downtime.ts';
 import { maintenanceByHand } from '../operations/by-hand/cluster.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
-import { nodeOption } from '../options/index.ts';
+import { guestsOption, nodeOption, optional } from '../options/index.ts';
 import { DRAIN_SILENCE_REASON, readLastDrain } from './drain/last-drain.ts';
 import { assertNoNodeRunInDoubt } from './maintenance/guests.ts';
 import { planHaMaintenanceStep } from './maintenance/ha-mode.ts';
+import { planAfterOutage, previewAfterOutage, resultAfterOutage } from './return/after-outage.ts';
 import { planMoveHome } from './return/move-home.ts';
 import { guestsHaMovesHome } from './return/moved-by-ha.ts';
 import { waitUntilReady, withWaitForHa } from './return/wait-for-ha.ts';
 
 export const nodeReturn = defineCommand({
   name: 'node return',
-  summary: 'End the maintenance of a node, and move back the guests that node drain moved away',
-  examples: ['node return ovh2'],
-  options: { node: nodeOption },
+  summary: 'Move the guests of a node home after its maintenance or outage, and replicate them again',
+  examples: ['node return ovh2', 'node return ovh2 except:103'],
+  options: {
+    node: nodeOption,
+    except: optional(guestsOption, 'After an outage: guests to leave as they are, with their lost changes'),
+  },
   positional: ['node'],
   action: 'node.return',
   byHand: maintenanceByHand('disable'),
   privileges: anyGuestPrivilegeOf(...MIGRATE_GUEST.privileges, ...POWER_GUEST.privileges),
   risk: 'disruptive',
   version: 1,
-  plan: ({ node: wanted }, context) => plan(wanted, context),
-  preview,
-  result,
+  plan: ({ node, except = [] }, context: PlanContext<ReturnIntent>) => plan(node, except, context),
+  preview: (plan) => (plan.intent.isAfterOutage ? previewAfterOutage : preview)(plan),
+  result: (plan, run) => (plan.intent.isAfterOutage ? resultAfterOutage : result)(plan, run),
 });
 
 function preview(plan: Plan<ReturnIntent>) {
@@ -82,14 +86,15 @@ type ReturnIntent = {
   readonly steps: readonly string[];
   /** The guests that HA moves home by itself, with their names. */
   readonly byHa?: readonly { readonly vmid: number; readonly guest: string }[];
+  readonly isAfterOutage?: true;
 };
 
-async function plan(wanted: string, context: PlanContext): Promise<PlanBody<ReturnIntent>> {
+async function plan(wanted: string, except: readonly string[], context: PlanContext): Promise<PlanBody<ReturnIntent>> {
   const { reader, everything } = context;
   const nodes = await reader.nodes();
-  const found = requireNode(nodes, wanted, `${wanted} did not return`);
+  const found = requireNode(nodes, wanted, `Nothing was changed for ${wanted}`);
   const { name, hastate } = found;
-  const what = `${name} did not return`;
+  const what = `Nothing was changed for ${name}`;
   const guards = [requireNodeOnline(found, nodes, what)];
   await assertNoNodeRunInDoubt(context, what);
   const lastDrain = await readLastDrain(name, context);
@@ -126,15 +131,20 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
   if (lastForgetStep) steps.push(...forgetSteps.slice(0, -1), withWaitForHa(lastForgetStep, name, returningByHa));
   const lockedVmids = [...movedByBot, ...returningByHa].map(({ vmid }) => vmid).concat(lastDrain.down);
   const movingSeconds = homeMoves.reduce((total, { expectedSeconds = 0 }) => total + expectedSeconds, 0);
-  if (steps.length === 0)
-    fail('conflict', { what, why: `${name} is not in maintenance, and nothing was moved away`, next: 'nothing to do' });
+  const common = { refusal: what, target: { kind: 'node', id: name, name, node: name }, guards } as const;
+  const locks = [nodeMaintenanceLock(reader.name), nodeLock(reader.name, name)];
+  if (steps.length === 0) {
+    const body = await planAfterOutage(name, except, { guests, up }, context);
+    const intent = { node: name, drain: null, steps: [], isAfterOutage: true } as const;
+    return { ...common, ...body, intent, locks: [...new Set([...locks, ...body.locks])] };
+  }
+  if (except.length > 0)
+    fail('bad-input', { what, why: `except: is for an outage, but ${name} was drained`, next: 'leave it out' });
   return {
-    refusal: what,
-    target: { kind: 'node', id: name, name, node: name },
+    ...common,
     title: `Return node ${name}`,
     intent: { node: name, drain: lastDrain.run ?? null, steps: steps.map((step) => step.name), byHa },
     expectedSeconds: movingSeconds + MINUTE * (1 + byHa.length),
-    guards,
     observations: withoutRepeats([
       ...homeMoves.map(({ fact }) => fact),
       ...byHa.map(
@@ -146,11 +156,7 @@ async function plan(wanted: string, context: PlanContext): Promise<PlanBody<Retu
       ),
     ]),
     steps,
-    locks: [
-      nodeMaintenanceLock(reader.name),
-      nodeLock(reader.name, name),
-      ...lockedVmids.map((vmid) => guestLock(reader.name, vmid)),
-    ],
+    locks: [...locks, ...lockedVmids.map((vmid) => guestLock(reader.name, vmid))],
   };
 }
 

@@ -8,6 +8,7 @@ import {
   assumeNodeEmptied,
   assumeNodeReturned,
   assumeNodesUpgraded,
+  assumeReplicated,
   readMigrationFacts,
 } from '../../guest/migration/read-facts.ts';
 import { judgeMigrationTarget } from '../../guest/migration/targets.ts';
@@ -31,7 +32,7 @@ export async function judgeMovedGuest(change: ChangeOf<'move'>, context: CheckCo
     context.everything.guestDetail(listed),
     readMigrationFacts(listed, context),
   ]);
-  const facts = afterMaintenance(factsNow, change.target, context);
+  const facts = afterMaintenance(assumeReplicated(factsNow, context.changes), change.target, context);
   const node = facts.nodes.find(({ name }) => name === change.target);
   if (!node) return NO_OBJECTION;
   const place = judgeMigrationTarget(node, guest, facts);

@@ -9,7 +9,7 @@ import { bytesForBackup, listStoredBackups } from '../../backup/destination/stor
 import { memoryOfLostGuest } from '../../failover/guest-config.ts';
 import { planDiskMove } from '../../guest/migration/disks.ts';
 import { migratesLive } from '../../guest/migration/live.ts';
-import { readMigrationFacts } from '../../guest/migration/read-facts.ts';
+import { assumeReplicated, readMigrationFacts } from '../../guest/migration/read-facts.ts';
 import { arrivingRestarted, arrivingUnchanged } from '../../guest/placement/arrival.ts';
 import { readNodesWithDisk } from '../../guest/resize/disk.ts';
 import { readDisksToReplicate } from '../../replication/safeguards/first-copy.ts';
@@ -84,7 +84,8 @@ export async function readDemands(change: DemandingChange, context: CheckContext
 }
 
 async function demandsOfMove(guest: GuestDetail, node: string, context: CheckContext): Promise<readonly Demand[]> {
-  const { bytesByStorage } = planDiskMove(guest, node, await readMigrationFacts(guest, context));
+  const facts = assumeReplicated(await readMigrationFacts(guest, context), context.changes);
+  const { bytesByStorage } = planDiskMove(guest, node, facts);
   const disks = [...bytesByStorage].map(([storage, bytes]) => ({ node, storage, bytes }));
   if (guest.status === 'stopped') return disks;
   const { memoryNow = 0, memoryTotal = 0 } = (migratesLive(guest) ? arrivingUnchanged : arrivingRestarted)(guest, true);

@@ -1,9 +1,12 @@
 import type { CommandOffer } from '../../../src/core/chat/card.ts';
 import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
+import { readLocalDisks } from '../../../src/core/ha/old-copies.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { SAVE_VM_CHANGES } from '../../../src/core/text/copy-states.ts';
 import { withoutOtherClusters } from '../../backup/inventory/owners.ts';
 import { isBackupOfType } from '../../guest/restore/pick-backup.ts';
 import { type RestoreObstacle, refuseForObstacle } from '../restore/obstacles.ts';
@@ -41,6 +44,16 @@ export const restoreAsCopy = (guest: Guest, { volid }: Backup): Omit<RestoreObst
 
 export const meansServerBackup = (from: string): boolean => /^pbs:|:backup\/vm\//.test(from);
 
+/** After a failover, `from:pve2:live` means the changes that only the old node has. No backup or snapshot holds them. */
+async function refuseOldDisks(guest: Guest, wanted: string, what: string, { reader }: Reader): Promise<void> {
+  const node = (await reader.nodes()).find(({ name }) => name !== guest.node && `${name}:live` === wanted)?.name;
+  if (node === undefined) return;
+  const disks = await unlessFailed(() => readLocalDisks({ ...guest, node }, reader));
+  if (disks?.length === 0) return;
+  const why = `The bot cannot read files from the disks of ${guestLabel(guest)} on ${node}: ${disks?.join(', ') ?? `vm-${guest.vmid}-disk-*`}. Any lost changes are only there, and in no backup or snapshot`;
+  refuseForObstacle({ why, next: `before replication overwrites them, ${SAVE_VM_CHANGES}`, offers: [] }, what);
+}
+
 /** Refuses a `from:` that is a vzdump file, a snapshot or a replica. */
 export async function refuseOtherSource(
   guest: Guest,
@@ -49,6 +62,7 @@ export async function refuseOtherSource(
   what: string,
   context: Reader,
 ): Promise<never> {
+  await refuseOldDisks(guest, wanted, what, context);
   const why = `Files of ${guestLabel(guest)} come only from a Backup Server, and ${wanted} is no backup there`;
   const [[newest], files] = await Promise.all([listPbsBackups(guest, context), listOtherBackups(guest, context)]);
   const file = files.find(({ volid }) => volid === wanted);

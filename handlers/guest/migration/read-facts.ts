@@ -1,9 +1,11 @@
 import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
+import type { PlanChange } from '../../../src/core/changes/change.ts';
 import type { ClusterReader, Guest } from '../../../src/core/cluster/cluster.ts';
 import { setupAtNextStart } from '../../../src/core/cluster/guests.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { haSid } from '../../../src/core/ha/ha.ts';
 import { readHaView } from '../../../src/core/ha/ha-moves.ts';
+import { enablesJob } from '../../../src/core/operations/replication.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
@@ -89,6 +91,12 @@ export function assumeNodeReturned(facts: MigrationFacts, node: string): Migrati
     emptied: new Map([...emptied].filter(([name]) => name !== node)),
     objections: objections && { ...objections, nodes: new Map(objected) },
   };
+}
+
+/** Returns the facts as they will be once the jobs have run that these changes enable. */
+export function assumeReplicated(facts: MigrationFacts, changes: readonly PlanChange[]): MigrationFacts {
+  const states = facts.states?.map((one) => (enablesJob(changes, one.id) ? { ...one, lastSync: 1 } : one));
+  return { ...facts, states };
 }
 
 /** Returns the facts as they will be once these nodes keep the identities of guests. */

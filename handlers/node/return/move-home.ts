@@ -1,3 +1,4 @@
+import type { PlanChange } from '../../../src/core/changes/change.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
@@ -12,17 +13,23 @@ import {
   summarizeDowntime,
 } from '../../guest/migration/downtime.ts';
 import { canMigrateConnections } from '../../guest/migration/plan.ts';
-import { assumeNodeReturned, readMigrationFacts } from '../../guest/migration/read-facts.ts';
+import { assumeNodeReturned, assumeReplicated, readMigrationFacts } from '../../guest/migration/read-facts.ts';
 import { migrationTargets } from '../../guest/migration/targets.ts';
 import type { LastDrain } from '../drain/last-drain.ts';
 import { HIDDEN_GUESTS_LABEL } from '../maintenance/guests.ts';
+
+export interface WayHome {
+  readonly guests: readonly Guest[];
+  readonly up: ReadonlySet<string>;
+}
 
 /** Plans the move of one guest back to its node, or says why it stays. One that somebody has moved since stays there. */
 export async function planMoveHome(
   { vmid, to }: LastDrain['moved'][number],
   home: string,
-  { guests, up }: { readonly guests: readonly Guest[]; readonly up: ReadonlySet<string> },
+  { guests, up }: WayHome,
   context: PlanContext,
+  before: readonly PlanChange[] = [],
 ): Promise<{ readonly fact: Fact; readonly step?: PlannedStep; readonly expectedSeconds?: number }> {
   const guest = guests.find((candidate) => candidate.vmid === vmid);
   const isVisible = (await context.reader.guests()).some((candidate) => candidate.vmid === vmid);
@@ -42,7 +49,8 @@ export async function planMoveHome(
     readMigrationFacts(guest, context),
     guest.type === 'qemu' && canMigrateConnections([to, home], context),
   ]);
-  const place = migrationTargets(detail, assumeNodeReturned(facts, home)).find((candidate) => candidate.node === home);
+  const then = assumeNodeReturned(assumeReplicated(facts, before), home);
+  const place = migrationTargets(detail, then).find((candidate) => candidate.node === home);
   if (!place) return withFact(`stays on ${to}: ${home} is not there`);
   const [obstacle] = place.against;
   if (obstacle) return withFact(`stays on ${to}: ${obstacle.why}`);

@@ -9,6 +9,7 @@ import type { BackupStorage, ClusterReader, Guest, GuestDetail, VisibleCluster }
 import type { JudgedGuest } from '../cluster/guests.ts';
 import type { WorkerGateControl } from '../cluster/hung-reads.ts';
 import type { VisibleLastSeen } from '../cluster/last-seen.ts';
+import type { EndangeredCopy } from '../ha/endangered-copy.ts';
 import type { NodeReader } from '../node-program/nodes.ts';
 import type { Github } from '../people/github.ts';
 import type { GuestVisibility } from '../people/guest-visibility.ts';
@@ -111,6 +112,14 @@ export interface NodeOutage {
   readonly fencedAt?: number;
 }
 
+/** What the recent outages of a node have left behind. It only proposes guests: plans read their state afresh. */
+export interface OutageAftermath {
+  readonly pausedJobs: readonly string[];
+  /** The guests that HA or a person started elsewhere. */
+  readonly vmids: readonly number[];
+  readonly copies: readonly EndangeredCopy[];
+}
+
 export interface PlanContext<I extends Intent = AnyIntent>
   extends CommandContext,
     Pick<ReadContext, 'defaults' | 'bot' | 'nodes' | 'kept' | 'github' | 'factor' | 'findPerson' | 'people'> {
@@ -147,6 +156,7 @@ export interface PlanContext<I extends Intent = AnyIntent>
   readonly copies?: ZfsCopyReport;
   /** It returns undefined if monitoring has never missed the node. */
   outage(node: string): Promise<NodeOutage | undefined>;
+  aftermath?(node: string): Promise<OutageAftermath>;
   /** The nodes that must stay off according to an open alert. */
   keepOffOrders(): Promise<readonly KeepOffOrder[]>;
   /** Earlier requests and runs, as `file undo` needs them. It shows only what the asker may see. */

@@ -354,6 +354,9 @@ export const RUN_REPLICATION = {
   },
 } satisfies Operation<'replication-ran'>;
 
+export const enablesJob = (changes: readonly PlanChange[], id: string): boolean =>
+  changes.some((change) => change.kind === 'replication' && change.how === 'enable' && change.job === id);
+
 /** The id of a replication job begins with the number of its guest: `103-0`. */
 export function replicationChange(facts: Omit<FactsOf<'replication'>, 'vmid'>): PlanChange {
   const { how, job } = facts;

@@ -4,7 +4,7 @@ import { applyOrdersToNews } from '../../core/alerts/keep-off.ts';
 import { guestsWithProblem, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
-import { DAY, toMs, toSeconds } from '../../core/basics/time-units.ts';
+import { toSeconds } from '../../core/basics/time-units.ts';
 import type { CommandOffer } from '../../core/chat/card.ts';
 import { ACKNOWLEDGE_LABEL } from '../../core/text/common-words.ts';
 import type { JudgeOffer } from '../../messages/offer-checks.ts';
@@ -12,10 +12,11 @@ import {
   disableReplicationOffer,
   moveHomeOffer,
   offersForCopies,
+  returnOffers,
 } from '../../monitoring/detectors/ha/lost-changes-advice.ts';
 import { logBeforeBootOffer } from '../../monitoring/systems/hosts/crashes.ts';
 import { failedBackupOffers, withoutBackedUpGuests } from '../backups/failed-backups.ts';
-import { copiesOfAlert } from '../failover/alert-copies.ts';
+import { copiesOfAlert, MOVE_HOME_OFFERED_MS } from '../failover/alert-copies.ts';
 import { reachDisksOffers } from '../failover/card.ts';
 import { recoverGuestOffers } from '../failover/recovered-card.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
@@ -112,9 +113,6 @@ export function offersToFix(incident: Incident, judge?: JudgeOffer): readonly Co
   return [];
 }
 
-/** Whoever leaves a guest where it is for so long wants it there. */
-const MOVE_HOME_OFFERED_MS = toMs(DAY);
-
 /** Once all that a failover left is done, the guests that are still away can go home. */
 export function moveHomeOffers(
   incident: Incident,
@@ -127,9 +125,8 @@ export function moveHomeOffers(
     kind === 'failover-cleanup'
       ? (news.findLast(({ phase }) => phase === 'ends')?.offers ?? [])
       : copiesOfAlert(incident).flatMap((copy) => (copy.mayMoveHome ? moveHomeOffer(copy, copy.node) : []));
-  return offers
-    .filter(({ options }) => nodeOfGuest?.(Number(options['vmid'])) !== options['target'])
-    .slice(0, MAX_BUTTONS);
+  const away = offers.filter(({ options }) => nodeOfGuest?.(Number(options['vmid'])) !== options['target']);
+  return returnOffers(away[0]?.options['target'], away.slice(0, MAX_BUTTONS));
 }
 
 export function lostChangesOffers(incident: Incident): readonly CommandOffer[] {

@@ -3,7 +3,7 @@ import type { Incident } from '../../core/alerts/incident.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { isKind } from '../../core/alerts/news-kinds.ts';
 import { canonicalJson } from '../../core/basics/json.ts';
-import { toMs } from '../../core/basics/time-units.ts';
+import { DAY, toMs } from '../../core/basics/time-units.ts';
 import type { EndangeredCopy } from '../../core/ha/endangered-copy.ts';
 import type { Store } from '../../core/store/store.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
@@ -15,7 +15,10 @@ type WithNews = Pick<Incident, 'news'>;
 /** Its `startedAt` lies within the outage that it is about, and is the same in all notes about that outage. */
 export const isNoteOnCopies = ({ phase, facts }: News): boolean => phase === 'note' && facts?.oldCopies !== undefined;
 
-const newestPerJob = (copies: readonly EndangeredCopy[]): EndangeredCopy[] =>
+/** Whoever leaves a guest where it is for so long wants it there. */
+export const MOVE_HOME_OFFERED_MS = toMs(DAY);
+
+export const newestPerJob = (copies: readonly EndangeredCopy[]): EndangeredCopy[] =>
   [...new Map(copies.map((copy) => [copy.job, copy])).values()].sort((a, b) => (a.job < b.job ? -1 : 1));
 
 /** Copies may be kept for days after their alert has ended. This loads such alerts, unless they are among `loaded`. */

@@ -26,7 +26,7 @@ import type { SystemReport } from '../../core/systems/systems.ts';
 import { findZfsCopyReport } from '../../core/systems/zfs-copies.ts';
 import type { OnLongWait } from '../../core/waiting/deadline.ts';
 import { readPlansUnderWay, readSetEarlier } from '../under-way.ts';
-import { readNodeOutage } from './outages.ts';
+import { readNodeOutage, readOutageAftermath } from './outages.ts';
 
 export interface PlanningParts extends Pick<BasicParts, 'config' | 'store' | 'clock'> {
   readonly judge: PolicyJudge;
@@ -111,6 +111,7 @@ export async function makePlanContext(parts: PlanningParts, views: Views, asking
     nodes: views.nodes(asking.cluster),
     copies: findZfsCopyReport(parts.systems?.(asking.cluster)),
     outage: (node) => readNodeOutage(store, asking.cluster, node),
+    aftermath: (node) => readOutageAftermath(store, asking.cluster, node, clock.now()),
     keepOffOrders: async () => (await parts.orders(asking.cluster)).keepOff,
     kept,
     monitored: parts.monitored?.(asking.person, asking.place),

@@ -10,7 +10,8 @@ import {
   mayHoldChanges,
 } from '../../../core/ha/endangered-copy.ts';
 import { cardText, cardTextAsString, commandText } from '../../../core/text/card-text.ts';
-import { guestsOfCopies } from '../../../core/text/copy-states.ts';
+import { guestsOfCopies, SAVE_VM_CHANGES } from '../../../core/text/copy-states.ts';
+import { listFirstNames } from '../../../core/text/format.ts';
 import { bold } from '../../../core/text/parts.ts';
 import { guestList } from '../guest-names.ts';
 
@@ -94,7 +95,9 @@ export function describeWorkLeft(copies: Copies): CardText | undefined {
 }
 
 /** One button switches off all that can be. Where HA may move a guest even then, the guest has to leave HA. */
-function keepOffers(copies: Copies): CommandOffer[] {
+function keepOffers(all: Copies): CommandOffer[] {
+  // Whoever has enabled a kept job again has decided to delete its copy.
+  const copies = all.some(forbidsRejoin) ? all : all.filter(({ isGivenUp }) => !isGivenUp);
   const keepable = copies.find(({ threats }) => threats.some((threat) => threat !== 'ha' && threat !== 'removal'));
   if (keepable) {
     const options = { node: keepable.node };
@@ -135,7 +138,7 @@ const asText = ({ command, options }: CommandOffer): CardText => commandText(com
 
 export function adviceToKeepCopies(copies: Copies): Advice | undefined {
   const away = copies.find(forbidsRejoin);
-  const [keep] = keepOffers(away ? copies : copies.filter(({ isGivenUp }) => !isGivenUp));
+  const [keep] = keepOffers(copies);
   if (away) {
     const order = doNotRejoinText(away.node);
     const says = cardText`${order} until the changes are kept.`;
@@ -158,16 +161,36 @@ function undoSteps(copies: Copies) {
   );
 }
 
+/** One request does all these steps. Where the bot cannot make it, the card shows the steps instead. */
+export const returnOffers = (node: string | undefined, parts: readonly CommandOffer[]): CommandOffer[] =>
+  node === undefined ? [] : [{ label: `Return ${node} to normal`, command: 'node return', options: { node }, parts }];
+
+/** A guest that was taken out of HA needs its nodes chosen again, so `node return` does not add it. */
+function undoOffers(copies: Copies): CommandOffer[] {
+  const steps = undoSteps(copies);
+  const inReturn = steps.filter(({ offer }) => offer.command !== 'ha add');
+  const parts = inReturn.map(({ offer }) => offer);
+  const others = steps.map(({ offer }) => offer).filter((offer) => !parts.includes(offer));
+  return [...returnOffers(inReturn[0]?.copy.node, parts), ...others];
+}
+
 /** People first keep the changes, then copy out what they need, and last undo what was switched off. */
 export function adviceForCopies(copies: Copies): Advice | undefined {
   const toKeep = adviceToKeepCopies(copies);
   const [step] = undoSteps(copies);
-  if (toKeep || !step) return toKeep;
-  const { copy, adviceId, offer } = step;
-  const needs = [copy.node];
-  if (!mayHoldChanges(copy)) return { id: adviceId, says: asText(offer), needs };
-  const says = cardText`copy what you need from ${copy.node}, then ${asText(offer)}`;
-  return { id: 'copy-lost-changes', says, needs, further: ['That last step deletes the lost changes.'] };
+  const [offer] = undoOffers(copies);
+  if (toKeep || !step || !offer) return toKeep;
+  const { node } = step.copy;
+  const kept = copies.filter((copy) => mayHoldChanges(copy) && !copy.isGivenUp);
+  if (kept.length === 0) return { id: step.adviceId, says: asText(offer), needs: [node] };
+  const says = cardText`copy what you need from ${node}, then ${asText(offer)}`;
+  const further = ['That last step deletes the lost changes.'];
+  const volumes = guestsOfCopies(kept).flatMap((vm) => (vm.type === 'qemu' ? `vm-${vm.vmid}-disk-*` : []));
+  if (volumes.length > 0)
+    further.push(
+      `A VM’s changes are only on its old disks on ${node}: ${listFirstNames(volumes, MAX_BUTTONS_PER_KIND)}. To save them, ${SAVE_VM_CHANGES}.`,
+    );
+  return { id: 'copy-lost-changes', says, needs: [node], further };
 }
 
 export function offersForCopies(copies: Copies): CommandOffer[] {
@@ -180,7 +203,7 @@ export function offersForCopies(copies: Copies): CommandOffer[] {
     .map(({ vmid, node }) =>
       guestOffer(`Restore a file of ${vmid}…`, 'file restore', vmid, { from: `${node}:live`, path: '' }),
     );
-  const offers = [...keepOffers(copies), ...restores, ...undoSteps(copies).map(({ offer }) => offer)];
+  const offers = [...keepOffers(copies), ...restores, ...undoOffers(copies)];
   return [...new Map(offers.map((offer) => [offer.label, offer])).values()];
 }
 

@@ -198,7 +198,7 @@ function createdNews(row: PolledReplicationJob, at: number, world: DetectorWorld
 /** Jobs that moved together share one piece of news. */
 function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: DetectorWorld): DetectedNews[] {
   const groups = Map.groupBy(movedJobs, ({ from, to, row }) =>
-    JSON.stringify([from, to, row.target, row.last_sync > 0]),
+    JSON.stringify([from, to, row.target, row.last_sync > 0, Boolean(row.disable)]),
   );
   return [...groups.values()].map((group): DetectedNews => {
     // `groupBy` makes no empty group.
@@ -211,6 +211,7 @@ function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: Detect
     // A job that never ran has no sync to lose.
     const isFailover = hasOldNodeFailed || (!lastSyncKept && jobs.some((job) => job in world.syncs));
 
+    const direction = row.disable ? 'is disabled, and now leads' : 'now runs';
     const lines: CardText[] = [];
     if (!isFailover) lines.push(jobs.length === 1 ? 'The guest was moved.' : 'The guests were moved.');
     return {
@@ -223,7 +224,7 @@ function movedJobsNews(movedJobs: readonly MovedJob[], at: number, world: Detect
       at,
       jobId: jobs.length === 1 ? row.id : null,
       guests: group.map((moved) => guestOfReplicationJob(moved.row, world)),
-      ...worded(cardText`Replication now runs from ${to} to ${row.target}: ${jobList(jobs)}`, lines),
+      ...worded(cardText`Replication ${direction} from ${to} to ${row.target}: ${jobList(jobs)}`, lines),
       facts: { jobs, newTarget: row.target, lastSyncKept, cause: isFailover ? 'failover' : 'planned migration' },
     };
   });
