@@ -113,7 +113,8 @@ function nextSteps(reports: readonly OldCopiesReport[], { jobs, holds }: Safegua
   const holders = reports.filter(({ copies }) => copies.some(mayHoldChanges));
   if (holders.length === 0) return advise('enable-replication', cardText`to replicate again, ${enable}`);
   const nodes = holders.map(({ node }) => node);
-  return advise('copy-lost-changes', cardText`copy what you need from ${nodes.join(' and ')}, then ${enable}`, nodes);
+  const last = holders[0]?.isAway || jobs.length > 1 ? commandText('node return', { node: nodes[0] }) : enable;
+  return advise('copy-lost-changes', cardText`copy what you need from ${nodes.join(' and ')}, then ${last}`, nodes);
 }
 
 function switchBackLines({ jobs, holds }: Safeguards): readonly CardText[] {

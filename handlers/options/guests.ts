@@ -135,16 +135,29 @@ export const storageOption = defineOption<string>({
   read: patternReader(/^[a-z]([a-z0-9._-]{0,98}[a-z0-9])?$/i, 'a storage id'),
 });
 
+function readReplicationJob(text: string): OptionReading<string> {
+  const reading = /^[1-9][0-9]{2,8}-\d{1,9}$/.test(text) ? { value: text } : readGuest(text);
+  if ('value' in reading) return reading;
+  return { problem: `${quoteTyped(text)} is not a replication job: guest number, hyphen, job number` };
+}
+
 /** The value names a replication job, or a guest that has only one. The command finds out which. */
 export const replicationJobOption = defineOption<string>({
   summary: 'Replication job, or the guest if it has only one',
   example: 'job:…',
   completes: 'replication',
-  read: (text) => {
-    if (/^[1-9][0-9]{2,8}-\d{1,9}$/.test(text)) return { value: text };
-    const reading = readGuest(text);
-    if ('value' in reading) return reading;
-    return { problem: `${quoteTyped(text)} is not a replication job: guest number, hyphen, job number` };
+  read: readReplicationJob,
+});
+
+export const replicationJobsOption = defineOption<string>({
+  ...replicationJobOption,
+  example: 'job:…',
+  summary: 'Replication jobs, or guests that have only one, with commas',
+  isList: true,
+  read(text) {
+    const readings = text.split(/\s*,\s*/).map(readReplicationJob);
+    const value = readings.flatMap((one) => ('value' in one ? one.value : [])).join();
+    return readings.find((one) => 'problem' in one) ?? { value };
   },
 });
 

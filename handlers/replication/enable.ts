@@ -3,7 +3,7 @@ import { fail } from '../../src/core/failure.ts';
 import { SWITCH_REPLICATION, switchReplicationStep } from '../../src/core/operations/replication.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { replicationJobOption } from '../options/index.ts';
+import { replicationJobsOption } from '../options/index.ts';
 import {
   describeLastSync,
   type ReplicationJobIntent,
@@ -16,8 +16,8 @@ import {
 export const replicationEnable = defineCommand({
   name: 'replication enable',
   summary: 'Let a paused replication job run again',
-  examples: ['replication enable 103-0'],
-  options: { job: replicationJobOption },
+  examples: ['replication enable 103-0', 'replication enable 103-0,104-0'],
+  options: { job: replicationJobsOption },
   positional: ['job'],
   action: 'replication.enable',
   byHand: SWITCH_REPLICATION.byHand('enable'),
@@ -25,10 +25,22 @@ export const replicationEnable = defineCommand({
   privileges: SWITCH_REPLICATION.privileges,
   risk: 'routine',
   version: 1,
+  async splitByGuest({ job: wanted }, context) {
+    if (!wanted.includes(',') && !context.previous?.members) return [];
+    const found = await Promise.all(wanted.split(',').map((one) => requireReplicationJob(one, context, 'enabled')));
+    if (new Set(found.map(({ guest }) => guest.vmid)).size < found.length)
+      fail('bad-input', {
+        what: 'No job was enabled',
+        why: 'A request takes one job for each guest',
+        next: 'split it',
+      });
+    return found.map(({ guest, job }) => ({ guest, values: { job: job.id } }));
+  },
   async plan({ job }, context: PlanContext<ReplicationJobIntent>) {
     const found = await requireReplicationJob(job, context, 'enabled');
     const what = `Replication job ${found.job.id} was not enabled`;
-    if (!found.job.disabled) fail('conflict', { what, why: 'The job is already enabled', next: 'nothing to do' });
+    if (!found.job.disabled)
+      fail('conflict', { what, why: 'The job is already enabled', next: 'nothing to do', needless: true });
     const state = await readStateOfJob(found.job, found.guest, context);
     return replicationJobPlan('Enable', found, context, {
       step: switchReplicationStep(found.job.id, false),

@@ -17,6 +17,8 @@ export async function planForGuests(
   context: PlanContext,
   { checks, registry }: Pick<PlanningParts, 'checks' | 'registry'>,
 ): Promise<Plan> {
+  const split = ((await command.splitByGuest?.(values, context)) ?? []).map((one) => ({ ...one, command }));
+  if (split.length > 0) return makeJointPlan(split, context, checks);
   const terms = context.previous?.members ? plannedVmids(context.previous).map(String) : values['vmid'];
   if (!command.severalGuests || !Array.isArray(terms)) return makeCheckedPlan(command, values, context, checks);
   context.everything.readAhead?.();

@@ -36,8 +36,11 @@ export async function planAfterOutage(node: string, except: readonly string[], w
   const { reader, everything } = context;
   const found = (await context.aftermath?.(node)) ?? { vmids: [], copies: [], pausedJobs: [] };
   const leftOut = (await findSelectedGuests(except, reader)).map(({ vmid }) => vmid);
-  const guests = (await reader.guests()).filter(({ vmid }) => found.vmids.includes(vmid) && !leftOut.includes(vmid));
-  guests.sort((a, b) => a.vmid - b.vmid);
+  const paused = found.pausedJobs.map((id) => Number.parseInt(id, 10));
+  const guests = (await reader.guests())
+    .filter(({ vmid, node: on }) => found.vmids.includes(vmid) || (on === node && paused.includes(vmid)))
+    .filter(({ vmid }) => !leftOut.includes(vmid))
+    .sort((a, b) => a.vmid - b.vmid);
   const all = await mapWithLimit(guests, (guest) => planGuest(guest, node, found, way, context));
   // The first move runs by itself, so that none begins before all jobs have ended.
   const moves = all.flatMap(({ move }) => move ?? []).map((move, n) => (n > 0 ? move : { ...move, beside: undefined }));
@@ -45,12 +48,10 @@ export async function planAfterOutage(node: string, except: readonly string[], w
   const left = all.flatMap((one) => one.left);
   if (steps.length === 0) {
     const why = left.map(({ label, value }) => `${label}: ${value}`).join('\n');
-    const what = `Nothing was changed for ${node}`;
-    if (why) fail('conflict', { what, why, next: 'see to that, then ask again' });
     fail('conflict', {
-      what,
-      why: `${node} is not in maintenance, and has no guests to return`,
-      next: 'nothing to do',
+      what: `Nothing was changed for ${node}`,
+      why: why || `${node} is not in maintenance, and has no guests to return`,
+      next: why ? 'see to that, then ask again' : 'nothing to do',
     });
   }
   const copies = leftOut.length > 0 ? await readOldCopies(everything, await readHaView(everything), node) : [];

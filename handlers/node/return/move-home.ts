@@ -18,10 +18,7 @@ import { migrationTargets } from '../../guest/migration/targets.ts';
 import type { LastDrain } from '../drain/last-drain.ts';
 import { HIDDEN_GUESTS_LABEL } from '../maintenance/guests.ts';
 
-export interface WayHome {
-  readonly guests: readonly Guest[];
-  readonly up: ReadonlySet<string>;
-}
+export type WayHome = { readonly guests: readonly Guest[]; readonly up: ReadonlySet<string> };
 
 /** Plans the move of one guest back to its node, or says why it stays. One that somebody has moved since stays there. */
 export async function planMoveHome(

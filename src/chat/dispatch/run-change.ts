@@ -4,6 +4,7 @@ import { ALL_CLUSTERS, type ChangeCommand } from '../../core/commands/command.ts
 import { commandForKind } from '../../core/commands/guest-selection.ts';
 import { Failed, fail } from '../../core/failure.ts';
 import { NOT_STARTED_STATES } from '../../core/plans/request.ts';
+import { selectionOf } from '../../core/plans/some-guests.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { plannedVmids } from '../../requests/plan-for-guests.ts';
 import { refusalOfMembers } from '../../requests/refused-part.ts';
@@ -63,7 +64,7 @@ export async function runChangeCommand(
       if (exceeded) throw new Failed(exceeded.failure);
     }
     // A joint plan may have left guests out, or put one of the other kind first.
-    if (plan.members) options['vmid'] = plannedVmids(plan).join(',');
+    if (plan.members) Object.assign(options, selectionOf(plan.command, plannedVmids(plan), options));
     const { refused } = await requests.submit(
       commands.find(({ name }) => name === plan.command) ?? command,
       options,

@@ -259,6 +259,8 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
   readonly severalGuests?: boolean;
   /** It takes `at:`, which by default the commands with `severalGuests` do. */
   readonly atSetTime?: boolean;
+  /** For a command that takes several things of different guests: the request that each guest would get alone. */
+  splitByGuest?(options: ParsedOptions<O>, context: PlanContext): Promise<{ guest: Guest; values: ParsedOptions<O> }[]>;
   /** If only this positional option is missing, that read command answers instead, and shows what can be chosen. */
   readonly listsChoices?: { readonly option: string; readonly command: string };
   /** It takes `cluster:all`. The request then belongs to one of the clusters, and its plan covers the others too. */

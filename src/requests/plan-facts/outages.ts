@@ -1,13 +1,7 @@
 import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
-import { toMs } from '../../core/basics/time-units.ts';
-import { changesOfPlan } from '../../core/changes/step-changes.ts';
 import type { NodeOutage } from '../../core/commands/command.ts';
-import type { PlannedStep } from '../../core/plans/plan.ts';
 import type { Store } from '../../core/store/store.ts';
-import { copiesOfAlert, MOVE_HOME_OFFERED_MS, newestPerJob } from '../../incidents/failover/alert-copies.ts';
-import { failoversAndRecoveries } from '../../incidents/failover/card.ts';
 import { lastOutageOfNode } from '../../incidents/outage.ts';
-import { withSwitchOff } from '../../monitoring/detectors/ha/lost-changes-advice.ts';
 
 /**
  * Resolves what monitoring saw of an unreachable node: its last sign of life, and whether HA has fenced it since. It is
@@ -31,27 +25,4 @@ export async function readNodeOutage(
   const fencedAt = current?.fencedAt;
   if (fencedAt !== undefined && fencedAt > aliveAt) return { aliveAt, fencedAt };
   return { aliveAt };
-}
-
-/** An outage counts for as long as something is left to do after it, and then for as long as its card offers the way home. */
-export async function readOutageAftermath(store: Store, cluster: string, node: string, now: number) {
-  const readAlerts = async (key: string, since: number) => {
-    const open = await store.incidents({ cluster, states: ['open'] });
-    const ended = await store.incidents({ cluster, states: ['resolved'], since });
-    return [...open, ...ended].filter((one) => one.key === key && (one.resolvedAt ?? now) >= since).toReversed();
-  };
-  const cleanups = await readAlerts(`failover/${node}`, now - MOVE_HOME_OFFERED_MS);
-  const starts = cleanups.flatMap(({ news }) => news.flatMap(({ startedAt }) => (startedAt ? toMs(startedAt) : [])));
-  const outages = await readAlerts(ALERT_KEYS.node.of({ node }), Math.min(now - MOVE_HOME_OFFERED_MS, ...starts));
-  const copies = newestPerJob([...outages, ...cleanups].flatMap(copiesOfAlert));
-  const moved = outages.flatMap(failoversAndRecoveries).flatMap(({ guest }) => guest ?? []);
-  // Monitoring follows no job to a third node, and can miss a recovery right before the node's return.
-  const endedSince = Math.min(now, ...outages.map(({ openedAt }) => openedAt));
-  const runs = await store.requests({ cluster, states: ['done', 'failed'], endedSince });
-  const keeps = ({ observes }: PlannedStep) => observes?.kind === 'old-copies' && observes.nodes.includes(node);
-  const changes = runs.flatMap(({ plan }) => (plan.steps.some(keeps) ? changesOfPlan(plan) : []));
-  const recovered = changes.filter((change) => change.kind === 'recover');
-  const jobChanges = changes.filter((change) => change.kind === 'replication');
-  const pausedJobs = [...withSwitchOff(copies, 'replication'), ...jobChanges].map(({ job }) => job);
-  return { vmids: [...moved, ...recovered, ...copies].map(({ vmid }) => vmid), copies, pausedJobs };
 }

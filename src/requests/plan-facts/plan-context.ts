@@ -25,8 +25,9 @@ import { readStoreDoubt } from '../../core/store/store-doubt.ts';
 import type { SystemReport } from '../../core/systems/systems.ts';
 import { findZfsCopyReport } from '../../core/systems/zfs-copies.ts';
 import type { OnLongWait } from '../../core/waiting/deadline.ts';
+import { readOutageAftermath } from '../../incidents/aftermath.ts';
 import { readPlansUnderWay, readSetEarlier } from '../under-way.ts';
-import { readNodeOutage, readOutageAftermath } from './outages.ts';
+import { readNodeOutage } from './outages.ts';
 
 export interface PlanningParts extends Pick<BasicParts, 'config' | 'store' | 'clock'> {
   readonly judge: PolicyJudge;

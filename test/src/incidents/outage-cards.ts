@@ -100,8 +100,7 @@ export class OutageCards extends Timeline {
 
 export const KEEP = 'Keep lost changes';
 export const RESTORE = 'Restore a file of 103…';
-export const ENABLE = 'Enable replication 103-0';
-export const HOME = 'Move 103 home to ovh2';
+export const RETURN = 'Return ovh2 to normal';
 export const PREFERS_HOME = { rule: { nodes: 'ovh2:2,ovh3:1' } };
 export const BALANCES = { crs: { ha: 'dynamic', 'ha-auto-rebalance': 1 } };
 export const DISABLED = { disable: 1 };

@@ -186,10 +186,8 @@ export function adviceForCopies(copies: Copies): Advice | undefined {
   const says = cardText`copy what you need from ${node}, then ${asText(offer)}`;
   const further = ['That last step deletes the lost changes.'];
   const volumes = guestsOfCopies(kept).flatMap((vm) => (vm.type === 'qemu' ? `vm-${vm.vmid}-disk-*` : []));
-  if (volumes.length > 0)
-    further.push(
-      `A VM’s changes are only on its old disks on ${node}: ${listFirstNames(volumes, MAX_BUTTONS_PER_KIND)}. To save them, ${SAVE_VM_CHANGES}.`,
-    );
+  const disks = `A VM’s changes are only on its old disks on ${node}: ${listFirstNames(volumes, MAX_BUTTONS_PER_KIND)}`;
+  if (volumes.length > 0) further.push(`${disks}. To save them, ${SAVE_VM_CHANGES}.`);
   return { id: 'copy-lost-changes', says, needs: [node], further };
 }
 

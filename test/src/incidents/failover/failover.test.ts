@@ -101,7 +101,7 @@ test('the thread unfolds in one message, tells who moved where and what was lost
     'can no longer be recovered',
     'What is left to do is in',
   );
-  await alice.reads('Left to do after the outage of ovh2', 'Next: /pve replication enable');
+  await alice.reads('Left to do after the outage of ovh2', 'Next: /pve node return');
   expect(world.simulator.world.state.guests.get(103)?.node).toBe('ovh2');
   const after = world.slack.messages(OPS).map((one) => world.slack.visibleText(one));
   expect(after.join('\n')).not.toContain('keep them now');

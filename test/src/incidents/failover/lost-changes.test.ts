@@ -8,7 +8,7 @@ import type { HaMemory } from '../../../../src/monitoring/detectors/ha/memory.ts
 import { haConfigToAsk } from '../../../../src/monitoring/detectors/ha/view.ts';
 import { blankDetectorMemory } from '../../../../src/monitoring/detectors/index.ts';
 import { die, recover } from '../../monitoring/node-timelines.ts';
-import { afterFailover, DISABLED, ENABLE, HOME, KEEP, OutageCards, PREFERS_HOME, RESTORE } from '../outage-cards.ts';
+import { afterFailover, DISABLED, KEEP, OutageCards, PREFERS_HOME, RESTORE, RETURN } from '../outage-cards.ts';
 
 const LOG = 'Log of ovh2 before the outage';
 
@@ -26,8 +26,8 @@ test('a job that failed while the node was away leaves five minutes, and only it
     expect(outage.card(key).text).toContain('due at 11:15:40 UTC');
   }
   expect(outage.minutes(12).card()).toMatchObject({ state: 'to-be-overwritten', until: undefined });
-  expect(outage.replicates().card()).toMatchObject({ tone: 'good', state: 'overwritten', buttons: [HOME] });
-  expect(outage.card('failover/ovh2')).toMatchObject({ tone: 'good', state: 'overwritten', buttons: [HOME] });
+  expect(outage.replicates().card()).toMatchObject({ tone: 'good', state: 'overwritten', buttons: [RETURN] });
+  expect(outage.card('failover/ovh2')).toMatchObject({ tone: 'good', state: 'overwritten', buttons: [RETURN] });
 });
 
 test('jobs and HA settings are due to be read within a minute, so that the card shows what was typed as root', () => {
@@ -42,7 +42,7 @@ test('a move home is offered only once its plan is known to stand', () => {
   const alert = [...outage.alerts.values()].find(({ key }) => key === 'node/ovh2')!;
   const buttons = (verdict: 'stands' | 'pending') =>
     incidentOffers(alert, { now: outage.at * 1000 }, Boolean, () => verdict).map(({ label }) => label);
-  expect([buttons('pending'), buttons('stands')]).toEqual([[LOG], [HOME, LOG]]);
+  expect([buttons('pending'), buttons('stands')]).toEqual([[LOG], [RETURN, LOG]]);
 });
 
 test('what is done in a later outage leaves the card of the first as it is', () => {
@@ -94,7 +94,7 @@ test('a guest that was moved by hand before its node was missed is on the cards,
   outage.see('ovh1', '/cluster/resources', 200, outage.resources());
   die(outage, 'ovh2');
   expect(outage.sets(DISABLED).minutes().card().text).toContain('started elsewhere: 103 shop on ovh3');
-  expect(outage.rejoins().card()).toMatchObject({ state: 'kept', buttons: [RESTORE, ENABLE] });
+  expect(outage.rejoins().card()).toMatchObject({ state: 'kept', buttons: [RESTORE, RETURN] });
 });
 
 test('a bot that starts after the failover finds the lost changes by the reversed job', () => {
@@ -103,7 +103,7 @@ test('a bot that starts after the failover finds the lost changes by the reverse
   outage.alerts.clear();
   expect(outage.minutes().card()).toMatchObject({ state: 'to-be-overwritten', mayRejoin: false, buttons: [KEEP] });
   expect(outage.sets(DISABLED).card().mayRejoin).toBe(true);
-  expect(outage.rejoins().card()).toMatchObject({ tone: 'warning', state: 'kept', buttons: [RESTORE, ENABLE] });
+  expect(outage.rejoins().card()).toMatchObject({ tone: 'warning', state: 'kept', buttons: [RESTORE, RETURN] });
 });
 
 test.each([
@@ -143,8 +143,8 @@ test('what an earlier release stored promises nothing, until the first poll brin
   memory.aftermath = { ovh2: { jobs: { '103-0': job }, saidCleanup: 'Left to do after the outage of ovh2' } };
   delete memory.config;
   expect(outage.card()).toMatchObject({ state: 'unknown', buttons: [] });
-  expect(outage.minutes().card()).toMatchObject({ state: 'kept', buttons: [RESTORE, ENABLE] });
-  expect(outage.replicates().card('failover/ovh2').buttons).toEqual(['Allow failback of 103']);
+  expect(outage.minutes().card()).toMatchObject({ state: 'kept', buttons: [RESTORE, RETURN] });
+  expect(outage.replicates().card('failover/ovh2').buttons).toEqual([RETURN]);
 });
 
 test('without quorum, no card says that a guest runs or that a node may be started', () => {

@@ -39,27 +39,27 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
     /104 mongodb was started on ovh1 from its copy of .*: lost up to .* of changes \(.* cut off\)\./,
   );
   expect(back).toContain('ovh2 does not start it again');
-  await world.oscar.reads('Left to do after the outage of ovh2', 'replication enable job:104-0');
+  await world.oscar.reads('Left to do after the outage of ovh2', 'node return node:ovh2');
   expect(world.guest(104)).toMatchObject({ node: 'ovh1', running: true });
 
   await world.oscar.fills('Restore a file of 104…', { path: '/etc/hostname' });
   await world.oscar.reads('save a copy of /etc/hostname of CT 104 mongodb from ovh2:live');
-  await world.oscar.clicks('Enable replication 104-0');
+  await world.oscar.says('replication enable 104-0');
   await world.nina.clicks('Approve', 'enable replication 104-0');
   await world.becomes('done', 'replication enable');
   await goesOn(world, 10);
   const over = await world.oscar.reads('ovh2 is back, replication of 104 mongodb has not run yet');
-  expect(over).not.toMatch(/Enable replication 104-0|Restore a file|no longer be recovered/);
+  expect(over).not.toMatch(/Keep lost changes|Restore a file|no longer be recovered/);
 
   // The move is refused until the job has run from the new node, so there is no button before that.
-  expect(world.oscar.sees().join()).not.toContain('Move 104 home');
+  expect(over).not.toContain('Return ovh2');
   await world.simulator.replicationRound();
   await goesOn(world, 140);
   await world.oscar.reads('Resolved: ovh2 is back', 'The lost changes of 104 mongodb can no longer be recovered');
-  await world.oscar.clicks('Move 104 home to ovh2', 'nothing is left to do');
-  await world.nina.clicks('Approve', 'CT 104');
-  await world.becomes('done', 'ct migrate');
+  await world.oscar.clicks('Return ovh2 to normal', 'nothing is left to do');
+  await world.nina.clicks('Approve', 'ovh2 to normal');
+  await world.becomes('done', 'node return');
   expect(world.guest(104)?.node).toBe('ovh2');
   await goesOn(world, 40);
-  expect(await world.oscar.reads('nothing is left to do', 'Open from')).not.toContain('Move 104 home');
+  expect(await world.oscar.reads('nothing is left to do', 'Open from')).not.toContain('Return ovh2');
 });

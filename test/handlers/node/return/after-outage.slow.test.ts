@@ -1,0 +1,164 @@
+import { expect, test } from 'vitest';
+import { demoWorld } from '../../../../adapters/simulator/index.ts';
+import { DEMO_SITES } from '../../../../src/cli/demo-sites.ts';
+import { OPS, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
+
+async function passes(world: World, seconds: number, { step = 60 } = {}): Promise<void> {
+  for (let passed = 0; passed < seconds; passed += step) {
+    for (const clock of [world.tasks, world.clock]) clock.passes(step * 1000);
+    world.simulator.haRound();
+    world.simulator.replicationRound();
+    world.simulator.world.reports.catchUp();
+    await world.bot.poller.poll('off');
+    await world.bot.incidents.tick();
+  }
+  await world.bot.outbox.settled();
+}
+
+async function runEnds(world: World): Promise<string | undefined> {
+  const newest = async () => (await world.store.requests({ limit: 1 }))[0]?.state;
+  const hasEnded = async () => {
+    await passes(world, 6, { step: 6 });
+    return !/waiting|approved|running/.test((await newest()) ?? '');
+  };
+  await expect.poll(hasEnded, { timeout: 40_000, interval: 100 }).toBe(true);
+  await world.settled();
+  const { state, note } = await world.request();
+  return state === 'done' ? state : `${state}: ${note}`;
+}
+
+/** pve2 has failed, the VM 101 and the container 104 were recovered one by one, and pve2 is back. */
+async function afterRecovery(): Promise<World> {
+  const site = DEMO_SITES['two-nodes'];
+  const world = await openTestWorld({
+    ssh: true,
+    simulator: { ...site.simulate('9.2'), speed: 0 },
+    cluster: { ...site.cluster, alerts: [{ slack: OPS }] },
+  });
+  site.prepare(world.simulator);
+  await passes(world, 900, { step: 300 });
+  await world.simulator.unplug('pve2');
+  await passes(world, 120);
+  world.simulator.world.expect(1);
+  await passes(world, 180);
+  for (const vmid of [101, 104]) {
+    await world.oscar.says(`recover ${vmid} seen:"its lights are dark and I pulled the plug"`);
+    await world.nina.clicks('Approve', ` ${vmid} `);
+    expect(await runEnds(world)).toBe('done');
+  }
+  await passes(world, 180);
+  await world.simulator.plug('pve2');
+  await passes(world, 180);
+  return world;
+}
+
+const nodesOf = (world: World) => [101, 104].map((vmid) => world.guest(vmid)?.node);
+
+test('one button and one approval replicate the recovered guests and move them home', async () => {
+  const world = await afterRecovery();
+  const left = await world.oscar.reads('Left to do after the outage of pve2');
+  expect(left).toContain('only on its old disks on pve2: vm-101-disk-*');
+  expect(world.oscar.sees().join()).not.toContain('Replication now runs');
+  await world.oscar.says('file restore 101 /etc/hosts from:pve2:live');
+  expect(await world.oscar.reads('The bot cannot read files', 'vm-101-disk-0')).not.toMatch(/clone|as a copy/);
+
+  await world.oscar.clicks('Return pve2 to normal', 'Left to do');
+  await world.nina.reads('Deletes the lost changes of 101 docker, 104 pihole. Offline while moving: 104 pihole.');
+  await world.nina.clicks('Approve', 'pve2 to normal');
+  expect(await runEnds(world)).toBe('done');
+  await world.oscar.reads('pve2 is back to normal', '2 guests moved home');
+  expect(nodesOf(world)).toEqual(['pve2', 'pve2']);
+  await passes(world, 120);
+  await world.oscar.reads('nothing is left to do');
+  await world.oscar.says('node return pve2');
+  await world.oscar.reads('Nothing was changed for pve2', 'no guests to return');
+});
+
+const isDisabled = (world: World, job: string) => Boolean(world.simulator.world.state.jobs.get(job)?.disable);
+
+test('a guest that is left out keeps its lost changes, and a restart of the bot does not end the return', async () => {
+  const world = await afterRecovery();
+  await world.oscar.says('node return pve2 except:docker');
+  await world.nina.reads('Deletes the lost changes of 104 pihole.', 'lost changes of 101 are kept on pve2');
+  await world.nina.clicks('Approve', 'pve2 to normal');
+  await expect.poll(() => isDisabled(world, '104-0')).toBe(false);
+  await world.bot.poller.poll('off');
+  await world.bot.incidents.tick();
+  await world.restart();
+  expect(await runEnds(world)).toBe('done');
+  expect(nodesOf(world)).toEqual(['pve1', 'pve2']);
+  expect(isDisabled(world, '101-0')).toBe(true);
+  await passes(world, 120);
+  await world.oscar.reads('Left to do after the outage of pve2', 'The lost changes of 101 docker are kept on pve2');
+});
+
+test('replication enable takes several jobs, and after that the guests go home with one button', async () => {
+  const world = await afterRecovery();
+  await world.oscar.says('replication enable 101-0,docker');
+  await world.oscar.reads('one job for each guest');
+  await world.oscar.says('replication enable 100-0,101-0,pihole');
+  await world.nina.reads('Approval needed', '2 guests', 'Left out', 'only copy');
+  await world.nina.clicks('Approve', '2 guests');
+  await world.becomes('done', 'replication enable');
+  expect((await world.request()).options['job']).toBe('101-0,104');
+  expect(['101-0', '104-0'].map((job) => isDisabled(world, job))).toEqual([false, false]);
+  await passes(world, 180);
+  await world.oscar.clicks('Return pve2 to normal', 'nothing is left to do');
+  expect(await world.nina.reads('Approval needed: return pve2')).not.toContain('Deletes');
+  await world.nina.clicks('Approve', 'pve2 to normal');
+  expect(await runEnds(world)).toBe('done');
+  expect(nodesOf(world)).toEqual(['pve2', 'pve2']);
+});
+
+/** HA has started 103 and 104 on ovh3, their lost changes were kept, and ovh2 is back. */
+async function afterFailover(pve: '8.4' | '9.2', more: WorldOptions = {}): Promise<World> {
+  const demo = demoWorld(pve);
+  const cluster = {
+    ...demo,
+    replication: ['103-0', '104-0'].map((id) => ({ id, target: 'ovh3' })),
+    ha: ['ct:103', 'ct:104'].map((sid) => ({ sid, state: 'started' })),
+    haRules: [{ ...demo.haRules![0]!, resources: 'ct:103,ct:104' }],
+  };
+  const simulator = { speed: 0, past: true, world: cluster };
+  const world = await openTestWorld({
+    ssh: true,
+    automations: [],
+    pve,
+    simulator,
+    cluster: { alerts: [{ slack: OPS }] },
+    ...more,
+  });
+  if (pve === '9.2') world.simulator.switchBalancer(true);
+  await passes(world, 180);
+  await world.simulator.unplug('ovh2');
+  await passes(world, 300, { step: 30 });
+  await world.oscar.says('replication keep ovh2');
+  await world.oscar.runsIt('lost changes on ovh2');
+  expect(await runEnds(world)).toBe('done');
+  await passes(world, 120);
+  await world.simulator.plug('ovh2');
+  await passes(world, 180, { step: 30 });
+  return world;
+}
+
+test.for(['8.4', '9.2'] as const)('on %s, the return restores what was switched off in HA', async (pve) => {
+  const world = await afterFailover(pve);
+  await world.oscar.clicks('Return ovh2 to normal', 'Left to do');
+  await world.nina.clicks('Approve', 'Deletes the lost changes of 103 nutrition, 104 mongodb.');
+  expect(await runEnds(world)).toBe('done');
+  expect([103, 104].map((vmid) => world.guest(vmid)?.node)).toEqual(['ovh2', 'ovh2']);
+  await passes(world, 180);
+  await world.oscar.reads('nothing is left to do after the outage of ovh2');
+});
+
+test('a guest whose replication fails stays with its failback off, and the others come home', async () => {
+  const world = await afterFailover('9.2');
+  world.simulator.faults.onTask({ type: 'replication', id: '103-0' }, { fail: 'out of space' });
+  await world.oscar.says('node return ovh2');
+  await world.nina.clicks('Approve', 'ovh2 to normal');
+  expect(await runEnds(world)).toMatch(/failed.*103-0.*out of space/s);
+  await passes(world, 120, { step: 30 });
+  expect([103, 104].map((vmid) => world.guest(vmid)?.node)).toEqual(['ovh3', 'ovh2']);
+  await world.oscar.reads('Left to do after the outage of ovh2', 'The HA failback of 103 nutrition is switched off');
+});
