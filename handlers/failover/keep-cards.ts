@@ -111,9 +111,10 @@ function nextSteps(reports: readonly OldCopiesReport[], { jobs, holds }: Safegua
   if (job === undefined || reports.some((report) => (rejoinOf(report)?.is ?? 'safe') !== 'safe')) return [];
   const enable = commandText('replication enable', { job });
   const holders = reports.filter(({ copies }) => copies.some(mayHoldChanges));
-  if (holders.length === 0) return advise('enable-replication', cardText`to replicate again, ${enable}`);
+  const [first] = holders;
+  if (!first) return advise('enable-replication', cardText`to replicate again, ${enable}`);
   const nodes = holders.map(({ node }) => node);
-  const last = holders[0]?.isAway || jobs.length > 1 ? commandText('node return', { node: nodes[0] }) : enable;
+  const last = first.isAway || jobs.length > 1 ? commandText('node return', { node: first.node }) : enable;
   return advise('copy-lost-changes', cardText`copy what you need from ${nodes.join(' and ')}, then ${last}`, nodes);
 }
 

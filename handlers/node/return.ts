@@ -35,10 +35,7 @@ export const nodeReturn = defineCommand({
   name: 'node return',
   summary: 'Move the guests of a node home after its maintenance or outage, and replicate them again',
   examples: ['node return ovh2', 'node return ovh2 except:103'],
-  options: {
-    node: nodeOption,
-    except: optional(guestsOption, 'After an outage: guests to leave as they are, with their lost changes'),
-  },
+  options: { node: nodeOption, except: optional(guestsOption, 'After an outage: guests that keep their lost changes') },
   positional: ['node'],
   action: 'node.return',
   byHand: maintenanceByHand('disable'),

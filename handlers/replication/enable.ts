@@ -28,12 +28,9 @@ export const replicationEnable = defineCommand({
   async splitByGuest({ job: wanted }, context) {
     if (!wanted.includes(',') && !context.previous?.members) return [];
     const found = await Promise.all(wanted.split(',').map((one) => requireReplicationJob(one, context, 'enabled')));
+    const why = 'A request takes one job for each guest';
     if (new Set(found.map(({ guest }) => guest.vmid)).size < found.length)
-      fail('bad-input', {
-        what: 'No job was enabled',
-        why: 'A request takes one job for each guest',
-        next: 'split it',
-      });
+      fail('bad-input', { what: 'No job was enabled', why, next: 'ask for the other job separately' });
     return found.map(({ guest, job }) => ({ guest, values: { job: job.id } }));
   },
   async plan({ job }, context: PlanContext<ReplicationJobIntent>) {

@@ -62,8 +62,8 @@ export async function planAfterOutage(node: string, except: readonly string[], w
     ...all.flatMap(({ move, fact }) => (move ? fact : [])),
   ];
   const locks = [...guests.map(({ vmid }) => guestLock(reader.name, vmid)), ...all.flatMap(({ held }) => held.locks)];
-  const isPartial = left.length > 0 || undefined;
-  return { title: `Return ${node} to normal after its outage`, steps, observations, locks, isPartial };
+  const title = `Return ${node} to normal after its outage`;
+  return { title, steps, observations, locks, isPartial: left.length > 0 || undefined };
 }
 
 async function planGuest(guest: Guest, node: string, found: OutageAftermath, way: WayHome, context: PlanContext) {
@@ -133,6 +133,6 @@ export function resultAfterOutage(plan: Plan, run: RunRecord) {
   const moved = movesOf(plan).filter(({ name }) => run.steps.some((row) => row.name === name && !wasLeftAlone(row)));
   const isWhole = !plan.isPartial && moved.length === movesOf(plan).length;
   const title = `${plan.target.id} is ${isWhole ? '' : 'only PARTLY '}back to normal`;
-  const card = resultCard(title, run, [`${countOf(moved.length, 'guest')} moved home.`]);
-  return isWhole ? card : { ...card, tone: 'warning' as const };
+  const tone = isWhole ? ('good' as const) : ('warning' as const);
+  return { ...resultCard(title, run, [`${countOf(moved.length, 'guest')} moved home.`]), tone };
 }

@@ -3,6 +3,7 @@ import { demoWorld } from '../../../../adapters/simulator/index.ts';
 import { DEMO_SITES } from '../../../../src/cli/demo-sites.ts';
 import { OPS, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { sitePolicy } from '../../site-policy.ts';
 
 async function passes(world: World, seconds: number, { step = 60 } = {}): Promise<void> {
   for (let passed = 0; passed < seconds; passed += step) {
@@ -117,7 +118,7 @@ async function afterFailover(pve: '8.4' | '9.2', more: WorldOptions = {}): Promi
   const cluster = {
     ...demo,
     replication: ['103-0', '104-0'].map((id) => ({ id, target: 'ovh3' })),
-    ha: ['ct:103', 'ct:104'].map((sid) => ({ sid, state: 'started' })),
+    ha: ['ct:103', 'ct:104'].map((sid) => ({ sid, state: 'started' as const })),
     haRules: [{ ...demo.haRules![0]!, resources: 'ct:103,ct:104' }],
   };
   const simulator = { speed: 0, past: true, world: cluster };
@@ -161,4 +162,27 @@ test('a guest whose replication fails stays with its failback off, and the other
   await passes(world, 120, { step: 30 });
   expect([103, 104].map((vmid) => world.guest(vmid)?.node)).toEqual(['ovh3', 'ovh2']);
   await world.oscar.reads('Left to do after the outage of ovh2', 'The HA failback of 103 nutrition is switched off');
+});
+
+test('a job that is kept again after the approval is not run by the move of its guest', async () => {
+  const world = await afterFailover('9.2');
+  await world.oscar.says('node return ovh2');
+  await world.nina.clicks('Approve', 'ovh2 to normal');
+  await expect.poll(() => isDisabled(world, '103-0')).toBe(false);
+  world.simulator.world.state.jobs.get('103-0')!.disable = true;
+  await passes(world, 120);
+  await passes(world, 3 * 3600, { step: 3600 });
+  expect(await runEnds(world)).toMatch(/failed.*103-0/s);
+  expect(world.guest(103)?.node).toBe('ovh3');
+  await passes(world, 120);
+  await world.oscar.reads('Left to do after the outage of ovh2', 'The lost changes of 103 nutrition are kept on ovh2');
+});
+
+test('a policy against moving a guest holds for the return, and the guest can be left out', async () => {
+  const policy = `@id("site.stays") forbid (principal, action == Action::"ct.migrate", resource is Guest) when { resource.vmid == 103 };`;
+  const world = await afterFailover('9.2', { config: sitePolicy(policy) });
+  await world.oscar.says('node return ovh2');
+  await world.oscar.reads('NOT ALLOWED', 'site.stays');
+  await world.oscar.says('node return ovh2 except:103');
+  await world.nina.reads('Approval needed', 'Deletes the lost changes of 104 mongodb.');
 });
