@@ -41,7 +41,9 @@ export async function refusalForSetup(asked: Asked, obstacle: SetupObstacle, par
   const card = setupRefusalCard(parsed.command, { obstacle, byHand });
   // The node of the guest is known only if Proxmox answers.
   const first = byHand && guest?.node ? await quorumLines(cluster, parts) : [];
-  return { ...card, lines: [...first, ...(card.lines ?? [])], nodes };
+  const isForOne = !byHand && parsed.command.name.endsWith(' recover') && parsed.options['vmid']?.includes(',');
+  const last = isForOne ? ['To get the lines to type by hand, name one guest at a time.'] : [];
+  return { ...card, lines: [...first, ...(card.lines ?? []), ...last], nodes };
 }
 
 async function quorumLines(cluster: string, { clusters }: Parts): Promise<CardText[]> {

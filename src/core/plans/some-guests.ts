@@ -30,8 +30,10 @@ export function sameRequestFor(
   const command = others.length > 0 ? first.replace(/^\S+ /, '') : first;
   const vmids = guests.map(({ vmid }) => vmid);
   // What somebody saw of a node holds only for that moment, so a form asks for it again.
-  const options = { ...typed, ...(typed['seen'] && { seen: '' }), ...selectionOf(command, vmids, typed) };
-  return { command, options, line: formatCommandLine(command, options) };
+  const { seen, ...lasting } = typed;
+  const isProof = seen !== undefined && first.endsWith(' recover');
+  const options = { ...(isProof ? lasting : typed), ...selectionOf(command, vmids, typed) };
+  return { command, options: isProof ? { ...options, seen: '' } : options, line: formatCommandLine(command, options) };
 }
 
 /** The button of a refusal, by a check or by a policy, for the guests that were not refused. */

@@ -198,9 +198,7 @@ function waysToGoOn(joint: RequestRecord, guests: readonly MemberResult[], root:
     const offer = { ...sameRequestFor(rest, typed), label: 'Go on with the rest' };
     const line = cardText`To go on with the rest: ${asCode(`${root}${offer.line}`)}`;
     offers.push(offer);
-    // A value that only the button's form asks for cannot be copied.
-    if (cardTextAsString(line).length <= LONGEST_CARD_LINE && !Object.values(offer.options).includes(''))
-      lines.push(line);
+    if (cardTextAsString(line).length <= LONGEST_CARD_LINE) lines.push(line);
   }
   const retried = failed[0] && failed.length === 1 ? failed[0].vmid : countOf(failed.length, 'guest');
   if (failed.length > 0) offers.push({ ...sameRequestFor(failed, typed), label: `Retry ${retried}` });

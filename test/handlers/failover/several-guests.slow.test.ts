@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { SITE_WORLDS } from '../../../adapters/simulator/cluster/site-worlds.ts';
-import type { World } from '../../support/fakes/bot-world.ts';
+import { PEOPLE, type World } from '../../support/fakes/bot-world.ts';
 import { letTimePass } from '../../support/fakes/small-site.ts';
 import { openTempFolder } from '../../support/temp-folder.ts';
 import { endOfRun, losePve2, openPair, runningOn, SAW, starts, vm } from './failed-node.ts';
@@ -169,4 +169,19 @@ test('a proof holds for one node, and the guests of another silent one may still
   await world.oscar.reads('The guests are on pve2 and pve3, and seen: is the proof for one node');
   await world.oscar.says(`recover pve2 ${SAW}`);
   await world.nina.reads('start 2 guests', 'Addresses not compared: 1 guest,');
+});
+
+test('the form of the button does not call the proof optional', async () => {
+  const world = await losePve2(await openPair(THREE));
+  const label = 'Start guests of pve2 elsewhere…';
+  await world.oscar.reads(label);
+  const { blocks } = await world.slack.user(PEOPLE.oscar.slack).clicks(world.oscar.screen(label), label).view();
+  expect(blocks.filter(({ type }) => type === 'input').map(({ optional }) => Boolean(optional))).toEqual([false]);
+});
+
+test('with a token alone the alert has the lines for each guest, and a request for the node leads to them', async () => {
+  const world = await losePve2(await openPair(THREE, { ssh: false }));
+  expect(await world.alice.reads('UNREACHABLE: pve2', 'qm start 101', 'qm start 103')).not.toContain('Start guests of');
+  await world.alice.says('recover pve2');
+  await world.alice.reads('NOT POSSIBLE here', 'name one guest at a time');
 });

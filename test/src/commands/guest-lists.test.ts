@@ -64,7 +64,10 @@ test.each([
 });
 
 test('only these commands take several guests', () => {
-  const verbs = ['start', 'shutdown', 'reboot', 'migrate', 'resize'].flatMap((verb) => [`ct ${verb}`, `vm ${verb}`]);
+  const verbs = ['start', 'shutdown', 'reboot', 'migrate', 'resize', 'recover'].flatMap((verb) => [
+    `ct ${verb}`,
+    `vm ${verb}`,
+  ]);
   const others = ['set', 'snapshot create', 'backup run', 'replication add', 'ssh grant', 'ssh revoke'];
   expect(
     commands

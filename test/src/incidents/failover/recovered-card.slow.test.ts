@@ -24,13 +24,14 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
   await goesOn(world, 20);
   await world.simulator.unplug('ovh2');
   await goesOn(world, 240);
-  await world.oscar.seesAlert('node-lost', 'ovh2', 'Start 104 elsewhere…');
-  await world.oscar.fills('Start 104 elsewhere…', { seen: 'power is off in the panel' });
+  await world.oscar.seesAlert('node-lost', 'ovh2', 'Start guests of ovh2 elsewhere…');
+  await world.oscar.says('recover 104 seen:"power is off in the panel"');
   await world.nina.clicks('Approve', 'start CT 104');
   await world.becomes('done', 'ct recover');
   await goesOn(world, 60);
   const open = await world.oscar.reads('started elsewhere: 104 mongodb on ovh1');
   expect(open).toContain('The lost changes of 104 mongodb are kept on ovh2, if its disks are intact.');
+  expect(open).toContain('Start 103 elsewhere…');
   expect(open).not.toContain('Start 104 elsewhere');
   await world.simulator.plug('ovh2');
   await goesOn(world, 60);
