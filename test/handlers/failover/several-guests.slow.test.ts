@@ -175,7 +175,8 @@ test('the form of the button does not call the proof optional', async () => {
   const world = await losePve2(await openPair(THREE));
   const label = 'Start guests of pve2 elsewhere…';
   await world.oscar.reads(label);
-  const { blocks } = await world.slack.user(PEOPLE.oscar.slack).clicks(world.oscar.screen(label), label).view();
+  const { body } = await world.slack.user(PEOPLE.oscar.slack).clicks(world.oscar.screen(label), label).view();
+  const blocks = body['blocks'] as { type: string; optional?: boolean }[];
   expect(blocks.filter(({ type }) => type === 'input').map(({ optional }) => Boolean(optional))).toEqual([false]);
 });
 
