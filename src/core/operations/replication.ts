@@ -334,6 +334,7 @@ export const RUN_REPLICATION = {
     if (lastSync >= since && hasLastTryCopied) return probeAnswer('done', `replication job ${id} has copied since`);
     if (state.pid !== undefined)
       return { ...probeAnswer('unknown', `replication job ${id} is copying`), underWay: true };
+    if (state.disable) return { ...probeAnswer('absent', `${id} is disabled`), gaveUp: 'somebody disabled the job' };
     if (lastTry >= since && failCount > 0) {
       const { quote, cause } = await readReplicationError(cluster.freshReader(), node, replicationStateFrom(state));
       const evidence = `replication job ${id} was tried and failed: ${quote}`;

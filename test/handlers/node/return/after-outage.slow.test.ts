@@ -170,9 +170,7 @@ test('a job that is kept again after the approval is not run by the move of its 
   await world.nina.clicks('Approve', 'ovh2 to normal');
   await expect.poll(() => isDisabled(world, '103-0')).toBe(false);
   world.simulator.world.state.jobs.get('103-0')!.disable = true;
-  await passes(world, 120);
-  await passes(world, 3 * 3600, { step: 3600 });
-  expect(await runEnds(world)).toMatch(/failed.*103-0/s);
+  expect(await runEnds(world)).toMatch(/failed.*103-0.*somebody disabled the job/s);
   expect(world.guest(103)?.node).toBe('ovh3');
   await passes(world, 120);
   await world.oscar.reads('Left to do after the outage of ovh2', 'The lost changes of 103 nutrition are kept on ovh2');
