@@ -4,8 +4,6 @@ import { MAX_GUESTS_PER_REQUEST } from '../../core/commands/guest-selection.ts';
 import { fail } from '../../core/failure.ts';
 import { numberGuests } from '../../core/text/say-once.ts';
 
-const LAST = Number.MAX_SAFE_INTEGER;
-
 /**
  * Selects the guests that ran on a node which is off, in the order in which Proxmox starts them. Proxmox tells neither
  * any more, so both come from monitoring. `notes` are for the plan.
@@ -17,7 +15,7 @@ export async function selectGuestsOfNode({ name, online }: Node, reader: Visible
   const own = (await reader.guests())
     .filter(({ node }) => node === name)
     .map((guest) => ({ ...remembered.get(guest.vmid), ...guest }))
-    .sort((a, b) => (a.startup ?? LAST) - (b.startup ?? LAST) || a.vmid - b.vmid);
+    .sort((a, b) => (a.startup ?? Infinity) - (b.startup ?? Infinity) || a.vmid - b.vmid);
   const wanted = own.filter(({ wasRunning }) => wasRunning !== false);
   const chosen = wanted.slice(0, MAX_GUESTS_PER_REQUEST);
   const stopped = own.filter(({ wasRunning }) => wasRunning === false);

@@ -141,7 +141,9 @@ describe('two nodes', { timeout: 120_000 }, () => {
 
     await world.simulator.plug('pve2');
     await letTimePass(world, 8, 2);
-    await alice.says(nextCommandOf(await alice.reads('Left to do', 'are kept on pve2')));
+    await alice.says(
+      nextCommandOf(await alice.reads('Left to do', '101 docker, 102 office, 104 pihole are kept on pve2')),
+    );
     // That can wait for Oscar.
     await alice.seesRequest('return pve2 to normal', 'Deletes the lost changes of 101 docker, 102 office, 104 pihole');
   });

@@ -38,7 +38,9 @@ export function reportNodeBack(
   const { startedAt } = outage;
   const wasLostWithoutFailover = outage.kind === 'node-lost' && outage.moved === 0;
   const wasBrief = wasLostWithoutFailover && !outage.confirmed;
-  if (outage.said === undefined && !wasBrief) reportNodeOutage(context, name, node, outage);
+  // A guest that was recovered since the last report has lost changes on the node too.
+  const hasLeft = outage.stillDown.some(({ vmid }) => (context.world.guests[vmid]?.node ?? name) !== name);
+  if ((outage.said === undefined || hasLeft) && !wasBrief) reportNodeOutage(context, name, node, outage);
   followEndangeredJobs(context, name, outage.rescue);
   if (!staysOpen) closeOutageOfCopies(context, name);
 
