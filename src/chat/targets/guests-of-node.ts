@@ -4,10 +4,7 @@ import { MAX_GUESTS_PER_REQUEST } from '../../core/commands/guest-selection.ts';
 import { fail } from '../../core/failure.ts';
 import { numberGuests } from '../../core/text/say-once.ts';
 
-/**
- * Selects the guests that ran on a node which is off, in the order in which Proxmox starts them. Proxmox tells neither
- * any more, so both come from monitoring. `notes` are for the plan.
- */
+/** Selects the guests that ran on a node which is off, in their start order. Only monitoring still knows either. */
 export async function selectGuestsOfNode({ name, online }: Node, reader: VisibleCluster, seen?: LastSeenCluster) {
   const what = `No guest of ${name} was started elsewhere`;
   if (online) fail('conflict', { what, why: `${name} is online`, next: `to empty it: {root}node drain ${name}` });

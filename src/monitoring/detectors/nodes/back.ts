@@ -40,7 +40,8 @@ export function reportNodeBack(
   const wasBrief = wasLostWithoutFailover && !outage.confirmed;
   // A guest that was recovered since the last report has lost changes on the node too.
   const hasLeft = outage.stillDown.some(({ vmid }) => (context.world.guests[vmid]?.node ?? name) !== name);
-  if ((outage.said === undefined || hasLeft) && !wasBrief) reportNodeOutage(context, name, node, outage);
+  if ((outage.said === undefined || (hasLeft && !wasBackBefore)) && !wasBrief)
+    reportNodeOutage(context, name, node, outage);
   followEndangeredJobs(context, name, outage.rescue);
   if (!staysOpen) closeOutageOfCopies(context, name);
 

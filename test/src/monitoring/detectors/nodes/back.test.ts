@@ -23,7 +23,7 @@ describe('a node is back', () => {
     ['and that guest is meant to be stopped', {}, failedMove({}, 'stopped'), 'resolved', 'node-back info'],
     ['and that guest is of another node', {}, failedMove({ from: 'ovh3' }), 'resolved', 'node-back info'],
   ])('%s', (_, more, service, alertState, kind) => {
-    const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
+    const outage = { kind: 'node-lost', startedAt: NOW - 600, stillDown: [], moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
     const node = { open: outage } as { open?: object; unsolved?: object };
     const services = service ? { 'ct:103': service } : {};
     const news = reportedBy((context) => reportNodeBack(context, 'ovh2', node as never, outage as never), { services });
@@ -38,7 +38,7 @@ describe('a node is back', () => {
     ['and a guest is down', {}, failedMove(), { stillDown: [], up: NOW }],
     ['with changes that only it has', { rescue: [{ job: '103-0' }] }, undefined, { rescue: [{ job: '103-0' }] }],
   ])('%s, and these facts go with it', (_, more, service, facts) => {
-    const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
+    const outage = { kind: 'node-lost', startedAt: NOW - 600, stillDown: [], moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
     const services = service ? { 'ct:103': service } : {};
     const news = reportedBy((context) => reportNodeBack(context, 'ovh2', { open: outage, cutSilent: true } as never, outage as never), { services });
     expect(news).toMatchObject([{ incident: 'node/ovh2', node: 'ovh2', at: NOW, startedAt: NOW - 600 }]);
@@ -55,7 +55,7 @@ describe('a node is back', () => {
     ['and had fallen silent without quorum', { moved: 0 }, { ...cutOff, cutSilent: true }, /is back/, undefined],
     ['and was never cut off', { moved: 0 }, {}, /is back/, undefined],
   ])('%s, which its words say', (_, more, node, text, stillDown) => {
-    const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
+    const outage = { kind: 'node-lost', startedAt: NOW - 600, stillDown: [], moved: 1, confirmed: true, said: 'x', rescue: [], ...more };
     const news = reportedBy((context) => reportNodeBack(context, 'ovh2', { ...node } as never, outage as never));
     expect(news).toMatchObject([{ text: expect.stringMatching(text), facts: { stillDown } }]);
   });
@@ -65,7 +65,15 @@ describe('a node is back', () => {
     [{ said: 'x' }, ['node-back goes-on']],
   ])('and its outage is posted first unless it was: %j', (more, said) => {
     const lists = { guests: [], stillDown: [], movedStopped: [], rescue: [] };
-    const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, ...lists, ...more };
+    const outage = {
+      kind: 'node-lost',
+      startedAt: NOW - 600,
+      stillDown: [],
+      moved: 1,
+      confirmed: true,
+      ...lists,
+      ...more,
+    };
     const news = reportedBy((context) => reportNodeBack(context, 'ovh2', {} as never, outage as never, true), {
       nodes: {},
       jobs: {},
@@ -81,7 +89,15 @@ describe('a node is back', () => {
   });
 
   test('and its last guest runs only later, so the alert ends with the time of its return', () => {
-    const outage = { kind: 'node-lost', startedAt: NOW - 600, moved: 1, confirmed: true, said: 'x', rescue: [] };
+    const outage = {
+      kind: 'node-lost',
+      startedAt: NOW - 600,
+      stillDown: [],
+      moved: 1,
+      confirmed: true,
+      said: 'x',
+      rescue: [],
+    };
     const node = { unsolved: outage, backAt: NOW - 300 };
     const news = reportedBy((context) => reportNodeBack(context, 'ovh2', node as never, outage as never));
     expect([alertStateAfter(news), news[0]?.at]).toEqual(['resolved', NOW - 300]);
