@@ -43,7 +43,8 @@ export function incidentOffers(
     const movesHome = moveHomeOffers(incident, scene.now, scene.nodeOfGuest).filter(
       (offer) => !judge || judge(offer) === 'stands',
     );
-    return [...lostChangesOffers(incident), ...movesHome, ...outageLogOffers(incident)].filter(isAvailable);
+    const offers = [...lostChangesOffers(incident), ...movesHome, ...outageLogOffers(incident)];
+    return withProminentNextStep(offers.filter(isAvailable));
   }
 
   const { id, acknowledged, snoozed } = incident;
@@ -64,7 +65,18 @@ export function incidentOffers(
   if (!acknowledged) offers.push({ label: ACKNOWLEDGE_LABEL, command: 'alert ack', options: { id } });
   const isSnoozed = snoozed && snoozed.until > scene.now;
   if (!isSnoozed) offers.push(...inDetailsIf(isOutage, snoozeOffers(id)));
-  return [...offers, ...inDetailsIf(hasNextStep, expectedOffers(incident))].filter(isAvailable);
+  return withProminentNextStep([...offers, ...inDetailsIf(hasNextStep, expectedOffers(incident))].filter(isAvailable));
+}
+
+/** The request for a node's guests gets the colour, unless a step comes before it. Buttons for many guests' files give way. */
+function withProminentNextStep(offers: readonly CommandOffer[]): readonly CommandOffer[] {
+  const next = offers.find(({ command, style }) => style !== undefined || /recover$|^node return$/.test(command));
+  const restores = offers.filter(({ command }) => command === 'file restore');
+  return offers.flatMap((offer) =>
+    offer === next
+      ? { style: 'primary', ...offer }
+      : inDetailsIf(restores.length > 1 && restores.includes(offer), [offer]),
+  );
 }
 
 const isAboutOutage = ({ key, kind }: Incident): boolean =>
@@ -86,7 +98,9 @@ function outageLogOffers({ kind, news, openedAt }: Incident): readonly CommandOf
 }
 
 export function offersFromDetectors(open: readonly News[]): readonly CommandOffer[] {
-  return distinctOffers(open.flatMap(({ offers = [] }) => offers)).slice(0, MAX_BUTTONS);
+  const all = distinctOffers(open.flatMap(({ offers = [] }) => offers));
+  // The last button after an outage is the one that ends it.
+  return open.some(({ kind }) => kind === 'failover-cleanup') ? all : all.slice(0, MAX_BUTTONS);
 }
 
 export function offersToFix(incident: Incident, judge?: JudgeOffer): readonly CommandOffer[] {

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
 import { OPS } from '../../../support/fakes/bot-world.ts';
-import { finishRun, letTimePass, openSmallSite } from '../../../support/fakes/small-site.ts';
+import { finishRun, letTimePass, openSmallSite, type Platform } from '../../../support/fakes/small-site.ts';
 import { visibleText as drawnOnDiscord } from '../../../support/platforms/discord-text.ts';
 import { visibleText as drawnOnSlack } from '../../../support/platforms/slack-text.ts';
+import { IS_FULL_RUN } from '../../../support/setup/extent.ts';
 
-test.each(['Slack', 'Discord'] as const)(
+test.each<Platform>(IS_FULL_RUN ? ['Slack', 'Discord'] : ['Discord'])(
   'on %s, the card of an outage shows its next step, and has the ways to be left alone behind Details',
   async (platform) => {
     const { world, discord, alice } = await openSmallSite('two-nodes', platform);
