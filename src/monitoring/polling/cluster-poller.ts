@@ -145,6 +145,7 @@ export class ClusterPoller {
     const firstAnswer = await this.#connection.observe(CLUSTER_STATUS_PATH);
     await this.#missingNodes.askIfAnyMissing(firstAnswer);
     await this.#readAheadIfNodeLeft(firstAnswer);
+    await this.#readAheadIfNodeReturned(firstAnswer);
     const before = this.#known.nodes;
     const answer = await this.#processAnswer(firstAnswer);
     const { nodes } = this.#known;
@@ -167,12 +168,21 @@ export class ClusterPoller {
     await this.#askAll(paths.map((path) => ({ endpoint: path })));
   }
 
+  /** The answer that lists a node again ends its outage, which has to know the guests that were recovered last. */
+  async #readAheadIfNodeReturned({ endpoint, status, data, via }: Observation): Promise<void> {
+    if (endpoint !== CLUSTER_STATUS_PATH || status !== 200 || this.#late.isUnderWay('/cluster/resources')) return;
+    const outages = memoryOf(this.#memory.loaded.parts, haDetector).nodes;
+    const hasLeftGuests = (name: string) => this.#known.nodes[name] === false && outages[name]?.open?.stillDown.length;
+    if (!readClusterStatus(data).nodes.some(({ name, online }) => online && hasLeftGuests(name))) return;
+    await this.#late.inOrder([['/cluster/resources', () => this.#readLastMoves(via, onlineNodes(this.#known.nodes))]]);
+  }
+
   /** A node that had quorum at the last poll knows every migration since the last list, even if it has none now. */
-  async #readLastMoves(via: string, left: readonly string[]): Promise<void> {
+  async #readLastMoves(via: string, to: readonly string[]): Promise<void> {
     const isRecent = this.#parts.clock.now() - this.counts.seenAt <= toMs(NO_RECOVERY_WITHIN);
     if (!isRecent || !this.#known.nodes[via] || this.#memory.loaded.quorate[via] === false) return;
     const list = await this.#connection.observe('/cluster/resources');
-    if (list.status === 200 && list.via === via && !this.#ended) await this.#memory.seeMoves(list, left);
+    if (list.status === 200 && list.via === via && !this.#ended) await this.#memory.seeMoves(list, to);
   }
 
   async #pollDueQuestions(): Promise<void> {
