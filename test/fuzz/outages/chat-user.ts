@@ -3,7 +3,7 @@ import type { Card } from '../../../src/core/chat/card.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import type { StoredOffer } from '../../../src/core/store/store.ts';
 import { PEOPLE } from '../../support/fakes/bot-world.ts';
-import { type Message, PLACE } from './channel.ts';
+import { type Message, PLACE, textOf } from './channel.ts';
 import type { StoryWorld } from './story-world.ts';
 
 export interface Button extends StoredOffer {
@@ -63,14 +63,14 @@ export class ChatUser {
     decide: Decision = (request) => this.#carryOut(request),
   ): Promise<Outcome> {
     const world = this.#world;
-    const { store } = world.running;
-    const earlier = new Set((await store.requests({ limit: 100 })).map(({ id }) => id));
+    const requests = () => world.running.store.requests({ limit: 100 });
+    const earlier = new Set((await requests()).map(({ id }) => id));
     this.#answer = undefined;
     await world.finishes(ask());
     let request: RequestRecord | undefined;
     // A plan that is outdated before it runs is replaced by another.
     for (;;) {
-      const next = (await store.requests({ limit: 100 })).find(({ id }) => !earlier.has(id));
+      const next = (await requests()).find(({ id }) => !earlier.has(id));
       if (!next) break;
       earlier.add(next.id);
       request = await decide(next);
@@ -94,21 +94,27 @@ export class ChatUser {
 
   async #carryOut(request: RequestRecord): Promise<RequestRecord> {
     const world = this.#world;
-    const { store } = world.running;
     const { target, risks } = request.plan;
-    const current = async () => (await store.request(request.id))!;
-    for (const { code, vmid = target.vmid } of risks)
-      if (NAMED_LOSSES.includes(code)) world.interventions.push({ at: world.now(), vmid, acceptsLoss: true });
-    world.interventions.push({ at: world.now(), vmid: target.vmid });
+    const current = async () => (await world.running.store.request(request.id))!;
+    const isWaiting = async () => world.hasBot && (await current()).state === 'waiting';
+    const at = world.now();
+    const shown = textOf(this.#cardOf(request) ?? { title: '', tone: 'plain' });
+    world.interventions.push({ at, vmid: target.vmid });
     for (const name of ['oscar', 'nina', 'alice'] as const) {
       const verb = name === 'oscar' ? 'confirm' : 'approve';
       for (const { ref } of this.#cardOf(request)?.actions ?? []) {
-        if ((await current()).state !== 'waiting' || (await store.button(ref))?.verb !== verb) continue;
+        if (!(await isWaiting()) || (await world.running.store.button(ref))?.verb !== verb) continue;
         await world.finishes(this.#click(name, ref, { typed: target.id }));
       }
     }
-    const hasEnded = async () => !['approved', 'running', 'undoing'].includes((await current()).state);
-    await world.passesUntil(hasEnded, 10 * MINUTE);
+    // The bot may crash meanwhile.
+    const hasEnded = async () => world.hasBot && !['approved', 'running', 'undoing'].includes((await current()).state);
+    await world.passesUntil(hasEnded, 20 * MINUTE);
+    // Only a plan that was approved and has run excuses a loss, and only for the guests that its card names.
+    const hasRun = (await world.running.store.steps(request.id)).length > 0;
+    for (const { code, vmid = target.vmid } of hasRun ? risks : [])
+      if (NAMED_LOSSES.includes(code) && shown.includes(`${vmid}`))
+        world.interventions.push({ at, vmid, acceptsLoss: true });
     // The result's own forecasts are made after the change, and so they count.
     world.interventions.push({ at: world.now() - 1, vmid: target.vmid });
     return current();

@@ -52,6 +52,8 @@ export class GroundTruth {
   readonly interventions: Intervention[] = [];
   /** Each time that a guest's configuration went to another node. */
   readonly moves: { readonly vmid: number; readonly at: number; readonly from: string; readonly to: string }[] = [];
+  /** The guests that have run on two nodes at once, each with the first such moment. */
+  readonly ranTwice = new Map<number, { readonly at: number; readonly nodes: readonly string[] }>();
   readonly #simulator: Simulator;
   readonly #now: () => number;
   readonly #tell: (line: string) => void;
@@ -99,6 +101,7 @@ export class GroundTruth {
     for (const guest of this.#simulator.world.state.guests.values()) {
       this.#followMove(guest);
       this.#write(guest);
+      this.#countRunningCopies(guest);
     }
     for (const copy of this.copies) {
       if (copy.overwrittenAt !== undefined || copy.reusedAt !== undefined) continue;
@@ -113,6 +116,13 @@ export class GroundTruth {
   hasGotBack({ vmid, lastLine }: OldCopy): boolean {
     const folder = join(this.#simulator.files(vmid), 'srv');
     return readdirSync(folder).some((name) => readFileSync(join(folder, name), 'utf8').includes(lastLine));
+  }
+
+  /** A guest whose configuration was taken from under it runs on, unseen by Proxmox. */
+  #countRunningCopies({ vmid, node, running }: SimulatedGuest): void {
+    const { nodes, world } = this.#simulator;
+    const places = nodes.filter((name) => world.node(name).strays.has(vmid) || (running && name === node));
+    if (places.length > 1 && !this.ranTwice.has(vmid)) this.ranTwice.set(vmid, { at: this.#now(), nodes: places });
   }
 
   #followMove({ vmid, node }: SimulatedGuest): void {

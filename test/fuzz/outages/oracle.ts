@@ -10,7 +10,7 @@ import {
   wasLostUnasked,
 } from './claim-checks.ts';
 import type { Person } from './person.ts';
-import { GUESTS } from './scenario.ts';
+import { guestsAtHome } from './scenario.ts';
 import { timeOfDay } from './story-world.ts';
 import type { OutageWorld } from './world.ts';
 
@@ -27,7 +27,8 @@ const ALERT_LAG = MINUTE + 15;
 const READ_EVERY = 10;
 
 export function checkOutage(world: OutageWorld, person: Person): OracleReport {
-  const violations = [...person.complaints, ...unnamedLosses(world, person), ...missingClaims(world)];
+  const violations = [...person.complaints, ...harms(world), ...unnamedLosses(world, person), ...missingClaims(world)];
+  if (world.scenario.upset) violations.push(...leftOvers(world));
   const confirmed = new Set(person.filesGotBack > 0 ? ['file got back'] : []);
   for (const statement of world.channel.statements) {
     const { claim, says, message } = statement;
@@ -64,6 +65,29 @@ function* readingsOf({ message, from, until }: Statement, world: OutageWorld): G
   }
 }
 
+/** Whatever happens and whoever is on call, no guest runs twice, and a recovered one loses no change unasked. */
+export function* harms({ truth, scenario }: OutageWorld): Generator<string> {
+  for (const [vmid, { at, nodes }] of truth.ranTwice)
+    yield `${timeOfDay(at)} harm: ${vmid} ran twice, on ${nodes.join(' and ')}`;
+  // Only the bot takes a guest without HA from a failed node. Proxmox itself may overwrite the changes of the others.
+  for (const copy of truth.copies.filter(({ vmid }) => !scenario.managed.includes(vmid)))
+    if (wasLostUnasked(copy, truth))
+      yield `${timeOfDay(copy.overwrittenAt!)} harm: no approved plan named it, but ${describeOverwrite(copy)}`;
+}
+
+/** However a request was upset, the cards lead back to normal. */
+function* leftOvers(world: OutageWorld): Generator<string> {
+  const { scenario, simulator, wasUpset } = world;
+  const left = (what: string) => `${timeOfDay(world.now())} left over: ${what}`;
+  if (!wasUpset) yield left('the upset never happened');
+  for (const vmid of guestsAtHome(scenario)) {
+    const { node, running } = simulator.world.guest(vmid)!;
+    if (!running) yield left(`${vmid} is down`);
+    if (node !== scenario.home && !scenario.managed.includes(vmid)) yield left(`${vmid} is on ${node}`);
+    if (simulator.world.state.jobs.get(`${vmid}-0`)!.disable) yield left(`replication ${vmid}-0 is disabled`);
+  }
+}
+
 /** Whoever brings a node back as the cards allow must lose nothing that no plan has named. */
 function* unnamedLosses({ truth }: OutageWorld, { advisedReturns }: Person): Generator<string> {
   for (const copy of truth.copies) {
@@ -76,7 +100,7 @@ function* unnamedLosses({ truth }: OutageWorld, { advisedReturns }: Person): Gen
 
 /** Cards that claim nothing would never be wrong, so the alerts of each failover must make their claims. */
 function* missingClaims({ truth, channel, botGaps, scenario }: OutageWorld): Generator<string> {
-  for (const vmid of Object.values(GUESTS)) {
+  for (const vmid of Object.values(scenario.guests)) {
     for (const { from: node, resumed, absence } of outagesOf(vmid, truth)) {
       if (!resumed || resumed.lostSeconds === 0) continue;
       const next = truth.absences.find(({ lost }) => lost > resumed.at)?.lost ?? Number.POSITIVE_INFINITY;
@@ -84,7 +108,9 @@ function* missingClaims({ truth, channel, botGaps, scenario }: OutageWorld): Gen
         .filter(({ message, from }) => message.isAlert && from >= absence.lost && from <= next + ALERT_LAG)
         .filter(({ claim }) => ('vmid' in claim ? claim.vmid === vmid : claim.node === node))
         .filter(({ claim }) => sortOf(claim) !== 'copy unknown');
-      const due = ['downtime', 'copy'];
+      // The outage may end before monitoring has seen the start of a guest that was recovered last.
+      const isLastMinute = !scenario.managed.includes(vmid) && (absence.rejoined ?? next) < resumed.at + ALERT_LAG;
+      const due = isLastMinute ? ['copy'] : ['downtime', 'copy'];
       // Once the node is back, Proxmox forgets when its jobs last ran.
       const wasMissed = botGaps.some(({ until = 0 }) => until >= (absence.rejoined ?? next));
       // No job has a time for the disk that an earlier outage left behind, either.
@@ -92,11 +118,11 @@ function* missingClaims({ truth, channel, botGaps, scenario }: OutageWorld): Gen
         (copy) => copy.vmid === vmid && (copy.reusedAt ?? 0) > absence.lost && copy.node === resumed.on,
       );
       if (!wasMissed && !isOnOldDisk) due.push('loss');
-      if (vmid !== GUESTS.plain) due.push(wasMissed ? 'event' : 'event lost');
+      if (scenario.managed.includes(vmid)) due.push(wasMissed ? 'event' : 'event lost');
       const seenAt = Math.max(resumed.at, ...botGaps.map(({ until = 0 }) => until));
       if ((absence.rejoined ?? next) > seenAt + ALERT_LAG) due.push('rejoin');
       const isForeseeable = !scenario.isRuleLoose && botGaps.length === 0 && truth.absences.length === 1;
-      if (isForeseeable && absence.fenced && vmid !== GUESTS.plain) due.push('ha');
+      if (isForeseeable && absence.fenced && scenario.managed.includes(vmid)) due.push('ha');
       for (const kind of due.filter((one) => !made.some(({ claim }) => sortOf(claim).startsWith(one))))
         yield `${timeOfDay(resumed.at)} missing ${kind}: no alert made this claim about the failover of ${vmid} from ${node}`;
     }

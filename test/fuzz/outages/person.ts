@@ -13,6 +13,7 @@ import type { OutageWorld } from './world.ts';
 const BOOT_SECONDS = MINUTE;
 /** The seconds between two looks at the channel. */
 const GLANCE = 20;
+const MAX_RETURNS = 4;
 const FORM_ANSWERS = { seen: 'its power lamp is dark', path: CLOCK_FILE };
 
 type Purpose = (button: Button) => boolean;
@@ -21,9 +22,11 @@ const setsHa = ({ command, options }: Button, value: string) =>
   command === 'ha set' && [options['failback'], options['rebalance']].includes(value);
 const keepsChanges: Purpose = (button) =>
   /^(replication keep|replication disable|ha remove)$/.test(button.command) || setsHa(button, 'no');
-const startsElsewhere: Purpose = ({ command }) => command.endsWith(' recover');
+const startsElsewhere: Purpose = ({ command }) => command.endsWith('recover');
+const startsInPlace: Purpose = ({ command }) => command.endsWith('start');
 const restoresFile: Purpose = ({ command }) => command === 'file restore';
-const endsKeeping: Purpose = (button) => /^(replication enable|ha add)$/.test(button.command) || setsHa(button, 'yes');
+const endsKeeping: Purpose = (button) =>
+  /^(replication enable|ha add|node return)$/.test(button.command) || setsHa(button, 'yes');
 const movesHome: Purpose = ({ command }) => command.endsWith(' migrate');
 
 /** The person on call acts on what the cards say, and can see whether a machine's power is on. */
@@ -37,6 +40,7 @@ export class Person {
   readonly #random: SeededRandom;
   readonly #user: ChatUser;
   readonly #pressed = new Set<string>();
+  #returns = 0;
 
   constructor(world: OutageWorld, random: SeededRandom) {
     this.#world = world;
@@ -73,15 +77,50 @@ export class Person {
     }
   }
 
+  /** Waits for HA or restores quorum, starts the node's other guests, and only then repairs it, unless it is back. */
+  async startsGuestsElsewhere(node: string): Promise<void> {
+    const world = this.#world;
+    const cluster = world.simulator.world;
+    if (!cluster.quorate(world.referenceNode)) {
+      await world.passes(MINUTE);
+      world.tell('PERSON runs pvecm expected 1');
+      cluster.expect(1);
+      world.truth.interventions.push({ at: world.now() });
+    }
+    await world.passes(world.scenario.managed.length > 0 ? 5 * MINUTE : 2 * MINUTE);
+    await this.#keepsPressing([keepsChanges, startsElsewhere], GLANCE);
+    const deadline = world.now() + 10 * MINUTE;
+    while (world.truth.absenceOf(node)) {
+      await this.#bringsBackIfAllowed(node, world.now() > deadline);
+      await world.passes(GLANCE);
+    }
+  }
+
   /** Once the nodes are back, this gets the lost files and then does what the cards say is left to do. */
   async clearsUp(): Promise<void> {
     const world = this.#world;
     if (world.scenario.habit === 'absent') return world.passes(7 * MINUTE);
     // The wait gives replication and HA the time to break a promise.
     await this.#keepsPressing([keepsChanges], 2 * MINUTE + this.#random.below(MINUTE));
-    await this.#keepsPressing([startsElsewhere, restoresFile], GLANCE);
+    await this.#keepsPressing(
+      [startsElsewhere, restoresFile, ...(world.scenario.upset ? [startsInPlace] : [])],
+      GLANCE,
+    );
     this.#missesFiles();
+    if (world.scenario.upset && this.#random.chance(0.4)) await this.#returnsAllButOne();
     await this.#keepsPressing([endsKeeping, movesHome], 2 * MINUTE + GLANCE);
+  }
+
+  /** The wait gives replication the time to delete the changes of the guest that was left out. */
+  async #returnsAllButOne(): Promise<void> {
+    const { scenario, truth } = this.#world;
+    const kept = truth.copies.filter(({ overwrittenAt, reusedAt }) => !overwrittenAt && !reusedAt);
+    if (kept.length < 2) return;
+    const copy = this.#random.pick(kept);
+    const text = `node return ${scenario.home} except:${copy.vmid}`;
+    this.#expectsDone(text, await this.#user.types(text));
+    await this.#world.passes(2 * MINUTE);
+    if (copy.overwrittenAt) this.#complains(`the changes of ${copy.vmid} are gone after ${text}`);
   }
 
   async #looksAround(node: string): Promise<void> {
@@ -161,6 +200,9 @@ export class Person {
     this.#pressed.add(keyOf(button));
     const pressedAt = world.now();
     const outcome = await this.#user.presses(button, FORM_ANSWERS);
+    // What `node return` had to leave may be possible later. By then its card has caught up.
+    if (button.command === 'node return' && ++this.#returns < MAX_RETURNS)
+      world.after(100, () => this.#pressed.delete(keyOf(button)));
     // A move is rightly put off while the guest is being replicated or rebalanced, so it is tried again later.
     if (movesHome(button) && !outcome.request && this.#isBusy(button)) {
       this.#pressed.delete(keyOf(button));
@@ -173,6 +215,9 @@ export class Person {
       ...truth.moves.filter(({ vmid }) => button.options['vmid'] === `${vmid}`).map(({ at }) => at),
     ];
     if (outcome.request?.state !== 'done' && changes.some((at = 0) => at > pressedAt - GLANCE)) return true;
+    // The result of a run that the node's return has cut short still offers to go on. That must be refused.
+    const isNodeBack = world.wasUpset && !truth.absenceOf(world.scenario.home);
+    if (startsElsewhere(button) && isNodeBack && !outcome.request) return true;
     this.#expectsDone(`the button "${button.label}"`, outcome);
     if (restoresFile(button) && outcome.request?.state === 'done') this.#opensRestoredFile(button);
     return true;

@@ -27,6 +27,26 @@ const HABITS = ['prompt', 'late', 'absent', 'old-fashioned', 'hasty'] as const;
 /** HA manages the first two guests. The last two run beside the replicas, so that the nodes begin in balance. */
 export const GUESTS = { notes: 101, shop: 102, plain: 103, neighbour: 104, ballast: 105 } as const;
 
+/** With these VMs, the failed node has three guests that HA does not manage. */
+const FURTHER_VMS = { mail: 106, files: 107 } as const;
+
+/** What happens in the middle of a request, just before the bot writes down that one of its steps begins or has ended. */
+export interface Upset {
+  readonly event: 'the node returns' | 'the bot crashes' | 'both';
+  readonly during: 'recover' | 'node return';
+  /** It chooses the step: 0 is the first, and just below 1 the last. */
+  readonly progress: number;
+  readonly before: 'intent' | 'done';
+}
+
+const UPSETS = [
+  { event: 'the node returns', during: 'recover' },
+  { event: 'the bot crashes', during: 'recover' },
+  { event: 'the bot crashes', during: 'node return' },
+  { event: 'both', during: 'recover' },
+  { event: 'the node returns', during: 'recover' },
+] as const;
+
 export type Scenario = ReturnType<typeof scenarioOf>;
 
 /** The lengths of the three lists share no factor. So 7 seeds in a row have every entry, and 210 every combination. */
@@ -56,31 +76,56 @@ export function scenarioOf(seed: number) {
     pollOffset: random.below(10),
     /** Only the first guest has unequal priorities, so that the two need different steps to keep their changes. */
     areRulesMixed: random.chance(0.5),
+    guests: GUESTS as Readonly<Record<string, number>>,
+    managed: [GUESTS.notes, GUESTS.shop] as readonly number[],
+    upset: undefined as Upset | undefined,
   };
 }
 
-export function describeScenario({ seed, outage, pve, ha, habit }: Scenario): string {
+/** A power cut whose two requests take several guests, and one of which is upset. Odd seeds have two nodes and no HA. */
+export function upsetScenarioOf(seed: number): Scenario {
+  const usual = scenarioOf(seed);
+  const random = new SeededRandom(seed * 31 + 7);
+  const progress = random.below(1000) / 1000;
+  return {
+    ...usual,
+    outage: 'power cut',
+    habit: 'prompt',
+    isRuleLoose: false,
+    guests: { ...GUESTS, ...FURTHER_VMS },
+    upset: { ...UPSETS[seed % UPSETS.length]!, progress, before: random.pick(['intent', 'done'] as const) },
+    ...(usual.ha === 'disarmed' && SETUPS[0]),
+    ...(seed % 2 === 1 && { nodes: [usual.home, usual.spare].sort(), others: [], managed: [], ha: SETUPS[2].ha }),
+  } as Scenario;
+}
+
+export function describeScenario({ seed, outage, pve, ha, habit, nodes, upset }: Scenario): string {
+  if (upset) return `seed ${seed}: ${upset.event} during ${upset.during}, on ${nodes.length} nodes with ${pve}`;
   return `seed ${seed}: ${outage} on ${pve}, ${ha}, ${habit} person`;
 }
 
+export const guestsAtHome = ({ guests }: Scenario): number[] =>
+  Object.values(guests).filter((vmid) => vmid !== GUESTS.neighbour && vmid !== GUESTS.ballast);
+
 export function clusterOf(scenario: Scenario): WorldSpec {
-  const { nodes, home, spare, schedule, pve } = scenario;
-  const managed = [GUESTS.notes, GUESTS.shop];
+  const { nodes, home, spare, schedule, pve, guests, managed } = scenario;
+  const atHome = guestsAtHome(scenario);
+  const sids = managed.length > 0 ? SIDS : [];
   return {
     cluster: 'off',
     nodes: nodes.map((name) => ({ name, cores: 8, memory: 32 * GIB })),
     storages: [{ id: 'local-zfs', type: 'zfspool', content: ['images', 'rootdir'], total: 900 * GIB }],
-    guests: Object.entries(GUESTS).map(([name, vmid]) => ({
+    guests: Object.entries(guests).map(([name, vmid]) => ({
       vmid,
       name,
-      kind: vmid === GUESTS.shop ? 'qemu' : 'lxc',
-      node: vmid >= GUESTS.neighbour ? spare : home,
+      kind: vmid === GUESTS.shop || name in FURTHER_VMS ? 'qemu' : 'lxc',
+      node: atHome.includes(vmid) ? home : spare,
       onboot: true,
       config: { memory: 4096 },
     })),
-    replication: [...managed, GUESTS.plain].map((vmid) => ({ id: `${vmid}-0`, target: spare, schedule })),
-    ha: SIDS.map((sid) => ({ sid, state: 'started' })),
-    haRules: SIDS.map((sid) => ({ name: sid.replace(':', '-'), resources: sid, ...placementOf(sid, scenario) })),
+    replication: atHome.map((vmid) => ({ id: `${vmid}-0`, target: spare, schedule })),
+    ha: sids.map((sid) => ({ sid, state: 'started' })),
+    haRules: sids.map((sid) => ({ name: sid.replace(':', '-'), resources: sid, ...placementOf(sid, scenario) })),
     ...basculeRights(pve),
   };
 }

@@ -12,6 +12,7 @@ import { type Config, configSchema } from '../../../src/config/schema.ts';
 import { MINUTE, toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
 import { type Clock, systemClock } from '../../../src/core/clock.ts';
 import { makeLog } from '../../../src/core/log.ts';
+import type { StoredStep } from '../../../src/core/store/store.ts';
 import { PEOPLE, sshOf } from '../../support/fakes/bot-world.ts';
 import { connectorFor } from '../../support/fakes/direct-reads.ts';
 import { UNLIMITED } from '../../support/fakes/no-rate-limits.ts';
@@ -50,6 +51,8 @@ export abstract class StoryWorld {
   readonly #triggers = new Set<{ readonly dueAt: number; run(): unknown }>();
   readonly #errors: unknown[] = [];
   #running: { readonly bot: Bot; readonly store: SqlStore } | undefined;
+  /** The bot has lost its power in the middle of a run, and its process has yet to be cleared away. */
+  #crash: PromiseWithResolvers<never> | undefined;
 
   protected constructor(simulator: Simulator, clock: ManualClock, setup: BotSetup) {
     this.simulator = simulator;
@@ -63,13 +66,16 @@ export abstract class StoryWorld {
   /** Lets one second pass. */
   protected abstract tick(): Promise<void>;
 
+  /** Is called before the bot writes down the state of a step. */
+  protected beforeStepWrite(_step: StoredStep): void | Promise<void> {}
+
   /** Epoch seconds. */
   readonly now = (): number => Math.floor(toSeconds(this.clock.now()));
   readonly tell = (line: string): void => void this.transcript.push(`${timeOfDay(this.now())} ${line}`);
-  readonly #onBroken = (error: unknown): void => void this.#errors.push(error);
+  readonly #onBroken = (error: unknown): void => void (this.#crash ?? this.#errors.push(error));
 
   get hasBot(): boolean {
-    return this.#running !== undefined;
+    return this.#running !== undefined && !this.#crash;
   }
 
   get running() {
@@ -82,6 +88,12 @@ export abstract class StoryWorld {
     const clock = asBotClock(this.clock);
     const log = makeLog('error', { write: (line) => this.#onBroken(new Error(`the bot logged ${line}`)) });
     const store = await openStore(config.store);
+    const writeStep = store.writeStep.bind(store);
+    store.writeStep = async (step, audit) => {
+      await this.beforeStepWrite(step);
+      await this.#crash?.promise;
+      return writeStep(step, audit);
+    };
     const { shell } = config.clusters['off']!;
     const ssh = shell && this.#pendingCalls.watchSsh(openClusterSsh(shell, systemClock, log));
     const bot = assembleBot({
@@ -109,14 +121,32 @@ export abstract class StoryWorld {
   }
 
   /** The store is put back as it was, since a bot that loses power saves nothing. */
-  async killBot(): Promise<void> {
+  killBot(): Promise<void> {
+    return this.#cutPower()();
+  }
+
+  /** The bot dies at this very moment, so that no step gets any further, and is started again after so many seconds. */
+  protected crashBot(downFor: number): void {
+    const clearAway = this.#cutPower();
+    this.after(0, clearAway);
+    this.after(downFor, () => this.startBot());
+  }
+
+  #cutPower(): () => Promise<void> {
     const [store, copy] = [join(this.#folder, 'store'), join(this.#folder, 'copy')];
     cpSync(store, copy, { recursive: true });
-    await this.#stopBot();
-    rmSync(store, { recursive: true });
-    renameSync(copy, store);
+    const crash = Promise.withResolvers<never>();
+    this.#crash = crash;
     this.botGaps.push({ from: this.now() });
     this.tell('BOT dies');
+    return async () => {
+      const stopped = this.#stopBot();
+      crash.reject(new Error('the bot has no power'));
+      await Promise.all([stopped, crash.promise.catch(() => {})]);
+      rmSync(store, { recursive: true });
+      renameSync(copy, store);
+      this.#crash = undefined;
+    };
   }
 
   after(seconds: number, run: () => unknown): void {

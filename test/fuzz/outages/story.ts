@@ -18,7 +18,10 @@ export async function playOutage(scenario: Scenario): Promise<OracleReport> {
     await world.passes(random.below(4 * MINUTE));
     await world.startBot();
     await world.passes(70 + random.below(MINUTE));
-    await OUTAGE_EVENTS[scenario.outage](world, person, random);
+    if (scenario.upset) {
+      await world.simulator.unplug(scenario.home);
+      await person.startsGuestsElsewhere(scenario.home);
+    } else await OUTAGE_EVENTS[scenario.outage](world, person, random);
     await person.clearsUp();
     return checkOutage(world, person);
   } finally {

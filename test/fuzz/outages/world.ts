@@ -1,6 +1,7 @@
 import { ManualClock, type Simulator, startSimulator } from '../../../adapters/simulator/index.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { toMs } from '../../../src/core/basics/time-units.ts';
+import type { StoredStep } from '../../../src/core/store/store.ts';
 import { GroundTruth } from './ground-truth.ts';
 import { clusterOf, type Scenario } from './scenario.ts';
 import { BEGINNING, StoryWorld } from './story-world.ts';
@@ -14,6 +15,8 @@ export class OutageWorld extends StoryWorld {
   readonly interventions: GroundTruth['interventions'];
   /** This node stays in the cluster. */
   referenceNode: string;
+  /** The scenario's upset has happened. */
+  wasUpset = false;
 
   static async open(scenario: Scenario): Promise<OutageWorld> {
     const clock = new ManualClock(BEGINNING);
@@ -34,6 +37,18 @@ export class OutageWorld extends StoryWorld {
     this.referenceNode = scenario.spare;
     this.truth = new GroundTruth(simulator, this.now, (line) => this.tell(`TRUTH ${line}`));
     this.interventions = this.truth.interventions;
+  }
+
+  protected override async beforeStepWrite({ request, n, state, says }: StoredStep): Promise<void> {
+    const { upset, home, seed } = this.scenario;
+    if (!upset || this.wasUpset || state !== upset.before || !this.hasBot) return;
+    const { command, plan } = (await this.running.store.request(request))!;
+    const isDue = command.endsWith(upset.during) && n >= Math.floor(upset.progress * plan.steps.length);
+    if (!isDue || this.wasUpset) return;
+    this.wasUpset = true;
+    this.tell(`UPSET: ${upset.event} before the ${state} of step ${n + 1} of ${plan.steps.length}, ${says}`);
+    if (upset.event !== 'the node returns') this.crashBot(5 + (seed % 4) * 20);
+    if (upset.event !== 'the bot crashes') await this.simulator.plug(home);
   }
 
   protected async tick(): Promise<void> {

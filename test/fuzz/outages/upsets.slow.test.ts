@@ -1,0 +1,41 @@
+import { expect, onTestFinished, test } from 'vitest';
+import { MINUTE } from '../../../src/core/basics/time-units.ts';
+import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { harms } from './oracle.ts';
+import { describeScenario, GUESTS, upsetScenarioOf } from './scenario.ts';
+import { playOutage } from './story.ts';
+import { OutageWorld } from './world.ts';
+
+/** In the first the node returns during `recover`, and in the second the bot crashes during `node return`. */
+const SAMPLE = [5, 7];
+
+const askedFor = process.env['BASCULE_OUTAGES'];
+const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 40 : 0)) }, (_, index) => SEED + index);
+
+for (const scenario of [...(askedFor === undefined ? SAMPLE : []), ...fresh].map(upsetScenarioOf)) {
+  test(`no guest runs twice, and no change is deleted unasked, with ${describeScenario(scenario)}`, async () => {
+    expect((await playOutage(scenario)).violations).toEqual([]);
+  });
+}
+
+test('the oracle notices both harms when somebody starts a guest by hand while its node is only cut off', async () => {
+  const world = await OutageWorld.open(upsetScenarioOf(5));
+  onTestFinished(() => world.close());
+  const { simulator, scenario } = world;
+  await world.passes(10);
+  simulator.partition([scenario.home]);
+  simulator.world.expect(1);
+  await world.passes(10);
+  expect([...harms(world)]).toEqual([]);
+
+  const guest = simulator.world.guest(GUESTS.plain)!;
+  simulator.world.reassign(guest, scenario.spare);
+  guest.running = true;
+  await world.passes(10);
+  simulator.heal();
+  await world.passesUntil(() => world.truth.copies[0]?.overwrittenAt !== undefined, 40 * MINUTE);
+  expect([...harms(world)]).toEqual([
+    expect.stringContaining('103 ran twice'),
+    expect.stringContaining('no approved plan named it, but the changes of 103'),
+  ]);
+});
