@@ -57,18 +57,25 @@ const worstNightSteps = ({ world }: Simulator, audit: Audit): readonly GuideStep
     happened: () => !world.node('pve2').powered && world.quorate('pve1'),
   },
   {
-    title: 'Press Start 101 elsewhere',
+    title: 'Press Start guests of pve2 elsewhere',
     about: 'Say how you know that pve2 is off. Approve it as Oscar.',
     person: 'alice',
-    press: 'Start 101 elsewhere',
+    press: 'Start guests of pve2 elsewhere',
     happened: () => audit.has('done', 'vm recover'),
   },
   returnStep(world, 'pve2'),
+  {
+    title: 'Press Return pve2 to normal',
+    about: 'The plan says whose lost changes it deletes. Approve it as Oscar.',
+    person: 'alice',
+    press: 'Return pve2 to normal',
+    happened: () => audit.has('done', 'node return'),
+  },
 ];
 
 const returnStep = (world: Simulator['world'], node: string): GuideStep => ({
   title: `Turn ${node} on again`,
-  about: 'The alert says what is left to do, and has the buttons for it.',
+  about: 'The alert says what is left to do, and has a button for it.',
   flip: { id: node, on: true },
   happened: () => world.node(node).powered,
 });

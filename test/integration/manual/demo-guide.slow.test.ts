@@ -45,9 +45,10 @@ const TWO_NODES: Outcomes = [
   ['See which updates are waiting'],
   ['Press Update 2 nodes', 'Updated: 2 nodes'],
   ['Turn off pve2', '101 docker was on pve2'],
-  ['Run pvecm expected 1 on pve1', 'Start 101 elsewhere'],
-  ['Press Start 101 elsewhere', 'VM 101 docker runs on pve1'],
-  ['Turn pve2 on again'],
+  ['Run pvecm expected 1 on pve1', 'Start guests of pve2 elsewhere'],
+  ['Press Start guests of pve2 elsewhere', 'VM 101 docker runs on pve1'],
+  ['Turn pve2 on again', 'Return pve2 to normal'],
+  ['Press Return pve2 to normal', 'pve2 is back to normal'],
 ];
 
 const OUTCOMES = { 'four-nodes': FOUR_NODES, 'one-host': ONE_HOST, 'two-nodes': TWO_NODES };
