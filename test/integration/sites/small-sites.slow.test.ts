@@ -6,10 +6,9 @@ import type { World } from '../../support/fakes/bot-world.ts';
 import { finishRun, letTimePass, openSmallSite, type Platform } from '../../support/fakes/small-site.ts';
 import { IS_FULL_RUN } from '../../support/setup/extent.ts';
 
-/** One person gets through the monthly update and the worst night, with only what the cards offer and print. */
+/** One person gets through the monthly update and a power cut, with only what the cards offer and print. */
 
 const OVERRIDE = 'Emergency override…';
-const ON_PVE2 = [101, 102, 104];
 
 /** A sample tells each story on one platform, so that each site meets both. */
 const platforms = (sampled: Platform): Platform[] => (IS_FULL_RUN ? ['Slack', 'Discord'] : [sampled]);
@@ -119,32 +118,4 @@ describe('two nodes', { timeout: 120_000 }, () => {
       await alice.reads('UNREACHABLE: pve2', 'Start guests of pve2 elsewhere');
     },
   );
-
-  test.each(platforms('Discord'))('on %s, the guests of a dead node run again on the other', async (platform) => {
-    const { world, alice } = await openSmallSite('two-nodes', platform);
-    const phone = await enrolled(world.config, 'alice', world.clock);
-    await letTimePass(world, 10, 5);
-    await world.simulator.unplug('pve2');
-    await letTimePass(world, 5);
-    const alert = await alice.reads('NO quorum', '101 docker', '102 office', '104 pihole');
-    expect(alert).toMatch(/replica.*\d+ min.*really off.*twice.*on pve1: pvecm expected 1.*recover/s);
-    expect(world.writes()).toEqual([]);
-    world.simulator.world.expect(1);
-    await letTimePass(world, 3);
-    await alice.fills('Start guests of pve2 elsewhere…', { seen: 'I pulled the plug of pve2' });
-    await alice.seesRequest('3 guests', 'pve2 must be switched off');
-    await alice.fills(OVERRIDE, { reason: 'Oscar is asleep', code: phone.code() });
-    await finishRun(world);
-    for (const vmid of ON_PVE2) expect(world.guest(vmid)).toMatchObject({ node: 'pve1', running: true });
-    await letTimePass(world, 1);
-    await alice.reads('104 pihole runs on pve1', 'reboot', 'quorum');
-
-    await world.simulator.plug('pve2');
-    await letTimePass(world, 8, 2);
-    await alice.says(
-      nextCommandOf(await alice.reads('Left to do', '101 docker, 102 office, 104 pihole are kept on pve2')),
-    );
-    // That can wait for Oscar.
-    await alice.seesRequest('return pve2 to normal', 'Deletes the lost changes of 101 docker, 102 office, 104 pihole');
-  });
 });

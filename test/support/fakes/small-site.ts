@@ -1,6 +1,6 @@
 import { expect, onTestFinished } from 'vitest';
 import { lastNightOf } from '../../../adapters/simulator/cluster/demo-past.ts';
-import type { WorldSpec } from '../../../adapters/simulator/index.ts';
+import type { SimulatorOptions } from '../../../adapters/simulator/index.ts';
 import { DEMO_SITES } from '../../../src/cli/demo-sites.ts';
 import { startDiscord } from '../platforms/discord.ts';
 import { OPS, PEOPLE, type World } from './bot-world.ts';
@@ -15,8 +15,12 @@ function asSlashCommand(line: string): [command: string, options: Record<string,
   return [command, Object.fromEntries(options.map((option) => option.split(':')))];
 }
 
-/** One of the demo's small sites with the whole bot, and its people at their keyboards. `cluster` replaces its cluster. */
-export async function openSmallSite(name: 'one-host' | 'two-nodes', platform: Platform, cluster?: WorldSpec) {
+/** One of the demo's small sites with the whole bot, and its people at their keyboards. */
+export async function openSmallSite(
+  name: 'one-host' | 'two-nodes',
+  platform: Platform,
+  simulator?: Partial<SimulatorOptions>,
+) {
   const site = DEMO_SITES[name];
   const discord = platform === 'Discord' ? await startDiscord() : undefined;
   onTestFinished(() => discord?.stop());
@@ -30,7 +34,7 @@ export async function openSmallSite(name: 'one-host' | 'two-nodes', platform: Pl
     discord,
     shortMenu: true,
     automations: [],
-    simulator: { ...site.simulate('9.2'), ...(cluster && { world: cluster }), speed: 0 },
+    simulator: { ...site.simulate('9.2'), speed: 0, ...simulator },
     cluster: { ...site.cluster, alerts, channels: undefined },
     config: { ...site.settings, people, slack: undefined },
   });
