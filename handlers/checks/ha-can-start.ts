@@ -43,9 +43,14 @@ export const haCanStartCheck = defineCheck({
       const lastChange = haChanges.findLast(({ vmid }) => vmid === guest.vmid);
       if (lastChange?.how === 'remove' || lastChange?.state === 'ignored') return false;
       if (ignored.has(haSid(guest)) && lastChange?.state === undefined) return false;
+      // After an outage, one plan replicates a guest before it allows failback. Its old disks are gone by then.
+      const isReplicatedFirst = context.changes.some(
+        (change) => change.kind === 'replication' && change.how === 'enable' && change.vmid === guest.vmid,
+      );
       // Keeping a guest in place adds no danger to its failover, and must work while its node is away.
       return (
-        (lastChange !== undefined && (!setsNoHaState(lastChange) || lastChange.failback === true)) ||
+        (lastChange !== undefined &&
+          (!setsNoHaState(lastChange) || (lastChange.failback === true && !isReplicatedFirst))) ||
         !isSamePreference(before.get(guest.vmid) ?? ANY_NODE, after.get(guest.vmid) ?? ANY_NODE)
       );
     });

@@ -1,6 +1,5 @@
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Guest, ReplicationJob } from '../../src/core/cluster/cluster.ts';
-import { REBOOT_LOSES_QUORUM } from '../../src/core/cluster/regain-quorum.ts';
 import type { PlanBody, PlanContext } from '../../src/core/commands/command.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
 import { startStep } from '../../src/core/operations/guest/power.ts';
@@ -48,8 +47,6 @@ export type RecoverIntent = NodeSeenOff & {
   readonly lock: string | null;
 };
 
-const FORCED_QUORUM = { label: 'Quorum', value: REBOOT_LOSES_QUORUM, isInResult: true } as const;
-
 export async function planRecovery(
   guest: Guest,
   wanted: RecoveryRequest,
@@ -90,7 +87,6 @@ export async function planRecovery(
     observations: [
       { label: `Why ${from} is off`, value: proven.proof, stands: 'in-summary' },
       { label: `Disks on ${to}`, value: describeCopyAge(copy, context), stands: context.joint && 'in-summary' },
-      ...(membership.present < membership.needed ? [FORCED_QUORUM] : []),
     ],
     risks: [...lostChangesDangers(copy, from, zone), ...newer],
     steps: thenCheckOldCopies(steps, jobs.length > 0 ? [from] : [], [vmid]),

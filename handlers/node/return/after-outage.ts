@@ -89,7 +89,7 @@ async function planGuest(guest: Guest, node: string, found: OutageAftermath, way
   let obstacle = isAway && !step ? fact.value : undefined;
   if (isCutOff) obstacle = `stays on ${guest.node}: no replication job leads to its old disks on ${node}`;
   // HA would take its partners along, and over the changes that they have there.
-  else if (step && together.length > 0) obstacle = 'HA keeps it with other guests, so use migrate and ha set for them';
+  else if (step && together.length > 0) obstacle = 'HA keeps it with other guests, so move them together by hand';
   const needs = enabled.filter((id) => id === homeward?.id).map((id) => `enable-${id}`);
   const move = step && !obstacle ? { ...step, alone: true as const, needs } : undefined;
 

@@ -38,7 +38,7 @@ test('one button, one proof and one approval start the guests that ran on a node
   expect(starts(world)).toEqual([103, 102, 101]);
   expect(runningOn(world, 'pve1')).toEqual([101, 102, 103]);
   const result = await oscar.reads('Done, but NOT for all guests', 'Left out: 105');
-  for (const words of ['A reboot undoes', 'Next: ', 'are kept']) expect(count(result, words)).toBe(1);
+  for (const words of ['Next: ', 'are kept']) expect(count(result, words)).toBe(1);
 });
 
 test('a guest that fails to start is given back, and the others start, also across a restart of the bot', async () => {

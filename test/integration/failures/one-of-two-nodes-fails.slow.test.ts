@@ -49,8 +49,9 @@ test('the cards lead from the death of one of two nodes to its return with empty
   expect(await oscar.reads('UNREACHABLE: pve2', 'Start guests of pve2 elsewhere')).toMatch(/^Next: .*recover/m);
   await oscar.says('recover 101 seen:"its mainboard is dead"');
   await nina.clicks('Approve', 'instead of pve2');
-  await oscar.reads('101 docker runs on pve1', 'A reboot undoes');
+  await oscar.reads('101 docker runs on pve1');
   await passes(world, 2, 60);
+  await oscar.reads('Expected votes LOWERED', 'A reboot undoes');
   await oscar.says('rules check');
   expect(await oscar.reads('may keep lost changes (101-0)')).not.toContain('101-0 is disabled');
 

@@ -106,14 +106,14 @@ test.each(NIGHTS.filter(({ isSampled }) => isSampled || IS_FULL_RUN))(
     await getsApproval();
     const onSpares = cluster.replication!.map(({ target }, n) => ({ vmid: ON_PVE2[n], node: target, running: true }));
     expect(placesOf(world)).toEqual(onSpares);
-    expect(alice.sees().join('\n').split('A reboot undoes').length - 1).toBe(nodes === 2 ? 2 : 0);
+    expect(alice.sees().join('\n').split('A reboot undoes').length - 1).toBe(nodes === 2 ? 1 : 0);
 
     await alice.reads('pve2 may be started');
     await simulator.plug('pve2');
     await letTimePass(world, 6, 2);
     expect(placesOf(world)).toEqual(onSpares);
     await alice.clicks('Return pve2 to normal', 'Left to do');
-    await alice.seesRequest('Deletes the lost changes of');
+    expect(await alice.seesRequest('Deletes the lost changes of')).not.toContain('HA may move');
     await getsApproval();
     await alice.reads('pve2 is back to normal');
     await alice.reads('nothing is left to do');

@@ -20,6 +20,8 @@ import { guestList } from '../guest-names.ts';
 type Copies = readonly EndangeredCopy[];
 
 const MAX_BUTTONS_PER_KIND = 3;
+/** The line about the lost changes names more guests. The title and the other lines need not repeat them all. */
+const MAX_NAMED = 4;
 
 export const withSwitchOff = (copies: Copies, name: CopySwitch): Copies =>
   copies.filter(({ switchedOff }) => switchedOff.includes(name));
@@ -72,7 +74,7 @@ function guestOffer(label: string, command: string, vmid: number, more: Record<s
 export function switchedOffLines(copies: Copies): CardText[] {
   const lines = COPY_SWITCHES.flatMap(({ name, words, means }) => {
     const guests = guestsOfCopies(withSwitchOff(copies, name));
-    return guests.length > 0 ? [cardText`The ${words} of ${guestList(guests)} ${means}.`] : [];
+    return guests.length > 0 ? [cardText`The ${words} of ${guestList(guests, MAX_NAMED)} ${means}.`] : [];
   });
   const waiting = guestsOfCopies(copies.filter(({ protectsAnother }) => protectsAnother));
   if (waiting.length === 0) return lines;
@@ -85,13 +87,13 @@ export function switchedOffLines(copies: Copies): CardText[] {
 /** Says for a title what is left to do. It is undefined if nothing is. */
 export function describeWorkLeft(copies: Copies): CardText | undefined {
   const atRisk = guestsOfCopies(copies.filter((copy) => isCopyAtRisk(copy) && !copy.isGivenUp));
-  if (atRisk.length > 0) return cardText`the lost changes of ${guestList(atRisk)} are AT RISK`;
+  if (atRisk.length > 0) return cardText`the lost changes of ${guestList(atRisk, MAX_NAMED)} are AT RISK`;
   for (const { name, words, off } of COPY_SWITCHES) {
     const guests = guestsOfCopies(withSwitchOff(copies, name));
-    if (guests.length > 0) return cardText`${words} of ${guestList(guests)} is ${off}`;
+    if (guests.length > 0) return cardText`${words} of ${guestList(guests, MAX_NAMED)} is ${off}`;
   }
   const waiting = guestsOfCopies(copies.filter(isCopyAtRisk));
-  return waiting.length > 0 ? cardText`replication of ${guestList(waiting)} has not run yet` : undefined;
+  return waiting.length > 0 ? cardText`replication of ${guestList(waiting, MAX_NAMED)} has not run yet` : undefined;
 }
 
 /** One button switches off all that can be. Where HA may move a guest even then, the guest has to leave HA. */

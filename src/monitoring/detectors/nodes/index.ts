@@ -218,9 +218,6 @@ function followOutage(context: HaContext, name: string, node: NodeMemory, curren
     reportNodeOutage(context, name, node, outage);
     return;
   }
-  // A guest may have been recovered since the last poll, and its lost changes must not be forgotten.
-  if (outage.stillDown.some(({ vmid }) => (context.world.guests[vmid]?.node ?? name) !== name))
-    reportNodeOutage(context, name, node, outage);
   if (outage.kind === 'node-reboot') endNodeReboot(context, name, node, outage);
   else if (outage.kind === 'node-maintenance') endNodeMaintenance(context, name, node);
   else reportNodeBack(context, name, node, outage, outage.isFoundLate || hasFailedFailover(context, name));
