@@ -110,6 +110,8 @@ export class ChatUser {
     // The bot may crash meanwhile.
     const hasEnded = async () => world.hasBot && !['approved', 'running', 'undoing'].includes((await current()).state);
     await world.passesUntil(hasEnded, 20 * MINUTE);
+    // A request for several guests goes on changing them for minutes, which ends the forecasts that are made meanwhile.
+    if (request.plan.members) for (let now = at; now < world.now(); now += 5) world.interventions.push({ at: now });
     // Only a plan that was approved and has run excuses a loss, and only for the guests that its card names.
     const hasRun = (await world.running.store.steps(request.id)).length > 0;
     for (const { code, vmid = target.vmid } of hasRun ? risks : [])

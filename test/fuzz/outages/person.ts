@@ -215,6 +215,9 @@ export class Person {
       ...truth.moves.filter(({ vmid }) => button.options['vmid'] === `${vmid}`).map(({ at }) => at),
     ];
     if (outcome.request?.state !== 'done' && changes.some((at = 0) => at > pressedAt - GLANCE)) return true;
+    // A bot that was away for a minute cannot know that the node has stayed off. Its result offers to ask again.
+    const wasBotAway = world.botGaps.some(({ from, until = from }) => from >= pressedAt && until - from >= MINUTE);
+    if (startsElsewhere(button) && wasBotAway && outcome.request?.state === 'failed') return true;
     // The result of a run that the node's return has cut short still offers to go on. That must be refused.
     const isNodeBack = world.wasUpset && !truth.absenceOf(world.scenario.home);
     if (startsElsewhere(button) && isNodeBack && !outcome.request) return true;
