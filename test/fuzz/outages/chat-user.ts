@@ -115,7 +115,7 @@ export class ChatUser {
     // Only a plan that was approved and has run excuses a loss, and only for the guests that its card names.
     const hasRun = (await world.running.store.steps(request.id)).length > 0;
     for (const { code, vmid = target.vmid } of hasRun ? risks : [])
-      if (NAMED_LOSSES.includes(code) && shown.includes(`${vmid}`))
+      if (NAMED_LOSSES.includes(code) && shown.includes(String(vmid)))
         world.interventions.push({ at, vmid, acceptsLoss: true });
     // The result's own forecasts are made after the change, and so they count.
     world.interventions.push({ at: world.now() - 1, vmid: target.vmid });
