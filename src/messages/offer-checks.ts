@@ -168,7 +168,10 @@ export function withoutRefusedOffers<C extends CardWithOffers>(card: C, judge: J
     // A step that may need a node could go against an order to keep that node off.
     const remedy = verdict.needs?.length === 0 ? `. Instead, ${verdict.next}` : '';
     const subject = [use.command, use.options['vmid'] ?? use.options['job'] ?? []].flat().join(' ');
-    reasons.set(keyOf(use), `${subject} is not possible now: ${verdict.why.replace(/\.$/, '')}${remedy}`);
+    reasons.set(
+      keyOf(use),
+      `${subject} is not possible now: ${verdict.why.replace(/\.$/gm, '').replaceAll('\n', '; ')}${remedy}`,
+    );
   }
   if (reasons.size === 0) return card;
   const unsaid = new Set(reasons.values());

@@ -73,3 +73,13 @@ test('a button is back within seconds of the quorum, however long that was lost'
     expect(draw().offers).toHaveLength(seconds < 700 ? 0 : 1);
   }
 });
+
+test('a refusal of several lines stands on one line of the alert', async () => {
+  const { checks, draw } = checksWith(
+    async () => fail('conflict', { ...locked, why: '101 stays on pve1.\n102 stays on pve1' }),
+    () => 0,
+  );
+  draw();
+  await checks.settled();
+  expect(cardTextAsString(draw().lines[0]!)).toContain('not possible now: 101 stays on pve1; 102 stays on pve1)');
+});
