@@ -92,7 +92,8 @@ async function plan(wanted: string, except: readonly string[], context: PlanCont
   const found = requireNode(nodes, wanted, `Nothing was changed for ${wanted}`);
   const { name, hastate } = found;
   const what = `Nothing was changed for ${name}`;
-  const guards = [requireNodeOnline(found, nodes, what)];
+  // No other node can be returned in its place.
+  const guards = [requireNodeOnline(found, [], what)];
   await assertNoNodeRunInDoubt(context, what);
   const lastDrain = await readLastDrain(name, context);
   const inMaintenance = hastate === 'maintenance' || lastDrain.maintenance;

@@ -9,6 +9,7 @@ import { HA_MANAGER_PATH, HA_STATUS_ENDPOINT, readClusterStatus } from '../detec
 import { haDetector } from '../detectors/ha/index.ts';
 import { haConfigToAsk } from '../detectors/ha/view.ts';
 import type { DetectorMemory } from '../detectors/index.ts';
+import { configuredReplicationJobs } from '../detectors/replication/job.ts';
 import { isHaStatusStale, noAnswerDetector } from '../detectors/silent-cluster.ts';
 import { clusterConfigOf } from '../from-config.ts';
 import { damagedBackupsIn, lostBackupsIn } from '../known-backups/lost-chunks.ts';
@@ -172,15 +173,37 @@ export class ClusterPoller {
   async #readAheadIfNodeReturned({ endpoint, status, data, via }: Observation): Promise<void> {
     if (endpoint !== CLUSTER_STATUS_PATH || status !== 200 || this.#late.isUnderWay('/cluster/resources')) return;
     const outages = memoryOf(this.#memory.loaded.parts, haDetector).nodes;
-    const hasLeftGuests = (name: string) => this.#known.nodes[name] === false && outages[name]?.open?.stillDown.length;
-    if (!readClusterStatus(data).nodes.some(({ name, online }) => online && hasLeftGuests(name))) return;
-    await this.#late.inOrder([['/cluster/resources', () => this.#readLastMoves(via, onlineNodes(this.#known.nodes))]]);
+    const { nodes, quorate } = readClusterStatus(data);
+    const up = nodes.filter(({ online }) => online).map(({ name }) => name);
+    // After a restart of the bot, only its memory knows which node was away.
+    const leftOn = (name: string) => (this.#known.nodes[name] ? [] : (outages[name]?.open?.stillDown ?? []));
+    const down = up.flatMap(leftOn).map(({ vmid }) => vmid);
+    if (down.length === 0) return;
+    const others = up.filter((name) => leftOn(name).length === 0);
+    if (this.#knowsLastMoves(via))
+      await this.#late.inOrder([['/cluster/resources', () => this.#readLastMoves(via, others)]]);
+    else if (quorate) await this.#late.inOrder([['/cluster/resources', () => this.#readRecoveries(down, others)]]);
+  }
+
+  /** After a gap, a guest may also have been migrated since its node returned. Only a recovery disables its job. */
+  async #readRecoveries(down: readonly number[], to: readonly string[]): Promise<void> {
+    const jobs = await this.#connection.observe('/cluster/replication');
+    const paused = configuredReplicationJobs(jobs.status === 200 ? jobs.data : []).filter(({ disable }) => disable);
+    const recovered = down.filter((vmid) => paused.some(({ guest }) => guest === vmid));
+    if (recovered.length === 0) return;
+    const list = await this.#connection.observe('/cluster/resources');
+    if (list.status !== 200 || !Array.isArray(list.data) || this.#ended) return;
+    await this.#memory.seeMoves({ ...list, data: list.data.filter((row) => recovered.includes(row?.vmid)) }, to);
   }
 
   /** A node that had quorum at the last poll knows every migration since the last list, even if it has none now. */
-  async #readLastMoves(via: string, to: readonly string[]): Promise<void> {
+  #knowsLastMoves(via: string): boolean {
     const isRecent = this.#parts.clock.now() - this.counts.seenAt <= toMs(NO_RECOVERY_WITHIN);
-    if (!isRecent || !this.#known.nodes[via] || this.#memory.loaded.quorate[via] === false) return;
+    return isRecent && this.#known.nodes[via] === true && this.#memory.loaded.quorate[via] !== false;
+  }
+
+  async #readLastMoves(via: string, to: readonly string[]): Promise<void> {
+    if (!this.#knowsLastMoves(via)) return;
     const list = await this.#connection.observe('/cluster/resources');
     if (list.status === 200 && list.via === via && !this.#ended) await this.#memory.seeMoves(list, to);
   }

@@ -186,3 +186,20 @@ test('with a token alone the alert has the lines for each guest, and a request f
   await world.alice.says('recover pve2');
   await world.alice.reads('NOT POSSIBLE here', 'name one guest at a time');
 });
+
+test('guests that were recovered while monitoring was not looking have lost changes, but not one that migrated', async () => {
+  const world = await losePve2(await openPair(THREE));
+  await approve(world, `recover 101,102 ${SAW}`);
+  expect(await endOfRun(world)).toBe('done');
+  await world.oscar.says('node return pve2');
+  expect(await world.oscar.reads('Nothing was changed for pve2', 'pve2 is offline')).toContain('wait until it is back');
+  await world.restart(async () => {
+    await world.simulator.plug('pve2');
+    for (const clock of [world.tasks, world.clock]) clock.passes(10 * 60_000);
+    world.guest(103)!.node = 'pve1';
+  });
+  await letTimePass(world, 3);
+  const card = await world.oscar.reads('Left to do after the outage of pve2', 'Next: copy');
+  expect(card).toContain('The lost changes of 101 guest101, 102 guest102 are kept on pve2');
+  expect(card).not.toMatch(/103 guest103|overwritten/);
+});
