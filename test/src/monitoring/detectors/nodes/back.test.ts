@@ -68,7 +68,6 @@ describe('a node is back', () => {
     const outage = {
       kind: 'node-lost',
       startedAt: NOW - 600,
-      stillDown: [],
       moved: 1,
       confirmed: true,
       ...lists,
