@@ -10,7 +10,7 @@ import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { codeBlocks } from './examples.ts';
 import { read } from './pages.ts';
 
-const [, section = ''] = read('docs/maintenance.md').split('### Update the packages in guests');
+const [, section = ''] = read('docs/reference/scripts.md').split('## Update the packages in guests');
 const [line = '', script = '', settings = ''] = codeBlocks(section).map(({ text }) => text);
 const folder = mkdtempSync(join(tmpdir(), 'bascule-update-'));
 afterAll(() => rmSync(folder, { recursive: true }));
