@@ -15,7 +15,7 @@ export const isBackupPrivilege = (privilege: string): boolean => BACKUP_PRIVILEG
 /** Lists the privileges of a token that do more than look, on whichever path. */
 export function privilegesBeyondLooking(held: TokenPrivileges): readonly string[] {
   const all = [...held.values()].flatMap((privileges) => [...privileges]);
-  return [...new Set(all)].filter((privilege) => !privilege.endsWith('.Audit')).sort();
+  return [...new Set(all)].filter((privilege) => !/\.(Audit|Syslog)$/.test(privilege)).sort();
 }
 
 const rolesOn = (storages: readonly string[]) => [BACKUPS_ROLE, ...storages.map(backupStorageRole)];

@@ -1,4 +1,5 @@
 import { shownCommandName } from '../../src/core/commands/command.ts';
+import { auditPrivilegesAt } from '../../src/core/pve/token-privileges.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import {
   type CommandWithPrivileges,
@@ -228,9 +229,9 @@ function onRequestText(command: CommandWithPrivileges, major: number): readonly 
   const verb = command.name.slice(command.name.lastIndexOf(' ') + 1);
   const role = `Bascule${capitalize(verb)}`;
   return [
-    `#    ${shownCommandName(command)} deletes newer data by its nature, so it is left out. If you want it:`,
+    `#    Left out: ${shownCommandName(command)}, which ${command.privileges?.[0]?.onRequest ?? ''}. If you want it:`,
     ...privilegesForCommands([command], major).flatMap(({ path, privileges }) => [
-      `#    pveum role add ${role} --privs '${privileges.join(',')}'`,
+      `#    pveum role add ${role} --privs '${[...auditPrivilegesAt(path), ...privileges].join(',')}'`,
       `#    pveum acl modify ${path} --roles ${role} --users 'bascule@pve' --tokens 'bascule@pve!operate'`,
     ]),
   ];

@@ -4,7 +4,6 @@ import { z } from 'zod';
 import { Failed, plainFailure } from '../../src/core/failure.ts';
 import type { NodeAllowances } from '../../src/core/node-program/node-allowances.ts';
 import type { NodeProgramInfo, NodeProgramTransport } from '../../src/core/node-program/nodes.ts';
-import { allowVmsLine } from '../../src/core/node-program/vm-allowance.ts';
 import { releasedAgent } from '../../src/core/old-programs/releases.ts';
 import type { DoctorFinding } from '../../src/core/site/doctor-finding.ts';
 import { NODE_VERBS, VERB_NAMES, type VerbAnswer, type VerbArgs } from '../../src/core/verbs/index.ts';
@@ -56,7 +55,7 @@ export async function checkNodeSetup(
     ...checkJumpAccount(about('jump account'), hello, expected),
     ...checkBindMounts(about('bind mounts'), hello),
     ...checkMounts(about('mounts for new containers'), hello),
-    ...checkVms(about('VMs'), node, hello),
+    ...checkVms(about('VMs'), hello),
   ];
   if (expected.limits) findings.push(...checkLimits(node, hello, expected.limits));
   if (expected.allowances) findings.push(...checkAllowances(node, hello, expected.allowances));
@@ -114,10 +113,8 @@ function checkBindMounts(about: string, { binds: allowed }: NodeProgramInfo): Do
   return [{ about, state: 'ok', says: 'file commands work in none: `bascule setup node --binds` allows data sets' }];
 }
 
-function checkVms(about: string, node: string, { vms }: NodeProgramInfo): DoctorFinding[] {
-  if (vms === undefined) return [];
-  if (vms.length > 0) return [{ about, state: 'ok', says: `SSH access and files are allowed in ${vms.join(', ')}` }];
-  return [{ about, state: 'ok', says: `no SSH access or files. To allow them: ${allowVmsLine('200-299', node)}` }];
+function checkVms(about: string, { vms }: NodeProgramInfo): DoctorFinding[] {
+  return vms ? [{ about, state: 'ok', says: `SSH access and files are allowed in ${vms.join(', ') || 'none'}` }] : [];
 }
 
 async function checkSetup(

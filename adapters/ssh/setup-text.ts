@@ -42,7 +42,7 @@ export function describeNodeSetup(setup: NodeSetup): string {
         'one node:    bascule setup node --node NODE',
         'many nodes:  bascule setup node --ansible roles/bascule',
         'your scripts and units, also later:  bascule setup node --allow --node NODE',
-        'SSH access and files in VMs, also later:  bascule setup node --vms 200-299 --node NODE',
+        'SSH access and files in VMs, also later:  bascule setup node --vms LIST --node NODE',
         'afterwards:  bascule doctor',
       ].join('\n'),
     ),

@@ -4,11 +4,15 @@ import { NODE_CONFIG_PATH, NODE_PROGRAM_PATH } from './node-paths.ts';
 
 /** What `bascule setup node --vms`, `--privileged`, `--verbs` and `--restrict` add to the config of a node. */
 
-/** Throws Failed bad-input unless each is a number or a range, which is safe as a word of a script. */
+/** A number or a range is safe as a word of a script. */
+export function isVmidRange(range: string): boolean {
+  const [first = 0, last = first] = range.split('-').map(Number);
+  return /^[1-9]\d{2,8}(?:-[1-9]\d{2,8})?$/.test(range) && first <= last;
+}
+
 export function assertVmidRanges(ranges: readonly string[]): void {
   for (const range of ranges) {
-    const [first = 0, last = first] = range.split('-').map(Number);
-    if (/^[1-9]\d{2,8}(?:-[1-9]\d{2,8})?$/.test(range) && first <= last) continue;
+    if (isVmidRange(range)) continue;
     fail('bad-input', {
       what: 'the set-up of the nodes was not written',
       why: `"${range}" is no range of guests`,

@@ -66,8 +66,8 @@ function fillParts(file: string, parts: Readonly<Record<string, string>>): strin
 /** For each page with generated parts, a function that gives the whole text that it must have. */
 export const generatedPages: Readonly<Record<string, () => string>> = {
   'docs/reference/limits.md': () => fillParts('docs/reference/limits.md', { sites: fiveJobsTable() }),
-  'docs/installation.md': () =>
-    fillParts('docs/installation.md', { 'watch-only': `\`\`\`yaml\n${monitoringOnlyConfig()}\`\`\`` }),
+  'docs/reference/install-and-remove.md': () =>
+    fillParts('docs/reference/install-and-remove.md', { 'watch-only': `\`\`\`yaml\n${monitoringOnlyConfig()}\`\`\`` }),
   'docs/reference/rights.md': () => fillParts('docs/reference/rights.md', rightsTables()),
   'docs/reference/commands.md': () =>
     fillParts('docs/reference/commands.md', { goals: goalsTable(), commands: commandsPage() }),

@@ -11,6 +11,7 @@ import { pageFromEnd, pagesBackOption } from '../service/units/last-lines.ts';
 import { unitOption } from '../service/units/unit-option.ts';
 
 const MAX_PAGED_LINES = 500;
+const EXPOSES = 'lets anybody with the token read the system log of every node, unmasked';
 
 export const nodeLog = defineCommand({
   name: 'node log',
@@ -27,6 +28,7 @@ export const nodeLog = defineCommand({
   positional: ['node', 'unit'],
   action: 'node.log',
   judgesItsTarget: true,
+  privileges: [{ path: '/nodes', privileges: ['Sys.Syslog'], onRequest: EXPOSES }],
   risk: 'read',
   private: true,
   async answer({ node: typedNode, unit, crash, back = 0, ...period }, context) {

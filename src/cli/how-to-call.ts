@@ -2,7 +2,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { findProgram } from './find-program.ts';
 import { isInside, isSystemdRunning, servicePlaces } from './systemd/places.ts';
-import { findProgramFiles } from './systemd/program.ts';
+import { findProgramFiles, sudoLine } from './systemd/program.ts';
 
 export const isInImage = (env: NodeJS.ProcessEnv): boolean => env['container'] === 'docker';
 
@@ -43,6 +43,8 @@ export function howToKeepRunning(env: NodeJS.ProcessEnv = process.env): string {
     return `To keep it running after you log out, stop it and type: ${howToCall('init --service', env)}`;
   return 'docs/operations.md shows how to keep it running after you log out.';
 }
+
+export const howToRestartService = (): string => (process.getuid?.() ? sudoLine(['restart']) : howToCall('restart'));
 
 /** compose.yaml sets this. The host then has bin/bascule-compose as its command `bascule`. */
 const isUnderCompose = (env: NodeJS.ProcessEnv): boolean => env['BASCULE_COMPOSE'] !== undefined;

@@ -65,6 +65,13 @@ const runVerbs: Readonly<Record<string, CliVerb>> = {
     examples: ['bascule start --config /etc/bascule/bascule.yaml'],
     run: async (_, options) => (await import('./start.ts')).start(options),
   },
+  restart: {
+    group: RUN,
+    says: 'Checks the set-up, and restarts the systemd service with the config and files as they are now.',
+    options: { config },
+    examples: ['bascule restart'],
+    run: async (_, options) => (await import('./init/finish.ts')).runRestart(options),
+  },
   doctor: {
     group: RUN,
     says: 'Checks everything the bot needs, and says how to fix what is wrong.',

@@ -15,7 +15,7 @@ import { readAbsentTopics } from '../core/site/site-needs.ts';
 import { within } from '../core/waiting/within.ts';
 import { withClusterInCommands, withClusterInTitle } from './cluster-on-card.ts';
 import { type BlockedUse, type CommandUse, commandsOnCard, fitCardToSetup } from './fit-card.ts';
-import { type ClusterSetup, factsToRead, findSetupObstacle } from './setup-obstacles.ts';
+import { type ClusterSetup, factsToRead, findRightOnRequest, findSetupObstacle } from './setup-obstacles.ts';
 
 export interface ClusterSetupsParts {
   readonly config: Pick<Config, 'clusters' | 'readonly'>;
@@ -106,9 +106,11 @@ export class ClusterSetups {
     return fitCardToSetup(card, commands, findBlock);
   }
 
+  /** `asksNodes` is for `help` and `doctor`. A read that lacks a right keeps its buttons, which lead to the line for it. */
   async obstacle(cluster: string, command: Command, { asksNodes = false } = {}): Promise<SetupObstacle | undefined> {
     await Promise.all(factsToRead(command, this.#setup(cluster), asksNodes).map((fact) => this.#read(cluster, fact)));
-    return findSetupObstacle(command, this.#setup(cluster));
+    const setup = this.#setup(cluster);
+    return findSetupObstacle(command, setup) ?? (asksNodes ? findRightOnRequest(command, setup) : undefined);
   }
 
   /** Like {@link obstacle}, but it asks again before it says no: an admin may have granted the right a moment ago. */

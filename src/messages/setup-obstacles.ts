@@ -4,6 +4,7 @@ import { grantCommand, hasPrivilegeOnPath, type TokenPrivileges } from '../core/
 import { initCommandLine, initStepsFor, type SetupObstacle, type SetupStep } from '../core/site/init-steps.ts';
 import { type SiteFacts, siteNeedOf } from '../core/site/site-needs.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
+import { capitalize } from '../core/text/format.ts';
 import { joinText } from '../core/text/parts.ts';
 
 /** What the bot was given at one cluster. Read-only mode that was switched on in chat is no part of it. */
@@ -30,18 +31,19 @@ export function findSetupObstacle(command: Needs, setup: ClusterSetup): SetupObs
   });
   if (lacks.length === 0) return findForbiddenVerb(command, setup);
   const [steps, reasons] = [lacks.map(({ step }) => step), lacks.map(({ reason }) => reason)];
+  const onRequest = setup.watchesOnly ? undefined : findRightOnRequest(command, setup);
+  return onRequest ?? { steps, reasons, next: initAdvice(steps) };
+}
+
+/** Finds the right that an admin has not asked for. `line` gives it. */
+export function findRightOnRequest(command: Needs, { rights, tokenId }: Pick<ClusterSetup, 'rights' | 'tokenId'>) {
   const [first] = essentialPrivileges(command);
-  if (!first?.onRequest || !setup.rights || setup.watchesOnly) return { steps, reasons, next: initAdvice(steps) };
-  const [privilege = ''] = first.privileges;
-  const line = grantCommand(
-    `Bascule${privilege.replace(/.*\./, '')}`,
-    privilege,
-    first.path,
-    setup.rights,
-    setup.tokenId,
-  );
+  const reason = whyNoChanges(command, { rights });
+  if (!first?.onRequest || !rights || !reason) return undefined;
+  const role = `Bascule${capitalize(command.name.replace(/.* /, ''))}`;
+  const line = grantCommand(role, first.privileges.join(), first.path, rights, tokenId);
   const next = cardText`an admin runs on a node: ${asCode(line)}`;
-  return { steps: [], reasons: ['This is off by default.', ...reasons], next };
+  return { steps: [], reasons: ['This is off by default.', reason], next, line };
 }
 
 /** Without steps it is `doctor` that has the line. */
@@ -55,13 +57,13 @@ export function factsToRead(command: Needs, setup: ClusterSetup, asksNodes: bool
   const ofSite = [siteNeedOf(command.name)?.asks].filter((fact) => fact !== undefined);
   const mayBeStale = setup.programs !== undefined && findSetupObstacle(command, setup) !== undefined;
   if (setup.hasSsh && command.needsSsh && (asksNodes || mayBeStale)) return [...ofSite, 'rights', 'programs'] as const;
-  const changes = !setup.watchesOnly && initStepsFor(command).includes('changes');
+  const rightsCount = asksNodes || (!setup.watchesOnly && initStepsFor(command).includes('changes'));
   const needsRights =
-    (changes && essentialPrivileges(command).length > 0) || (!setup.hasSsh && sshNeedOf(command).unless);
+    (rightsCount && essentialPrivileges(command).length > 0) || (!setup.hasSsh && sshNeedOf(command).unless);
   return needsRights ? ([...ofSite, 'rights'] as const) : ofSite;
 }
 
-function whyNoChanges(command: Needs, { watchesOnly, rights }: ClusterSetup): string | undefined {
+function whyNoChanges(command: Needs, { watchesOnly, rights }: Partial<ClusterSetup>): string | undefined {
   if (watchesOnly) return 'The bot only watches this cluster: its config says readonly: true.';
   const essential = essentialPrivileges(command);
   // A token that cannot even read its own rights lists none.

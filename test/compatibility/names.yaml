@@ -16,6 +16,8 @@ terminal:
   - enrol alice --remove
   - enrol --list
   - doctor --config b.yaml
+  - init --service --config b.yaml
+  - restart --config b.yaml
   - policy check --config b.yaml
   - policy test a.test.yaml b.test.yaml --config b.yaml
   - policy explain ct destroy --config b.yaml --person alice --tag prod --tag db --channel C0 --cluster off

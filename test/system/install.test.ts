@@ -155,7 +155,7 @@ describe('a production install', () => {
   test('prints the Slack manifest and checks the policies while there is no token yet, as the manual has it', async () => {
     const file = join(place, 'first.yaml');
     writeFileSync(file, readRoot('bascule.example.yaml'));
-    const [, later] = /```ini\n((?:\w+=later\n)+)```/.exec(readRoot('docs/installation.md'))!;
+    const [, later] = /```ini\n((?:\w+=later\n)+)```/.exec(readRoot('docs/reference/install-and-remove.md'))!;
     const env = Object.fromEntries(
       later!
         .trim()

@@ -87,12 +87,14 @@ async function readTemplate(
   return { kind: 'template', name, template, config, disks, bootDisk };
 }
 
+export const isCloudInitDrive = ({ volid }: Volume): boolean => /[:-]cloudinit(\.\w+)?$/.test(volid);
+
 const isMedium = (line = ''): boolean => parsePropertyString(line)['media'] === 'cdrom';
 
 /** Each of these would give the new VM something else than people approve. */
 function findTemplateFlaw(config: GuestConfig): { readonly why: string; readonly remedy: string } | undefined {
   const { devices = [], networks, volumes } = parseGuestSetup(config);
-  if (!volumes.some(({ volid }) => /[:-]cloudinit(\.\w+)?$/.test(volid)))
+  if (!volumes.some(isCloudInitDrive))
     return {
       why: 'The template has no cloud-init drive, so the VM would get neither address nor keys',
       remedy: 'adds one',

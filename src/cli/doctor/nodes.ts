@@ -3,8 +3,12 @@ import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
 import { wantedAllowances, wantedScripts } from '../../config/wanted-allowances.ts';
 import { systemClock } from '../../core/clock.ts';
+import type { ClusterReader } from '../../core/cluster/cluster.ts';
+import { unlessFailed } from '../../core/failure.ts';
 import { makeLog } from '../../core/log.ts';
 import { allowancesOfNode } from '../../core/node-program/node-allowances.ts';
+import type { NodeReader } from '../../core/node-program/nodes.ts';
+import { allowsVm, allowVmsLine, vmRangesOf } from '../../core/node-program/vm-allowance.ts';
 import { volumeFindings } from '../../core/old-programs/volume-findings.ts';
 import { openClusterSsh } from '../connect-ssh.ts';
 import { type DoctorCheck, okFinding } from './run-and-print.ts';
@@ -26,12 +30,25 @@ export function nodeChecks(cluster: string, entry: ClusterConfig, config: Config
         const found = await checkNodeSetup(node, ssh, expected);
         const nodes = connectNodes(cluster, ssh, systemClock).reader;
         const singleClusterConfig = { ...config, clusters: { [cluster]: entry } };
-        return [...found, ...(await withReader(singleClusterConfig, (reader) => volumeFindings(node, reader, nodes)))];
+        return await withReader(singleClusterConfig, async (reader) => [
+          ...found,
+          ...(await volumeFindings(node, reader, nodes)),
+          // Other lines report a cluster or a node that does not answer.
+          ...((await unlessFailed(() => closedVmFindings(node, reader, nodes))) ?? []),
+        ]);
       } finally {
         await ssh.close();
       }
     },
   }));
+}
+
+async function closedVmFindings(node: string, reader: ClusterReader, nodes: NodeReader) {
+  const [guests, program] = await Promise.all([reader.guests(), nodes.hello(node)]);
+  const closed = vmRangesOf(guests.filter((guest) => guest.node === node && !allowsVm(program, guest.vmid))).join();
+  const says = `no SSH access and files in the VMs ${closed}. Allowing that makes the bot's key root in them`;
+  const finding = { about: `node ${node}`, state: 'off', says, remedy: allowVmsLine(closed, 'all') } as const;
+  return closed ? [{ ...finding, commands: ['SSH access and files in VMs'] }] : [];
 }
 
 /** A host for copies is asked only one question, so the rest of its set-up does not matter. */

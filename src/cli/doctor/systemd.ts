@@ -31,5 +31,5 @@ function anchorFindings(anchor: string | undefined): DoctorFinding[] {
   if (anchor === undefined) return [];
   const unit = readFileSync(servicePlaces().unit, 'utf8').split('\n');
   if (anchorLines(anchor).every((line) => unit.includes(line))) return [];
-  return [warningFinding(ABOUT, `its unit does not let it write the anchor ${anchor}`, 'bascule init --service')];
+  return [warningFinding(ABOUT, `its unit does not let it write the anchor ${anchor}`, 'bascule restart')];
 }

@@ -28,8 +28,10 @@ export function privilegeFindings(
     ({ privilege }) => !readonly || !isBackupPrivilege(privilege),
   );
   if (missing.length === 0) return [okFinding(about, 'it has the rights that bascule init gives')];
-  return missing.map(({ path, privilege, commands, without = 'will fail or show less' }) => {
-    const says = `no ${privilege} on ${path}: ${commands.join(', ')} ${without}`;
-    return { about, state: 'warning', says, remedy: grantPrivilegeLine(path, [privilege], token, permissions) };
+  return missing.map(({ path, privilege, commands, without }) => {
+    const says = `no ${privilege} on ${path}: ${commands.join(', ')} ${without ?? 'will fail or show less'}`;
+    const remedy = grantPrivilegeLine(path, [privilege], token, permissions);
+    if (without === undefined) return { about, state: 'warning', says, remedy };
+    return { about, state: 'off', says, remedy, commands: commands.map((command) => `part of ${command}`) };
   });
 }

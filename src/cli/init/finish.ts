@@ -6,10 +6,12 @@ import { listAtMost } from '../../core/text/format.ts';
 import { runDoctor } from '../doctor/index.ts';
 import { installationChecks } from '../doctor/installation.ts';
 import { briefReport, type DoctorReport, findingLine, runDoctorChecks } from '../doctor/run-and-print.ts';
+import { howToCall, howToRestartService } from '../how-to-call.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { start } from '../start.ts';
-import { assertRootFor, installService } from '../systemd/install.ts';
+import { shareNewFiles } from '../systemd/account.ts';
+import { assertRootFor, installService, refreshService } from '../systemd/install.ts';
 import { findInstalledService, serviceWithConfig } from '../systemd/installed.ts';
 import { isSystemdRunning, SERVICE_NAME, servicePlaces } from '../systemd/places.ts';
 import { restartService } from '../systemd/restart.ts';
@@ -45,12 +47,10 @@ export interface InitEnding extends InitOutcome {
   readonly startCommand: string;
 }
 
-const RESTART_COMMAND = `sudo systemctl restart ${SERVICE_NAME}`;
-
 /** Nothing starts unasked that `doctor` finds broken: what is wrong would only come back as a line of a log. */
 export async function checkAndStart(options: OptionValues, ending: InitEnding): Promise<number> {
   print(`\nEverything is written to ${basename(options.config)}. Now it is checked:\n`);
-  const isWell = await checkBriefly(options.config);
+  const isWell = (await checkBriefly(options.config)).length === 0;
   const isService = serviceWithConfig(options.config) !== undefined;
   const exitCode = isWell && !ending.hasMissedAim ? 0 : 1;
   if (ending.hasOldSecrets)
@@ -62,7 +62,7 @@ export async function checkAndStart(options: OptionValues, ending: InitEnding): 
     print('\nIf the bot still runs with the old secret, restart it now. It fails once that secret is revoked.');
   if (ending.switchOver === 'restarted' && !ending.wantsService) return exitCode;
   let { startCommand } = ending;
-  if (isService) startCommand = RESTART_COMMAND;
+  if (isService) startCommand = howToRestartService();
   else if (ending.wantsService) startCommand = `${ending.initCommand} --service`;
   const ofService = ending.switchOver === 'failed' ? 'may not be running with the new secret' : 'was not restarted';
   // A node that is down must not keep the bot from becoming a service.
@@ -85,23 +85,43 @@ export async function checkAndStart(options: OptionValues, ending: InitEnding): 
   return exitCode;
 }
 
-/** It prints what `doctor` does, with one line for all commands that are off. */
-async function checkBriefly(file: string): Promise<boolean> {
+/** `bascule restart` asks nothing. A node that is down does not stop it, but what would keep the bot from starting does. */
+export async function runRestart(options: OptionValues): Promise<number> {
+  const refuse = (why: string, next: string) => fail('refused', { what: 'The bot was not restarted', why, next });
+  const service = serviceWithConfig(options.config);
+  const byHand = `stop the bot and start it again (with Docker: docker compose restart), or make it a service: ${howToCall('init --service')}`;
+  if (!service) return refuse(`no systemd service has the config ${options.config}`, byHand);
+  if (process.getuid?.() !== 0) refuse('only root can restart a service', howToRestartService());
+  shareNewFiles(service);
+  const failed = await checkBriefly(options.config);
+  if (failed.includes('config') || failed.includes('policies'))
+    refuse('it could not start with this config', 'fix the lines above that begin with FAIL, and type the same again');
+  if (service.isWrittenByInit) refreshService(service, print);
+  await startService(options);
+  return failed.length > 0 ? 1 : 0;
+}
+
+/** It prints what `doctor` does, with one line for all commands that are off. Resolves with what has failed. */
+async function checkBriefly(file: string): Promise<readonly string[]> {
   const brief = briefReport();
   const off: string[] = [];
-  const report: DoctorReport = (line, finding) =>
-    finding.state === 'off' ? off.push(...(finding.commands ?? [])) : brief.report(line, finding);
-  const isWell = await runDoctor(file, report, { withInstallation: false });
+  const failed: string[] = [];
+  const report: DoctorReport = (line, finding) => {
+    if (finding.state === 'wrong') failed.push(finding.about);
+    if (finding.state === 'off') off.push(...(finding.commands ?? []));
+    else brief.report(line, finding);
+  };
+  await runDoctor(file, report, { withInstallation: false });
   const remedy = 'bascule doctor says how to turn each on';
-  const allOff = { about: 'commands', state: 'off', says: listAtMost(off, 12), remedy } as const;
+  const allOff = { about: 'commands', state: 'off', says: listAtMost([...new Set(off)], 12), remedy } as const;
   if (off.length > 0) brief.report(findingLine(allOff), allOff);
   brief.finish();
-  return isWell;
+  return failed;
 }
 
 async function startService(options: OptionValues): Promise<void> {
   if (options['no-start'] || process.getuid?.() !== 0)
-    return print(`\nTo start the service with this config: ${RESTART_COMMAND}`);
+    return print(`\nTo start the service with this config: ${howToRestartService()}`);
   print('\nThe service starts now.');
   print(`${await restartService()} Its log: journalctl -u ${SERVICE_NAME} -f`);
   const file = findInstalledService()?.config ?? options.config;

@@ -5,44 +5,46 @@ import { generateBotKey } from '../../../adapters/ssh/replace-key.ts';
 import { ALL_VMIDS, type NodeSetupOptions, nodeSetup } from '../../../adapters/ssh/setup.ts';
 import { describeParts, describeSetup, PROGRAM_FILE, withoutProgram } from '../../../adapters/ssh/setup-summary.ts';
 import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
-import { connectClusters } from '../../app.ts';
-import { readConfig } from '../../config/read.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { wantedScriptHashes } from '../../config/wanted-allowances.ts';
-import { systemClock } from '../../core/clock.ts';
+import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { fail } from '../../core/failure.ts';
-import { makeLog } from '../../core/log.ts';
-import { allowVmsLine } from '../../core/node-program/vm-allowance.ts';
 import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import { commandReadingBotFile, howToCall } from '../how-to-call.ts';
 import { chooseConfiguredCluster } from './changes.ts';
 import { nodeRowsByName } from './discover-cluster.ts';
+import { withDraftCluster } from './habits/index.ts';
 import { askForJumpHost, askForPeopleJumpNode, type JumpHost } from './jump-hosts.ts';
 import { INSTALLER_FILE, NODE_SCRIPT_FILE } from './node-script-files.ts';
+import { askForOptionalFeatures } from './optional-features.ts';
 import { BOT_KEY_FILE } from './replace/storage.ts';
 import { type Nodes, setUpNodes } from './set-up-nodes.ts';
 import type { ConfigDraft, InitRun, InitStep } from './types.ts';
 
 /** `bascule init --ssh` sets up the bot's account on the nodes, for what the API of Proxmox cannot do. */
 
-export const sshStep = ({ file, flags, meant, usedFlags, rootScripts }: InitRun): InitStep => ({
+export const sshStep = (run: InitRun): InitStep => ({
   name: 'ssh',
   heading: 'SSH access to the nodes',
   isDone: () => false,
   async run(prompter, draft) {
+    const { file, flags, meant, usedFlags, rootScripts } = run;
     const { name, entry } = await chooseConfiguredCluster(prompter, file, meant);
     const folder = dirname(file);
-    // The key comes first, because a config whose key file is gone cannot be read.
     const keyFile = chooseKeyFile(draft, name);
     const key = readOrCreateKey(join(folder, keyFile));
-    const addresses = await readNodeAddresses(file, name);
+    const addresses = await withDraftCluster({ name, entry, draft }, readNodeAddresses);
     let jump = entry.shell?.jump;
     if (flags['ssh-jump'] !== undefined || !reachesNodesDirectly(entry.urls, addresses))
       jump = await askForJumpHost(prompter, key, flags['ssh-jump-key'] === undefined ? rootScripts : undefined);
     const peopleJump = entry.house.ssh.jump ? undefined : await askForPeopleJumpNode(prompter, addresses);
     const jumpAccount = entry.house.ssh.jump?.account ?? (peopleJump && JUMP_ACCOUNT);
-    const vms = flags['ssh-vms']?.split(',');
+    // Only a person is asked, and only the first time: adding a node later must widen nothing.
+    const isAsked = run.canAsk && flags['ssh-host-keys'] === undefined && !entry.shell;
+    const vms = flags['ssh-vms']?.split(',') ?? [];
+    if (isAsked && !entry.readonly && draft.get(['readonly']) !== true)
+      vms.push(...(await askForOptionalFeatures(prompter, { name, entry, draft }, run)));
     usedFlags.add('ssh-vms');
     const scripts = wantedScriptHashes({ clusters: { [name]: entry } }, name);
     const written = writeScripts(folder, key, entry, { jump: jumpAccount, vms, scripts });
@@ -60,7 +62,6 @@ export const sshStep = ({ file, flags, meant, usedFlags, rootScripts }: InitRun)
     prompter.say(`The bot can log in to ${Object.keys(nodes).sort().join(', ')}.`);
     if (peopleJump)
       prompter.say(`People log in to containers through ${peopleJump.node}: cards show them the whole line.`);
-    if (!vms) prompter.say(`To allow SSH access and files in VMs too: ${allowVmsLine('200-299', 'all')}`);
   },
 });
 
@@ -110,27 +111,16 @@ const reachesNodesDirectly = (urls: readonly string[], addresses: ReadonlyMap<st
     return [...addresses].some(([node, address]) => [node, address].includes(host) || host.startsWith(`${node}.`));
   });
 
-async function readNodeAddresses(file: string, name: string): Promise<ReadonlyMap<string, string>> {
-  const config = readConfig(file);
-  const entry = config.clusters[name];
-  if (!entry) throw new Error(`the config has no cluster ${name}`);
-  const [connection] = connectClusters({ ...config, clusters: { [name]: entry } }, systemClock, makeLog('silent'));
-  if (!connection) throw new Error(`there is no connection to cluster ${name}`);
-  try {
-    const { data, error } = await connection.observe('/cluster/status');
-    const addresses = new Map<string, string>();
-    for (const row of nodeRowsByName(readableRows(ClusterStatusRow, data))) {
-      if (row.name) addresses.set(row.name, row.ip ?? row.name);
-    }
-    if (addresses.size > 0) return addresses;
-    return fail('unavailable', {
-      what: 'Nothing was changed',
-      why: `cluster ${name} did not name its nodes: ${error ?? 'an empty answer'}`,
-      next: 'bascule doctor shows what is wrong',
-    });
-  } finally {
-    await connection.close();
-  }
+async function readNodeAddresses(connection: ClusterConnection): Promise<ReadonlyMap<string, string>> {
+  const { data, error } = await connection.observe('/cluster/status');
+  const rows = nodeRowsByName(readableRows(ClusterStatusRow, data));
+  const addresses = new Map(rows.flatMap(({ name, ip }) => (name ? [[name, ip ?? name]] : [])));
+  if (addresses.size > 0) return addresses;
+  return fail('unavailable', {
+    what: 'Nothing was changed',
+    why: `cluster ${connection.name} did not name its nodes: ${error ?? 'an empty answer'}`,
+    next: 'bascule doctor shows what is wrong',
+  });
 }
 
 /** A new key may have got a numbered file. The first file then holds the old key, which must not be let in again. */

@@ -48,7 +48,7 @@ export async function runSelftest(options: OptionValues): Promise<number> {
     fail('bad-input', {
       what: NOT_BEGUN,
       why: `cluster ${wish.cluster} has no channel in which somebody could start it`,
-      next: 'add alerts: or channels: to it in the config, and restart the bot',
+      next: 'add alerts: or channels: to it in the config, and restart the bot (bascule restart)',
     });
   if ('file' in config.store && !existsSync(config.store.file)) failWithoutBot('the bot has never run with this store');
   const progress = await asOwnerOfStore(config, async () => {

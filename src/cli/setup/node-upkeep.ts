@@ -39,7 +39,7 @@ function describeWhatIsLeft(cluster: string, removed: readonly string[], isLastN
   const setting = isLastNode ? `clusters.${cluster}.shell` : `${removed.join(', ')} under clusters.${cluster}.shell`;
   return `
 The bot can no longer log in to ${removed.join(', ')}.
-Next: delete ${setting} in the config, and restart the bot. Until then it reports that it cannot log in.
+Next: delete ${setting} in the config, and restart the bot (bascule restart). Until then it reports that it cannot log in.
 People keep their SSH access to containers until it ends, but no longer via a jump host that was removed.
 The bot's tokens for the API stay. To remove everything: ${howToCall('uninstall')}`;
 }

@@ -83,7 +83,7 @@ function deleteOriginals(say: Say): void {
     say(`The service has its own copies of these files. Delete those that nothing else needs: ${kept.join(', ')}`);
 }
 
-function refreshService({ programFolders }: InstalledService, say: Say): void {
+export function refreshService({ programFolders }: InstalledService, say: Say): void {
   assertServiceCanRun(findProgramFiles());
   deleteOriginals(say);
   rememberEarlierFolders(programFolders);

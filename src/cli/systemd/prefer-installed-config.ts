@@ -5,6 +5,7 @@ import { envFileOf, parseEnvFile } from '../../config/env-file.ts';
 import { fillSecrets } from '../../config/fill-secrets.ts';
 import { CHAT_SERVICES } from '../../core/chat/platforms.ts';
 import { fail } from '../../core/failure.ts';
+import { howToRestartService } from '../how-to-call.ts';
 import { findInstalledService, type InstalledService } from './installed.ts';
 import { retiredNameOf, SERVICE_NAME } from './places.ts';
 import { assertNoPlantedLinks } from './planted-links.ts';
@@ -22,7 +23,7 @@ export interface ConfigWish {
 }
 
 /** These verbs cannot do their work without the store. */
-const STORE_VERBS = /^(init|uninstall|doctor|selftest|enrol|backup|restore|audit .*)$/;
+const STORE_VERBS = /^(init|restart|uninstall|doctor|selftest|enrol|backup|restore|audit .*)$/;
 
 /** Returns the config to use. For that of the service, it sets the service's variables and names the store. */
 export function chooseConfig(wish: ConfigWish): string {
@@ -71,7 +72,7 @@ function configForStart({ config }: ConfigWish, service: InstalledService): stri
   return fail('conflict', {
     what: 'No second bot was started',
     why: `this bot is installed as a service, with the config ${service.config}`,
-    next: `sudo systemctl restart ${SERVICE_NAME}; its log: sudo journalctl -u ${SERVICE_NAME}`,
+    next: `${howToRestartService()}; its log: sudo journalctl -u ${SERVICE_NAME}`,
   });
 }
 

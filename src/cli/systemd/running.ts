@@ -31,7 +31,7 @@ export function versionReportedIn(log: string): string | undefined {
 export function howToRunThisProgram(): string {
   const { unit, dropIns, config } = servicePlaces();
   const service = findInstalledService();
-  const again = sudoLine(['init', '--service']);
+  const again = sudoLine(['restart']);
   if (service?.isWrittenByInit && !service.isStartOverridden) return again;
   const line = execStartLine(findProgramFiles(), service?.config ?? config);
   return `make sure that ${service?.isStartOverridden ? `your file in ${dropIns}` : unit} has the line ${line}, then type ${again}`;

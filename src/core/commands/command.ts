@@ -134,8 +134,8 @@ export interface RequiredPrivileges {
   readonly replicated?: true;
   /** If the command works without them, this says what it then lacks: `cannot download a missing template`. */
   readonly without?: string;
-  /** No role gets them unless an admin asks for it, because what they allow loses work by its nature. */
-  readonly onRequest?: true;
+  /** No role gets them unless an admin asks for it. This says why, and continues the command's name and "which". */
+  readonly onRequest?: string;
   /** Only a site whose `house.vm` names one of these is asked for them: see `withPrivilegesOfSite`. */
   readonly ifConfigured?: 'images' | 'templates';
 }

@@ -1,3 +1,4 @@
+import type { Guest } from '../cluster/guests.ts';
 import { fail } from '../failure.ts';
 import { asCode, cardText } from '../text/card-text.ts';
 import { isAmongGuests } from './node-allowances.ts';
@@ -7,6 +8,13 @@ import type { NodeProgramInfo, NodeReader } from './nodes.ts';
 
 export function allowsVm({ vms = [], vmids }: NodeProgramInfo, vmid: number): boolean {
   return isAmongGuests(vms, vmid) && isAmongGuests(vmids, vmid);
+}
+
+/** Writes the VMs among these guests, which are sorted, as `--vms` takes them. A range holds no other number. */
+export function vmRangesOf(guests: readonly Pick<Guest, 'type' | 'vmid'>[]): readonly string[] {
+  const vmids = guests.filter(({ type }) => type === 'qemu').map(({ vmid }) => vmid);
+  const runs = Map.groupBy(vmids, (vmid, index) => vmid - index);
+  return [...runs.values()].map((run) => [...new Set([run[0], run.at(-1)])].join('-'));
 }
 
 export const allowVmsLine = (vmids: number | string, node: string): string =>

@@ -239,7 +239,7 @@ export function rollbackStep(guest: GuestRef, snapshot: string): PlannedStep<Api
 export const ROLL_BACK = {
   steps: { rollbackStep },
   undo: { none: 'what was written since the snapshot is lost' },
-  privileges: [{ ...guestPrivileges('VM.Snapshot.Rollback'), onRequest: true }],
+  privileges: [{ ...guestPrivileges('VM.Snapshot.Rollback'), onRequest: 'discards the newer data of a guest' }],
   byHand: snapshotByHand('rollback', 'roll back', 'All that was written since the snapshot is lost.'),
   changes: ({ vmid, snapshot }) => [
     {

@@ -25,6 +25,7 @@ const NO_CHAT = new Set([
   'handlers/help/topics/goals.ts',
   'handlers/help/topics/words.ts',
   'src/cli/init/habits/propose-disks-and-template.ts',
+  'src/cli/init/optional-features.ts',
   'src/cli/doctor/index.ts',
   'src/cli/doctor/sites.ts',
   'src/cli/policy/cases.ts',

@@ -69,6 +69,7 @@ const SITES: Record<string, Site> = {
     forbids: 'update.check',
     remedies: {
       'snapshot rollback': 'pveum role add BasculeRollback --privs',
+      'node log': 'pveum role add BasculeLog --privs Sys.Audit,Sys.Syslog',
       'vm create': 'house.vm',
       'proxy list': 'house.proxy',
       'ceph noout': 'Ceph',
@@ -91,7 +92,11 @@ const SITES: Record<string, Site> = {
   },
   'a bot that only watches': {
     options: { token: 'bascule@pve!watch', cluster: { readonly: true } },
-    remedies: { 'ct start': 'bascule init --changes', 'snapshot rollback': 'bascule init --changes' },
+    remedies: {
+      'node log': 'Sys.Syslog',
+      'ct start': 'bascule init --changes',
+      'snapshot rollback': 'bascule init --changes',
+    },
   },
 };
 
@@ -123,7 +128,8 @@ test.each(Object.entries(SITES))(
       let said = await answer(line);
       if (off.has(name)) {
         const planExplains = typeof command.needsSsh === 'object' && command.needsSsh.planExplains;
-        if (!planExplains && !/NOT POSSIBLE|No container with/.test(said)) wrong.push(`${line} is off, but: ${said}`);
+        if (!planExplains && !/NOT POSSIBLE|No container with|Sys\.Syslog/.test(said))
+          wrong.push(`${line} is off, but: ${said}`);
         // The early refusal must hold back nothing that would have worked.
         const early = vi.spyOn(ClusterSetups.prototype, 'currentObstacle').mockResolvedValue(undefined);
         said = await answer(line);

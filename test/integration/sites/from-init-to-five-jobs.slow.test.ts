@@ -111,13 +111,20 @@ beforeEach(async () => {
 });
 afterEach(() => simulator.close());
 
+function grantOptionalRights() {
+  for (const id of ['bascule@pve', 'bascule@pve!operate']) {
+    simulator.grant(id, '/vms', 'BasculeRollback');
+    simulator.grant(id, '/nodes', 'PVESysAdmin');
+  }
+}
+
 const PATIENCE = { timeout: 30_000 };
 
 test.each([
   ['Slack', openSlack],
   ['Discord', openDiscord],
 ])(
-  'on %s, three commands and at most 16 answers lead from an empty folder to the five jobs',
+  'on %s, three commands and at most 18 answers lead from an empty folder to the five jobs',
   async (_, open) => {
     const chat = await open();
     const github = await githubPlatform(() => Date.now());
@@ -145,7 +152,10 @@ test.each([
       ['Chat wakes nobody at night.', ''],
       ['Who else may approve changes?', 'oscar'],
       ['Through which node do people log in to containers?', ''],
-      ['Run it as root on ovh1, ovh2, ovh3, ovh4?', 'yes', () => expect(login.calls()).toHaveLength(1)],
+      ['Which of these do you allow?', ''],
+      // The stand-in for pveum changes nothing. test/system/life-cycle has one that does.
+      ['Run it as root on', 'yes', () => grantOptionalRights()],
+      ['Run it as root on ovh1, ovh2, ovh3, ovh4?', 'yes', () => expect(login.calls()).toHaveLength(2)],
       ['Set up a second factor for', 'n'],
       ['Install the bot as a systemd service', 'n'],
     ];
@@ -155,10 +165,12 @@ test.each([
       await terminal.answers('', answer);
     }
     await terminal.sees('bascule is ready');
-    expect(questions.length).toBeLessThanOrEqual(16);
+    expect(questions.length).toBeLessThanOrEqual(18);
     expect(PAGE).toContain(`about ${questions.length} questions`);
     expect(terminal.said()).not.toContain(simulator.token('bascule@pve!operate').split('=')[1]);
-    expect(login.calls()).toEqual(['ovh1', ...simulator.nodes].map((node) => `-l root -- ${login.addressOf(node)} sh`));
+    expect(login.calls()).toEqual(
+      ['ovh1', 'ovh1', ...simulator.nodes].map((node) => `-l root -- ${login.addressOf(node)} sh`),
+    );
     expect(login.scriptOn('ovh4')).toBe(readFileSync(join(folder, 'bascule-node.sh'), 'utf8'));
     expect(login.scriptOn('ovh4')).toContain(publicKeyOf(simulator.sshKey));
 

@@ -79,10 +79,13 @@ const installed = await type('init', [
   ['pager or phone', ''],
   ['Who else may approve', 'nobody'],
   ['Through which node', ''],
+  ['Which of these do you allow', ''],
+  YES,
   YES,
   ['as a systemd service', ''],
 ]);
-match(installed, /Now it is checked:\s+((WARN|\?) .*\n)*OFF .*snapshot rollback.*\nok +\d+ checks passed.*\n\n/);
+match(installed, /Now it is checked:\s+((WARN|\?) .*\n)*OFF .*vm create.*\nok +\d+ checks passed.*\n\n/);
+doesNotMatch(installed.split('Now it is checked')[1]!, /snapshot rollback|node log|in VMs/);
 doesNotMatch(read('bascule.yaml'), /\bfalse\b/);
 const first = copySecrets();
 deepEqual(await openedBy(first), ['API', 'pve', 'pve2']);
@@ -111,7 +114,7 @@ doesNotMatch(read('bascule.env'), /BASCULE_REPLACED/);
 
 // Another build arrives, and one node has the program of an earlier release.
 writeFileSync(`${PROGRAM}/dist/build-id`, '0123abcd');
-match(await type('init --service'), /It reports version \S+0123abcd/);
+match(await type('restart'), /It reports version \S+0123abcd/);
 if (hasHistory) pve2.asRoot('cat > /usr/local/sbin/bascule-node', releasedProgram('1.8.0'));
 await type('node update', [SUDO]);
 equal(new Set(nodes.map(({ asRoot }) => asRoot('sha256sum /usr/local/sbin/bascule-node'))).size, 1);

@@ -13,7 +13,7 @@ import { splitTypedList } from './evidence.ts';
 import { describeMissingTemplate } from './propose-disks-and-template.ts';
 import { proposeRules } from './propose-rules.ts';
 import { ALL_HOUSE_RULES } from './questions.ts';
-import { askForMissingRights, type RightsForHabits } from './rights.ts';
+import { findMissingGrants, offerGrants, type RightsForHabits } from './rights.ts';
 import { surveyHabits } from './survey.ts';
 import type { SettledHabits, SiteSurvey } from './types.ts';
 import { readWrittenHabits, writeHabits } from './written.ts';
@@ -112,9 +112,8 @@ export function completeRights(
   rights: RightsForHabits,
   { rootScripts }: HabitAnswerSources,
 ): Promise<void> {
-  const [url] = cluster.entry.urls;
-  const asRoot = rootScripts && url !== undefined ? { rootScripts, url } : undefined;
-  return withDraftCluster(cluster, (connection) => askForMissingRights(prompter, connection, rights, asRoot));
+  const findLines = () => withDraftCluster(cluster, (connection) => findMissingGrants(connection, rights));
+  return offerGrants(prompter, 'habit', findLines, cluster.entry, rootScripts);
 }
 
 /** This step follows the questions about a cluster that was added, where they allowed changes. */

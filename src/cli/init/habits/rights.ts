@@ -2,6 +2,7 @@ import { type CommandWithPrivileges, findLackingPrivileges } from '../../../../a
 import { grantPrivilegeLine } from '../../../../adapters/proxmox/missing-privileges.ts';
 import { checkNetworkRights } from '../../../../handlers/guest/placement/network.ts';
 import { commands } from '../../../../handlers/index.ts';
+import type { ClusterConfig } from '../../../config/schema.ts';
 import type { ClusterConnection } from '../../../core/cluster/cluster.ts';
 import { PRIVILEGES_IF_REPLICATED, withoutReplicationPrivileges } from '../../../core/operations/privileges.ts';
 import { explainInitError } from '../proxmox-questions.ts';
@@ -27,7 +28,7 @@ export function commandNeedsOf({ isSingleNode, vnet }: RightsForHabits): readonl
 }
 
 /** Returns the lines for a root shell that give the token what it lacks for the habits. */
-async function findMissingGrants(connection: ClusterConnection, { replicates, vnet }: RightsForHabits) {
+export async function findMissingGrants(connection: ClusterConnection, { replicates, vnet }: RightsForHabits) {
   const reader = connection.reader();
   const [{ major }, rights] = await Promise.all([reader.version(), reader.permissions()]);
   const token = reader.tokenId ?? '';
@@ -53,35 +54,36 @@ const WHAT_A_RIGHT_ALLOWS: Readonly<Record<string, string>> = {
     'Proxmox VE 8 wants this for replication. It also allows changing and removing storages and all on them.',
 };
 
-/** A token that was made before the habits were known may lack rights for them. This shows the lines that add those. */
-export async function askForMissingRights(
+/** Runs or shows the lines that give the token more, until it lacks nothing. `name` keeps the saved answers apart. */
+export async function offerGrants(
   prompter: Prompter,
-  connection: ClusterConnection,
-  wanted: RightsForHabits,
-  asRoot?: { readonly rootScripts: RootScripts; readonly url: string },
+  name: string,
+  findLines: () => Promise<readonly string[]>,
+  { urls: [url = ''] }: Pick<ClusterConfig, 'urls'>,
+  rootScripts: RootScripts | undefined,
 ): Promise<void> {
-  const lines = (await findMissingGrants(connection, wanted)).join('\n');
+  const lines = (await findLines()).join('\n');
   if (lines === '') return;
   const verify = async () => {
     try {
-      const isGranted = (await findMissingGrants(connection, wanted)).length === 0;
+      const isGranted = (await findLines()).length === 0;
       return isGranted ? undefined : 'The token still lacks it. Did the lines print an error?';
     } catch (error) {
       return explainInitError(error);
     }
   };
-  const offered = await asRoot?.rootScripts.offer(prompter, {
-    name: 'grant-rights',
+  const offered = await rootScripts?.offer(prompter, {
+    name: `grant-${name}-rights`,
     help: `\nFor that, the token needs more. This script adds it:\n\n${lines}`,
     script: `{\n${lines}\n} </dev/null\n`,
-    hosts: hostOfUrl(asRoot.url),
+    hosts: hostOfUrl(url),
     canBeSkipped: true,
     verify,
   });
   if (offered && offered.answer !== 'no') return;
   prompter.say(`\nFor that, the token needs more. Paste this into a root shell of any node:\n\n${lines}`);
   await prompter.text({
-    name: 'habit-rights',
+    name: `${name}-rights`,
     asks: 'Type done, or skip to leave it for later',
     initial: 'done',
     check: async (text) => (/^(skip|later|no?)$/i.test(text) ? undefined : verify()),

@@ -14,3 +14,8 @@ test('doctor says of a reading token from an earlier release that it can delete 
   );
   expect(readingTokenFindings('token', 'bascule@pve!operate=secret', held, false)).toEqual([]);
 });
+
+test('a reading token may have the right that doctor names for node log', () => {
+  const held = new Map([['/nodes', new Set(['Sys.Audit', 'Sys.Syslog'])]]);
+  expect(readingTokenFindings('token', 'bascule@pve!watch=secret', held, true)).toMatchObject([{ state: 'ok' }]);
+});

@@ -15,6 +15,7 @@ test('init --ssh-jump reaches the nodes through a jump host, and one node become
     'ssh-jump-key': ['yes', simulator.ssh('ovh1').hostKey, `256 ${gate.hostKey} root@gate (ED25519)`],
     'people-jump': 'ovh1',
     'people-jump-address': ['root@ovh1', 'ssh.example.org'],
+    optional: 'none',
     'ssh-host-keys': hostKeys(),
   });
   expect(shown).toContain('Write it as USER@HOST');

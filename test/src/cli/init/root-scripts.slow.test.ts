@@ -53,6 +53,7 @@ test('init retries and remembers your SSH login, makes one token, asks anew afte
   expect(login.calls()).toEqual([call, call]);
   await first.answers('Who else may approve changes?', 'nobody');
   await first.answers('Through which node do people log in', '');
+  await first.answers('Which of these do you allow?', '200');
   await first.answers('Run it as root on ovh1, ovh2, ovh3, ovh4?', 'yes');
   await first.sees('It FAILED on ovh3.');
   await first.sees('or skip to go on with the other nodes.');
@@ -68,6 +69,7 @@ test('init retries and remembers your SSH login, makes one token, asks anew afte
   await second.answers('Run it as root on', 'skip');
   await second.sees('Skipped: ovh3.');
   expect(await second.ended, second.said()).toBe(0);
+  expect(login.scriptOn('ovh4')).toContain('/etc/bascule-node.json 200 <<');
   expect(cluster().admin).toEqual({ login: 'alice', via: 'alice@gate.invalid' });
   expect(login.calls().at(-1)).toContain('-J alice@gate.invalid -l alice');
   expect(Object.keys(cluster().shell.nodes)).toEqual(['ovh1', 'ovh2', 'ovh4']);

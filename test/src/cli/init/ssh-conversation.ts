@@ -5,8 +5,8 @@ import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { openConversation } from './conversation.ts';
 
 /** Somebody at a terminal whose config has a cluster, and no login to its nodes yet. */
-export async function openSshConversation() {
-  const simulator = await openSimulator({ ssh: { programSha256: nodeProgramSha256() } });
+export async function openSshConversation(options: Parameters<typeof openSimulator>[0] = {}) {
+  const simulator = await openSimulator({ ssh: { programSha256: nodeProgramSha256() }, ...options });
   const terminal = openConversation();
   const draft = terminal.draft();
   const token = simulator.token('bascule@pve!operate');
@@ -14,8 +14,8 @@ export async function openSshConversation() {
   draft.save();
   terminal.put('bascule_ed25519', simulator.sshKey);
 
-  const stepWith = (flags: InitValues) =>
-    sshStep({ file: terminal.file, flags, canAsk: true, usedFlags: new Set(), meant: {} });
+  const stepWith = (flags: InitValues, canAsk = true) =>
+    sshStep({ file: terminal.file, flags, canAsk, usedFlags: new Set(), meant: {} });
 
   const hostKeys = () =>
     simulator.nodes

@@ -7,7 +7,7 @@ import { openSshConversation } from './ssh-conversation.ts';
 test('init --ssh creates the key, and shows on one screen what its script installs and how to check that', async () => {
   const { terminal, stepWith } = await openSshConversation();
   rmSync(terminal.at('bascule_ed25519'));
-  const answers = { 'ssh-jump': 'none', 'people-jump': 'none', 'ssh-host-keys': 'skip' };
+  const answers = { 'ssh-jump': 'none', 'people-jump': 'none', optional: 'none', 'ssh-host-keys': 'skip' };
   const shown = await terminal.runs(stepWith({ 'ssh-vms': '200-299' }), answers);
   expect(statSync(terminal.at('bascule_ed25519')).mode & 0o777).toBe(0o600);
   const screen = /On each node.*to check that: [^\n]*/s.exec(shown)![0];
