@@ -51,7 +51,7 @@ import { addSites } from './systems/web.ts';
 
 export type { SeenRequest } from './api-listener.ts';
 export { ManualClock } from './cluster/clock.ts';
-export { DEMO_VM_SETTINGS, withVmSources } from './cluster/cloud-images.ts';
+export { DEMO_VM_SETTINGS, withVmImages, withVmSources } from './cluster/cloud-images.ts';
 export { basculeRights, demoWorld } from './cluster/demo-world.ts';
 export type {
   RequestFault,

@@ -13,10 +13,10 @@ export const fourNodesTour: DemoTour = (simulator, audit) => [
   replicationStep(audit),
   quorumStep(audit),
   ...brokenFileSteps(audit),
+  ...failedNodeSteps(simulator, audit),
   ...failedBackupSteps(simulator, 117, 'container 117 wiki'),
   ...ownScriptSteps(simulator, audit),
   ...updateSteps(audit),
-  ...failedNodeSteps(simulator, audit),
 ];
 
 export const oneHostTour: DemoTour = (simulator, audit) => [

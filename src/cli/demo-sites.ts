@@ -34,8 +34,8 @@ export interface DemoSite {
   readonly tour: DemoTour;
   /** What the site adds to the config, and to its cluster there. */
   readonly settings?: object;
-  readonly cluster: object;
-  simulate(pve: SimulatorOptions['pve']): Partial<SimulatorOptions>;
+  readonly cluster: { readonly house: object; readonly [setting: string]: unknown };
+  simulate(pve: SimulatorOptions['pve']): Partial<SimulatorOptions> & { readonly world: WorldSpec };
   prepare(simulator: Simulator): void;
 }
 

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { openPictures } from '../../adapters/pictures/index.ts';
 import { lastNightOf, pastBackupNights } from '../../adapters/simulator/cluster/demo-past.ts';
-import { type Simulator, startSimulator } from '../../adapters/simulator/index.ts';
+import { DEMO_VM_SETTINGS, type Simulator, startSimulator, withVmImages } from '../../adapters/simulator/index.ts';
 import { openShells } from '../../adapters/simulator/shell/index.ts';
 import { nodeProgramSha256 } from '../../adapters/ssh/agent/program.ts';
 import { openStore } from '../../adapters/store/index.ts';
@@ -124,9 +124,12 @@ export async function startDemo(options: DemoOptions = {}) {
 }
 
 export async function startDemoCluster(options: DemoOptions): Promise<Simulator> {
+  const simulated = (options.site ?? DEFAULT_SITE).simulate(options.pve ?? '9.2');
   const simulator = await startSimulator({
     pve: options.pve ?? '9.2',
-    ...(options.site ?? DEFAULT_SITE).simulate(options.pve ?? '9.2'),
+    ...simulated,
+    // A visitor cannot grant the optional privileges, so the token has them.
+    world: withVmImages(simulated.world, ['VM.Snapshot.Rollback', 'VM.Config.CDROM'], ['Sys.Syslog']),
     taskMs: options.taskMs ?? 1200,
     unreachableMs: 300,
     // HA runs in real time, because how long a node was unreachable tells a failover from a move.
@@ -140,10 +143,11 @@ export async function startDemoCluster(options: DemoOptions): Promise<Simulator>
 }
 
 export function demoConfig(simulator: Simulator, hookSecret: string, others?: OtherChats, site = DEFAULT_SITE): Config {
+  const house = { vm: { images: DEMO_VM_SETTINGS.images, keysWithoutEnd: true }, ...site.cluster.house };
   return configSchema.parse({
     ...others?.settings,
     hooks: { port: 0 },
-    clusters: { demo: { ...demoClusterSettings(simulator, hookSecret), ...site.cluster, ...others?.cluster } },
+    clusters: { demo: { ...demoClusterSettings(simulator, hookSecret), ...site.cluster, house, ...others?.cluster } },
     ...site.settings,
     github: { apiUrl: simulator.github.apiUrl },
     // Somebody who removes a key in the demo should not wait an hour.

@@ -202,6 +202,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await askAndApprove('Press Run prune-logs', 'prune-logs', 'Approve the script');
     await askAndApprove('Ask to update', 'update node ovh4', 'Approve the update');
     await shows(page, 'Updated: ovh4');
+    // The parts work in any order. The failover is begun last here, because HA takes two minutes.
     await choose('Turn off ovh2');
     await page.locator('[data-switch=ovh2][aria-checked=false]').waitFor();
     await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(17);

@@ -37,17 +37,19 @@ export const DEMO_VM_SETTINGS = {
   keysWithoutEnd: true,
 };
 
-const MORE_PRIVILEGES: Readonly<Record<string, string>> = {
-  BasculeOperate: 'VM.Config.HWType',
-  BasculeNodes: 'Sys.AccessNetwork',
-};
+/** Adds what a site does before it makes VMs from images: a storage for them, and the rights, with any further ones. */
+export function withVmImages(world: WorldSpec, onGuests: string[] = [], onNodes: string[] = []): WorldSpec {
+  const more: Record<string, string[]> = {
+    BasculeOperate: ['VM.Config.HWType', ...onGuests],
+    BasculeNodes: ['Sys.AccessNetwork', ...onNodes],
+  };
+  const storages = world.storages?.map((storage) =>
+    storage.id === 'local' ? { ...storage, content: [...new Set([...storage.content, 'import'])] } : storage,
+  );
+  const roles = world.roles?.map((role) => ({ ...role, privs: [...new Set(role.privs.concat(more[role.id] ?? []))] }));
+  return { ...world, storages, roles };
+}
 
-/** Adds to the demo's world what a site does before it makes VMs: a template, a storage for images, and the rights. */
-export const withVmSources = (world: WorldSpec): WorldSpec => ({
-  ...world,
-  guests: [...(world.guests ?? []), DEMO_TEMPLATE],
-  storages: world.storages?.map((storage) =>
-    storage.id === 'local' ? { ...storage, content: [...storage.content, 'import'] } : storage,
-  ),
-  roles: world.roles?.map((role) => ({ ...role, privs: role.privs.concat(MORE_PRIVILEGES[role.id] ?? []) })),
-});
+/** Also adds a template to the demo's world. */
+export const withVmSources = (world: WorldSpec): WorldSpec =>
+  withVmImages({ ...world, guests: [...(world.guests ?? []), DEMO_TEMPLATE] });

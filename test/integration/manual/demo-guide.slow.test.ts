@@ -19,6 +19,10 @@ const FOUR_NODES: Outcomes = [
   ['See how many nodes may fail', QUORUM_OK],
   ['Find its older versions', 'older 1'],
   [`Restore one, then press ${RUN_IT}`, 'Copy saved, /etc/nginx/nginx.conf unchanged'],
+  ['Turn off ovh2'],
+  ['Wait until HA has started 103 elsewhere'],
+  [`Press Keep lost changes, then ${RUN_IT}`, 'ovh2 may be started or reconnected now'],
+  ['Turn ovh2 on again', 'copy what you need from ovh2'],
   ['Lock container 117 wiki', `${BACKUP_FAILED}: 117 wiki (1 of 4 on ovh1)`],
   ['Unlock it'],
   [`Press Retry 117, then ${RUN_IT}`, 'Resolved: 117 wiki is backed up again'],
@@ -27,10 +31,6 @@ const FOUR_NODES: Outcomes = [
   ['Approve the script as Oscar', 'Script OK: prune-logs in CT 102 off-query'],
   ['Ask to update ovh4', 'update node ovh4'],
   ['Approve the update as Oscar', 'Updated: ovh4'],
-  ['Turn off ovh2'],
-  ['Wait until HA has started 103 elsewhere'],
-  [`Press Keep lost changes, then ${RUN_IT}`, 'ovh2 may be started or reconnected now'],
-  ['Turn ovh2 on again', 'copy what you need from ovh2'],
 ];
 
 const ONE_HOST: Outcomes = [
