@@ -21,7 +21,7 @@
   reason: >-
     Released in 79ee7c8d. Whoever silences a node for some hours expects it to be off. With one or two nodes, that showed
     as a silent cluster or lost quorum, which paged in the middle of the maintenance.
-  changelog: A silence also covers what follows from its node’s or storage’s absence
+  changelog: A silence of a node or storage also covers the alerts that its outage causes
 
 - part: outages
   releases: fa1f9fab
