@@ -42,11 +42,11 @@ export async function lastMigrationSpeed(
 const isPair = (nodes: readonly string[], node: string, otherNode: string): boolean =>
   nodes.includes(node) && nodes.includes(otherNode);
 
-/** Of a container with one disk Proxmox knows how full it is, and only that much is copied. */
+/** Proxmox knows how full a container’s only disk is. It sends just that of a subvolume, but all of a raw one (source). */
 export function estimateBytesToCopy({ type, volumes, disk = 0 }: GuestDetail, { copies }: MigrationTarget): number {
   const disks = volumes.filter(({ storage }) => storage !== undefined);
-  if (type === 'lxc' && disks.length === 1 && disk > 0) return Math.min(disk, copies);
-  return copies;
+  const isOneSubvolume = type === 'lxc' && disks.length === 1 && /[:/]subvol-/.test(disks[0]!.volid);
+  return isOneSubvolume && disk > 0 ? Math.min(disk, copies) : copies;
 }
 
 /** Seconds that copying takes, at the speed that is known, or at a careful guess. */
