@@ -1,9 +1,11 @@
 import type { Fact } from '../../src/core/chat/card.ts';
-import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
+import type { GuestDetail, Storage } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { CREATE_SNAPSHOT, createSnapshotStep } from '../../src/core/operations/snapshots.ts';
+import { lacksOwnSnapshots } from '../../src/core/pve/disk-formats.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
 import { volumesNotBackedUp } from '../guest/backups.ts';
@@ -93,7 +95,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
   }
   const reserve = `snapshot/${reader.name}/${found.vmid}/${name}`;
   assertNotReserved(context, reserve, `the snapshot name ${name}`, what, 'choose another name');
-  if (!canSnapshot) refuseImpossibleSnapshot(detail, what);
+  if (!canSnapshot) refuseImpossibleSnapshot(detail, await reader.storages(found.node), what);
   const storage = await readSnapshotStorages(detail, context);
   const observations: Fact[] = [
     { label: 'State', value: found.status },
@@ -126,7 +128,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
 }
 
 /** Bind mounts and disks on directories are the usual reasons. Proxmox does not say which one it is. */
-function refuseImpossibleSnapshot({ vmid, type, node, volumes }: GuestDetail, what: string): never {
+function refuseImpossibleSnapshot({ vmid, type, node, volumes }: GuestDetail, all: readonly Storage[], what: string) {
   const backup = commandText('backup run', { vmid });
   const binds = volumes.filter(({ storage, volid }) => storage === undefined && volid.startsWith('/'));
   if (type === 'lxc' && binds.length > 0) {
@@ -138,12 +140,15 @@ function refuseImpossibleSnapshot({ vmid, type, node, volumes }: GuestDetail, wh
       next: cardText`for its own disks: ${backup}. Save the mounted data on ${node} itself, with ${asCode('zfs snapshot')} if it is on ZFS`,
     });
   }
-  const disks = volumes.map(({ key, volid }) => `${key} ${volid}`).join(', ');
+  const disks = volumes.filter(({ key, volid }) => !key.startsWith('unused') && !isCdOrCloudInit(volid));
+  const needQcow2 = new Set(all.filter(lacksOwnSnapshots).map(({ id }) => id));
+  const raw = disks.filter(({ storage, volid }) => !storage || (needQcow2.has(storage) && !volid.endsWith('.qcow2')));
+  const names = (raw.length > 0 ? raw : disks).map(({ key, volid }) => `${key} (${volid})`);
   const leftOut = volumesNotBackedUp(volumes);
   const without = leftOut.length > 0 ? `, which leaves out ${leftOut.join(', ')}` : '';
   return fail('conflict', {
     what,
-    why: `One of its disks is on a storage without snapshots (${disks}), and Proxmox snapshots all disks or none`,
+    why: `${names.join(raw.length > 0 ? ' and ' : ' or ')} cannot have snapshots, and Proxmox snapshots all disks or none`,
     next: cardText`make a backup instead${without}: ${backup}; or move that disk to ZFS, Ceph or LVM-thin`,
   });
 }
