@@ -201,7 +201,7 @@ export async function showGuest(
 
   const reported = await readReportedAddresses(answerOf(detail), context);
   const facts: CardFact[] = [...usageFacts(current, status), ...(await configurationFacts(detail, reported, context))];
-  const table = 'value' in settings ? showSettings(settings.value, type) : undefined;
+  const table = 'value' in settings ? showSettings(settings.value, current) : undefined;
   if ('value' in detail)
     facts.push(...(table?.facts ?? [{ label: 'Settings', value: describeAttempt(settings, () => '') }]));
   const agent =

@@ -1,8 +1,9 @@
 import type { Fact } from '../../../src/core/chat/card.ts';
-import type { GuestType } from '../../../src/core/cluster/cluster.ts';
+import type { GuestDetail, GuestType } from '../../../src/core/cluster/cluster.ts';
 import type { GuestSetting, GuestSettings } from '../../../src/core/cluster/guest-settings.ts';
 import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
 import { naturalOrder } from '../../../src/core/text/order.ts';
+import { isMemoryEncryption } from '../placement/hardware.ts';
 import { describeSettingChange, describeSettingLine, settingChangesOf, settingValueIn } from './changes.ts';
 import { settingRowsFor } from './table.ts';
 
@@ -20,7 +21,8 @@ export const SHOWN_NUMBERS: ReadonlyMap<string, string> = new Map([
 const SHOWN_ELSEWHERE = new Set(['onboot', 'bridge', 'vlan']);
 
 /** `show` names the settings that differ from their defaults, and pending changes. Details has every setting. */
-export function showSettings(settings: GuestSettings, type: GuestType): { facts: Fact[]; details: string[] } {
+export function showSettings(settings: GuestSettings, guest: Pick<GuestDetail, 'type' | 'devices' | 'rawLines'>) {
+  const { type, devices = [], rawLines = [] } = guest;
   const lineOf = (key: string) => settings.get(key)?.now ?? '';
   const cards = [...settings.keys()].filter((key) => /^net\d+$/.test(key) && lineOf(key)).sort(naturalOrder);
   const rows = settingRowsFor(type).flatMap(([name, row]) =>
@@ -30,7 +32,11 @@ export function showSettings(settings: GuestSettings, type: GuestType): { facts:
     })),
   );
   const pending = [...settings].flatMap(([key, setting]) => describePending(key, setting, type));
-  const facts = [
+  const passed = devices.flatMap((device) => (isMemoryEncryption(device) ? [] : `${device.key} ${lineOf(device.key)}`));
+  for (const { key, value } of rawLines)
+    if (key === 'lxc.mount.entry') passed.push(...(/^\/dev\/\S+/.exec(value) ?? []));
+  const facts: Fact[] = [
+    { label: 'Passed through', value: passed.join('; ') },
     { label: 'Settings', value: rows.flatMap(({ says, isOnCard }) => (isOnCard ? says : [])).join('; ') },
     { label: 'Pending until its next start', value: pending.sort(naturalOrder).join('; ') },
   ];

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { settingRowsFor } from '../../../handlers/guest/settings/table.ts';
+import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { guest, scenarioWith } from '../../support/commands/scenario.ts';
@@ -104,3 +105,19 @@ test('the note of a guest is its first text, and not the HTML around it', async 
 test('show names the last backup of a guest', async () => {
   expect(JSON.stringify(await answerOf('ct show', { vmid: '110' }, fourNodes()))).toMatch(/ackup.*10 h/);
 });
+
+test.each([
+  [200, { hostpci0: '0000:01:00,pcie=1', usb0: 'mapping=zigbee' }, 'hostpci0 0000:01:00,pcie=1; usb0 mapping=zigbee'],
+  [200, { serial0: 'socket', usb0: 'spice', 'amd-sev': 'type=std' }, undefined],
+  [103, { dev0: '/dev/ttyUSB0', lxc: 'lxc.mount.entry: /dev/dri dev/dri none bind' }, 'dev0 /dev/ttyUSB0; /dev/dri'],
+  [103, { lxc: 'lxc.mount.entry: /srv srv none bind\nlxc.environment: /dev/secret' }, undefined],
+] as [number, Record<string, string>, string?][])(
+  'show of %i with %o names as passed through: %s',
+  async (vmid, config, named) => {
+    const { devices, rawLines } = parseGuestSetup(config);
+    const { world } = scenarioWith(guest(vmid, { devices, rawLines }));
+    world.settings = { [vmid]: Object.fromEntries(Object.entries(config).map(([key, now]) => [key, { now }])) };
+    const { facts } = await answerOf(vmid === 200 ? 'vm show' : 'ct show', { vmid: String(vmid) }, world);
+    expect(facts?.find(({ label }) => label === 'Passed through')?.value).toBe(named);
+  },
+);
