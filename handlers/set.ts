@@ -60,6 +60,7 @@ export const guestSet = defineCommand({
   byHand: inProxmox('change it', 'under Summary, Hardware, Options or Network of the guest'),
   privileges: [
     guestPrivileges('VM.Config.Options', 'VM.Config.Network', 'VM.Config.CPU', 'VM.Config.Memory'),
+    { ...guestPrivileges('VM.Config.CDROM'), without: 'cannot empty a CD drive' },
     NETWORK_PRIVILEGE,
     ...CHANGE_POOL.privileges,
   ],

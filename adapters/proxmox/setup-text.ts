@@ -200,6 +200,7 @@ export const PRIVILEGE_ALLOWS: Readonly<Record<string, string>> = {
   'VM.Allocate': 'create guests, and destroy any guest with its disks',
   'VM.Backup': 'make, read and delete backups, and restore one over its guest',
   'VM.Clone': 'copy any VM or container with its data',
+  'VM.Config.CDROM': 'change the CD in any VM, and so boot it from any ISO image on a storage',
   'VM.Config.CPU': 'change the cores of any guest',
   'VM.Config.Disk': 'add, grow, detach and delete disks',
   'VM.Config.HWType': 'change the virtual hardware of any VM',

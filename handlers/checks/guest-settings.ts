@@ -8,14 +8,14 @@ import { listAtMost } from '../../src/core/text/format.ts';
 import { checkCanBeCreatedOn } from '../guest/placement/new-guest.ts';
 import { mergeVerdicts } from '../guest/placement/verdict.ts';
 import { dangersOfSettings, settingChangesOf } from '../guest/settings/changes.ts';
-import { rowOfSetting, SETTINGS_BY_NAME } from '../guest/settings/table.ts';
+import { rowOfLine, rowOfSetting } from '../guest/settings/table.ts';
 import { type ResizedGuest, resizedGuests } from './changes/resizes.ts';
 
 /** `set` needs an approval if a setting's row names a danger. CPU and memory also obey a site's rules for `resize`. */
 export const guestSettingsCheck = defineCheck({
   name: 'guest-settings',
   kinds: ['configure'],
-  concerns: ({ values }) => Object.keys(values).some((key) => SETTINGS_BY_NAME.has(key) || /^net\d+$/.test(key)),
+  concerns: ({ values }) => Object.entries(values).some(([key, line]) => rowOfLine(key, line)),
   async inspect(changes, context) {
     const isNew = (vmid: number) => context.changes.some((change) => change.kind === 'create' && change.vmid === vmid);
     const existing = resizedGuests(changes, context).filter(({ guest }) => !isNew(guest.vmid));

@@ -1,7 +1,7 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { changesOfStep } from '../../src/core/changes/step-changes.ts';
 import { type ApiCall, isApiCall } from '../../src/core/plans/plan.ts';
-import { SETTINGS_BY_NAME } from '../guest/settings/table.ts';
+import { rowOfLine } from '../guest/settings/table.ts';
 import { checkReplicationRight, type NeededRight, requireRights } from '../operations/token-rights.ts';
 
 /**
@@ -63,7 +63,7 @@ function rightsOfCall({ path, params }: ApiCall, newPool: string | undefined, co
     return { privilege, path: `/vms/${vmid}`, pool, isHidden: !context.sees(vmid) };
   };
   const keys = verb === 'config' ? [...Object.keys(params), ...String(params['delete'] ?? '').split(',')] : [];
-  const forSettings = keys.flatMap((key) => SETTINGS_BY_NAME.get(key)?.privilege ?? privilegesFor(BY_SETTING, key));
+  const forSettings = keys.flatMap((key) => rowOfLine(key, params[key])?.privilege ?? privilegesFor(BY_SETTING, key));
   const replacesGuest = params['force'] && params['vmid'];
   const forPath = replacesGuest ? ['VM.Backup'] : privilegesFor(BY_PATH, path);
   // A new disk is written as `storage:GiB`.

@@ -18,7 +18,7 @@ const SET_CUES =
   'set ?, tag|tags|label {tags}, note|notes|description|comment {notes}, onboot|autostart|automatically {onboot}, ' +
   'start|CHANGE boot|startup !order|delay {onboot}, CHANGE|give|assign {address}, CHANGE gateway|gw {gateway}, pool {pool}, ' +
   'balloon|ballooning {balloon}, balloon|ballooning off|disable {vmid} balloon:off, vlan {vlan}, dns|nameserver {nameserver}, ' +
-  'CHANGE ip|address address:, add|CHANGE note|description|comment {vmid} notes:, add|CHANGE tag {vmid} tags:';
+  'CHANGE ip|address address:, add|CHANGE note|description|comment {vmid} notes:, add|CHANGE tag {vmid} tags:, eject {vmid} cdrom:none';
 const CREATE_CUES =
   'PROVISION CT, PROVISION CT {disk}, PROVISION CT {memory}, PROVISION CT {vmid}, PROVISION {hostname} ?, ' +
   'PROVISION {template} ?, PROVISION guest|server|machine|box, give CT {hostname} ?';
@@ -92,7 +92,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   protect: by('protect, enable|add|set|turn protection !no|off|false, protection on, lock {vmid} ?, prevent deletion|deleted', 'against accidental'),
   unprotect: by('unprotect, DELETE|disable|lift|off|no|false protection', 'turn set'),
   destroy: by('DELETE|decommission|teardown {vmid}, DELETE CT|VM|guest', 'permanently completely old'),
-  set: by(SET_CUES, 'add enable turn move'),
+  set: by(SET_CUES, 'add enable turn move iso cd'),
   'ct create': by(CREATE_CUES, 'small running'),
   'vm create': by('PROVISION VM, PROVISION VM {disk}, PROVISION VM {memory}, PROVISION VM {vmid}, PROVISION {hostname} ?, PROVISION guest|server|machine|box, give VM {hostname} ?', 'small running'),
   list: by(LIST_CUES, 'run not LOAD most', 'not down offline off'),

@@ -41,6 +41,7 @@ const settings: ParamRules = {
   name: optionalParam(formatParam('dns-name')),
   onboot: flagParam,
   protection: flagParam,
+  'ide[n]': optionalParam(textParam()),
   'sata[n]': optionalParam(textParam()),
   'scsi[n]': optionalParam(textParam()),
   'virtio[n]': optionalParam(textParam()),

@@ -76,6 +76,7 @@ const PRIVILEGE_BY_KEY: readonly (readonly [RegExp, string])[] = [
 export function requireVmSettingRights(call: RouteCall, key: string, requireOnVm: (privilege: string) => void): void {
   const privilege = PRIVILEGE_BY_KEY.find(([keys]) => keys.test(key))?.[1];
   if (privilege) requireOnVm(privilege);
+  if (call.params[key] === 'none,media=cdrom') requireOnVm('VM.Config.CDROM');
   if (key === 'cpu') requireCpuTypeUse(call, call.params.cpu ?? '');
   if (key === 'startup') requirePrivileges(call, '/', 'Sys.Modify');
   if (/^net\d+$/.test(key)) requireBridgeUse(call, call.params[key] ?? '');

@@ -9,6 +9,7 @@ const LIVE_SETTINGS = {
 /** A VM with hotplug for it takes more memory at once; more cores never, only `vcpus`. */
 function appliesAtOnce({ kind, config }: SimulatedGuest, key: string, value: string | number | null): boolean {
   const both = [config[key], value].map(String);
+  if (both.every((line) => line.includes(',media=cdrom'))) return true;
   // The balloon device cannot be plugged in or out.
   if (key === 'balloon') return !both.includes('0');
   if (key === 'hotplug') return !/cpu|memory/.test(both.join());

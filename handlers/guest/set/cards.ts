@@ -34,7 +34,7 @@ function changedRows({ onboot, settings = [] }: SetIntent): readonly SettingChan
 /** Gives `tags, notes and pool`. */
 export function listChangedSettings(intent: SetIntent): string {
   const { tags, notes, pool, addresses } = intent;
-  const rows = changedRows(intent).map(nameOfSetting);
+  const rows = new Set(changedRows(intent).map(nameOfSetting));
   const names = [tags && 'tags', notes && 'notes', ...rows, addresses && 'address', pool && 'pool'].filter(
     (name) => name !== undefined,
   );

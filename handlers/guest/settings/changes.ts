@@ -8,6 +8,7 @@ import { rowOfSetting, settingRowsFor } from './table.ts';
 
 /** The value of a row in one spelling. Proxmox keeps most values as they were sent. */
 export function settingValueIn(line: string, { cardProperty, mainProperty, values, ...row }: SettingRow): string {
+  if (row.valueIn) return row.valueIn(line);
   const spell = (text = '') => {
     const reading = values.read(text);
     return ('value' in reading ? reading.value : text) || (row.default ?? '');
@@ -39,7 +40,7 @@ export function linesWithSettings(typed: ReadonlyMap<string, string>, config: Gu
 export function settingChangesOf(lines: GuestConfig, config: GuestConfig, type: GuestType): readonly SettingChange[] {
   return settingRowsFor(type).flatMap(([name, row]) =>
     Object.entries(lines)
-      .filter(([key]) => (row.cardProperty ? /^net\d+$/.test(key) : key === name))
+      .filter(([key, line]) => row.owns?.(key, line) ?? key === name)
       .map(([key, line]) => ({
         name,
         key,
@@ -69,7 +70,7 @@ function describeSettingValue({ words = {}, values: { unit } }: SettingRow, valu
 }
 
 export const describeSettingLine = (row: SettingRow, key: string, value: string): string =>
-  `${row.label}${row.cardProperty ? ` of ${key}` : ''}: ${describeSettingValue(row, value)}`;
+  `${row.label}${row.owns ? ` of ${key}` : ''}: ${describeSettingValue(row, value)}`;
 
 /** Gives `VLAN tag of net0: 10 → 20`. */
 export function describeSettingChange(change: SettingChange): string {

@@ -13,7 +13,10 @@ export interface SettingRow {
   readonly default?: string;
   /** Words for the values that do not explain themselves. */
   readonly words?: Readonly<Record<string, string>>;
-  /** Its name inside the line of a network card. Other rows have the name of their line. */
+  /** Selects its lines, if it is not the one line that has its name. */
+  readonly owns?: (key: string, line: string) => boolean;
+  readonly valueIn?: (line: string) => string;
+  /** Its name inside the line of a network card. */
   readonly cardProperty?: string;
   /** That property is a flag which says the opposite of the row. */
   readonly isInverted?: true;

@@ -14,7 +14,7 @@ export function translateSetLine([tool, verb, vmid = '', ...words]: readonly str
     return undefined;
   const line = (command: string, options: readonly Option[]) =>
     [command, `vmid:${vmid}`, ...options.map(([name, value]) => `${name}:${quoteWord(value)}`)].join(' ');
-  const flags = readFlags(words) ?? [];
+  const flags = readFlags(words)?.map(withCdOption) ?? [];
   // The command refuses it with its place in Proxmox.
   const [foreign] = flags.find(([name]) => !SETTINGS_BY_NAME.has(name) && placeOfSetting(name)) ?? [];
   if (foreign) return { text: line('set', [[foreign, '-']]) };
@@ -33,6 +33,13 @@ export function translateSetLine([tool, verb, vmid = '', ...words]: readonly str
   return {
     hint: cardText`this takes two requests: ${asCode(`{root}${resize}`)}, and then ${asCode(`{root}${line('set', settings)}`)}`,
   };
+}
+
+/** To Proxmox, `--cdrom` is `--ide2`. Any other line for a drive stays a setting that Bascule does not change. */
+function withCdOption([name, value]: Option): Option {
+  const key = name === 'cdrom' ? 'ide2' : name;
+  const isEmptied = /^(ide|sata|scsi)\d+$/.test(key) && /^(media=cdrom,)?(file=)?none(,media=cdrom)?$/.test(value);
+  return isEmptied ? ['cdrom', `${key}=none`] : [key, value];
 }
 
 /** Translates `qm clone 200 210 --name test --full`. Flags that the command lacks, such as `--target`, get a hint. */

@@ -17,16 +17,16 @@ export const SHOWN_NUMBERS: ReadonlyMap<string, string> = new Map([
   ['vcpus', ''],
 ]);
 
-/** The card has these among the options and in the line of each network card. */
-const SHOWN_ELSEWHERE = new Set(['onboot', 'bridge', 'vlan']);
+/** The card has these among the options, and in the line of each network card or drive. */
+const SHOWN_ELSEWHERE = new Set(['onboot', 'bridge', 'vlan', 'cdrom']);
 
 /** `show` names the settings that differ from their defaults, and pending changes. Details has every setting. */
 export function showSettings(settings: GuestSettings, guest: Pick<GuestDetail, 'type' | 'devices' | 'rawLines'>) {
   const { type, devices = [], rawLines = [] } = guest;
   const lineOf = (key: string) => settings.get(key)?.now ?? '';
-  const cards = [...settings.keys()].filter((key) => /^net\d+$/.test(key) && lineOf(key)).sort(naturalOrder);
+  const keys = [...settings.keys()].filter(lineOf).sort(naturalOrder);
   const rows = settingRowsFor(type).flatMap(([name, row]) =>
-    (row.cardProperty ? cards : [name]).map((key) => ({
+    (row.owns ? keys.filter((key) => row.owns?.(key, lineOf(key))) : [name]).map((key) => ({
       says: describeSettingLine(row, key, settingValueIn(lineOf(key), row)),
       isOnCard: !SHOWN_ELSEWHERE.has(name) && settingValueIn(lineOf(key), row) !== settingValueIn('', row),
     })),

@@ -1,6 +1,6 @@
 import type { GuestType } from '../../../src/core/cluster/cluster.ts';
 import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
-import { parsePropertyString } from '../../../src/core/pve/guest-config.ts';
+import { isCdDrive, parsePropertyString, volidOfLine } from '../../../src/core/pve/guest-config.ts';
 import { listAtMost } from '../../../src/core/text/format.ts';
 import type { SettingRow } from './row.ts';
 import * as values from './values.ts';
@@ -12,7 +12,8 @@ const warn = (code: PlanDangerCode, says: string) => ({ code, says });
 const isBelow = (limit: number, value: string) => Number(value) > 0 && Number(value) < limit;
 
 const FLAG = { values: values.FLAG_VALUES, default: '0', words: { 0: 'no', 1: 'yes' } };
-const OF_CARD = { types: BOTH, privilege: 'VM.Config.Network', applies: 'at-once' } as const;
+const isCard = (key: string) => /^net\d+$/.test(key);
+const OF_CARD = { types: BOTH, owns: isCard, privilege: 'VM.Config.Network', applies: 'at-once' } as const;
 const OF_DNS = {
   types: ['lxc'],
   words: { '': 'as on its node' },
@@ -193,6 +194,16 @@ export const SETTING_ROWS = {
         ? warn('network', 'If the guest is a copy, it may use its original’s address, or send its mail a second time.')
         : warn('disconnected', 'The guest loses all connections over this network card.'),
   },
+  cdrom: {
+    label: 'CD medium',
+    types: VM,
+    values: values.CD_VALUES,
+    owns: isCdDrive,
+    valueIn: (line) => volidOfLine(line) || 'none',
+    privilege: 'VM.Config.CDROM',
+    applies: 'at-once',
+    danger: () => warn('may-not-boot', 'A VM that runs from its CD fails without it. Bascule cannot insert it again.'),
+  },
 } satisfies Record<string, SettingRow>;
 
 export type SettingName = keyof typeof SETTING_ROWS;
@@ -205,3 +216,6 @@ export const settingRowsFor = (type?: GuestType) =>
 
 /** A released row is never removed, so a stored plan finds its rows too. */
 export const rowOfSetting = ({ name }: { readonly name: string }): SettingRow => SETTINGS_BY_NAME.get(name)!;
+
+export const rowOfLine = (key: string, line: unknown): SettingRow | undefined =>
+  SETTINGS_BY_NAME.get(key) ?? [...SETTINGS_BY_NAME.values()].find(({ owns }) => owns?.(key, String(line)));

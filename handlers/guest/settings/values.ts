@@ -129,6 +129,11 @@ export const DOMAIN_VALUES = valuesOf('a list of domains, or default', 'example.
   meansOff(text) ? '' : parseList(text, parseDomain)?.join(' '),
 );
 
+export const CD_VALUES = valuesOf('none, which empties all CD drives, or ide2=none for one', 'none', (text) => {
+  const [, drive = '', value = ''] = /^((?:ide|sata|scsi)\d+=)?(\w+)(?:,media=cdrom)?$/.exec(text.toLowerCase()) ?? [];
+  return meansOff(value) || /^(empty|eject)$/.test(value) ? `${drive}none` : undefined;
+});
+
 export const BRIDGE_VALUES: SettingValues = { hint: 'a bridge or SDN vnet', example: 'vmbr1', read: readBridge };
 
 export const VLAN_VALUES: SettingValues = {

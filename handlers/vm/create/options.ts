@@ -25,7 +25,7 @@ import {
   vlanOption,
 } from '../../options/networks.ts';
 
-const { bridge: _bridge, vlan: _vlan, network: _network, ...settings } = settingOptions('qemu');
+const { bridge: _bridge, vlan: _vlan, network: _network, cdrom: _cdrom, ...settings } = settingOptions('qemu');
 
 export const VM_CREATE_OPTIONS = {
   hostname: { ...hostnameOption, summary: 'Name of the new VM: letters, digits, hyphens' },

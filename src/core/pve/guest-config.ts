@@ -68,6 +68,10 @@ const volidAmong = (properties: Properties): string =>
 
 export const volidOfLine = (line: string): string => volidAmong(parsePropertyString(line));
 
+/** The drive is empty, or holds an ISO image or the node's own drive. A cloud-init drive has `media=cdrom` too. */
+export const isCdDrive = (key: string, line: string): boolean =>
+  VOLUME_KEY.test(key) && line.split(',').includes('media=cdrom') && /^(none|cdrom)$|:iso\//.test(volidOfLine(line));
+
 /** A container's mount points are backed up only when asked for, a VM's disks unless excluded (PVE 9.2, source). */
 export function isVolumeBackedUp(key: string, storage: string | undefined, properties: Properties): boolean {
   if (key === 'rootfs') return true;

@@ -68,7 +68,15 @@ test('a pool that the token cannot see is not called empty', async () => {
 test('show names settings that differ from their defaults or are pending, and Details has every setting', async () => {
   const world = fourNodes();
   const net1 = { now: 'bridge=vmbr0,rate=5', next: 'bridge=vmbr0,rate=5,mtu=1400' };
-  world.settings = { 200: { net1, cpu: { now: 'host', next: null }, numa: { now: '0' }, args: { next: 'secret' } } };
+  world.settings = {
+    200: {
+      net1,
+      cpu: { now: 'host', next: null },
+      numa: { now: '0' },
+      args: { next: 'secret' },
+      ide2: { now: 'none,media=cdrom' },
+    },
+  };
   const { facts, details } = await answerOf('vm show', { vmid: '200' }, world);
   expect(facts).toContainEqual({ label: 'Settings', value: 'CPU type: host; Rate limit of net1: 5 MB/s' });
   expect(facts).toContainEqual({

@@ -20,7 +20,8 @@ test.each([
     const original = { ...guest.config, ...(type === 'qemu' && { memory: 4096, numa: 1, sockets: 1, cores: 1 }) };
     const before = asText(original);
 
-    for (const [name, row] of settingRowsFor(type)) {
+    // CD drives have their own test.
+    for (const [name, row] of settingRowsFor(type).filter(([name]) => name !== 'cdrom')) {
       Object.assign(guest, { config: { ...original }, pending: undefined });
       const { schema } = settingOptions()[name as SettingName];
       const changesBy = (typed: string) =>

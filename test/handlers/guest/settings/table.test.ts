@@ -25,6 +25,10 @@ const VALUES: Record<SettingName, [Record<string, string>, string[]]> = {
   cpuunits: [{ 1: '1', 10000: '10000' }, ['0', '10001']],
   numa: [{ true: '1', 0: '0' }, ['auto']],
   hotplug: [{ 'Memory, disk': 'disk,memory', off: '0', 1: '' }, ['pci']],
+  cdrom: [
+    { Empty: 'none', 'none,media=cdrom': 'none', 'IDE2=no': 'ide2=none' },
+    ['local:iso/a.iso', 'yes', 'net0=none'],
+  ],
   network: [{ on: '1', no: '0' }, ['vmbr1']],
 };
 
@@ -40,8 +44,8 @@ test('no setting that gives access or reaches the node is a row', () => {
     expect(() => refuseOtherSetting(name, 'Not run')).toThrow(/never changed from chat/);
 });
 
-test('a row is not also listed as a setting that only Proxmox changes, except for the other type of guest', () => {
-  expect([...SETTINGS_BY_NAME.keys()].filter(placeOfSetting)).toEqual(['nameserver', 'searchdomain']);
+test('a row is not also listed as a setting that only Proxmox changes, except for the other type of guest or a new VM', () => {
+  expect([...SETTINGS_BY_NAME.keys()].filter(placeOfSetting)).toEqual(['nameserver', 'searchdomain', 'cdrom']);
 });
 
 const CARDS = { lxc: 'name=eth0,bridge=vmbr0', qemu: 'model=virtio,bridge=vmbr0' };
@@ -58,7 +62,10 @@ describe.skipIf(!factsAreHere).each([
     const [schema, method] = [facts(version), methodOf()];
     for (const [name, row] of [...SETTINGS_BY_NAME].filter(([, { types }]) => types.includes(type))) {
       for (const value of [read(name, row.values.example)!, ...Object.values(VALUES[name as SettingName][0])]) {
-        const params = linesWithSettings(new Map([[name, value]]), { net0: CARDS[type] }, 'net0');
+        const params =
+          name === 'cdrom'
+            ? { ide2: 'none,media=cdrom' }
+            : linesWithSettings(new Map([[name, value]]), { net0: CARDS[type] }, 'net0');
         expect(complaints(schema, { method: 'PUT', path: `/nodes/a/${type}/100/config`, params })).toEqual([]);
       }
       expect(JSON.stringify(Reflect.get(method, 'permissions'))).toContain(`"${row.privilege}"`);

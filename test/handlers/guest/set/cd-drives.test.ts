@@ -1,0 +1,61 @@
+import { expect, test } from 'vitest';
+import { demoWorld } from '../../../../adapters/simulator/index.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
+
+const INSTALLER = 'local:iso/installer.iso,media=cdrom,size=676M';
+const DRIVERS = 'local:iso/drivers.iso,media=cdrom';
+const CLOUD_INIT = 'local-zfs:vm-200-cloudinit,media=cdrom';
+const EMPTY = 'none,media=cdrom';
+
+test('a pasted line empties its one drive, and cdrom:none all the others, after an approval', async () => {
+  const world = await openTestWorld();
+  const vm = world.guest(200)!;
+  Object.assign(vm.config, { ide0: CLOUD_INIT, ide1: DRIVERS, ide2: INSTALLER, sata0: 'cdrom,media=cdrom' });
+  const before = { ...vm.config };
+
+  await world.oscar.says('qm set 200 --ide2 none,media=cdrom');
+  await world.nina.seesRequest('ide2: local:iso/installer.iso → none', 'cannot insert it again');
+  await world.nina.clicks('Approve', 'ide2');
+  await world.becomes('done');
+  expect([vm.config, vm.pending]).toEqual([{ ...before, ide2: EMPTY }, undefined]);
+
+  await world.oscar.says('set 200 cdrom:none');
+  await world.nina.seesRequest('change CD medium of VM 200', 'ide1', 'sata0');
+  await world.nina.clicks('Approve', 'sata0');
+  await world.becomes('done');
+  expect([vm.config, vm.pending]).toEqual([{ ...before, ide1: EMPTY, ide2: EMPTY, sata0: EMPTY }, undefined]);
+});
+
+test('no line takes out a disk or a cloud-init drive, inserts a CD, or overwrites a pending change', async () => {
+  const world = await openTestWorld();
+  Object.assign(world.guest(200)!.config, { ide2: CLOUD_INIT, sata1: 'local:iso/disk.img', ide1: EMPTY });
+  Object.assign(world.guest(201)!.config, { ide2: INSTALLER });
+  world.guest(201)!.pending = { ide2: null };
+  const refusals = {
+    'qm set 200 --ide2 none,media=cdrom': 'no CD drive ide2',
+    'qm set 200 --scsi0 none,media=cdrom': 'no CD drive scsi0',
+    'set 200 cdrom:sata1=none': 'no CD drive sata1',
+    'set 200 cdrom:ide3=none': 'no CD drive ide3',
+    'set 200 cdrom:none': 'has these settings already',
+    'qm set 201 --cdrom local:iso/other.iso': 'To empty a CD drive',
+    'set 201 cdrom:none': 'A change of ide2 is pending',
+    'set 110 cdrom:none': 'only for VMs',
+  };
+  for (const [line, cause] of Object.entries(refusals)) {
+    await world.oscar.says(line);
+    await world.oscar.reads(cause);
+  }
+  expect(await world.store.requests({ limit: 1 })).toEqual([]);
+});
+
+test('a token of an earlier release is told how to get the right, and still changes other settings', async () => {
+  const spec = demoWorld('9.2');
+  const roles = spec.roles!.map((role) => ({ ...role, privs: role.privs.filter((one) => one !== 'VM.Config.CDROM') }));
+  const world = await openTestWorld({ simulator: { world: { ...spec, roles } } });
+  world.guest(200)!.config.sata2 = INSTALLER;
+  await world.oscar.says('set 200 cdrom:none');
+  await world.oscar.reads('lacks VM.Config.CDROM on /vms/200', 'pveum role add');
+  await world.oscar.says('set 200 cpulimit:2');
+  await world.oscar.runsIt('CPU limit');
+  await world.becomes('done');
+});
