@@ -4,6 +4,7 @@ import { volumeLabel } from '../../../src/core/pve/guest-label.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { commandToReplicateNow } from '../../replication/status/job-states.ts';
+import { adviceToEmptyDrive } from '../placement/arrival.ts';
 import { bytesOfCopies, judgeDiskCopies, keysOfUnknownSize, sizeOfCopy } from '../placement/disk-copies.ts';
 import { checkVolume } from '../placement/storages.ts';
 import {
@@ -65,8 +66,8 @@ export function planDiskMove(guest: GuestDetail, node: string, facts: MigrationF
   against.push(...snapshotObstacles(guest, unreplicated, sourceStorages, facts));
   const move: DiskMove = {
     ...mergeVerdicts([
-      ...volumes.map((volume) => checkVolume(volume, { type: guest.type, from: guest.node }, node, facts)),
-      ...local.map(checkMedium),
+      ...volumes.map((volume) => checkVolume(volume, { ...guest, from: guest.node }, node, facts)),
+      ...local.map((volume) => checkMedium(volume, guest)),
       ...[...disks, ...inSnapshots].map((disk) => checkCopyable(disk, guest, sourceStorages)),
       { against, risks: [] },
       judgeDiskCopies([...disks, ...inSnapshots].map(sized), { node, storages: targetStorages }),
@@ -87,9 +88,9 @@ function volumesOf({ volumes, next }: GuestDetail): readonly Volume[] {
 }
 
 /** Proxmox does not check whether the other node has the same image. */
-function checkMedium({ key, volid }: Volume): PlacementVerdict {
+function checkMedium({ key, volid }: Volume, { vmid }: GuestDetail): PlacementVerdict {
   if (!volid.includes(':iso/')) return NO_OBJECTION;
-  return obstacleVerdict(`medium:${volid}`, `${volid} is in its drive ${key}`, `set ${key} to "no media" in Proxmox`);
+  return obstacleVerdict(`medium:${volid}`, `${volid} is in its drive ${key}`, adviceToEmptyDrive(vmid));
 }
 
 /** Proxmox finds all of this out only after it has shut a container down. */

@@ -6,10 +6,13 @@ import type {
   GuestType,
   MigrationObstacles,
 } from '../../../src/core/cluster/cluster.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 
 /** A guest that is put on a node: by a move, a failover, a restore or its creation. */
 export interface ArrivingGuest {
   readonly type: GuestType;
+  /** Only a guest that `set` can change has it: not one that is being restored or recovered. */
+  readonly vmid?: number;
   /** The settings with which it starts there. */
   readonly setup: GuestSetup;
   /** The node that it leaves. A guest that is being created has none. */
@@ -39,12 +42,12 @@ export function arrivingGuest(guest: ListedGuest, setup: GuestSetup, runs: boole
 export function arrivingUnchanged(guest: GuestDetail, runs: boolean): ArrivingGuest {
   const processors = Math.max(guest.processors ?? 0, guest.cores ?? 0) || undefined;
   const memory = guest.memoryTotal === undefined ? guest.memory : undefined;
-  return arrivingGuest(guest, { ...guest, processors, memory }, runs);
+  return { ...arrivingGuest(guest, { ...guest, processors, memory }, runs), vmid: guest.vmid };
 }
 
 /** The guest is started anew, so its pending settings take effect. */
 export function arrivingRestarted(guest: GuestDetail, runs: boolean): ArrivingGuest {
-  if (guest.next) return arrivingGuest(guest, guest.next, runs);
+  if (guest.next) return { ...arrivingGuest(guest, guest.next, runs), vmid: guest.vmid };
   return arrivingUnchanged(guest, runs);
 }
 
@@ -58,3 +61,6 @@ export function mappedDeviceLookup(
     return !objections.nodes.get(node)?.devices.includes(key);
   };
 }
+
+export const adviceToEmptyDrive = (vmid: number | string | undefined) =>
+  vmid ? cardText`take the CD out: ${commandText('set', { vmid, cdrom: 'none' })}` : 'take the CD out in Proxmox';

@@ -2,7 +2,7 @@ import type { ClusterReader, GuestSetup } from '../../../src/core/cluster/cluste
 import { hasPrivilegeOnPath } from '../../../src/core/pve/token-privileges.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { attempt } from '../../cluster/reading/attempt.ts';
-import type { ArrivingGuest } from './arrival.ts';
+import { type ArrivingGuest, adviceToEmptyDrive } from './arrival.ts';
 import type { NodeEquipment } from './equipment.ts';
 import { dangerVerdict, NO_OBJECTION, obstacleVerdict, type PlacementVerdict } from './verdict.ts';
 
@@ -45,14 +45,14 @@ export async function addStoredFiles<E extends NodeEquipment>(
 }
 
 export function checkStartFiles(
-  { setup }: ArrivingGuest,
+  { setup, vmid }: ArrivingGuest,
   node: string,
   equipment: NodeEquipment,
 ): readonly PlacementVerdict[] {
-  return filesOf(setup).map((file) => checkFile(file, node, equipment));
+  return filesOf(setup).map((file) => checkFile(file, node, equipment, vmid));
 }
 
-function checkFile(file: StartFile, node: string, equipment: NodeEquipment): PlacementVerdict {
+function checkFile(file: StartFile, node: string, equipment: NodeEquipment, vmid?: number): PlacementVerdict {
   const { kind, key, volid, storage } = file;
   const storages = equipment.storages.get(node);
   const holder = storages?.find(({ id, active }) => id === storage && active);
@@ -65,7 +65,7 @@ function checkFile(file: StartFile, node: string, equipment: NodeEquipment): Pla
       kind,
       `Without ${volid} on ${node} it does not start, and the bot cannot see whether it is there.`,
     );
-  const next = kind === 'medium' ? `set ${key} to "no media" in Proxmox` : `copy that file to ${node} first`;
+  const next = kind === 'medium' ? adviceToEmptyDrive(vmid) : `copy that file to ${node} first`;
   return obstacleVerdict(`${kind}:${volid}`, `${node} lacks ${volid}, which the guest's ${key} names`, next);
 }
 

@@ -1,21 +1,25 @@
-import type { Fact } from '../../../src/core/chat/card.ts';
+import type { CardText, Fact } from '../../../src/core/chat/card.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
+import { cardText } from '../../../src/core/text/card-text.ts';
 import { describeLongestDowntime, summarizeDowntime } from '../../guest/migration/downtime.ts';
+import { adviceToEmptyDrive } from '../../guest/placement/arrival.ts';
 import { HIDDEN_GUESTS_LABEL, type NodeGuests } from '../maintenance/guests.ts';
 import { overcommitDanger } from './capacity.ts';
 import type { DrainMove, StuckGuest } from './placement.ts';
 
-export type StayingGuest = Pick<StuckGuest, 'guest' | 'managed' | 'why'>;
+export type StayingGuest = Pick<StuckGuest, 'guest' | 'managed' | 'why' | 'isHeldByCd'>;
 
 /** Guests with the same reason share a line. */
-export function stuckReasons(stuck: readonly StayingGuest[], { named, sees }: NodeGuests): readonly string[] {
+export function refuseStuck(stuck: readonly StayingGuest[], { named, sees }: NodeGuests, what: string, or: CardText) {
   const visible = stuck.filter(({ guest }) => sees(guest));
   const lines: string[] = [];
   for (const [why, group] of Map.groupBy(visible, ({ why }) => why))
     lines.push(`${named(group.map(({ guest }) => guest))} cannot move. ${why}`);
   if (visible.length < stuck.length) lines.push(`${HIDDEN_GUESTS_LABEL} cannot move`);
-  return lines;
+  const withCd = visible.flatMap(({ guest, isHeldByCd }) => (isHeldByCd ? guest.vmid : [])).join();
+  const next = withCd ? cardText`${adviceToEmptyDrive(withCd)}. Otherwise, ${or}` : or;
+  return fail('conflict', { what, why: lines.join('\n'), next });
 }
 
 /** Names each guest once, with the reason why it cannot move in brackets. */
@@ -33,7 +37,7 @@ export function assertStuckMayGoDown(
   const hasHaGuest = stuck.some(({ managed }) => managed);
   if (isDownAllowed && !hasHaGuest) return;
   const next = hasHaGuest ? 'change that first' : 'change that, or add down:yes, and it is shut down instead';
-  fail('conflict', { what, why: stuckReasons(stuck, guests).join('\n'), next });
+  refuseStuck(stuck, guests, what, next);
 }
 
 /** The details name every guest, so a few are enough among the dangers. */

@@ -38,6 +38,7 @@ export interface DrainMove extends LeavingGuest {
 
 export interface StuckGuest extends LeavingGuest {
   readonly why: string;
+  readonly isHeldByCd?: boolean;
 }
 
 export interface DrainPlacement {
@@ -102,10 +103,11 @@ function placeInOrder(guests: readonly LeavingGuest[], capacity: RemainingCapaci
         bestOrUpdated(leaving, ranked.filter(fits)) ??
         chosen;
     const [badChoice] = refusalsOf(choicesOfHa);
+    const isHeldByCd = targets.some(({ against }) => against.some(({ code }) => code.startsWith('medium:')));
     if (badChoice) {
-      stuck.push({ ...leaving, why: `HA could move it to ${badChoice.node}: ${badChoice.why}` });
+      stuck.push({ ...leaving, why: `HA could move it to ${badChoice.node}: ${badChoice.why}`, isHeldByCd });
     } else if (!chosen) {
-      stuck.push({ ...leaving, why: whyStuck(targets) });
+      stuck.push({ ...leaving, why: whyStuck(targets), isHeldByCd });
     } else {
       const why = whyThisTarget(chosen, targets, pinned);
       moves.push({ ...leaving, place: chosen, pinned, unsure: choicesOfHa.length > 1, why, tight: !fits(chosen) });

@@ -1,9 +1,8 @@
 import type { Node } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
-import { fail } from '../../../src/core/failure.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { chooseDrainTargets } from '../drain/choose-targets.ts';
-import { describeDrainMove, drainDangers, interruptionFacts, stuckReasons } from '../drain/guest-downtime.ts';
+import { describeDrainMove, drainDangers, interruptionFacts, refuseStuck } from '../drain/guest-downtime.ts';
 import { asRequiredStep, planDrainSteps } from '../drain/steps.ts';
 import { assertGuestsCanReturn, planWayBack } from '../update/way-back.ts';
 import { factPerGuest, type NodeGuests } from './guests.ts';
@@ -21,7 +20,7 @@ export async function withRoundTrip<Body extends Pick<PlanBody<never>, 'steps' |
   if (stuck.length > 0) {
     const drain = commandText('node drain', { node: name, down: 'yes' });
     const next = cardText`shut down only those, and move the rest: ${drain}; or add down:yes, and all its guests go down with it`;
-    fail('conflict', { what, why: stuckReasons(stuck, guests).join('\n'), next });
+    refuseStuck(stuck, guests, what, next);
   }
   await assertGuestsCanReturn(name, moves, [], context, what, `update ${name} first, or add down:yes`);
   const away = await planDrainSteps(node, { moves, stuck, stoppedMoves: [] }, context, what);

@@ -10,7 +10,7 @@ import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { bringsIdentities } from '../../guest/placement/identity.ts';
 import { chooseDrainTargets } from '../drain/choose-targets.ts';
 import { readEmptiedNodes } from '../drain/emptied-nodes.ts';
-import { drainDangers, type StayingGuest, stuckReasons } from '../drain/guest-downtime.ts';
+import { drainDangers, refuseStuck, type StayingGuest } from '../drain/guest-downtime.ts';
 import { readLastDrain } from '../drain/last-drain.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import { asRequiredStep, planDrainSteps } from '../drain/steps.ts';
@@ -171,12 +171,11 @@ function assertMayGoDownWithNode(
   { what, bot }: Pick<PlanContext, 'bot'> & { readonly what: string },
 ): void {
   if (stuck.length === 0) return;
-  const why = stuckReasons(stuck, guests).join('\n');
   const withoutReboot = 'or install without a reboot: add reboot:no';
   if (stuck.some(({ managed }) => managed))
-    fail('conflict', { what, why, next: `guests of HA must be able to move: change that, ${withoutReboot}` });
+    refuseStuck(stuck, guests, what, `guests of HA must be able to move: change that, ${withoutReboot}`);
   if (!isDownAllowed)
-    fail('conflict', { what, why, next: `add down:yes, and they go down with their node; ${withoutReboot}` });
+    refuseStuck(stuck, guests, what, `add down:yes, and they go down with their node; ${withoutReboot}`);
   const staysOffWithBot = ({ name, networks, onboot }: GuestDetail) => hostsBot(bot, name, networks) && !onboot;
   const botGuest = stuck.find(({ guest }) => staysOffWithBot(guest));
   if (botGuest)

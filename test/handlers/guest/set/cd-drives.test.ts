@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/index.ts';
+import { refusalOf } from '../../../support/commands/call-command.ts';
+import { disks, guest, hidden, scenarioWith, storage } from '../../../support/commands/scenario.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 const INSTALLER = 'local:iso/installer.iso,media=cdrom,size=676M';
@@ -58,4 +60,43 @@ test('a token of an earlier release is told how to get the right, and still chan
   await world.oscar.says('set 200 cpulimit:2');
   await world.oscar.runsIt('CPU limit');
   await world.becomes('done');
+});
+
+const withCd = (ide2: string, vmid = 200) => disks(vmid, { scsi0: `ceph:vm-${vmid}-disk-0,size=8G`, ide2 });
+const storages = [storage('ceph', { type: 'rbd', shared: true }), storage('isos', { type: 'dir' }, 'ovh3')];
+
+test.each([
+  ['vm migrate', { vmid: '200' }],
+  ['vm migrate', { vmid: '200', target: 'ovh1' }],
+  ['ha add', { vmid: '200' }],
+  ['node drain', { node: 'ovh3' }],
+])('the refusal of %s %o offers to empty the drive, wherever the CD is', async (command, options) => {
+  for (const line of [INSTALLER, 'cdrom,media=cdrom', 'isos:iso/a.iso,media=cdrom']) {
+    const { world } = scenarioWith(...storages, withCd(line));
+    world.permissions['/']!.push('Sys.Console');
+    const { next } = await refusalOf(command, options, world);
+    expect(next, line).toContain('set vmid:200 cdrom:none');
+  }
+});
+
+test('a drain offers one line for all VMs with a CD, but not for hidden ones or those with another obstacle', async () => {
+  const vms = [202, 203, 204].map((vmid) => guest(vmid, { type: 'qemu', node: 'ovh3', status: 'running' }));
+  const { world, around } = scenarioWith(
+    ...storages,
+    ...vms,
+    ...[200, 202, 203].map((vmid) => withCd(INSTALLER, vmid)),
+    withCd(EMPTY, 204),
+    guest(204, { devices: [{ key: 'hostpci0' }] }),
+    hidden(203),
+  );
+  const { next } = await refusalOf('node drain', { node: 'ovh3' }, world, around);
+  expect(next).toMatch(/set vmid:(200,202|202,200) cdrom:none.*down:yes/);
+});
+
+test('an update that a CD blocks offers to take it out', async () => {
+  const world = await openTestWorld({ ssh: true });
+  const vm = world.guest(200)!;
+  vm.config.ide2 = INSTALLER;
+  await world.alice.says(`node update ${vm.node} reboot:yes`);
+  await world.alice.reads('is in its drive ide2', 'set vmid:200 cdrom:none');
 });
