@@ -128,6 +128,12 @@ export class StorageReader extends StorageStateReader {
     return pools;
   }
 
+  async diskServers(): Promise<ReadonlyMap<string, string>> {
+    const rows = await this.get(apiReads.storageConfig(), schema.StorageConfigAnswer);
+    const inUse = rows.filter((row) => !row.disable && (row.portal || /images|rootdir/.test(row.content ?? '')));
+    return new Map(inUse.flatMap(({ storage, portal, server = portal }) => (server ? [[storage, server]] : [])));
+  }
+
   async storageRetention(node: string, storage: string): Promise<BackupRetention> {
     const { name } = await this.findNode(node);
     const defaults = await this.get(apiReads.backupDefaults(name, storage), schema.BackupDefaultsAnswer);

@@ -11,8 +11,8 @@ import { nodeHasAddress, readNeighbours, readNodeAddresses } from './network/nei
 
 /** At most this many guests are read. A gateway serves many, so a part of a large cluster mostly shows it. */
 const MOST_FOR_NODE = 300;
-const MOST_FOR_GUEST = 200;
-const MOST_NAMED = 8;
+export const MOST_FOR_GUEST = 200;
+export const MOST_NAMED = 8;
 
 /** A node or a guest may be the gateway of other guests, which are cut off while it is away. */
 export const gatewayCheck = defineCheck({
@@ -48,7 +48,7 @@ export const gatewayCheck = defineCheck({
 });
 
 /** Lists the guests that still run after this plan. Those on the node that it is about come first. */
-async function guestsStillRunning({ changes, everything, plan }: CheckContext): Promise<readonly Guest[]> {
+export async function guestsStillRunning({ changes, everything, plan }: CheckContext): Promise<readonly Guest[]> {
   const stopped = new Set(changes.filter((change) => change.kind === 'stop').map(({ vmid }) => vmid));
   const running = (await everything.guests()).filter(({ status, vmid }) => status !== 'stopped' && !stopped.has(vmid));
   const isOnTargetNode = ({ node }: Guest) => node === plan.target.node;

@@ -42,6 +42,7 @@ export function visibleClusterOf(
     vmidRefusal: (vmid) => reader.vmidRefusal(vmid),
     haManager: () => reader.haManager(),
     ceph: () => reader.ceph(),
+    diskServers: () => reader.diskServers(),
     zfsPools: () => reader.zfsPools(),
     backupStorages: () => reader.backupStorages(),
     permissions: () => reader.permissions(),

@@ -182,6 +182,8 @@ export interface ClusterReader {
   backupStorages(): Promise<readonly BackupStorage[]>;
   /** For each ZFS storage that the bot's token may see, the data set that holds its volumes: `rpool/data`. */
   zfsPools(): Promise<ReadonlyMap<string, string>>;
+  /** The server of each network storage for disks of guests, by its id, as the config of Proxmox has it. */
+  diskServers(): Promise<ReadonlyMap<string, string>>;
   /** The used fraction of each ZFS pool of a node, by its name. */
   poolFill(node: string): Promise<ReadonlyMap<string, number>>;
   /** The configured backup jobs. Without Sys.Audit it throws `no-privilege`. */
@@ -192,9 +194,7 @@ export interface ClusterReader {
   guestCreatedAt(guest: Pick<Guest, 'vmid' | 'node'>, since: number): Promise<number | undefined>;
   /** The retention of a storage, which applies where a backup job has none of its own. */
   storageRetention(node: string, storage: string): Promise<BackupRetention>;
-  /**
-   * How many unprotected backups of one guest the storage takes from that node. Undefined means that there is no limit.
-   */
+  /** How many unprotected backups of one guest the storage takes from that node, or undefined without a limit. */
   backupLimit(node: string, storage: string): Promise<number | undefined>;
   /**
    * The snapshots that Proxmox knows. Those of replication, and those made with zfs or rbd on the node, are not among

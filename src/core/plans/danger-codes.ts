@@ -169,6 +169,7 @@ export const PLAN_DANGER_CODES = {
   'other-network': ['serious', 'The guest is not on the usual network.'],
   'gateway-outside': ['serious', 'The gateway is outside the guest’s network.'],
   gateway: ['serious', 'Other guests lose their gateway.'],
+  'storage-server': ['serious', 'Other guests lose a storage that the interrupted guest serves.'],
   'leaves-gateway': ['serious', 'The guest leaves the node that is its gateway.'],
   'bridge-unknown': ['serious', 'It is unknown whether the target has the bridge.'],
   'vlan-unknown': ['serious', 'It is unknown whether the bridge takes VLAN tags.'],

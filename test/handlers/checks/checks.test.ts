@@ -250,6 +250,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'starts-at-boot': 'node-reboot',
   'stopped-backup': 'stop-backup',
   'storage-answers': `${MOVES} create ${RESTORES} add-disk add-vm-disk move-disk resize-disk`,
+  'storage-server': 'interrupts',
   'tags-and-pool': 'tags pool',
   terraform: `${MOVES} recover replace destroy rollback ${SIZES} onboot no-onboot tags address pool ${ARRIVING_DISKS}
     resize-disk ha-add ha-add-stopped ha-start ha-disable ha-ignore ha-remove`,

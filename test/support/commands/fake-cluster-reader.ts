@@ -46,6 +46,8 @@ export interface FakeWorld {
   guests: FakeGuest[];
   /** By node. */
   storages: Record<string, Storage[]>;
+  /** By the id of the storage. */
+  diskServers?: Record<string, string>;
   /** Only a storage that is asked itself shows that it is not active any more. */
   haveStoragesJustFailed?: boolean;
   templates: Record<string, CtTemplate[]>;
@@ -533,6 +535,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         .map((backup) => ({ protected: false, ...backup }));
     },
     poolFill: async () => new Map(),
+    diskServers: async () => new Map(Object.entries(world.diskServers ?? {})),
     zfsPools: async () =>
       new Map([
         ['local-zfs', 'rpool/data'],

@@ -31,6 +31,7 @@ export const StorageConfigRow = z.object({
   pool: maybe(name),
   'data-pool': maybe(name),
   monhost: maybe(text),
+  portal: maybe(text),
   ...StorageLocation.shape,
 });
 export type StorageConfigRow = z.output<typeof StorageConfigRow>;
