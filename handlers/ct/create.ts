@@ -1,5 +1,6 @@
 import { MIB } from '../../src/core/basics/byte-units.ts';
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
+import { fail } from '../../src/core/failure.ts';
 import { assertPrivilegedIsOpen } from '../../src/core/node-program/privileged-containers.ts';
 import { newDiskLine } from '../../src/core/operations/disk/add.ts';
 import { DOWNLOAD_TEMPLATE, downloadTemplateStep } from '../../src/core/operations/downloads.ts';
@@ -15,6 +16,7 @@ import { askAhead } from '../../src/core/waiting/bystanders.ts';
 import { addressReservation } from '../guest/free-address.ts';
 import { assertHostnameFree, chooseFreeVmid, chooseMacAddress } from '../guest/hostname-and-vmid.ts';
 import { readUsedVmids } from '../guest/used-vmids.ts';
+import { tokenHasPrivilege } from '../operations/token-rights.ts';
 import { containerDisksOption } from '../options/disks.ts';
 import {
   accessExpiresOption,
@@ -195,6 +197,11 @@ async function creationSteps(
   await dryRunSetupSteps([...beforeStart, ...afterStart], context, what);
   if (afterStart.length > 0 && !context.defaults.ct.unprivileged)
     await assertPrivilegedIsOpen(context.nodes, newGuest, what);
+  const needsAdmin = !context.defaults.ct.unprivileged && (await context.everything.version()).major >= 9;
+  if (needsAdmin && !(await tokenHasPrivilege(context, 'Sys.Modify', '/'))) {
+    const why = 'A privileged container needs Sys.Modify on /. The bot’s token lacks that, since it allows far more';
+    fail('no-privilege', { what, why, next: 'set house.ct.unprivileged to true, or create it in Proxmox' });
+  }
   const create = createCtStep(guest.node, vmid, hostname, createParameters(container, context), place.storage.id);
   const steps: PlannedStep[] = [];
   if (place.download) steps.push(downloadTemplateStep(guest.node, place.template.storage, place.download));

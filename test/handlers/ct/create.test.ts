@@ -280,7 +280,7 @@ test('what the asker may not see is refused without being named', async () => {
 test.each<Row>([
   ['options win, and tags add up', { cores: '4', protection: 'no', tags: 'web,chatops' }, { 'sent cores': 4, 'sent protection': 0, 'sent tags': 'chatops;web' }],
   ['memory: and disk: override the defaults', { memory: '4G', disk: '20' }, { 'sent memory': 4096, 'sent rootfs': text('local-zfs:20'), risks: [] }],
-  ['a privileged one gets no nesting', {}, { 'sent unprivileged': 0, 'sent features': undefined, 'sent onboot': 0, 'sent tags': undefined }, plain, ssh({})],
+  ['a privileged one gets no nesting', {}, { 'sent unprivileged': 0, 'sent features': undefined, 'sent onboot': 0, 'sent tags': undefined }, plain, ssh({}), ({ world }) => world.permissions['/']!.push('Sys.Modify')],
   ['empty settings are not sent', {}, { 'sent nameserver': undefined, 'sent searchdomain': undefined, 'sent pool': undefined }, config({ nameserver: '', searchdomain: '', pool: '' })],
   ['it is removed again if it cannot be created or started', {}, { 'step start': expect.not.objectContaining({ alone: true }), 'step create': having({ undo: expect.arrayContaining([having({ call: having({ method: 'DELETE', path: '/nodes/ovh1/lxc/100' }) })]) }) }],
   ['the start can be undone', {}, { 'step start': having({ undo: [having({ call: having({ path: '/nodes/ovh1/lxc/100/status/stop' }) })] }) }],
@@ -337,4 +337,18 @@ test.each(['8.4', '9.2'] as const)('on PVE %s an approved container runs, once, 
   expect([...world.simulator.world.state.jobs.values()].filter((job) => job.guest === ct.vmid)).toMatchObject([
     { target: 'ovh3', schedule: '*/5' },
   ]);
+});
+
+test.each([
+  [9, [], false],
+  [9, ['Sys.Modify'], true],
+  [8, [], true],
+])('on Proxmox VE %i, with %j, a privileged container is planned: %s', async (major, rights, isPlanned) => {
+  const world = fourNodes();
+  world.version = { major, minor: 2, text: `${major}.2.1` };
+  world.permissions['/']!.push(...rights);
+  const privileged = { defaults: { ...defaults, ct: { ...defaults.ct, unprivileged: false } } };
+  const planning = planOf('ct create', { hostname: 'lab', replicate: 'no' }, world, privileged);
+  if (isPlanned) expect(paramsOf(await planning)['unprivileged']).toBe(0);
+  else await expect(planning).rejects.toThrow('needs Sys.Modify on /');
 });
