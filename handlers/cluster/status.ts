@@ -37,7 +37,7 @@ export const clusterStatus = defineCommand({
   options: { cluster: clusterOption },
   positional: ['cluster'],
   action: 'cluster.status',
-  aliases: ['status', 'cluster', 'pveversion …', 'ha-manager', 'ha-manager status …', 'ha-manager config …'],
+  aliases: ['status', 'cluster', 'pveversion …'],
   risk: 'read',
   everyCluster: true,
   async answer(_options, context) {

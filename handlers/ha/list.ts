@@ -41,7 +41,7 @@ export const haList = defineCommand({
   examples: ['ha list'],
   options: {},
   action: 'ha.list',
-  aliases: ['ha', 'ha status'],
+  aliases: ['ha', 'ha status', 'ha-manager', 'ha-manager status …', 'ha-manager config …'],
   risk: 'read',
   isSummary: true,
   everyCluster: 'rows',

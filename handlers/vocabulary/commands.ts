@@ -70,9 +70,8 @@ const ALERT_CUES =
   'ALERT, SHOW ALERT, happened state:all, FAILED|ALERT overnight|lastnight|yesterday state:all, FAILED|trouble|down|fire|attention, ' +
   'silences|silenced|muted, unmute|unsilence|unsnooze ?, RESUME ALERT ?, turn|switch ALERT on !off ?';
 const AUDIT_CUES =
-  'audit|history|activity|changes|changed|event, happened {vmid}, who did|approve|touch|change, who REBOOT action:reboot, ' +
-  'who SHUTDOWN action:shutdown, who stop action:stop, who stop action:shutdown, who DELETE action:destroy, ' +
-  'who MOVE action:migrate, who start action:start, who create action:create, who resize action:resize, did|done {person}';
+  'audit|history|activity|changes|changed|event, happened {vmid}, who did|approve|touch|change, who DELETE action:destroy, ' +
+  'who create action:create, who resize action:resize, did|done {person}';
 
 /** The words that call for each command, and those that merely fit it. {@link CommandCues} explains the notation. */
 // biome-ignore format: a table reads best with one row on each line
@@ -85,7 +84,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   migrate: by('MOVE, put|send|failover {vmid} {target}', 'live online restart off back elsewhere somewhere else different'),
   resize: by(RESIZE_CUES, 'full big size root limit allocate assign additional'),
   restore: by('restore|undelete|qmrestore !FILE, recover|revert|rollback BACKUP, back from BACKUP', 'last newest most recent copy new bring'),
-  clone: by('clone|duplicate, make|create copy {vmid}', 'full'),
+  clone: by('clone|duplicate, clone {vmid} {hostname}, make|create copy {vmid}', 'full'),
   recover: by('recover|rescue, failover {vmid}, start elsewhere, start|bring {vmid} {target} ?', 'dead failed down'),
   unlock: by('unlock, DELETE|clear|release lock', 'stuck'),
   rename: by('rename, CHANGE name|hostname, hostname|call {vmid} {hostname}'),
@@ -197,7 +196,7 @@ export const COMMAND_CUES: Vocabulary['commands'] = {
   'run cancel': by('cancel|abort|withdraw|nevermind', 'REQUEST last pending'),
   'run show': by('{id}, progress|result ?', 'REQUEST'),
   'audit show': by(AUDIT_CUES, 'log trail down action'),
-  'task list': by('task, BACKUP LOG type:backup, FAILED job {failed}, job|LOG|history|activity ?, happened {node}, why FAILED|down|stop|crash|REBOOT ?', '', 'running stuck'),
+  'task list': by('task, BACKUP LOG type:backup, FAILED job {failed}, job|LOG|history|activity ?, happened {node}, who REBOOT|SHUTDOWN|stop|start|MOVE, why FAILED|down|stop|crash|REBOOT ?', '', 'running stuck'),
   'task show': by('task {id}', 'log'),
   'task stop': by('stop|kill|cancel|abort task, kill|abort|cancel|stop BACKUP|migration', 'stuck hanging running'),
   'readonly on': by('readonly|freeze|lockdown !off|disable|no|false, lock|block|stop|pause changes|cluster|bot', 'enable turn set make put enter mode switch change'),

@@ -26,6 +26,7 @@ export const LIMITS: Vocabulary['limits'] = [
   limit('UPDATE|install {guest}, UPDATE CT|VM|guest', 'Bascule updates nodes, but installs nothing inside guests. Use your own ssh, or a script of your site.'),
   limit('vmstate, SNAPSHOT MEMORY', cardText`Bascule takes snapshots without the memory, with ${asCode('{root}snapshot create')}. To include it, in Proxmox: the VM → Snapshots.`),
   limit('hibernate, suspend|pause {guest}', cardText`Bascule cannot suspend a guest. Use ${asCode('{root}shutdown')} and ${asCode('{root}start')}.`),
+  limit('HA rules, affinity|nodeaffinity|resourceaffinity', cardText`Bascule sets only the nodes of a guest under HA, with ${asCode('{root}ha set GUEST nodes:NODE')}. For other rules, in Proxmox: Datacenter → HA.`),
   limit('join|add|DELETE node, delnode|addnode, add|setup qdevice', 'Bascule does not add or remove nodes or votes. Use pvecm on a node.'),
   limit('NEW|DELETE bridge|vlan|nic|interface|datastore|zpool|osd', 'Bascule does not set up networks or storages. Do that in Proxmox.'),
   limit('NEW|DELETE pool', cardText`Bascule does not create or delete pools. In Proxmox: Datacenter → Permissions → Pools. ${asCode('{root}set')} moves a guest into or out of one.`),

@@ -149,7 +149,8 @@ typed:
   vzdump 103: backup run vmid:103
   pveversion: cluster status
   pveversion -v: cluster status
-  ha-manager status: cluster status
+  # Before 0.7.0, the lines with ha-manager led to cluster status. The changelog announces that.
+  ha-manager status: ha list
   cancel r-7f3: run cancel id:r-7f3
   lxc: ct list
   cts: ct list
@@ -162,9 +163,9 @@ typed:
   uptime: node list
   pvecm: quorum
   pvesr: replication list
-  ha-manager: cluster status
-  ha-manager config: cluster status
-  ha-manager status --verbose: cluster status
+  ha-manager: ha list
+  ha-manager config: ha list
+  ha-manager status --verbose: ha list
   corosync-quorumtool: quorum
   corosync-quorumtool -l: quorum
   pveversion --verbose: cluster status

@@ -97,7 +97,7 @@ const same: Readonly<Record<string, string>> = {
   'vzdump 103': 'backup run vmid:103',
   'pveversion': 'cluster status',
   'pveversion -v': 'cluster status',
-  'ha-manager status': 'cluster status',
+  'ha-manager status': 'ha list',
   'cancel r-7f3': 'run cancel id:r-7f3',
 };
 

@@ -9,6 +9,7 @@ import { asCode, cardText, cardTextAsString, cardTimeNear, untyped } from '../..
 import { countOf, formatAge, linesAtMost, listAtMost } from '../../../src/core/text/format.ts';
 import { joinText } from '../../../src/core/text/parts.ts';
 import { GRADE_TONES, type SystemStatus, statusLine } from './grades.ts';
+import { SYSTEM_DESCRIPTIONS } from './names.ts';
 
 /** The card of `system show`: the gravest trouble in full, some more by name, then the state of the rest. */
 
@@ -28,6 +29,9 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
   const named = troubles.slice(0, MAX.troubles);
   const [gravest, ...others] = named;
 
+  // Somebody who asks about pools is not answered with the title of the shares.
+  const isJoint = statuses.length > 1 && statuses.every(({ says }) => says.startsWith('OK'));
+  const title = isJoint ? SYSTEM_DESCRIPTIONS[worst.report.system].title : worst.report.title;
   const lines: CardText[] = [];
   for (const { report, age, isOld } of statuses) {
     if (isOld) lines.push(`Answers about ${report.title} are up to ${formatAge(age)} old: it may be different now.`);
@@ -37,7 +41,7 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
   lines.push(...linesAtMost(unknown, MAX.unknown));
   for (const status of statuses) {
     const { report } = status;
-    if (report !== worst.report) lines.push(statusLine(status));
+    if (isJoint || report !== worst.report) lines.push(statusLine(status));
     lines.push(...linesAtMost(report.lines ?? [], MAX.lines));
   }
 
@@ -66,7 +70,7 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
   ];
   const separator = worst.says.startsWith('OK') ? ' ' : ', ';
   return {
-    title: `${worst.report.title}${separator}${worst.says}: cluster ${context.reader.name}`,
+    title: `${title}${separator}${isJoint ? 'OK' : worst.says}: cluster ${context.reader.name}`,
     tone: GRADE_TONES[worst.grade],
     nodes: troubles.flatMap(({ nodes = [] }) => nodes),
     lines,

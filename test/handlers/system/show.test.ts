@@ -65,6 +65,19 @@ describe('system show', () => {
     expect(card.lines).toContain('Name tank');
   });
 
+  test('is titled by the whole system while all its parts are OK, and otherwise by the worst', async () => {
+    const shares = report({ system: 'storage', title: 'Shares', state: 'OK, 1 share' });
+    const pools = report({ system: 'storage', title: 'ZFS', state: 'OK, 2 pools' });
+    const card = await show('zpool', seeing([shares, pools]));
+    expect([card.title, ...linesOf(card)]).toEqual([
+      'Storage OK: cluster off',
+      'Shares: OK, 1 share',
+      'ZFS: OK, 2 pools',
+    ]);
+    const broken = { ...pools, state: '1 pool DEGRADED', troubles: [trouble()] };
+    expect((await show('zpool', seeing([shares, broken]))).title).toBe('ZFS, 1 pool DEGRADED: cluster off');
+  });
+
   test('says what it takes to find a system, unless the config ignores it', async () => {
     expect(linesOf(await show('k8s', seeing([])))[0]).toContain('read-only token');
     expect(linesOf(await show('vpn', seeing([], ['vpn'])))).toEqual(['The config has vpn in systems.ignore.']);
