@@ -53,7 +53,7 @@ function howToEnd({ source, id = '', vmid = 0 }: Exception): CardText {
   if (source === 'silence') return cardText` (${id}). To undo: ${commandText('alert unsilence', { id })}`;
   if (source === 'rule') return cardText`. To undo: ${commandText('rules enforce', { vmid, rule: 'backup' })}`;
   if (source === 'tag') return '. To undo, remove the tag.';
-  return source === 'config' ? '. To undo, remove the entry from the config.' : '. It ends by itself.';
+  return source === 'config' ? '. To undo, remove the entry from the config.' : '. This exception ends automatically.';
 }
 
 /** Both are phrases, to follow `Not posted:` and `Still posted:`. */

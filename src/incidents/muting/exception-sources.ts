@@ -76,8 +76,9 @@ function exceptionOfShutdown(presence: NodePresence, now: number): Exception[] {
   const [since, until] = [toMs(shutDownAt), toMs(shutDownAt + LONGEST_REBOOT)];
   // A power cut just after its return is no part of it. Times are whole seconds, and a tie must hide nothing.
   const begunBy = backAt >= shutDownAt ? toMs(backAt - 1) : undefined;
+  const reason = begunBy === undefined ? `${node} was shut down cleanly` : `${node} is back after a clean shutdown`;
   return now < until && !isAwayAgain(presence, begunBy)
-    ? [{ source: 'shutdown', node, since, until, begunBy, reason: `${node} was shut down in order` }]
+    ? [{ source: 'shutdown', node, since, until, begunBy, reason }]
     : [];
 }
 

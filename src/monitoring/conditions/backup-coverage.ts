@@ -98,7 +98,7 @@ export function backupOutcomes(memory: CoverageWithAlerts, world: DetectorWorld,
     .filter(({ vmid }) => !inJob.has(vmid))
     .map((guest): Outcome => {
       const about = { question: 'backup', guest: nameOf(guest), node: guest.node, alertKey: KEY } as const;
-      if (uncovered.has(guest.vmid)) return { ...about, state: 'bad', why: 'it has no backup job' };
+      if (uncovered.has(guest.vmid)) return { ...about, state: 'bad', why: 'no backup job' };
       const until = (memory.since[guest.vmid] ?? at) + NEW_GUEST_GRACE;
       if (at < until) return { ...about, state: 'excused', until, by: 'a backup job' };
       // Proxmox also counts a job that is bound to another node.

@@ -321,7 +321,7 @@ function verdictOn(
     return { state: 'unknown', why: 'its node does not report its state' };
   }
   if (isHaltedState(status)) return { state: 'bad', why: 'QEMU has halted it' };
-  if (isTold && down && status !== 'stopped' && !down.lock) return { state: 'bad', why: 'it has not run again' };
+  if (isTold && down && status !== 'stopped' && !down.lock) return { state: 'bad', why: 'not running yet' };
   if (unknownStatusIn(status)) return { state: 'unknown', why: 'Bascule does not know the state that Proxmox reports' };
   if (!down || !isSeenDown(memory, guest, world)) {
     // A VM that was seen stopped before runs only for its backup.
@@ -330,7 +330,7 @@ function verdictOn(
   const downtime = { guest, down, holder: holderOf(memory, guest, world), culprit: culpritOf(memory, guest, world) };
   const isWanted = shouldRun(memory, downtime, world);
   if (isWanted === false) return undefined;
-  if (isWanted === undefined) return { state: 'unknown', why: 'it is stopped, and may be meant to run' };
+  if (isWanted === undefined) return { state: 'unknown', why: 'stopped, and perhaps meant to run' };
   const excuse = isTold ? undefined : excuseOf(memory, downtime, world, at);
   return excuse ? { state: 'excused', ...excuse } : { state: 'bad', why: whyDown(downtime) };
 }

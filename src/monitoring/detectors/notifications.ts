@@ -258,7 +258,7 @@ function reportFencing(
   const { title, message, fields } = notification;
   const node = failedNode(notification);
   const isDone = /^success/i.test(title) || /successfully fenced|acknowledged/i.test(fields['fence-status'] ?? message);
-  // HA sends the same mail about a node that was shut down in order, and takes its guests elsewhere.
+  // HA sends the same mail about a node that was shut down cleanly, and takes its guests elsewhere.
   const wasShutDown = ['node-shutdown', 'node-reboot', 'node-maintenance'].includes(world.nodes[node]?.state ?? '');
   const isSeenByPolling = node in world.trouble;
   let phase: News['phase'] = isSeenByPolling || node in memory.fenced ? 'goes-on' : 'opens';
@@ -267,7 +267,7 @@ function reportFencing(
 
   let headline = isDone ? `Node FENCED: ${node}` : `${NODE_UNREACHABLE}: ${node}, HA is fencing it`;
   if (wasShutDown) {
-    headline = `HA takes over from ${node}, which was shut down in order`;
+    headline = `HA takes over from ${node}, which was shut down cleanly`;
     phase = 'note';
   }
   const affected = affectedSids(message);

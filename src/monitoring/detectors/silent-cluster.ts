@@ -250,7 +250,7 @@ function describeSilence(
   }
   const nodes = listFirstNames(Object.keys(world.nodes), 3);
   const state = isShutDown
-    ? `Shut down in order, and not back yet: ${nodes}.`
+    ? `Shut down cleanly, and not back yet: ${nodes}.`
     : 'The cluster’s guests may be down, or run as before. No alert about them is posted.';
   const first = isShutDown ? `switch ${nodes} on, or check the screen` : 'check whether the site has power';
   return worded(cardText`NO ANSWER from cluster ${cluster}${agePart(age, ' ')}`, [state, ...guests, ...reason], {

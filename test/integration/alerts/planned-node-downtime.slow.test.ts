@@ -83,7 +83,7 @@ test('an emptied node that was shut down for a repair stays a notice all night',
   await timePasses(8 * 60, 4 * 60);
   const [alert] = await alerts('node/ovh2');
   expect(alert).toMatchObject({ state: 'open', severity: 'notice' });
-  expect(alert?.news.map(({ text }) => text).join()).toContain('Node shut down in order: ovh2');
+  expect(alert?.news.map(({ text }) => text).join()).toContain('Node shut down cleanly: ovh2');
 });
 
 test('an emptied node that is not back from its reboot is critical, until it is back in its maintenance', async () => {

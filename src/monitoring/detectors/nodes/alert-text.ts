@@ -41,7 +41,7 @@ export function nodeOutageWording(
           says: `switch ${name} on, or check its screen.`,
           needs: [name],
         });
-      return worded(outage.wasAway ? `Node shut down in order: ${name}` : `Node shutting down: ${name}`, lines);
+      return worded(outage.wasAway ? `Node shut down cleanly: ${name}` : `Node shutting down: ${name}`, lines);
     case 'node-maintenance': {
       const evacuated = Object.values(node.evacuated ?? {});
       if (cause) lines.push(`Cause: ${cause}`);

@@ -49,6 +49,8 @@ test('a power cut just after a reboot pages without that delay', async () => {
   await world.passes(2);
   await simulator.plug('z1b');
   await world.passes(4);
+  await world.alice.says('alert list');
+  await world.alice.reads('z1b is back after a clean shutdown', 'This exception ends automatically');
   await simulator.unplug('z1b');
   expect(await pagesWithin(3, 1)).toHaveLength(1);
 });
@@ -57,7 +59,7 @@ test('an overdue single host is said to be shut down, and its card asks for noth
   await shutDown('s1', 's1a');
   await world.passes(18, 3);
   const card = () => world.alice.sees().find((text) => /NO ANSWER.*Alert \w+ · cluster/s.test(text));
-  expect(card()).toMatch(/Shut down in order, and not back yet: s1a.*Next: switch s1a on.*Acknowledge/s);
+  expect(card()).toMatch(/Shut down cleanly, and not back yet: s1a.*Next: switch s1a on.*Acknowledge/s);
   await world.alice.says('alert silence node:s1a reason:"holidays"');
   await world.alice.runsIt();
   await vi.waitFor(async () => expect(await world.bot.incidents.silences('s1')).toHaveLength(1), 20_000);

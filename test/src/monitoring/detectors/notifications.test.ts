@@ -99,7 +99,7 @@ describe('a webhook', () => {
       T0 + 140,
     );
     expect(said).toMatchObject({ kind: 'node-fencing-started', severity: 'info', phase: 'note' });
-    expect(said!.text).toMatch(/^HA takes over from ovh2, which was shut down in order/);
+    expect(said!.text).toMatch(/^HA takes over from ovh2, which was shut down cleanly/);
   });
 });
 
