@@ -1,5 +1,6 @@
 import type { z } from 'zod';
 import { writesNamelessNotes } from '../../src/core/backups/backup-owner.ts';
+import { asText } from '../../src/core/basics/json.ts';
 import type { BackupJob, RunningBackup } from '../../src/core/cluster/cluster.ts';
 import { isVzdumpJob } from '../../src/core/pve/answers/backup-jobs.ts';
 import type { BackupDefaultsAnswer, BackupJobsAnswer, TasksAnswer } from '../../src/core/pve/answers/for-commands.ts';
@@ -28,8 +29,20 @@ export function backupJobsFrom(rows: z.output<typeof BackupJobsAnswer>): readonl
       neverPrunes: row.remove ? undefined : (true as const),
       hasNamelessNotes: writesNamelessNotes(row['notes-template']) || undefined,
       keep: retentionFromProxmox(row['prune-backups']),
+      settings: Object.fromEntries(Object.entries(row).flatMap(asSetting)),
     }))
     .sort((a, b) => naturalOrder(a.id, b.id));
+}
+
+/** These say when a job runs, for whom, and what it prunes. Proxmox's own “Run now” passes all others to vzdump. */
+const NO_SETTING =
+  /^(?:id|type|enabled|comment|schedule|starttime|dow|next-run|repeat-missed|node|all|pool|vmid|exclude|prune-backups|quiet)$/;
+
+/** A property string such as `fleecing` comes as an object. */
+function asSetting([key, value]: [string, unknown]): [string, string][] {
+  const parts = typeof value === 'object' ? Object.entries(value ?? {}).map((pair) => pair.join('=')) : [asText(value)];
+  const text = parts.join(',');
+  return NO_SETTING.test(key) || text === '' ? [] : [[key, text]];
 }
 
 /** The task id of a backup of several guests names none of them. */

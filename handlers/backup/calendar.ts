@@ -67,7 +67,7 @@ export const backupCalendar = defineCommand({
     if (tone !== 'good') lines.push(cardText`Next: ${asCode(`${root}backup list`)}`);
     const news = open.flatMap((incident) => incident.news);
     return {
-      title: `${says}: cluster ${reader.name}`,
+      title: `${tone === toneOfNight ? says : 'Backups ran last night, but NOT all are usable'}: cluster ${reader.name}`,
       tone,
       lines,
       facts: backupSourceFacts(inventory),

@@ -1,5 +1,5 @@
 import { isOwnBackup } from '../../src/core/backups/backup-owner.ts';
-import type { BackupMode } from '../../src/core/backups/backups.ts';
+import { BACKUP_MODES } from '../../src/core/backups/backups.ts';
 import {
   backupClaim,
   backupClaims,
@@ -7,16 +7,18 @@ import {
   newestUsableBackup,
 } from '../../src/core/backups/usable-backups.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
-import type { Backup, BackupJob, Guest, GuestDetail, Storage } from '../../src/core/cluster/cluster.ts';
-import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
+import type { Backup, BackupJob, Guest, GuestDetail, Storage, VisibleCluster } from '../../src/core/cluster/cluster.ts';
+import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { BACK_UP, backupStep } from '../../src/core/operations/backups.ts';
 import { guestLock, nodeBackupLock } from '../../src/core/plans/lock-names.ts';
-import type { Plan, PlanDanger } from '../../src/core/plans/plan.ts';
+import type { ApiCall, Plan, PlanDanger, PlannedStep } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { describeMissingSystemDisk, disksOfCopy } from '../../src/core/pve/copied-disks.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { retentionParameter } from '../../src/core/pve/retention.ts';
+import { hasPrivilegeOnPath, type TokenPrivileges } from '../../src/core/pve/token-privileges.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { stated } from '../../src/core/text/stated.ts';
 import { dangersOf, guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -24,9 +26,9 @@ import { attempt } from '../cluster/reading/attempt.ts';
 import { backupJobsIfPermitted, disksNotBackedUp } from '../guest/backups.ts';
 import { productionTagDangers, readHaService } from '../guest/ha-and-tags.ts';
 import { guestName } from '../guest/name.ts';
-import { requireGuestReachable } from '../operations/preconditions.ts';
+import { requireGuestReachable, requireNode } from '../operations/preconditions.ts';
 import { backupModeOption } from '../options/backups.ts';
-import { guestOption, optional, storageOption } from '../options/index.ts';
+import { backupJobOption, guestOption, nodeOption, optional, storageOption } from '../options/index.ts';
 import {
   assertBelowBackupLimit,
   assertNoBackupRuns,
@@ -36,13 +38,18 @@ import {
 } from './destination/storage.ts';
 import { clusterForNotes, describeUnknownOwner, findNewerOfUnknownOwner, hasLostChunks } from './inventory/owners.ts';
 import { readServerPruningFacts } from './inventory/server-pruning.ts';
+import { backupJobStorage } from './inventory/storages.ts';
+import { findBackupJob } from './job-changes/steps.ts';
 
-interface Wanted {
-  readonly vmid: string;
-  readonly storage?: string;
-  readonly mode?: BackupMode;
-}
+const options = {
+  vmid: { ...optional(guestOption, 'Number or name of the guest, or all'), neededWithout: ['node', 'job'] },
+  storage: optional(storageOption, 'Storage to write to; default: that of its backup job'),
+  mode: optional(backupModeOption),
+  node: optional(nodeOption, 'Back up the guests of this node'),
+  job: optional(backupJobOption, 'Run this backup job, with its settings and its retention'),
+};
 
+type Wanted = ParsedOptions<typeof options>;
 type RunIntent = {
   readonly guest: string;
   readonly node: string;
@@ -57,13 +64,9 @@ type RunIntent = {
 
 export const backupRun = defineCommand({
   name: 'backup run',
-  summary: 'Back up a guest now, while it runs, to the storage of its backup job',
-  examples: ['backup run 103', 'backup run vmid:103 storage:backups', 'backup run 103,110'],
-  options: {
-    vmid: guestOption,
-    storage: optional(storageOption, 'Storage to write to; default: that of its backup job'),
-    mode: optional(backupModeOption),
-  },
+  summary: 'Back up guests now, while they run, or run a backup job',
+  examples: ['backup run 103', 'backup run vmid:103 storage:backups', 'backup run 103,110', 'backup run all'],
+  options,
   positional: ['vmid'],
   action: 'backup.run',
   byHand: BACK_UP.byHand,
@@ -79,10 +82,11 @@ export const backupRun = defineCommand({
   privileges: BACK_UP.privileges,
   risk: 'routine',
   severalGuests: true,
+  findGuests,
   version: 1,
   plan,
   preview: (plan) =>
-    previewCard(plan, ['Older backups are kept.'], {
+    previewCard(plan, plan.risks.some(({ code }) => code === 'deletes-backups') ? [] : ['Older backups are kept.'], {
       dangers: dangersOf('caution', caveatLines(plan)),
       // A VM that is off is started paused for it and ended after; its system does not boot (qemu-server 9.2, source).
       details: [
@@ -105,19 +109,25 @@ function caveatLines({ intent: { storage, leftOut, missingDisk, isUnproven } }: 
   return lines;
 }
 
+const PRUNING_NEEDS = 'the bot applies a job’s retention only on its storage, and with Datastore.Allocate';
+const NOT_PRUNED = { label: 'Not pruned', value: PRUNING_NEEDS, stands: 'in-summary' } as const;
+
 async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<PlanBody<RunIntent>> {
   const { reader, everything } = context;
-  const found = await reader.findGuest(wanted.vmid);
+  const found = await reader.findGuest(wanted.vmid ?? '');
   const label = guestLabel(found);
   const what = `${label} was not backed up`;
   await requireGuestReachable(found, context, what);
+  const job = wanted.job ? findBackupJob(await everything.backupJobs(), wanted.job, what) : undefined;
+  if (job && !backupJobIncludes(job, found)) fail('conflict', { what, why: `It is not in job ${job.id}`, next: '' });
+  const modeOfJob = BACKUP_MODES.find((one) => one === job?.settings?.['mode']);
   // Proxmox backs up a stopped guest in the same way in every mode.
-  const mode = found.status === 'stopped' ? 'snapshot' : (wanted.mode ?? 'snapshot');
+  const mode = found.status === 'stopped' ? 'snapshot' : (wanted.mode ?? modeOfJob ?? 'snapshot');
   if (mode === 'stop' && (await readHaService(context, found)))
     fail('conflict', {
       what,
       why: 'HA manages this guest, so Proxmox refuses a backup in stop mode',
-      next: 'ask again without mode:stop',
+      next: job ? 'ask again with mode:snapshot' : 'ask again without mode:stop',
     });
   const [detail, storages, canSnapshot, allJobs] = await Promise.all([
     reader.guestDetail(found),
@@ -125,9 +135,9 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
     reader.canSnapshot(found),
     backupJobsIfPermitted(() => everything.backupJobs()),
   ]);
-  const jobs = (allJobs ?? []).filter((job) => backupJobIncludes(job, found));
+  const jobs = job ? [job] : (allJobs ?? []).filter((one) => backupJobIncludes(one, found));
   const chosen = pickBackupStorage(
-    wanted.storage ?? context.previous?.intent.storage,
+    wanted.storage ?? (job ? backupJobStorage(job) : context.previous?.intent.storage),
     jobs,
     storages,
     found.node,
@@ -142,7 +152,11 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   ]);
   const last = newestUsableBackup(stored);
   const doubtful = findNewerOfUnknownOwner(stored);
-  await assertBelowBackupLimit(stored, found.node, chosen, context, what);
+  const compress = (job ?? jobs.find(({ storage }) => storage === chosen.id))?.compress ?? 'zstd';
+  const plain = backupStep(found, chosen.id, compress, cluster, mode);
+  const step = job ? withJobSettings(plain, job, await everything.permissions(), what) : plain;
+  const prunes = 'prunedBy' in step.probe;
+  if (!prunes) await assertBelowBackupLimit(stored, found.node, chosen, context, what);
   // Only a storage that is named as needed is asked for the space that is really available.
   const measured = (await everything.storages(found.node, [chosen.id])).find(({ id }) => id === chosen.id) ?? chosen;
   const guards = [idleGuard, ...assertRoomForBackup(measured, last, found.node, what)];
@@ -159,7 +173,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   return {
     refusal: what,
     target: guestTarget(found, { identity: detail.mac, protected: detail.protection }),
-    title: `Back up ${label} on ${found.node} to ${chosen.id}`,
+    title: `Back up ${label} on ${found.node} to ${chosen.id}${job ? `, with job ${job.id}` : ''}`,
     intent,
     guards,
     observations: [
@@ -170,6 +184,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
         ...(last && !doubtful && { claims: backupClaims([last]) }),
       },
       ...physical.map((value) => ({ label: 'Also copies', value, stands: 'in-summary' as const })),
+      ...(!prunes && typeof job?.keep === 'object' && !job.neverPrunes ? [NOT_PRUNED] : []),
       { label: 'Free', value: free },
       { label: 'Job', value: describeJobs(jobs, allJobs !== undefined) },
       ...(await readServerPruningFacts(everything, [chosen.id])),
@@ -178,11 +193,47 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
       mode === 'snapshot'
         ? suspensionDangers(detail, canSnapshot, storages)
         : [{ code: 'suspends', says: describeInterruption(found, mode) }, ...productionTagDangers(found)],
-    steps: [
-      backupStep(found, chosen.id, jobs.find((job) => job.storage === chosen.id)?.compress ?? 'zstd', cluster, mode),
-    ],
+    steps: [step],
     locks: [guestLock(reader.name, found.vmid), nodeBackupLock(reader.name, found.node)],
   };
+}
+
+/** Selects all guests, or those of a node or job. A bare word is `all`, or else a node, or else a job. */
+async function findGuests(wanted: Wanted, reader: VisibleCluster) {
+  const what = 'Nothing was backed up';
+  const next = 'name a guest, all, node: or job:';
+  if (!wanted.vmid && !wanted.node && !wanted.job) fail('bad-input', { what, why: 'vmid: is missing', next });
+  const [nodes, guests, templates] = await Promise.all([reader.nodes(), reader.guests(), reader.guestTemplates()]);
+  const word = wanted.vmid?.toLowerCase().replace(/^all$/, '');
+  const isWord = (name?: string) => name?.toLowerCase() === word;
+  const node = wanted.node ? requireNode(nodes, wanted.node, what) : nodes.find(({ name }) => isWord(name));
+  const ofWord = (await backupJobsIfPermitted(() => reader.backupJobs()))?.find(({ id }) => !node && isWord(id));
+  const job = wanted.job ? findBackupJob(await reader.backupJobs(), wanted.job, what) : ofWord;
+  if (word && !isWord(node?.name) && !isWord(job?.id)) return undefined;
+  const isMeant = (guest: Guest) => (!node || guest.node === node.name) && (!job || backupJobIncludes(job, guest));
+  const vmidsOf = (some: readonly Guest[]) => some.flatMap((guest) => (isMeant(guest) ? String(guest.vmid) : []));
+  const [terms, leftOut] = [vmidsOf(guests), vmidsOf(templates).join(', ')];
+  if (terms.length === 0) fail('conflict', { what, why: 'That includes no guest that you may see', next });
+  return { terms, options: { job: job?.id ?? '' }, notes: leftOut ? [`Templates are left out: ${leftOut}.`] : [] };
+}
+
+/** Only root@pam may pass the first three (pve-manager 9.2, source). `stop` ends other backups, and a call holds no list. */
+const NEVER_PASSED = ['script', 'tmpdir', 'dumpdir', 'stop', 'exclude-path'];
+
+/** If the job's retention cannot be passed, nothing is pruned: the rule of the storage would apply, and may keep less. */
+function withJobSettings(step: PlannedStep<ApiCall>, job: BackupJob, rights: TokenPrivileges, what: string) {
+  const { keep, storage = 'local', settings = {} } = job;
+  const needModify = hasPrivilegeOnPath(rights, '/', 'Sys.Modify') ? [] : ['bwlimit', 'ionice', 'performance'];
+  const barred = [...NEVER_PASSED, ...needModify].filter((key) => key in settings).join(', ');
+  const next = 'use Run now under Datacenter → Backup in Proxmox, or back the guests up without the job';
+  if (barred) fail('conflict', { what, why: `Job ${job.id} sets ${barred}, which the bot cannot pass on`, next });
+  const own = step.call.params;
+  const notes = String(own['notes-template']).replace('{{guestname}}', (name) => settings['notes-template'] ?? name);
+  const call = { ...step.call, params: { ...settings, ...own, 'notes-template': notes } };
+  const mayPassRule = !keep || hasPrivilegeOnPath(rights, `/storage/${storage}`, 'Datastore.Allocate');
+  if (job.neverPrunes || own['storage'] !== storage || !mayPassRule) return { ...step, call };
+  const params = { ...call.params, remove: 1, ...(keep && { 'prune-backups': retentionParameter(keep) }) };
+  return { ...step, call: { ...call, params }, probe: { ...step.probe, prunedBy: job.id } };
 }
 
 function describeInterruption(guest: Guest, mode: 'stop' | 'suspend'): string {

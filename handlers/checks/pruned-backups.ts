@@ -1,4 +1,5 @@
 import { isOwnBackup } from '../../src/core/backups/backup-owner.ts';
+import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { ChangeOf, PlanChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, type CheckFindings, defineCheck } from '../../src/core/changes/check.ts';
 import { labelsAfter } from '../../src/core/changes/guest-actions.ts';
@@ -7,14 +8,16 @@ import type { Backup, BackupJob, Guest } from '../../src/core/cluster/cluster.ts
 import { fail, plainFailure } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
-import { retentionFromProxmox } from '../../src/core/pve/retention.ts';
+import { backupsToPrune, retentionFromProxmox } from '../../src/core/pve/retention.ts';
 import { aside, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { readPruneRightFacts, readServerPruningFacts } from '../backup/inventory/server-pruning.ts';
+import { BackupStorages } from '../backup/inventory/storages.ts';
 import {
   backupsLostBy,
   guestJobsAfterEdit,
   type JobsOfGuest,
+  leavesOnlyDamaged,
   type PruneRule,
   type Pruning,
   predictLostBackups,
@@ -31,7 +34,7 @@ import {
 } from './backups/pruning-text.ts';
 import { possibleDestinations } from './changes/destinations.ts';
 
-type GuestJobChange = ChangeOf<'join-backup-job' | 'pool' | 'create' | 'move' | 'recover'>;
+type GuestJobChange = ChangeOf<'join-backup-job' | 'pool' | 'create' | 'move' | 'recover' | 'back-up'>;
 
 const HIDDEN_GUEST_LINE = 'A backup job will delete backups of a guest that you may not see.';
 
@@ -41,8 +44,11 @@ const HIDDEN_GUEST_LINE = 'A backup job will delete backups of a guest that you 
  */
 export const prunedBackupsCheck = defineCheck({
   name: 'pruned-backups',
-  kinds: ['join-backup-job', 'pool', 'set-retention', 'set-backup-schedule', 'create', 'move', 'recover'],
+  kinds: ['join-backup-job', 'pool', 'set-retention', 'set-backup-schedule', 'create', 'move', 'recover', 'back-up'],
+  concerns: (change) => change.kind !== 'back-up' || change.prunedBy !== undefined,
   async inspect(changes, context) {
+    const run = changes.find((change) => change.kind === 'back-up');
+    if (run) return inspectSingleRun(run, context);
     const read = await attempt(() => context.everything.backupJobs());
     // The check backups-end reports that, and a command that changes a job has read the jobs already.
     if ('failed' in read) return {};
@@ -64,7 +70,7 @@ export const prunedBackupsCheck = defineCheck({
     );
     const ofChangedJob = byRetention.flat().map(({ guest }) => guest);
     if (ofChangedJob.length > 0 && unknown[0]) refuseUnknown(unknown[0], context);
-    const damaged = known.find(({ leavesOnlyDamaged }) => leavesOnlyDamaged);
+    const damaged = known.find((pruning) => pruning.leavesOnlyDamaged);
     if (damaged && changes.every(({ kind }) => kind !== 'recover')) refuseLastGood(damaged, context);
     const { risks, observations = [], actions = [] } = pruningFindings(known, unknown, ofChangedJob, context);
     // A move says nothing of what is kept unless it loses something.
@@ -85,6 +91,22 @@ export const prunedBackupsCheck = defineCheck({
     };
   },
 });
+
+/** A run outside the schedule adds one backup, and then prunes by the rule in its call or else by that of the storage. */
+async function inspectSingleRun(change: ChangeOf<'back-up'>, context: CheckContext): Promise<CheckFindings> {
+  const { vmid, storage, prunedBy: job = '', given = {} } = change;
+  const { everything, clock, zone, at } = context;
+  const guest = await context.reader.findGuest(String(vmid));
+  const keep = retentionFromProxmox(given['prune-backups']) ?? (await everything.storageRetention(guest.node, storage));
+  const all = await (await BackupStorages.open(everything)).backupsOf(guest, storage);
+  const made = { at: toSeconds(Math.max(clock.now(), at?.epochMs ?? 0)), protected: given['protected'] === '1' };
+  const gone = new Set(backupsToPrune([made, ...all], keep, zone));
+  const first = all.filter((backup) => gone.has(backup));
+  if (leavesOnlyDamaged(all, first, gone)) refuseLastGood({ guest }, context);
+  const alone = { others: [], ofServer: [], later: [], onlyRotates: false, leavesOnlyDamaged: false };
+  const pruning = { ...alone, guest, storage, all, first, rules: [{ job, keep, schedule: '' }] };
+  return pruningFindings([pruning], [], [], context);
+}
 
 /** On these storages the plan tells a job to delete backups. */
 function storagesWithNewRule(changes: readonly PlanChange[], jobs: readonly BackupJob[]): readonly string[] {
@@ -260,7 +282,7 @@ function refuseUnknown({ storage, failure }: UnknownPruning, { what }: CheckCont
   return fail('unavailable', { what, why, next: 'ask again when it answers' });
 }
 
-function refuseLastGood({ guest }: Pruning, context: CheckContext): never {
+function refuseLastGood({ guest }: Pick<Pruning, 'guest'>, context: CheckContext): never {
   return fail('conflict', {
     what: context.what,
     why: `The last intact backup of ${describeBackupOwner(guest, context)} would be deleted: the backup server found the remaining ones damaged`,

@@ -68,7 +68,7 @@ export const replicationList = defineCommand({
     const summary = badCount === 0 ? `${okCount}${total} OK` : `${badCount} of ${total} NOT OK`;
     const calm = disabled > 0 ? 'plain' : 'good';
     return {
-      title: `${summary}${expected > 0 ? `, ${expected} behind as expected` : ''}${disabled > 0 ? `, ${disabled} disabled` : ''}: cluster ${reader.name}`,
+      title: `${summary}${expected > 0 ? `, ${expected} with an accepted problem` : ''}${disabled > 0 ? `, ${disabled} disabled` : ''}: cluster ${reader.name}`,
       tone: badCount === 0 ? calm : 'warning',
       nodes: badCount === 0 ? undefined : 'any',
       ...(bindMountLines.length > 0 ? { lines: bindMountLines } : {}),

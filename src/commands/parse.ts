@@ -241,7 +241,8 @@ function suggestCorrectedLine(
 
 /** The names of required options that were not given, so that a form can ask for them. */
 export function missingOptions(parsed: ParsedCommand): readonly string[] {
-  const lacks = (name: string | undefined) => name !== undefined && parsed.options[name] === undefined;
+  const lacks = (names: string | readonly string[] | undefined) =>
+    [names].flat().every((name) => name !== undefined && parsed.options[name] === undefined);
   return Object.entries(parsed.command.options)
     .filter(([name, option]) => lacks(name) && (isOptionRequired(option) || lacks(option.neededWithout)))
     .map(([name]) => name);

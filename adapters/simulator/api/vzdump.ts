@@ -338,6 +338,7 @@ export const vzdumpRoutes: ApiRoute[] = [
     checkRights: (call) => {
       const id = call.params.storage;
       if (id !== undefined) requirePrivileges(call, `/storage/${id}`, 'Datastore.AllocateSpace');
+      if (call.params['prune-backups']) requirePrivileges(call, `/storage/${id}`, 'Datastore.Allocate');
     },
     rules: {
       node: optionalParam(nodeParam),
@@ -346,6 +347,7 @@ export const vzdumpRoutes: ApiRoute[] = [
       mode: optionalParam(enumParam('snapshot', 'suspend', 'stop')),
       compress: optionalParam(enumParam('0', '1', 'gzip', 'lzo', 'zstd')),
       remove: flagParam,
+      'prune-backups': optionalParam(formatParam('prune-backups')),
       protected: flagParam,
       quiet: flagParam,
       bwlimit: optionalParam(integerParam(0)),

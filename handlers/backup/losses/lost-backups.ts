@@ -134,7 +134,6 @@ async function pruningOn(
   const lost = atStake.filter((_, index) => expiryBefore[index]! - expiryAfter[index]! >= threshold);
   const atOnce = new Set(atStake.filter((_, index) => expiryAfter[index]! <= nextRun));
   const first = lost.filter((backup) => atOnce.has(backup));
-  const left = withoutOtherClusters(own).filter((backup) => !atOnce.has(backup));
   const areYoung =
     lost.length > 0 && atOnce.size === 0 && !isSameJob(rules, earlierRules) && expiry.wouldKeep(atStake, after);
   return {
@@ -143,9 +142,13 @@ async function pruningOn(
     onlyRotates: areYoung && lost.every(isOwnBackup) && (await stores.belongsTo(oldest, guest)),
     first,
     later: lost.filter((backup) => !atOnce.has(backup)),
-    leavesOnlyDamaged:
-      withoutOtherClusters(first).some(isIntactBackup) && !left.every(isIntactBackup) && !left.some(isUsableBackup),
+    leavesOnlyDamaged: leavesOnlyDamaged(own, first, atOnce),
   };
+}
+
+export function leavesOnlyDamaged(all: readonly Backup[], lost: readonly Backup[], gone: ReadonlySet<object>): boolean {
+  const left = withoutOtherClusters(all).filter((backup) => !gone.has(backup));
+  return withoutOtherClusters(lost).some(isIntactBackup) && !left.every(isIntactBackup) && !left.some(isUsableBackup);
 }
 
 export const backupsLostBy = ({ first, later }: Pruning): readonly Backup[] => [...first, ...later];

@@ -70,10 +70,10 @@ function describeOtherOwners(lost: readonly Backup[]): string {
 }
 
 /** Says when they go, and then which. */
-function listsByTime({ all, first, later }: Pruning, { zone }: CheckContext) {
+function listsByTime({ all, first, later }: Pruning, { zone, changes }: CheckContext) {
   const whenLater = first.length > 0 ? 'Over the following runs' : 'Not with its next run, but with later ones';
   const lists = [
-    { when: 'With its next run', backups: first },
+    { when: changes.some(({ kind }) => kind === 'back-up') ? 'With this run' : 'With its next run', backups: first },
     { when: whenLater, backups: later },
   ];
   return lists

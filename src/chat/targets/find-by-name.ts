@@ -152,6 +152,7 @@ function failNowhere({ parsed, targets, visible }: NameSearch, contents: readonl
       ...lines,
       'It may be empty, or the bot’s token may lack Pool.Audit on it',
     ]);
+  if ('findGuests' in parsed.command && /^all$/i.test(target.name)) return failWhichCluster(parsed, visible);
   if (unknown.length > 0) return failWhichCluster(parsed, unknown.map(nameOf), lines);
   return fail('not-found', {
     what: `There is no ${target.is} ${target.name}`,

@@ -54,6 +54,7 @@ const INSTEAD_FOR_NODES = new Map([
 /** Whether only the cluster can tell which command, or which guests, are meant. */
 export const needsLookUp = ({ command, options }: ParsedCommand): boolean =>
   command.shortFor !== undefined ||
+  ('findGuests' in command && !/^\d+$/.test(options['vmid'] ?? '')) ||
   (takesSeveralGuests(command) && Array.isArray(command.options['vmid']?.schema.safeParse(options['vmid']).data));
 
 /**
@@ -75,7 +76,8 @@ export async function toLongForm(
   // The cluster is not asked for somebody who may not know of it. The policies refuse the container's command instead.
   if (!connection || !contexts.visibleClusters(person, place).includes(cluster))
     return parseStructuredCommand(command.name, options, registry, root);
-  const { vmid } = checkOptions(parsed, root);
+  const values = checkOptions(parsed, root);
+  const { vmid } = values;
   const reader = connection.reader();
   const view = planning.viewFor(person, place, reader);
   if (Array.isArray(vmid)) {
@@ -85,6 +87,13 @@ export async function toLongForm(
     return performance.now() - askedAt < QUICK_ANSWER_MS ? { ...selected, reader } : selected;
   }
   const target = asText(vmid);
+  if ('findGuests' in command) {
+    const isGuest = vmid !== undefined && guestsCalled(await guestsOrTemplates(view, target), target).length > 0;
+    const found = isGuest ? undefined : await command.findGuests?.(values, view);
+    if (!found) return parsed;
+    const rewritten = { command, options: { ...options, ...found.options } };
+    return { ...(await selectGuests(rewritten, found.terms, view, registry, root)), notes: found.notes };
+  }
   const line = { ...parsed, verb: shownCommandName(command), target, root };
   const node = line.verb === 'recover' && findNodeByName(await view.nodes(), target);
   if (node && guestsCalled(await view.guests(), target).length === 0) {

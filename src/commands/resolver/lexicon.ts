@@ -145,7 +145,7 @@ function slotOf(command: string, name: string, option: CommandOption, vocabulary
     kind: own?.kind ?? shared?.kind ?? evidentKind(option) ?? (option.takes === 'line' ? 'text' : 'name'),
     labels: wordSet(`${name} ${own?.labels ?? shared?.labels ?? ''}`, vocabulary),
     synonyms: wordSet(shared?.synonyms ?? '', vocabulary),
-    isRequired: isOptionRequired(option),
+    isRequired: isOptionRequired(option) || (name === 'vmid' && option.neededWithout !== undefined),
   };
 }
 

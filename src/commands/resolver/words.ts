@@ -263,7 +263,8 @@ export function hasMisplacedWord({ command, options }: ParsedCommand, names: Nam
     const named = valuesNamedBy(text, names);
     const { completes } = option;
     if (isGuestOption(option)) {
-      if (command.shownAs === 'recover' && named.node !== undefined) return false;
+      if ((command.shownAs === 'recover' || 'findGuests' in command) && named.node !== undefined) return false;
+      if ('findGuests' in command && text.toLowerCase() === 'all') return false;
       const type = guestNamed(text, names.guests)?.type;
       return type === undefined || completes === (type === 'lxc' ? 'vm' : 'ct');
     }

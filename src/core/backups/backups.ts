@@ -90,6 +90,8 @@ export interface BackupJob {
   readonly neverPrunes?: true;
   /** The job writes notes, but without the guest's name. */
   readonly hasNamelessNotes?: true;
+  /** Its other parameters for vzdump, such as `mode`, as they are sent. */
+  readonly settings?: Readonly<Record<string, string>>;
   /** When Proxmox expects the next run, in epoch seconds. */
   readonly nextRun?: number;
 }

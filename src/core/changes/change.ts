@@ -73,7 +73,7 @@ type LocationChange =
 type DataChange =
   | { readonly kind: 'rollback'; readonly snapshot: string }
   | { readonly kind: 'snapshot'; readonly how: 'create' | 'delete'; readonly snapshot: string }
-  | { readonly kind: 'back-up'; readonly storage: string }
+  | Readonly<{ kind: 'back-up'; storage: string; prunedBy?: string; given?: Readonly<Record<string, string>> }>
   | { readonly kind: 'delete-backup'; readonly backup: string }
   /** From its next run on, the job also prunes the backups that the guest has on its storage. */
   | {

@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import type { Incident } from '../alerts/incident.ts';
 import type { ButtonForm, Card, CardText, CommandOffer } from '../chat/card.ts';
-import type { Guest } from '../cluster/guests.ts';
+import type { Guest, VisibleCluster } from '../cluster/cluster.ts';
 import type { VisibleLastSeen } from '../cluster/last-seen.ts';
 import type { Danger } from '../plans/dangers.ts';
 import type { AnyIntent, Intent, Plan, PlanBody } from '../plans/plan.ts';
@@ -92,8 +92,8 @@ export interface CommandOption<T = unknown> {
   readonly alsoNamed?: string;
   /** Its name in earlier releases, which stored requests and buttons still hold. It keeps a field on Discord. */
   readonly formerly?: string;
-  /** A form asks for it unless that other option is given. */
-  readonly neededWithout?: string;
+  /** A form asks for it unless one of these other options is given. */
+  readonly neededWithout?: string | readonly string[];
   /** Where a platform has too few fields, it is typed after the value of another option. */
   readonly mayLackField?: true;
   /** The value is a person; by default the one who typed the command. A form is prefilled with them. */
@@ -247,6 +247,8 @@ export interface PlanPreview extends Card {
 /** A card that may offer commands as buttons. A person who presses one is judged as if they had typed the command. */
 export type CardWithOffers = Card & { readonly offers?: readonly CommandOffer[] };
 
+type FoundGuests = { readonly terms: string[]; readonly options: Record<string, string>; readonly notes: string[] };
+
 /** A command that changes a cluster. It makes a plan, people approve that, and then exactly this plan runs. */
 export interface ChangeCommand<O extends CommandOptions = CommandOptions, I extends Intent = AnyIntent>
   extends CommandBase<O> {
@@ -257,6 +259,8 @@ export interface ChangeCommand<O extends CommandOptions = CommandOptions, I exte
    * destroys, restores or rolls back may have it.
    */
   readonly severalGuests?: boolean;
+  /** It selects guests by other words, where `vmid` names none. `options` replace those that were typed. */
+  findGuests?(options: ParsedOptions<O>, reader: VisibleCluster): Promise<FoundGuests | undefined>;
   /** It takes `at:`, which by default the commands with `severalGuests` do. */
   readonly atSetTime?: boolean;
   /** For a command that takes several things of different guests: the request that each guest would get alone. */

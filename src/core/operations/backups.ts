@@ -1,6 +1,6 @@
 import type { BackupMode } from '../backups/backups.ts';
 import { MINUTE } from '../basics/time-units.ts';
-import { stopChange } from '../changes/common-changes.ts';
+import { stopChange, WHEN_JOB_PRUNES } from '../changes/common-changes.ts';
 import { destructive, disruptive, routine } from '../changes/guest-actions.ts';
 import type { Backup, ProbeAnswer } from '../cluster/cluster.ts';
 import type { GuestLocation } from '../cluster/guest-lookup.ts';
@@ -24,9 +24,9 @@ declare module '../plans/probe.ts' {
   interface Probes {
     /**
      * The proof is the task, or a finished backup with this run's marker in its notes. It must contain all disks in
-     * `holds`.
+     * `holds`. With `prunedBy`, older backups are then pruned as by that job.
      */
-    'backup-made': GuestLocation & { readonly storage: string; readonly holds?: readonly string[] };
+    'backup-made': GuestLocation & Readonly<{ storage: string; holds?: readonly string[]; prunedBy?: string }>;
     'backup-gone': { readonly node: string; readonly vmid: number; readonly storage: string; readonly volid: string };
   }
 }
@@ -103,10 +103,11 @@ export const BACK_UP = {
   privileges: SEE_BACKUPS_PRIVILEGES,
   byHand: backupByHand,
   /** A mode that interrupts the guest needs all that its reboot needs. */
-  changes({ vmid, storage }, { call }) {
+  changes({ vmid, storage, prunedBy }, { call, given }) {
     const mode = call?.params['mode'];
     const countsAs = [routine('backup.run'), ...(mode === 'suspend' ? [disruptive('{guest}.reboot')] : [])];
-    const backup = { kind: 'back-up', vmid, storage, does: ['keeps-data'], countsAs } as const;
+    const keeping = { kind: 'back-up', vmid, storage, does: ['keeps-data'], countsAs } as const;
+    const backup = prunedBy ? { ...keeping, does: [], may: WHEN_JOB_PRUNES, prunedBy, given } : keeping;
     return mode === 'stop' ? [backup, stopChange({ vmid, how: 'reboot' })] : [backup];
   },
   guard: null,

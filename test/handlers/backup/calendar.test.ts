@@ -24,3 +24,17 @@ test.each([
   const { offers }: CardWithOffers = await answerOf('backup calendar', {}, { ...fourNodes(), backups: [] }, { alerts });
   expect(offers?.find(({ label }) => label === 'Retry 103')?.options).toEqual({ vmid: '103', storage });
 });
+
+test('the title is not OK while a backup of last night is unusable', async () => {
+  const world = { ...fourNodes(), backups: [] };
+  const alerts = {
+    ...noAlerts,
+    backupNights: async () => ({
+      last: '2026-12-23',
+      guests: Object.fromEntries(world.guests.map(({ vmid }) => [vmid, 'f'])),
+    }),
+    outcomes: async () => [{ question: 'backup', state: 'bad', subject: 'backups', missingDisk: 'scsi0' } as never],
+  };
+  const { title } = await answerOf('backup calendar', {}, world, { alerts });
+  expect(title).toContain('Backups ran last night, but NOT all are usable');
+});

@@ -26,7 +26,7 @@ export { TaskStatus } from './tasks.ts';
 
 export const BackupJobsAnswer = z.array(
   // Only commands read the retention, and must not take one that is unreadable for none.
-  BackupJobRow.extend({ 'prune-backups': z.union([z.string(), z.record(z.string(), z.unknown())]).optional() }),
+  BackupJobRow.extend({ 'prune-backups': z.union([z.string(), z.record(z.string(), z.unknown())]).optional() }).loose(),
 );
 export const CephPoolsAnswer = z.array(CephPoolRow);
 export const ClusterNodesAnswer = z.array(CorosyncNodeRow);
