@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { guestsWithoutBackupJob } from '../../../../src/monitoring/conditions/backup-coverage.ts';
 import { readMonitoredBackupJobs } from '../../../../src/monitoring/detectors/backups/jobs.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { type Case, nightlyJobOf, PolledCluster } from '../alert-state.ts';
 import { answers, DetectorDriver, gistOf, recordings } from '../detector-driver.ts';
 import { NOW, RESOURCES, well } from '../sample-resources.ts';
@@ -167,4 +168,11 @@ describe('201 and 202 have no backup job', () => {
     expect(cluster.waits(60).alertState('backup-coverage')).toBe(alertState);
     if (alertState === 'no longer seen') expect(cluster.last('backup-coverage').text).toMatch(/^202.*Removed/s);
   });
+});
+
+test('one line of the cluster’s status names all guests without a backup job, in words that fit several', async () => {
+  const world = await openTestWorld();
+  await world.polls();
+  await world.oscar.says('cluster status');
+  expect(await world.oscar.reads('Backups of')).toMatch(/Backups of 110 .*, 115 .*: no backup job\./);
 });
