@@ -16,12 +16,12 @@ test('a token that may only look is fine for a bot that only looks, and otherwis
   expect(readonly.join('\n')).not.toContain('VM.PowerMgmt');
 });
 
-test('doctor marks node log, and the part of a command whose right is missing, as off', async () => {
+test('doctor marks node log, and emptying a CD drive with an older token, as off', async () => {
   const { simulator, site, examined } = await openSite();
-  const role = simulator.world.state.roles.get('BasculePools')!;
-  role.privs = ['Pool.Audit'];
+  const role = simulator.world.state.roles.get('BasculeOperate')!;
+  role.privs = role.privs.filter((privilege) => privilege !== 'VM.Config.CDROM');
   const { clusters, people } = site();
   const { lines } = await examined({ clusters, people });
   expect(lines).toContainEqual(expect.stringMatching(/^OFF +off: node log: .*Sys\.Syslog on \/nodes.* → .*pveum/));
-  expect(lines).toContainEqual(expect.stringMatching(/^OFF +off: token: no Pool\.Allocate on \/pool: set .* → pveum/));
+  expect(lines).toContainEqual(expect.stringMatching(/^OFF +off: token: no VM\.Config\.CDROM .* CD drive → pveum/));
 });
