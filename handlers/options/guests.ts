@@ -64,7 +64,8 @@ export const guestsOption = defineOption<readonly string[]>({
   longest: 4000,
   read: (text) => {
     const names: string[] = [];
-    for (const term of termsOfSelection(text)) {
+    const isWhole = (term: string) => isGuestSelection(term) || 'value' in readGuest(term);
+    for (const term of termsOfSelection(text).flatMap((one) => (isWhole(one) ? one : one.split(/\s+(?:and\s+)?/)))) {
       const reading = isGuestSelection(term) ? readGroup(term) : readGuest(term);
       if ('problem' in reading) return reading;
       names.push(reading.value);

@@ -2,7 +2,7 @@ import { type Command, type CommandOption, shownCommandName, takesSetTime } from
 import { isGroupKind, isGuestSelection, termsOfSelection } from '../core/commands/guest-selection.ts';
 import { Failed, fail } from '../core/failure.ts';
 import { WAS_NOT_RUN } from '../core/text/common-words.ts';
-import { isTypeAndVmid, leadingSelection } from './guest-lists.ts';
+import { continuesGuests, isTypeAndVmid, leadingSelection } from './guest-lists.ts';
 import { assertNoMistypedOption, mayBeMistypedOption, type NamedWord } from './mistyped-option.ts';
 import { isFreeName, isGuestOption, isNumberWithUnit, isOneWordOption } from './option-kinds.ts';
 import { CLUSTER_OPTION, type CommandRegistry, isOptionRequired } from './registry.ts';
@@ -233,9 +233,10 @@ class LineReader {
       const nextOption = this.#tokens.findIndex((token, index) => index > first && endsText(token, index));
       return nextOption < 0 ? this.#tokens.length - 1 : nextOption - 1;
     }
-    if (isGuestOption(option) && this.#isBareAt(first + 1)) {
-      if (isTypeAndVmid(this.#tokenAt(first).value, this.#tokenAt(first + 1).value)) return first + 1;
-    }
+    const next = isGuestOption(option) && this.#isBareAt(first + 1) && this.#tokenAt(first + 1).value;
+    const isList = option.isList === true && option !== this.#optionNamed('vmid');
+    if (next && continuesGuests(this.#tokenAt(first).value, next, isList))
+      return isList ? this.#lastIndexOfValue(option, first + 1) : first + 1;
     if (option.takes === undefined && option.completes !== 'command') return first;
     let last = first;
     for (let index = first + 1; this.#isBareAt(index) && index <= first + MAX_VALUE_WORDS; index += 1) {

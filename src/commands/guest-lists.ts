@@ -45,6 +45,9 @@ export function withGuestSelection(command: ChangeCommand, one: CommandOption, l
 export const isTypeAndVmid = (word: string, next = ''): boolean =>
   /^(?:ct|vm|lxc|guest|container)$/i.test(word) && /^#?\d+[.,]?$/.test(next);
 
+export const continuesGuests = (word: string, next: string, isList: boolean): boolean =>
+  isTypeAndVmid(word, next) || (isList && (word.endsWith(',') || next.startsWith(',')));
+
 /**
  * The tokens at the start of `rest` that may select guests, such as those of `web1, web2` or `tag: db`. The last
  * `neededWords` bare words are left for other options, as in `snapshot create 103, before`.
@@ -59,8 +62,7 @@ export function leadingSelection(command: Command, rest: readonly CommandToken[]
   let spareWords = leadingWords(command, others) - neededWords;
   for (const token of takesGuestList(command) ? others : []) {
     const isTerm = token.name === undefined ? spareWords > 0 : isGroupKind(token.name) && !isOwnOption(token);
-    const hasComma = last.value.endsWith(',') || token.value.startsWith(',');
-    if (!isTerm || !(hasComma || last.value === '' || isTypeAndVmid(last.value, token.value))) break;
+    if (!isTerm || !(last.value === '' || continuesGuests(last.value, token.value, true))) break;
     if (token.name === undefined) spareWords -= 1;
     taken.push(token);
     last = token;

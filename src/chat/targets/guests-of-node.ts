@@ -3,7 +3,7 @@ import type { LastSeenCluster } from '../../core/cluster/last-seen.ts';
 import { MAX_GUESTS_PER_REQUEST } from '../../core/commands/guest-selection.ts';
 import { fail } from '../../core/failure.ts';
 import { cardText, commandText } from '../../core/text/card-text.ts';
-import { numberGuests } from '../../core/text/say-once.ts';
+import { briefList } from '../../core/text/say-once.ts';
 
 /** Selects the guests that ran on a node which is off, in their start order. Only monitoring still knows either. */
 export async function selectGuestsOfNode({ name, online }: Node, reader: VisibleCluster, seen?: LastSeenCluster) {
@@ -20,7 +20,7 @@ export async function selectGuestsOfNode({ name, online }: Node, reader: Visible
   const stopped = own.filter(({ wasRunning }) => wasRunning === false);
   const unknown = chosen.filter(({ wasRunning }) => wasRunning === undefined);
   const further = wanted.slice(chosen.length);
-  const note = (guests: typeof own, says: string) => (guests.length > 0 ? says.replace('…', numberGuests(guests)) : []);
+  const note = (guests: typeof own, says: string) => (guests.length > 0 ? says.replace('…', briefList(guests)) : []);
   const notes = [
     note(stopped, 'Left out: …, stopped before the outage. To start one all the same, recover it by name.'),
     note(unknown, 'It is unknown whether … ran before the outage. To start only some, recover them by name.'),

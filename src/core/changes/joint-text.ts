@@ -18,7 +18,7 @@ export type RefusedGuest = OfGuest & { readonly failure: Failure };
 /** Keeps what the titles of all guests say: `Move 3 guests to ovh3`, also where they come from different nodes. */
 export function jointTitle(planned: readonly PlannedGuest[]): string {
   const titles = planned.map(({ guest, plan }) => {
-    const [before = '', after = ''] = plan.title.split(guestLabel(guest));
+    const [before = '', after = ''] = plan.title.replace(/(?<=replication) \d+-\d+:/, ' of').split(guestLabel(guest));
     return { whole: plan.title, before, clauses: after.split(/(?=[:,] | (?:on|from|to) )/) };
   });
   const [first, ...others] = titles;

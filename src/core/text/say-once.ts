@@ -41,6 +41,7 @@ export const nameGuests = (guests: readonly Named[]): string =>
   guests.map(({ vmid, name }) => `${vmid ?? ''} ${name}`.trim()).join(', ');
 
 export const numberGuests = (guests: readonly Named[]): string => guests.map(({ vmid }) => vmid).join(', ');
+export const briefList = (all: readonly Named[]) => (all.length > MOST_SPELT_OUT ? numberGuests : nameGuests)(all);
 
 /** Where a stored text has its guest, by the known number and name, and its figures. The first slot that fits counts. */
 function slotsOf({ vmid, name }: Named, isShared: boolean): BySlot {
@@ -108,7 +109,7 @@ export function sayOnce(texts: readonly GuestText[], total: number, wording?: By
 
 function withGuests(text: Sentence, guests: readonly Named[], total: number, wording?: BySlot): CardText {
   if (guests.length >= total) return reword(text, { ...wording, ...FOR_ALL });
-  const list = guests.length > MOST_SPELT_OUT ? numberGuests(guests) : nameGuests(guests);
+  const list = briefList(guests);
   if (guests.length > MOST_IN_FRONT) return cardText`${reword(text, wording)} (${guests.length} guests: ${list})`;
   const stored = ` ${cardTextAsString(text.says)}`;
   if (stored.includes(` ${list}`)) return text.says;

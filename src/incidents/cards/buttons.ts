@@ -39,12 +39,12 @@ export function incidentOffers(
 ): readonly CommandOffer[] {
   const isAvailable = ({ command }: CommandOffer) => hasCommand(command);
   if (incident.state === 'resolved') {
+    const lost = lostChangesOffers(incident);
     // A move home is never urgent, and a later outage may forbid it. So its button waits for its check.
     const movesHome = moveHomeOffers(incident, scene.now, scene.nodeOfGuest).filter(
-      (offer) => !judge || judge(offer) === 'stands',
+      (offer) => !lost.some(({ command }) => command === offer.command) && (!judge || judge(offer) === 'stands'),
     );
-    const offers = [...lostChangesOffers(incident), ...movesHome, ...outageLogOffers(incident)];
-    return withProminentNextStep(offers.filter(isAvailable));
+    return withProminentNextStep([...lost, ...movesHome, ...outageLogOffers(incident)].filter(isAvailable));
   }
 
   const { id, acknowledged, snoozed } = incident;

@@ -29,6 +29,7 @@ export function typedOptionLines(
     // The card lists the guests itself.
     if (name === 'vmid' && plan.members) return [];
     if (name === 'at' && plan.at) return [];
+    if (name === 'seen' && (plan.members?.[0] ?? plan).observations.some((one) => one.value.endsWith(typed))) return [];
     const isPerson = command?.options?.[name]?.completes === 'person';
     const value = isPerson ? withNames(typed) : typed;
     const isSubject = name === 'vmid' || command?.positional?.includes(name);

@@ -1,4 +1,4 @@
-import type { CardText, CommandOffer } from '../../core/chat/card.ts';
+import type { CardText, CardTextPart, CommandOffer } from '../../core/chat/card.ts';
 import { LONGEST_CARD_LINE, leadingLinesWithin } from '../../core/chat/card-limits.ts';
 import type { CardWithOffers } from '../../core/commands/command.ts';
 import { splitLeftovers } from '../../core/plans/leftover-lines.ts';
@@ -8,7 +8,7 @@ import type { RequestRecord } from '../../core/plans/request.ts';
 import { runsSiteScript } from '../../core/plans/script-stop.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { sameRequestFor } from '../../core/plans/some-guests.ts';
-import { asCode, cardText, cardTextAsString } from '../../core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString, cardTextParts } from '../../core/text/card-text.ts';
 import { countOf } from '../../core/text/format.ts';
 import { hasOwnCommand, sayOnce } from '../../core/text/say-once.ts';
 import { truncate } from '../../core/text/untrusted.ts';
@@ -45,7 +45,8 @@ export function jointResultCard(
   const summary = done.length > 0 ? scene.command?.resultOfSeveral?.(runs) : undefined;
   const results = [warned, done.filter((guest) => !warned.includes(guest))]
     .flatMap((some) => [...resultTitles(some), ...(summary ? [] : joinTexts(some, 'lines', guests.length))])
-    .concat(summary?.lines ?? []);
+    .concat(summary?.lines ?? [])
+    .filter((line) => inState(guests, 'not-begun', 'refused').length === 0 || !cardTextParts(line).some(invitesNode));
   const { lines: next, offers } = waysToGoOn(request, guests, scene.root);
   const notes = plan.notes ?? [];
   const byHand = commands.length > 0 ? [['# To check or clear it by hand:', ...new Set(commands)].join('\n')] : [];
@@ -81,6 +82,10 @@ export function jointResultCard(
   ];
   return { ...fitted, lines: [...lines, ...next] };
 }
+
+/** A recovery that was cut short does not say that its node may return: that may be what has ended it. */
+const invitesNode = (part: CardTextPart) =>
+  typeof part === 'object' && 'claims' in part && part.claims.some((claim) => claim.kind === 'rejoin' && claim.isSafe);
 
 const inState = (guests: readonly MemberResult[], ...states: readonly MemberResult['state'][]) =>
   guests.filter(({ state }) => states.includes(state));
@@ -196,7 +201,8 @@ function waysToGoOn(joint: RequestRecord, guests: readonly MemberResult[], root:
   }
   if (rest.length > 0) {
     const offer = { ...sameRequestFor(rest, typed), label: 'Go on with the rest' };
-    const line = cardText`To go on with the rest: ${asCode(`${root}${offer.line}`)}`;
+    const condition = joint.plan.steps.some(({ whileOff }) => whileOff) ? ', only while their node is off' : '';
+    const line = cardText`To go on with the rest${condition}: ${asCode(`${root}${offer.line}`)}`;
     offers.push(offer);
     if (cardTextAsString(line).length <= LONGEST_CARD_LINE) lines.push(line);
   }

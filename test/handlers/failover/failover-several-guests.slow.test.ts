@@ -28,10 +28,10 @@ test('one button, one proof and one approval start the guests that ran on a node
   await oscar.fills('Start guests of pve2 elsewhere…', { seen: 'its lights are dark' });
   const plan = await nina.reads('start 3 guests on pve1 instead of pve2');
   expect(plan).toMatch(/Disks on pve1: replicated at .* ago/);
-  expect(plan).toMatch(/Left out: 104, stopped before the outage.*recover/);
+  expect(plan).toMatch(/Left out: 104 guest104, stopped before the outage.*recover/);
   expect(plan).toMatch(/Left out: 105 guest105: No other node has a copy.*backup list/);
   expect(plan).not.toContain('Addresses not compared');
-  for (const words of ['must be switched off', 'oscar saw', 'disabled until']) expect(count(plan, words)).toBe(1);
+  for (const words of ['must be switched off', 'are dark', 'disabled until']) expect(count(plan, words)).toBe(1);
 
   await nina.clicks('Approve');
   expect(await endOfRun(world)).toBe('done');
@@ -73,7 +73,8 @@ test.each([
   expect(await endOfRun(world)).toBe('failed');
   expect(starts(world)).toEqual([101]);
   expect([101, 102, 103].map((vmid) => world.guest(vmid)?.node)).toEqual(['pve1', 'pve2', 'pve2']);
-  await world.oscar.reads('FAILED, 1 of 3 done', why);
+  const result = await world.oscar.reads('FAILED, 1 of 3 done', why, 'only while their node is off');
+  expect(result).not.toContain('may be started');
   await world.oscar.fills('Go on with the rest', { seen: 'I have looked again' });
 });
 

@@ -116,7 +116,7 @@ test.each(NIGHTS.filter(({ isSampled }) => isSampled || IS_FULL_RUN))(
     expect(await alice.seesRequest('Deletes the lost changes of')).not.toContain('HA may move');
     await getsApproval();
     await alice.reads('pve2 is back to normal');
-    await alice.reads('nothing is left to do');
+    await alice.reads('Resolved: ', 'after the outage of pve2');
 
     expect(placesOf(world)).toEqual(atHome);
     expect([...simulator.world.state.jobs.values()].filter(({ disable }) => disable)).toEqual([]);

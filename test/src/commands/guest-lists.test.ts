@@ -41,6 +41,12 @@ test.each([
   ['set pool:x vmid:101 onboot:yes', { vmid: '101', pool: 'x' }],
   ['set tag:db pool:x', { vmid: ['tag:db'], pool: 'x' }],
   ['set pool:x onboot:yes', { vmid: ['pool:x'], pool: undefined }],
+  ['node return ovh2 except:102, 103', { node: 'ovh2', except: ['102', '103'] }],
+  ['node return ovh2 except:"102 103"', { except: ['102', '103'] }],
+  ['node return except:CT 102 , VM 103 ovh2', { node: 'ovh2', except: ['102', '103'] }],
+  ['node return except:102 ovh2', { node: 'ovh2', except: ['102'] }],
+  ['node return ovh2 except:"102 erp"', { except: ['102 erp'] }],
+  ['backup cover vmid:110, nightly', { vmid: ['110'], job: 'nightly' }],
   ['set pool:x pool:y', { vmid: ['pool:x'], pool: 'y' }],
 ])('%s is read as %j', (line, values) => {
   expect(read(line)).toMatchObject(values);

@@ -91,7 +91,7 @@ export function endFailoverCleanup(
     from: node,
     endedAt: context.at,
     ...worded(
-      unproven ?? `nothing is left to do after the outage of ${node}`,
+      unproven ?? `${offers[0] ? 'replication is in order' : 'nothing is left to do'} after the outage of ${node}`,
       copyStateLines(copies.filter((copy) => !mayHoldChanges(copy))),
     ),
     offers: offers.length > 0 ? offers : undefined,

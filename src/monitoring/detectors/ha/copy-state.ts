@@ -44,6 +44,8 @@ export function noteFateOfCopy(context: HaContext, copy: FollowedCopy): void {
   if (job.disabled && job.backAt !== undefined) job.wasLeftDisabled = true;
 
   const host = serviceOf(memory, job.vmid)?.node ?? world.guests[job.vmid]?.node;
+  // The job can show that its guest has left before the list of guests does. That is no move home.
+  if (host === node && job.host === undefined && job.run?.source !== node) return;
   // A recovery that was undone may be tried again during the same outage.
   if (job.fate === 'in-use' && host !== node && membershipOf(context, node) === 'away' && job.backAt === undefined)
     delete job.fate;

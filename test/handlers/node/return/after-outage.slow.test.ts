@@ -71,7 +71,7 @@ test('one button and one approval replicate the recovered guests and move them h
   await world.oscar.reads('pve2 is back to normal', '2 guests moved home');
   expect(nodesOf(world)).toEqual(['pve2', 'pve2']);
   await passes(world, 120);
-  await world.oscar.reads('nothing is left to do');
+  await world.oscar.reads('Resolved: ', 'after the outage of pve2');
   await world.oscar.says('node return pve2');
   await world.oscar.reads('Nothing was changed for pve2', 'no guests to return');
 });
@@ -94,18 +94,30 @@ test('a guest that is left out keeps its lost changes, and a restart of the bot 
   await world.oscar.reads('Left to do after the outage of pve2', 'The lost changes of 101 docker are kept on pve2');
 });
 
+test('after a failed move, the card offers the same request again, with the guests that were left out', async () => {
+  const world = await afterRecovery();
+  world.simulator.faults.onTask({ type: 'qmigrate', id: '101' }, { fail: 'migration aborted' });
+  await world.oscar.says('node return pve2 except:104');
+  await world.nina.clicks('Approve', 'pve2 to normal');
+  expect(await runEnds(world)).toMatch(/failed.*migration aborted/s);
+  await world.oscar.reads('FAILED in part', 'Next: fix the cause', 'except:104', 'Go on with the rest');
+  await passes(world, 60);
+  const buttons = (await world.oscar.reads('pve2 is back', 'Log of pve2')).split('[Return pve2 to normal]').length - 1;
+  expect(buttons).toBe(1);
+});
+
 test('replication enable takes several jobs, and after that the guests go home with one button', async () => {
   const world = await afterRecovery();
   await world.oscar.says('replication enable 101-0,docker');
   await world.oscar.reads('one job for each guest');
   await world.oscar.says('replication enable 100-0,101-0,pihole');
-  await world.nina.reads('Approval needed', '2 guests', 'Left out', 'only copy');
+  await world.nina.reads('Approval needed: enable replication of 2 guests', 'Left out', 'only copy');
   await world.nina.clicks('Approve', '2 guests');
   await world.becomes('done', 'replication enable');
   expect((await world.request()).options['job']).toBe('101-0,104');
   expect(['101-0', '104-0'].map((job) => isDisabled(world, job))).toEqual([false, false]);
   await passes(world, 180);
-  await world.oscar.clicks('Return pve2 to normal', 'nothing is left to do');
+  await world.oscar.clicks('Return pve2 to normal', 'replication is in order');
   expect(await world.nina.reads('Approval needed: return pve2')).not.toContain('Deletes');
   await world.nina.clicks('Approve', 'pve2 to normal');
   expect(await runEnds(world)).toBe('done');
@@ -150,7 +162,7 @@ test.for(['8.4', '9.2'] as const)('on %s, the return restores what was switched 
   expect(await runEnds(world)).toBe('done');
   expect([103, 104].map((vmid) => world.guest(vmid)?.node)).toEqual(['ovh2', 'ovh2']);
   await passes(world, 180);
-  await world.oscar.reads('nothing is left to do after the outage of ovh2');
+  await world.oscar.reads('Resolved: ', 'after the outage of ovh2');
 });
 
 test('a guest whose replication fails stays with its failback off, and the others come home', async () => {

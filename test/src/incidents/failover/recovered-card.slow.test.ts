@@ -57,10 +57,10 @@ test('the card of a failed node starts a guest elsewhere, and tells after its re
   await world.simulator.replicationRound();
   await goesOn(world, 140);
   await world.oscar.reads('Resolved: ovh2 is back', 'The lost changes of 104 mongodb can no longer be recovered');
-  await world.oscar.clicks('Return ovh2 to normal', 'nothing is left to do');
+  await world.oscar.clicks('Return ovh2 to normal', 'replication is in order');
   await world.nina.clicks('Approve', 'ovh2 to normal');
   await world.becomes('done', 'node return');
   expect(world.guest(104)?.node).toBe('ovh2');
   await goesOn(world, 40);
-  expect(await world.oscar.reads('nothing is left to do', 'Open from')).not.toContain('Return ovh2');
+  expect(await world.oscar.reads('replication is in order', 'Open from')).not.toContain('Return ovh2');
 });
