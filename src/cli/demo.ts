@@ -129,7 +129,7 @@ export async function startDemoCluster(options: DemoOptions): Promise<Simulator>
     pve: options.pve ?? '9.2',
     ...simulated,
     // A visitor cannot grant the optional privileges, so the token has them.
-    world: withVmImages(simulated.world, ['VM.Snapshot.Rollback', 'VM.Config.CDROM'], ['Sys.Syslog']),
+    world: withVmImages(simulated.world, ['VM.Snapshot.Rollback'], ['Sys.Syslog']),
     taskMs: options.taskMs ?? 1200,
     unreachableMs: 300,
     // HA runs in real time, because how long a node was unreachable tells a failover from a move.
