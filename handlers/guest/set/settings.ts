@@ -15,15 +15,15 @@ import type { SetIntent, SetPart, SetScene } from './part.ts';
 export async function resolveSettingLines(typed: TypedSettings, scene: SetScene): Promise<GuestConfig> {
   const { card, config, context, guest, what } = scene;
   const wanted = await resolveSettings(typed, { ...guest, config }, context, what);
-  const drives = wanted.delete('cdrom') ? emptiedDrives(typed.cdrom?.match(/^\w+(?==)/)?.[0], scene) : {};
+  const drives = wanted.delete('cdrom') ? emptiedDrives(scene, typed.cdrom?.match(/^\w+(?==)/)?.[0]) : {};
   const lines = { ...linesWithSettings(wanted, config, card), ...drives };
   const line = lines[card];
   return line === undefined ? lines : { ...lines, [card]: await withCheckedBridge(line, scene) };
 }
 
 /** The same line would make Proxmox detach a disk, and delete a cloud-init drive (qemu-server 9.2, source). */
-function emptiedDrives(only: string | undefined, { settings, what }: SetScene): GuestConfig {
-  const drives = [...settings].filter(([key, { now = '' }]) => isCdDrive(key, now) && key === (only ?? key));
+function emptiedDrives({ settings, what }: SetScene, only = ''): GuestConfig {
+  const drives = [...settings].filter(([key, { now = '' }]) => isCdDrive(key, now) && (!only || key === only));
   const why = `The VM has no CD drive ${only}, and Bascule never takes out a disk or a cloud-init drive`;
   if (only && drives.length === 0) fail('conflict', { what, why, next: 'to empty all its CD drives, use cdrom:none' });
   const loaded = drives.filter(([, { now = '' }]) => volidOfLine(now) !== 'none');
