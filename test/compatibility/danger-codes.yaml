@@ -43,3 +43,5 @@
   copy-may-not-fit, ha-all-down, ha-arming-unknown, ha-balancer, ha-disarmed, ha-unknown, linked-clone,
   misses-backup, node-folder, privileged-root, terraform-managed
   ]
+
+0.7.0: [database-log, ends-script, storage-server]

@@ -30,7 +30,7 @@ import { makeSqlite } from './upgraded-world.ts';
 const released = (file: string) => readFileSync(join(import.meta.dirname, file), 'utf8');
 const names = parse(released('names.yaml'));
 const typed = parse(released('commands.yaml'));
-const later = ['0.3.0', '0.5.0'].map((version) => parse(released(`names-${version}.yaml`)));
+const later = ['0.3.0', '0.5.0', '0.7.0'].map((version) => parse(released(`names-${version}.yaml`)));
 
 const folder = mkdtempSync(join(tmpdir(), 'bascule-released-'));
 afterAll(() => rmSync(folder, { recursive: true }));
