@@ -202,7 +202,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
 async function findGuests(wanted: Wanted, reader: VisibleCluster) {
   const what = 'Nothing was backed up';
   const next = 'name a guest, all, node: or job:';
-  if (!wanted.vmid && !wanted.node && !wanted.job) fail('bad-input', { what, why: 'vmid: is missing', next });
+  if (!wanted.vmid && !wanted.node && !wanted.job) fail('bad-input', { what, why: 'No guest was named', next });
   const [nodes, guests, templates] = await Promise.all([reader.nodes(), reader.guests(), reader.guestTemplates()]);
   const word = wanted.vmid?.toLowerCase().replace(/^all$/, '');
   const isWord = (name?: string) => name?.toLowerCase() === word;

@@ -36,7 +36,9 @@ export function assertStuckMayGoDown(
 ): void {
   const hasHaGuest = stuck.some(({ managed }) => managed);
   if (isDownAllowed && !hasHaGuest) return;
-  const next = hasHaGuest ? 'change that first' : 'change that, or add down:yes, and it is shut down instead';
+  const isOnlyCds = stuck.every(({ guest, isHeldByCd }) => isHeldByCd && guests.sees(guest));
+  const orDown = `${isOnlyCds ? '' : 'change that, or '}add down:yes, and it is shut down instead`;
+  const next = hasHaGuest ? 'change that first' : orDown;
   refuseStuck(stuck, guests, what, next);
 }
 

@@ -18,7 +18,7 @@ const ON_REQUEST = commands.flatMap((command) => {
 });
 const ROOT_IN_VMS = `The bot's SSH key is then root in them, through their guest agents. Type numbers or ranges instead to include future VMs, or to leave some out: above all a VM that can log in to a node as root.`;
 const LASTING_KEYS = 'The owner of a new VM is root there, with keys that never expire.';
-const NO_TEMPLATE = `\nNo VM template with a cloud-init drive was found, so vm create stays off until you add one or a cloud image, as docs/guests.md shows.`;
+const NO_TEMPLATE = `\nNo VM template with a cloud-init drive was found, so vm create stays off until you add one or a cloud image, as docs/reference/new-guests.md shows.`;
 
 /** Asks once about all that is off by default, and turns on what is chosen. Resolves with the VMs to allow on the nodes. */
 export async function askForOptionalFeatures(prompter: Prompter, cluster: ClusterInDraft, run: InitRun) {

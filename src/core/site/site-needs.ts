@@ -58,7 +58,7 @@ export const SITE_NEEDS = {
     isLacking: ({ house }) => house !== undefined && !house.proxy,
     says: {
       why: 'The config names no reverse proxy',
-      next: 'an admin adds house.proxy to the config, as docs/maintenance.md shows',
+      next: 'an admin adds house.proxy to the config, as docs/reference/web-sites.md shows',
     },
   },
   vmSources: {
@@ -66,7 +66,7 @@ export const SITE_NEEDS = {
     isLacking: ({ house }) => house !== undefined && !house.vm,
     says: {
       why: 'The config names no cloud image and no template for VMs',
-      next: 'an admin adds house.vm to the config, as docs/guests.md shows',
+      next: 'an admin adds house.vm to the config, as docs/reference/new-guests.md shows',
     },
   },
   snapshotRules: {

@@ -78,7 +78,7 @@ export async function servePveum(simulator: Simulator): Promise<string> {
       }
     }),
   );
-  await once(server.listen(0, '127.0.0.1'), 'listening');
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
   return `#!/bin/bash
 [ $UID = 0 ] || { echo 'please run as root' >&2; exit 1; }
 exec 3<> /dev/tcp/127.0.0.1/${(server.address() as AddressInfo).port}
