@@ -44,6 +44,8 @@ export async function install(folder: string): Promise<void> {
     await root.sh('rm -f /etc/bascule-node.json; cat > /root/setup.sh; sh /root/setup.sh', {
       input: setupScript(folder),
     });
+    // The script reloads sshd, which on a busy host refuses the next login for some seconds.
+    await root.until('ssh-keyscan -t ed25519 127.0.0.1 | grep ed25519');
   } finally {
     await root.close();
   }
