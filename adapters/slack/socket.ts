@@ -14,8 +14,8 @@ import { createDeduplicator } from './deduplicate.ts';
 import { redactedReason, type SlackLog } from './log.ts';
 
 /**
- * This receiver loses nothing when Slack refreshes a Socket Mode connection. Bolt's own keeps one connection, is
- * deaf for five seconds after every `disconnect` and drops the acks of what it was handling (@slack/socket-mode 3.1).
+ * This receiver loses nothing when Slack refreshes a Socket Mode connection. Bolt's own keeps one connection, and
+ * opens the next only when Slack has announced the end of that one, or it is lost (@slack/socket-mode 3.2).
  * Here two connections are open at all times: when Slack ends one, its replacement is opened at once while the
  * other carries on, the leaving one stays until Slack closes it, and each ack goes out on the socket its envelope
  * came from.

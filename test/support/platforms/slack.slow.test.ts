@@ -210,14 +210,18 @@ describe('the Slack stand-in, with a raw Bolt client', () => {
     for (const socket of sockets) socket.close();
   });
 
-  test('a warned connection still carries events until it is closed, a refreshed one does not', async () => {
+  test('a warned connection still carries events until it is closed, and then its replacement does', async () => {
     app.command('/pve', async ({ ack }) => await ack());
     await connected();
     const end = slack.sockets.refresh({ reason: 'warning', graceMs: 300 });
     const said = slack.user('U1').says('/pve x');
-    expect(said.pending.attempts[0]?.via).toMatch(/^socket/);
+    const warned = said.pending.attempts[0]?.via;
+    expect(warned).toMatch(/^socket/);
     await end;
-    expect(slack.user('U1').says('/pve y').pending.outcome?.reason).toBe('no connection');
+    await slack.waitFor(() => slack.sockets.connections.length === 1, 'the replacement');
+    const later = slack.user('U1').says('/pve y');
+    expect((await later.acked()).status).toBe('ok');
+    expect(later.pending.attempts[0]?.via).not.toBe(warned);
   });
 
   test('an ack after three seconds is too late for the person', async () => {
