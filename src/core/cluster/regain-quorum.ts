@@ -32,7 +32,9 @@ export function adviceToGoOnAlone(
 /** It is one line, or none unless nodes answer the bot that do not reach each other. */
 export function splitLines({ asked, cutOff, quorate }: Pick<Membership, 'asked' | 'cutOff' | 'quorate'>): string[] {
   if (quorate || cutOff.length === 0) return [];
-  return [`The cluster is split: ${cutOff.join(', ')} and ${asked} are running, but do not reach each other.`];
+  return [
+    `The cluster is split: ${cutOff.toSorted().join(', ')} and ${asked} are running, but do not reach each other.`,
+  ];
 }
 
 export function describeNoQuorum(membership: Membership): string {
