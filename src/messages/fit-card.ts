@@ -3,7 +3,7 @@ import type { Card, CardCommand, CardText, CommandOffer } from '../core/chat/car
 import type { ByHand } from '../core/commands/by-hand.ts';
 import { type CardWithOffers, type Command, shownCommandName } from '../core/commands/command.ts';
 import type { SetupObstacle } from '../core/site/init-steps.ts';
-import { cardText, cardTextParts, isCommandPart } from '../core/text/card-text.ts';
+import { cardText, cardTextParts, commandText, isCommandPart } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
 import { joinText } from '../core/text/parts.ts';
 import { initAdvice } from './setup-obstacles.ts';
@@ -54,6 +54,10 @@ export function fitCardToSetup<C extends CardWithOffers>(
   const fitCommand = (part: CardCommand): CardCommand | string | undefined => {
     const own = blockOf(part);
     if (!own) return part;
+    // Where its button stands for single steps, the first of them is next. Its own shell lines serve another case.
+    const [step] = card.offers?.find(({ command }) => command === part.command)?.parts ?? [];
+    if (step && own.byHand && 'lines' in own.byHand)
+      return cardTextParts(commandText(step.command, step.options)).filter(isCommandPart).map(fitCommand)[0];
     // A button of the same command knows more than a step that names no guest or job.
     const isVague = Object.keys(part.options).length === 0;
     const block = blocked.find(({ command }) => isVague && command === own.command) ?? own;

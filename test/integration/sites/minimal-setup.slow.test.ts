@@ -138,6 +138,7 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
       'copy what you need',
     );
     expect(back.includes('\npvesr enable 103-0')).toBe(setup === 'watch');
+    expect(back).not.toContain('maintenance');
     expect(back.includes('then enable replication 103-0 by hand')).toBe(setup === 'watch');
     expect(back.includes('zfs list -o name,mountpoint | grep subvol-103-')).toBe(setup !== 'ssh');
     await expectNothingRefuses();
