@@ -169,8 +169,13 @@ test('each check that keeps failing is posted once as NOT MONITORED, and resolve
     const phases = [...phasesOf(posted), 'answers', ...phasesOf(await day(question))];
     if (phases.join() !== 'opens,answers,ends') others[shape] = phases;
   }
-  // This one only spares a sleeping drive. Without its answer the drive is read once a week.
-  expect(others).toEqual({ 'ssh:/asleep': ['answers'] });
+  expect(others).toEqual({
+    // This one only spares a sleeping drive. Without its answer the drive is read once a week.
+    'ssh:/asleep': ['answers'],
+    // A guest's last known config stands. If none was ever read, its backup and replica count as unknown.
+    '/nodes//lxc//config': ['answers'],
+    '/nodes//qemu//config': ['answers'],
+  });
   expect(site.poller.counts.broken).toBe(0);
 }, 180_000);
 
