@@ -76,11 +76,18 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
     expect(await connection.reader().membership()).toMatchObject({ asked: 'ovh2', quorate: true });
   });
 
-  test('cut in two halves has no quorum, and the node that was asked says so', async () => {
+  test('cut in two halves has no quorum, and the other half is known to run', async () => {
     const world = await openCluster(pve);
     world.sim.partition(['ovh1', 'ovh2'], ['ovh3', 'ovh4']);
     const told = await world.connect().reader().membership();
-    expect(told).toMatchObject({ asked: 'ovh1', quorate: false, expected: 4, present: 2, needed: 3, cutOff: [] });
+    expect(told).toMatchObject({
+      asked: 'ovh1',
+      quorate: false,
+      expected: 4,
+      present: 2,
+      needed: 3,
+      cutOff: ['ovh3', 'ovh4'],
+    });
   });
 
   test('whose vote list cannot be read is told with one vote each, and says that it is a guess', async () => {

@@ -85,6 +85,7 @@ test('the card that people approve: it claims no setting that is off', () =>
     { details: [ANY, text('no gateway'), ANY, 'not protected'] },
     unreplicated,
     config({ unprivileged: false, onboot: false, protection: false, tags: [], pool: undefined }),
+    ({ world }) => world.permissions['/']!.push('Sys.Modify'),
   ));
 
 test('the card that people approve: it says where addresses will come from', () =>
