@@ -33,7 +33,7 @@ import { waitUntilReady, withWaitForHa } from './return/wait-for-ha.ts';
 
 export const nodeReturn = defineCommand({
   name: 'node return',
-  summary: 'Move the guests of a node home after its maintenance or outage, and replicate them again',
+  summary: 'Return a node to normal after its maintenance or outage, and move its guests home',
   examples: ['node return ovh2', 'node return ovh2 except:103'],
   options: { node: nodeOption, except: optional(guestsOption, 'After an outage: guests that keep their lost changes') },
   positional: ['node'],
