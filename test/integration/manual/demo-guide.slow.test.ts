@@ -59,7 +59,8 @@ test.concurrent.for(SITES)(
   'each step of the guide to %s works, and is ticked off when it has happened',
   { timeout: 300_000 },
   async (site, { expect }) => {
-    const demo = await startDemo({ site: DEMO_SITES[site], taskMs: 20, speed: 60 });
+    // Only four nodes have HA. If it fenced and recovered between two polls, the bot would see a mere move.
+    const demo = await startDemo({ site: DEMO_SITES[site], taskMs: 20, speed: site === 'four-nodes' ? 5 : 60 });
     const pages = new Map<string, Awaited<ReturnType<typeof listen>>>();
     try {
       const session = await openSession(demo.url);
@@ -113,7 +114,7 @@ test.concurrent.for(SITES)(
         if (step.about.endsWith('and type pve.')) await press(person, RUN_IT, { typed: 'pve' });
         const shown = async () => JSON.stringify((await cards(person)).map(({ card }) => card));
         await expect.poll(shown, { timeout: 120_000, message: step.title }).toContain(OUTCOMES[site][index]![1] ?? '');
-        await expect.poll(done, { timeout: 20_000, message: step.title }).toBe(index + 1);
+        await expect.poll(done, { timeout: 120_000, message: step.title }).toBe(index + 1);
       }
     } finally {
       for (const open of pages.values()) open.close();
