@@ -32,6 +32,7 @@ import { githubLoginSetting } from './core/people/github.ts';
 import type { PolicyJudge } from './core/people/policy.ts';
 import { SCRIPT_LIST_COMMAND, SCRIPT_OUTPUT_COMMAND, scriptAsCommand } from './core/site/site-scripts.ts';
 import { createAuditSealer } from './core/store/audit-chain.ts';
+import { readJsonSetting } from './core/store/json-setting.ts';
 import type { KubernetesConnection } from './core/systems/kubernetes.ts';
 import { withKnownBackups } from './monitoring/known-backups/index.ts';
 
@@ -166,10 +167,7 @@ function connectGithub({ config, store, clock, log, wires }: AssemblyParts) {
     ca: config.github.ca && readCaCertificate(config.github.ca),
     clock: { now: () => clock.now(), wait: (ms, signal) => timeoutClock.wait(ms, signal) },
     remember: {
-      async read(login) {
-        const stored = await store.setting(githubLoginSetting(login));
-        return stored === undefined ? undefined : JSON.parse(stored);
-      },
+      read: (login) => readJsonSetting(store, githubLoginSetting(login)),
       write: (login, entry) => store.saveSetting(githubLoginSetting(login), JSON.stringify(entry)),
     },
     log: (event) => log[event.level]({ github: event }, event.says),

@@ -1,6 +1,7 @@
-import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
+import { createHmac, randomBytes } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { isIP } from 'node:net';
+import { isSameSecret } from '../../src/core/basics/same-secret.ts';
 
 /**
  * Who may talk to the page. Other accounts of this machine reach the port as well, so a browser must first have brought
@@ -84,9 +85,4 @@ function readCookie(request: IncomingMessage, name: string): string | undefined 
     if (key === name) return value;
   }
   return undefined;
-}
-
-function isSameSecret(a: string, b: string): boolean {
-  const digest = (text: string) => createHash('sha256').update(text).digest();
-  return timingSafeEqual(digest(a), digest(b));
 }

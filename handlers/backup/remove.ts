@@ -2,22 +2,15 @@ import type { BackupJob } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { REMOVE_BACKUP_JOB, removeJobStep } from '../../src/core/operations/backup-jobs.ts';
-import { doneByNode } from '../../src/core/operations/node-verb.ts';
 import { backupJobLock, backupJobRemovalLock } from '../../src/core/plans/lock-names.ts';
-import { isNodeCall, type PlannedStep } from '../../src/core/plans/plan.ts';
+import { isNodeCall } from '../../src/core/plans/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { describeBackupRetention } from '../../src/core/pve/retention.ts';
 import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { backupJobOption } from '../options/index.ts';
 import { backupJobStorage } from './inventory/storages.ts';
-import {
-  assertSeesGuestsOfJob,
-  findBackupJob,
-  findNodeForCall,
-  type ThroughNodeIntent,
-  tokenMayChangeJob,
-} from './job-changes/steps.ts';
+import { assertSeesGuestsOfJob, byTokenOrNode, findBackupJob, type ThroughNodeIntent } from './job-changes/steps.ts';
 
 type JobRemovalIntent = ThroughNodeIntent & { readonly job: string; readonly storage: string };
 
@@ -63,7 +56,9 @@ async function plan(
   }
   const job = findBackupJob(jobs, wanted, what);
   await assertSeesGuestsOfJob(job, context, what);
-  const step = await removalStep(job, requireMarker(job, what), context, what);
+  const marker = requireMarker(job, what);
+  const onNode = { verb: 'backup.remove', args: { job: job.id, marker } } as const;
+  const step = await byTokenOrNode(removeJobStep(job, marker), onNode, job, context, what);
   return {
     refusal: what,
     target: { kind: 'cluster', id: reader.name, name: reader.name },
@@ -88,16 +83,4 @@ function requireMarker({ comment = '' }: BackupJob, what: string): string {
     why: 'Only jobs that were made from chat are removed here, and its comment has no mark of Bascule',
     next: 'remove it in Proxmox, under Datacenter → Backup',
   });
-}
-
-async function removalStep(
-  job: BackupJob,
-  marker: string,
-  context: PlanContext<ThroughNodeIntent>,
-  what: string,
-): Promise<PlannedStep> {
-  const step = removeJobStep(job, marker);
-  if (await tokenMayChangeJob(context, job)) return step;
-  const args = { job: job.id, marker };
-  return doneByNode(step, await findNodeForCall({ verb: 'backup.remove', args }, context, what, step.byHand[0]));
 }

@@ -3,10 +3,9 @@ import type { BackupJob } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { jobRetentionStep, SET_JOB_RETENTION } from '../../src/core/operations/backup-jobs.ts';
-import { doneByNode } from '../../src/core/operations/node-verb.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { backupJobLock } from '../../src/core/plans/lock-names.ts';
-import { isNodeCall, type Plan, type PlannedStep } from '../../src/core/plans/plan.ts';
+import { isNodeCall, type Plan } from '../../src/core/plans/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { type BackupRetention, describeBackupRetention, retentionParameter } from '../../src/core/pve/retention.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -14,13 +13,7 @@ import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { backupJobOption, retentionOption } from '../options/index.ts';
 import { serverPruningLines } from './inventory/server-pruning.ts';
-import {
-  assertSeesGuestsOfJob,
-  findBackupJob,
-  findNodeForCall,
-  type ThroughNodeIntent,
-  tokenMayChangeJob,
-} from './job-changes/steps.ts';
+import { assertSeesGuestsOfJob, byTokenOrNode, findBackupJob, type ThroughNodeIntent } from './job-changes/steps.ts';
 import { guestJobsAfterEdit, predictLostBackups } from './losses/lost-backups.ts';
 
 /** `was` is the old rule as Proxmox writes it, `before` and `after` are for people. */
@@ -89,9 +82,10 @@ async function plan(
       why: `The job already keeps ${describeBackupRetention(keep)} of each guest`,
       next: 'nothing to do',
     });
+  const args = { job: job.id, keep: retentionParameter(keep), ...(job.keep && { was }) };
   const [{ known }, step] = await Promise.all([
     guestJobsAfterEdit(job, { keep }, context).then((changes) => predictLostBackups(changes, context)),
-    retentionStep(job, keep, context, what),
+    byTokenOrNode(jobRetentionStep(job, args.keep), { verb: 'backup.retention', args }, job, context, what),
   ]);
   const deletedAtOnce = known.reduce((sum, { first }) => sum + first.length, 0);
   const verb = deletedAtOnce > 0 ? `DELETE ${countOf(deletedAtOnce, 'backup')}: keep` : 'Keep';
@@ -120,18 +114,4 @@ async function readStorageRule(
   const node = (await everything.nodes()).find(({ online }) => online);
   if (!node) return 'all';
   return everything.storageRetention(node.name, storage);
-}
-
-async function retentionStep(
-  job: BackupJob,
-  keep: BackupRetention,
-  context: PlanContext<ThroughNodeIntent>,
-  what: string,
-): Promise<PlannedStep> {
-  const rule = retentionParameter(keep);
-  const step = jobRetentionStep(job, rule);
-  if (await tokenMayChangeJob(context, job)) return step;
-  const wanted = { job: job.id, keep: rule };
-  const args = job.keep ? { ...wanted, was: retentionParameter(job.keep) } : wanted;
-  return doneByNode(step, await findNodeForCall({ verb: 'backup.retention', args }, context, what, step.byHand[0]));
 }

@@ -1,22 +1,14 @@
-import type { BackupJob } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { jobScheduleStep, SET_JOB_SCHEDULE } from '../../src/core/operations/backup-jobs.ts';
-import { doneByNode } from '../../src/core/operations/node-verb.ts';
 import { backupJobLock } from '../../src/core/plans/lock-names.ts';
-import { isNodeCall, type PlannedStep } from '../../src/core/plans/plan.ts';
+import { isNodeCall } from '../../src/core/plans/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { backupJobOption, backupScheduleOption } from '../options/index.ts';
 import { forecastJobRuns, rarerRunsDangers } from './job-changes/run-times.ts';
-import {
-  assertSeesGuestsOfJob,
-  findBackupJob,
-  findNodeForCall,
-  type ThroughNodeIntent,
-  tokenMayChangeJob,
-} from './job-changes/steps.ts';
+import { assertSeesGuestsOfJob, byTokenOrNode, findBackupJob, type ThroughNodeIntent } from './job-changes/steps.ts';
 
 /** Both schedules are written as Proxmox has them. */
 type JobScheduleIntent = ThroughNodeIntent & { readonly job: string; readonly was: string; readonly schedule: string };
@@ -54,7 +46,9 @@ async function plan(
   if (withoutLeadingZero(job.schedule) === withoutLeadingZero(schedule))
     fail('conflict', { what, why: `The job already runs ${describeSchedule(schedule)}`, next: 'nothing to do' });
   const runs = forecastJobRuns(schedule, context, what);
-  const step = await scheduleStep(job, schedule, context, what);
+  const args = { job: job.id, schedule, was: job.schedule };
+  const onNode = { verb: 'backup.schedule', args, undo: { ...args, schedule: job.schedule, was: schedule } } as const;
+  const step = await byTokenOrNode(jobScheduleStep(job, schedule), onNode, job, context, what);
   const risks = [...runs.risks, ...rarerRunsDangers(job.schedule, schedule)];
   if (!job.enabled) risks.push({ code: 'job-disabled', says: 'The job stays disabled, so it will not run at all.' });
   return {
@@ -71,16 +65,3 @@ async function plan(
 }
 
 const withoutLeadingZero = (schedule: string): string => schedule.replace(/\b0(?=\d:)/, '');
-
-async function scheduleStep(
-  job: BackupJob,
-  schedule: string,
-  context: PlanContext<ThroughNodeIntent>,
-  what: string,
-): Promise<PlannedStep> {
-  const step = jobScheduleStep(job, schedule);
-  if (await tokenMayChangeJob(context, job)) return step;
-  const args = { job: job.id, schedule, was: job.schedule };
-  const call = await findNodeForCall({ verb: 'backup.schedule', args }, context, what, step.byHand[0]);
-  return doneByNode(step, call, { ...call, args: { job: job.id, schedule: job.schedule, was: schedule } });
-}

@@ -1,10 +1,11 @@
-import { createHash, timingSafeEqual } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { BasicParts } from '../config/basic-parts.ts';
 import type { Config } from '../config/schema.ts';
 import type { MonitoringStore, Observation } from '../core/alerts/news.ts';
 import { MIB } from '../core/basics/byte-units.ts';
+import { isSameSecret } from '../core/basics/same-secret.ts';
 import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
 import { createThrottle } from '../core/clock.ts';
 import { runGivingWay } from '../core/waiting/give-way.ts';
@@ -128,7 +129,7 @@ class WebhookReceiver {
     const route = this.#routes.get(path);
     const given = /^Bearer +(\S.*)$/i.exec(request.headers.authorization ?? '')?.[1];
     // An unknown path is refused like a wrong secret, so that nobody learns which paths exist.
-    if (!matchesSecret(given ?? '', route?.secret ?? '') || !route || given === undefined) {
+    if (!isSameSecret(given ?? '', route?.secret ?? '') || !route || given === undefined) {
       this.#countRefusal(request, path);
       if (given === undefined) return { status: 401, text: 'the secret is missing' };
       return { status: 403, text: 'not with this secret' };
@@ -256,12 +257,6 @@ export function webhooksUrl({
   if (publicUrl !== undefined) return publicUrl.replace(/\/+$/, '');
   const urlHost = host.includes(':') ? `[${host}]` : host;
   return `http://${urlHost}:${port}`;
-}
-
-/** The comparison takes the same time whatever is given. An empty secret matches nothing. */
-function matchesSecret(given: string, secret: string): boolean {
-  const digest = (text: string) => createHash('sha256').update(text).digest();
-  return timingSafeEqual(digest(given), digest(secret)) && secret !== '';
 }
 
 /** What comes after the limit is not waited for. There is no body if it does not fit in memory beside the others. */

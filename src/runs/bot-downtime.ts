@@ -1,5 +1,6 @@
 import { HOUR, MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Clock } from '../core/clock.ts';
+import { readJsonSetting } from '../core/store/json-setting.ts';
 import type { Store } from '../core/store/store.ts';
 
 const SIGN_EVERY_MS = toMs(MINUTE);
@@ -17,10 +18,7 @@ export interface BotAbsence {
 }
 
 /** The last long gap stays stored for later starts, since an outage often ends in several. */
-export async function readAbsence(store: Pick<Store, 'setting'>): Promise<BotAbsence | undefined> {
-  const stored = await store.setting('absence');
-  return stored ? (JSON.parse(stored) as BotAbsence) : undefined;
-}
+export const readAbsence = (store: Pick<Store, 'setting'>) => readJsonSetting<BotAbsence>(store, 'absence');
 
 /**
  * A time in which nothing was monitored, in epoch milliseconds. Nobody could be notified then, since every message goes

@@ -1,6 +1,7 @@
 import type { Clock } from '../core/clock.ts';
 import type { DescribedReadOnlyHold } from '../core/commands/command.ts';
 import type { Plan } from '../core/plans/plan.ts';
+import { readJsonSetting } from '../core/store/json-setting.ts';
 import type { Store } from '../core/store/store.ts';
 import { keepsDataOrEndsAccess } from './queue.ts';
 
@@ -18,10 +19,7 @@ const SETTING = 'older-store';
 const AUDIT_ID = 'store';
 const WHY_HELD = 'Bascule started from an older copy of its store, so changes wait until an admin allows them';
 
-async function readOlderStore(store: Pick<Store, 'setting'>): Promise<OlderStore | undefined> {
-  const stored = await store.setting(SETTING);
-  return stored ? (JSON.parse(stored) as OlderStore) : undefined;
-}
+const readOlderStore = (store: Pick<Store, 'setting'>) => readJsonSetting<OlderStore>(store, SETTING);
 
 function whyHeld(older: OlderStore | undefined, plan: Plan): string | undefined {
   if (!older?.held.includes(plan.cluster) || keepsDataOrEndsAccess({ plan })) return undefined;

@@ -1,5 +1,6 @@
 import type { ChatPlace, ChatPosition } from '../core/chat/chat.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
+import { readJsonSetting } from '../core/store/json-setting.ts';
 import type { Store } from '../core/store/store.ts';
 
 /** Both times are epoch milliseconds by the bot's clock. */
@@ -31,10 +32,7 @@ export interface Unchecked {
 
 const SETTING = 'unchecked';
 
-export async function readUnchecked(store: Pick<Store, 'setting'>): Promise<Unchecked | undefined> {
-  const stored = await store.setting(SETTING);
-  return stored ? (JSON.parse(stored) as Unchecked) : undefined;
-}
+export const readUnchecked = (store: Pick<Store, 'setting'>) => readJsonSetting<Unchecked>(store, SETTING);
 
 export const saveUnchecked = (store: Pick<Store, 'saveSetting'>, unchecked: Unchecked): Promise<void> =>
   store.saveSetting(SETTING, JSON.stringify(unchecked));

@@ -15,6 +15,7 @@ import { Failed, type Failure, failure, plainFailure } from '../core/failure.ts'
 import type { Person } from '../core/people/person.ts';
 import { formatStamp, type Json } from '../core/plans/plan.ts';
 import { auditedOptions } from '../core/store/audited-options.ts';
+import { readJsonSetting } from '../core/store/json-setting.ts';
 import { LostLead } from '../core/store/store.ts';
 import { readStoreDoubt } from '../core/store/store-doubt.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
@@ -270,10 +271,8 @@ class ScheduleRun {
     return storedFailure.safeParse(await this.#load('failing')).data;
   }
 
-  async #load(slot: Slot, schedule?: string): Promise<Json | undefined> {
-    const text = await this.#parts.store.setting(this.#settingKey(slot, schedule));
-    if (text === undefined) return undefined;
-    return JSON.parse(text) as Json;
+  #load(slot: Slot, schedule?: string): Promise<Json | undefined> {
+    return readJsonSetting(this.#parts.store, this.#settingKey(slot, schedule));
   }
 
   #save(slot: Slot, value: Json): Promise<void> {

@@ -3,6 +3,7 @@ import { parseJson } from '../core/basics/json.ts';
 import type { Actor, ChatPlace } from '../core/chat/chat.ts';
 import type { FailureKind } from '../core/failure.ts';
 import type { Probe } from '../core/plans/probe.ts';
+import { readJsonSetting } from '../core/store/json-setting.ts';
 import type { Store } from '../core/store/store.ts';
 
 /**
@@ -223,11 +224,8 @@ export const SELFTEST_PROGRESS_SETTING = 'selftest/progress';
 /** The store's setting that holds when the bot last heard a terminal. */
 export const SELFTEST_HEARD_SETTING = 'selftest/heard';
 
-export async function readSelftestProgress(store: Pick<Store, 'setting'>): Promise<SelftestProgress | undefined> {
-  const text = await store.setting(SELFTEST_PROGRESS_SETTING);
-  if (!text) return undefined;
-  return JSON.parse(text) as SelftestProgress;
-}
+export const readSelftestProgress = (store: Pick<Store, 'setting'>) =>
+  readJsonSetting<SelftestProgress>(store, SELFTEST_PROGRESS_SETTING);
 
 export const hasStepPassed = ({ results }: Pick<SelftestProgress, 'results'>, step: SelftestStepName): boolean =>
   results[step] !== undefined && !results[step].obstacle;

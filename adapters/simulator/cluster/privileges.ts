@@ -1,15 +1,10 @@
-import { timingSafeEqual } from 'node:crypto';
+import { isSameSecret } from '../../../src/core/basics/same-secret.ts';
 import { nowInSeconds } from './clock.ts';
 import type { Acl, ClusterState } from './state.ts';
 import type { ApiCaller, SimulatorClock } from './types.ts';
 
 /** Paths that `GET /access/permissions` always looks at, besides those of the ACL. */
 const wellKnownPaths = ['/', '/access', '/access/groups', '/nodes', '/pool', '/sdn', '/storage', '/vms'];
-
-const sameText = (a: string, b: string): boolean => {
-  const [left, right] = [Buffer.from(a), Buffer.from(b)];
-  return left.length === right.length && timingSafeEqual(left, right);
-};
 
 /** Logins and privileges, as PVE::AccessControl computes them. */
 export class AccessControl {
@@ -25,7 +20,7 @@ export class AccessControl {
     if (!match) return undefined;
     const [, user = '', tokenid = '', secret = ''] = match;
     const token = state.tokens.get(`${user}!${tokenid}`);
-    if (!token || !sameText(token.secret, secret) || !this.#isUnexpired(token.expire)) return undefined;
+    if (!token || !isSameSecret(secret, token.secret) || !this.#isUnexpired(token.expire)) return undefined;
     const owner = state.users.get(user);
     if (!owner?.enable || !this.#isUnexpired(owner.expire)) return undefined;
     return { full: token.id, user, tokenid };

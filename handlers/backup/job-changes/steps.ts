@@ -1,7 +1,7 @@
 import type { BackupJob, ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail, plainFailure } from '../../../src/core/failure.ts';
-import { addToJobStep } from '../../../src/core/operations/backup-jobs.ts';
+import { addToJobStep, type BackupJobStep } from '../../../src/core/operations/backup-jobs.ts';
 import { doneByNode } from '../../../src/core/operations/node-verb.ts';
 import type { NodeCall, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
@@ -88,16 +88,26 @@ export async function findNodeForCall<V extends ChangingVerbName>(
   );
 }
 
-/** The token makes the call where it may, and a node otherwise. */
-export async function joinBackupJobStep(
+/** Returns the step itself where the token may make its call. Otherwise a node runs `verb`, and undoes it with `undo`. */
+export async function byTokenOrNode<V extends ChangingVerbName>(
+  step: BackupJobStep,
+  { verb, args, undo }: { readonly verb: V; readonly args: VerbArgs<V>; readonly undo?: VerbArgs<V> },
+  job: BackupJob,
+  context: PlanContext<ThroughNodeIntent>,
+  what: string,
+): Promise<PlannedStep> {
+  if (await tokenMayChangeJob(context, job)) return step;
+  const call = await findNodeForCall({ verb, args }, context, what, step.byHand[0]);
+  return doneByNode(step, call, undo && { ...call, args: undo });
+}
+
+export function joinBackupJobStep(
   job: BackupJob,
   vmids: readonly number[],
   context: PlanContext<ThroughNodeIntent>,
   what: string,
-): Promise<PlannedStep> {
-  const step = addToJobStep(job, vmids);
-  if (await tokenMayChangeJob(context, job)) return step;
+) {
   const args = { job: job.id, vmids, join: true };
-  const call = await findNodeForCall({ verb: 'backup.cover', args }, context, what, step.byHand[0]);
-  return doneByNode(step, call, { ...call, args: { ...args, join: false } });
+  const onNode = { verb: 'backup.cover', args, undo: { ...args, join: false } } as const;
+  return byTokenOrNode(addToJobStep(job, vmids), onNode, job, context, what);
 }

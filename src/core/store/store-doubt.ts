@@ -1,3 +1,4 @@
+import { readJsonSetting } from './json-setting.ts';
 import type { Store } from './store.ts';
 
 /** The latest time whose decisions the store may lack, in epoch milliseconds. It is stored as JSON. */
@@ -12,10 +13,7 @@ export interface StoreDoubt {
 
 const SETTING = 'store-doubt';
 
-export async function readStoreDoubt(store: Pick<Store, 'setting'>): Promise<StoreDoubt | undefined> {
-  const stored = await store.setting(SETTING);
-  return stored ? (JSON.parse(stored) as StoreDoubt) : undefined;
-}
+export const readStoreDoubt = (store: Pick<Store, 'setting'>) => readJsonSetting<StoreDoubt>(store, SETTING);
 
 export async function saveStoreDoubt(
   store: Pick<Store, 'saveSetting' | 'setting'>,

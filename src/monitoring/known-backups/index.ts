@@ -55,14 +55,7 @@ export function withKnownBackups(connection: ClusterConnection, sources: BackupS
   }
 
   return {
-    name: connection.name,
-    gate: connection.gate,
-    writer: connection.writer,
-    guestLookup: connection.guestLookup,
-    observeAllNodes: (endpoint) => connection.observeAllNodes(endpoint),
-    answersAnywhere: () => connection.answersAnywhere(),
-    whyLeaveAgentAlone: (node, vmid) => connection.whyLeaveAgentAlone(node, vmid),
-    close: () => connection.close(),
+    ...connection,
     observe: async (endpoint, options) => fillEmptyList(await connection.observe(endpoint, options)),
     reader(recallGuest) {
       const reader = connection.reader(recallGuest);

@@ -19,14 +19,7 @@ const BACKUP_LIST_PATH = /^\/nodes\/[^/]+\/storage\/([^/]+)\/content\?.*content=
 export function withBackupOwners(parts: NeighbourParts): readonly ClusterConnection[] {
   const neighbours = new BackupNeighbours(parts);
   return parts.clusters.map((connection) => ({
-    name: connection.name,
-    gate: connection.gate,
-    writer: connection.writer,
-    guestLookup: connection.guestLookup,
-    observeAllNodes: (endpoint) => connection.observeAllNodes(endpoint),
-    answersAnywhere: () => connection.answersAnywhere(),
-    whyLeaveAgentAlone: (node, vmid) => connection.whyLeaveAgentAlone(node, vmid),
-    close: () => connection.close(),
+    ...connection,
     observe: async (endpoint, options) =>
       withSignsOfOwners(await connection.observe(endpoint, options), connection.name, neighbours),
     reader: (recallGuest) => judgingReader(connection.reader(recallGuest), neighbours),
