@@ -89,7 +89,7 @@ export const scriptsSchema = z
     script,
   )
   .default({})
-  .describe('Your own scripts by name. Each is the command script NAME; docs/maintenance.md explains them.');
+  .describe('Your own scripts by name. Each is the command script NAME; docs/reference/scripts.md explains them.');
 
 const unitNames = z
   .array(z.string().regex(SYSTEMD_UNIT_NAME, 'must be the name of one unit, such as nginx or postgresql@15-main'))

@@ -61,6 +61,7 @@ const KIND_WORDS: Readonly<Record<string, string>> = {
   result: 'step finished',
   undo: 'undo started',
   outcome: 'ended',
+  key: 'new key that seals the audit log',
   read: 'read',
   refused: 'REFUSED',
   'not-planned': 'not possible',

@@ -21,13 +21,11 @@ export function summarizeAudit(found: AuditEntry, entries: readonly AuditEntry[]
   const request = entries.find(({ kind }) => kind === 'request');
   const first = request ?? (found.kind === 'guest' ? lastOfKind('refused') : undefined) ?? found;
   const title = stringOrEmpty(fieldOf(lastOfKind('plan')?.body['plan'], 'title'));
-  return {
-    what: title || typedCommand(first) || describeAuditKind(found),
-    result: request ? requestResult(lastOfKind('outcome')) : resultWithoutRequest(first),
-    who: first.who,
-    approval: describeVotes(entries),
-    at: first.at,
-  };
+  const what = title || typedCommand(first) || describeAuditKind(found);
+  const result = request ? requestResult(lastOfKind('outcome')) : resultWithoutRequest(first);
+  // What the bot records by itself, such as a new key, has no result besides its kind.
+  const isBare = result === what && first.who === 'bot';
+  return { what, result: isBare ? 'recorded' : result, who: first.who, approval: describeVotes(entries), at: first.at };
 }
 
 function typedCommand({ body }: AuditEntry): string {

@@ -5,7 +5,7 @@ import { systemClock } from '../../core/clock.ts';
 import { explainInitError } from './proxmox-questions.ts';
 import type { Prompter, RootScripts } from './types.ts';
 
-/** This file asks for the jump hosts between the bot and the nodes, and between people and their containers. */
+/** This file asks for the jump hosts between the bot and the nodes, and between people and their guests. */
 
 export type JumpHost = NonNullable<NonNullable<ClusterConfig['shell']>['jump']>;
 
@@ -86,7 +86,7 @@ function parseJumpHost(text: string): Omit<JumpHost, 'hostKeys'> | undefined {
 }
 
 /**
- * Asks for `house.ssh.jump`, the jump host of people who cannot reach containers directly. Cards show its ssh line.
+ * Asks for `house.ssh.jump`, the jump host of people who cannot reach guests directly. Cards show its ssh line.
  */
 export async function askForPeopleJumpNode(
   prompter: Prompter,
@@ -94,9 +94,9 @@ export async function askForPeopleJumpNode(
 ): Promise<{ readonly node: string; readonly host: string } | undefined> {
   const node = await prompter.choose({
     name: 'people-jump',
-    asks: 'Through which node do people log in to containers?',
+    asks: 'Through which node do people log in to guests?',
     from: [
-      { value: NONE, label: NONE, hint: 'they reach containers directly, for example over a VPN' },
+      { value: NONE, label: NONE, hint: 'they reach guests directly, for example over a VPN' },
       ...[...addresses.keys()].map((name) => ({ value: name, label: name })),
     ],
     initial: NONE,

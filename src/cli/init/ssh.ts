@@ -60,8 +60,7 @@ export const sshStep = (run: InitRun): InitStep => ({
     if (peopleJump) draft.set(['clusters', name, 'house', 'ssh', 'jump'], peopleJump);
     draft.save();
     prompter.say(`The bot can log in to ${Object.keys(nodes).sort().join(', ')}.`);
-    if (peopleJump)
-      prompter.say(`People log in to containers through ${peopleJump.node}: cards show them the whole line.`);
+    if (peopleJump) prompter.say(`People log in to guests through ${peopleJump.node}: cards show them the whole line.`);
   },
 });
 

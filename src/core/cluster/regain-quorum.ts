@@ -32,9 +32,8 @@ export function adviceToGoOnAlone(
 /** It is one line, or none unless nodes answer the bot that do not reach each other. */
 export function splitLines({ asked, cutOff, quorate }: Pick<Membership, 'asked' | 'cutOff' | 'quorate'>): string[] {
   if (quorate || cutOff.length === 0) return [];
-  return [
-    `The cluster is split: ${cutOff.toSorted().join(', ')} and ${asked} are running, but do not reach each other.`,
-  ];
+  const others = `${cutOff.toSorted().join(', ')}, which ${cutOff.length === 1 ? 'is' : 'are'} still running`;
+  return [`The cluster is split: ${asked} does not reach ${others}.`];
 }
 
 export function describeNoQuorum(membership: Membership): string {

@@ -50,7 +50,7 @@ export const SITE_NEEDS = {
     isLacking: ({ hasCeph }) => hasCeph === false,
     says: {
       why: 'The node that Bascule talks to has no Ceph',
-      next: 'an admin lists only nodes with Ceph under urls: in the config, if there are any',
+      next: 'nothing, unless other nodes run Ceph. Then an admin lists only those under urls: in the config',
     },
   },
   proxy: {

@@ -140,7 +140,7 @@ test('a split cluster is said first, with no steps to force quorum', async () =>
   for (const [line, title] of Object.entries(titles)) {
     if (line) await world.oscar.says(line);
     const card = await world.oscar.reads(title);
-    expect(card.split('\n')[1]).toMatch(/The cluster is split: pve. and pve. are running/);
+    expect(card.split('\n')[1]).toMatch(/The cluster is split: pve. does not reach pve., which is still running/);
     expect(card).not.toContain('pvecm expected');
   }
 });

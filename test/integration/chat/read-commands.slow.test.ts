@@ -40,6 +40,13 @@ describe.each(['8.4', '9.2'] as const)('quorum on PVE %s', (pve) => {
     expect(card).not.toContain('Asked ovh1');
   });
 
+  test('in a split of two and two, the card names only nodes that the asked one does not reach', async () => {
+    const { vera } = await open({ pve, simulator: { speed: 0 } });
+    world.simulator.partition(['ovh1', 'ovh2'], ['ovh3', 'ovh4']);
+    await vera.says('quorum');
+    expect(await vera.reads('SPLIT')).toMatch(/ovh[12] does not reach ovh3, ovh4, which are still running/);
+  });
+
   test('only a cut-off node can be asked: it says so itself', async () => {
     const { vera } = await open({ pve, asks: ['ovh1'], simulator: { speed: 0 } });
     world.simulator.partition(['ovh1'], ['ovh2', 'ovh3', 'ovh4']);

@@ -189,7 +189,7 @@ test.each([
       ...chat.questions,
       ['Chat wakes nobody at night.', ''],
       ['Who else may approve changes?', 'oscar'],
-      ['Through which node do people log in to containers?', ''],
+      ['Through which node do people log in to guests?', ''],
       ['Which of these do you allow?', ''],
       // The stand-in for pveum changes nothing. test/system/life-cycle has one that does.
       ['Run it as root on', 'yes', () => grantOptionalRights(simulator)],

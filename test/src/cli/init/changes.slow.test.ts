@@ -30,7 +30,7 @@ test('init --changes lets a read-only bot change things, and init --ssh adds its
 
   put('bascule_ed25519', simulator.sshKey);
   const ssh = init('--ssh');
-  await ssh.answers('Through which node do people log in to containers?', '');
+  await ssh.answers('Through which node do people log in to guests?', '');
   await ssh.answers('Which of these do you allow?', 'none');
   await ssh.answers('Run it as root on', 'no');
   const lines = simulator.nodes.map((node) => {
