@@ -98,7 +98,8 @@ export async function byTokenOrNode<V extends ChangingVerbName>(
 ): Promise<PlannedStep> {
   if (await tokenMayChangeJob(context, job)) return step;
   const call = await findNodeForCall({ verb, args }, context, what, step.byHand[0]);
-  return doneByNode(step, call, undo && { ...call, args: undo });
+  // TypeScript cannot tell that a call of one unknown verb is a call of some verb.
+  return doneByNode(step, call as NodeCall, undo && ({ ...call, args: undo } as NodeCall));
 }
 
 export function joinBackupJobStep(

@@ -33,10 +33,8 @@ test('audit show searches the audit log by person, guest, command and time', asy
 });
 
 test('the first record of a new store is shown in words', async () => {
-  const records = {
-    ...noRecords,
-    search: async () => [{ seq: 1, at: NOW, id: 'bot', kind: 'key', who: 'bot', body: { key: 'b860b3ed' } }],
-  };
+  const first = { seq: 1, at: NOW, id: 'bot', kind: 'key', who: 'bot', body: {}, previous: '', hash: '', seal: '' };
+  const records = { ...noRecords, search: async () => [first] };
   const card = await answerOf('audit show', {}, fourNodes(), { records });
   expect(card.table?.rows[0]?.slice(0, 3)).toEqual(['new key that seals the audit log', 'recorded', 'bot']);
 });
