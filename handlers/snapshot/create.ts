@@ -146,9 +146,11 @@ function refuseImpossibleSnapshot({ vmid, type, node, volumes }: GuestDetail, al
   const names = (raw.length > 0 ? raw : disks).map(({ key, volid }) => `${key} (${volid})`);
   const leftOut = volumesNotBackedUp(volumes);
   const without = leftOut.length > 0 ? `, which leaves out ${leftOut.join(', ')}` : '';
+  // Proxmox cannot move a disk that is passed through.
+  const orMove = binds.length > 0 ? '' : '; or move that disk to ZFS, Ceph or LVM-thin';
   return fail('conflict', {
     what,
     why: `${names.join(raw.length > 0 ? ' and ' : ' or ')} cannot have snapshots, and Proxmox snapshots all disks or none`,
-    next: cardText`make a backup instead${without}: ${backup}; or move that disk to ZFS, Ceph or LVM-thin`,
+    next: cardText`make a backup instead${without}: ${backup}${orMove}`,
   });
 }

@@ -49,6 +49,7 @@ test('a snapshot is said to be replicated only by a job that is not disabled', a
 
 test.each([
   [{ efidisk0: 'files:200/vm-200-disk-2.raw' }, 'efidisk0 (files:200/vm-200-disk-2.raw)'],
+  [{ tpmstate0: 'files:200/vm-200-disk-2.raw' }, 'tpmstate0 (files:200/vm-200-disk-2.raw)'],
   [{ sata0: '/dev/sdb', sata1: 'thick:vm-200-disk-0' }, 'sata0 (/dev/sdb) and sata1 (thick:vm-200-disk-0)'],
   [{ sata0: 'san:0.0.1' }, 'sata0 (san:0.0.1) or scsi0 (local-zfs:vm-200-disk-0) or scsi1 (files:200/a.qcow2)'],
 ])('a VM with %o is refused a snapshot, and only the disks that can be at fault are named', async (more, named) => {
@@ -65,6 +66,11 @@ test.each([
     storage('san', { type: 'iscsi' }),
     disks(200, { ...innocent, ...more }),
   );
-  const { why } = await refusalOf('snapshot create', { vmid: '200', snapshot: 'v1' }, { ...world, unable: [200] });
+  const { why, next } = await refusalOf(
+    'snapshot create',
+    { vmid: '200', snapshot: 'v1' },
+    { ...world, unable: [200] },
+  );
   expect(why).toBe(`${named} cannot have snapshots, and Proxmox snapshots all disks or none`);
+  expect(String(next).includes('move that disk')).toBe(!named.includes('/dev/'));
 });
