@@ -250,10 +250,11 @@ function failoverCell(
   const [firstTarget] = to;
   if (firstTarget === undefined) return { rank: 4, says: 'waits: no other node may take it now' };
   const lack = wouldNotStart[0]?.lacks;
+  const forCd = lack?.kind === 'medium' ? lack.next : undefined;
   if (lack && wouldNotStart.length === to.length) {
     const outcome = mayHaveOldDisks(lack) ? STARTS_WITH_OLD_DATA : 'would not start';
     const cell = { rank: 5, says: `${outcome}: ${lack.why}` };
-    if (lack.kind !== 'disk') return { ...cell, next: `make ${vmid} able to run elsewhere: ${lack.why}` };
+    if (lack.kind !== 'disk') return { ...cell, next: forCd ?? `make ${vmid} able to run elsewhere: ${lack.why}` };
     if (lack.pending) return { ...cell, next: waitForFirstCopy(lack.pending) };
     if (lack.paused) return { ...cell, next: adviceToEnableJob(lack.paused, wouldNotStart[0]?.node ?? firstTarget) };
     return { ...cell, next: lack.next ?? commandText('replication add', { vmid, target: firstTarget }) };
@@ -265,7 +266,7 @@ function failoverCell(
         ? `in Proxmox, Datacenter → HA, allow it only on ${[guest.node, ...workingNodes].join(' and ')}`
         : commandText('ha set', { vmid, nodes: [guest.node, ...workingNodes].join(','), strict: 'yes' });
     const outcome = mayHaveOldDisks(lack) ? 'start with old data' : 'not start';
-    return { rank: 6, says: `may ${outcome}: ${lack.why}`, next };
+    return { rank: 6, says: `may ${outcome}: ${lack.why}`, next: forCd ?? next };
   }
   let says = `starts on ${to.join(' or ')}`;
   if (risks.length > 0) says += ', if that has what it takes from its node';

@@ -10,7 +10,10 @@ import type { DrainMove, StuckGuest } from './placement.ts';
 
 export type StayingGuest = Pick<StuckGuest, 'guest' | 'managed' | 'why' | 'isHeldByCd'>;
 
-/** Guests with the same reason share a line. */
+export const areAllHeldByCds = (stuck: readonly StayingGuest[], { sees }: NodeGuests): boolean =>
+  stuck.every(({ guest, isHeldByCd }) => isHeldByCd && sees(guest));
+
+/** Guests with the same reason share a line. `or` is what else can be done, and may be empty if all have a CD. */
 export function refuseStuck(stuck: readonly StayingGuest[], { named, sees }: NodeGuests, what: string, or: CardText) {
   const visible = stuck.filter(({ guest }) => sees(guest));
   const lines: string[] = [];
@@ -18,7 +21,7 @@ export function refuseStuck(stuck: readonly StayingGuest[], { named, sees }: Nod
     lines.push(`${named(group.map(({ guest }) => guest))} cannot move. ${why}`);
   if (visible.length < stuck.length) lines.push(`${HIDDEN_GUESTS_LABEL} cannot move`);
   const withCd = visible.flatMap(({ guest, isHeldByCd }) => (isHeldByCd ? guest.vmid : [])).join();
-  const next = withCd ? cardText`${adviceToEmptyDrive(withCd)}. Otherwise, ${or}` : or;
+  const next = withCd ? cardText`${adviceToEmptyDrive(withCd)}${or && cardText`. Otherwise, ${or}`}` : or;
   return fail('conflict', { what, why: lines.join('\n'), next });
 }
 
@@ -36,10 +39,9 @@ export function assertStuckMayGoDown(
 ): void {
   const hasHaGuest = stuck.some(({ managed }) => managed);
   if (isDownAllowed && !hasHaGuest) return;
-  const isOnlyCds = stuck.every(({ guest, isHeldByCd }) => isHeldByCd && guests.sees(guest));
-  const orDown = `${isOnlyCds ? '' : 'change that, or '}add down:yes, and it is shut down instead`;
-  const next = hasHaGuest ? 'change that first' : orDown;
-  refuseStuck(stuck, guests, what, next);
+  const orDown = 'add down:yes, and it is shut down instead';
+  if (areAllHeldByCds(stuck, guests)) refuseStuck(stuck, guests, what, hasHaGuest ? '' : orDown);
+  refuseStuck(stuck, guests, what, `change that, ${hasHaGuest ? 'since guests of HA must move' : `or ${orDown}`}`);
 }
 
 /** The details name every guest, so a few are enough among the dangers. */

@@ -10,7 +10,7 @@ import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { bringsIdentities } from '../../guest/placement/identity.ts';
 import { chooseDrainTargets } from '../drain/choose-targets.ts';
 import { readEmptiedNodes } from '../drain/emptied-nodes.ts';
-import { drainDangers, refuseStuck, type StayingGuest } from '../drain/guest-downtime.ts';
+import { areAllHeldByCds, drainDangers, refuseStuck, type StayingGuest } from '../drain/guest-downtime.ts';
 import { readLastDrain } from '../drain/last-drain.ts';
 import type { DrainMove } from '../drain/placement.ts';
 import { asRequiredStep, planDrainSteps } from '../drain/steps.ts';
@@ -171,11 +171,11 @@ function assertMayGoDownWithNode(
   { what, bot }: Pick<PlanContext, 'bot'> & { readonly what: string },
 ): void {
   if (stuck.length === 0) return;
-  const withoutReboot = 'or install without a reboot: add reboot:no';
-  if (stuck.some(({ managed }) => managed))
-    refuseStuck(stuck, guests, what, `guests of HA must be able to move: change that, ${withoutReboot}`);
+  const withoutReboot = 'install without a reboot: add reboot:no';
+  const forHa = areAllHeldByCds(stuck, guests) ? '' : 'guests of HA must be able to move: change that, or ';
+  if (stuck.some(({ managed }) => managed)) refuseStuck(stuck, guests, what, `${forHa}${withoutReboot}`);
   if (!isDownAllowed)
-    refuseStuck(stuck, guests, what, `add down:yes, and they go down with their node; ${withoutReboot}`);
+    refuseStuck(stuck, guests, what, `add down:yes, and they go down with their node; or ${withoutReboot}`);
   const staysOffWithBot = ({ name, networks, onboot }: GuestDetail) => hostsBot(bot, name, networks) && !onboot;
   const botGuest = stuck.find(({ guest }) => staysOffWithBot(guest));
   if (botGuest)

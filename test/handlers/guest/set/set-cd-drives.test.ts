@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../../../adapters/simulator/index.ts';
 import { refusalOf } from '../../../support/commands/call-command.ts';
-import { disks, guest, hidden, scenarioWith, storage } from '../../../support/commands/scenario.ts';
+import { disks, guest, hidden, scenarioWith, storage, underHa } from '../../../support/commands/scenario.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 
 const INSTALLER = 'local:iso/installer.iso,media=cdrom,size=676M';
@@ -93,10 +93,21 @@ test('a drain offers one line for all VMs with a CD, but not for hidden ones or 
   expect(next).toMatch(/set vmid:(200,202|202,200) cdrom:none.*down:yes/);
 });
 
-test('an update that a CD blocks offers to take it out', async () => {
-  const world = await openTestWorld({ ssh: true });
+test('a drain that only the CD of a guest under HA blocks offers to take it out, and nothing else', async () => {
+  const { world } = scenarioWith(...storages, withCd(INSTALLER), underHa(200));
+  const { next } = await refusalOf('node drain', { node: 'ovh3', down: 'yes' }, world);
+  expect(next).toMatch(/^take the CD out: .*set vmid:200 cdrom:none$/);
+});
+
+test('an update that a CD blocks offers to take it out, and so does the list of HA', async () => {
+  const spec = demoWorld('9.2');
+  const ha = [{ sid: 'vm:200' }];
+  const world = await openTestWorld({ ssh: true, simulator: { world: { ...spec, ha, haRules: [] } } });
   const vm = world.guest(200)!;
+  delete vm.config.scsi0;
   vm.config.ide2 = INSTALLER;
   await world.alice.says(`node update ${vm.node} reboot:yes`);
-  await world.alice.reads('is in its drive ide2', 'set vmid:200 cdrom:none');
+  await world.alice.reads('is in its drive ide2', 'set vmid:200 cdrom:none', 'Otherwise, install without a reboot');
+  await world.alice.says('ha list');
+  await world.alice.reads('NOT protected', 'take the CD out');
 });
