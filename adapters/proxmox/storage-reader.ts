@@ -131,7 +131,13 @@ export class StorageReader extends StorageStateReader {
   async diskServers(): Promise<ReadonlyMap<string, string>> {
     const rows = await this.get(apiReads.storageConfig(), schema.StorageConfigAnswer);
     const inUse = rows.filter((row) => !row.disable && (row.portal || /images|rootdir/.test(row.content ?? '')));
-    return new Map(inUse.flatMap(({ storage, portal, server = portal }) => (server ? [[storage, server]] : [])));
+    const servers = new Map<string, string>();
+    for (const { storage, base, portal, server } of inUse) {
+      const address = server ?? portal ?? rows.find((row) => base?.startsWith(`${row.storage}:`))?.portal;
+      // A portal may have a port: `192.0.2.5:3260`, or `[fd00::5]:3260`.
+      if (address) servers.set(storage, address.replace(/^\[(.*)\](?::\d+)?$|^([^:]*):\d+$/, '$1$2'));
+    }
+    return servers;
   }
 
   async storageRetention(node: string, storage: string): Promise<BackupRetention> {

@@ -1,5 +1,5 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
-import type { Guest, GuestDetail, Volume } from '../../src/core/cluster/cluster.ts';
+import type { Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
@@ -18,32 +18,44 @@ export const storageServerCheck = defineCheck({
     const guests = interruptedBy(changes, context).guests.flatMap(({ vmid }) => context.configured(vmid) ?? []);
     const servers = answerOf(await attempt(() => context.everything.diskServers()));
     if (!servers) return { notes: ['Bascule cannot check whether this interrupts the server of a storage.'] };
-    return { risks: (await mapWithLimit(guests, (guest) => findDangers(guest, servers, context))).flat() };
+    const found = await mapWithLimit(guests, (guest) => findServedStorages(guest, servers, context));
+    const notes = found.flatMap(({ note }) => note ?? []);
+    const serving = found.filter(({ served }) => served.length > 0);
+    if (serving.length === 0) return { notes };
+    const [running, named] = await Promise.all([guestsStillRunning(context), visibleGuestNamer(context.reader)]);
+    const readOne = async (one: Guest) => answerOf(await attempt(() => context.everything.guestDetailFromConfig(one)));
+    const read = (await mapWithLimit(running.slice(0, MOST_FOR_GUEST), readOne)).flatMap((one) => one ?? []);
+    const risks = serving.map(({ guest, served }) => {
+      const users = read.filter((other) => served.some(([id]) => usesStorage(other, id)));
+      const storages = served.map(([id, host]) => `${id} (${host})`).join(' and ');
+      let says = `${capitalize(context.label(guest))} serves the storage ${storages}.`;
+      if (users.length > 0) says += ` While it is away, ${named(users, MOST_NAMED)} will hang on that storage.`;
+      if (read.length < running.length) says += ' Not all guests could be checked for disks there.';
+      return { code: 'storage-server' as const, says, vmid: guest.vmid };
+    });
+    return { risks, notes };
   },
 });
 
-async function findDangers(guest: GuestDetail, servers: ReadonlyMap<string, string>, context: CheckContext) {
+async function findServedStorages(guest: GuestDetail, servers: ReadonlyMap<string, string>, context: CheckContext) {
   // No guest serves its own disks, which spares most guests the question for their addresses.
-  const others = [...servers].filter(([id]) => !guest.volumes.some((volume) => isOnStorage(volume, id)));
-  if (others.length === 0) return [];
+  const others = [...servers].filter(([id]) => !usesStorage(guest, id));
+  if (others.length === 0) return { guest, served: [] };
   const { ips } = await readAllAddresses(guest, context.everything);
-  if (ips.length === 0 && guest.status === 'running')
-    ips.push(...(answerOf(await askGuestAgent(guest, context)) ?? []));
-  const isThisGuest = (host: string) => ips.includes(canonicalIp(host) ?? '') || host.split('.')[0] === guest.name;
-  const served = others.filter(([, host]) => isThisGuest(host));
-  if (served.length === 0) return [];
-  const running = (await guestsStillRunning(context)).filter(({ vmid }) => vmid !== guest.vmid);
-  const readConfig = (other: Guest) => attempt(() => context.everything.guestDetailFromConfig(other));
-  const read = (await mapWithLimit(running.slice(0, MOST_FOR_GUEST), readConfig)).flatMap((one) => answerOf(one) ?? []);
-  const users = read.filter(({ volumes }) => volumes.some((volume) => served.some(([id]) => isOnStorage(volume, id))));
-  const storages = served.map(([id, host]) => `${id} (${host})`).join(' and ');
-  let says = `${capitalize(context.label(guest))} serves the storage ${storages}.`;
-  const named = await visibleGuestNamer(context.reader);
-  if (users.length > 0) says += ` While it is away, ${named(users, MOST_NAMED)} will hang on that storage.`;
-  if (read.length < running.length) says += ' Not all guests could be checked for disks there.';
-  return [{ code: 'storage-server' as const, says, vmid: guest.vmid }];
+  // Around a freeze, the guard of the client keeps this question from the agent.
+  const reported = ips.length === 0 && guest.status === 'running' ? await askGuestAgent(guest, context) : undefined;
+  if (reported && 'value' in reported) ips.push(...reported.value);
+  const served = others.filter(([, host]) => ips.includes(canonicalIp(host) ?? '') || isNameOf(guest, host));
+  if (!reported?.agent || served.length > 0) return { guest, served };
+  return { guest, served, note: `Bascule cannot check now whether ${context.label(guest)} serves a storage.` };
 }
 
+const isNameOf = ({ name }: Guest, host: string): boolean =>
+  !canonicalIp(host) && host.toLowerCase().split('.')[0] === name.toLowerCase().split('.')[0];
+
 /** Containers also get at a storage by a bind mount of the folder in which their node has it. */
-const isOnStorage = ({ key, storage, volid }: Volume, id: string): boolean =>
-  !key.startsWith('unused') && (storage === id || `${volid}/`.startsWith(`/mnt/pve/${id}/`));
+const usesStorage = ({ volumes }: GuestDetail, id: string): boolean =>
+  volumes.some(
+    ({ key, storage, volid }) =>
+      !key.startsWith('unused') && (storage === id || `${volid}/`.startsWith(`/mnt/pve/${id}/`)),
+  );

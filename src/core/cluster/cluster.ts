@@ -182,7 +182,7 @@ export interface ClusterReader {
   backupStorages(): Promise<readonly BackupStorage[]>;
   /** For each ZFS storage that the bot's token may see, the data set that holds its volumes: `rpool/data`. */
   zfsPools(): Promise<ReadonlyMap<string, string>>;
-  /** The server of each network storage for disks of guests, by its id, as the config of Proxmox has it. */
+  /** The server of each network storage for disks of guests, by its id: a name or an address, without a port. */
   diskServers(): Promise<ReadonlyMap<string, string>>;
   /** The used fraction of each ZFS pool of a node, by its name. */
   poolFill(node: string): Promise<ReadonlyMap<string, number>>;

@@ -39,6 +39,8 @@ test.each<Row>([
   ['says nothing where another machine is the server', stop(), NOTHING, served, at('10.1.0.10')],
   ['compares IPv6 in one spelling', stop(), HANGS, served, at('FD00:0::1'), guest(103, { networks: [{ ...card('dhcp'), ip6: 'fd00::1/64' }] })],
   ['knows a server by its host name', stop(), HANGS, served, at('robotoff.example.org')],
+  ['does so in any case, and if the guest has its full name', stop(), [risk('storage-server', 103, '117 wiki')], served, at('truenas.lan'), guest(103, { name: 'TrueNAS.home.arpa' })],
+  ['does not take an address for a name', stop(), NOTHING, served, at('10.9.9.9'), guest(103, { name: '10' })],
   ['does not take a longer name for it', stop(), NOTHING, served, at('robotoff2.example.org')],
   ['asks the agent of a VM without a fixed address', stop(), HANGS, served, reportsIt],
   ['does not ask a VM that has a disk there itself', stop(), NOTHING, served, reportsIt, disks(103, { scsi0: 'bulk:103/a.qcow2' })],
@@ -67,4 +69,36 @@ test('a shutdown names the storages for disks that the guest serves, and not tho
   bot.guest(200)!.config.scsi1 = 'bulk:200/vm-200-disk-0.qcow2,size=32G';
   await bot.oscar.says('shutdown 110');
   expect(await bot.oscar.seesRequest('serves the storage bulk (10.1.0.110).', 'away, 200')).not.toContain('dumps');
+});
+
+test.each([
+  ['10.1.0.110:3260', '10.1.0.110'],
+  ['[fd00::110]:3260', 'fd00::110'],
+  ['fd00::110', 'fd00::110'],
+])('the iSCSI portal %s is the server of the LVM storage on top of it', async (portal, address) => {
+  const spec = demoWorld('9.2');
+  const storages = [
+    ...spec.storages!,
+    { id: 'san', type: 'iscsi', shared: true, content: ['none'], place: { portal } },
+    { id: 'vg', type: 'lvm', shared: true, content: ['images'], place: { base: 'san:0.0.1.scsi-36589cfc' } },
+  ] as StorageSpec[];
+  const bot = await openTestWorld({ simulator: { world: { ...spec, storages } } });
+  bot.guest(110)!.config.net1 = 'name=eth1,bridge=vmbr0,ip6=fd00::110/64';
+  bot.guest(200)!.config.scsi1 = 'vg:vm-200-disk-0,size=32G';
+  await bot.oscar.says('shutdown 110');
+  await bot.oscar.seesRequest(`vg (${address})`, 'away, 200');
+});
+
+test('a stop asks no agent while Proxmox may be freezing the VM, and says what it could not check', async () => {
+  const spec = demoWorld('9.2');
+  const bulk: StorageSpec = { id: 'bulk', type: 'nfs', content: ['images'], place: { server: '10.1.0.250' } };
+  const site = { ...spec, storages: [...spec.storages!, bulk], replication: [{ id: '200-0', target: 'ovh3' }] };
+  const bot = await openTestWorld({ simulator: { world: site } });
+  bot.guest(200)!.config.agent = 1;
+  delete bot.guest(200)!.config.ipconfig0;
+  const state = { lastSync: 1, lastTry: 1, lastNode: 'ovh4', failCount: 0, log: [], runningSince: 1 };
+  bot.simulator.world.node('ovh4').replication.set('200-0', state);
+  await bot.oscar.says('shutdown 200');
+  await bot.oscar.seesRequest('cannot check now whether VM 200');
+  expect(bot.simulator.requests.filter(({ path }) => path.includes('/200/agent/'))).toEqual([]);
 });

@@ -32,6 +32,8 @@ export const StorageConfigRow = z.object({
   'data-pool': maybe(name),
   monhost: maybe(text),
   portal: maybe(text),
+  /** The volume on which an LVM storage lies, such as a LUN of an iSCSI storage. */
+  base: maybe(text),
   ...StorageLocation.shape,
 });
 export type StorageConfigRow = z.output<typeof StorageConfigRow>;
