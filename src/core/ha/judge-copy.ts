@@ -7,6 +7,7 @@ import { type HaView, haMoveTo, haPlacementOf } from './ha-moves.ts';
 const DOUBTS = {
   'being-written': 'a replication or a move to that node is under way',
   'failed-run': 'a replication failed while it was writing there',
+  'unseen-return': 'the move back there was not seen: a recovery keeps them, and a migration deletes them',
   unlisted: 'the storage there cannot be listed',
   unreported: 'the guest’s node does not say whether replication has run',
 };

@@ -20,12 +20,16 @@ export const vm = (vmid: number, more: Partial<GuestSpec> = {}): GuestSpec => ({
 
 /** Two nodes. Each of these guests has a replica on pve1, unless `spec` says otherwise. */
 export async function openPair(guests: GuestSpec[], options: WorldOptions = {}, spec: Partial<WorldSpec> = {}) {
+  const world = await openUnpolledPair(guests, { watch: true, ...options }, spec);
+  await letTimePass(world, 4, 2);
+  return world;
+}
+
+export function openUnpolledPair(guests: GuestSpec[], options: WorldOptions = {}, spec: Partial<WorldSpec> = {}) {
   const replication = guests.map(({ vmid }) => ({ id: `${vmid}-0`, target: 'pve1', schedule: '*/1' }));
   const site = { ...SITE_WORLDS['two-nodes']('9.2'), ...basculeRights('9.2'), guests, replication, backupJobs: [] };
   const simulator = { world: { ...site, ...spec }, ownAddresses: true, speed: 0 };
-  const world = await openTestWorld({ watch: true, ssh: true, automations: [], simulator, ...options });
-  await letTimePass(world, 4, 2);
-  return world;
+  return openTestWorld({ ssh: true, automations: [], simulator, ...options });
 }
 
 /** pve2 dies, and somebody restores quorum on pve1. */

@@ -17,7 +17,7 @@ import {
   wasJobRemoved,
 } from './copy-state.ts';
 import { switchedOffLines } from './lost-changes-advice.ts';
-import { type FailoverAftermath, type HaContext, type HaMemory, sidOfVmid } from './memory.ts';
+import { type FailoverAftermath, type HaContext, type HaMemory, type RescueJob, sidOfVmid } from './memory.ts';
 import { haViewOf } from './view.ts';
 
 /**
@@ -32,11 +32,7 @@ const OVERWRITTEN_WITHIN = 3 * MINUTE;
 /** Less than the time between two polls, so each of them asks once. */
 const ASK_EVERY = 5;
 
-export function followEndangeredJobs(
-  { memory, at }: HaContext,
-  node: string,
-  rescue: readonly { readonly job: string }[],
-) {
+export function followEndangeredJobs({ memory, at }: HaContext, node: string, rescue: readonly RescueJob[]) {
   for (const { job } of rescue) {
     memory.aftermath ??= {};
     memory.aftermath[node] ??= { jobs: {} };

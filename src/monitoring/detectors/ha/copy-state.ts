@@ -1,10 +1,11 @@
 import { cachePerObject } from '../../../core/basics/cache-per-object.ts';
+import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { CopySwitch, EndangeredCopy } from '../../../core/ha/endangered-copy.ts';
 import { type HaView, haMoveTo, haPlacementOf, withHaSettings } from '../../../core/ha/ha-moves.ts';
 import { type CopyFacts, judgeCopy } from '../../../core/ha/judge-copy.ts';
 import { findAwaitedNodes } from '../../../core/ha/rejoin.ts';
 import { toBotClock, weighAbsence } from '../nodes/evidence.ts';
-import { type EndangeredJob, type HaContext, type HaMemory, sidOfVmid } from './memory.ts';
+import { type EndangeredJob, type HaContext, type HaMemory, type NodeMemory, sidOfVmid } from './memory.ts';
 import { findLossOfOldDisks } from './old-disks.ts';
 
 /** Gathers what monitoring has seen of an endangered copy, and of the settings that keep it. */
@@ -50,7 +51,7 @@ export function noteFateOfCopy(context: HaContext, copy: FollowedCopy): void {
   if (job.fate === 'in-use' && host !== node && membershipOf(context, node) === 'away' && job.backAt === undefined)
     delete job.fate;
   if (hasReplicatedThere(memory, copy)) job.fate ??= 'overwritten';
-  else if (host === node) job.fate ??= cameHomeWithoutDisks(context, copy) ? 'in-use' : 'overwritten';
+  else if (host === node) job.fate ??= fateByWayHome(context, copy);
   job.host = host;
   if (findLossOfOldDisks(memory, node, job) === 'gone') job.fate ??= 'gone';
   if (job.fate && !job.disabled && job.backAt !== undefined) job.replicatesAgain = true;
@@ -62,10 +63,16 @@ function hasReplicatedThere(memory: HaMemory, { node, id, job }: FollowedCopy): 
 }
 
 /** A migration replicates first, even by a disabled job. A failover or a recovery moves only the config. */
-function cameHomeWithoutDisks(context: HaContext, { node, job }: FollowedCopy): boolean {
-  const move = serviceOf(context.memory, job.vmid)?.move;
-  if (move?.to === node) return move.kind === 'failover' && (move.from !== node || move.failed === true);
-  return [node, job.host ?? node].some((name) => membershipOf(context, name) !== 'joined');
+function fateByWayHome(context: HaContext, { node, job }: FollowedCopy): EndangeredJob['fate'] {
+  const { memory, at } = context;
+  const move = serviceOf(memory, job.vmid)?.move;
+  const wasFailover = move?.kind === 'failover' && (move.from !== node || move.failed);
+  if (move?.to === node) return wasFailover ? 'in-use' : 'overwritten';
+  const ends = [node, job.host ?? node];
+  if (ends.some((name) => membershipOf(context, name) !== 'joined')) return 'in-use';
+  // If one of the two has only just rejoined, the guest may have moved before that or after it.
+  const isJustBack = ({ open, backAt = 0 }: NodeMemory = {}) => open?.wasAway || at - backAt < MINUTE;
+  return ends.some((name) => isJustBack(memory.nodes[name])) ? 'unseen-return' : 'overwritten';
 }
 
 /** The copies of one node share the answer, which takes a pass over all services. */
@@ -118,7 +125,7 @@ function gatherFacts(context: HaContext, copy: FollowedCopy, nodeIs: EndangeredC
   return {
     seen: job.fate ?? findWrites(context.memory, copy, nodeIs),
     // A job turns towards the node that had the config last, which after two moves is not the one that failed.
-    jobs: run && run.target !== node ? [] : [{ disabled, removing: run?.isBeingRemoved }],
+    jobs: job.fate || (run && run.target !== node) ? [] : [{ disabled, removing: run?.isBeingRemoved }],
     dueAt: run?.dueAt && run.dueAt > context.at ? run.dueAt : undefined,
     hosts: job.host === undefined ? [] : [job.host],
     isHostAway,

@@ -35,17 +35,17 @@ export interface NodeMemory {
   mode?: string;
   /** When that mode was first seen. */
   modeAt?: number;
-  /** What `/cluster/status` says of it. */
+  /** What `/cluster/status` says of it, and when that was last read, whether true or false. */
   online?: boolean;
-  /** When `online` was last read, whether true or false. */
   onlineAt?: number;
   /** When `online` was last true. */
   lastOnline?: number;
+  /** Monitoring began during its latest outage. */
+  wasFoundAway?: true;
   /** This counts the answers of `/cluster/status` in a row that lacked it. */
   missed?: number;
-  /** Its `node_status` at the HA manager. */
+  /** Its `node_status` at the HA manager, and when that was last read. */
   state?: string;
-  /** When `state` was last read. */
   stateAt?: number;
   /** Since when it has that state, going by the manager's timestamp. */
   stateSince?: number;
@@ -172,7 +172,7 @@ export interface EndangeredJob {
   /** A run failed during its transfer, and so may have rolled the old disks back. */
   wasWrittenTo?: true;
   /** What has become of the old disks. */
-  fate?: 'overwritten' | 'in-use' | 'gone';
+  fate?: 'overwritten' | 'in-use' | 'gone' | 'unseen-return';
   /** The job was enabled after that. If it is disabled later, that is not because of this outage. */
   replicatesAgain?: true;
   /** The copy as it was last reported. */

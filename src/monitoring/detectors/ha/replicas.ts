@@ -2,7 +2,7 @@ import { MINUTE } from '../../../core/basics/time-units.ts';
 import { failedWhileSending } from '../../../core/ha/old-copies.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import { completeReplicationJobs, type PolledReplicationJob, readPolledReplicationJobs } from '../replication/job.ts';
-import { countMissedEndangeredJobs } from './aftermath.ts';
+import { countMissedEndangeredJobs, followEndangeredJobs } from './aftermath.ts';
 import { recheckAllDisks, seeMissingVolume } from './disk-checks.ts';
 import { unfinishedFailoverOf } from './failover.ts';
 import { type HaContext, sidOfVmid } from './memory.ts';
@@ -60,6 +60,10 @@ export function seeReplicaStates(context: HaContext, node: string, data: unknown
     if (failedNode !== undefined && failedNode !== node && failedNode !== target) continue;
     const due = startOfNextRun(row);
     const stored = memory.replicas[id];
+    // Only a migration takes a job's state to the other node. So that guest had left before the outage.
+    const { open: outage, online } = memory.nodes[target] ?? {};
+    if (outage && !online && stored?.source === target && lastSync >= stored.lastSync)
+      outage.stillDown = outage.stillDown.filter(({ vmid }) => vmid !== guest);
     // Most rows say the same as before.
     const isUnchanged =
       stored?.lastSync === lastSync && stored.due === due && stored.source === source && stored.target === target;
@@ -101,23 +105,24 @@ const retryTime = ({ last_try, fail_count }: PolledReplicationJob): number =>
 const SHUTDOWN_TAKES = 3 * MINUTE;
 
 /** A job that leads to an absent node and has no last run may be the only sign that its guest was taken from there. */
-function noteJobWithoutSync(
-  { memory, world }: HaContext,
-  source: string,
-  vmid: number,
-  row: PolledReplicationJob,
-): void {
+function noteJobWithoutSync(context: HaContext, source: string, vmid: number, row: PolledReplicationJob): void {
+  const { memory, world, at } = context;
   const { id, target } = row;
-  const { open: outage, lastOnline } = memory.nodes[target] ?? {};
-  if (!outage?.wasAway || memory.aftermath?.[target]?.jobs[id] || outage.rescue.some(({ job }) => job === id)) return;
+  const { open: outage, lastOnline, backAt = 0, wasFoundAway } = memory.nodes[target] ?? {};
+  if (memory.aftermath?.[target]?.jobs[id] || outage?.rescue.some(({ job }) => job === id)) return;
   const rescue = { job: id, returns: target };
   const replica = memory.replicas[id];
+  const isManaged = sidOfVmid(memory, vmid) in memory.services;
+  // The node may be back before the job is read. A recovery has then left it disabled.
+  const wasRecovered = !isManaged && isPaused(row) && (replica ? replica.source === target : wasFoundAway);
+  if (wasRecovered && !outage && at - backAt < 5 * MINUTE) followEndangeredJobs(context, target, [rescue]);
+  if (!outage?.wasAway) return;
   // Monitoring began after the failover.
   if (!replica && lastOnline === undefined && !outage.guests.some((guest) => guest.vmid === vmid))
     outage.rescue.push(rescue);
   if (replica?.source !== target || replica.target !== source) return;
 
-  if (!memory.services[sidOfVmid(memory, vmid)]) {
+  if (!isManaged) {
     // Somebody may have moved it before its node was missed, as when the cluster had no quorum.
     outage.takenAway = [...new Set([...(outage.takenAway ?? []), vmid])];
   } else if (outage.movedStopped.some((guest) => guest.vmid === vmid)) {

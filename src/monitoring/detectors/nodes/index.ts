@@ -105,6 +105,7 @@ function openOutage(
   if (node.unsolved) reportNodeBack(context, name, node, node.unsolved, false);
   const outage: NodeOutageMemory = { ...blankOutage(kind, startedAt), noticedAt: context.at, early: true };
   node.open = outage;
+  node.wasFoundAway = node.lastOnline === undefined || undefined;
   collectGuestsOfOutage(context, name, outage);
   return outage;
 }
