@@ -9,8 +9,8 @@ import { failoversAndRecoveries } from './failover/card.ts';
 
 /** An outage counts for as long as something is left to do after it, and then for as long as its card offers the way home. */
 export async function readOutageAftermath(store: Store, cluster: string, node: string, now: number) {
+  const open = await store.incidents({ cluster, states: ['open'] });
   const readAlerts = async (key: string, since: number) => {
-    const open = await store.incidents({ cluster, states: ['open'] });
     const ended = await store.incidents({ cluster, states: ['resolved'], since });
     return [...open, ...ended].filter((one) => one.key === key && (one.resolvedAt ?? now) >= since).toReversed();
   };
