@@ -15,7 +15,7 @@ import { wasLeftAlone } from '../../../src/core/plans/own-work.ts';
 import type { Plan, PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { countOf } from '../../../src/core/text/format.ts';
+import { countOf, listFirstNames } from '../../../src/core/text/format.ts';
 import { nameGuests } from '../../../src/core/text/say-once.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
@@ -119,11 +119,11 @@ const movesOf = ({ steps }: Plan) =>
 
 export function previewAfterOutage(plan: Plan) {
   const named = (some: readonly { vmid?: number }[]) =>
-    nameGuests((plan.guests ?? []).filter((guest) => some.some(({ vmid }) => vmid === guest.vmid)));
-  const losing = named(plan.risks.filter(({ code }) => LOST_CHANGES.includes(code)));
-  const offline = named(movesOf(plan).filter(({ type, running }) => running && type === 'lxc'));
+    (plan.guests ?? []).flatMap((guest) => (some.some(({ vmid }) => vmid === guest.vmid) ? nameGuests([guest]) : []));
+  const losing = named(plan.risks.filter(({ code }) => LOST_CHANGES.includes(code))).join(', ');
+  const offline = named(movesOf(plan).filter(({ type, running }) => running && type === 'lxc')).join(', ');
   const harms = [losing && `Deletes the lost changes of ${losing}.`, offline && `Offline while moving: ${offline}.`];
-  const moves = countOf(movesOf(plan).length, 'guest');
+  const moves = listFirstNames(named(movesOf(plan)), 6) || 'no guest';
   const lines = [`Bascule restores replication and HA, and moves ${moves} home. VMs keep running.`];
   if (losing) lines.push('To keep the changes of a guest, ask again with except: and its name.');
   return previewCard(plan, lines, { summary: harms.join(' ').trim() || undefined });
