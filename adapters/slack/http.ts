@@ -5,6 +5,7 @@ import type { ReceiverEvent } from '@slack/bolt';
 import { MIB } from '../../src/core/basics/byte-units.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import { createThrottle } from '../../src/core/clock.ts';
+import { listen } from '../../src/core/network/listen.ts';
 import type { EventProcessor, SlackReceiver } from './ack-first.ts';
 import { createDeduplicator } from './deduplicate.ts';
 import { redactedReason, type SlackLog } from './log.ts';
@@ -108,10 +109,7 @@ export function httpReceiver(options: HttpOptions): HttpReceiver {
       });
       created.requestTimeout = 10_000;
       server = created;
-      await new Promise<void>((resolve, reject) => {
-        created.once('error', reject);
-        created.listen(options.port, options.host, resolve);
-      });
+      await listen(created, options.host, options.port);
     },
     async stop() {
       if (server?.listening) await close(server);

@@ -1,9 +1,9 @@
 import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import type { Card } from '../../src/core/chat/card.ts';
 import type { Chat, ChatListener, DemoPanel } from '../../src/core/chat/chat.ts';
 import type { DrawPicture } from '../../src/core/chat/picture.ts';
 import { fail } from '../../src/core/failure.ts';
+import { listen } from '../../src/core/network/listen.ts';
 import type { DemoChannel, DemoPerson, PageContext } from './context.ts';
 import { createPageConversation, type PageConversation, type PageLog } from './conversation.ts';
 import { createEventStreams } from './event-streams.ts';
@@ -171,16 +171,6 @@ function assertRunning(running: Running | undefined): Running {
   return (
     running ?? fail('internal', { what: 'The web chat has no address', why: 'it is not started', next: 'start it' })
   );
-}
-
-function listen(server: ReturnType<typeof createServer>, host: string, port: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject);
-    server.listen(port, host, () => {
-      server.off('error', reject);
-      resolve((server.address() as AddressInfo).port);
-    });
-  });
 }
 
 function hostWithPort(host: string, port: number): string {

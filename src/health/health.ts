@@ -1,5 +1,5 @@
 import { createServer, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import { listen } from '../core/network/listen.ts';
 import { PROMETHEUS_CONTENT_TYPE } from './exposition-format.ts';
 
 export interface HealthParts {
@@ -24,8 +24,7 @@ export async function serveHealth(
     if (path === '/metrics' && parts.metrics) return void respondWithMetrics(parts.metrics, response);
     respond(response, 404, 'only /healthz, /readyz and /metrics\n');
   });
-  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(where.port, where.host, resolve));
-  const { port } = server.address() as AddressInfo;
+  const port = await listen(server, where.host, where.port);
   return {
     url: `http://${where.host}:${port}`,
     stop: () => new Promise((resolve) => server.close(() => resolve())),

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import type { BasicParts } from '../config/basic-parts.ts';
 import type { Config } from '../config/schema.ts';
 import type { MonitoringStore, Observation } from '../core/alerts/news.ts';
@@ -8,6 +7,7 @@ import { MIB } from '../core/basics/byte-units.ts';
 import { isSameSecret } from '../core/basics/same-secret.ts';
 import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
 import { createThrottle } from '../core/clock.ts';
+import { listen } from '../core/network/listen.ts';
 import { runGivingWay } from '../core/waiting/give-way.ts';
 import { maskObservation } from './detectors/mask-observation.ts';
 import { readNotification } from './detectors/notification-text.ts';
@@ -82,8 +82,7 @@ export async function serveWebhooks(parts: WebhooksParts): Promise<Webhooks> {
     );
   });
   server.maxConnections = 200;
-  await new Promise<void>((resolve, reject) => server.once('error', reject).listen(where.port, where.host, resolve));
-  const { port } = server.address() as AddressInfo;
+  const port = await listen(server, where.host, where.port);
   return {
     url: webhooksUrl({ host: where.host, port }),
     counts: receiver.counts,
