@@ -5,6 +5,7 @@ import type { ReceiverEvent } from '@slack/bolt';
 import { MIB } from '../../src/core/basics/byte-units.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import { createThrottle } from '../../src/core/clock.ts';
+import { hostWithPort } from '../../src/core/network/ip-addresses.ts';
 import { listen } from '../../src/core/network/listen.ts';
 import type { EventProcessor, SlackReceiver } from './ack-first.ts';
 import { createDeduplicator } from './deduplicate.ts';
@@ -118,9 +119,8 @@ export function httpReceiver(options: HttpOptions): HttpReceiver {
 }
 
 function addressOf(server: Server): string {
-  const { address, port, family } = server.address() as AddressInfo;
-  const host = family === 'IPv6' ? `[${address}]` : address;
-  return `http://${host}:${port}${PATH}`;
+  const { address, port } = server.address() as AddressInfo;
+  return `http://${hostWithPort(address, port)}${PATH}`;
 }
 
 /** Lets answers that are under way end, but for no longer than a second. */

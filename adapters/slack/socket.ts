@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ReceiverEvent } from '@slack/bolt';
 import { WebSocket } from 'ws';
-import { parseJson } from '../../src/core/basics/json.ts';
+import { isRecord, parseJson } from '../../src/core/basics/json.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import { RECONNECT_GRACE_MS } from '../../src/core/chat/chat.ts';
 import { type Failure, failure } from '../../src/core/failure.ts';
@@ -221,8 +221,9 @@ class SocketReceiver implements SlackReceiver {
 
   #onMessage(connection: Connection, text: string, onHello: () => void): void {
     connection.heardAt = performance.now();
-    const message = parseMessage(text);
-    if (message?.type === 'hello') {
+    const message = parseJson(text);
+    if (!isRecord(message)) return;
+    if (message.type === 'hello') {
       connection.helloAt = this.#options.now();
       this.#connections.add(connection);
       if (typeof message.num_connections === 'number')
@@ -231,8 +232,8 @@ class SocketReceiver implements SlackReceiver {
       this.#lastError = undefined;
       onHello();
       this.#staggerLifetimes(message);
-    } else if (message?.type === 'disconnect') this.#onDisconnect(connection, String(message.reason));
-    else if (typeof message?.envelope_id === 'string') void this.#onEnvelope(connection, message.envelope_id, message);
+    } else if (message.type === 'disconnect') this.#onDisconnect(connection, String(message.reason));
+    else if (typeof message.envelope_id === 'string') void this.#onEnvelope(connection, message.envelope_id, message);
   }
 
   #onDisconnect(connection: Connection, reason: string): void {
@@ -308,10 +309,4 @@ function closeConnection({ socket }: Connection): Promise<void> {
     });
     socket.close();
   });
-}
-
-function parseMessage(text: string): Record<string, unknown> | undefined {
-  const value = parseJson(text);
-  if (typeof value !== 'object' || value === null) return undefined;
-  return value as Record<string, unknown>;
 }

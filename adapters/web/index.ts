@@ -3,6 +3,7 @@ import type { Card } from '../../src/core/chat/card.ts';
 import type { Chat, ChatListener, DemoPanel } from '../../src/core/chat/chat.ts';
 import type { DrawPicture } from '../../src/core/chat/picture.ts';
 import { fail } from '../../src/core/failure.ts';
+import { hostWithPort } from '../../src/core/network/ip-addresses.ts';
 import { listen } from '../../src/core/network/listen.ts';
 import type { DemoChannel, DemoPerson, PageContext } from './context.ts';
 import { createPageConversation, type PageConversation, type PageLog } from './conversation.ts';
@@ -171,11 +172,6 @@ function assertRunning(running: Running | undefined): Running {
   return (
     running ?? fail('internal', { what: 'The web chat has no address', why: 'it is not started', next: 'start it' })
   );
-}
-
-function hostWithPort(host: string, port: number): string {
-  const isIpv6 = host.includes(':');
-  return isIpv6 ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
 /** `localhost` may be typed for any loopback address: no DNS server is asked about it. */

@@ -3,12 +3,11 @@ import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
 import { hasElapsed } from '../../src/core/clock.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type Notice, type ScheduleContext } from '../../src/core/commands/schedule.ts';
-import { fail } from '../../src/core/failure.ts';
 import { guestLock } from '../../src/core/plans/lock-names.ts';
 import { strictLocks } from '../../src/core/plans/locks.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import { OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
-import { type KeptRecord, QUEUED_GRANT_RECORDS } from '../../src/core/store/kept-records.ts';
+import { type KeptRecord, parseRecord, QUEUED_GRANT_RECORDS } from '../../src/core/store/kept-records.ts';
 import { asCode, cardText, untyped } from '../../src/core/text/card-text.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { whyVmIsClosed } from '../ssh/accounts/guest-accounts.ts';
@@ -51,7 +50,7 @@ async function run(context: ScheduleContext): Promise<void> {
   const guests = await reader.guests();
   const heldLocks = new Set((await context.requests(OPEN_REQUEST_STATES)).flatMap(({ plan }) => strictLocks(plan)));
   for (const entry of entries) {
-    const queued = readQueued(entry);
+    const queued = parseRecord(QUEUED_GRANT_RECORDS, queuedAccessSchema, entry);
     const guest = guests.find(({ vmid }) => vmid === queued.grant.vmid);
     const state = await readinessOf(queued, guest, context);
     const lastTry = tried[entry.key];
@@ -77,16 +76,6 @@ const perhapsRevokedNotice = (entry: KeptRecord, { grant }: QueuedAccess): Notic
   },
   offers: [{ label: 'Remove it', command: 'ssh revoke', options: { person: grant.person, vmid: String(grant.vmid) } }],
 });
-
-function readQueued({ key, value }: KeptRecord): QueuedAccess {
-  const read = queuedAccessSchema.safeParse(value);
-  if (read.success) return read.data;
-  return fail('internal', {
-    what: 'Approved SSH access that waits was not checked',
-    why: `Entry ${key} has a format that this version of Bascule does not know`,
-    next: 'an admin checks whether a newer version has used this store',
-  });
-}
 
 /**
  * Why a queued entry can be carried out or dropped now. With `jump-only`, only the access via the jump host can

@@ -4,6 +4,7 @@ import { IANAZone } from 'luxon';
 import { z } from 'zod';
 import type { News, Observation } from '../core/alerts/news.ts';
 import { isKind, KINDS } from '../core/alerts/news-kinds.ts';
+import { isRecord } from '../core/basics/json.ts';
 import { Failed, fail, plainFailure } from '../core/failure.ts';
 import { withRoot } from '../core/text/card-text.ts';
 import { describeFileError } from '../core/text/file-problem.ts';
@@ -99,7 +100,7 @@ export function readRecording(text: string, name: string): Recording {
     else if (item.t !== undefined) at = start + item.t;
     if (item.endpoint.startsWith('ssh ') || (item.method ?? 'GET') !== 'GET') continue;
     const { via = 'replay', endpoint, status, body } = item;
-    const content = isObject(body) && 'data' in body ? { data: body.data } : {};
+    const content = isRecord(body) && 'data' in body ? { data: body.data } : {};
     const error = errorOf(item.error) ?? item.reason;
     observations.push({ cluster, at, via, endpoint, status, ...content, ...(error ? { error } : {}) });
   }
@@ -119,13 +120,9 @@ function refuseRecording(name: string, why: string): never {
   });
 }
 
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null;
-}
-
 function errorOf(error: unknown): string | undefined {
   if (typeof error === 'string') return error;
-  return isObject(error) && typeof error.message === 'string' ? error.message : undefined;
+  return isRecord(error) && typeof error.message === 'string' ? error.message : undefined;
 }
 
 /** This many seconds is longer than any detector waits for more. */

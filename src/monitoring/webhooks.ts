@@ -7,6 +7,7 @@ import { MIB } from '../core/basics/byte-units.ts';
 import { isSameSecret } from '../core/basics/same-secret.ts';
 import { MINUTE, toMs, toSeconds } from '../core/basics/time-units.ts';
 import { createThrottle } from '../core/clock.ts';
+import { hostWithPort } from '../core/network/ip-addresses.ts';
 import { listen } from '../core/network/listen.ts';
 import { runGivingWay } from '../core/waiting/give-way.ts';
 import { maskObservation } from './detectors/mask-observation.ts';
@@ -254,8 +255,7 @@ export function webhooksUrl({
   publicUrl,
 }: WebhooksParts['where'] & { readonly publicUrl?: string }): string {
   if (publicUrl !== undefined) return publicUrl.replace(/\/+$/, '');
-  const urlHost = host.includes(':') ? `[${host}]` : host;
-  return `http://${urlHost}:${port}`;
+  return `http://${hostWithPort(host, port)}`;
 }
 
 /** What comes after the limit is not waited for. There is no body if it does not fit in memory beside the others. */

@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { fail } from '../../../src/core/failure.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import type { Json, PlannedStep, RecordWrite } from '../../../src/core/plans/plan.ts';
 import {
@@ -7,6 +6,7 @@ import {
   grantKey,
   grantSchema,
   type KeptRecords,
+  parseRecord,
   QUEUED_GRANT_RECORDS,
 } from '../../../src/core/store/kept-records.ts';
 import { kindAndVmid } from './granted-guest.ts';
@@ -39,13 +39,7 @@ export async function readQueuedAccess(
 ): Promise<QueuedAccess | undefined> {
   const entry = await kept.entry(QUEUED_GRANT_RECORDS, grantKey(cluster, vmid, user));
   if (entry === undefined || entry.value === null) return undefined;
-  const parsed = queuedAccessSchema.safeParse(entry.value);
-  if (parsed.success) return parsed.data;
-  return fail('internal', {
-    what: 'What waits for this guest cannot be read',
-    why: `Entry ${entry.key} has a format that this version of Bascule does not know`,
-    next: 'an admin checks whether a newer version has used this store',
-  });
+  return parseRecord(QUEUED_GRANT_RECORDS, queuedAccessSchema, entry);
 }
 
 const queueWrite = ({ cluster, vmid, user }: QueueKey, value: Json): RecordWrite => ({

@@ -76,3 +76,7 @@ export const formatIpNetwork = (network: IpInNetwork): string =>
 /** Such an address is valid only on its own link: 169.254.0.0/16 and fe80::/10. */
 export const isLinkLocalIp = ({ family, value }: IpAddress): boolean =>
   family === 4 ? value >> 16n === 0xa9fen : value >> 118n === 0x3fan;
+
+/** An IPv6 address needs brackets before a port. */
+export const hostWithPort = (host: string, port: number | string): string =>
+  host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;

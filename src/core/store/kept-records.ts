@@ -107,14 +107,15 @@ export async function readRecords<T>(
   shelf: string,
   schema: z.ZodType<T>,
 ): Promise<readonly T[]> {
-  const records = await kept.entries(shelf);
-  return records.map(({ key, value }) => {
-    const parsed = schema.safeParse(value);
-    if (parsed.success) return parsed.data;
-    return fail('internal', {
-      what: `The records of ${shelf} cannot be read`,
-      why: `This version of Bascule does not understand the entry ${key}`,
-      next: 'ask an admin: if a newer version wrote it, start that version again',
-    });
+  return (await kept.entries(shelf)).map((record) => parseRecord(shelf, schema, record));
+}
+
+export function parseRecord<T>(shelf: string, schema: z.ZodType<T>, { key, value }: KeptRecord): T {
+  const parsed = schema.safeParse(value);
+  if (parsed.success) return parsed.data;
+  return fail('internal', {
+    what: `The records of ${shelf} cannot be read`,
+    why: `This version of Bascule does not understand the entry ${key}`,
+    next: 'ask an admin: if a newer version wrote it, start that version again',
   });
 }
