@@ -111,7 +111,7 @@ describe('the terms of a grant', () => {
     [
       'an entry of a newer version is not overwritten',
       { records: [queueEntry('grant', granted(), { newer: 1 })] },
-      refused('internal', 'format'),
+      refused('internal', 'does not understand the entry'),
     ],
   ])('%s', (_name, ...row) => expectSshPlan('ssh grant', ...row));
 });
