@@ -29,6 +29,8 @@ RUN chmod 755 bin/bascule-image
 RUN ln -s /app/bin/bascule-image /usr/local/bin/bascule
 # `docker exec … node src/main.ts doctor` works as in earlier images.
 RUN mkdir src && ln -s ../dist/main.js src/main.ts
+# The base image lacks this folder, and Node complains on the terminal when the bot looks there for a site's CAs.
+RUN mkdir -p /etc/ssl/certs
 # The root file system may be read-only (docker run --read-only): only /data is written, and it belongs to `node`.
 RUN mkdir /data && chown node:node /data
 VOLUME /data
