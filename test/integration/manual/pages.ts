@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 export const root = new URL('../../..', import.meta.url).pathname;
@@ -19,9 +19,5 @@ export const PAGES = [
   'CHANGELOG.md',
   'CONTRIBUTING.md',
   'SECURITY.md',
-  'handlers/README.md',
-  'policies/README.md',
-  'adapters/README.md',
-  'adapters/ssh/agent/README.md',
-  'adapters/simulator/README.md',
+  ...globSync('{src,handlers,policies,adapters}/**/README.md', { cwd: root }),
 ];
