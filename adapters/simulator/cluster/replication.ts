@@ -94,14 +94,20 @@ export class ReplicationScheduler {
   constructor(world: World, settings: ReplicationRunSettings) {
     this.#world = world;
     this.#settings = settings;
-    world.onPowerLoss.push(({ replication }) => {
-      for (const state of replication.values()) if (!this.#cancels.has(state)) state.runningSince = undefined;
+    world.onPowerLoss.push(({ name, replication }) => {
+      world.receives.end(name);
+      for (const [id, state] of replication) {
+        if (state.runningSince === undefined || this.#cancels.has(state)) continue;
+        state.runningSince = undefined;
+        world.receives.cut(id);
+      }
     });
   }
 
   /** What each node's scheduler does at a full minute. */
   round(): void {
     const { nodes, state } = this.#world;
+    this.#world.receives.timeOut();
     this.#forgetMovedJobs();
     for (const job of [...state.jobs.values()]) {
       const guest = state.guests.get(job.guest);

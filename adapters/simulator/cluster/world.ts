@@ -3,6 +3,7 @@ import type { PveNotification } from '../notifications/index.ts';
 import { GuestReports } from './guest-reports.ts';
 import { Harms } from './harms.ts';
 import { countQuorumVotes, nodesVisibleFrom, type Qdevice, type Votes } from './quorum.ts';
+import { UnfinishedReceives } from './receives.ts';
 import type { ClusterState, NodeState, SimulatedGuest, SimulatedStorage, SimulatedVolume } from './state.ts';
 import type { SimulatedApiVersion, SimulatorClock } from './types.ts';
 import { DaemonWorkers } from './workers.ts';
@@ -26,6 +27,7 @@ export class World {
   readonly reports: GuestReports;
   readonly harms = new Harms();
   readonly workers: DaemonWorkers = new DaemonWorkers(this);
+  readonly receives: UnfinishedReceives = new UnfinishedReceives(this);
   readonly nextIdFrom: number;
   /** The time zone of every node. */
   readonly zone: string;
