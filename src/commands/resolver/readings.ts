@@ -4,9 +4,19 @@ import { missingOptions, type ParsedCommand } from '../parse.ts';
 import { isTimeWord } from '../time-words.ts';
 import { ALLOWANCE_PER_WORD, COSTS } from './costs.ts';
 import type { Cue, LexiconEntry, Slot } from './lexicon.ts';
+import { losesNegation } from './negation.ts';
 import { isAmount, isPluralOfGuest, LOOKED_UP_KINDS, Placement } from './placement.ts';
 import { accepts, resultingSize, withDigits } from './values.ts';
-import { guestNamed, isAmong, isUnknown, type KnownGuest, type Names, namesSomething, type Word } from './words.ts';
+import {
+  guestNamed,
+  isAmong,
+  isNegation,
+  isUnknown,
+  type KnownGuest,
+  type Names,
+  namesSomething,
+  type Word,
+} from './words.ts';
 
 /** One way to understand a line. An option with an empty value is one that the person still has to give. */
 export interface Reading extends ParsedCommand {
@@ -40,7 +50,7 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
   if (!cue.terms.every((term) => words.some((word) => isAmong(word, term) || term.has(word.nearForm ?? '')))) return [];
   if (words.some((word) => isAmong(word, cue.excluded) || cue.excluded.has(word.label ?? ''))) return [];
   const placement = new Placement(words, entry, cue);
-  if (!placement.place()) return [];
+  if (!placement.place() || losesNegation(words, placement, entry)) return [];
   const { free, options } = placement;
   const guestSlot = entry.slots.find(({ kind }) => kind === 'guest' || kind === 'replication');
   const guest = guestNamed(options[guestSlot?.name ?? ''] ?? '?', names.guests);
@@ -81,6 +91,8 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
   cost += unfiltered.length * COSTS.unfilteredName;
   const passedOver = words.filter((word) => word.isFiller && free.has(word));
   const explained = words.length - new Set([...unused, ...unfiltered, ...passedOver]).size;
+  const asksForFilter = (word: Word) =>
+    !namesSomething(word) && isAmong(word, entry.lackingFilters) && (free.has(word) || !isNegation(word));
   const isProposal = proposed !== undefined || placement.hasCorrectedName;
   return variants
     .map(({ options: own, ...notes }) => {
@@ -92,9 +104,7 @@ export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue,
         command: entry.command,
         options: ordered,
         unused,
-        lackingFilters: words.filter(
-          (word) => unfiltered.includes(word) || (!namesSomething(word) && isAmong(word, entry.lackingFilters)),
-        ),
+        lackingFilters: words.filter((word) => unfiltered.includes(word) || asksForFilter(word)),
         isProposal,
         isGuess:
           placement.isGuess ||

@@ -13,6 +13,7 @@ import { findTimePhrase, saysHowLong } from './time-phrase.ts';
 import {
   guestNamed,
   isAmong,
+  isNegation,
   type Names,
   recogniseWords,
   saysNo,
@@ -168,7 +169,7 @@ function resolveWords(typed: readonly TypedWord[], lexicon: Lexicon, names: Name
   // A word beside a path may be a part of it.
   const mayOmit = isQuestion && !words.some((word) => word.names.path);
   const isWhole = best.unused.every(
-    (word) => mayOmit && word !== words[0] && !isValue(word) && word.forms.length === 0,
+    (word) => mayOmit && word !== words[0] && !isValue(word) && !isNegation(word) && word.forms.length === 0,
   );
   const isClear = isWhole && !best.isProposal && !hasGaps(best) && (!second || second.cost - best.cost >= CLEAR_LEAD);
   if (isClear && best.command.risk === 'read') return { answer: best };

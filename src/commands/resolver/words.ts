@@ -70,6 +70,7 @@ const QUESTION_OPENING = /^(?:is|are|was|were|did|does|has|have|any|anything|do(
 export function splitLine(line: string): readonly TypedWord[] {
   const text = line
     .replace(/(?<=^|\s)[–—](?=[a-z])/gi, '--')
+    .replace(/\b(?:no longer |non[- ])(?=running|stopped)/gi, 'not ')
     .replace(POLITE_OPENING, '')
     .replace(WISH_OPENING, 'new')
     .replace(QUESTION_OPENING, 'whether $&');
@@ -112,7 +113,7 @@ const withoutPunctuation = (text: string): string =>
     .replace(/[\u2010-\u2015\u2212]/g, '-')
     .replace(/^[(`]+|^-+(?=[a-z]|$)|^[-=]?[>→]$|[)`,.!?:]{1,9}$/gi, '')
     .replace(/['’](?:s|re|d|m|ll|ve)$/i, '')
-    .replace(/^[a-z]+n['’]t$/i, 'not');
+    .replace(/^[a-z]+n['’]t$|^(?:is|are|was|were|does|did|has|have|should)nt$/i, 'not');
 
 /** `102:/etc/hosts`, `oscar@wiki` and `4cores` are two words each. */
 function splitCompound(word: TypedWord): readonly TypedWord[] {
@@ -217,6 +218,8 @@ export const namesSomething = ({ names }: Word): boolean => Object.keys(names).l
 export const isUnknown = (word: Word): boolean => word.mayBeName && !namesSomething(word);
 export const saysNo = ({ label, lower }: Word): boolean =>
   !label && /^(?:no?|none|off|false|0|dont|without|never|disabled?|deactivated?)$/.test(lower);
+export const isNegation = ({ isQuoted, label, lower }: Word): boolean =>
+  !label && !isQuoted && /^(?:not?|never|without|except|excluding)$/.test(lower);
 export const isAmong = (word: Word, set: ReadonlySet<string>): boolean => word.forms.some((form) => set.has(form));
 
 const isSlipForBoth = ({ nearForm, nearNames }: Word) => nearForm !== undefined && nearNames?.guest === nearForm;

@@ -47,6 +47,8 @@ test.each([
   [{ node: 'OVH1' }, ['103 robotoff', '110 metabase']],
   [{ tag: 'PROD' }, ['117 wiki']],
   [{ status: 'stopped' }, ['110 metabase', '117 wiki']],
+  [{ status: 'not-running' }, ['110 metabase', '117 wiki']],
+  [{ status: 'not-stopped' }, ['103 robotoff', '117 wiki']],
   [{ status: 'Running' }, ['103 robotoff', '117 wiki']],
   [{ pool: 'WEB' }, ['103 robotoff', '110 metabase']],
   [{ pool: 'web', status: 'running' }, ['103 robotoff']],

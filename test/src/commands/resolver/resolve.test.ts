@@ -62,6 +62,9 @@ test.each([
   ['stopped containers', []],
   ['offline nodes', ['offline']],
   ['failed tasks', []],
+  ['what is not running', []],
+  ['which guests are not down', ['not', 'down']],
+  ['what is not backed up', ['not']],
 ])('the answer to “%s” names the filters that its list lacks', (line, filters) => {
   expect(resolutionOf(line)).toMatchObject({ answer: { lackingFilters: filters.map((text) => ({ text })) } });
 });
