@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { MAX_SCRIPT_SECONDS } from '../core/node-program/node-allowances.ts';
 import { SYSTEMD_UNIT_NAME } from '../core/systems/systemd-units.ts';
+import { EMOJI_JOINER } from '../core/text/untrusted.ts';
 import { intervalSetting } from './syntax/durations.ts';
 import { alertKindSchema } from './syntax/pasted-values.ts';
 
@@ -12,7 +13,7 @@ const summary = z
   .trim()
   .min(1)
   .max(100)
-  .regex(/^[^\p{C}]*$/u, 'must be one line');
+  .refine((text) => !/\p{C}/u.test(text.replace(EMOJI_JOINER, '')), 'must be one line, without invisible characters');
 
 /** YAML reads `7` and `true` as a number and a truth value, but a script gets text. */
 const argument = z

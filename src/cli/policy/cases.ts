@@ -123,7 +123,7 @@ function judgeCase(testCase: Case, file: string, parts: PolicyTestContext): Poli
   const entry = config.clusters[cluster];
   if (!entry && !cluster) return refuse(file, `${testCase.says}: the config has no cluster`);
   if (!entry) return refuse(file, `${testCase.says}: the config has no cluster ${cluster}`);
-  const now = DateTime.fromSQL(testCase.at, { zone: entry.zone });
+  const now = DateTime.fromSQL(testCase.at.trim().replace(/(?<=\d)T(?=\d)/i, ' '), { zone: entry.zone });
   if (!now.isValid) return refuse(file, `${testCase.says}: ${testCase.at} is not a time such as 2026-01-06 12:00`);
   const findPerson = (name: string) => {
     const heldRoles = configuredRolesOfPerson(config, roles, name) ?? roles.get(name);

@@ -6,7 +6,8 @@
 
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu;
 /** This character joins emoji into one, as in a family. Anywhere else it is invisible text. */
-const EMOJI_JOINER = /(?<=\p{Extended_Pictographic}[\u{1F3FB}-\u{1F3FF}]?\uFE0F?)\u200D(?=\p{Extended_Pictographic})/gu;
+export const EMOJI_JOINER =
+  /(?<=\p{Extended_Pictographic}[\u{1F3FB}-\u{1F3FF}]?\uFE0F?)\u200D(?=\p{Extended_Pictographic})/gu;
 /** These characters choose between the emoji and the letter form of the character before them. */
 const VARIATION_SELECTOR = /(?<=[\p{Emoji}])[\uFE0E\uFE0F]/gu;
 
