@@ -63,7 +63,7 @@ const datastoreRow = ({ name, maintenance, mountStatus }: SimulatedDatastore) =>
 
 /** Rights on a namespace alone show the datastore's name and nothing else. */
 function usageRow({ access }: PbsState, datastore: SimulatedDatastore): object {
-  const row = { store: datastore.name, 'mount-status': datastore.mountStatus };
+  const row = { store: datastore.name, 'mount-status': datastore.mountStatus, 'backend-type': datastore.backend };
   if (datastore.mountStatus === 'notmounted') return row;
   if (!access.has(datastorePath(datastore.name), ...AUDIT_OR_BACKUP)) return row;
   const error = datastore.obstacleTo('read');

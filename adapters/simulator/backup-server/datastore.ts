@@ -35,6 +35,8 @@ export class SimulatedDatastore {
   /** The digests of the corrupt chunks that a verification has renamed. They stay so when its backup is deleted. */
   setAside = new Set<string>();
   mountStatus: 'nonremovable' | 'mounted' | 'notmounted' = 'nonremovable';
+  /** Backup Server 4.2 sends this as `backend-type`. */
+  backend: 's3' | undefined;
   #usedShare = 1 / 3;
   #maintenance: { readonly mode: 'offline' | 'read-only'; readonly message: string } | undefined;
   #isDiskMissing = false;

@@ -108,7 +108,8 @@ export function pruneBackups(run: PbsTaskRun, { ns, keepLast }: PbsJobSpec): voi
 
 /**
  * Garbage collection reads no chunk. It misses a corrupt one only after a verification has set that aside. It looks for
- * each chunk once, and so names only the first backup that needs it, which in the recording is the newest.
+ * each chunk once, and so names only the first backup that needs it, which in the recording is the newest. On S3 it
+ * warns of none (4.2, source).
  */
 export function markUsedChunks({ datastore, upid, warn }: PbsTaskRun): void {
   const isSetAside = ({ volume }: StoredBackup) =>
@@ -121,6 +122,7 @@ export function markUsedChunks({ datastore, upid, warn }: PbsTaskRun): void {
       const digest = missingChunkOf(volume, bad);
       if (missed.has(digest) || (bad.chunk === 'corrupt' && !isSetAside(backup))) continue;
       missed.add(digest);
+      if (datastore.backend === 's3') continue;
       const index = `${datastore.path}/${folder}/${mainArchiveOf(volume)}`;
       warn(`warning: unable to access non-existent chunk ${digest}, required by "${index}"`);
     }

@@ -41,7 +41,7 @@ import {
   seePbsRuns,
   upgradeOldPbsAlerts,
 } from './open-and-end.ts';
-import { endLossOfNewDatastores, forgetFailedBefore, rememberFailed } from './shared-damage.ts';
+import { endLossOfNewDatastores, noteBackends, noteCleanCollection, rememberFailed } from './shared-damage.ts';
 import { parseKnownSnapshotName } from './snapshots.ts';
 import { forgetSurveysExcept, noteSurveyed, reportUnknownDamage } from './survey.ts';
 import { compareSyncEnds } from './sync-copies.ts';
@@ -87,6 +87,7 @@ export const pbsDetector: Detector<PbsMemory> = {
     late: {},
     held: {},
     unmounted: {},
+    isOnS3: {},
     contents: {},
   },
   readsEndpoint: (endpoint) =>
@@ -149,8 +150,7 @@ function serverOfWebhook(memory: PbsMemory, endpoint: string, { limits }: Detect
 function takeInRuns(memory: PbsMemory, runs: readonly PbsRun[], at: number): DetectedNews[] {
   for (const { server, datastore } of runs) upgradeOldPbsAlerts(memory, server, datastore);
   for (const run of runs) if (run.good) notePbsRecovery(memory, run, at);
-  // A mail has no start, and does not tell of missing chunks.
-  for (const run of runs) if (run.good && run.work === 'gc') forgetFailedBefore(memory, run, run.startedAt ?? 0);
+  for (const run of runs) if (run.good && run.work === 'gc') noteCleanCollection(memory, run);
   return seePbsRuns(memory, runs, at);
 }
 
@@ -265,6 +265,7 @@ function seeDatastores(
   const rows = readableRows(z.object({ store: strictName, total: maybe(num) }), data);
   const datastores = rows.map(({ store }) => store);
   for (const datastore of datastores) upgradeOldPbsAlerts(memory, server, datastore);
+  noteBackends(memory, server, data);
   if (datastores.length < data.length) return [];
   notePbsMounts(memory, server, data, at);
   // Jobs are listed more seldom than datastores, and must not be judged by a state that is over.

@@ -228,6 +228,8 @@ export interface PbsMemory {
   held: Record<string, { readonly run: PbsRun; readonly until: number; readonly isInUse?: true }>;
   /** For each server, its removable datastores that are not mounted. */
   unmounted: Record<string, string[]>;
+  /** For each datastore, whether its chunks are on S3. */
+  isOnS3: Record<string, boolean>;
   /** By `server/datastore` and namespace. */
   contents: Record<string, Record<string, NamespaceContent>>;
 }

@@ -1,6 +1,9 @@
+import { z } from 'zod';
+import { maybe } from '../../../core/pve/answers/fields.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
+import { readableRows, strictName } from '../read-answers.ts';
 import { type JobList, readPbsJobRows } from './jobs.ts';
-import { type PbsDatastore, type PbsMemory, pbsDatastoreKey } from './memory.ts';
+import { type PbsDatastore, type PbsMemory, type PbsRun, pbsDatastoreKey } from './memory.ts';
 import { endPbsAlertsWithoutProof } from './open-and-end.ts';
 
 /** Deleting a damaged backup leaves its bad chunks in the others. This file says for how long those stay in doubt. */
@@ -14,8 +17,23 @@ export function rememberFailed(memory: PbsMemory, { server, datastore }: PbsData
   memory.failed = [...new Map(all.map((one) => [`${pbsDatastoreKey(one)}/${one.name}`, one])).values()];
 }
 
-/** A verification sets bad chunks aside. So once a later garbage collection misses none, no backup needs them. */
-export function forgetFailedBefore(memory: PbsMemory, place: PbsDatastore, time: number): void {
+/** Servers that know no S3 send no `backend-type`. */
+const UsageRow = z.object({ store: strictName, 'backend-type': maybe(strictName) });
+
+export function noteBackends(memory: PbsMemory, server: string, usage: readonly unknown[]): void {
+  for (const { store: datastore, 'backend-type': backend } of readableRows(UsageRow, usage))
+    memory.isOnS3[pbsDatastoreKey({ server, datastore })] = backend === 's3';
+}
+
+/**
+ * A verification sets bad chunks aside. So once a later garbage collection misses none, no backup needs them. On S3 it
+ * never reports a missing chunk (Backup Server 4.2, source). Neither does a mail, which has no start.
+ */
+export function noteCleanCollection(memory: PbsMemory, run: PbsRun): void {
+  if (memory.isOnS3[pbsDatastoreKey(run)] === false) forgetFailedBefore(memory, run, run.startedAt ?? 0);
+}
+
+function forgetFailedBefore(memory: PbsMemory, place: PbsDatastore, time: number): void {
   memory.failed &&= memory.failed.filter(
     (one) => pbsDatastoreKey(one) !== pbsDatastoreKey(place) || one.seenAt >= time,
   );

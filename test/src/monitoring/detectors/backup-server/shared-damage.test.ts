@@ -6,6 +6,7 @@ import { answeringServer, NOW, task } from './task-lists.ts';
 
 test('a failed verification outlives its backup, until a later garbage collection misses no chunk', () => {
   const pbs = answeringServer();
+  pbs.answers('/status/datastore-usage', [{ store: 'backups' }, { store: 'other' }]);
   pbs.ran(task('verificationjob', 'backups:v-1', 'verification failed - please check the log for details'));
   pbs.logs('Failed to verify the following snapshots/groups:', '\tvm/101/2026-12-01T01:00:00Z');
   expect(pbs.answers('/admin/datastore/backups/snapshots', [])[0]).toMatch(/^unseen/);
@@ -20,6 +21,19 @@ test('a failed verification outlives its backup, until a later garbage collectio
   ]);
   pbs.ran(task('garbage_collection', 'backups', 'OK', NOW + 2 * DAY));
   expect(damagedBackupsIn(pbs.watch.memory)).toEqual([]);
+});
+
+test.each([
+  ['is on S3', [{ store: 'backups', 'backend-type': 's3' }]],
+  ['has not been listed yet', []],
+])('a garbage collection proves nothing about a datastore that %s', (_, usage) => {
+  const pbs = answeringServer();
+  pbs.answers('/status/datastore-usage', usage);
+  pbs.ran(task('verificationjob', 'backups:v-1', 'verification failed - please check the log for details'));
+  pbs.logs('Failed to verify the following snapshots/groups:', '\tvm/101/2026-12-01T01:00:00Z');
+  pbs.answers('/admin/datastore/backups/snapshots', []);
+  pbs.ran(task('garbage_collection', 'backups', 'OK', NOW + DAY));
+  expect(damagedBackupsIn(pbs.watch.memory)).toMatchObject([{ name: 'vm/101/2026-12-01T01:00:00Z' }]);
 });
 
 test('a reinstalled server inherits no lost chunks, unless it has kept its datastore', () => {
