@@ -30,10 +30,10 @@ import { requireGuestReachable, requireNode } from '../operations/preconditions.
 import { backupModeOption } from '../options/backups.ts';
 import { backupJobOption, guestOption, nodeOption, optional, storageOption } from '../options/index.ts';
 import {
-  assertBelowBackupLimit,
   assertNoBackupRuns,
   assertRoomForBackup,
   listStoredBackups,
+  needsPruningByStorage,
   pickBackupStorage,
 } from './destination/storage.ts';
 import { clusterForNotes, describeUnknownOwner, findNewerOfUnknownOwner, hasLostChunks } from './inventory/owners.ts';
@@ -112,6 +112,8 @@ function caveatLines({ intent: { storage, leftOut, missingDisk, isUnproven } }: 
 const PRUNING_NEEDS = 'the bot applies a job’s retention only on its storage, and with Datastore.Allocate';
 const NOT_PRUNED = { label: 'Not pruned', value: PRUNING_NEEDS, stands: 'in-summary' } as const;
 
+const prunes = ({ call }: PlannedStep<ApiCall>): boolean => call.params['remove'] === 1;
+
 async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<PlanBody<RunIntent>> {
   const { reader, everything } = context;
   const found = await reader.findGuest(wanted.vmid ?? '');
@@ -154,9 +156,9 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
   const doubtful = findNewerOfUnknownOwner(stored);
   const compress = (job ?? jobs.find(({ storage }) => storage === chosen.id))?.compress ?? 'zstd';
   const plain = backupStep(found, chosen.id, compress, cluster, mode);
-  const step = job ? withJobSettings(plain, job, await everything.permissions(), what) : plain;
-  const prunes = 'prunedBy' in step.probe;
-  if (!prunes) await assertBelowBackupLimit(stored, found.node, chosen, context, what);
+  let step: PlannedStep<ApiCall> = job ? withJobSettings(plain, job, await everything.permissions(), what) : plain;
+  if (!prunes(step) && (await needsPruningByStorage(found, stored, chosen, context, what)))
+    step = { ...step, call: { ...step.call, params: { ...step.call.params, remove: 1 } } };
   // Only a storage that is named as needed is asked for the space that is really available.
   const measured = (await everything.storages(found.node, [chosen.id])).find(({ id }) => id === chosen.id) ?? chosen;
   const guards = [idleGuard, ...assertRoomForBackup(measured, last, found.node, what)];
@@ -184,7 +186,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
         ...(last && !doubtful && { claims: backupClaims([last]) }),
       },
       ...physical.map((value) => ({ label: 'Also copies', value, stands: 'in-summary' as const })),
-      ...(!prunes && typeof job?.keep === 'object' && !job.neverPrunes ? [NOT_PRUNED] : []),
+      ...(!prunes(step) && typeof job?.keep === 'object' && !job.neverPrunes ? [NOT_PRUNED] : []),
       { label: 'Free', value: free },
       { label: 'Job', value: describeJobs(jobs, allJobs !== undefined) },
       ...(await readServerPruningFacts(everything, [chosen.id])),

@@ -45,7 +45,7 @@ const HIDDEN_GUEST_LINE = 'A backup job will delete backups of a guest that you 
 export const prunedBackupsCheck = defineCheck({
   name: 'pruned-backups',
   kinds: ['join-backup-job', 'pool', 'set-retention', 'set-backup-schedule', 'create', 'move', 'recover', 'back-up'],
-  concerns: (change) => change.kind !== 'back-up' || change.prunedBy !== undefined,
+  concerns: (change) => change.kind !== 'back-up' || change.prunes !== undefined,
   async inspect(changes, context) {
     const run = changes.find((change) => change.kind === 'back-up');
     if (run) return inspectSingleRun(run, context);
@@ -94,7 +94,8 @@ export const prunedBackupsCheck = defineCheck({
 
 /** A run outside the schedule adds one backup, and then prunes by the rule in its call or else by that of the storage. */
 async function inspectSingleRun(change: ChangeOf<'back-up'>, context: CheckContext): Promise<CheckFindings> {
-  const { vmid, storage, prunedBy: job = '', given = {} } = change;
+  const { vmid, storage } = change;
+  const { job = '', given = {} } = change.prunes ?? {};
   const { everything, clock, zone, at } = context;
   const guest = await context.reader.findGuest(String(vmid));
   const keep = retentionFromProxmox(given['prune-backups']) ?? (await everything.storageRetention(guest.node, storage));

@@ -1,13 +1,16 @@
 import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
-import type { Backup, BackupJob, Storage } from '../../../src/core/cluster/cluster.ts';
+import type { Backup, BackupJob, Guest, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail } from '../../../src/core/failure.ts';
 import type { PlanGuard } from '../../../src/core/plans/plan.ts';
+import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { configuredContent } from '../../../src/core/pve/content-types.ts';
+import { mayKeepMore } from '../../../src/core/pve/retention.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { countOf, formatBytes, formatPercent } from '../../../src/core/text/format.ts';
 import { answerOf, attempt, withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import { takesBackups } from '../../guest/backups.ts';
+import { backupJobStorage } from '../inventory/storages.ts';
 
 /** These functions choose the storage of a backup that is made now, and check that it can be made. */
 
@@ -81,22 +84,35 @@ export async function listStoredBackups(
   }
 }
 
-/** The bot prunes nothing, and then Proxmox refuses one more backup than the storage is to keep (pve-manager 9.2, source). */
-export async function assertBelowBackupLimit(
+/**
+ * Unless it may prune, Proxmox refuses one more backup than the storage is to keep (pve-manager 9.2, source). This
+ * refuses too where that rule would delete what a job or another cluster wants to keep.
+ */
+export async function needsPruningByStorage(
+  guest: Guest,
   stored: readonly Backup[],
-  node: string,
   { id }: Storage,
   { everything }: PlanContext,
   what: string,
-): Promise<void> {
-  const limit = answerOf(await attempt(() => everything.backupLimit(node, id)));
+): Promise<boolean> {
+  const limit = answerOf(await attempt(() => everything.backupLimit(guest.node, id)));
   const counted = stored.filter((backup) => !backup.protected).length;
-  if (limit === undefined || counted < limit) return;
-  const whose = stored.every(isOwnBackup) ? 'of it' : "under its number, which may include another cluster's";
-  fail('conflict', {
+  if (limit === undefined || counted < limit) return false;
+  const isFull = `${id} keeps at most ${countOf(limit, 'backup')} of a guest, and has ${counted}`;
+  const next = 'raise the retention of the storage in Proxmox, or choose another storage:';
+  if (!stored.every(isOwnBackup))
+    fail('conflict', { what, why: `${isFull} under its number, which may include another cluster's`, next });
+  const [rule, jobs] = await withRefusalTitle(what, () =>
+    Promise.all([everything.storageRetention(guest.node, id), everything.backupJobs()]),
+  );
+  const keeper = jobs
+    .filter((job) => backupJobStorage(job) === id && backupJobIncludes(job, guest))
+    .find((job) => mayKeepMore(job.neverPrunes ? 'all' : (job.keep ?? rule), rule));
+  if (!keeper) return true;
+  return fail('conflict', {
     what,
-    why: `${id} keeps at most ${countOf(limit, 'backup')} of a guest, and has ${counted} ${whose}`,
-    next: 'delete one in Proxmox, protect one (it then no longer counts), or choose another storage:',
+    why: `${isFull} of it. Pruning by that rule could delete backups that job ${keeper.id} keeps`,
+    next: keeper.neverPrunes ? next : `use Run now on that job under Datacenter → Backup, ${next}`,
   });
 }
 

@@ -18,8 +18,13 @@ const LONGEST_LIST = 10;
 const SHORTEST_STRETCH = 4;
 const ENTRIES_OF_FACT = 6;
 
-export const describePruneRule = ({ job, keep, onlyPrunes }: PruneRule): string =>
-  `${onlyPrunes ? "the Backup Server's job" : 'job'} ${job} (keeps ${describeBackupRetention(keep)})`;
+export function describePruneRule({ job, keep, onlyPrunes }: PruneRule): string {
+  const owner = job ? `${onlyPrunes ? "the Backup Server's job" : 'job'} ${job}` : 'retention of the storage';
+  return `${owner} (keeps ${describeBackupRetention(keep)})`;
+}
+
+const firstRun = ({ changes }: CheckContext): string =>
+  changes.some(({ kind }) => kind === 'back-up') ? 'this run' : 'its next run';
 
 export function describePrunedBackups(
   losses: readonly Pruning[],
@@ -42,7 +47,7 @@ export function describePrunedBackups(
   const deletes = losses.every(({ onlyRotates }) => onlyRotates) ? 'will eventually delete' : 'will delete';
   return {
     says:
-      `Backup ${jobs} ${deletes} ${countOf(all.length, 'backup')} of ${whose}, ${atOnce || 'none'} of them with its next run. ` +
+      `Backup ${jobs} ${deletes} ${countOf(all.length, 'backup')} of ${whose}, ${atOnce || 'none'} of them with ${firstRun(context)}. ` +
       `The oldest is from ${oldest}.${describeOtherOwners(all)} ${HOW_TO_KEEP}`,
     facts: losses.flatMap((loss) =>
       prunedBackupFacts(`Deleted of ${describeBackupOwner(loss.guest, context)}`, loss, context),
@@ -70,15 +75,15 @@ function describeOtherOwners(lost: readonly Backup[]): string {
 }
 
 /** Says when they go, and then which. */
-function listsByTime({ all, first, later }: Pruning, { zone, changes }: CheckContext) {
+function listsByTime({ all, first, later }: Pruning, context: CheckContext) {
   const whenLater = first.length > 0 ? 'Over the following runs' : 'Not with its next run, but with later ones';
   const lists = [
-    { when: changes.some(({ kind }) => kind === 'back-up') ? 'With this run' : 'With its next run', backups: first },
+    { when: `With ${firstRun(context)}`, backups: first },
     { when: whenLater, backups: later },
   ];
   return lists
     .filter(({ backups }) => backups.length > 0)
-    .map(({ when, backups }) => ({ when, entries: listEntries(backups, all, zone) }));
+    .map(({ when, backups }) => ({ when, entries: listEntries(backups, all, context.zone) }));
 }
 
 const listText = (loss: Pruning, context: CheckContext): string =>

@@ -73,7 +73,12 @@ type LocationChange =
 type DataChange =
   | { readonly kind: 'rollback'; readonly snapshot: string }
   | { readonly kind: 'snapshot'; readonly how: 'create' | 'delete'; readonly snapshot: string }
-  | Readonly<{ kind: 'back-up'; storage: string; prunedBy?: string; given?: Readonly<Record<string, string>> }>
+  | {
+      readonly kind: 'back-up';
+      readonly storage: string;
+      /** Older backups are then pruned as by that job, or without one by the rule of the storage. */
+      readonly prunes?: { readonly job?: string; readonly given: Readonly<Record<string, string>> };
+    }
   | { readonly kind: 'delete-backup'; readonly backup: string }
   /** From its next run on, the job also prunes the backups that the guest has on its storage. */
   | {

@@ -73,6 +73,12 @@ export function describeBackupRetention(keep: BackupRetention): string {
   return phrases.join(', ');
 }
 
+/** Says whether `keep` has a higher count of any kind, so that pruning by `other` may delete what it keeps. */
+export function mayKeepMore(keep: BackupRetention, other: BackupRetention): boolean {
+  if (other === 'all') return false;
+  return keep === 'all' || RETENTION_KINDS.some((kind) => (keep[kind] ?? 0) > (other[kind] ?? 0));
+}
+
 const PERIODS = { last: 0, hourly: HOUR, daily: DAY, weekly: 7 * DAY, monthly: 30 * DAY, yearly: 365 * DAY };
 
 /** Estimates how many seconds of history a rule keeps, with a backup every `gap` seconds. */

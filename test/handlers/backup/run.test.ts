@@ -72,14 +72,31 @@ describe('backup run', () => {
     expect(storageOf(await run({}, world))).toBe('backups');
   });
 
-  test('is refused where the storage keeps no more of this guest; protected ones do not count', async () => {
-    const world = fourNodes();
-    world.backupLimit = 2;
-    world.backups.push(backup(103, 5), backup(103, 29), backup(103, 53, { protected: true }));
-    const refusal = await refusalOf('backup run', { vmid: '103' }, world);
-    expect(refusal.why).toBe('backups keeps at most 2 backups of a guest, and has 2 of it');
-    world.backupLimit = 3;
-    expect(storageOf(await run({}, world))).toBe('backups');
+  const keepingTwo = (job = {}): FakeWorld => ({
+    ...fourNodes(),
+    backupLimit: 2,
+    backupRule: { last: 2 },
+    backupJobs: [backupJob('nightly', [103], job)],
+    backups: [backup(103, 5), backup(103, 29), backup(103, 53, { protected: true })],
+  });
+
+  test('prunes only where the storage keeps no more of this guest; protected ones do not count', async () => {
+    expect(paramsOf(await run({}, keepingTwo()))).toMatchObject({ remove: 1 });
+    expect(paramsOf(await run({}, { ...keepingTwo(), backupLimit: 3 }))).toMatchObject({ remove: 0 });
+  });
+
+  test.each([{ keep: { last: 3 } }, { keep: { monthly: 1 } }, { keep: 'all', enabled: false }, { neverPrunes: true }])(
+    'does not prune by the rule of the storage what a job with %j keeps',
+    async (job) => {
+      const { why } = await refusalOf('backup run', { vmid: '103' }, keepingTwo(job));
+      expect(why).toContain('could delete backups that job nightly keeps');
+    },
+  );
+
+  test('does not prune the backups of another cluster', async () => {
+    const backups = [backup(103, 5), backup(103, 29, { owner: 'another-cluster' })];
+    const { why } = await refusalOf('backup run', { vmid: '103' }, { ...keepingTwo(), backups });
+    expect(why).toContain("may include another cluster's");
   });
 });
 
