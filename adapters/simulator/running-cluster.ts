@@ -63,7 +63,11 @@ export class RunningCluster {
     this.requests = parts.requests;
     this.#certificates = parts.certificates;
     this.#ha = new SimulatedHaManager(this.world, this.tasks, this.effects, parts.speed || 10);
-    this.#scheduler = new ReplicationScheduler(this.world, { runMs: parts.taskMs, faults: this.faults });
+    this.#scheduler = new ReplicationScheduler(this.world, {
+      runMs: parts.taskMs,
+      faults: this.faults,
+      copiesOf: (job) => this.disks.copiesOfJob(job),
+    });
     // Where tasks take milliseconds, nobody wants to wait seconds for the list.
     this.world.reports.roundMs = Math.min(REPORT_ROUND_MS / (parts.speed || 10), 10 * Math.max(1, parts.taskMs));
     this.backupJobs = new BackupScheduler(parts.sim);

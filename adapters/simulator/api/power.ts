@@ -1,3 +1,4 @@
+import { generateCloudInitDrive } from '../cluster/cloud-init-drive.ts';
 import { hangVm, waitForConfigLock, waitForPowerOff } from '../cluster/hung-vms.ts';
 import { applyPendingSettings } from '../cluster/pending-settings.ts';
 import { assertGuestCanStart } from '../cluster/start-requirements.ts';
@@ -75,6 +76,7 @@ export async function startGuest(context: PowerContext, guest: SimulatedGuest, r
     throw new Error(`you can't start a ${noun} if it's a template`);
   }
   await run.pass(0.6, 'starting');
+  generateCloudInitDrive(context.world, guest);
   checkDisks(context.world, guest);
   if (guest.startFails !== undefined) {
     run.log(guest.startFails);

@@ -5,6 +5,7 @@ import { replicatableVolumes, replicationStateOn } from '../cluster/replication.
 import type { SimulatedGuest, SimulatedReplicationJob, SimulatedSnapshot } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { haltGuest } from '../cluster/world.ts';
+import type { SimulatedDisk } from '../disks/index.ts';
 import { guestKindLabel, isParamOn, type RouteCall, recordEffect } from './call.ts';
 import { volidIn } from './formats.ts';
 
@@ -16,7 +17,7 @@ import { volidIn } from './formats.ts';
 const snapshotStorages = new Set(['zfspool', 'btrfs', 'rbd', 'lvmthin']);
 
 /** Every disk with its key and volume. CD drives do not count. */
-function disksOf(guest: SimulatedGuest): (readonly [key: string, volid: string])[] {
+function disksOf(guest: Pick<SimulatedGuest, 'config'>): (readonly [key: string, volid: string])[] {
   return Object.entries(guest.config)
     .filter(
       ([key, value]) => /^(rootfs|(mp|scsi|virtio|sata|ide)\d+|efidisk0)$/.test(key) && !/media=cdrom/.test(`${value}`),
@@ -36,9 +37,24 @@ export const canSnapshot = (call: RouteCall, guest: SimulatedGuest, onlyBackedUp
     .filter(([key]) => !onlyBackedUp || !key.startsWith('mp') || /(?:^|,)backup=1/.test(String(guest.config[key])))
     .every(([, volid]) => volid.endsWith('.qcow2') || snapshotStorages.has(storageType(call, volid) ?? ''));
 
-function zfsDisks(call: RouteCall, guest: SimulatedGuest): string[] {
+function zfsDisks(call: RouteCall, guest: Pick<SimulatedGuest, 'config'>): string[] {
   const volids = disksOf(guest).map(([, volid]) => volid);
   return volids.filter((volid) => storageType(call, volid) === 'zfspool');
+}
+
+/** After a failover, the config may have a snapshot that was never sent to this node. */
+function findDiskWithout(call: RouteCall, guest: SimulatedGuest, snapshot: SimulatedSnapshot): string | undefined {
+  const holding = call.disks.ofGuest(guest).filter((disk) => disk.snapshot(snapshot.name));
+  return zfsDisks(call, snapshot).find((volid) => !holding.some(({ volume }) => volume.volid === volid));
+}
+
+/** The memory is saved in a volume of its own, beside the first disk. */
+function saveMemory({ world }: RouteCall, guest: SimulatedGuest, { name, config, snaptime }: SimulatedSnapshot): void {
+  const disk = world.volumeOn(guest.node, disksOf(guest)[0]?.[1] ?? '');
+  if (!disk) return;
+  const volid = `${disk.storage}:vm-${guest.vmid}-state-${name}`;
+  world.volumes.push({ ...disk, volid, used: 0, ctime: snaptime, sent: undefined });
+  config['vmstate'] = volid;
 }
 
 function requireSnapshot(guest: SimulatedGuest, name: string): SimulatedSnapshot {
@@ -90,6 +106,7 @@ export async function createSnapshot(
     guest.lock = undefined;
     throw error;
   }
+  if (snapshot.vmstate) saveMemory(call, guest, snapshot);
   snapshot.snapstate = undefined;
   guest.lock = undefined;
   guest.parent = name;
@@ -120,7 +137,8 @@ function checkNotReplicationBase(call: RouteCall, guest: SimulatedGuest, name: s
     return;
   for (const job of replicationJobsOf(call, guest)) {
     const { lastSync, lostBase } = replicationStateOn(call.node, job.id);
-    if (lastSync === 0 || lostBase)
+    const hasBase = lastSync > 0 || call.disks.ofGuest(guest).some((disk) => disk.hasSnapshotOfJob(job.id));
+    if (!hasBase || lostBase)
       throw new Error(`snapshot '${name}' needed by replication job '${job.id}' - run replication first`);
   }
 }
@@ -141,7 +159,14 @@ export async function deleteSnapshot(
   guest.lock = 'snapshot-delete';
   snapshot.snapstate = 'delete';
   await run.pass(0.4, 'deleting');
+  if (findDiskWithout(call, guest, snapshot)) {
+    const complaint = 'zfs error: could not find any snapshots to destroy; check snapshot names.';
+    if (!force) throw new Error(complaint);
+    run.log(complaint);
+  }
+  if (snapshot.vmstate) call.world.dropVolume(String(snapshot.config['vmstate']), guest.node);
   guest.snapshots = guest.snapshots.filter((each) => each !== snapshot);
+  for (const disk of call.disks.ofGuest(guest)) disk.drop((each) => each.name === name);
   for (const each of guest.snapshots) if (each.parent === name) each.parent = snapshot.parent;
   if (guest.parent === name) guest.parent = snapshot.parent;
   guest.lock = undefined;
@@ -155,9 +180,17 @@ export async function deleteSnapshot(
 function prepareZfsRollback(call: RouteCall, guest: SimulatedGuest, wanted: SimulatedSnapshot, run: TaskRun): void {
   const volumes = zfsDisks(call, guest);
   if (volumes.length === 0) return;
-  const newer = guest.snapshots.slice(guest.snapshots.indexOf(wanted) + 1);
-  const hidden = (guest.onDisk ?? []).filter((each) => each.at >= wanted.snaptime);
-  if (newer.length + hidden.length > 0)
+  const disks = call.disks.ofGuest(guest).filter(({ volume }) => volumes.includes(volume.volid));
+  const lacking = !wanted.snapstate && findDiskWithout(call, guest, wanted);
+  if (lacking) {
+    // Proxmox deletes the snapshots of replication before it notices (recorded on 9.2).
+    for (const disk of disks) disk.drop(({ by }) => by === 'job');
+    for (const { id } of replicationJobsOf(call, guest))
+      call.node.replication.set(id, { ...replicationStateOn(call.node, id), lostBase: true });
+    throw new Error(`can't rollback, snapshot '${wanted.name}' does not exist on '${lacking}'`);
+  }
+  const newestOn = ({ snapshots }: SimulatedDisk) => snapshots.findLast(({ by }) => by !== 'job')?.name;
+  if (disks.some((disk) => disk.snapshot(wanted.name) && newestOn(disk) !== wanted.name))
     throw new Error(`can't rollback, '${wanted.name}' is not most recent snapshot on '${volumes[0]}'`);
   let removed = false;
   for (const job of replicationJobsOf(call, guest)) {
@@ -191,7 +224,7 @@ export async function rollBackToSnapshot(
   await run.pass(0.4, 'rolling back');
   // The current description and unused disks are kept.
   const kept = Object.entries(guest.config).filter(([key]) => key === 'description' || /^unused\d+$/.test(key));
-  const { description: _description, ...before } = wanted.config;
+  const { description: _description, vmstate: _vmstate, ...before } = wanted.config;
   call.world.reports.beforeChange(guest);
   const identity = identityIn(guest.config);
   guest.config = { ...before, ...Object.fromEntries(kept) };

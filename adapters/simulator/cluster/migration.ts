@@ -1,5 +1,6 @@
 import { type PowerContext, startGuest } from '../api/power.ts';
 import { nowInSeconds } from './clock.ts';
+import { cloudInitDriveOf } from './cloud-init-drive.ts';
 import { noteConfigWrite } from './identity.ts';
 import { applyPendingSettings } from './pending-settings.ts';
 import { replicatableVolumes, replicationStateOn } from './replication.ts';
@@ -124,12 +125,22 @@ function moveVolume(
   const isTaken = (name: string) =>
     world.volumes.some((candidate) => candidate.volid === name && candidate.node === target);
   let name = volid;
-  for (let number = 0; isTaken(name); number++) name = volid.replace(/-disk-\d+/, `-disk-${number}`);
+  for (let number = 0; isTaken(name); number++) name = volid.replace(/-(disk-\d+|cloudinit)/, `-disk-${number}`);
   Object.assign(volume, { node: target, volid: name });
-  for (const key of Object.keys(guest.config))
-    if (DISK_KEY.test(key)) guest.config[key] = String(guest.config[key]).replace(volid, name);
+  for (const { config } of [guest, ...guest.snapshots])
+    for (const key of Object.keys(config))
+      if (DISK_KEY.test(key)) config[key] = String(config[key]).replace(volid, name);
   log(`successfully imported '${name}'`);
   log(`volume '${volid}' is '${name}' on the target`);
+}
+
+/** Saved memory and the cloud-init drive move along. Since qemu-server 9.1.4, the drive is no longer renamed. */
+function otherLocalVolumes(world: World, guest: SimulatedGuest, target: string): string[] {
+  const isLocal = (volid: string) => world.volumeOn(guest.node, volid)?.node !== undefined;
+  const drive = cloudInitDriveOf(guest) ?? '';
+  if (isLocal(drive) && world.volumeOn(target, drive) && world.pve !== '8.4')
+    throw new Error(`volume 'rpool/data/${drive.split(':')[1]}' already exists`);
+  return [drive, ...guest.snapshots.map(({ config }) => String(config['vmstate']))].filter(isLocal);
 }
 
 export async function migrateGuest(
@@ -160,9 +171,10 @@ export async function migrateGuest(
     assertVolumesCanMove(world, guest, log);
     if (guest.kind === 'qemu' && wasRunning) assertGuestCanStart(world, guest, target, true);
     await run.pass(0.4, 'copying');
+    const others = otherLocalVolumes(world, guest, target);
     const job = replicationJobTo(world, guest, target);
     const sent = job ? replicate(world, guest, job, log) : [];
-    for (const volid of local) if (!sent.includes(volid)) moveVolume(world, guest, volid, target, log);
+    for (const volid of [...local, ...others]) if (!sent.includes(volid)) moveVolume(world, guest, volid, target, log);
   } catch (error) {
     if (guest.lock === 'migrate') guest.lock = undefined;
     log(`ERROR: migration aborted (duration 00:00:00): ${(error as Error).message}`);

@@ -43,16 +43,21 @@ function commonSnapshot(
   return snapshotName(job, sent);
 }
 
+export function requireDataset(world: World, node: string, volid: string): SimulatedVolume {
+  const volume = world.volumeOn(node, volid);
+  if (!volume) throw new Error(`zfs error: cannot open 'rpool/data/${volid.split(':')[1]}': dataset does not exist`);
+  return volume;
+}
+
 /** Sends the guest's volumes to the job's target, or throws Proxmox's error. */
 export function sendVolumes(world: World, job: SimulatedReplicationJob, run: ReplicationRun): void {
   const { guest, node, volumes, log, started } = run;
   // Proxmox lists the snapshots of its own disks before it contacts the target.
-  const pairs = volumes.map((volid) => {
-    const on = (name: string) => world.volumes.find((volume) => volume.volid === volid && volume.node === name);
-    const source = on(node.name);
-    if (!source) throw new Error(`zfs error: cannot open 'rpool/data/${volid.split(':')[1]}': dataset does not exist`);
-    return { volid, source, copy: on(job.target) };
-  });
+  const pairs = volumes.map((volid) => ({
+    volid,
+    source: requireDataset(world, node.name, volid),
+    copy: world.volumeOn(job.target, volid),
+  }));
   prepareTarget(world, job, node, `${volumes.join(' ')} --last_sync ${run.state.lastSync}${parentOption(guest)}`);
   for (const volid of volumes) {
     const storage = world.state.storages.get(volid.split(':')[0] ?? '');

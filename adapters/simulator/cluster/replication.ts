@@ -2,7 +2,7 @@ import { MINUTE, toMs, toSeconds } from '../../../src/core/basics/time-units.ts'
 import { nextRun, parseSchedule } from './calendar-events.ts';
 import { nowInSeconds } from './clock.ts';
 import type { Faults } from './faults.ts';
-import { prepareTarget, sendVolumes } from './replication-run.ts';
+import { prepareTarget, requireDataset, sendVolumes } from './replication-run.ts';
 import type {
   ClusterState,
   NodeState,
@@ -20,6 +20,8 @@ export interface ReplicationRunSettings {
   /** Milliseconds of one run. */
   runMs: number;
   faults: Faults;
+  /** Lists the volumes on its target that have a snapshot of the job. Only those go with it. */
+  copiesOf: (job: SimulatedReplicationJob) => readonly string[];
 }
 
 const blankState = (): SimulatedReplicationState => ({ lastSync: 0, lastTry: 0, lastNode: '', failCount: 0, log: [] });
@@ -144,17 +146,17 @@ export class ReplicationScheduler {
     const state = replicationStateOn(node, job.id);
     if (job.removeJob === 'full') {
       try {
-        const storages = replicatableVolumes(this.#world, this.#world.state, guest).map((volid) => volid.split(':')[0]);
+        const volumes = replicatableVolumes(this.#world, this.#world.state, guest);
+        const storages = volumes.map((volid) => volid.split(':')[0]);
         prepareTarget(this.#world, job, node, `--scan ${[...new Set(storages)].join(',')} --last_sync 1 --force`);
+        for (const volid of this.#settings.copiesOf(job)) this.#world.dropVolume(volid, job.target);
+        // Proxmox cleans up its own disks last, so a missing one keeps the job although the copy is gone.
+        for (const volid of volumes) requireDataset(this.#world, node.name, volid);
       } catch (error) {
         node.replication.set(job.id, state);
         this.#startLog(job, guest, state)(`start job removal - mode 'full'`);
         this.#recordFailure(job, node, state, nowInSeconds(this.#world.clock), (error as Error).message);
         return;
-      }
-      for (const volume of [...this.#world.volumes]) {
-        if (volume.vmid === job.guest && volume.node === job.target && volume.content !== 'backup')
-          this.#world.dropVolume(volume.volid, job.target);
       }
     }
     this.#world.state.jobs.delete(job.id);

@@ -46,6 +46,8 @@ export class World {
   cephMap?: string;
   /** Called when a guest was rolled back to a snapshot. */
   readonly onRollback: ((guest: SimulatedGuest, snapshot: string) => void)[] = [];
+  /** Called before a guest's configuration moves to a node without its disks being sent there. */
+  readonly onReassign: ((guest: SimulatedGuest, to: string) => void)[] = [];
   #expectedVotes: number | undefined;
   /** These nodes got their quorum from `pvecm expected`, and no node has come or gone since. */
   #withStaleQuorum: string[] = [];
@@ -172,12 +174,17 @@ export class World {
     const from = this.node(guest.node);
     if (guest.running && from.powered) from.strays.add(guest.vmid);
     haltGuest(guest);
+    for (const listener of this.onReassign) listener(guest, to);
     guest.node = to;
   }
 
   /** Storages that exist on a node, in configuration order. */
   storagesOf(name: string, state: ClusterState = this.state): SimulatedStorage[] {
     return [...state.storages.values()].filter((storage) => !storage.nodes || storage.nodes.includes(name));
+  }
+
+  volumeOn(node: string, volid: string): SimulatedVolume | undefined {
+    return this.volumes.find((volume) => volume.volid === volid && (volume.node ?? node) === node);
   }
 
   volumesOn(node: string, storage: string): SimulatedVolume[] {

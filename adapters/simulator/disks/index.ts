@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DAY } from '../../../src/core/basics/time-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
-import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
+import type { SimulatedGuest, SimulatedReplicationJob, SimulatedVolume } from '../cluster/state.ts';
 import { configuredGuestName, type World } from '../cluster/world.ts';
 import { lastSeedChangeAt, type SeedFacts, type SeedPerson, writeDataSeed, writeSeed } from './seed.ts';
 import { copyTree } from './tree.ts';
@@ -22,11 +22,15 @@ export interface DiskSnapshot {
   folder?: string;
 }
 
+type GuestSnapshot = Pick<DiskSnapshot, 'name' | 'at' | 'by'>;
+
 /** The files of one volume on one node. Until something changes them they are the seed, and written only when looked at. */
 export class SimulatedDisk {
   readonly volume: SimulatedVolume;
   readonly #disks: SimulatedDisks;
   #snapshots: DiskSnapshot[] = [];
+  /** The guest's snapshots when the disk last followed them. It need not have them all. */
+  #followed = new Set<string>();
   #live: string | undefined;
   #changed = false;
 
@@ -51,6 +55,10 @@ export class SimulatedDisk {
 
   snapshot(name: string): DiskSnapshot | undefined {
     return this.#snapshots.find((snapshot) => snapshot.name === name);
+  }
+
+  hasSnapshotOfJob(job: string): boolean {
+    return this.#snapshots.some(({ name }) => name.startsWith(`__replicate_${job}_`));
   }
 
   /** The folder with the current files. Callers must only read it. */
@@ -93,6 +101,20 @@ export class SimulatedDisk {
     this.#snapshots = this.#snapshots.filter((snapshot) => !shouldDrop(snapshot));
   }
 
+  /** Makes and deletes what the guest has made and deleted since the last call. */
+  follow(wanted: readonly GuestSnapshot[]): void {
+    const isNew = ({ name }: GuestSnapshot) => !this.#followed.has(name);
+    const present = wanted.filter((one) => isNew(one) || this.snapshot(one.name));
+    this.drop(({ name, at }) => this.#followed.has(name) && !wanted.some((one) => one.name === name && one.at === at));
+    for (const { name, at, by } of present) if (!this.snapshot(name)) this.add(name, at, by);
+    this.skipTo(wanted);
+  }
+
+  /** What the guest has made and deleted up to now never reaches this disk. */
+  skipTo(current: readonly GuestSnapshot[]): void {
+    this.#followed = new Set(current.map(({ name }) => name));
+  }
+
   /** Rolls the files back to a snapshot, and removes newer replication snapshots. */
   goBack(name: string): void {
     const to = this.snapshot(name);
@@ -119,6 +141,7 @@ export class SimulatedDisk {
     this.#disks.discard(this.#live);
     this.#live = source.#changed ? this.#disks.copied(source.live()) : undefined;
     this.#changed = source.#changed;
+    this.#followed = source.#followed;
     this.drop((mine) => !source.#snapshots.some(({ guid }) => guid === mine.guid));
     this.#snapshots = source.#snapshots.map((snapshot) => {
       const existing = this.#snapshots.find((mine) => mine.guid === snapshot.guid);
@@ -153,6 +176,9 @@ export class SimulatedDisks {
     this.#initialVolumes = new Set(world.volumes);
     world.onRollback.push((guest, name) => {
       for (const disk of this.ofGuest(guest)) disk.goBack(name);
+    });
+    world.onReassign.push((guest, to) => {
+      for (const disk of [...this.ofGuest(guest), ...this.on(to, guest.vmid)]) disk.skipTo(guestSnapshots(guest, disk));
     });
     world.onReplicated.push((job, volid, source, target, at) => this.#replicate(job, volid, source, target, at));
   }
@@ -194,6 +220,11 @@ export class SimulatedDisks {
     return this.#datasets.filter((entry) => entry.node === node);
   }
 
+  copiesOfJob({ id, guest, target }: SimulatedReplicationJob): string[] {
+    const copies = this.on(target, guest).filter((disk) => disk.volume.sent !== undefined || disk.hasSnapshotOfJob(id));
+    return copies.filter(({ volume }) => volume.node === target).map(({ volume }) => volume.volid);
+  }
+
   ofGuest(guest: SimulatedGuest): SimulatedDisk[] {
     return this.on(guest.node, guest.vmid);
   }
@@ -223,6 +254,8 @@ export class SimulatedDisks {
     if (!guest) return;
     const { nodes, volumes } = this.#world;
     const holders = volumes.filter(({ volid }) => volid === disk.volume.volid).map((volume) => volume.node);
+    const isNew = holders.length === 1 && !this.#initialVolumes.has(disk.volume);
+    if (isNew || disk.name.includes('-cloudinit')) return;
     for (const job of this.#world.state.jobs.values()) {
       // HA may have taken the guest away from the node that has its disks and ran its jobs.
       const ranOn = holders.includes(guest.node)
@@ -230,11 +263,11 @@ export class SimulatedDisks {
         : holders.find((name = '') => nodes.get(name)?.replication.get(job.id)?.lastSync);
       const source = ranOn ?? guest.node;
       const state = nodes.get(source)?.replication.get(job.id);
-      if (job.guest !== guest.vmid || !state || state.lastSync === 0 || state.lostBase) continue;
+      if (job.guest !== guest.vmid || !state || state.lastSync === 0 || (state.lostBase && node === source)) continue;
       if (node !== source && node !== job.target) continue;
       disk.add(`__replicate_${job.id}_${state.lastSync}__`, state.lastSync, 'job');
       if (node === guest.node) continue;
-      for (const { name, at, by } of guestSnapshots(guest)) if (at <= state.lastSync) disk.add(name, at, by);
+      disk.follow(guestSnapshots(guest, disk).filter(({ at }) => at <= state.lastSync));
     }
   }
 
@@ -243,18 +276,8 @@ export class SimulatedDisks {
    */
   #syncSnapshots(disk: SimulatedDisk, node: string): void {
     const guest = this.#world.guest(disk.vmid);
-    if (!guest || guest.node !== node || !this.#isConfigured(guest, disk)) return;
-    const wanted = guestSnapshots(guest);
-    disk.drop(
-      (snapshot) =>
-        snapshot.by !== 'job' &&
-        !wanted.some((current) => current.name === snapshot.name && current.at === snapshot.at),
-    );
-    for (const snapshot of wanted) if (!disk.snapshot(snapshot.name)) disk.add(snapshot.name, snapshot.at, snapshot.by);
+    if (guest?.node === node) disk.follow(guestSnapshots(guest, disk));
   }
-
-  #isConfigured = (guest: SimulatedGuest, disk: SimulatedDisk): boolean =>
-    Object.values(guest.config).some((value) => String(value).split(',')[0] === disk.volume.volid);
 
   #replicate(job: string, volid: string, sourceNode: string, targetNode: string, at: number): void {
     const find = (node: string) => this.#world.volumes.find((volume) => volume.volid === volid && volume.node === node);
@@ -388,12 +411,21 @@ const rootVolid = ({ config }: SimulatedGuest) =>
 
 const isDisk = ({ content }: SimulatedVolume): boolean => content === 'rootdir' || content === 'images';
 
-/** Snapshots that are on a guest's disks now. One that is being made or deleted is there already, or still. */
-function guestSnapshots(guest: SimulatedGuest): { name: string; at: number; by: 'api' | 'zfs' }[] {
+/** Snapshots that were made of this disk. One that is being deleted is still there. */
+function guestSnapshots(guest: SimulatedGuest, { volume }: SimulatedDisk): GuestSnapshot[] {
+  const hasDisk = (config: SimulatedGuest['config']) =>
+    Object.entries(config).some(([key, value]) => key !== 'vmstate' && String(value).split(',')[0] === volume.volid);
+  // A test may leave the config of a snapshot empty.
+  const ofProxmox = guest.snapshots.filter(
+    ({ snapstate, config }) =>
+      snapstate !== 'prepare' && hasDisk(Object.keys(config).length > 0 ? config : guest.config),
+  );
   return [
-    ...guest.snapshots
-      .filter((snapshot) => snapshot.snapstate !== 'prepare')
-      .map((snapshot) => ({ name: snapshot.name, at: snapshot.snaptime, by: 'api' as const })),
-    ...(guest.onDisk ?? []).map((snapshot) => ({ name: snapshot.name, at: snapshot.at, by: 'zfs' as const })),
+    ...(volume.volid.includes('-cloudinit') ? [] : ofProxmox).map(({ name, snaptime }) => ({
+      name,
+      at: snaptime,
+      by: 'api' as const,
+    })),
+    ...(hasDisk(guest.config) ? (guest.onDisk ?? []) : []).map(({ name, at }) => ({ name, at, by: 'zfs' as const })),
   ].sort((a, b) => a.at - b.at);
 }

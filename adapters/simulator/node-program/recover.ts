@@ -1,4 +1,7 @@
+import { MIB } from '../../../src/core/basics/byte-units.ts';
+import { VOLUME_KEY } from '../../../src/core/pve/guest-config.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
+import { cloudInitDriveOf } from '../cluster/cloud-init-drive.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import { fault, refuse } from './answer.ts';
 import type { ProgramCall, ProgramVerbs } from './call.ts';
@@ -24,10 +27,16 @@ const REPORTED_SETTING =
 
 function guestLost(args: VerbArgs<'guest.lost'>, call: ProgramCall) {
   const { node, world } = call.program;
-  const { config, lock } = requireGuest(call, args.from, args);
+  const { config, lock, snapshots } = requireGuest(call, args.from, args);
   const rawLines = String(config['lxc'] ?? '').match(/^lxc\.(mount\.entry|idmap|include)\b.*/gm) ?? [];
   const settings = { ...config, lock, ...Object.fromEntries(rawLines.map((line, index) => [`lxc${index}`, line])) };
   const reported = Object.entries(settings).filter(([key, value]) => value !== undefined && REPORTED_SETTING.test(key));
+  const finished = snapshots
+    .filter(({ snapstate }) => !snapstate)
+    .map(({ name, config }) => {
+      const disks = Object.entries(config).filter(([key]) => key === 'vmstate' || VOLUME_KEY.test(key));
+      return { name, disks: Object.fromEntries(disks) };
+    });
   return {
     vmid: args.vmid,
     from: args.from,
@@ -35,6 +44,7 @@ function guestLost(args: VerbArgs<'guest.lost'>, call: ProgramCall) {
     quorate: world.quorate(node),
     member: world.reaches(node, args.from),
     config: Object.fromEntries(reported.map(([key, value]) => [key, String(value)])),
+    ...(finished.length > 0 && { snapshots: finished }),
   };
 }
 
@@ -91,7 +101,34 @@ function placeProbe(call: ProgramCall, args: GuestArgs, wanted: string, before: 
   return { state: 'unknown', evidence: `${vmid} belongs neither to ${wanted} nor to ${before}` };
 }
 
+const oldDrive = ({ vmid, storage }: VerbArgs<'vm.cloudinit.remove'>, { program }: ProgramCall) =>
+  program.world.volumeOn(program.node, `${storage}:vm-${vmid}-cloudinit`);
+
+function removeOldDrive(args: VerbArgs<'vm.cloudinit.remove'>, call: ProgramCall) {
+  const { node, world } = call.program;
+  const { vmid, storage } = args;
+  if (world.state.storages.get(storage)?.type !== 'zfspool')
+    refuse('forbidden', `${storage} is no local ZFS storage of this node`);
+  const [drive, vm] = [oldDrive(args, call), world.guest(vmid)];
+  if (!drive) return { vmid, changed: false, evidence: 'it is not on this node' };
+  if (drive.size !== 4 * MIB) refuse('forbidden', 'it does not have the size of a cloud-init drive');
+  if (!vm || vm.node === node || cloudInitDriveOf(vm) !== drive.volid)
+    refuse('forbidden', 'no VM of another node has it');
+  if (vm.lock) refuse('conflict', `the VM is locked (${vm.lock})`);
+  call.beginChange();
+  world.dropVolume(drive.volid, node);
+  call.program.happened('vm.cloudinit.remove', vmid);
+  return { vmid, changed: true, evidence: 'it was deleted' };
+}
+
 export const recoverVerbs = {
+  'vm.cloudinit.remove': {
+    run: removeOldDrive,
+    probe: (args, call) =>
+      oldDrive(args, call)
+        ? { state: 'absent', evidence: 'it is still there' }
+        : { state: 'already', evidence: 'it is not on this node' },
+  },
   'guest.lost': { run: guestLost },
   'guest.adopt': {
     run: (args, call) => moveGuest(call, args, args.from, call.program.node, (guest) => mustBeLost(call, guest)),

@@ -223,6 +223,18 @@ export const GUEST_VERBS = {
       { ...guestOf(call), kind: 'destroy', does: ['deletes'], countsAs: [destructive('vm.destroy')] },
     ],
   }),
+  'vm.cloudinit.remove': defineChangingVerb({
+    since: '1.17',
+    subject: 'delete the old cloud-init drive',
+    rights: ['vmids'],
+    args: { vmid, storage: arg.text },
+    ...withEvidence,
+    probe: repeatable,
+    undo: { none: 'Proxmox generates the drive from the config of its VM' },
+    seconds: 2 * MINUTE,
+    // No data is lost, and the move that follows is judged by itself.
+    changes: (call) => [{ ...guestOf(call), kind: 'other', does: [], countsAs: [] }],
+  }),
   'guest.lost': defineReadingVerb({
     since: '1.2',
     subject: 'the settings of the guest',
@@ -236,6 +248,8 @@ export const GUEST_VERBS = {
         member: z.boolean(),
         /** Its disks, network, devices, sizes, lock and names, as they are written. Older programs report fewer keys. */
         config: z.record(text(100), text(2000)),
+        /** It is missing for a guest without snapshots, and from a program before 1.17.0. */
+        snapshots: orAbsent(list(z.object({ name, disks: z.record(text(100), text(2000)) }))),
       }),
   }),
   'guest.adopt': defineChangingVerb({

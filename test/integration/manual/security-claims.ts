@@ -284,6 +284,11 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     test: 'whatever its description says',
   },
   {
+    claim: '`vm.cloudinit.remove` deletes only a ZFS volume of 4 MiB named `vm-VMID-cloudinit`',
+    file: 'test/adapters/ssh/agent/guests/cloud-init.slow.test.ts',
+    test: 'a disk that only has the name',
+  },
+  {
     claim: '`vm.discard` destroys a VM in `vmids` only while it is locked by a dead create or clone task',
     file: 'test/adapters/ssh/agent/guests/discard.slow.test.ts',
     test: 'removed outside vmids',

@@ -8,7 +8,7 @@ const recorder = readFileSync(new URL('record.pl', import.meta.url), 'utf8');
 /** Asks the installed program as root, and writes the call down as test/fixtures/recordings/node/calls/NAME.json. */
 export async function record(name: string, verb: string, args: object, mode = 'run'): Promise<Answer> {
   const request = { verb, mode, args };
-  const configs = 'vmid' in args && verb.startsWith('guest.') ? `/etc/pve/nodes/*/*/${Number(args.vmid)}.conf` : '';
+  const configs = 'vmid' in args && /^(guest|vm)\./.test(verb) ? `/etc/pve/nodes/*/*/${Number(args.vmid)}.conf` : '';
   const printed = await machine.sh(`perl -T /dev/fd/3 ${configs} 3<<'END_OF_RECORDER' <<'END_OF_REQUEST'
 ${recorder}END_OF_RECORDER
 ${JSON.stringify({ v: 1, id: 'run-1', ...request })}

@@ -150,6 +150,7 @@ const FIELDS: Record<string, string> = {
   'ct.features': 'vmid nesting keyctl',
   'ct.quota': 'vmid disk mib',
   'ct.unlock': 'vmid marker upid',
+  'vm.cloudinit.remove': 'vmid storage',
   'vm.discard': 'vmid marker storage',
   'ct.detach': 'vmid marker',
   'ct.mount': 'vmid marker name sha256 protect',

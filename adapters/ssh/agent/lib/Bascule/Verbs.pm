@@ -20,6 +20,7 @@ use Bascule::Files::Undo ();
 use Bascule::Files::Versions ();
 use Bascule::Files::VmFiles ();
 use Bascule::Files::VmRestore ();
+use Bascule::Guests::CloudInit ();
 use Bascule::Guests::Detach ();
 use Bascule::Guests::Discard ();
 use Bascule::Guests::Features ();

@@ -15,7 +15,7 @@ use Bascule::Guests::Unlock qw(carries_marker holds_only_lock read_pve_file task
 use Bascule::Registry qw(%VERB);
 use Bascule::Settings qw($NODE $NODES $TASKS $VM_PIDS);
 
-our @EXPORT_OK = qw($BOT_USER recent_tasks task_log);
+our @EXPORT_OK = qw($BOT_USER must_be_unused recent_tasks task_log);
 
 # Tasks of the bot are those of a token of the user that `bascule setup pve` makes.
 our $BOT_USER = 'bascule@pve';
@@ -98,13 +98,13 @@ sub disks_with_number {
 
 # A disk keeps its number when root gives it to another guest, and Proxmox deletes it without asking who uses it.
 sub must_be_unused {
-    my ($vmid, @disks) = @_;
+    my ($what, $vmid, @disks) = @_;
     for my $path (glob "$NODES/*/qemu-server/*.conf $NODES/*/lxc/*.conf") {
         my ($other) = $path =~ m{/([0-9]+)[.]conf\z}x or next;
         next if $other == $vmid;
         my $text = read_pve_file($path);
         my ($used) = grep { $text =~ /[\s=,]\Q$_\E(?:,|$)/mx } @disks or next;
-        fault('forbidden', "VM $vmid was not removed", "$used has its number, and guest $other uses it", "check it on the node: qm config $vmid");
+        fault('forbidden', $what, "$used has its number, and guest $other uses it", "check it on the node: qm config $vmid");
     }
     return;
 }
@@ -145,7 +145,7 @@ sub vm_discard {
     }
     my %named = map { (split /,/x, $_)[0] // '' => 1 } values %{ $config->{now} };
     my @disks = disks_with_number($args);
-    must_be_unused($vmid, @disks);
+    must_be_unused("VM $vmid was not removed", $vmid, @disks);
     # The lock stays until the end, so that nobody starts the VM or takes its number meanwhile.
     discard_with($vmid, 'pvesh', 'delete', "/nodes/$NODE/storage/$args->{storage}/content/$_") for grep { !$named{$_} } @disks;
     discard_with($vmid, 'qm', 'set', $vmid, qw(--skiplock 1 --protection 0)) if $config->{now}{protection};

@@ -75,15 +75,30 @@ sub raw_node_dependencies {
     return map { ("lxc$_" => one_line($ties[$_] =~ s/\bpass\w*=[^,\s]*//grx)) } grep { $_ < 64 } 0 .. $#ties;
 }
 
+# Lists the finished snapshots of a config, each with its disks and its saved memory.
+sub snapshot_disks_in {
+    my ($path) = @_;
+    my @snapshots;
+    for my $section (split /^(?=\[)/mx, read_pve_file($path)) {
+        my ($name) = $section =~ /\A\[([A-Za-z][\w-]{0,39})\]/ax or next;
+        next if $section !~ /^snaptime:/mx || $section =~ /^snapstate:/mx;
+        my %disks = $section =~ /^(rootfs|vmstate|(?:mp|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}):[ ]*(.*)$/gmx;
+        push @snapshots, { name => $name, disks => { map { $_ => one_line($disks{$_}) } keys %disks } };
+    }
+    return @snapshots;
+}
+
 sub guest_lost {
     my ($args) = @_;
     my ($vmid, $from) = @{$args}{qw(vmid from)};
     my $members = membership();
     my $path = config_of($from, $args->{type}, $vmid);
     my $now = settings_in($path, $vmid);
+    my @snapshots = snapshot_disks_in($path);
     return {
         vmid => $vmid, from => $from, here => $members->{here}, quorate => flag($members->{quorate}), member => flag(is_member($members, $from)),
         config => { raw_node_dependencies($path), map { $_ => one_line($now->{$_}) } grep { $_ =~ $TOLD } keys %{$now} },
+        @snapshots ? (snapshots => \@snapshots) : (),
     };
 }
 
