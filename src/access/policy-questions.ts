@@ -12,6 +12,7 @@ import {
 } from '../core/people/policy.ts';
 import type { Plan } from '../core/plans/plan.ts';
 import type { RequestRecord, Vote } from '../core/plans/request.ts';
+import { isSilencing } from '../core/site/init-steps.ts';
 
 /** Who asks, where and when. Every question to the policies starts from this. */
 export interface PolicyScene {
@@ -20,13 +21,23 @@ export interface PolicyScene {
   readonly now: number;
   readonly zone: string;
   readonly readonly: boolean;
+  /** Nobody has switched read-only mode on in chat. That of the config does not hold for silences. */
+  readonly maySilence?: boolean;
 }
+
+/** Returns the scene in which a request for this action, and each decision on it, is judged. */
+export const sceneForAction = (scene: PolicyScene, action: string): PolicyScene =>
+  scene.maySilence && isSilencing(action) ? { ...scene, readonly: false } : scene;
+
+/** For a decision, this is the action of its request. */
+export const requestedAction = ({ action, resource }: Pick<PolicyQuestion, 'action' | 'resource'>): string =>
+  resource.type === 'Request' ? resource.action : action;
 
 /** A list asks one question for each guest with the same scene, so what they share is worked out once. */
 const READ_CONTEXTS = new WeakMap<PolicyScene, Pick<PolicyQuestion, 'person' | 'context'>>();
 
 /** Returns the circumstances of a scene before anybody has approved or confirmed anything. */
-export function initialCircumstances(scene: PolicyScene, risk: string): PolicyCircumstances {
+function initialCircumstances(scene: PolicyScene, risk: string): PolicyCircumstances {
   const local = DateTime.fromMillis(scene.now, { zone: scene.zone });
   return {
     platform: scene.place.platform,
@@ -48,7 +59,7 @@ export function policyQuestion(
   resource: PolicyResource,
   more?: Partial<PolicyCircumstances>,
 ): PolicyQuestion {
-  const { person, context } = readingContext(scene);
+  const { person, context } = readingContext(sceneForAction(scene, requestedAction({ action, resource })));
   if (risk === 'read' && !more) return { person, action, resource, context };
   return { person, action, resource, context: { ...context, risk, ...more } };
 }

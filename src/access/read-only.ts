@@ -3,11 +3,13 @@ import type { Config } from '../config/schema.ts';
 import type { Clock } from '../core/clock.ts';
 import type { DescribedReadOnlyHold, ReadOnlyHold } from '../core/commands/command.ts';
 import { fail } from '../core/failure.ts';
-import type { PolicyJudge, PolicyResource, PolicyVerdict } from '../core/people/policy.ts';
+import type { PolicyJudge, PolicyQuestion, PolicyVerdict } from '../core/people/policy.ts';
+import { isSilencing } from '../core/site/init-steps.ts';
 import type { NewAuditEntry, Store } from '../core/store/store.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { formatDateAndTime } from '../core/text/format.ts';
 import { inQuotes } from '../core/text/parts.ts';
+import { requestedAction } from './policy-questions.ts';
 
 export interface ReadOnlyModeParts {
   readonly config: Pick<Config, 'clusters' | 'readonly'>;
@@ -59,10 +61,15 @@ export class ReadOnlyMode {
 
   /**
    * Says why a cluster is read-only, or undefined if it may be changed. The config comes first, then a command for every
-   * cluster, then one for this cluster. What somebody has switched on does not count if `isIgnored` holds for them.
+   * cluster, then one for this cluster. What somebody has switched on does not count if `isIgnored` holds for them,
+   * and the config does not count for the `action` of a silence.
    */
-  holdOn(cluster: string | undefined, isIgnored?: (by: string) => boolean): DescribedReadOnlyHold | undefined {
-    const holds = this.holds.filter(({ by }) => by === undefined || !isIgnored?.(by));
+  holdOn(
+    cluster: string | undefined,
+    isIgnored?: (by: string) => boolean,
+    action = '',
+  ): DescribedReadOnlyHold | undefined {
+    const holds = this.holds.filter(({ by }) => (by === undefined ? !isSilencing(action) : !isIgnored?.(by)));
     return holds.find((hold) => hold.cluster === undefined || hold.cluster === cluster);
   }
 
@@ -139,9 +146,10 @@ export class ReadOnlyMode {
 
 /** Wraps a judge so that each refusal for read-only mode says who switched it on, why and until when. */
 export function withReadOnlyReason(judge: PolicyJudge, readOnly: ReadOnlyMode): PolicyJudge {
-  const withReason = (verdict: PolicyVerdict, resource: PolicyResource): PolicyVerdict => {
+  const withReason = (verdict: PolicyVerdict, asked: Pick<PolicyQuestion, 'action' | 'resource'>): PolicyVerdict => {
     if (verdict.answer !== 'denied' || !verdict.policies.includes(READ_ONLY_POLICY)) return verdict;
-    const hold = readOnly.holdOn('cluster' in resource ? resource.cluster : undefined);
+    const cluster = 'cluster' in asked.resource ? asked.resource.cluster : undefined;
+    const hold = readOnly.holdOn(cluster, undefined, requestedAction(asked));
     return hold ? { ...verdict, why: `${verdict.why} ${hold.says}` } : verdict;
   };
   return {
@@ -154,10 +162,10 @@ export function withReadOnlyReason(judge: PolicyJudge, readOnly: ReadOnlyMode): 
     ignoresResource: (action) => judge.ignoresResource(action),
     asksProtection: (action) => judge.asksProtection(action),
     riskOf: (action) => judge.riskOf(action),
-    decide: (question) => withReason(judge.decide(question), question.resource),
+    decide: (question) => withReason(judge.decide(question), question),
     decideAll(asked, aspects) {
       const { verdict, refused } = judge.decideAll(asked, aspects);
-      return { verdict: withReason(verdict, aspects[0].resource), refused };
+      return { verdict: withReason(verdict, aspects[0]), refused };
     },
   };
 }

@@ -17,7 +17,7 @@ export interface ClusterSetup extends SiteFacts {
   readonly tokenId?: string;
 }
 
-type Needs = Pick<Command, 'name' | 'risk' | 'needsSsh' | 'privileges'>;
+type Needs = Pick<Command, 'name' | 'action' | 'risk' | 'needsSsh' | 'privileges'>;
 
 /** The one answer to "will this command work here?". What depends on a guest or an option is left to the plan. */
 export function findSetupObstacle(command: Needs, setup: ClusterSetup): SetupObstacle | undefined {

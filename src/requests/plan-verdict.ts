@@ -5,6 +5,7 @@ import {
   type PolicyScene,
   policyQuestion,
   readingContext,
+  sceneForAction,
   tallyVotes,
 } from '../access/policy-questions.ts';
 import { atLeastOne, type CommandActions, singleRequestsOf } from '../access/single-requests.ts';
@@ -55,7 +56,7 @@ export function judgePlan(request: JudgedRequest, votes: readonly Vote[], judgin
   }));
   const aspects = atLeastOne(singles.flatMap((single) => single.aspects));
   const decide = (counted: readonly Vote[]): PolicyVerdict => {
-    const asked = readingContext(scene);
+    const asked = readingContext(sceneForAction(scene, request.action));
     const tally = tallyVotes(counted, requester, request.fingerprint);
     const context = {
       ...asked.context,
@@ -105,7 +106,7 @@ export function judgeDecision(
 ): PolicyVerdict {
   const { at, cluster } = request.plan;
   if (at && action === 'break-glass') return NO_EMERGENCY;
-  const { person, context } = readingContext(scene);
+  const { person, context } = readingContext(sceneForAction(scene, request.action));
   const aspects = singleRequestsOf(request, commands).flatMap((single) =>
     decisionAspects(action, single, ownActionOf(single, judge)),
   );

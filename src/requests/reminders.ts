@@ -67,7 +67,7 @@ export class Reminders {
     const { config, people, planning, messages } = this.#parts;
     if (await this.#parts.isUnchecked?.(request.id)) return false;
     // Nobody could answer while the cluster is read-only.
-    if (planning.isReadOnly(request.cluster, personLosingAccess(request))) return false;
+    if (planning.isReadOnly(request.cluster, personLosingAccess(request), request.action)) return false;
     const { person, doubt } = await people.identify(request.actor);
     if (doubt) return false;
     const { needs } = planning.judge(request, request.votes, person, request.place);

@@ -144,6 +144,7 @@ function secondFactorUses(config: Config): {
     now: systemClock.now(),
     zone: 'UTC',
     readonly: config.readonly || Object.values(config.clusters).every(({ readonly }) => readonly),
+    maySilence: true,
   });
   const adminRoles = ['admin', 'operator', 'viewer'];
   const decisions = commandsForPolicies(config).map(({ name, action, risk }) => ({

@@ -2,7 +2,7 @@ import { DateTime } from 'luxon';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import { planAspects } from '../../access/plan-aspects.ts';
-import { initialCircumstances, policyQuestion } from '../../access/policy-questions.ts';
+import { policyQuestion } from '../../access/policy-questions.ts';
 import { EFFECT_NAMES } from '../../core/changes/change-effects.ts';
 import { configuredServices, type Platform } from '../../core/chat/platforms.ts';
 import { fail } from '../../core/failure.ts';
@@ -144,9 +144,9 @@ function judgeCase(testCase: Case, file: string, parts: PolicyTestContext): Poli
     now: now.toMillis(),
     zone: entry.zone,
     readonly: config.readonly || entry.readonly || testCase.given.includes('readonly'),
+    maySilence: !testCase.given.includes('readonly'),
   };
   const asked = policyQuestion(scene, action, risk, resourceOf(testCase, cluster, commands), {
-    ...initialCircumstances(scene, risk),
     riskCodes: testCase.risks,
     effects: testCase.effects,
     sizes: testCase.sizes,

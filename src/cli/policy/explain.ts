@@ -85,7 +85,7 @@ export function policyExplanationLines({
   const sizes = sizesOf(imagined);
   const platform: Platform = configuredServices(config)[0] ?? 'web';
   const place = { platform, channel: imagined.channel ?? '' } as const;
-  const scene = { place, now, zone: entry.zone, readonly: config.readonly || entry.readonly };
+  const scene = { place, now, zone: entry.zone, readonly: config.readonly || entry.readonly, maySilence: true };
   const rows = askersOf(config, roles, imagined.person).map((asker) => {
     const verdict = verdictForCommand(judge, found, { ...scene, person: { ...asker, accounts: {} } }, guest, sizes);
     return `  ${asker.name}: ${describeVerdict(verdict, asker.name)}`;

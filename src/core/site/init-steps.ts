@@ -4,19 +4,23 @@ import type { RiskLevel } from '../commands/risk-level.ts';
 /** A step of `bascule init` beyond the first, after which the bot only watches. */
 export type SetupStep = 'changes' | 'ssh';
 
-/** Two fields of a command. Its own type cannot be named here, since that file needs this one. */
+/** Some fields of a command. Its own type cannot be named here, since that file needs this one. */
 interface CommandNeeds {
+  readonly action: string;
   readonly risk: RiskLevel;
   readonly needsSsh?: true | object;
 }
+
+/** Silences are kept in the bot's own store, so a bot that only watches can set and end them. */
+export const isSilencing = (action: string): boolean => action === 'alert.silence' || action === 'alert.unsilence';
 
 /**
  * The steps that a command needs before it can work at all, in the order in which they are taken. The list is empty for
  * a command that works in every set-up. With SSH some of those show or do more, such as `node drain` with HA guests.
  */
-export function initStepsFor({ risk, needsSsh }: CommandNeeds): readonly SetupStep[] {
+export function initStepsFor({ action, risk, needsSsh }: CommandNeeds): readonly SetupStep[] {
   const steps: SetupStep[] = [];
-  if (risk !== 'read' && risk !== 'control') steps.push('changes');
+  if (risk !== 'read' && risk !== 'control' && !isSilencing(action)) steps.push('changes');
   if (needsSsh) steps.push('ssh');
   return steps;
 }
