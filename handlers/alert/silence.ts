@@ -1,5 +1,5 @@
 import { isAboutLostQuorum } from '../../src/core/alerts/accepted.ts';
-import { wasAcceptedBefore } from '../../src/core/alerts/exception-choice.ts';
+import { replaces, wasAcceptedBefore } from '../../src/core/alerts/exception-choice.ts';
 import { endsWithItsProblem } from '../../src/core/alerts/exception-record.ts';
 import { ALWAYS_POSTED, describeCoverage, UNTIL_IT_ENDS } from '../../src/core/alerts/exception-text.ts';
 import { allowsAbsentNode } from '../../src/core/alerts/exceptions.ts';
@@ -85,6 +85,11 @@ export const alertSilence = defineCommand({
         note: 'This closes the alert and resolves its page. If it happens again, you get a new alert.',
       };
     const alert = await readAlert(offered['id'] ?? '');
+    if (alert?.state === 'resolved') {
+      const note =
+        'This problem has ended. If it happens regularly, it is not posted when it comes back, unless it is worse or lasts much longer.';
+      return { ...form, note, values: { regular: 'yes' } };
+    }
     const promise =
       'This problem is no longer posted until it ends. If it gets worse, you are notified. If it comes back, you get a new alert, unless you say that it happens regularly.';
     if (!alert || !(await wasAcceptedBefore(alert, kept, now))) return { ...form, note: promise };
@@ -118,17 +123,19 @@ async function plan(wanted: SilenceOptions, context: PlanContext<SilenceIntent>)
   const stored = await readSilenceRecords(kept, id);
   const active = stored.filter(({ silence: { until } }) => until === undefined || until > clock.now());
   const acceptedAt = (key: string) => active.find((record) => record.key === key)?.silence.accepted ?? [];
-  const allAccepted = (key: string, { accepted = [] }: Scope) => [
-    ...new Map([...acceptedAt(key), ...accepted].map((state) => [silenceId(state), state])).values(),
+  const staying = (key: string, { accepted = [] }: Scope) =>
+    acceptedAt(key).filter((earlier) => !accepted.some((state) => replaces(state, earlier)));
+  // The new states come first, so that planning the request again gives the same order.
+  const allAccepted = (key: string, scope: Scope) => [
+    ...new Map([...(scope.accepted ?? []), ...staying(key, scope)].map((state) => [silenceId(state), state])).values(),
   ];
-  // A held alert differs from its stored state by its id alone, unless the person now says that it happens regularly.
-  const isDeclaredSo = (key: string, { accepted = [] }: Scope) =>
-    acceptedAt(key).some(({ declared }) => declared === 'regular' || declared === accepted[0]?.declared);
-  const addsSomething = records.some(
-    ({ key, scope }) =>
-      scope.closes ||
-      (allAccepted(key, scope).length > acceptedAt(key).length && !(cover.isHeld && isDeclaredSo(key, scope))),
-  );
+  const isReplacing = records.some(({ key, scope }) => staying(key, scope).length < acceptedAt(key).length);
+  // A held alert differs from its stored state by its id alone.
+  const addsSomething =
+    wanted.regular ||
+    records.some(
+      ({ key, scope }) => scope.closes || (allAccepted(key, scope).length > acceptedAt(key).length && !cover.isHeld),
+    );
   if (active[0] && !addsSomething)
     fail('conflict', {
       what: NOT_SILENCED,
@@ -159,6 +166,9 @@ async function plan(wanted: SilenceOptions, context: PlanContext<SilenceIntent>)
     ...coverageFacts(cover, seconds !== undefined),
     ...(await pausedChecks(cover, context)),
     ...cover.facts,
+    ...(isReplacing
+      ? [{ label: 'Replaces', value: `what silence ${id} has accepted of this problem`, stands: 'in-summary' } as const]
+      : []),
   ];
   return {
     target: { kind: 'cluster', id: reader.name, name: reader.name },

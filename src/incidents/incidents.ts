@@ -9,6 +9,7 @@ import {
 } from '../core/alerts/incident.ts';
 import { guestsWithProblem } from '../core/alerts/members.ts';
 import type { News, Severity } from '../core/alerts/news.ts';
+import { withAbsences } from '../core/alerts/problems.ts';
 import { readStoredNews } from '../core/alerts/stored-news.ts';
 import { DAY, toMs, toSeconds } from '../core/basics/time-units.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
@@ -118,7 +119,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const { changed, newsById, notes } = await runGivingWay(groupNewsInSteps(known, news, at));
 
     const { exceptions } = await this.#readExceptions(cluster, changed.length > 0 ? [...open, ...changed] : [], at);
-    for await (const grouped of eachInSlices(changed)) {
+    const away = await readAbsences(this.#parts, cluster);
+    for await (const grouped of eachInSlices(changed.map((alert) => withAbsences(alert, away)))) {
       const before = known.find(({ id }) => id === grouped.id);
       const incident = !before || (before.heldFor && grouped.state === 'open') ? withRepeats(grouped, ofDay) : grouped;
       const { change, muted = [] } = before ? judgeNews(before, incident, at) : {};
@@ -183,7 +185,11 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const { exceptions, downtimes } = await this.#readExceptions(cluster, open, at);
     const due = [...overdueRebootNews(cluster, open, downtimes, at), ...newsOfClosings(open, exceptions, this.#parts)];
     const others = open.filter(({ key }) => !due.some(({ incident }) => incident === key));
-    for await (const incident of eachInSlices(others)) {
+    const away = others.length > 0 ? await readAbsences(this.#parts, cluster) : [];
+    for await (const stored of eachInSlices(others)) {
+      // The alert may be older than this release, or have reached the leader before the state of its nodes.
+      const incident = withAbsences(stored, away);
+      if (incident !== stored) await this.#saver.save(incident);
       if (this.isStale(incident)) continue;
       await this.#runIsolated(incident.id, () => this.#tickIncident(incident, exceptions, at));
     }
@@ -330,10 +336,6 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   exceptions(cluster: string) {
     return readExceptions(this.#parts, cluster);
-  }
-
-  absences(cluster: string) {
-    return readAbsences(this.#parts, cluster);
   }
 
   systems(cluster: string) {

@@ -32,13 +32,13 @@ export function visibleIncident(incident: Incident, sight: GuestVisibility): Inc
   const first = news.find(({ phase }) => phase === 'opens' || phase === 'goes-on');
   if (!first) return undefined;
 
-  const { held, snoozed } = incident;
+  const { held, snoozed, absences } = incident;
   // Escalations, mutes and thread lines name every member, and only messages to channels need them.
   const { escalations: _, advising: __, muted: ___, ...withoutEscalations } = incident;
   const trimmed: Incident = {
     ...withoutEscalations,
     ...worstKindAndSeverity(news, first),
-    ...redactHiddenGuestsInJson({ held, snoozed }, sight),
+    ...redactHiddenGuestsInJson({ held, snoozed, absences }, sight),
     key: first.incident,
     returned: incident.returned?.filter((key) => news.some((item) => item.incident === key)),
     news,

@@ -49,16 +49,16 @@ export async function coverNamedSubject(wanted: SilenceOptions, context: PlanCon
   if (wanted.kind !== undefined) scope = { ...scope, kind: wanted.kind as NewsKind };
 
   const id = silenceId({ cluster, ...scope, seconds: wanted.until ?? wanted.for ?? null });
-  const absences = await monitored?.alerts.absences?.(cluster);
-  const accepted = acceptedStates(scope, open, 'typed', { allNodes: seen?.nodes.map(({ name }) => name), absences });
+  const allNodes = seen?.nodes.map(({ name }) => name);
+  const accepted = acceptedStates(scope, open, 'typed', allNodes);
   if (
     scope.node &&
     wanted.for === undefined &&
     allowsAbsentNode(scope) &&
     !accepted.some((one) => 'isOrderly' in one)
   ) {
-    const running = seen?.guests.filter(({ node, status }) => node === scope.node && status === 'running');
-    accepted.push(shutdownOf(scope.node, absences?.find(({ node }) => node === scope.node)?.guests ?? running ?? []));
+    const running = seen?.guests.filter(({ node, wasRunning }) => node === scope.node && wasRunning);
+    accepted.push(shutdownOf(scope.node, running ?? []));
   }
   // The id of a replication job begins with the vmid of its guest.
   const vmids = [scope.vmid ?? Number(/^(\d+)-\d+$/.exec(scope.job ?? '')?.[1])].filter(Number.isInteger);

@@ -1,12 +1,19 @@
 import { isAboutPastEvent } from '../../../src/core/alerts/closing.ts';
-import { acceptedStates, subjectOfAlert } from '../../../src/core/alerts/exception-choice.ts';
-import type { Exception } from '../../../src/core/alerts/exception-record.ts';
-import { type Incident, withoutAges } from '../../../src/core/alerts/incident.ts';
+import { acceptedStates, replaces, subjectOfAlert } from '../../../src/core/alerts/exception-choice.ts';
+import type { AcceptedState } from '../../../src/core/alerts/exception-record.ts';
+import { whyNoHabit } from '../../../src/core/alerts/expected-offer.ts';
+import {
+  describeSilence,
+  type Incident,
+  readActiveSilences,
+  readSilenceRecords,
+  withoutAges,
+} from '../../../src/core/alerts/incident.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
 import { problemsOfAlert } from '../../../src/core/alerts/problems.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { clusterFacts, clustersWithRight } from './all-clusters.ts';
 import { type Cover, NOT_SILENCED, type Scope, type SilenceOptions } from './cover.ts';
 import { silenceId } from './id.ts';
@@ -30,11 +37,15 @@ export async function coverAlert(alertId: string, wanted: SilenceOptions, contex
         next: cardText`ask somebody who sees all of it; or silence your own guest: ${commandText('alert silence', { vmid: '…' })}`,
       });
     const allNodes = (await monitored.lastSeen(alert.cluster))?.nodes.map(({ name }) => name) ?? [];
-    const absences = await monitored.alerts.absences?.(alert.cluster);
-    const scopes = scopesOf(alert, wanted.regular ? 'regular' : 'once', { allNodes, absences });
+    if (alert.state !== 'open' && whyNoHabit(alert)) continue;
+    const scopes = scopesOf(alert, wanted.regular ? 'regular' : 'once', allNodes);
     found.push(...scopes.map((scope) => ({ cluster: alert.cluster, scope })));
   }
-  if (found.length === 0) refuse(`Alert ${named.id} has already ended`, 'nothing to do');
+  if (found.length === 0)
+    refuse(
+      `Alert ${named.id} has already ended, and ${whyNoHabit(named) ?? 'left nothing to accept'}`,
+      'if it happens again, use the new alert',
+    );
   if (!wanted.regular && alerts.every(({ state }) => state !== 'open'))
     refuse(`Alert ${named.id} has already ended`, 'nothing to do. If it happens regularly, add regular:yes');
   if (wanted.regular && found.every(({ scope }) => scope.closes))
@@ -46,12 +57,16 @@ export async function coverAlert(alertId: string, wanted: SilenceOptions, contex
     );
 
   const subjects = found.map(({ cluster, scope: { accepted: _, ...subject } }) => ({ cluster, ...subject }));
-  const id = silenceId({ subjects, seconds: wanted.until ?? wanted.for ?? null });
+  const replaced = await findReplaced(found, context);
+  const id = replaced ?? silenceId({ subjects, seconds: wanted.until ?? wanted.for ?? null });
   const clustersOf = (some: readonly Incident[]) => [...new Set(some.map(({ cluster }) => cluster))];
   const leftOut = clustersOf(onCard).filter((name) => denied.includes(name));
+  // The card of an alert that has ended names the recovery, and not the problem.
+  const [ended] = named.state === 'open' ? [] : membersOf(withoutAges(named));
+  const { title } = ended ?? (await monitored.alerts.card(withoutAges(named)));
   return {
     id,
-    what: `“${(await monitored.alerts.card(withoutAges(named))).title}”`,
+    what: `“${cardTextAsString(title)}”`,
     records: found.map((record, index) => ({ ...record, key: index === 0 ? id : `${id}/${index}` })),
     isHeld: alerts.every(({ heldFor }) => heldFor === 'silenced'),
     facts: clustersOf(onCard).length > 1 ? clusterFacts(clustersOf(alerts), leftOut) : [],
@@ -61,6 +76,19 @@ export async function coverAlert(alertId: string, wanted: SilenceOptions, contex
       ),
     ),
   };
+}
+
+/** Finds the id of an earlier declaration of the same habit, which may have another end. */
+async function findReplaced(found: readonly { cluster: string; scope: Scope }[], { kept, clock }: PlanContext) {
+  const [only, ...others] = found;
+  if (!only || others.length > 0) return undefined;
+  const isReplaced = (old: AcceptedState) =>
+    old.declared === 'regular' && only.scope.accepted?.some((state) => replaces(state, old));
+  for (const { id, accepted = [], ...subject } of await readActiveSilences(kept, only.cluster, clock.now())) {
+    const isSame = describeSilence(subject) === describeSilence(only.scope) && accepted.length > 0;
+    if (isSame && accepted.every(isReplaced) && (await readSilenceRecords(kept, id)).length === 1) return id;
+  }
+  return undefined;
 }
 
 const isPast = (news: News): boolean => isAboutPastEvent({ news: [news] });
@@ -76,20 +104,16 @@ export const pastEventsOf = (alert: Incident): string[] =>
     .map(({ incident, startedAt, at }) => `${incident}@${startedAt ?? at ?? 0}`);
 
 /** Each member gets its own subject, since a habit does not bring the same ones together every time. */
-function scopesOf(
-  alert: Incident,
-  declared: 'once' | 'regular',
-  nodes: Pick<Exception, 'allNodes' | 'absences'>,
-): Scope[] {
+function scopesOf(alert: Incident, declared: 'once' | 'regular', allNodes: readonly string[]): Scope[] {
   const members = membersOf(alert);
   const subjects = keysOf(members.filter((news) => !isPast(news))).map((key) =>
-    subjectOfAlert({ news: alert.news.filter(({ incident }) => incident === key) }, nodes.allNodes ?? []),
+    subjectOfAlert({ news: alert.news.filter(({ incident }) => incident === key) }, allNodes),
   );
   const lasting = [...new Map(subjects.filter(({ alerts }) => !alerts).map((one) => [silenceId(one), one])).values()];
   const keys = subjects.flatMap(({ alerts = [] }) => alerts);
   if (keys.length > 0) lasting.push({ alerts: keys });
   const scopes = lasting.map(
-    (subject): Scope => ({ ...subject, accepted: acceptedStates(subject, [alert], declared, nodes) }),
+    (subject): Scope => ({ ...subject, accepted: acceptedStates(subject, [alert], declared, allNodes) }),
   );
   const past = keysOf(members.filter(isPast));
   return past.length > 0 && alert.state === 'open' ? [...scopes, { alerts: past, closes: alert.id }] : scopes;

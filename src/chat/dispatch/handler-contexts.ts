@@ -121,8 +121,6 @@ export class HandlerContexts {
         const visible = exceptions.filter(({ source }) => source !== 'config' || !sight.isLimited);
         return redactHiddenGuestsInJson(visible, sight);
       },
-      absences: async (cluster) =>
-        redactHiddenGuestsInJson(await incidents.absences(cluster), await viewer.sight(cluster)),
       async systems(cluster) {
         const sight = await viewer.sight(cluster);
         const orders = await incidents.orders(cluster);
@@ -267,7 +265,7 @@ export class HandlerContexts {
   async runnableCommands(person: Person, place: ChatPlace, cluster: string | undefined): Promise<readonly Command[]> {
     const { planning, registry } = this.#parts;
     const scene = planning.scene(person, place, cluster ?? '');
-    const key = JSON.stringify([readingContext(scene), cluster]);
+    const key = JSON.stringify([readingContext(scene), scene.maySilence, cluster]);
     const cached = this.#menus.get(key);
     if (cached) return cached;
     const allowed = (slice: readonly Command[]) => slice.filter((command) => this.#mayRun(command, scene, cluster));

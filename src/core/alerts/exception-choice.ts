@@ -1,10 +1,11 @@
 import { DAY, toMs } from '../basics/time-units.ts';
 import type { KeptRecords } from '../store/kept-records.ts';
-import { type Exception, isSpent } from './exception-record.ts';
+import { isOngoing, isSpent } from './exception-record.ts';
 import { type AcceptedState, allowsAbsentNode, type ExceptionSubject, isAbout } from './exceptions.ts';
 import { type Incident, readActiveSilences } from './incident.ts';
 import { isKind, kindWithAliases } from './news-kinds.ts';
 import { type JudgedAlert, type Problem, problemsOfAlert, stateOf } from './problems.ts';
+import { hasGuests } from './seen-states.ts';
 
 /** This file chooses the exception that fits an alert. */
 
@@ -39,15 +40,15 @@ const concerns = (subject: ExceptionSubject, problem: Problem): boolean =>
   (problem.isAbsence === true && allowsAbsentNode(subject) && problem.needs.includes(subject.node)) ||
   (problem.swappedOutOf !== undefined && problem.swappedOutOf === subject.storage);
 
-/** Returns how bad the subject is now, by the open alerts of its cluster. */
+/** Returns how bad the subject is by these alerts, or was before they ended. */
 export function acceptedStates(
   subject: ExceptionSubject,
-  open: readonly JudgedAlert[],
+  alerts: readonly JudgedAlert[],
   declared: AcceptedState['declared'] = 'typed',
-  { allNodes = [], absences }: Pick<Exception, 'allNodes' | 'absences'> = {},
+  allNodes: readonly string[] = [],
 ): AcceptedState[] {
-  return open.flatMap((alert) => {
-    const problems = problemsOfAlert(alert, allNodes, absences).filter((problem) => concerns(subject, problem));
+  return alerts.flatMap((alert) => {
+    const problems = problemsOfAlert(alert, allNodes).filter((problem) => concerns(subject, problem));
     return [...Map.groupBy(problems, ({ news }) => news)].flatMap(([news, ofNews]) => {
       if (!news || !ofNews[0]) return [];
       const { cause, alwaysTold } = ofNews[0];
@@ -63,6 +64,15 @@ export function acceptedStates(
       };
     });
   });
+}
+
+/** A new declaration of a habit replaces the earlier one. A line drop and a shutdown are two habits, with one key. */
+export function replaces(next: AcceptedState, earlier: AcceptedState): boolean {
+  if (next.declared !== 'regular' || next.key !== earlier.key || next.cause !== earlier.cause) return false;
+  if (isOngoing(earlier) && earlier.alert !== next.alert) return false;
+  if (next.isOrderly !== undefined) return next.isOrderly === (earlier.isOrderly ?? next.isOrderly);
+  const hasParts = earlier.parts.every((part) => next.parts.includes(part));
+  return next.kind === earlier.kind && hasParts && hasGuests(next, earlier.guests);
 }
 
 /** What comes back within this time may be a monthly habit. */

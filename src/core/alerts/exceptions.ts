@@ -3,8 +3,9 @@ import type { AcceptedState, Exception, ExceptionSubject, Expectation } from './
 import { hasTrait, isKind, KINDS, kindWithAliases, type NewsKind } from './news-kinds.ts';
 import type { Outcome } from './outcome.ts';
 import { isKeyOf, type JudgedAlert, type Problem, problemOfOutcome, problemsOfAlert } from './problems.ts';
+import { type Seen, whatWasSeen } from './seen-states.ts';
 import { exceeds } from './severity.ts';
-import { isWorse, type Reach, statesSeen, wasOpenWhenSet, wasToldBefore } from './worse.ts';
+import { isWorse, type Reach, wasToldBefore } from './worse.ts';
 
 export type { AcceptedState, Exception, ExceptionSubject, Expectation };
 
@@ -57,15 +58,15 @@ function judge(exception: Exception, problem: Problem): Verdict | undefined {
   if (effects)
     return effects.map((effect) => judge({ source, reason: '', nodeBackFor: 0, ...effect }, problem)).find(Boolean);
 
-  // 1. Some things are always told.
-  if (mustBeTold(exception, problem)) return undefined;
-
   const reach = reachOf(exception, problem);
   if (!reach) return undefined;
-  if (!SOURCES[source].isByPerson) return SOURCES[source].allowsTick ? 'accepted' : 'put-off';
+  const seen = SOURCES[source].isByPerson && whatWasSeen(reach.by, problem, reach.follows);
+
+  // 1. Some things are always told.
+  if (mustBeTold(exception, problem, seen)) return undefined;
+  if (!seen) return SOURCES[source].allowsTick ? 'accepted' : 'put-off';
 
   // 2. A silence accepts what the person saw, and nothing worse. 3. The button's ends with its problem.
-  const seen = statesSeen(reach, problem);
   const isWindow = isMaintenanceWindow(reach.by, problem, seen);
   if (!isWindow && isWorse(reach, problem, seen)) return undefined;
 
@@ -74,23 +75,20 @@ function judge(exception: Exception, problem: Problem): Verdict | undefined {
 }
 
 /** A node's kinds do not count as typed, since a failover is told in the alert of its node. */
-function mustBeTold(exception: Exception, problem: Problem): boolean {
+function mustBeTold(exception: Exception, problem: Problem, seen: Seen | undefined): boolean {
   if (problem.alwaysTold.length === 0) return false;
-  if (!SOURCES[exception.source].isByPerson) return true;
+  if (!seen) return true;
   const isTyped = exception.kind === problem.kind && KINDS[problem.kind].topic !== 'node';
   // A node that HA is about to reset is no past event that somebody could have taken note of.
-  return !isTyped && (problem.kind === 'quorum-lost' || !wasToldBefore(exception, problem));
+  return !isTyped && (problem.kind === 'quorum-lost' || !wasToldBefore(seen, problem));
 }
 
 /** It was typed with an end, and before this problem began. */
-function isMaintenanceWindow(exception: Exception, problem: Problem, seen: readonly AcceptedState[]): boolean {
-  const { until, accepted, alerts } = exception;
-  const isTyped = !alerts && (accepted?.some(({ declared }) => declared === 'typed') ?? true);
-  const hasLostItsState = !accepted && !problem.isAbsence && wasOpenWhenSet(exception, problem);
+function isMaintenanceWindow(exception: Exception, problem: Problem, { states, isTyped }: Seen): boolean {
   // Whoever takes some hours to give a full storage new disks expects it to go away.
   const isWorkedOn = isForHours(exception) && problem.kind === 'storage-offline';
-  const isUnseen = seen.every(({ kind }) => isWorkedOn && kind === 'storage-full');
-  return isTyped && until !== undefined && isUnseen && !hasLostItsState;
+  const isUnseen = states.every(({ kind }) => isWorkedOn && kind === 'storage-full');
+  return isTyped && exception.until !== undefined && isUnseen;
 }
 
 const isForHours = ({ since, until }: Exception) => until !== undefined && until - (since ?? until) <= toMs(DAY);

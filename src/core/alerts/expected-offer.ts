@@ -1,20 +1,29 @@
 import type { CommandOffer } from '../chat/card.ts';
 import { isAboutPastEvent } from './closing.ts';
 import type { Incident } from './incident.ts';
+import { type Problem, problemsOfAlert } from './problems.ts';
 
 export const EXPECTED_LABEL = 'This is expected…';
 
 /** The button with which a person accepts an alert, if there is anything to accept. A past event has no end to ask for. */
 export function expectedOffers(alert: Incident, label = EXPECTED_LABEL): readonly CommandOffer[] {
   const { id, state, heldFor, kind } = alert;
-  if (state !== 'open' || heldFor === 'silenced' || kind === 'test') return [];
+  if (heldFor === 'silenced' || kind === 'test' || (state !== 'open' && whyNoHabit(alert))) return [];
+  const isClosing = state === 'open' && isAboutPastEvent(alert);
   return [
-    {
-      label,
-      command: 'alert silence',
-      options: { id, reason: '', ...(!isAboutPastEvent(alert) && { for: '', regular: '' }) },
-    },
+    { label, command: 'alert silence', options: { id, reason: '', ...(!isClosing && { for: '', regular: '' }) } },
   ];
+}
+
+/** Says why an alert that has ended cannot be declared regular. The words continue “It has ended, and”. */
+export function whyNoHabit(alert: Incident): string | undefined {
+  const problems = problemsOfAlert(alert, []);
+  if (problems.every(({ news }) => news && isAboutPastEvent({ news: [news] }))) return 'was about a single event';
+  if (alert.kind === 'failover-cleanup' || problems.some(({ alwaysTold }) => alwaysTold.length > 0))
+    return 'was about something that is always posted';
+  const isUnexplained = ({ key, isAbsence, isRefusal, absence }: Problem) =>
+    (isAbsence || (key === 'blind' && !isRefusal)) && !absence?.isOrderly;
+  return !alert.absences && problems.some(isUnexplained) ? 'did not record whether a node was shut down' : undefined;
 }
 
 /** An answer may belong to no cluster, so its buttons name theirs. */

@@ -33,6 +33,8 @@ export interface Incident {
   readonly resolvedAt?: number;
   /** The oldest comes first. When the list gets too long, its middle is dropped. */
   readonly news: readonly News[];
+  /** How the nodes that it misses went away. Monitoring forgets that when they return, and a habit is declared later. */
+  readonly absences?: readonly Absence[];
   readonly acknowledged?: { readonly by: string; readonly at: number };
   readonly snoozed?: { readonly by: string; readonly at: number; readonly until: number; readonly reason: string };
   /** An alert that is held back is listed, but not posted yet. `held` words the reason for people. */
@@ -217,8 +219,6 @@ export interface AlertReader {
   silences(cluster: string): Promise<readonly Silence[]>;
   /** The exceptions that are in force now, from all sources. */
   exceptions(cluster: string): Promise<readonly Exception[]>;
-  /** The nodes that are away now, as far as monitoring knows. */
-  absences?(cluster: string): Promise<readonly Absence[]>;
   /** Whether guests run and their copies are current. What monitoring has not checked is unknown, never left out. */
   outcomes(cluster: string): Promise<readonly ShownOutcome[]>;
   /** Whether monitoring checks the VM through its guest agent. That holds also while it is stopped or silent. */

@@ -44,7 +44,8 @@ export function incidentOffers(
     const movesHome = moveHomeOffers(incident, scene.now, scene.nodeOfGuest).filter(
       (offer) => !lost.some(({ command }) => command === offer.command) && (!judge || judge(offer) === 'stands'),
     );
-    return withProminentNextStep([...lost, ...movesHome, ...outageLogOffers(incident)].filter(isAvailable));
+    const afterwards = [...outageLogOffers(incident), ...expectedOffers(incident)];
+    return withProminentNextStep([...lost, ...movesHome, ...afterwards].filter(isAvailable));
   }
 
   const { id, acknowledged, snoozed } = incident;

@@ -115,7 +115,8 @@ export class IncidentMessages {
     await this.#correctThread(incident, scene);
     if (incident.state !== 'resolved') return;
 
-    if (incidentOffers(incident, scene, this.#parts.known).some(({ command }) => command !== 'node log')) {
+    const offers = incidentOffers(incident, scene, this.#parts.known);
+    if (offers.some(({ command }) => command !== 'node log' && command !== 'alert silence')) {
       this.#resolvedWithWorkLeft.add(incident.id);
     } else {
       this.#resolvedWithWorkLeft.delete(incident.id);

@@ -115,9 +115,9 @@ const gone = (isOrderly: boolean, ...vmids: number[]): Absence[] => [
 /** Presses the button on an alert. With `lasted`, its problem has ended since. */
 function press(said: Said[], declared: AcceptedState['declared'], more: Partial<Exception> & { lasted?: number } = {}) {
   const { lasted, ...scene } = { allNodes: ['b'], ...more };
-  const alert = { ...alertOf(...said), id: 'first' };
+  const alert = { ...alertOf(...said), id: 'first', absences: more.absences };
   const subject = subjectOfAlert(alert, scene.allNodes);
-  const accepted = acceptedStates(subject, [alert], declared, scene).map((state) => ({ ...state, lasted }));
+  const accepted = acceptedStates(subject, [alert], declared, scene.allNodes).map((state) => ({ ...state, lasted }));
   return silence({ ...subject, ...scene, accepted });
 }
 const isHeld = (exception: Exception, ...said: Said[]) => applyExceptions([exception], alertOf(...said)) !== undefined;
