@@ -46,7 +46,7 @@ export async function planBackToDisks(
   { target }: RecoveryRequest,
   context: PlanContext,
 ): Promise<PlanBody<RecoverIntent> | undefined> {
-  const { everything, reader, zone } = context;
+  const { everything, reader } = context;
   const { node: on, type, vmid } = listed;
   const nodes = await everything.nodes();
   if (!nodes.some(({ name, online }) => name === on && online) || !(await readHaService(context, listed)))
@@ -109,7 +109,7 @@ export async function planBackToDisks(
     },
     guards,
     observations: [{ label: `Disks on ${to}`, value: describeAge(chosen, mayBeNewer, context), stands: 'in-summary' }],
-    risks: [...lostChangesDangers({ ...chosen, taken: copy }, from, zone), ...newerDataDangers(mayBeNewer)],
+    risks: [...lostChangesDangers({ ...chosen, taken: copy }, from, context), ...newerDataDangers(mayBeNewer)],
     steps: thenCheckOldCopies(steps, mayBeNewer, [vmid]),
     locks: [...new Set([guestLock(reader.name, vmid), ...held.locks])],
   };

@@ -1,3 +1,4 @@
+import type { GuestLocation } from '../../src/core/cluster/guest-lookup.ts';
 import type { HaSetup } from '../../src/core/ha/ha.ts';
 import { haSwitchLine } from '../../src/core/operations/ha.ts';
 import type { GuestType } from '../../src/core/plans/plan.ts';
@@ -52,6 +53,15 @@ export function linesToStart({ vmid, type, from, to, jobs }: ManualRecovery): re
     `mv ${guestConfigFolder(from, type)}/${vmid}.conf ${guestConfigFolder(to, type)}/`,
     `${guestToolOf(type)} start ${vmid}`,
   ];
+}
+
+/**
+ * Turns the lines of these disks into notes, and leaves the snapshots alone. `qm set --delete` needs the guest's node, and
+ * keeps a missing disk as an unused one, which replication would still try to send (qemu-server 9.2, source).
+ */
+export function lineToSetDisksAside({ node, type, vmid }: GuestLocation, keys: readonly string[]): string {
+  const edits = keys.map((key) => `1,/^\\[/s/^${key}:/#${key}:/`);
+  return `sed -i '${edits.join(';')}' ${guestConfigFolder(node, type)}/${vmid}.conf`;
 }
 
 /**

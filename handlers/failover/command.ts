@@ -1,4 +1,3 @@
-import { nextStep } from '../../src/core/alerts/advice.ts';
 import type { Card, CardText } from '../../src/core/chat/card.ts';
 import type { GuestType } from '../../src/core/cluster/cluster.ts';
 import {
@@ -14,13 +13,15 @@ import type { Danger } from '../../src/core/plans/dangers.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { GUEST_NOUN, GUEST_WORD } from '../../src/core/pve/type-words.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
+import { quoted } from '../../src/core/text/parts.ts';
 import { sayOnce } from '../../src/core/text/say-once.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { recoverByHand } from '../operations/by-hand/guests.ts';
 import { ctOption, optional, seenOption, targetOption, vmOption } from '../options/index.ts';
 import { planBackToDisks } from './back-to-disks.ts';
 import { previewHolds, resultWithOldCopies } from './keep-cards.ts';
+import { adviceAfterGivingBack, failedStartCard, repairLines, unlockAdvice } from './not-started.ts';
 import { planRecovery, type RecoverIntent } from './plan.ts';
 
 /**
@@ -34,6 +35,8 @@ type RecoverOptions = {
   readonly target: CommandOption<string | undefined>;
 };
 
+const NO_PROOF = 'A failed ping is no proof';
+
 export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, RecoverIntent> {
   const noun = GUEST_NOUN[type];
   const [vmid, example] = type === 'lxc' ? [ctOption, '104'] : [vmOption, '200'];
@@ -43,7 +46,7 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
     examples: [`${noun} recover ${example} ${seenOption.example ?? ''}`, `${noun} recover ${example}`],
     options: {
       vmid,
-      seen: optional(seenOption, 'What you saw that proves that its node is off. Needed unless HA has fenced the node'),
+      seen: optional(seenOption, `How you saw that its node is off, unless HA has fenced it. ${NO_PROOF}`),
       target: optional({ ...targetOption, summary: 'Node to start it on; default: the one with the newest copy' }),
     },
     positional: ['vmid'],
@@ -64,30 +67,41 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
     preview,
     result: (plan, run) => result(type, plan, run),
     resultOfSeveral,
+    failedResult: failedStartCard,
+    progress: adviceAfterGivingBack,
   });
 }
 
 function preview(plan: Plan<RecoverIntent>): PlanPreview {
-  const { from, to, lock, noDisksOn, replication: jobs, holds = [] } = plan.intent;
+  const { from, to, lock, noDisksOn, obstacles, proof, replication: jobs, holds = [] } = plan.intent;
   const lines: string[] = [];
   const dangers: Danger[] = [];
   if (noDisksOn) lines.push(`HA has put the guest on ${noDisksOn} without its disks. Only its configuration is moved.`);
   else
     dangers.push({
       code: 'destroys-data',
-      says: `${from} must be switched off. If it still runs, the guest will run twice and damage its data.`,
+      says: `${from} must be switched off. ${NO_PROOF}: if it still runs, guests run twice and damage their data.`,
     });
   if (lock !== null) {
     lines.push(
       `The guest will not be started: a backup had locked it when ${from} failed, and it has to be unlocked on ${to} first.`,
     );
   }
-  if (jobs.length > 0) {
-    const says = `Replication stays disabled until somebody enables it, since it would overwrite the newer data on ${from}.`;
-    dangers.push({ code: 'caution', says });
+  if (lock !== null || obstacles) {
+    const kept = jobs.length > 0 ? ` Its newer data on ${from} is kept.` : '';
+    const condition = lock === null ? 'If its start fails' : 'Until somebody starts it';
+    lines.push(`${condition}, the guest stays stopped on ${to}, also when ${from} returns.${kept}`);
   }
+  const paused = `Replication stays disabled until somebody enables it, since it would overwrite the newer data on ${from}.`;
   const ofHa = previewHolds(holds);
-  return previewCard(plan, [...lines, ...ofHa.lines], { dangers: [...dangers, ...ofHa.dangers] });
+  const age = plan.observations.find(({ label }) => label === `Disks on ${to}`);
+  const card = previewCard(plan, [...lines, ...ofHa.lines], {
+    summary: noDisksOn ? undefined : cardText`Why ${from} is off: ${quoted(proof)}`,
+    dangers: [...dangers, ...ofHa.dangers],
+    facts: plan.observations.filter((fact) => fact !== age && fact.value !== proof),
+    details: jobs.length > 0 ? [paused] : [],
+  });
+  return { ...card, row: age && `${plan.target.id} ${plan.target.name} on ${to}: ${age.value}` };
 }
 
 function resultLines({ intent: { replication: jobs }, observations, risks }: Plan<RecoverIntent>): CardText[] {
@@ -100,7 +114,10 @@ function resultLines({ intent: { replication: jobs }, observations, risks }: Pla
 function resultOfSeveral(done: readonly { readonly plan: Plan<RecoverIntent>; readonly run: RunRecord }[]): Card {
   const texts = done.flatMap(({ plan }) => resultLines(plan).map((says) => ({ guest: plan.target, says })));
   const locked = done.filter(({ plan }) => plan.intent.lock !== null).map(({ plan }) => plan);
-  const lines = [...sayOnce(texts, done.length), ...locked.map(unlockAdvice)];
+  const lines = [
+    ...sayOnce(texts, done.length),
+    ...locked.flatMap((plan) => [unlockAdvice(plan), ...repairLines(plan)]),
+  ];
   const run = joinOldCopies(done.filter(({ plan }) => checksOldCopies(plan)).map((one) => one.run));
   const jobs = done.flatMap(({ plan }) => plan.intent.replication);
   const holds = done.flatMap(({ plan }) => plan.intent.holds ?? []);
@@ -108,16 +125,11 @@ function resultOfSeveral(done: readonly { readonly plan: Plan<RecoverIntent>; re
   return resultWithOldCopies('', run, { lines, jobs, holds, hasTriedAll: true });
 }
 
-function unlockAdvice({ command, target }: Plan): CardText {
-  const typed = (verb: string) => commandText(command.replace('recover', verb), { vmid: target.id });
-  return nextStep({ id: 'unlock', says: cardText`${typed('unlock')}, then ${typed('start')}`, needs: [] });
-}
-
 function result(type: GuestType, plan: Plan<RecoverIntent>, run: RunRecord): Card {
   const { to, lock, replication: jobs, holds = [] } = plan.intent;
   const { id, name } = plan.target;
   const label = `${GUEST_NOUN[type].toUpperCase()} ${id} ${name}`.trim();
-  const lines = resultLines(plan);
+  const lines = [...resultLines(plan), ...(lock === null ? [] : repairLines(plan))];
   const cardWith = (title: string, next?: CardText) =>
     checksOldCopies(plan)
       ? resultWithOldCopies(title, run, { lines, jobs, holds, hasTriedAll: true, next })

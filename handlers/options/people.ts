@@ -1,7 +1,7 @@
 import { DAY, MINUTE } from '../../src/core/basics/time-units.ts';
 import type { CommandOption } from '../../src/core/commands/command.ts';
 import { meansNoEnd } from '../../src/core/text/read-duration.ts';
-import { defineOption, durationReader, patternReader, quoteTyped } from './define.ts';
+import { defineOption, durationReader, patternReader } from './define.ts';
 
 /** These options name people and requests, and say why and for how long. */
 
@@ -61,26 +61,14 @@ export const requestIdOption = defineOption<string>({
   read: patternReader(/^[A-Za-z0-9][A-Za-z0-9_.:-]{0,79}$/, 'a request id'),
 });
 
-const SEEN_EXAMPLE = 'the provider panel says it is powered off';
-
-/** Words that were copied from a card or the manual do not say what somebody saw. */
-export const isSeenExample = (text: string): boolean => plainWords(text) === plainWords(SEEN_EXAMPLE);
-const plainWords = (text: string): string =>
-  text
-    .toLowerCase()
-    .replaceAll(/[^\p{L}\p{N}]+/gu, ' ')
-    .trim();
-
-/** The audit keeps a person's own words, since a bare yes would say nothing to somebody who reads it later. */
+/** Its example is a gap, since words that were copied do not say what somebody saw. */
 export const seenOption = defineOption<string>({
   summary: 'What you saw that proves that its node is off: power, remote management, provider panel',
-  example: `seen:"${SEEN_EXAMPLE}"`,
+  example: 'seen:"…"',
   takes: 'line',
   read: (text) => {
     if (text.length > 200) return { problem: `seen has ${text.length} characters, 200 are allowed` };
-    const words = plainWords(text);
-    if (words.length >= 10 && words.includes(' ')) return { value: text };
-    return { problem: `${quoteTyped(text)} does not say what you saw, and where` };
+    return { value: text };
   },
 });
 

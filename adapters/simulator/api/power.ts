@@ -60,6 +60,7 @@ function recordPowerChange(
 function checkDisks(world: World, guest: SimulatedGuest): void {
   for (const [key, value] of Object.entries(guest.config)) {
     if (!/^(rootfs|mp\d+|scsi\d+|virtio\d+)$/.test(key) || String(value).startsWith('/')) continue;
+    if (String(value).includes('media=cdrom')) continue;
     const volid = volidIn(value);
     const exists = world.volumes.some(
       (each) => each.volid === volid && (each.node === undefined || each.node === guest.node),

@@ -32,9 +32,13 @@ export function assertGuestCanStart(world: World, guest: SimulatedGuest, node: s
   // Every node is an x86-64, which cannot execute the init of such a container.
   if (guest.config.arch === 'arm64') throw new Error(`startup for container '${guest.vmid}' failed`);
   const scriptKeys = isLiveMigration ? /^hookscript$/ : /^(hookscript|cicustom)$/;
+  const exists = (volid: string) =>
+    world.volumes.some((volume) => volume.volid === volid && (volume.node ?? node) === node);
+  for (const [, line] of settingsMatching(guest, /^(ide|sata|scsi)\d+$/)) {
+    const [image] = /[\w.-]+:iso\/[^,]+/.exec(line) ?? [];
+    if (image && !exists(image)) throw new Error(`volume '${image}' does not exist`);
+  }
   for (const [, line] of settingsMatching(guest, scriptKeys)) {
-    const exists = (volid: string) =>
-      world.volumes.some((volume) => volume.volid === volid && (volume.node ?? node) === node);
     const missing = line.match(/[\w.-]+:snippets\/[^,]+/g)?.find((volid) => !exists(volid));
     if (missing) throw new Error(`script '${missing}' does not exist`);
   }
@@ -46,8 +50,8 @@ export function assertGuestCanStart(world: World, guest: SimulatedGuest, node: s
   for (const [, card] of settingsMatching(guest, /^net\d+$/)) {
     const bridge = /(?:^|,)bridge=([^,]+)/.exec(card)?.[1];
     const vnet = world.state.vnets.get(bridge ?? '');
-    const exists = vnet ? (vnet.nodes?.includes(node) ?? true) : bridges.some(({ iface }) => iface === bridge);
-    if (bridge !== undefined && !exists) throw new Error(`bridge '${bridge}' does not exist`);
+    const isThere = vnet ? (vnet.nodes?.includes(node) ?? true) : bridges.some(({ iface }) => iface === bridge);
+    if (bridge !== undefined && !isThere) throw new Error(`bridge '${bridge}' does not exist`);
     if (!/(?:^|,)tag=/.test(card) || /(?:^|,)link_down=1/.test(card)) continue;
     if (vnet && !vnet.vlanAware) throw new Error(`vm vlans are not allowed on vnet ${vnet.id}`);
     // For a tag on a bridge that is not VLAN aware, Proxmox makes a second bridge on the same ports.

@@ -1,7 +1,7 @@
 import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
-import { guestsOfChanges } from './guests.ts';
+import { guestsNotRecovered } from './guests.ts';
 
 export const setsCoresOrMemory = ({ values }: ChangeOf<'configure'>): boolean =>
   ['cores', 'sockets', 'memory'].some((key) => key in values);
@@ -16,7 +16,7 @@ export function resizedGuests(
   changes: readonly ChangeOf<'configure'>[],
   context: CheckContext,
 ): readonly ResizedGuest[] {
-  return guestsOfChanges(changes, context).map((guest) => {
+  return guestsNotRecovered(changes, context).map((guest) => {
     const ofGuest = changes.filter(({ vmid }) => vmid === guest.vmid);
     return { guest, values: Object.fromEntries(ofGuest.flatMap(({ values }) => Object.entries(values))) };
   });

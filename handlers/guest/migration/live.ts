@@ -1,7 +1,8 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
-import { isMemoryEncryption, localDeviceObstacle } from '../placement/hardware.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { findHaService } from '../ha-and-tags.ts';
+import { isMemoryEncryption } from '../placement/hardware.ts';
 import { dangerVerdict, NO_OBJECTION, obstacleVerdict, type PlacementVerdict } from '../placement/verdict.ts';
 import type { MigrationFacts } from './facts.ts';
 
@@ -13,11 +14,30 @@ export const migratesLive = ({ type, status }: GuestDetail): boolean => type ===
 const shutDownFirst = ({ vmid }: GuestDetail): CardText =>
   cardText`shut it down first: ${commandText('vm shutdown', { vmid })}`;
 
-export function checkVmDevices(guest: GuestDetail, { objections }: MigrationFacts): readonly PlacementVerdict[] {
-  const { type, node, devices = [] } = guest;
+/** Nothing tells which node has the device, and after a recovery it is the target. No token may use `--force`, nor does HA. */
+function localDeviceObstacle(key: string, guest: GuestDetail, target: string, isManaged: boolean): PlacementVerdict {
+  const { node, vmid } = guest;
+  const lines = [`qm migrate ${vmid} ${target} --force 1`];
+  if (migratesLive(guest)) lines.unshift(`qm shutdown ${vmid}`);
+  const first = isManaged ? 'take the VM out of HA, and ' : '';
+  return obstacleVerdict(
+    `device:${key}`,
+    `${key} is a passed-through device, so only root can move the VM, and only while it is off`,
+    cardText`if ${target} has the device, ${first}type on ${node}: ${asCode(lines.join(' && '))} (this overwrites any lost changes on ${target}), then start the VM`,
+  );
+}
+
+export function checkVmDevices(
+  guest: GuestDetail,
+  target: string,
+  { objections, services }: MigrationFacts,
+): readonly PlacementVerdict[] {
+  const { type, devices = [] } = guest;
   if (type === 'lxc') return [];
   const localDevices = devices.filter((device) => device.mapping === undefined && !isMemoryEncryption(device));
-  const localObstacles = localDevices.map((device) => localDeviceObstacle(device, node));
+  const localObstacles = localDevices.map(({ key }) =>
+    localDeviceObstacle(key, guest, target, findHaService(guest, services) !== undefined),
+  );
   if (!migratesLive(guest)) return localObstacles;
   // Only Proxmox knows the rare mapped device that can move with a running VM.
   const blocking = devices.map(({ key }) => key).filter((key) => !objections?.alive.includes(key));

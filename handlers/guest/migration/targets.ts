@@ -74,7 +74,7 @@ export function judgeMigrationTarget(node: Node, guest: GuestDetail, facts: Migr
     ha,
     ha.against.length > 0 ? NO_OBJECTION : checkNotEmptied(name, facts),
     disks,
-    ...checkVmDevices(guest, facts),
+    ...checkVmDevices(guest, name, facts),
     checkProcessor(guest, name, facts),
     checkStartThere(guest, node, facts),
     ...reportedObstacles(name, facts),

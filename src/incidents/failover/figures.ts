@@ -90,9 +90,14 @@ export function replicaLines(moves: readonly FailoverNews[], zone: string): read
 }
 
 /** An example is `104 mongodb was started on ovh1 from its copy of 13:37:45 CET: lost up to 3 min 46 s of changes.` */
-export function describeRecovery(guest: GuestName & { to: string; dataLoss?: DataLoss }, zone: string): CardText {
+export function describeRecovery(
+  guest: GuestName & { to: string; dataLoss?: DataLoss; upAt?: number },
+  zone: string,
+): CardText {
   const { dataLoss, to } = guest;
   let text = `${vmidAndName(guest)} was started on ${to}`;
+  if (guest.upAt === undefined)
+    text = `${vmidAndName(guest)} was moved to ${to}, but not seen running${dataLoss ? '. If it starts there' : ''}`;
   if (dataLoss?.lastSync !== undefined)
     text += ` from its copy of ${clockWithZone(dataLoss.lastSync, zone, dataLoss.lastAlive)}`;
   if (dataLoss?.orNewer) text += ' or newer';

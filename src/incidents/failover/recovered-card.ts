@@ -36,12 +36,15 @@ export function recoveredGuestsCard(
   const node =
     incident.news.find((news) => news.node !== undefined)?.node ?? nodeOfAlertKey(incident.key) ?? incident.key;
   const isOpen = incident.state === 'open';
+  const { started = [], down = [] } = Object.groupBy(guests, ({ upAt }) => (upAt === undefined ? 'down' : 'started'));
   const locations = (name: (some: readonly GuestName[]) => string) =>
-    [...Map.groupBy(guests, ({ to }) => to)].map(([to, some]) => `${name(some)} on ${to}`).join(', ');
+    [...Map.groupBy(started, ({ to }) => to)].map(([to, some]) => `${name(some)} on ${to}`).join(', ');
 
   const lines: CardText[] = isOpen ? [...unmanagedLines(incident, node)] : [];
-  if (guests.length > MAX_GUEST_LINES) lines.push(`Started elsewhere: ${locations(listVmidsAndNames)}.`);
-  else lines.push(...guests.map((guest) => describeRecovery(guest, zone)));
+  if (down.length > MAX_GUEST_LINES) lines.push(`Moved, but not seen running: ${listVmidsAndNames(down)}.`);
+  else lines.push(...down.map((guest) => describeRecovery(guest, zone)));
+  if (started.length > MAX_GUEST_LINES) lines.push(`Started elsewhere: ${locations(listVmidsAndNames)}.`);
+  else lines.push(...started.map((guest) => describeRecovery(guest, zone)));
   if (!isOpen && !wasNodeRemoved(incident)) {
     const pronoun = guests.length === 1 ? 'it' : 'them';
     lines.push(`${node} does not start ${pronoun} again.`);
@@ -49,7 +52,10 @@ export function recoveredGuestsCard(
   const { lines: lostChanges, details } = describeLostChanges(incident, zone, orders);
   lines.push(...lostChanges);
 
-  if (isOpen) return { title: `${NODE_UNREACHABLE}: ${node}, started elsewhere: ${locations(nameOrCount)}`, lines };
+  let title = `${NODE_UNREACHABLE}: ${node}`;
+  if (down.length > 0) title += `, ${nameOrCount(down)} not started yet`;
+  if (started.length > 0) title += `, started elsewhere: ${locations(nameOrCount)}`;
+  if (isOpen) return { title, lines };
   return { title: resolvedTitle(incident, node), lines, details };
 }
 

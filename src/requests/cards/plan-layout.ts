@@ -24,6 +24,7 @@ interface Surroundings {
 export interface PlanContent extends Record<'summary' | 'lines' | 'details', readonly CardText[]> {
   readonly dangers: readonly Danger[];
   readonly hasReason: boolean;
+  readonly row?: string;
 }
 
 /** `isAlone` says that nobody but the requester decides on the plan. */
@@ -49,6 +50,7 @@ export function contentOfPlan(request: RequestRecord, preview: PlanPreview, isAl
   const deciding = otherFacts.filter((fact) => fact.stands === 'in-summary' || isReason(fact));
   return {
     summary: summary === undefined ? [] : [summary],
+    row: preview.row,
     dangers,
     lines: [
       ...lines.filter(isNoDanger),
@@ -75,6 +77,7 @@ export function layOutPlan(
     lines: [
       ...content.summary,
       ...dangers.flatMap(dangerLines),
+      ...(content.row ? [content.row] : []),
       ...content.lines,
       ...rivals,
       ...(reason === '' || content.hasReason ? [] : [cardText`Reason: ${quoted(reason)}`]),

@@ -9,6 +9,8 @@ import { inPieces, type PlanContent } from '../cards/plan-layout.ts';
 
 /** So many guests get a line each. */
 const MOST_ROWS = 8;
+/** The rows that a command words itself say more than titles, so more of them are shown. */
+const MOST_OWN_ROWS = 20;
 /** If dangers and names together are longer, a chat may cut the list. It then has only numbers, and Details the names. */
 const ROOM_FOR_NAMES = 2800;
 
@@ -44,12 +46,18 @@ export function joinContents(
   if (members.length > MOST_ROWS) order = [areNamesLong ? numberGuests(guests) : names, ...titles];
   const goesOn = triesEveryGuest(joint) || isJointRecovery({ plan: joint });
   const onFailure = goesOn ? 'If one fails, the rest still follow.' : 'A failure stops the rest.';
+  const heading = members.length > 1 ? [`One after the other, in this order. ${onFailure}`] : [];
+  const rows = members.flatMap(({ row }) => row ?? []);
+  const hasRows = rows.length === members.length;
+  const showsRows = hasRows && rows.length <= MOST_OWN_ROWS;
+  if (showsRows) order = rows;
   // The title names a guest that is the only one left.
-  order = members.length > 1 ? [`One after the other, in this order. ${onFailure}`, ...order] : [];
-  const lines = [...order, ...ofSet.lines, ...once(({ summary, lines }) => [...summary, ...lines])];
+  else order = members.length > 1 ? [...heading, ...order] : [];
+  const lines = [...order, ...ofSet.lines, ...once(({ summary, lines }) => (hasRows ? lines : [...summary, ...lines]))];
   const details = [...(areNamesLong ? [names] : []), ...ofSet.details, ...once((member) => member.details)];
+  details.push(...(showsRows ? heading : rows));
   return {
-    summary: [],
+    summary: hasRows ? once(({ summary }) => summary) : [],
     hasReason: members.some(({ hasReason }) => hasReason),
     dangers: [...ofSet.dangers, ...dangers],
     lines: lines.flatMap(inPieces),

@@ -12,6 +12,7 @@ import { asCode, cardText, cardTextAsString, cardTextParts } from '../../core/te
 import { countOf } from '../../core/text/format.ts';
 import { hasOwnCommand, sayOnce } from '../../core/text/say-once.ts';
 import { truncate } from '../../core/text/untrusted.ts';
+import { isJointRecovery } from '../../runs/queue.ts';
 import { failureInWords } from '../cards/failed-cards.ts';
 import { type RequestCardContext, requestFooter } from '../cards/plan-card.ts';
 import { inPieces } from '../cards/plan-layout.ts';
@@ -50,8 +51,8 @@ export function jointResultCard(
   const { lines: next, offers } = waysToGoOn(request, guests, scene.root);
   const notes = plan.notes ?? [];
   const byHand = commands.length > 0 ? [['# To check or clear it by hand:', ...new Set(commands)].join('\n')] : [];
-  // What a failed script has printed matters most.
-  const failed = inState(runsSiteScript(plan) ? guests : [], 'failed').flatMap((guest) => {
+  // What a failed script has printed matters most, and so does the start of a guest that is still down.
+  const failed = inState(runsSiteScript(plan) || isJointRecovery(request) ? guests : [], 'failed').flatMap((guest) => {
     const card = ownFailedCard(guest);
     return card ? [{ ...guest, card }] : [];
   });
@@ -185,7 +186,9 @@ function waysToGoOn(joint: RequestRecord, guests: readonly MemberResult[], root:
       left.length === 0 || scene.steps.length === 0 || plan.steps.every(({ alone }) => alone),
   );
   const rest = inState(repeatable, 'stopped', 'not-begun');
-  const failed = inState(repeatable, 'failed', 'refused');
+  // A recovery words a failure itself if the guest stays on its new node, from where it cannot be recovered again.
+  const hasMoved = (guest: MemberResult) => isJointRecovery(joint) && ownFailedCard(guest) !== undefined;
+  const failed = inState(repeatable, 'failed', 'refused').filter((guest) => !hasMoved(guest));
   const lines: CardText[] = [];
   const offers: CommandOffer[] = [];
   if (state === 'in-doubt') {

@@ -33,7 +33,11 @@ export function readMemberResults(request: RequestRecord, scene: RequestCardCont
     const isCurrent = first === current.first;
     let state = stateByRows(steps, plan.steps.length);
     if (isCurrent && state === 'not-begun' && stoppedBy === 'check') state = 'refused';
-    if (isCurrent && isRunning) state = 'under-way';
+    // A recovery goes on beside a slow start, and may finish its last guest first.
+    const isAtWork = scene.steps.some(isUnderWay)
+      ? steps.some(isUnderWay) || (isCurrent && state === 'stopped')
+      : isCurrent;
+    if (isAtWork && isRunning) state = 'under-way';
     if (isJournalBehind && first >= current.first) state = 'unknown';
     const { command, target } = plan;
     const vmid = target.vmid ?? Number(target.id);
@@ -47,6 +51,8 @@ export function readMemberResults(request: RequestRecord, scene: RequestCardCont
     };
   });
 }
+
+const isUnderWay = ({ state }: StepRecord): boolean => state === 'intent';
 
 function stateByRows(rows: readonly StepRecord[], stepCount: number): MemberState {
   const states = rows.filter((row) => !isUndoStep(row)).map(({ state }) => state);

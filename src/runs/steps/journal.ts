@@ -2,7 +2,7 @@ import type { Json } from '../../core/basics/json.ts';
 import type { ClusterWriter, ProbeAnswer, StepTrace } from '../../core/cluster/cluster.ts';
 import type { GuestLookup } from '../../core/cluster/guest-lookup.ts';
 import { Failed } from '../../core/failure.ts';
-import { currentMember } from '../../core/plans/members.ts';
+import { currentMember, type MemberPlan } from '../../core/plans/members.ts';
 import { LEFT_ALONE } from '../../core/plans/own-work.ts';
 import type { PlannedStep } from '../../core/plans/plan.ts';
 import { noteWithWarnings, type RequestRecord, type StoppedBy } from '../../core/plans/request.ts';
@@ -17,6 +17,8 @@ import { performStep } from './step.ts';
 
 /** The rows of undo calls are numbered from here on, or behind the steps of a plan that has more. */
 const FIRST_UNDO_ROW = 1000;
+
+export type NumberedSteps = readonly (readonly [n: number, planned: PlannedStep])[];
 
 export interface RunContext {
   readonly parts: RunnerParts & { onLocksFreed(): void };
@@ -59,8 +61,11 @@ export class RunJournal {
   }
 
   /** The steps, with their numbers, of the guest whose turn it is. In a plan that is not a joint one, these are all. */
-  get currentSteps(): readonly (readonly [n: number, planned: PlannedStep])[] {
-    const { first, plan } = currentMember(this.#request.plan, this.#rows);
+  get currentSteps(): NumberedSteps {
+    return this.stepsOf(currentMember(this.#request.plan, this.#rows));
+  }
+
+  stepsOf({ first, plan }: MemberPlan): NumberedSteps {
     return [...this.#request.plan.steps.entries()].slice(first, first + plan.steps.length);
   }
 

@@ -27,7 +27,13 @@ test('one button, one proof and one approval start the guests that ran on a node
   expect(await oscar.reads('UNREACHABLE: pve2', 'Start guests of pve2 elsewhere…')).not.toMatch(/Start 10\d/);
   await oscar.fills('Start guests of pve2 elsewhere…', { seen: 'its lights are dark' });
   const plan = await nina.reads('start 3 guests on pve1 instead of pve2');
-  expect(plan).toMatch(/Disks on pve1: replicated at .* ago/);
+  expect(plan.split('\n').slice(1, 7)).toEqual([
+    'Why pve2 is off: oscar saw: its lights are dark',
+    expect.stringContaining('A failed ping is no proof'),
+    expect.stringContaining('Data written after the last replication is missing'),
+    ...[103, 102, 101].map((vmid) => expect.stringMatching(`^${vmid} guest${vmid} on pve1: replicated at .* ago$`)),
+  ]);
+  expect(plan).not.toContain('pending settings');
   expect(plan).toMatch(/Left out: 104 guest104, stopped before the outage.*recover/);
   expect(plan).toMatch(/Left out: 105 guest105: No other node has a copy.*backup list/);
   expect(plan).not.toContain('Addresses not compared');
@@ -177,6 +183,7 @@ test('the form of the button does not call the proof optional', async () => {
   const label = 'Start guests of pve2 elsewhere…';
   await world.oscar.reads(label);
   const { body } = await world.slack.user(PEOPLE.oscar.slack).clicks(world.oscar.screen(label), label).view();
+  expect(JSON.stringify(body)).toContain('A failed ping is no proof');
   const blocks = body['blocks'] as { type: string; optional?: boolean }[];
   expect(blocks.filter(({ type }) => type === 'input').map(({ optional }) => Boolean(optional))).toEqual([false]);
 });

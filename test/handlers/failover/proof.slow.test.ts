@@ -4,14 +4,17 @@ import { NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { nodesWithReplicas, openWithOvh2Off, openWithReplica, place, SEEN, withOvh3Off } from './replicated-guests.ts';
 
 describe('recover', () => {
-  test('refuses the text of the example for seen:', async () => {
-    const seen = 'The provider panel says it is powered off.';
-    const refusal = await refusalOf('vm recover', { vmid: '200', seen }, withOvh3Off(), { nodes: nodesWithReplicas() });
-    expect(refusal.why).toBe('These are the words of the example, not yours');
-    expect(refusal.next).toContain('check whether ovh3 is off');
+  test.each(['unplugged', 'iLO: off', '断电'])('leaves the proof "%s" to the approver', async (seen) => {
+    const { intent } = await planOf('vm recover', { vmid: '200', seen }, withOvh3Off(), { nodes: nodesWithReplicas() });
+    expect(intent).toMatchObject({ proof: `Alice saw: ${seen}` });
   });
 
-  test('is refused while the failed node still answers, or if seen: says nothing', async () => {
+  test.each(['…', '. , .'])('takes "%s" for no proof', async (seen) => {
+    const refusal = await refusalOf('vm recover', { vmid: '200', seen }, withOvh3Off(), { nodes: nodesWithReplicas() });
+    expect(refusal.why).toContain('Nothing proves that ovh3 is off');
+  });
+
+  test('is refused while the failed node still answers', async () => {
     const given = { vmid: '200', seen: 'it is off in the panel' };
     const world = withOvh3Off();
     world.answering = ['ovh3'];
@@ -20,8 +23,6 @@ describe('recover', () => {
     );
     const { next } = await refusalOf('vm recover', given, { ...world, jobs: [] }, { nodes: nodesWithReplicas() });
     expect(next).toContain('only if all its disks are on shared storage: switch ovh3 off');
-    for (const seen of ['yes', '"  .    ,   .  "', 'off       !'])
-      await expect(refusalOf('vm recover', { vmid: '200', seen }, world)).rejects.toThrow(/does not say what you saw/);
   });
 
   test('needs no seen: once HA has fenced the node', async () => {

@@ -56,7 +56,7 @@ export function whyDown({ down, holder, culprit }: Downtime): string {
 }
 
 export function downtimeTrouble(
-  { ran, firstLookAt, bootedAt }: StoppedGuestsMemory,
+  { ran, firstLookAt, bootedAt, lostWith }: StoppedGuestsMemory,
   downtime: Downtime,
   world: DetectorWorld,
 ): Trouble<ToldDowntime> {
@@ -73,7 +73,9 @@ export function downtimeTrouble(
   const time = timePart(ranAt ?? down.since, world.limits.zone);
   const lines = [cardText`The guest has been ${state} since ${time}${bound}.`, ...causeLines(downtime, world)];
   const hasRunSinceBoot = (ranAt ?? Infinity) >= (bootedAt?.[node] ?? 0);
-  if (!holder && !downtime.culprit && hasRunSinceBoot) lines.push(`Most likely it ${POWEROFF_OR_CRASH}.`);
+  const from = lostWith?.[vmid] ?? node;
+  if (from !== node) lines.push(`It was moved here after ${from} failed, and has not been seen running since.`);
+  else if (!holder && !downtime.culprit && hasRunSinceBoot) lines.push(`Most likely it ${POWEROFF_OR_CRASH}.`);
   const says = `check its log in Proxmox, then ${listed.lock ? 'unlock and ' : ''}start it.`;
   const advice = holder
     ? adviceToStopTask(holder, vmid, world)

@@ -81,6 +81,8 @@ export interface StoppedGuestsMemory {
   ran: Record<number, number>;
   /** By vmid, whether its uptime was at least a day when it last ran. */
   ranForADay?: Record<number, boolean>;
+  /** By vmid, the node that went away with it, until it is seen running again. */
+  lostWith?: Record<number, string>;
   down: Record<number, DownGuest>;
   /** By vmid, when a task last began to stop, remove or move it. */
   stops: Record<number, number>;

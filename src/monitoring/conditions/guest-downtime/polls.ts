@@ -38,6 +38,7 @@ export function seeGuests(memory: StoppedGuestsMemory, data: unknown, look: Look
   memory.listedAt = at;
   memory.bootedAt ??= {};
   memory.unseen ??= {};
+  memory.lostWith ??= {};
   for (const { node, status, uptime } of nodeRows(data))
     if (status === 'online' && uptime) memory.bootedAt[node] = at - uptime;
   seeStorageGrowth(memory, data, at);
@@ -50,6 +51,7 @@ export function seeGuests(memory: StoppedGuestsMemory, data: unknown, look: Look
     // The guests of a node that has failed are listed as running for five more minutes.
     const status = row.status === 'running' && world.nodes[row.node]?.online === false ? 'unknown' : row.status;
     delete memory.down[vmid]?.missed;
+    if (world.nodes[row.node]?.online === false && !(vmid in memory.down)) memory.lostWith[vmid] = row.node;
     if (status === 'unknown' && at === memory.firstLookAt) memory.unseen[vmid] = true;
     if (status === 'unknown' || (isHaltedState(status) && look.open[downAlertKey(vmid)])) continue;
     if (status === 'stopped' || frozen.has(vmid) || (status !== 'running' && !isHaltedState(status)))
@@ -63,6 +65,7 @@ export function seeGuests(memory: StoppedGuestsMemory, data: unknown, look: Look
     if ((down.missed ?? 0) < POLLS_TO_COUNT_AS_REMOVED) continue;
     delete memory.down[Number(vmid)];
     delete memory.ran[Number(vmid)];
+    delete memory.lostWith[Number(vmid)];
     delete memory.ranForADay?.[Number(vmid)];
   }
   forgetOldTasks(memory, at);
@@ -92,6 +95,7 @@ function seeRunningGuest(memory: StoppedGuestsMemory, { vmid, status, uptime = 0
   memory.ranForADay ??= {};
   memory.ranForADay[vmid] = uptime >= DAY;
   delete memory.down[vmid];
+  delete memory.lostWith?.[vmid];
 }
 
 function seeDownGuest(memory: StoppedGuestsMemory, { vmid, node, type, lock }: GuestRow, at: number): DownGuest {

@@ -16,7 +16,8 @@ export function noteIfStoppedByItself(
   world: DetectorWorld,
 ): DetectedNews[] {
   const wentWithNode = Math.max(down.awayAt ?? 0, memory.bootedAt?.[node] ?? 0) > ranAt;
-  if (down.shouldRun || down.isManagedByHa || wentWithNode) return [];
+  const wasRecovered = (memory.lostWith?.[vmid] ?? node) !== node;
+  if (down.shouldRun || down.isManagedByHa || wentWithNode || wasRecovered) return [];
   const notBefore = ranAt - STOP_TAKES - (world.nodes[node]?.skew ?? 0);
   const { order, work } = memory.last?.[vmid] ?? {};
   const tasks = [order ?? [], work ?? []].flat().filter(({ end = Infinity }) => end >= notBefore);

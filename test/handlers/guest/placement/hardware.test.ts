@@ -5,7 +5,9 @@ import { places, possible, risks, why } from '../migration/judged-targets.ts';
 import { CT, having, says, VM } from './configured-guests.ts';
 
 test('a VM with hardware of its node stays; with a mapped device it goes only while it is off', async () => {
-  expect(why(await places(200, { devices: [{ key: 'hostpci0' }] }), 'ovh1')).toEqual(['hostpci0 is hardware of ovh3']);
+  expect(why(await places(200, { devices: [{ key: 'hostpci0' }] }), 'ovh1')).toEqual([
+    expect.stringContaining('only root can move the VM'),
+  ]);
   const devices = [{ key: 'hostpci0', mapping: 'gpu' }];
   expect(why(await places(200, { devices }), 'ovh1')).toEqual(['With hostpci0 the VM cannot move while it runs']);
   expect(possible(await places(200, { devices, status: 'stopped' }))).toHaveLength(3);
