@@ -10,7 +10,8 @@ type Copies = readonly JudgedCopy[];
 
 type Speaker = Pick<CopyPhrasing, 'formatTime' | 'isLossUnproven'>;
 
-export const SAVE_VM_CHANGES = 'follow “Save a VM’s lost changes” in docs/node-failure.md';
+export const SAVE_VM_CHANGES =
+  'copy the old disks to a temporary VM with zfs send (“Save a VM’s lost changes” in the manual)';
 
 export const guestsOfCopies = (copies: Copies): GuestName[] => [
   ...new Map(copies.map(({ vmid, name, type }) => [vmid, { vmid, name, type }])).values(),

@@ -165,8 +165,8 @@ function reportCopies(context: HaContext, node: string, ofOutage: readonly Obser
 
 function followCleanup(context: HaContext, node: string, aftermath: FailoverAftermath, observed: readonly Observed[]) {
   const { at } = context;
-  const needsAlert = ({ copy, job: { backAt = at } }: Observed) => {
-    if (copy.switchedOff.length > 0 || forbidsRejoin(copy)) return true;
+  const needsAlert = ({ copy, job: { backAt = at, isFoundLate } }: Observed) => {
+    if (copy.switchedOff.length > 0 || forbidsRejoin(copy) || isFoundLate) return true;
     return isCopyAtRisk(copy) && ((copy.dueAt ?? at) - at >= TIME_TO_ACT || at - backAt > OVERWRITTEN_WITHIN);
   };
   if (aftermath.saidCleanup === undefined && !observed.some(needsAlert)) {

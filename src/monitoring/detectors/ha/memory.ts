@@ -178,6 +178,8 @@ export interface EndangeredJob {
   /** The copy as it was last reported. */
   said?: EndangeredCopy;
   disabled?: boolean;
+  /** No alert about the node has told of these lost changes. */
+  isFoundLate?: true;
   /** When the alert of the node ended. */
   backAt?: number;
   /** The job was disabled then, or later. */
@@ -275,13 +277,18 @@ export interface HaMemory {
   services: Record<string, HaServiceMemory>;
   /**
    * For each job, its last successful sync, to which node that went, and when the next run begins or has begun,
-   * by the source's clock. It is kept when a failover reverses the job.
+   * by the source's clock. It is kept when a failover reverses the job. It `isPast` once that is known, or the job is gone.
    */
-  replicas: Record<string, { guest: number; source?: string; target: string; lastSync: number; due?: number }>;
+  replicas: Record<
+    string,
+    { guest: number; source?: string; target: string; lastSync: number; due?: number; isPast?: true }
+  >;
   /** The replication jobs as they are configured, by id. */
   jobs: Record<string, { guest: number; target: string; disabled?: true }>;
   /** When the list of all jobs was last asked for. */
   jobsAskedAt?: number;
+  /** These jobs are disabled and have no last run, by id. Only disks on their target tell an outage from a new job. */
+  unexplainedJobs?: Record<string, { vmid: number; host: string; target: string; hasNoOldDisks?: true }>;
   diskLists?: Record<string, { storage: string; askedAt?: number; vmids?: number[] }>;
   /** Its keys are nodes. */
   aftermath?: Record<string, FailoverAftermath>;

@@ -2,10 +2,11 @@ import { MINUTE } from '../../../core/basics/time-units.ts';
 import { failedWhileSending } from '../../../core/ha/old-copies.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import { completeReplicationJobs, type PolledReplicationJob, readPolledReplicationJobs } from '../replication/job.ts';
-import { countMissedEndangeredJobs, followEndangeredJobs } from './aftermath.ts';
+import { countMissedEndangeredJobs } from './aftermath.ts';
 import { recheckAllDisks, seeMissingVolume } from './disk-checks.ts';
 import { unfinishedFailoverOf } from './failover.ts';
 import { type HaContext, sidOfVmid } from './memory.ts';
+import { findMissedOutage, forgetRemovedJobs } from './missed-outage.ts';
 import { namesMissingDisk } from './missing-disks.ts';
 
 /** Remembers the replication jobs and their last syncs, from which the data loss of a failover is worked out. */
@@ -29,6 +30,7 @@ export function seeConfiguredReplicas(context: HaContext, data: unknown): void {
     recheckAllDisks(context);
   }
   countMissedEndangeredJobs(memory);
+  forgetRemovedJobs(memory);
 }
 
 /** A job that is being removed deletes its copy, also if it is disabled (pve-guest-common 6.0). */
@@ -51,6 +53,7 @@ export function seeReplicaStates(context: HaContext, node: string, data: unknown
     if (row.fail_count > 0 && isSourceVolumeMissing(context, row.error))
       seeMissingVolume(context, sidOfVmid(memory, guest), node);
 
+    findMissedOutage(context, node, guest, row);
     seeEndangeredRun(context, node, row);
     if (lastSync <= 0) noteJobWithoutSync(context, node, guest, row);
     // A reversed job has `last_sync` 0. Its forward replica, which a failover starts from, stays remembered.
@@ -67,7 +70,7 @@ export function seeReplicaStates(context: HaContext, node: string, data: unknown
     // Most rows say the same as before.
     const isUnchanged =
       stored?.lastSync === lastSync && stored.due === due && stored.source === source && stored.target === target;
-    if (!isUnchanged) memory.replicas[id] = { guest, target, source, lastSync, due };
+    if (!isUnchanged || stored.isPast) memory.replicas[id] = { guest, target, source, lastSync, due };
   }
 }
 
@@ -82,6 +85,9 @@ function startOfNextRun({ pid, disable, last_try, next_sync, last_sync }: Polled
 function seeEndangeredRun({ memory }: HaContext, source: string, row: PolledReplicationJob): void {
   for (const node in memory.aftermath) {
     const job = memory.aftermath[node]?.jobs[row.id];
+    // A migration brings the last run along. So a guest that is home without one had only its config moved back.
+    if (job?.fate === 'overwritten' && source === node && row.last_sync <= 0 && isPaused(row) && !job.replicatesAgain)
+      job.fate = 'in-use';
     if (!job || job.fate) continue;
     job.run = {
       source,
@@ -106,16 +112,13 @@ const SHUTDOWN_TAKES = 3 * MINUTE;
 
 /** A job that leads to an absent node and has no last run may be the only sign that its guest was taken from there. */
 function noteJobWithoutSync(context: HaContext, source: string, vmid: number, row: PolledReplicationJob): void {
-  const { memory, world, at } = context;
+  const { memory, world } = context;
   const { id, target } = row;
-  const { open: outage, lastOnline, backAt = 0, wasFoundAway } = memory.nodes[target] ?? {};
+  const { open: outage, lastOnline } = memory.nodes[target] ?? {};
   if (memory.aftermath?.[target]?.jobs[id] || outage?.rescue.some(({ job }) => job === id)) return;
   const rescue = { job: id, returns: target };
   const replica = memory.replicas[id];
   const isManaged = sidOfVmid(memory, vmid) in memory.services;
-  // The node may be back before the job is read. A recovery has then left it disabled.
-  const wasRecovered = !isManaged && isPaused(row) && (replica ? replica.source === target : wasFoundAway);
-  if (wasRecovered && !outage && at - backAt < 5 * MINUTE) followEndangeredJobs(context, target, [rescue]);
   if (!outage?.wasAway) return;
   // Monitoring began after the failover.
   if (!replica && lastOnline === undefined && !outage.guests.some((guest) => guest.vmid === vmid))

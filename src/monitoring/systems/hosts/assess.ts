@@ -240,7 +240,9 @@ function checkNode(
   } else {
     noteIfStale('Services', memory.apiUnits[node]);
   }
-  return { node, troubles, unknown, hasAgent, inMaintenance: world.nodes[node]?.state === 'node-maintenance' };
+  const inMaintenance = world.nodes[node]?.state === 'node-maintenance';
+  const unreplicated = world.awaitingReplication?.(node).map((vmid) => world.guests[vmid] ?? { vmid });
+  return { node, troubles, unknown, hasAgent, inMaintenance, unreplicated };
 }
 
 function followReboot(

@@ -1,0 +1,56 @@
+import { toBotClock } from '../nodes/evidence.ts';
+import type { PolledReplicationJob } from '../replication/job.ts';
+import { type HaContext, type HaMemory, sidOfVmid } from './memory.ts';
+import { showsOldDisks } from './old-disks.ts';
+
+/**
+ * Finds lost changes on a node that is up, after an outage that the bot has missed or forgotten. A migration to the
+ * replica takes the job's last run along, and a pause keeps it. A recovery moves only the config, so the job leads to the
+ * old disks without a last run (PVE 9.2).
+ */
+export function findMissedOutage(context: HaContext, host: string, vmid: number, row: PolledReplicationJob): void {
+  const { memory, world, at } = context;
+  const { id, target } = row;
+  const earlier = memory.unexplainedJobs?.[id];
+  if (earlier) delete memory.unexplainedJobs?.[id];
+  if (row.last_sync > 0 || row.remove_job !== undefined || target === host) return;
+  const replica = memory.replicas[id]?.isPast ? undefined : memory.replicas[id];
+  if (Object.values(memory.aftermath ?? {}).some(({ jobs }) => id in jobs)) {
+    if (replica) replica.isPast = true;
+    return;
+  }
+  if (!world.nodes[target]?.online || memory.nodes[target]?.unsolved || memory.catchUp) return;
+  // The failovers of HA are worked out from its tasks, and some of them lose nothing.
+  if (!row.disable && sidOfVmid(memory, vmid) in memory.services) return;
+
+  const hasTurnedRound = replica?.source === target;
+  if (!hasTurnedRound) {
+    // A guest that comes from a third node has only a replica on the target. With several jobs, that is true of most.
+    if (!row.disable || row.pid !== undefined || (replica?.target === target && replica.source !== host)) return;
+    if (Object.values(memory.jobs).filter(({ guest }) => guest === vmid).length > 1) return;
+    const hasOldDisks = earlier?.hasNoOldDisks ? false : showsOldDisks(memory, target, vmid, host);
+    if (!hasOldDisks) {
+      memory.unexplainedJobs ??= {};
+      memory.unexplainedJobs[id] = { vmid, host, target, hasNoOldDisks: hasOldDisks === false || undefined };
+      return;
+    }
+  }
+  const lostAt = hasTurnedRound ? toBotClock(memory, target, replica.lastSync) : undefined;
+  memory.aftermath ??= {};
+  memory.aftermath[target] ??= { jobs: {} };
+  memory.aftermath[target].jobs[id] = { vmid, since: at, lostAt, backAt: at, isFoundLate: true };
+}
+
+/** A new job may get the id of a removed one, and lead the other way. */
+export function forgetRemovedJobs({ jobs, replicas, unexplainedJobs = {} }: HaMemory): void {
+  for (const [id, replica] of Object.entries(replicas)) if (!jobs[id]) replica.isPast = true;
+  for (const id in unexplainedJobs) if (!jobs[id]) delete unexplainedJobs[id];
+}
+
+export function guestsAwaitingReplication({ aftermath, unexplainedJobs = {} }: HaMemory, node: string): number[] {
+  const { jobs = {}, saidCleanup } = aftermath?.[node] ?? {};
+  return [
+    ...Object.values(jobs).filter(({ replicatesAgain, missed }) => saidCleanup && !replicatesAgain && !missed),
+    ...Object.values(unexplainedJobs).filter(({ target, hasNoOldDisks }) => target === node && !hasNoOldDisks),
+  ].map(({ vmid }) => vmid);
+}
