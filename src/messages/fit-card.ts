@@ -54,9 +54,9 @@ export function fitCardToSetup<C extends CardWithOffers>(
   const fitCommand = (part: CardCommand): CardCommand | string | undefined => {
     const own = blockOf(part);
     if (!own) return part;
-    // Where its button stands for single steps, the first of them is next. Its own shell lines serve another case.
+    // Where its button stands for single steps, the first of them is next.
     const [step] = card.offers?.find(({ command }) => command === part.command)?.parts ?? [];
-    if (step && own.byHand && 'lines' in own.byHand)
+    if (step && 'plansWhatIsLeft' in own.command)
       return cardTextParts(commandText(step.command, step.options)).filter(isCommandPart).map(fitCommand)[0];
     // A button of the same command knows more than a step that names no guest or job.
     const isVague = Object.keys(part.options).length === 0;

@@ -50,6 +50,11 @@ export async function readLastDrain(node: string, { reader, records }: PlanConte
   for (const request of newestFirst) {
     const ending = hasStages(request.plan) ? await endOfStage(request, records) : 'away';
     if (ending === 'untouched') continue;
+    // The guests that a return had to leave behind still belong to their drain.
+    if (request.command === 'node return' && request.plan.isPartial) {
+      returnedAt ||= request.startedAt ?? 0;
+      continue;
+    }
     if (request.command === 'node return' || (later && !isSameWork(request, later))) break;
     later = request;
     // An update ends the maintenance, but brings home only its own guests, and not those of a stopped run before it.

@@ -56,7 +56,7 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   const { command } = request;
   const options = optionsWithoutSetTime(request);
   const progress = scene.command?.progress?.(request.plan, { ...request, steps: scene.steps });
-  const isUnfinished = 'isAfterOutage' in request.plan.intent && stops.length === 0 && !aftermath.isClosed;
+  const isUnfinished = scene.command?.plansWhatIsLeft && stops.length === 0 && !aftermath.isClosed;
   const offersRest = isUnfinished || (!progress && stops.some(({ body }) => body['stoppedBy'] !== 'person'));
   const lead = isUnfinished ? 'Next: fix the cause, then go on with the rest' : 'To go on with the rest';
   if (offersRest) lines.push(cardText`${lead}: ${asCode(scene.root + formatCommandLine(command, options))}`);

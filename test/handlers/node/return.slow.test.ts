@@ -46,7 +46,8 @@ test('a return is refused while HA would move a guest home over data that somebo
   expect(next).toContain('replication enable job:103-0');
   expect(next).toContain('ha set vmid:103 failback:no');
   world.homes = [{ ...world.homes[0]!, failback: false }];
-  expect((await planOf('node return', { node: 'ovh3' }, world, given)).title).toBe('Return node ovh3');
+  const { risks } = await planOf('node return', { node: 'ovh3' }, world, given);
+  expect(risks).toContainEqual(expect.objectContaining({ code: 'overwrites-target', vmid: 103 }));
   world.homes = [{ ...world.homes[0]!, balancing: { whileRunning: true } }];
   expect((await refusalOf('node return', { node: 'ovh3' }, world, given)).why).toContain('HA might then move 103');
 });

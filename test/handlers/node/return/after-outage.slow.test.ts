@@ -65,8 +65,8 @@ test('one button and one approval replicate the recovered guests and move them h
   expect(await world.oscar.reads('The bot cannot read files', 'vm-101-disk-0')).not.toMatch(/clone|as a copy/);
 
   await world.oscar.clicks('Return pve2 to normal', 'Left to do');
-  await world.nina.reads('Deletes the lost changes of 101 docker, 104 pihole. Offline while moving: 104 pihole.');
-  await world.nina.reads('moves 101 docker, 104 pihole home');
+  await world.nina.reads('Deletes the lost changes of 101 docker, 104 pihole.', 'Offline while moving: 104 pihole.');
+  await world.nina.reads('To pve2: 101 docker, 104 pihole');
   await world.nina.clicks('Approve', 'pve2 to normal');
   expect(await runEnds(world)).toBe('done');
   await world.oscar.reads('pve2 is back to normal', '2 guests moved home');
