@@ -9,7 +9,7 @@ import type { ContainerInterface, VmInterface } from '../../src/core/cluster/net
 import { Failed, fail } from '../../src/core/failure.ts';
 import * as schema from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
-import { parseGuestSetup, parseTags } from '../../src/core/pve/guest-config.ts';
+import { parseGuestSetup, parseSnapshotVolumes, parseTags } from '../../src/core/pve/guest-config.ts';
 import { isGuestResource } from '../../src/core/pve/guest-status.ts';
 import { brokenNextIdRule } from '../../src/core/pve/next-id.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
@@ -189,13 +189,13 @@ export class GuestReader extends StorageReader {
     return { ...parseGuestSetup(config), name: config['hostname'] ?? config['name'], tags: parseTags(config['tags']) };
   }
 
-  async snapshotVolumes(guest: GuestAddress): Promise<readonly Volume[]> {
+  async snapshotVolumes(guest: GuestAddress, only?: readonly string[]): Promise<readonly Volume[]> {
     const { node, type, vmid } = guest;
-    const { all } = await this.snapshots(guest);
+    const names = only ?? (await this.snapshots(guest)).all.map(({ name }) => name);
     const lists = await Promise.all(
-      all.map(async ({ name }) => {
+      names.map(async (name) => {
         const config = await this.get(apiReads.snapshotConfig(node, type, vmid, name), schema.GuestConfigAnswer);
-        return parseGuestSetup(config).volumes.map((volume) => ({ ...volume, snapshot: name }));
+        return parseSnapshotVolumes(name, config);
       }),
     );
     return lists.flat();

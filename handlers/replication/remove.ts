@@ -9,6 +9,7 @@ import {
   replicationJobPlan,
   requireReplicationJob,
 } from './jobs/existing-job.ts';
+import { describeReplicaLeft, planCheckedRemoval, replicaLeftBy } from './jobs/removal.ts';
 import { assertReplicaSourceOnline, replicaDeletionDangers } from './safeguards/delete-replica.ts';
 
 export const replicationRemove = defineCommand({
@@ -28,17 +29,27 @@ export const replicationRemove = defineCommand({
     await assertReplicaSourceOnline(found, context);
     const state = await readStateOfJob(found.job, found.guest, context);
     return replicationJobPlan('Remove', found, context, {
-      step: removeReplicationStep(found.job.id),
+      step: await planCheckedRemoval(removeReplicationStep(found.job.id), found, context),
       risks: await replicaDeletionDangers(found, context),
       observations: [{ label: 'Last copy', value: describeLastSync(state, context) }],
     });
   },
   preview: (plan) =>
     previewCard(plan, [], {
-      dangers: [{ code: 'no-undo', says: `The copy on ${plan.intent.target} will be deleted within a minute.` }],
+      dangers: [
+        { code: 'no-undo', says: `The copy on ${plan.intent.target} will be deleted, if this job has made it.` },
+      ],
     }),
-  result: (plan, run) =>
-    resultCard(`Replication job ${plan.intent.job} is being removed`, run, [
-      `The job and its copy on ${plan.intent.target} will be gone within a minute.`,
-    ]),
+  result({ intent: { job, target, guest } }, run) {
+    const left = replicaLeftBy(run);
+    const lines = [...describeReplicaLeft(left, target, guest)];
+    let title = `Replication job ${job} is ${left.isJobGone ? 'removed' : 'being removed'}`;
+    if (!left.isJobGone) lines.unshift(`Proxmox keeps trying, and needs ${target} for that.`);
+    if (left.error) lines.unshift(`The first try failed: ${left.error}`);
+    if (left.volumes?.stayed.length) title += `, volumes LEFT on ${target}`;
+    return {
+      ...resultCard(title, run, lines),
+      tone: left.isJobGone && left.volumes?.stayed.length === 0 ? 'good' : 'warning',
+    };
+  },
 });

@@ -14,6 +14,7 @@ import {
   replicationJobPlan,
   requireReplicationJob,
 } from './jobs/existing-job.ts';
+import { describeReplicaLeft, planCheckedRemoval, replicaLeftBy } from './jobs/removal.ts';
 import { assertReplicaSourceOnline, replicaDeletionDangers } from './safeguards/delete-replica.ts';
 
 export const replicationRenew = defineCommand({
@@ -42,8 +43,9 @@ export const replicationRenew = defineCommand({
       const { quote } = await readReplicationError(context.reader, found.guest.node, state);
       observations.push({ label: 'Last error', value: quote });
     }
+    const otherwise = `check ${target} and the log of the job in Proxmox, then ask again`;
     const deletion = replicationJobPlan('Renew', found, context, {
-      step: deleteReplicaStep(found.job, wait),
+      step: await planCheckedRemoval(deleteReplicaStep(found.job, otherwise), found, context),
       risks: await replicaDeletionDangers(found, context),
       observations,
     });
@@ -59,8 +61,15 @@ export const replicationRenew = defineCommand({
         },
       ],
     }),
-  result: (plan, run) =>
-    resultCard(`Replication renewed: ${plan.target.name} to ${plan.intent.target}, new copy follows`, run, [
-      cardText`A full copy starts within a minute. To follow it: ${asCode('{root}replication list')}`,
-    ]),
+  result({ intent: { target, guest }, target: { name } }, run) {
+    const left = replicaLeftBy(run);
+    const lines = describeReplicaLeft(left, target, guest);
+    if (left.volumes?.blocking.length) {
+      const why = `The new job cannot run while ${target} has ${left.volumes.blocking.join(', ')}.`;
+      return { ...resultCard(`Replication still BLOCKED: ${name} to ${target}`, run, [why, ...lines]), tone: 'bad' };
+    }
+    const follow = cardText`A full copy starts within a minute. To follow it: ${asCode('{root}replication list')}`;
+    const card = resultCard(`Replication renewed: ${name} to ${target}, new copy follows`, run, [follow, ...lines]);
+    return left.volumes ? card : { ...card, tone: 'warning' };
+  },
 });

@@ -1,7 +1,7 @@
 import type { Card, Fact } from '../../src/core/chat/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { createSnapshotStep, DELETE_SNAPSHOT, deleteSnapshotStep } from '../../src/core/operations/snapshots.ts';
+import { createSnapshotStep, DELETE_SNAPSHOT } from '../../src/core/operations/snapshots.ts';
 import { guestLock } from '../../src/core/plans/lock-names.ts';
 import type { Plan, PlanGuard, PlannedStep, PlanTarget } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
@@ -11,8 +11,10 @@ import { SITE_NEEDS } from '../../src/core/site/site-needs.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { readDisksOnNode } from '../guest/disks-on-node.ts';
 import { defineOption, quoteTyped } from '../options/define.ts';
 import { guestOption, optional } from '../options/index.ts';
+import { planSnapshotDeletion } from './on-node/missing-snapshots.ts';
 import {
   findSnapshotWork,
   type GuestSnapshotWork,
@@ -69,7 +71,7 @@ async function plan(
   const guests = only ? [only] : await reader.guests();
   const work = await findSnapshotWork(guests, { ...context, spared: keep ?? [] });
   if (work.guests.length === 0) refuseNothingToDo(work, only && guestLabel(only));
-  const steps = work.guests.flatMap(stepsOf);
+  const steps = (await Promise.all(work.guests.map((one) => stepsOf(one, context)))).flat();
   const created = work.guests.reduce((sum, { make }) => sum + make.length, 0);
   const observations: Fact[] = [];
   if (work.skipped.length > 0) observations.push({ label: 'Not now', value: describeSkipped(work.skipped) });
@@ -116,18 +118,25 @@ async function targetOf(only: GuestSnapshotWork['guest'] | undefined, { reader }
 }
 
 /** New snapshots are created first, so that the newest of a class is there before an older one is deleted. */
-function stepsOf({ guest, make, remove }: GuestSnapshotWork): readonly PlannedStep[] {
+async function stepsOf(
+  { guest, make, remove }: GuestSnapshotWork,
+  context: PlanContext,
+): Promise<readonly PlannedStep[]> {
+  const deletions: PlannedStep[] = [];
+  if (remove.length > 0) {
+    const disks = await readDisksOnNode(guest, context, ({ name }) => remove.some((one) => one.name === name));
+    for (const snapshot of remove) {
+      const step = await planSnapshotDeletion(guest, snapshot, disks, context);
+      deletions.push({ ...step, name: `delete-${guest.vmid}-${snapshot.name}`, alone: true });
+    }
+  }
   return [
     ...make.map(({ kind, name }) => {
       // The step has no undo: a new snapshot should stay even if another step fails.
       const { undo: _, ...step } = createSnapshotStep(guest, name, scheduledSnapshotNote(kind));
       return { ...step, name: `make-${guest.vmid}-${kind}`, alone: true as const };
     }),
-    ...remove.map((snapshot) => ({
-      ...deleteSnapshotStep(guest, snapshot.name, snapshot.at),
-      name: `delete-${guest.vmid}-${snapshot.name}`,
-      alone: true as const,
-    })),
+    ...deletions,
   ];
 }
 

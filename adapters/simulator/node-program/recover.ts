@@ -35,7 +35,7 @@ function guestLost(args: VerbArgs<'guest.lost'>, call: ProgramCall) {
     .filter(({ snapstate }) => !snapstate)
     .map(({ name, config }) => {
       const disks = Object.entries(config).filter(([key]) => key === 'vmstate' || VOLUME_KEY.test(key));
-      return { name, disks: Object.fromEntries(disks) };
+      return { name, disks: Object.fromEntries(disks.map(([key, value]) => [key, String(value)])) };
     });
   return {
     vmid: args.vmid,

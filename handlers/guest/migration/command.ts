@@ -88,11 +88,11 @@ const withOfflineInBold = (line: string): CardText =>
 
 function result(type: GuestType, plan: Plan<MigrationIntent>, run: RunRecord): Card {
   const { from, to, replica, paused } = plan.intent;
-  const running = plan.intent.running && !asMigrationResult(run.steps[0]?.result).stopped;
+  const running = plan.intent.running && !asMigrationResult(run.steps.at(-1)?.result).stopped;
   const label = `${plan.target.id} ${plan.target.name}`;
   const title = running ? `Moved: ${label} runs on ${to}` : `Moved: ${label} is on ${to}, switched off`;
   const lines: string[] = [];
-  if (running) lines.push(...downtimeLines(type, run.steps[0]));
+  if (running) lines.push(...downtimeLines(type, run.steps.at(-1)));
   if (replica !== null) {
     const copying = paused ? 'stays disabled' : `now copies from ${to} to ${from}`;
     lines.push(`Replication changed direction: ${replica} ${copying}.`);

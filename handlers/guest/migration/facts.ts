@@ -32,8 +32,17 @@ export interface MigrationFacts extends NodeEquipment {
   readonly objections: MigrationObstacles | undefined;
   /** The nodes that would drop the identity that the guest has, or gets by being stopped for the move. */
   readonly tooOld?: readonly string[];
+  readonly oldDrives?: readonly OldCloudInitDrive[];
   /** It is read only where a node is to be chosen. */
   readonly backupHarm?: BackupHarm;
+}
+
+/** Another node has a volume with the name of the VM's cloud-init drive. */
+export interface OldCloudInitDrive {
+  readonly node: string;
+  readonly storage: string;
+  readonly volid: string;
+  readonly mayBeRenamed: boolean;
 }
 
 export interface MigrationTarget extends PlacementVerdict {

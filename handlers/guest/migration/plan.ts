@@ -21,6 +21,7 @@ import { requireGuestReachable, requireNode } from '../../operations/preconditio
 import { findHaService } from '../ha-and-tags.ts';
 import { describeDowntime, estimateBytesToCopy, lastMigrationSpeed, migrationTimeout } from './downtime.ts';
 import type { MigrationFacts, MigrationTarget } from './facts.ts';
+import { assumeOldDrivesRemoved, planOldDriveRemovals } from './old-cloud-init.ts';
 import { readMigrationFacts } from './read-facts.ts';
 import { isBetterForBackups, migrationTargets } from './targets.ts';
 
@@ -59,7 +60,11 @@ export async function planMigration(
     readMigrationFacts(found, context),
     wanted.target === undefined ? scoreBackupHarm([found], context) : undefined,
   ]);
-  const facts = { ...surroundings, backupHarm: harm?.get(found.vmid) };
+  const removals = await planOldDriveRemovals(guest, surroundings, context);
+  const facts = {
+    ...assumeOldDrivesRemoved(surroundings, guest.vmid, removals.values()),
+    backupHarm: harm?.get(found.vmid),
+  };
   assertStatusKnown(guest, what);
   assertNotReplicating(guest, facts, toSeconds(context.clock.now()), what);
   const destination = await chooseBesideOthers(wanted.target, guest, facts, context, what);
@@ -85,6 +90,8 @@ export async function planMigration(
     ...suggestReplication(guest, destination, facts),
     ...replicationAndHaFacts(guest, destination, managed, facts.jobs),
   );
+  const removal = removals.get(target);
+  if (removal) observations.push({ label: 'Cloud-init', value: `its old drive on ${target} is deleted first` });
 
   const connections = type === 'qemu' && running && (await canMigrateConnections([guest.node, target], context));
   const seconds = migrationTimeout(destination, managed);
@@ -95,7 +102,7 @@ export async function planMigration(
     intent,
     guards: [`node-online:${target}`, `takes:${target}`],
     observations,
-    steps: [migrateStep(guest, { target, running, managed, connections, seconds })],
+    steps: [...(removal ? [removal] : []), migrateStep(guest, { target, running, managed, connections, seconds })],
   };
 }
 

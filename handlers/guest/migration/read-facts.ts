@@ -16,6 +16,7 @@ import { nodesTooOldFor, TOO_OLD_REASON } from '../placement/identity.ts';
 import { addNodeInterfaces } from '../placement/vlans.ts';
 import type { MigrationFacts } from './facts.ts';
 import { needsSameProcessor } from './live.ts';
+import { readOldCloudInitDrives } from './old-cloud-init.ts';
 
 type Context = Pick<PlanContext, 'reader' | 'everything' | 'kept' | 'underWay'>;
 
@@ -46,13 +47,14 @@ async function readFactsForSettings(listed: Guest, context: Context) {
   const setups = [guest, setupAtNextStart(guest)];
   // Applying pending settings writes the configuration, which gives a guest its identity.
   const needsIdentity = guest.pveIdentity ?? (guest.type === 'lxc' && guest.status !== 'stopped' && guest.next);
-  const [equipped, processors, listedSizes, tooOld] = await Promise.all([
+  const [equipped, processors, listedSizes, tooOld, oldDrives] = await Promise.all([
     addStoredFiles(cluster, setups, reader).then((read) => addNodeInterfaces(read, setups, reader)),
     readProcessorModels(needsSameProcessor(guest) ? up : [], reader),
     readListedSizes(guest, reader),
     nodesTooOldFor(guest.node, needsIdentity ? up : [], reader),
+    readOldCloudInitDrives(guest, up, cluster, reader),
   ]);
-  return { ...equipped, processors, listedSizes, tooOld };
+  return { ...equipped, processors, listedSizes, tooOld, oldDrives };
 }
 
 /** These facts are read once for a plan, since a drain needs them for each of its guests. */

@@ -16,6 +16,7 @@ import { NO_DISKS_TO_MOVE, planDiskMove } from './disks.ts';
 import type { MigrationFacts, MigrationTarget } from './facts.ts';
 import { haObstacles, haPreferenceFor, haSideEffectDangers } from './ha.ts';
 import { checkProcessor, checkVmDevices, migratesLive } from './live.ts';
+import { checkOldCloudInitDrive } from './old-cloud-init.ts';
 
 /**
  * This file says where a guest can go, what speaks against each node, and what a move there means. It reads nothing:
@@ -78,6 +79,7 @@ export function judgeMigrationTarget(node: Node, guest: GuestDetail, facts: Migr
     checkProcessor(guest, name, facts),
     checkStartThere(guest, node, facts),
     ...reportedObstacles(name, facts),
+    checkOldCloudInitDrive(name, facts),
   ]);
   return { ...base, ...disks, ...verdict };
 }

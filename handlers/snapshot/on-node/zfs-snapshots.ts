@@ -1,30 +1,12 @@
-import type { Guest, GuestType } from '../../../src/core/cluster/cluster.ts';
+import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { NodeReader, ZfsSnapshot, ZfsSnapshots } from '../../../src/core/node-program/nodes.ts';
+import type { ZfsSnapshot, ZfsSnapshots } from '../../../src/core/node-program/nodes.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatBytes } from '../../../src/core/text/format.ts';
 import { quoteForShell } from '../../../src/core/text/shell-word.ts';
-import { attempt } from '../../cluster/reading/attempt.ts';
+import type { DisksOnNode } from '../../guest/disks-on-node.ts';
 
-/** This file reads what only a node knows of a guest's snapshots: those made with zfs or by replication, and their space. */
-
-/** The kind is `none` where the node cannot be asked, or has none of the guest's disks on ZFS. */
-export type SnapshotsOnNode =
-  | { readonly kind: 'seen'; readonly zfs: ZfsSnapshots }
-  | { readonly kind: 'failed'; readonly why: string }
-  | { readonly kind: 'none' };
-
-/** The node program knows the volumes of containers (`subvol-…`) and of VMs (`vm-…`) alike. */
-export async function readSnapshotsOnNode(
-  nodes: NodeReader,
-  { node, vmid }: Pick<Guest, 'node' | 'vmid'> & { readonly type?: GuestType },
-): Promise<SnapshotsOnNode> {
-  if (!nodes.has(node)) return { kind: 'none' };
-  const answer = await attempt(() => nodes.zfsSnapshots(node, vmid));
-  if ('failed' in answer) return { kind: 'failed', why: answer.failed };
-  if (!answer.value.here || answer.value.volumes.length === 0) return { kind: 'none' };
-  return { kind: 'seen', zfs: answer.value };
-}
+/** This file describes what only a node knows of a guest's snapshots: those made with zfs or by replication, and their space. */
 
 /** Returns the bytes that only this snapshot holds, over all disks. */
 export function bytesOfSnapshot(zfs: ZfsSnapshots, name: string): number {
@@ -123,7 +105,7 @@ export function nameZfsSnapshots(snapshots: readonly ZfsSnapshot[]): string {
 
 /** `snapshot list` shows hidden snapshots too, so people name them. Only zfs can act on those. */
 export function assertNotHidden(
-  seen: SnapshotsOnNode,
+  seen: DisksOnNode,
   name: string,
   verb: 'destroy' | 'rollback',
   { node }: Guest,

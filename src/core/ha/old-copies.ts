@@ -86,9 +86,9 @@ export async function hasNoDisk(guest: Guest, node: string, everything: ClusterR
   return isListed && there.length === 0;
 }
 
-/** Replication leaves shared storages alone, so they are not asked. */
+/** Only ZFS is replicated, so other storages are not asked. */
 export async function readLocalDisks(guest: Guest, everything: ClusterReader): Promise<readonly string[]> {
-  const local = (await everything.storages(guest.node)).filter(({ shared }) => !shared).map(({ id }) => id);
+  const local = (await everything.storages(guest.node)).filter(({ type }) => type === 'zfspool').map(({ id }) => id);
   return everything.disksOf(guest, local);
 }
 

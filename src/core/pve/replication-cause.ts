@@ -20,9 +20,11 @@ interface KnownCause {
     | 'ssh-failed'
     | 'exists'
     | 'missing'
+    | 'no-memory'
+    | 'encrypted'
     | 'slow'
     | 'no-quorum';
-  /** The node that is full, or the volume that exists already. */
+  /** The node that is full, or the volume that it is about. */
   readonly subject?: string;
 }
 
@@ -49,6 +51,14 @@ const CAUSES: readonly (readonly [RegExp, (run: FailedRun, captured: string) => 
   [
     /(?:volume|destination) '?([^' ]+)'? (?:already )?exists/i,
     ({ target }, subject) => ({ code: 'exists', subject, says: `volume ${subject} already exists on ${target}` }),
+  ],
+  [
+    /encrypted dataset (\S+) may not be sent/,
+    (_, subject) => ({ code: 'encrypted', subject, says: `${subject} is encrypted` }),
+  ],
+  [
+    /^[^·]*\/(vm-\d+-state-[\w-]+)': dataset does not exist/,
+    (_, subject) => ({ code: 'no-memory', subject, says: `saved memory ${subject} is missing` }),
   ],
   // Behind another error, this only says that the failed copy has left nothing.
   [
@@ -113,6 +123,15 @@ export function replicationAdvice(cause: ReplicationCause | undefined, target = 
     return { id: 'replicate-template', says, needs };
   }
   const onSource = source ? [source] : [];
+  if (code === 'encrypted') {
+    const says = `update Proxmox VE on both nodes (encrypted disks need libpve-storage-perl 9.1.3 and its ZFS), or move ${subject} to unencrypted storage.`;
+    return { id: 'encrypted-disk', says, needs: onSource };
+  }
+  const [, vmid, snapshot] = /^vm-(\d+)-state-(.+)/.exec(subject) ?? [];
+  if (code === 'no-memory' && vmid && snapshot) {
+    const says = cardText`delete the snapshot whose saved memory is missing: ${commandText('snapshot delete', { vmid, snapshot })}`;
+    return { id: 'delete-snapshot', says, needs };
+  }
   if (cause?.code === 'slow')
     return { id: 'check-pool', says: `look for a scrub or a failing disk, since ${cause.says}.`, needs: onSource };
   return { id: 'read-log', says: 'read its log in Proxmox, under Replication.', needs: onSource };
