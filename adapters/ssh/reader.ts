@@ -79,6 +79,7 @@ export function nodeReader(ssh: NodeProgramTransport | undefined, cluster: strin
       if (!(await can.looksAtHomesAndSshd(node))) return 'old';
       return (await hello(node)).verbs.includes('ct.ssh.prepare') ? 'installs' : 'looks';
     },
+    endsReceives: async (node) => (await hello(node)).verbs.includes('receive.end'),
     jumpKeys: async (node, account) => (await read(node, 'jump.keys', { user: account })).keys,
     quorumFacts: (node) => read(node, 'quorum.facts', {}),
     ports: async (node, vmid) => (await read(node, 'ct.ports', { vmid })).ports,

@@ -54,6 +54,8 @@ fi
 
 closed=
 for verb in ${nodeVerbs().join(' ')}; do
+  # guest.adopt includes receive.end.
+  if [ "$verb" = receive.end ] && grep -qF '"guest.adopt"' ${NODE_CONFIG_PATH}; then continue; fi
   grep -qF "\\"$verb\\"" ${NODE_CONFIG_PATH} || closed="$closed $verb"
 done
 [ -z "$closed" ] || echo "still not allowed:$closed. To allow one: bascule setup node --verbs NAME --node NODE"

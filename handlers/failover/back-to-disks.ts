@@ -28,6 +28,7 @@ import {
   type RecoverIntent,
   type RecoveryRequest,
 } from './plan.ts';
+import { planReceiveEnd } from './receive.ts';
 import { type GuestReplica, readReplicaOn } from './replicas.ts';
 
 /**
@@ -90,6 +91,8 @@ export async function planBackToDisks(
     ...paused.filter(({ disabled }) => !disabled).map((job) => pauseStep(job, from)),
     ...held.steps,
     nodeProgramStep(move, { name: 'move', says: `Moving the configuration of ${label} from ${on} to ${to}` }),
+    // Until the move, the node takes a receive for healthy, because the guest belongs to a member.
+    ...(chosen.isReplica ? await planReceiveEnd(guest, to, context) : []),
     startStep({ ...guest, node: to }),
   ];
   const copy = chosen.isReplica ? chosen.taken : undefined;

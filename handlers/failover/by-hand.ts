@@ -3,6 +3,7 @@ import type { HaSetup } from '../../src/core/ha/ha.ts';
 import { haSwitchLine } from '../../src/core/operations/ha.ts';
 import type { GuestType } from '../../src/core/plans/plan.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../../src/core/pve/type-words.ts';
+import { endReceiveLine } from '../../src/core/pve/unfinished-receive.ts';
 import type { HaHold } from './keep-steps.ts';
 
 /**
@@ -50,6 +51,7 @@ export function linesToStart({ vmid, type, from, to, jobs }: ManualRecovery): re
   return [
     notAMemberLine(from),
     ...jobs.map(pauseLine),
+    ...(jobs.length > 0 ? [endReceiveLine([vmid])] : []),
     `mv ${guestConfigFolder(from, type)}/${vmid}.conf ${guestConfigFolder(to, type)}/`,
     `${guestToolOf(type)} start ${vmid}`,
   ];

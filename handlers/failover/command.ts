@@ -13,6 +13,7 @@ import type { Danger } from '../../src/core/plans/dangers.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { GUEST_NOUN, GUEST_WORD } from '../../src/core/pve/type-words.ts';
+import { describeUncheckedReceive, uncheckedReceiveLines } from '../../src/core/pve/unfinished-receive.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { sayOnce } from '../../src/core/text/say-once.ts';
@@ -23,6 +24,7 @@ import { planBackToDisks } from './back-to-disks.ts';
 import { previewHolds, resultWithOldCopies } from './keep-cards.ts';
 import { adviceAfterGivingBack, failedStartCard, repairLines, unlockAdvice } from './not-started.ts';
 import { planRecovery, type RecoverIntent } from './plan.ts';
+import { uncheckedMoves, withReceiveWarning } from './receive.ts';
 
 /**
  * `ct recover` and `vm recover` differ in names only. plan.ts starts a guest from its replica while its node is off, and
@@ -65,8 +67,8 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
       return (await planBackToDisks(guest, wanted, context)) ?? planRecovery(guest, wanted, context);
     },
     preview,
-    result: (plan, run) => result(type, plan, run),
-    resultOfSeveral,
+    result: (plan, run) => withReceiveWarning(result(type, plan, run), [{ plan }]),
+    resultOfSeveral: (done) => withReceiveWarning(resultOfSeveral(done), done),
     failedResult: failedStartCard,
     progress: adviceAfterGivingBack,
   });
@@ -93,13 +95,16 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
     lines.push(`${condition}, the guest stays stopped on ${to}, also when ${from} returns.${kept}`);
   }
   const paused = `Replication stays disabled until somebody enables it, since it would overwrite the newer data on ${from}.`;
+  const unchecked = uncheckedReceiveLines(uncheckedMoves(plan));
+  if (unchecked.length > 0)
+    dangers.push({ code: 'caution', says: `${describeUncheckedReceive(to)} The result has the line that ends it.` });
   const ofHa = previewHolds(holds);
   const age = plan.observations.find(({ label }) => label === `Disks on ${to}`);
   const card = previewCard(plan, [...lines, ...ofHa.lines], {
     summary: noDisksOn ? undefined : cardText`Why ${from} is off: ${quoted(proof)}`,
     dangers: [...dangers, ...ofHa.dangers],
     facts: plan.observations.filter((fact) => fact !== age && fact.value !== proof),
-    details: jobs.length > 0 ? [paused] : [],
+    details: jobs.length > 0 ? [paused, ...unchecked] : unchecked,
   });
   return { ...card, row: age && `${plan.target.id} ${plan.target.name} on ${to}: ${age.value}` };
 }

@@ -4,10 +4,12 @@ import type { CardWithOffers } from '../../src/core/commands/command.ts';
 import type { GuestType, Plan } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../../src/core/pve/type-words.ts';
+import { uncheckedReceiveLines } from '../../src/core/pve/unfinished-receive.ts';
 import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { quoted } from '../../src/core/text/parts.ts';
 import { guestConfigFolder } from './by-hand.ts';
 import type { RecoverIntent } from './plan.ts';
+import { uncheckedMoves } from './receive.ts';
 import { EMPTY_DRIVE } from './start-obstacles.ts';
 
 /** These words lead to a running guest when `recover` has not started it. */
@@ -53,6 +55,7 @@ export function failedStartCard(plan: Plan<RecoverIntent>, run: RunRecord): Card
     lines: [
       ...start.note.split('\n').map((line) => [quoted(line)]),
       ...run.left,
+      ...uncheckedReceiveLines(uncheckedMoves(plan)),
       nextStep({ id: 'start-guest', says, needs: [] }),
       ...repairLines(plan),
       cardText`To wait for ${from} instead, and only if the guest has never run on ${to}: ${giveBack}`,

@@ -14,6 +14,7 @@ import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { requestStateText } from '../cards/requests.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
+import { hasNothingToDo } from '../operations/rehearse-on-node.ts';
 import { defineOption } from '../options/index.ts';
 import { containerOrVm } from '../ssh/grants/granted-guest.ts';
 import { loadedCopyWarnings } from './restore/copy-beside.ts';
@@ -216,12 +217,6 @@ async function findRestoredGuest(
       next,
     });
   return { ...guest, identity: mac, protected: protection };
-}
-
-/** Whether the dry run says that the node would run no command at all. */
-function hasNothingToDo(answer: unknown): boolean {
-  const would = (answer as { readonly would?: unknown } | null)?.would;
-  return Array.isArray(would) && would.length === 0;
 }
 
 function movedFileLines(runRecord: RunRecord): readonly string[] {

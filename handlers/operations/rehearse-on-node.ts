@@ -16,5 +16,11 @@ export async function rehearseOnNode(call: NodeCall, what: string, byHand: CardT
   if (!known.includes(verb))
     refuse(`The program on ${node} is too old for this`, cardText`${asCode('bascule node update')}, then ${allow}`);
   if (!verbs.includes(verb)) refuse(`${node} does not allow ${verb}`, allow);
-  await nodes.dryRun(call);
+  return nodes.dryRun(call);
+}
+
+/** Whether the dry run says that the node would run no command at all. */
+export function hasNothingToDo(answer: unknown): boolean {
+  const would = (answer as { readonly would?: unknown } | null)?.would;
+  return Array.isArray(would) && would.length === 0;
 }

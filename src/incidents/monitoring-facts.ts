@@ -2,7 +2,7 @@ import type { ClusterMemories } from '../core/cluster/last-seen.ts';
 import type { AgentQuestion } from '../monitoring/conditions/guest-agents/memory.ts';
 import type { IncompleteBackups } from '../monitoring/detectors/backups/incomplete.ts';
 import { guestsToBackUp, lastBackupTime, oldestBackup } from '../monitoring/detectors/backups/last-backups.ts';
-import { guestAgentsIn } from '../monitoring/detectors/index.ts';
+import { checkedForReceivesIn, guestAgentsIn } from '../monitoring/detectors/index.ts';
 import { damagedBackupsIn, incompleteBackupsIn, lostBackupsIn } from '../monitoring/known-backups/lost-chunks.ts';
 import { isSilentIn, lastSeenIn, nodePresenceIn } from '../monitoring/last-seen.ts';
 import type { Poller } from '../monitoring/polling/poller.ts';
@@ -23,6 +23,7 @@ export type MonitoringFacts = ClusterMemories &
       | 'exceptions'
       | 'systems'
       | 'nodesUp'
+      | 'checkedForReceives'
       | 'presence'
       | 'remoteStorages'
     >
@@ -46,6 +47,7 @@ export const monitoringFactsFrom = (poller: Poller): MonitoringFacts => ({
   exceptions: (cluster) => poller.exceptions(cluster),
   systems: (cluster) => poller.systems(cluster),
   presence: (cluster) => nodePresenceIn(poller.memory(cluster)),
+  checkedForReceives: (cluster) => checkedForReceivesIn(poller.memory(cluster)),
   nodesUp: (cluster) => poller.nodesUp(cluster),
   remoteStorages: (cluster) => remoteStoragesOf(poller.memory(cluster)?.parts),
   size: (cluster) => poller.size(cluster),

@@ -51,6 +51,8 @@ export interface IncidentParts
   readonly exceptions?: (cluster: string) => readonly Exception[];
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
   readonly presence?: (cluster: string) => readonly NodePresence[] | undefined;
+  /** Returns the nodes on which monitoring would find an unfinished receive. */
+  readonly checkedForReceives?: (cluster: string) => readonly string[] | undefined;
   /** Returns the nodes that monitoring has seen online within the last minute. */
   readonly nodesUp?: (cluster: string) => readonly string[] | undefined;
   /** Returns undefined until monitoring has completed its first check. */

@@ -19,6 +19,7 @@ interface Pulse {
   readonly looks?: number;
   readonly size?: ReturnType<MonitoringFacts['size']>;
   readonly nodesUp?: ReturnType<MonitoringFacts['nodesUp']>;
+  readonly checkedForReceives?: ReturnType<MonitoringFacts['checkedForReceives']>;
   readonly presence?: ReturnType<MonitoringFacts['presence']>;
   readonly systems?: ReturnType<MonitoringFacts['systems']>;
   readonly remoteStorages?: ReturnType<MonitoringFacts['remoteStorages']>;
@@ -77,6 +78,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     looks: poller.counts().get(cluster)?.looks,
     size: facts.size(cluster),
     nodesUp: facts.nodesUp(cluster),
+    checkedForReceives: facts.checkedForReceives(cluster),
     presence: facts.presence(cluster),
     remoteStorages: facts.remoteStorages(cluster),
     lostBackups: facts.lostBackups(cluster),
@@ -117,6 +119,7 @@ export class ClusterSummaries {
     marks: (cluster, vmid) => this.#byCluster.get(cluster)?.guests.get(vmid),
     size: (cluster) => this.#byCluster.get(cluster)?.pulse.size,
     nodesUp: (cluster) => this.#byCluster.get(cluster)?.pulse.nodesUp,
+    checkedForReceives: (cluster) => this.#byCluster.get(cluster)?.pulse.checkedForReceives,
     presence: (cluster) => this.#byCluster.get(cluster)?.pulse.presence,
     guests: (cluster) => [...(this.#byCluster.get(cluster)?.guests.values() ?? [])].filter(({ template }) => !template),
     systems: (cluster) => this.#byCluster.get(cluster)?.pulse.systems?.map(readStoredReport),

@@ -19,6 +19,7 @@ describe.each<[string, string, string, Record<string, string>]>([
   ['ssh grant', 'ssh.grant', 'disruptive', { person: '@alice', vmid: '103' }],
   ['ssh extend', 'ssh.extend', 'disruptive', { person: '@alice', vmid: '103', for: '2d' }],
   ['ssh revoke', 'ssh.revoke', 'routine', { person: '@alice', vmid: '103' }],
+  ['replication abort', 'replication.abort', 'routine', { vmid: '103' }],
   ['replication add', 'replication.add', 'routine', { vmid: '110', target: 'ovh4' }],
   ['replication disable', 'replication.disable', 'routine', { job: '103-0' }],
   ['replication enable', 'replication.enable', 'routine', { job: '103-0' }],

@@ -48,8 +48,8 @@ describe('plans', () => {
       expect(JSON.parse(JSON.stringify(plan))).toEqual(plan);
       expect(plan.command).toBe(name);
       expect(plan.version).toBe((commandNamed(name) as ChangeCommand).version);
-      // The run that waits for a hanging task holds its guest.
-      if (name === 'task stop') continue;
+      // The run that waits for a hanging task holds its guest, and a rollback waits for no run.
+      if (name === 'task stop' || name === 'replication abort') continue;
       if (plan.target.vmid !== undefined) expect(plan.locks[0]).toBe(`guest/off/${plan.target.vmid}`);
     }
   });

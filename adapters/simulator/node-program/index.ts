@@ -19,6 +19,7 @@ import type {
 import { checkedArgs } from './fields.ts';
 import { allowedVm } from './guest-agent.ts';
 import { defaultOutsideNetwork, type OutsideNetwork } from './outside-network.ts';
+import { allowedVerbs } from './receives.ts';
 import { PROGRAM_VERBS } from './verbs.ts';
 import { mayTouch } from './vmid-ranges.ts';
 
@@ -50,8 +51,8 @@ export class SimulatedNodeProgram implements ProgramState {
   readonly faults: Faults;
   readonly disks: SimulatedDisks;
   sha256: string;
-  /** `hello` reports this, and no verb depends on it. */
-  version = '1.16.0';
+  /** `hello` reports this, and only receives.ts depends on it. */
+  version = '1.17.0';
   vzdumpProgress: ProgramState['vzdumpProgress'];
   /** Undefined when /etc/bascule-node.json is missing. */
   config: ProgramConfig | undefined;
@@ -164,7 +165,7 @@ export class SimulatedNodeProgram implements ProgramState {
     const forbid = (why: string, next: string, reason?: 'verb-not-allowed') =>
       fault('forbidden', 'nothing was done', why, next, reason && { reason });
     if (!config) return forbid(`${CONFIG_PATH} is missing`, 'run what bascule setup node --script prints');
-    if (!config.verbs.includes(verb))
+    if (!allowedVerbs(this, config).includes(verb))
       forbid(`this node does not allow ${verb}`, `add it to verbs in ${CONFIG_PATH}`, 'verb-not-allowed');
     if (vmid !== undefined && !mayTouch(config, vmid))
       forbid(`this node does not allow guest ${vmid}`, `add it to vmids in ${CONFIG_PATH}`);

@@ -15,6 +15,7 @@ import { vpnQuestions } from '../systems/vpn.ts';
 import { webQuestions } from '../systems/web.ts';
 import { badInput } from './answer.ts';
 import type { ProgramVerbs } from './call.ts';
+import { receiveQuestions } from './receives.ts';
 
 /** system.facts: each simulated system answers its own questions. */
 const questions: FactsQuestions = {
@@ -31,6 +32,7 @@ const questions: FactsQuestions = {
   ...servicesQuestions,
   ...copiesQuestions,
   ...backupsQuestions,
+  ...receiveQuestions,
   ...configsQuestions,
 };
 

@@ -14,6 +14,7 @@ import { listedMounts, mountVerbs } from './mount.ts';
 import { portVerbs } from './ports.ts';
 import { quorumVerbs } from './quorum.ts';
 import { quotaVerbs } from './quota.ts';
+import { allowedVerbs, receiveVerbs } from './receives.ts';
 import { recoverVerbs } from './recover.ts';
 import { restoreVerbs } from './restore.ts';
 import { scriptVerbs } from './script.ts';
@@ -41,7 +42,7 @@ function hello(_args: object, { program, config }: ProgramCall) {
     version: program.version,
     sha256: program.sha256,
     known: program.known,
-    verbs: [...config.verbs].sort(),
+    verbs: allowedVerbs(program, config).toSorted(),
     vmids: config.vmids.map(parseVmidRange).map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`)),
     vms: config.vms ?? [],
     sudo: config.sudo,
@@ -79,6 +80,7 @@ export const PROGRAM_VERBS: ProgramVerbs = {
   ...maintenanceVerbs,
   ...updateListVerbs,
   ...updateInstallVerbs,
+  ...receiveVerbs,
   ...recoverVerbs,
   ...stuckVerbs,
   ...backupJobVerbs,

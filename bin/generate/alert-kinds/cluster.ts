@@ -120,6 +120,9 @@ export const GUESTS = {
       'The agent reports the thaw, or the VM stops.',
     ],
   ],
+  'unfinished-receive': [
+    ['After a failover, an unfinished replication will roll back a disk.', 'critical', 'Its process is gone.'],
+  ],
   'guest-runs-twice': [['A guest runs on two nodes.', 'critical', 'The second copy has stopped.']],
   'guest-service-failed': [
     ['A unit in `systems.services` is down or missing for 2 min (SSH).', ['warning', 'error'], 'The unit runs.'],

@@ -2,6 +2,7 @@ import { keepOffLine } from '../../../src/core/alerts/keep-off.ts';
 import { isSingleNode } from '../../../src/core/cluster/membership.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
+import { endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../../src/core/text/format.ts';
 import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { inSlices } from '../../../src/core/waiting/slices.ts';
@@ -214,6 +215,7 @@ function haBlocks({ byHa }: OutageForecast, state: RecoveryState): readonly Docu
         return [strong(recoveryGuestLabel(member)), `${text}${doubtsText(doubts)}`];
       }),
     },
+    ...endReceiveBlocks(byHa),
     ...byHa
       .filter(({ astray }) => astray.length > 0)
       .map(
@@ -226,6 +228,13 @@ function haBlocks({ byHa }: OutageForecast, state: RecoveryState): readonly Docu
         }),
       ),
   ];
+}
+
+function endReceiveBlocks(byHa: OutageForecast['byHa']): readonly DocumentBlock[] {
+  const vmids = byHa.filter(({ member }) => member.copies.size > 0).map(({ member }) => member.detail.vmid);
+  const title =
+    'An unfinished replication would roll a disk back about 2 hours after the failure. End any at once, on each node that takes one of them:';
+  return vmids.length > 0 ? [{ title, lines: [endReceiveLine(vmids)] }] : [];
 }
 
 const doubtsText = (doubts: readonly Pick<PlanDanger, 'says'>[]): string =>

@@ -8,7 +8,8 @@ export const EXPECTED_LABEL = 'This is expected…';
 /** The button with which a person accepts an alert, if there is anything to accept. A past event has no end to ask for. */
 export function expectedOffers(alert: Incident, label = EXPECTED_LABEL): readonly CommandOffer[] {
   const { id, state, heldFor, kind } = alert;
-  if (heldFor === 'silenced' || kind === 'test' || (state !== 'open' && whyNoHabit(alert))) return [];
+  if (kind === 'test' || kind === 'unfinished-receive') return [];
+  if (heldFor === 'silenced' || (state !== 'open' && whyNoHabit(alert))) return [];
   const isClosing = state === 'open' && isAboutPastEvent(alert);
   return [
     { label, command: 'alert silence', options: { id, reason: '', ...(!isClosing && { for: '', regular: '' }) } },

@@ -151,6 +151,8 @@ export interface NodeReader extends NodeUpdateReader {
   /** The same, with the stray homes, and with what decides whether the account `login` could log in. */
   accounts(node: string, vmid: number, login?: string, seconds?: number): Promise<GuestAccounts>;
   accessSupport(node: string): Promise<AccessSupport>;
+  /** Whether the node knows and allows `receive.end`. */
+  endsReceives(node: string): Promise<boolean>;
   jumpKeys(node: string, account: string): Promise<readonly JumpKey[]>;
   quorumFacts(node: string): Promise<QuorumFacts>;
   /** The TCP ports on which a running container of that node listens, without those that change at each start. */

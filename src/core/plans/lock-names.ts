@@ -13,6 +13,7 @@ export const nodeLock = (cluster: string, node: string): Lock => lock('node', cl
 export const nodeMaintenanceLock = (cluster: string): Lock => lock('nodes', cluster);
 export const haLock = (cluster: string): Lock => lock('ha', cluster);
 export const cephLock = (cluster: string): Lock => lock('ceph', cluster);
+export const receiveLock = (cluster: string, vmid: number): Lock => lock('receive', cluster, vmid);
 export const taskLock = (cluster: string, upid: string): Lock => lock('task', cluster, upid);
 
 export const nodeBackupLock = (cluster: string, node: string): Lock => lock('backup', cluster, node);

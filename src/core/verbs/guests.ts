@@ -4,6 +4,7 @@ import { MINUTE } from '../basics/time-units.ts';
 import type { PlanChange } from '../changes/change.ts';
 import { configureChange, ON_ANOTHER_NODE, resizeDiskChange, WRITES_NO_CONFIG } from '../changes/common-changes.ts';
 import { destructive, disruptive } from '../changes/guest-actions.ts';
+import { endReceiveLine } from '../pve/unfinished-receive.ts';
 import {
   arg,
   changed,
@@ -271,6 +272,25 @@ export const GUEST_VERBS = {
     probe: repeatable,
     undo: { none: 'it is an undo itself' },
     changes: (call) => takeOverChanges(call, call.node, call.args.to),
+  }),
+  'receive.end': defineChangingVerb({
+    since: '1.17',
+    subject: 'end the unfinished replication',
+    rights: ['vmids'],
+    args: { vmid },
+    ...withEvidence,
+    probe: repeatable,
+    undo: { none: 'its sender is gone' },
+    byHand: ({ args }) => endReceiveLine([args.vmid]),
+    changes: (call) => [
+      {
+        ...guestOf(call),
+        kind: 'other',
+        does: ['keeps-data'],
+        countsAs: [],
+        skips: { quorum: WRITES_NO_CONFIG, lock: WRITES_NO_CONFIG },
+      },
+    ],
   }),
   'guest.rehome': defineChangingVerb({
     since: '1.10',

@@ -2,12 +2,21 @@ import type { Incident } from '../../core/alerts/incident.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
 import { canonicalJson } from '../../core/basics/json.ts';
+import { HOUR, toMs } from '../../core/basics/time-units.ts';
+import { uncheckedReceiveLines } from '../../core/pve/unfinished-receive.ts';
 import { vmidsIn } from '../../core/text/parts.ts';
 import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
 import type { AlertBody, AlertCardContext, AlertSubject, BodyOfProblem } from '../subjects/subject.ts';
 import { copiesOfAlert, fileNoteOnCopies, isNoteOnCopies } from './alert-copies.ts';
-import { failoverCard, failoversOf, recoveredGuestsOf, unmanagedDowntimeLines, unmanagedGuests } from './card.ts';
+import {
+  failoverCard,
+  failoversAndRecoveries,
+  failoversOf,
+  recoveredGuestsOf,
+  unmanagedDowntimeLines,
+  unmanagedGuests,
+} from './card.ts';
 import { describeEndedOutage, describeLostChanges, observedCopyLines, workLeftOfAlert } from './lost-changes.ts';
 import { nodeSiteLines } from './node-sites.ts';
 import { failoverPicture } from './picture.ts';
@@ -23,13 +32,29 @@ export const FAILOVER_ALERTS: AlertSubject = {
     const hasFailover = failoversOf(incident).length > 0;
     if (!hasFailover && recoveredGuestsOf(incident).length === 0) return undefined;
     const body = hasFailover ? failoverCard(incident, zone, scene) : recoveredGuestsCard(incident, zone, orders);
-    return { ...body, picture: failoverPicture(incident, zone) };
+    const lines = [...(body.lines ?? []), ...receiveWarnings(incident, scene)];
+    return { ...body, lines, picture: failoverPicture(incident, zone) };
   },
   wrapBody: (usual, incident, scene) => (news) =>
     bodyOfOutage(withGuestsOfNode(usual, incident, scene.zone), incident, news, scene),
   linesBeforeAdvice: nodeSiteLines,
   hasWorkLeft: (incident) => nodeOfAlertKey(incident.key) !== undefined && workLeftOfAlert(incident) !== undefined,
 };
+
+/** By then TCP has given up, with its default settings. The return of the old node ends no receive. */
+const RECEIVE_LASTS_MS = toMs(3 * HOUR);
+
+/** Where monitoring can look, an unfinished receive has an alert of its own. */
+function receiveWarnings(incident: Incident, { checkedForReceives, nodeOfGuest, now }: AlertCardContext) {
+  if (!checkedForReceives || now - incident.openedAt > RECEIVE_LASTS_MS) return [];
+  const replicated = new Set(copiesOfAlert(incident).map(({ vmid }) => vmid));
+  const unchecked = failoversAndRecoveries(incident).flatMap(({ guest: { vmid }, from, to, dataLoss }) => {
+    const isOnReplica = replicated.has(vmid) || dataLoss?.lastSync !== undefined;
+    const isHome = incident.state !== 'open' && nodeOfGuest?.(vmid) === from;
+    return to && isOnReplica && !isHome && !checkedForReceives.includes(to) ? { vmid, to } : [];
+  });
+  return uncheckedReceiveLines(unchecked);
+}
 
 /** A node may hold lost changes although no failover was seen. Their state then decides the next step. */
 function bodyOfOutage(usual: BodyOfProblem, incident: Incident, news: News, scene: AlertCardContext): AlertBody {

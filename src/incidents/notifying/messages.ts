@@ -86,6 +86,7 @@ export class IncidentMessages {
       zone: this.zone(cluster),
       nameOf,
       now: clock.now(),
+      checkedForReceives: this.#parts.checkedForReceives?.(cluster),
       nodeOfGuest: (vmid) => this.#parts.marks?.(cluster, vmid)?.node,
       orders: await this.#orders.of(cluster),
       lastBackupAt: (vmid) => lastGood?.(cluster, vmid),

@@ -11,6 +11,7 @@ export interface AlertCardContext {
   readonly orders?: NodeOrders;
   /** Returns the time of a guest's last successful backup in epoch seconds, or undefined if that is unknown. */
   readonly lastBackupAt?: (vmid: number) => number | undefined;
+  readonly checkedForReceives?: readonly string[];
   readonly nodeOfGuest?: (vmid: number) => string | undefined;
   /** Returns the buttons that the site's config gives these open problems. */
   readonly siteOffers?: (open: readonly News[]) => readonly CommandOffer[];

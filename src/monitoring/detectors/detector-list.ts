@@ -12,6 +12,7 @@ import { qdeviceDetector } from '../conditions/qdevice.ts';
 import { runningTwiceDetector, secondCopiesToAsk } from '../conditions/running-twice.ts';
 import { stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
 import { systemDisksDetector } from '../conditions/system-disks.ts';
+import { unfinishedReceivesDetector } from '../conditions/unfinished-receives.ts';
 import { unresponsiveVmsDetector } from '../conditions/unresponsive-vms.ts';
 import { votesDetector } from '../conditions/votes.ts';
 import { earlierCephIncidentDetector, withImmediateCephAssessment } from '../systems/ceph/earlier-releases.ts';
@@ -55,6 +56,7 @@ export const allDetectors: readonly Detector[] = [
   storageAvailabilityDetector,
   zfsDetector,
   runningTwiceDetector,
+  unfinishedReceivesDetector,
   leftLocksDetector,
   stoppedGuestsDetector,
   haltedVmsDetector,

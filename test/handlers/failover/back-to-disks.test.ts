@@ -31,7 +31,14 @@ test('recover takes the newest copy, says its age, and disables replication befo
   const jobs = [job('110-0', 'ovh1', 'ovh3'), job('110-1', 'ovh1', 'ovh4')];
   const { steps, observations } = await recover({ jobs, disksOn: { 110: ['ovh3', 'ovh4'] } });
   expect(observations).toMatchObject([{ label: 'Disks on ovh4', value: expect.stringContaining('1 h ago') }]);
-  expect(steps.map(({ name }) => name)).toEqual(['disable', 'pause-110-0', 'pause-110-1', 'move', 'start']);
+  expect(steps.map(({ name }) => name)).toEqual([
+    'disable',
+    'pause-110-0',
+    'pause-110-1',
+    'move',
+    'end-receive',
+    'start',
+  ]);
 });
 
 test('recover returns a guest to its original node if that is up, and elsewhere keeps the lost changes', async () => {
@@ -39,5 +46,12 @@ test('recover returns a guest to its original node if that is up, and elsewhere 
   const cluster = { homes, jobs: [job('110-0', 'ovh1', 'ovh3')], disksOn: { 110: ['ovh3', 'ovh4'] } };
   expect((await recover(cluster)).intent).toMatchObject({ to: 'ovh4', copy: null, replication: [] });
   const { steps } = await recover({ ...cluster, nodes: withNodesOff(api(), 'ovh4').nodes });
-  expect(steps.map(({ name }) => name)).toEqual(['disable', 'pause-110-0', 'failback-110', 'move', 'start']);
+  expect(steps.map(({ name }) => name)).toEqual([
+    'disable',
+    'pause-110-0',
+    'failback-110',
+    'move',
+    'end-receive',
+    'start',
+  ]);
 });

@@ -29,7 +29,7 @@ describe('the plan to recover a guest', () => {
   test('takes the newest copy, and HA’s fencing as proof', async () => {
     const outage = { fencedAt: NOW / 1000 - 600 };
     const plan = await planOf('vm recover', { vmid: '200' }, withOvh3Off(), { nodes: nodesWithReplicas(), outage });
-    expect(plan.steps.map(({ name }) => name)).toEqual(['pause-200-0', 'pause-200-1', 'take', 'start']);
+    expect(plan.steps.map(({ name }) => name)).toEqual(['pause-200-0', 'pause-200-1', 'end-receive', 'take', 'start']);
     const { text, file } = goldenPlan('vm recover', plan);
     await expect(text).toMatchFileSnapshot(file);
   });

@@ -278,6 +278,11 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
     test: 'only a listed, running task',
   },
   {
+    claim: 'It kills only root’s `pvesm import` for that guest’s replication',
+    file: 'test/adapters/ssh/agent/guests/receives.slow.test.ts',
+    test: 'no process is ended or reported',
+  },
+  {
     claim:
       'The container must be unprivileged, and its last task on the node must be its creation by a `bascule@pve` token',
     file: 'test/adapters/ssh/agent/guests/mount.slow.test.ts',

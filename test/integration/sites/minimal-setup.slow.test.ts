@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
 import { replicationMissingWeekly } from '../../../handlers/schedules/replication-missing.ts';
+import { endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
 import { BACKUP_FAILED, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { OPS, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
@@ -115,10 +116,12 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
         '# Do this only if you have seen that ovh2 is off. If it still runs, 104 runs twice.',
         "! pvecm nodes | grep ' ovh2$' &&",
         'pvesh set /cluster/replication/104-0 --disable 1 &&',
+        `${endReceiveLine([104])} &&`,
         'mv /etc/pve/nodes/ovh2/lxc/104.conf /etc/pve/nodes/ovh1/lxc/ &&',
         'pct start 104',
       ].join('\n'),
     ];
+    expect(card.includes(endReceiveLine([103]))).toBe(setup !== 'ssh');
     const possible = { watch: 0, changes: 1, ssh: 3 }[setup];
     const labels = labelsOn(card);
     expect(labels.slice(0, labels.indexOf('Acknowledge'))).toEqual(buttons.slice(0, possible));

@@ -34,6 +34,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
       login: READY_FOR_LOGIN,
     }),
     accessSupport: async () => 'installs',
+    endsReceives: async (node) => names.includes(node),
     jumpKeys: missing('jumpKeys'),
     quorumFacts: missing('quorumFacts'),
     systemFacts: missing('systemFacts'),
@@ -124,7 +125,7 @@ export function quorumFacts(more: Partial<QuorumFacts> = {}): QuorumFacts {
 
 /** What a node says of itself where root has allowed no VM. */
 export const helloWithoutVms: NodeReader['hello'] = async () => ({
-  version: '1.16.0',
+  version: '1.17.0',
   sha256: '',
   known: [],
   verbs: [],

@@ -158,6 +158,11 @@ export const normal: Readonly<Record<string, Normal>> = {
   'ssh sync': [{ person: '@alice' }, () => {}, drifted],
   'replication add': [{ vmid: '110', target: 'ovh4', schedule: 'mon..fri 8..18:00' }, () => {}],
   'replication remove': [{ job: '103-0' }, () => {}],
+  'replication abort': [
+    { vmid: '103' },
+    () => {},
+    { nodes: { ...nodesAllowing('receive.end'), dryRun: async () => ({ would: ['kill'] }) } },
+  ],
   'replication renew': [{ job: '103-0' }, () => {}],
   'replication run': [{ job: '103' }, () => {}],
   'replication disable': [{ job: '103' }, () => {}],

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { expectAnswer, expectFacts, told, until } from './asking.ts';
 import { container, removal } from './container.ts';
+import { cutSend, fill } from './cut-send.ts';
 import { machine } from './machine.ts';
 
 /**
@@ -61,6 +62,8 @@ function members(quorate: 0 | 1) {
 
 const lost = { vmid, type: 'lxc', from: 'ovh1' };
 const back = { vmid, type: 'lxc', to: 'ovh1' };
+const volume = `subvol-${vmid}-disk-0`;
+const beginReceive = () => cutSend(vmid, volume, `__replicate_${vmid}-0_1795000000__`, fill(`/rpool/data/${volume}/a`));
 
 beforeAll(async () => {
   const { dataset } = await container(vmid, { system: 'none', address: GUEST_ADDRESS });
@@ -121,6 +124,12 @@ describe('with both nodes', () => {
     const refused = await told('guest/adopt-member', 'guest.adopt', lost);
     expect(refused).toMatchObject({ kind: 'conflict', why: 'ovh1 is a member of the cluster' });
   });
+
+  test('a receive from that node is not ended', async () => {
+    await beginReceive();
+    expect(await told('receives/end-member', 'receive.end', { vmid })).toMatchObject({ kind: 'conflict' });
+    await machine.sh(`zfs list rpool/data/${volume}/%recv`);
+  });
 });
 
 describe('when ovh1 has left', () => {
@@ -131,6 +140,11 @@ describe('when ovh1 has left', () => {
     expect(await told('quorum/node-lost', 'quorum.facts', {})).toMatchObject({ quorate: true, total: 2 });
     const facts = await told('guest/lost', 'guest.lost', lost);
     expect(facts).toMatchObject({ member: false, config: { hostname: `ct${vmid}` } });
+  });
+
+  test('the receive of its guest is ended', async () => {
+    await beginReceive();
+    expect(await told('receives/end-lost', 'receive.end', { vmid })).toMatchObject({ changed: true });
   });
 
   test('its guest is taken over only when neither it nor the guest answers a ping', async () => {

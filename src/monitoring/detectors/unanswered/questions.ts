@@ -79,6 +79,7 @@ const TOPICS: readonly (readonly [RegExp, Topic])[] = [
   [/^ssh\/quorum$/,                     { what: 'Corosync links', isOptional: true }],
   [/^ssh\/(wireguard|openvpn)$/,        { what: 'VPN' }],
   [/^ssh\/shares$/,                     { what: 'shares' }],
+  [/^ssh\/receives$/,                   { what: 'unfinished replications' }],
   [/^ssh\/clock$/,                      { what: 'clock' }],
   [/^ssh\/(ctunits|oomkills)$/,         { what: 'services in containers' }],
   [/^ssh\/(volumes|filesystems)$/,      { what: 'disk space of guests', limit: HOUR }],

@@ -109,6 +109,7 @@ test.for([
   ['1.13.0', 58, '375b6e017b2db2c41d61532fd00b95d3614f5ee249ea222f057f4521e6ce13b9'],
   ['1.14.0', 59, '26dbc214598f3253a65cdd94be196c718adc72e35609aed55d5a7c71b4f6c014'],
   ['1.15.0', 59, '508db921447b89b3bc42f4bc49ed7df50eeddc773686cd6f79c16f06f5482cb2'],
+  ['1.16.0', 59, '1f8da6112fcaeb75fa36c778489ea8221f4fbe401478b8930367d950939ff0c3'],
 ] as const)('the released program %s keeps its %i verbs', ([, count, sha256]) => {
   expect(releasedAgent(sha256)?.verbs).toHaveLength(count);
 });

@@ -184,6 +184,7 @@ const FIELDS: Record<string, string> = {
   'backup.schedule': 'job schedule was',
   'guest.lost': 'vmid type from',
   'guest.adopt': 'vmid type from',
+  'receive.end': 'vmid',
   'guest.rehome': 'vmid type to',
   'guest.unlock': 'vmid type lock',
   'task.stop': 'vmid upid',

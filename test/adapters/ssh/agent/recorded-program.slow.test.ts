@@ -6,8 +6,8 @@ import { replay } from './replay.ts';
 
 const recordings = recordingNames().map((name) => ({ name, ...recording(name) }));
 
-/** These also look at files, sockets and mounts directly, which no recording holds. */
-const NOT_REPLAYED = /^(hello|file\..*|setup\.facts|script\.run|unit\.restart|openvpn|holders)$/;
+/** These also look at files, processes, sockets and mounts directly, which no recording holds. */
+const NOT_REPLAYED = /^(hello|file\..*|setup\.facts|script\.run|unit\.restart|openvpn|holders|receives|receive\.end)$/;
 
 /** The replay has other inodes, is over in no time, and waits for nothing that hangs. */
 function steady(answer: unknown): unknown {

@@ -33,6 +33,6 @@ export const LEFT_OUT: Readonly<Record<string, readonly NewsKind[]>> = {
   'It has one severity and one subject, like the lock or the QDevice that take part.': [
     'votes-unexpected', 'ha-move-failing', 'replication-never-run',
   ],
-  'It is always told, which test/src/core/alerts/exceptions.test.ts checks for each source.': ['guest-runs-twice'],
+  'It is always told, which test/src/core/alerts/exceptions.test.ts checks for each source.': ['guest-runs-twice', 'unfinished-receive'],
   'It is about the bot, so no state of the cluster gives a verdict.': ['not-monitored', 'bot-trouble', 'store-outdated'],
 };

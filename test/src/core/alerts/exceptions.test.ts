@@ -126,6 +126,7 @@ test.each<[string, Said[]]>([
   ['a failover', [LOST, failover(1)]],
   ['a failover that later news of its node follow', [failover(1), LOST]],
   ['a node that must soon stay off', [{ ...LOST, facts: { soonOff: true } }]],
+  ['an unfinished receive', [{ kind: 'unfinished-receive', incident: 'receive/b/1', node: 'b' }]],
   ['a guest that runs twice', [{ kind: 'guest-runs-twice', incident: 'guest/1/twice', node: 'b' }]],
   ['damaged data', [damage(3)]],
   ['a loss of quorum that resets a node', [quorum('will', 'b')]],
@@ -135,6 +136,11 @@ test.each<[string, Said[]]>([
   expect(isHeld(silence({ ...NODE_OFF, kind: 'node-lost', until: WEEK_MS }), ...said)).toBe(false);
   expect(isHeld({ source: 'run', reason: '', effects }, ...said)).toBe(false);
   expect(isHeld({ source: 'shutdown', reason: '', ...NODE_OFF }, ...said)).toBe(false);
+});
+
+test('an unfinished receive is told even under a silence of its kind', () => {
+  const kind = 'unfinished-receive';
+  expect(isHeld(silence({ kind, until: WEEK_MS }), { kind, incident: 'receive/b/1', node: 'b' })).toBe(false);
 });
 
 test('whoever types that very kind is not told of it', () => {

@@ -27,6 +27,7 @@ use Bascule::Guests::Features ();
 use Bascule::Guests::Mount ();
 use Bascule::Guests::Ports ();
 use Bascule::Guests::Quota ();
+use Bascule::Guests::Receives ();
 use Bascule::Guests::Recover ();
 use Bascule::Guests::Stuck ();
 use Bascule::Guests::Unlock ();

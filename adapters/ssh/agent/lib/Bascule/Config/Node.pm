@@ -35,7 +35,7 @@ sub node_config {
     return {
         vmids   => [map { vmid_range($_) } config_list($config, 'vmids')],
         vms     => [map { vmid_range($_, 'vms') } config_list($config, 'vms', 1)],
-        verbs   => { map { $_ => 1 } map { known_verb($_) } config_list($config, 'verbs') },
+        verbs   => { map { $_ => 1 } map { with_implied_verb(known_verb($_)) } config_list($config, 'verbs') },
         sudo    => exists $config->{sudo} ? config_flag($config, 'sudo') : 0,
         jump    => { map { $_ => 1 } map { config_name($_, qr/\A([a-z_][a-z0-9_-]{0,31})\z/x, 'jump') } config_list($config, 'jump', 1) },
         binds   => { map { $_ => 1 } map { config_name($_, qr{\A([A-Za-z][A-Za-z0-9_.: -]*(?:/[A-Za-z0-9_.: -]+)*)\z}x, 'binds') } config_list($config, 'binds', 1) },
@@ -79,6 +79,12 @@ sub known_verb {
     config_fault('allows a verb that this program does not know: ' . one_line(bytes_of($verb // '')))
       if !defined $verb || ref $verb || !exists $VERB{$verb};
     return $verb;
+}
+
+# A guest cannot be taken over safely without receive.end, which configs from before 1.17.0 do not list.
+sub with_implied_verb {
+    my ($verb) = @_;
+    return $verb eq 'guest.adopt' ? ($verb, 'receive.end') : $verb;
 }
 
 sub vmid_range {

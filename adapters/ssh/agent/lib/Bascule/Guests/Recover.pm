@@ -21,7 +21,8 @@ use Bascule::Storage::Snapshots qw(snapshots_of);
 use Bascule::Storage::Volumes qw(datasets);
 
 our @EXPORT_OK = qw(
-    %GUEST config_of guest_return_probe is_member membership move_config must_be_quorate must_be_stopped settings_in
+    %GUEST config_of guest_return_probe is_member membership move_config must_be_away must_be_quorate must_be_stopped
+    settings_in
 );
 
 sub a_guest_type {

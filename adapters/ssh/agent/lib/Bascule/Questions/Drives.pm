@@ -10,8 +10,9 @@ use utf8;
 use Bascule::Answers qw(absent);
 use Bascule::Commands qw(command);
 use Bascule::Node::Files qw(file_text folder_names);
+use Bascule::Node::Processes qw(processes);
 use Bascule::Registry qw(%QUESTION);
-use Bascule::Settings qw(%PROGRAM $QUESTION_WAIT $ROOT);
+use Bascule::Settings qw(%PROGRAM $QUESTION_WAIT);
 
 $PROGRAM{smartctl} = '/usr/sbin/smartctl';
 
@@ -41,21 +42,9 @@ sub drives_txgs {
     return @pools ? { pools => \@pools } : absent('there is no ZFS pool');
 }
 
-# Returns pid, name, state and parent of each process. One may end while it is read.
-sub drives_processes {
-    my @all;
-    for my $pid (map { /\A([0-9]+)\z/x } folder_names('/proc')) {
-        open my $file, '<', "$ROOT/proc/$pid/stat" or next;
-        my ($name, $state, $parent) = (readline($file) // '') =~ /\A[0-9]+[ ][(](.*)[)][ ](\S)[ ]([0-9]+)[ ]/x;
-        close $file or next;
-        push @all, { pid => $pid, name => $name, state => $state, parent => $parent } if defined $name;
-    }
-    return @all;
-}
-
 # A worker waits if it sleeps in the kernel for a disk, or has a child that is no task. The kernel cuts names short.
 sub drives_waiting_workers {
-    my @all     = drives_processes();
+    my @all     = processes();
     my @workers = grep { $_->{name} =~ /\Apvedaemon[ ]worke/x } @all;
     absent('pvedaemon does not run') if !@workers;
     my %has_program = map { $_->{parent} => 1 } grep { $_->{state} ne 'Z' && $_->{name} !~ /\Atask[ ]/x } @all;

@@ -1,0 +1,32 @@
+import { z } from 'zod';
+import type { CardText } from '../chat/card.ts';
+import { asCode, cardText } from '../text/card-text.ts';
+
+/**
+ * If a node dies while it replicates a disk, `pvesm import` keeps waiting on the target. When TCP gives up, by default
+ * after two hours, it rolls that disk back, even under a running guest (seen on PVE 9.2 with OpenZFS 2.3).
+ */
+
+/** The answer to the question `receives`. It has only those of guests that are on the node itself. */
+export const ReceivesAnswer = z.object({
+  receives: z.array(z.object({ vmid: z.number().int(), volume: z.string().max(200) })),
+});
+
+/**
+ * `pvesm` must die before its `zfs recv`, or it rolls back at once. The line succeeds if there is no receive. The slash
+ * keeps the pattern from matching a sender's `ssh`, and the parentheses from matching the shell that runs it.
+ */
+export const endReceiveLine = (vmids: readonly number[]): string =>
+  `for p in $(pgrep -f '/pvesm import .*replicate_(${vmids.join('|')})-'); do kill -9 $p $(pgrep -P $p); done`;
+
+export const SHOW_ROLLBACKS = 'zpool history | grep rollback';
+
+export const describeUncheckedReceive = (node: string): string =>
+  `Not checked: an unfinished replication on ${node} would roll a disk back within about 2 hours.`;
+
+/** Returns a line for each node that these guests were moved to. */
+export const uncheckedReceiveLines = (moved: readonly Readonly<{ vmid: number; to: string }>[]): CardText[] =>
+  [...Map.groupBy(moved, ({ to }) => to)].map(([node, guests]) => {
+    const line = endReceiveLine(guests.map(({ vmid }) => vmid));
+    return cardText`${describeUncheckedReceive(node)} To end any, as root there: ${asCode(line)}`;
+  });

@@ -1,0 +1,112 @@
+import type { z } from 'zod';
+import { worded } from '../../core/alerts/advice.ts';
+import { type DetectorWorld, type GuestName, NO_LONGER_SEEN } from '../../core/alerts/news.ts';
+import { endReceiveLine, ReceivesAnswer, SHOW_ROLLBACKS } from '../../core/pve/unfinished-receive.ts';
+import { asCode, cardText, commandText } from '../../core/text/card-text.ts';
+import { guestPart } from '../../core/text/parts.ts';
+import { completeReplicationJobs } from '../detectors/replication/job.ts';
+import {
+  askedNodeOf,
+  hasLeftCluster,
+  isReadingRefused,
+  nodeQuestionEndpoint,
+  parseNodeQuestion,
+  type ReadingsByNode,
+  recordNodeReading,
+} from '../systems/readings.ts';
+import type { SystemQuery } from '../systems/system.ts';
+import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
+import { defineCondition } from './condition.ts';
+
+/**
+ * Detects a replication that still waits for its dead sender on the node that now has the guest. It goes by where the
+ * guests are, so it does not matter who moved one, or whether the bot saw that.
+ */
+
+type Receives = z.infer<typeof ReceivesAnswer>;
+
+interface Memory {
+  /** By vmid of each guest that is or was replicated, the node that was last asked while it had the guest. */
+  readonly askedOn: Record<number, string>;
+  readonly readings: ReadingsByNode<Receives>;
+}
+
+type Told = { readonly node: string; readonly guest: GuestName };
+
+const JOBS_PATH = '/cluster/replication';
+/** A node that has got a guest is asked in the next poll. */
+const AT_ONCE = 1;
+
+export const unfinishedReceivesDetector = defineCondition<Memory, Told>({
+  name: 'receives',
+  kinds: { bad: 'unfinished-receive', ok: 'unfinished-receive' },
+  postsAgainOn: [],
+  hasNoDuration: true,
+  initialMemory: { askedOn: {}, readings: {} },
+  readsEndpoint: (endpoint) => endpoint === JOBS_PATH || parseNodeQuestion(endpoint)?.question === 'receives',
+  readAnswer({ askedOn, readings }, observation, { world }) {
+    if (observation.endpoint === JOBS_PATH) {
+      for (const { guest } of completeReplicationJobs(observation.data)) askedOn[guest] ??= '';
+      return { troubles: [], endOf: (told) => (hasLeftCluster(told.node, world) ? endOf(told, world) : undefined) };
+    }
+    const node = askedNodeOf(observation.endpoint);
+    for (const vmid of Object.keys(askedOn).map(Number)) {
+      if (!world.guests[vmid]) delete askedOn[vmid];
+      else if (world.guests[vmid].node === node) askedOn[vmid] = node;
+    }
+    const found = recordNodeReading(readings, ReceivesAnswer, observation);
+    if (!found) return undefined;
+    return {
+      troubles: found.receives.map((receive) => troubleOf(receive, node, world)),
+      endOf: (told) => (told.node === node ? endOf(told, world) : undefined),
+    };
+  },
+});
+
+function troubleOf({ vmid, volume }: Receives['receives'][number], node: string, world: DetectorWorld): Trouble<Told> {
+  const guest = { vmid, type: world.guests[vmid]?.type, name: world.guests[vmid]?.name };
+  const options = { vmid: String(vmid) };
+  const words = worded(
+    cardText`Disk will be ROLLED BACK: ${guestPart(guest)} on ${node}`,
+    [
+      cardText`An unfinished replication of ${guestPart(guest, volume)} still waits for its sender. When it gives up, usually about 2 hours after the sender failed, Proxmox discards all that the guest has written to that disk since.`,
+    ],
+    {
+      id: 'end-receive',
+      says: cardText`end it now, which does not interrupt the guest: ${commandText('replication abort', options)}`,
+      needs: [],
+      command: { label: 'End the replication', style: 'primary', command: 'replication abort', options },
+      further: [`Or type the line below as root on ${node}. Ending it in another way can cause the rollback.`],
+      shell: [[guestPart(guest, endReceiveLine([vmid]))]],
+    },
+  );
+  return { key: `receive/${node}/${vmid}`, told: { node, guest }, severity: 'critical', node, guest, ...words };
+}
+
+/** A receive that has timed out is gone just like one that was ended, so this never says that the data is safe. */
+function endOf({ node, guest }: Told, world: DetectorWorld): TroubleEnd {
+  const lines = [
+    cardText`If nobody ended it, the disk may have been rolled back. To check, on ${node}: ${asCode(SHOW_ROLLBACKS)}`,
+  ];
+  if (world.guests[guest.vmid]?.node !== node) lines.unshift(cardText`The guest has left ${node}.`);
+  const title = cardText`the unfinished replication of ${guestPart(guest)} on ${node}`;
+  return { ...NO_LONGER_SEEN, node, guest, ...worded(title, lines) };
+}
+
+/** Every node is asked now and then, since a guest may have left and returned unseen. */
+export function receiveQueries({ askedOn, readings }: Memory, { guests, nodes, limits }: DetectorWorld): SystemQuery[] {
+  const replicated = Object.keys(askedOn).flatMap((vmid) => guests[Number(vmid)] ?? []);
+  if (replicated.length === 0) return [];
+  const withArrival = new Set(replicated.filter(({ vmid, node }) => askedOn[vmid] !== node).map(({ node }) => node));
+  return limits.withAgent
+    .filter((node) => nodes[node]?.online)
+    .map((node) => {
+      const reading = readings[node];
+      const isOpen = reading?.failed ? !isReadingRefused(reading) : reading?.good?.facts.receives.length;
+      const every = isOpen ? limits.pace.systems : limits.pace.health;
+      return { endpoint: nodeQuestionEndpoint(node, 'receives'), every: withArrival.has(node) ? AT_ONCE : every };
+    });
+}
+
+export const nodesCheckedForReceives = ({ readings }: Memory): string[] =>
+  Object.entries(readings).flatMap(([node, { good, failed }]) => (good && !failed ? node : []));
