@@ -33,7 +33,7 @@ import { concernedGuests } from './silences/concerned-guests.ts';
 import { type Cover, NOT_SILENCED, type Scope, type SilenceOptions } from './silences/cover.ts';
 import { silenceId } from './silences/id.ts';
 import { coverNamedSubject } from './silences/named-subject.ts';
-import { coverAlert, pastEventsOf } from './silences/one-alert.ts';
+import { assertSilenceable, coverAlert, pastEventsOf } from './silences/one-alert.ts';
 
 /** A silence changes no cluster. It only changes what is posted, and only until it ends. */
 type SilenceIntent = {
@@ -207,6 +207,7 @@ async function findCover(wanted: SilenceOptions, context: PlanContext): Promise<
     );
   if (wanted.for === undefined && !wanted.reason)
     refuse('Without an end, a reason is needed', 'add for:4h, or reason:"…"');
+  assertSilenceable(wanted.kind);
   if (wanted.id) return coverAlert(wanted.id, wanted, context);
   const isForAll = wanted.cluster?.toLowerCase() === ALL_CLUSTERS && context.reader.name !== ALL_CLUSTERS;
   return (isForAll && (await coverAllClusters(wanted, context))) || coverNamedSubject(wanted, context);

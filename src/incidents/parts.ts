@@ -20,6 +20,8 @@ export interface IncidentMessagesParts {
   readonly clock: { now(): number };
   readonly log: Log;
   readonly known: (command: string) => boolean;
+  /** Returns the nodes on which monitoring would find an unfinished receive. */
+  readonly checkedForReceives?: (cluster: string) => readonly string[] | undefined;
   /** Without it, as in a replay, cards are written for a bot that can do everything. */
   readonly setups?: Pick<ClusterSetups, 'fit' | 'onlyHostOfBot'>;
   readonly offerChecks?: Pick<OfferChecks, 'judgeFor'>;
@@ -51,8 +53,6 @@ export interface IncidentParts
   readonly exceptions?: (cluster: string) => readonly Exception[];
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
   readonly presence?: (cluster: string) => readonly NodePresence[] | undefined;
-  /** Returns the nodes on which monitoring would find an unfinished receive. */
-  readonly checkedForReceives?: (cluster: string) => readonly string[] | undefined;
   /** Returns the nodes that monitoring has seen online within the last minute. */
   readonly nodesUp?: (cluster: string) => readonly string[] | undefined;
   /** Returns undefined until monitoring has completed its first check. */

@@ -10,6 +10,7 @@ import {
   withoutAges,
 } from '../../../src/core/alerts/incident.ts';
 import type { News } from '../../../src/core/alerts/news.ts';
+import { hasTrait, NEWS_KINDS } from '../../../src/core/alerts/news-kinds.ts';
 import { problemsOfAlert } from '../../../src/core/alerts/problems.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -25,6 +26,7 @@ export async function coverAlert(alertId: string, wanted: SilenceOptions, contex
   const named = await monitored.alerts.get(alertId);
   if (named.cluster !== reader.name)
     refuse(`Alert ${named.id} belongs to cluster ${named.cluster}`, `ask with cluster:${named.cluster}`);
+  assertSilenceable(named.kind);
   const { denied } = clustersWithRight('alert.silence', context);
   const onCard = [named, ...(await monitored.othersOnCard(named))];
   const alerts = onCard.filter(({ cluster }) => !denied.includes(cluster));
@@ -121,4 +123,9 @@ function scopesOf(alert: Incident, declared: 'once' | 'regular', allNodes: reado
 
 function refuse(why: string, next: string): never {
   return fail('bad-input', { what: NOT_SILENCED, why, next });
+}
+
+export function assertSilenceable(kind: string | undefined): void {
+  if (NEWS_KINDS.some((known) => known === kind && hasTrait(known, 'unsilenceable')))
+    refuse('This kind of alert cannot be silenced, because data is about to be lost', 'do what its card says');
 }

@@ -77,7 +77,7 @@ function judge(exception: Exception, problem: Problem): Verdict | undefined {
 /** A node's kinds do not count as typed, since a failover is told in the alert of its node. */
 function mustBeTold(exception: Exception, problem: Problem, seen: Seen | undefined): boolean {
   if (problem.alwaysTold.length === 0) return false;
-  if (!seen || problem.kind === 'unfinished-receive') return true;
+  if (!seen || hasTrait(problem.kind, 'unsilenceable')) return true;
   const isTyped = exception.kind === problem.kind && KINDS[problem.kind].topic !== 'node';
   // A node that HA is about to reset is no past event that somebody could have taken note of.
   return !isTyped && (problem.kind === 'quorum-lost' || !wasToldBefore(seen, problem));

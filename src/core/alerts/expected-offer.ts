@@ -1,6 +1,7 @@
 import type { CommandOffer } from '../chat/card.ts';
 import { isAboutPastEvent } from './closing.ts';
 import type { Incident } from './incident.ts';
+import { hasTrait } from './news-kinds.ts';
 import { type Problem, problemsOfAlert } from './problems.ts';
 
 export const EXPECTED_LABEL = 'This is expected…';
@@ -8,7 +9,7 @@ export const EXPECTED_LABEL = 'This is expected…';
 /** The button with which a person accepts an alert, if there is anything to accept. A past event has no end to ask for. */
 export function expectedOffers(alert: Incident, label = EXPECTED_LABEL): readonly CommandOffer[] {
   const { id, state, heldFor, kind } = alert;
-  if (kind === 'test' || kind === 'unfinished-receive') return [];
+  if (kind === 'test' || hasTrait(kind, 'unsilenceable')) return [];
   if (heldFor === 'silenced' || (state !== 'open' && whyNoHabit(alert))) return [];
   const isClosing = state === 'open' && isAboutPastEvent(alert);
   return [

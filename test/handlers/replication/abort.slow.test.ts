@@ -46,6 +46,8 @@ test('recover ends the receive before the start, and after HA’s failover one p
   await passMinutes(world, 6);
   const alert = await world.oscar.reads(`${ALERT}: 103 nutrition on ovh3`, endReceiveLine([103]));
   expect(alert).not.toContain('This is expected');
+  await world.oscar.says('alert silence kind:unfinished-receive for:4h');
+  await world.oscar.reads('cannot be silenced');
 
   await approveRecovery(world);
   await world.becomes('done', 'ct recover');
