@@ -54,7 +54,7 @@ describe('quorum', () => {
     expect(card.title).toBe('NO quorum: cluster off');
     expect(card.lines).toEqual([
       '2 of 4 votes, 3 needed. Unreachable: ovh3, ovh4. No QDevice.',
-      'Nothing can be changed. Guests on nodes that are up keep running, but nodes with active HA guests reset within 60 s.',
+      'Nothing can be changed. No guest can start, even after a boot. Any that still run stay up, but nodes with active HA guests reset within 60 s.',
       'Only ovh1 says so: no node with quorum answered.',
       'Next: check the network between the nodes',
     ]);

@@ -10,6 +10,9 @@ import type { ClusterMember, Membership } from './membership.ts';
 export const REBOOT_LOSES_QUORUM =
   'A reboot undoes pvecm expected: quorum is lost again and no guest starts, nor does the bot if it runs there';
 
+/** A node that has just booted answers without quorum too, and then runs no guest at all. */
+export const GUESTS_WITHOUT_QUORUM = 'No guest can start, even after a boot. Any that still run stay up';
+
 const BREAK = { says: ' ', isBreak: true } as const;
 
 /** The advice is one text, so that no step is left standing where a card withdraws it. */

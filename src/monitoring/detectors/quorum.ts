@@ -9,7 +9,7 @@ import {
 } from '../../core/alerts/news.ts';
 import type { HaReset } from '../../core/alerts/news-facts.ts';
 import type { Advice, CardText } from '../../core/chat/card.ts';
-import { adviceToGoOnAlone, splitLines } from '../../core/cluster/regain-quorum.ts';
+import { adviceToGoOnAlone, GUESTS_WITHOUT_QUORUM, splitLines } from '../../core/cluster/regain-quorum.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { formatAge, formatDuration, formatUpperBound, listFirstNames } from '../../core/text/format.ts';
 import { nodePart, timePart } from '../../core/text/parts.ts';
@@ -27,7 +27,6 @@ const POLL_TAKES = 5;
 const LONGEST_POLL_GAP = 30;
 /** A replication job that was not listed for so many seconds may have been removed, with its replica. */
 const JOB_LISTED_WITHIN = 900;
-const MAX_GUEST_LINES = 4;
 
 export interface QuorumMemory {
   /** The names of all members, online or not. */
@@ -48,7 +47,7 @@ export interface QuorumMemory {
   lost?: { startedAt: number; missing?: string[] };
 }
 
-const HA_MAY_RESET = 'Guests on nodes that are up keep running, but nodes with active HA guests reset within 60 s.';
+const HA_MAY_RESET = `${GUESTS_WITHOUT_QUORUM}, but nodes with active HA guests reset within 60 s.`;
 
 export const quorumDetector: Detector<QuorumMemory> = {
   name: 'quorum',
@@ -108,7 +107,7 @@ function seeMembers(memory: QuorumMemory, { data, via }: Observation): void {
 }
 
 function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster: string): DetectedNews[] {
-  const { lost, deniedAt = at } = memory;
+  const { lost, deniedAt = at, quorateAt } = memory;
   memory.quorateAt = at;
   delete memory.since;
   delete memory.deniedAt;
@@ -117,8 +116,10 @@ function seeQuorateNode(memory: QuorumMemory, { at, via }: Observation, cluster:
   memory.said = [];
   if (!lost) return [];
   const end = endFields('quorum-restored', 'quorum', at, lost.startedAt);
-  const seconds = at - lost.startedAt;
-  const duration = at - deniedAt > LONGEST_POLL_GAP ? `at most ${formatUpperBound(seconds)}` : formatDuration(seconds);
+  const beganUnseen = quorateAt !== undefined && lost.startedAt - quorateAt > LONGEST_POLL_GAP;
+  const seconds = at - (beganUnseen ? quorateAt : lost.startedAt);
+  const duration =
+    beganUnseen || at - deniedAt > LONGEST_POLL_GAP ? `at most ${formatUpperBound(seconds)}` : formatDuration(seconds);
   const words = worded(`Cluster ${cluster} has quorum again, after ${duration}`);
   return [{ ...end, ...PROVEN_WELL, ...words, facts: { asked: [via] } }];
 }
@@ -138,14 +139,17 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, wo
   if (lost && String(lost.missing ?? missing) === String(missing)) return [];
 
   const haReset = forecastHaReset(memory, missing);
-  const means = haReset === 'no' ? 'Guests on nodes that are up keep running.' : HA_MAY_RESET;
+  const means = haReset === 'no' ? `${GUESTS_WITHOUT_QUORUM}.` : HA_MAY_RESET;
   const isOneOfTwo = members.length === 2 && missing.length === 1;
   const guests = isOneOfTwo
-    ? missing.flatMap((node) => strandedGuestLines(node, memory.quorateAt ?? since, world))
+    ? missing.flatMap((node) => strandedGuestLines(node, memory.quorateAt ?? since, since, world))
     : [];
   const lines = [...describeSplit(memory), means, ...guests];
   const others = missing.map((name) => ({ name, online: false }));
   const advice = isOneOfTwo ? adviceToGoOnAlone(via, others, haReset !== 'no') : howToRegainQuorum(missing);
+  const title = isOneOfTwo
+    ? `${missing.join()} is unreachable, and ${via} has NO quorum`
+    : quorumLostTitle(withoutQuorum, isMajority, world.cluster);
   return [
     {
       kind: 'quorum-lost',
@@ -155,7 +159,7 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, wo
       at,
       startedAt: since,
       nodes: missing.length > 0 ? missing : undefined,
-      ...worded(quorumLostTitle(withoutQuorum, isMajority, world.cluster), lines, advice),
+      ...worded(title, lines, advice),
       facts: {
         asked: withoutQuorum,
         members: members.length > 0 ? members : undefined,
@@ -172,26 +176,31 @@ function describeSplit({ offlineFor = {} }: QuorumMemory): string[] {
   return splitLines({ asked, cutOff: offline.filter((node) => node in offlineFor), quorate: false });
 }
 
-/** One of two nodes gets no alert of its own, so this one names its guests and the age of their replicas at `seenAt`. */
-function strandedGuestLines(node: string, seenAt: number, { guests, syncs, nodes, limits }: DetectorWorld): CardText[] {
+/** One of two nodes gets no alert of its own, so this one names its guests. It failed between `seenAt` and `missedAt`. */
+function strandedGuestLines(
+  node: string,
+  seenAt: number,
+  missedAt: number,
+  { guests, syncs, nodes, limits }: DetectorWorld,
+): CardText[] {
   if (Object.keys(guests).length === 0) return [`It is unknown which guests are on ${node}.`];
   const own = Object.values(guests).filter((guest) => guest.node === node);
   const stopped = own.filter(({ status, lastStatus = status }) => lastStatus === 'stopped');
   const running = own.filter((guest) => !stopped.includes(guest));
   const replicas = Object.values(syncs).filter(({ target, at }) => target !== node && seenAt - at < JOB_LISTED_WITHIN);
   const lastSyncOf = ({ vmid }: { readonly vmid: number }) => replicas.find(({ guest }) => guest === vmid)?.lastSync;
-  // A line for each of many guests would push the next step off a phone.
-  const groups = Map.groupBy(running, (guest) =>
-    running.length > MAX_GUEST_LINES ? lastSyncOf(guest) === undefined : guest,
-  );
+  // A line for each guest would push the next step off a phone.
+  const groups = Map.groupBy(running, (guest) => lastSyncOf(guest) === undefined);
   const lines = [...groups.values()].map((some) => {
     const [was, has, replica] = some.length === 1 ? ['was', 'has', 'Its'] : ['were', 'have', 'Their oldest'];
     const where = cardText`${guestList(some)} ${was} on ${node}`;
     const times = some.flatMap((guest) => lastSyncOf(guest) ?? []);
     if (times.length === 0) return cardText`${where}, and ${has} no known replica.`;
     const at = Math.min(...times) + (nodes[node]?.skew ?? 0);
-    const age = formatAge(Math.max(0, seenAt - at));
-    return cardText`${where}. ${replica} replica was ${age} old, from ${timePart(at, limits.zone)}.`;
+    const seconds = Math.max(0, missedAt - at);
+    if (missedAt - seenAt > LONGEST_POLL_GAP)
+      return cardText`${where}. ${replica} replica was at most ${formatUpperBound(seconds)} old.`;
+    return cardText`${where}. ${replica} replica was ${formatAge(seconds)} old, from ${timePart(at, limits.zone)}.`;
   });
   if (stopped.length > 0) lines.push(cardText`Already stopped on ${node}: ${guestList(stopped)}`);
   return lines;

@@ -12,7 +12,7 @@ import type { FactsToReport } from '../../core/alerts/news-kinds.ts';
 import { MINUTE } from '../../core/basics/time-units.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
-import { formatDuration, listFirstNames } from '../../core/text/format.ts';
+import { formatDuration, formatUpperBound, listFirstNames } from '../../core/text/format.ts';
 import { guestPart, guestsPart } from '../../core/text/parts.ts';
 import { isHeldByTask } from '../conditions/guest-downtime/tasks.ts';
 import { guestList } from './guest-names.ts';
@@ -36,6 +36,8 @@ interface Outage {
   since: number;
   /** The first poll that got no answer at all. */
   silentAt?: number;
+  /** Monitoring had a gap from this time on, in which the guests may have gone down. */
+  unseenFrom?: number;
   /** Some node answered, and had no quorum. */
   noQuorum?: true;
   /** When a node with quorum answered again. */
@@ -54,6 +56,7 @@ export interface RestartedGuestsMemory {
   /** These guests were running when they were last seen. */
   ran: Record<number, PlacedGuest>;
   quorateAt?: number;
+  askedAt?: number;
   outage?: Outage;
   /** For each incident, the guests that were still down when it was posted. */
   stillDown?: Record<string, readonly GuestName[]>;
@@ -121,6 +124,8 @@ function seeQuorumAnswer(memory: RestartedGuestsMemory, observation: Observation
   const { at, status } = observation;
   const quorate = isQuorateByAnswer(observation);
   const ongoing = ongoingOutage(memory);
+  const { askedAt = memory.quorateAt ?? at } = memory;
+  if (status === 0 || quorate !== undefined) memory.askedAt = at;
   if (quorate === true) {
     memory.quorateAt = at;
     if (ongoing && at - ongoing.since < SHORTEST_OUTAGE) delete memory.outage;
@@ -130,6 +135,8 @@ function seeQuorumAnswer(memory: RestartedGuestsMemory, observation: Observation
   const isSignOfOutage = status === 0 || quorate === false;
   if (memory.quorateAt === undefined || !isSignOfOutage) return;
   memory.outage = ongoing ?? { since: at, down: {}, up: {}, reset: [], ordered: [] };
+  if (memory.outage.silentAt === undefined && at - askedAt > SHORTEST_OUTAGE)
+    memory.outage.unseenFrom ??= Math.min(askedAt, memory.outage.since);
   if (quorate === false) memory.outage.noQuorum = true;
   else memory.outage.silentAt ??= at;
 }
@@ -184,7 +191,7 @@ function reportOutage(memory: RestartedGuestsMemory, outage: Outage, at: number)
   );
   if (guests.length === 0) return [];
   const incident = `restart/${since}`;
-  const startedAt = silentAt ?? since;
+  const startedAt = outage.unseenFrom ?? silentAt ?? since;
   const common = {
     kind: 'guest-restarted',
     severity: 'warning',
@@ -219,10 +226,8 @@ function describeRestart(outage: Outage, guests: readonly GuestName[], downtime:
     guests.length === 1
       ? ['was', 'The guest is running again on the same node.']
       : ['were', 'The guests are running again on the same nodes.'];
-  return worded(cardText`${subject} ${verb} DOWN for about ${formatDuration(downtime)}`, [
-    describeOutage(outage),
-    result,
-  ]);
+  const length = outage.unseenFrom ? `at most ${formatUpperBound(downtime)}` : `about ${formatDuration(downtime)}`;
+  return worded(cardText`${subject} ${verb} DOWN for ${length}`, [describeOutage(outage), result]);
 }
 
 function describeOutage({ noQuorum, reset }: Outage): string {

@@ -34,7 +34,7 @@ async function withDeadNode(ssh: boolean, afterLastPoll?: (world: World) => Prom
 test('the cards lead from the death of one of two nodes to its return with empty disks', async () => {
   const world = await withDeadNode(true);
   const { oscar, nina, simulator } = world;
-  expect(await oscar.reads('101 docker was on pve2. Its replica was', '104 pihole')).toMatch(STEPS);
+  expect(await oscar.reads('101 docker', '104 pihole were on pve2. Their oldest replica was')).toMatch(STEPS);
   const titles = { quorum: 'NO quorum on pve1', 'start 101': 'was not started', 'show 101': '(node unreachable)' };
   for (const [command, title] of Object.entries(titles)) {
     await oscar.says(command);
@@ -70,7 +70,7 @@ test('the alerts know of the migrations between the last poll and the death of a
     await nina.clicks('Approve');
     await becomes('done');
   });
-  await world.oscar.reads('NO quorum', '100 homeassistant was on pve2');
+  await world.oscar.reads('NO quorum', '100 homeassistant', 'were on pve2');
 
   world.simulator.world.expect(1);
   await passes(world, 4);

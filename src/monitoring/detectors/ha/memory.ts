@@ -40,6 +40,8 @@ export interface NodeMemory {
   onlineAt?: number;
   /** When `online` was last true. */
   lastOnline?: number;
+  /** When a node without quorum first listed it as offline. No outage opens until quorum is back. */
+  missedAt?: number;
   /** Monitoring began during its latest outage. */
   wasFoundAway?: true;
   /** This counts the answers of `/cluster/status` in a row that lacked it. */
@@ -86,6 +88,8 @@ export interface NodeOutageMemory {
   startedAt: number;
   /** When monitoring first missed the node. A timestamp from before that is no return. */
   noticedAt?: number;
+  /** It is set if the node was missed before that, while the cluster had no quorum. */
+  missedAt?: number;
   /** When HA or the cluster gave the node up. */
   at?: number;
   /** This sums up what was last reported, so that nothing is reported twice. */

@@ -81,11 +81,19 @@ export function seeMemberStatus(memory: HaMemory, { nodes: members }: Membership
     node.online = online;
     node.onlineAt = at;
     if (online) node.lastOnline = at;
+    if (online && node.missedAt) delete node.missedAt;
     if (node.missed) delete node.missed;
   }
   const memberNames = new Set(members.map(({ name }) => name));
   for (const [name, node] of Object.entries(memory.nodes)) {
     if (!memberNames.has(name)) node.missed = (node.missed ?? 0) + 1;
+  }
+}
+
+export function seeMembersWithoutQuorum({ nodes }: HaMemory, { nodes: members }: MembershipAnswer, at: number): void {
+  for (const { name, online } of members) {
+    const node = nodes[name];
+    if (node) node.missedAt = online ? undefined : (node.missedAt ?? at);
   }
 }
 

@@ -11,6 +11,7 @@ import {
   type NodeOutageMemory,
   secondsSinceSignOfLife,
 } from '../ha/memory.ts';
+import { BELIEVE_MINORITY_AFTER } from '../quorum.ts';
 import { endNodeMaintenance, endNodeReboot, hasFailedFailover, isFollowedUp, reportNodeBack } from './back.ts';
 import { type AbsenceEvidence, ensureNodeMemory, isGivenUpByHa, weighAbsence } from './evidence.ts';
 import { collectGuestsOfOutage } from './guests.ts';
@@ -104,6 +105,7 @@ function openOutage(
   // Another outage is another incident, so the earlier one ends.
   if (node.unsolved) reportNodeBack(context, name, node, node.unsolved, false);
   const outage: NodeOutageMemory = { ...blankOutage(kind, startedAt), noticedAt: context.at, early: true };
+  if (node.missedAt) outage.missedAt = node.missedAt;
   node.open = outage;
   node.wasFoundAway = node.lastOnline === undefined || undefined;
   collectGuestsOfOutage(context, name, outage);
@@ -303,9 +305,17 @@ function hasSettled(service: HaServiceMemory): boolean {
 }
 
 /** Notes what makes an outage worse, or explains it. */
-function escalate({ at }: HaContext, node: NodeMemory, outage: NodeOutageMemory, evidence: AbsenceEvidence): void {
+function escalate(
+  { at, memory }: HaContext,
+  node: NodeMemory,
+  outage: NodeOutageMemory,
+  evidence: AbsenceEvidence,
+): void {
   switch (outage.kind) {
     case 'node-lost': {
+      // One of two nodes was reported with the lost quorum. Whoever has restored that waits for the next step.
+      const wasReported = (outage.noticedAt ?? 0) - (outage.missedAt ?? at) >= BELIEVE_MINORITY_AFTER;
+      if (wasReported && Object.keys(memory.nodes).length === 2) outage.confirmed = true;
       // A client that polls slowly has yet to read the node's last timestamp in this poll.
       if (at - (node.lookedAt ?? at) >= STAMP_VALID_FOR) break;
       const awayFor = Math.max(evidence.silentFor, at - (node.lastOnline ?? outage.startedAt));

@@ -24,10 +24,21 @@ export function wasSeenRunningCutOff({ cutSince, cutUntil }: NodeMemory, aliveAt
   return cutSince !== undefined && (cutUntil ?? 0) > aliveAt && cutSince <= aliveAt + WATCHDOG.earliest;
 }
 
+/**
+ * Says by when a node had failed. Its last timestamp proves that only if HA wrote them to the end, and it was read after the
+ * failure. Otherwise the node may have run until it was first missed, however long the bot had been away by then.
+ */
+export function failedBy({ open, alive = 0, lastOnline = 0, lookedAt = 0 }: NodeMemory, aliveAt: number): number {
+  const missedAt = open?.missedAt ?? open?.noticedAt ?? aliveAt;
+  const isStamped = alive >= lastOnline - WATCHDOG.earliest && lookedAt >= missedAt;
+  if (isStamped || open?.fencedAt !== undefined || open?.kind === 'node-shutdown') return aliveAt + HA_ROUND;
+  return Math.max(aliveAt + HA_ROUND, missedAt);
+}
+
 /** Says when the guests of a node stopped. Only a node that HA has fenced is known to have had a watchdog. */
 export function findStopOfGuests(node: NodeMemory, aliveAt: number, now: number): StopOfGuests {
   const { open, cutSince, cutUntil = 0, refusedAt } = node;
-  const atOnce = { ranUntil: aliveAt, stoppedBy: aliveAt + HA_ROUND };
+  const atOnce = { ranUntil: aliveAt, stoppedBy: failedBy(node, aliveAt) };
   if (open?.kind === 'node-shutdown') return atOnce;
   const isFenced = open?.fencedAt !== undefined;
   const latest = isFenced ? aliveAt + WATCHDOG.latest : Math.max(now, atOnce.stoppedBy);

@@ -20,9 +20,9 @@ test('a power cut of one of two nodes without HA pages once, and names no false 
     await world.passes(6, 0.5);
   });
   expect(outage.pages).toHaveLength(1);
-  expect(outage.messages.map(({ text }) => text)).toEqual([expect.stringContaining('that are up keep running.')]);
+  expect(outage.messages.map(({ text }) => text)).toEqual([expect.stringContaining('that still run stay up.')]);
   await world.alice.says('quorum');
-  await world.alice.reads('Nothing can be changed. Guests on nodes that are up keep running.');
+  await world.alice.reads('Nothing can be changed. No guest can start, even after a boot. Any that still run stay up.');
 
   const { messages } = await world.hears(async () => {
     await cluster.plug('z1b');

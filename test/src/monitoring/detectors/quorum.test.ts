@@ -28,8 +28,18 @@ describe('quorum', () => {
     expect(status(watch, 'ovh1', 0, NOW + 30)).toEqual([]);
     expect(status(watch, 'ovh1', 0, NOW + 60)).toEqual(['quorum-lost critical opens']);
     expect(watch.news[0]).toMatchObject({ startedAt: NOW + 30 });
-    expect(JSON.stringify(watch.news[0]?.lines)).toContain('Guests on nodes that are up keep running');
+    expect(JSON.stringify(watch.news[0]?.lines)).toContain(
+      'No guest can start, even after a boot. Any that still run stay up',
+    );
     expect(status(watch, 'ovh1', 1, NOW + 90)).toEqual(['quorum-restored info ends']);
+  });
+
+  test('that was lost while the bot was away counts from the last sight of it', () => {
+    const watch = new DetectorDriver();
+    status(watch, 'ovh1', 1, NOW - 540);
+    for (const at of [NOW, NOW + 30]) status(watch, 'ovh1', 0, at);
+    status(watch, 'ovh1', 1, NOW + 60);
+    expect(watch.news.at(-1)?.text).toContain('after at most 10 min');
   });
 
   test('that is lost names the nodes that are missing, but none that answers', () => {

@@ -28,10 +28,10 @@ describe('guests that were down while nobody could look', () => {
     { type: 'node', node: 'ovh1', status: 'online', uptime: node },
     { type: 'lxc', vmid: 103, name: 'wiki', node: 'ovh1', status: 'running', uptime: guest },
   ];
-  function afterSilence(node: number, guest: number, tasks: readonly object[] = []): string[] {
+  function afterSilence(node: number, guest: number, tasks: readonly object[] = [], gap = 0): string[] {
     const driver = new DetectorDriver();
-    driver.sees('/cluster/status', status(1), T);
-    driver.sees('/cluster/resources', resources(9000, 9000), T);
+    driver.sees('/cluster/status', status(1), T - gap);
+    driver.sees('/cluster/resources', resources(9000, 9000), T - gap);
     for (let at = T + 10; at < T + 200; at += 10)
       driver.sees('/cluster/status', undefined, at, { status: 0, error: 'connect ETIMEDOUT' });
     driver.sees('/cluster/status', status(1), T + 200);
@@ -44,6 +44,10 @@ describe('guests that were down while nobody could look', () => {
   test('are told when their node has started anew', () => {
     const [text] = afterSilence(100, 60);
     expect(text).toMatch(/^103 wiki was DOWN for about 2 min 10 s\nNo node answered, and ovh1 started anew\./);
+  });
+
+  test('may have been down since the bot last looked, if it was away too', () => {
+    expect(afterSilence(100, 60, [], 3600)[0]).toMatch(/^103 wiki was DOWN for at most 1 h 3 min/);
   });
 
   test('are not made up: the network of the bot was cut, or somebody restarted one meanwhile, or the node in order', () => {
