@@ -111,7 +111,8 @@ function replyTo(addCard: AddCard, actor: Actor, place: ChatPlace, markAnswered:
     const name = key ?? randomUUID();
     // A private answer has its own keys per person: the same key may also name a message of the channel.
     if (!card.private) return addCard(place, card, name);
-    addCard(place, card, `${actor.id} ${name}`, actor.id);
+    // A note that the answer follows stays on the page, so it gets no spinner.
+    addCard(place, card.isPassing ? { ...card, tone: 'plain' } : card, `${actor.id} ${name}`, actor.id);
     return undefined;
   };
 }

@@ -63,22 +63,24 @@ const worstNightSteps = ({ world }: Simulator, audit: Audit): readonly GuideStep
     press: 'Start guests of pve2 elsewhere',
     happened: () => audit.has('done', 'vm recover'),
   },
-  returnStep(world, 'pve2'),
+  ...returnSteps(world, audit, 'pve2'),
+];
+
+const returnSteps = (world: Simulator['world'], audit: Audit, node: string): readonly GuideStep[] => [
   {
-    title: 'Press Return pve2 to normal',
+    title: `Turn ${node} on again`,
+    about: 'The alert says what is left to do, and has a button for it.',
+    flip: { id: node, on: true },
+    happened: () => world.node(node).powered,
+  },
+  {
+    title: `Press Return ${node} to normal`,
     about: 'The plan says whose lost changes it deletes. Approve it as Oscar.',
     person: 'alice',
-    press: 'Return pve2 to normal',
+    press: `Return ${node} to normal`,
     happened: () => audit.has('done', 'node return'),
   },
 ];
-
-const returnStep = (world: Simulator['world'], node: string): GuideStep => ({
-  title: `Turn ${node} on again`,
-  about: 'The alert says what is left to do, and has a button for it.',
-  flip: { id: node, on: true },
-  happened: () => world.node(node).powered,
-});
 
 function failedBackupSteps(
   { effects, tasks, world, nodes }: Simulator,
@@ -252,7 +254,14 @@ function failedNodeSteps({ world }: Simulator, audit: Audit): readonly GuideStep
       press: 'Keep lost changes',
       happened: () => audit.has('done', 'replication keep'),
     },
-    returnStep(world, node),
+    {
+      title: 'Press Start 104 elsewhere',
+      about: 'It starts from its replica. Approve it as Oscar.',
+      person: 'alice',
+      press: 'Start 104 elsewhere',
+      happened: () => audit.has('done', 'ct recover'),
+    },
+    ...returnSteps(world, audit, node),
   ];
 }
 

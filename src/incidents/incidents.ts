@@ -1,5 +1,3 @@
-import { isDeepStrictEqual } from 'node:util';
-import type { Exception } from '../core/alerts/exceptions.ts';
 import {
   type AlertReader,
   type Escalation,
@@ -27,19 +25,20 @@ import { withThreadAdvice } from './cards/thread-cards.ts';
 import { DailyReport } from './daily-report/daily-report.ts';
 import { isNoteOnCopies, loadAlertsOfNotes } from './failover/alert-copies.ts';
 import { isExisting, MonitoringStarted } from './first-card/monitoring-started.ts';
-import { FLAP_WINDOW_MS, groupNewsInSteps, resolveIfOver } from './grouping/grouping.ts';
+import { FLAP_WINDOW_MS, groupNewsInSteps } from './grouping/grouping.ts';
 import { KeepOffOrders } from './keep-off-orders.ts';
 import { readAbsences, readExceptions } from './muting/exception-sources.ts';
-import { reviewMutes, withRepeats } from './muting/mutes.ts';
+import { withRepeats } from './muting/mutes.ts';
 import { overdueRebootNews, readPlannedDowntimes } from './muting/planned-downtime.ts';
 import { endSpentSilences, newsOfClosings } from './muting/spent-silences.ts';
 import { findHold } from './muting/stages.ts';
 import { AlertSaver } from './notifying/alert-saver.ts';
 import { CatchUp } from './notifying/catch-up-after-start.ts';
-import { changeOf, judgeNews, withoutPendingMessages } from './notifying/escalation.ts';
+import { isRoutineStep, judgeNews, withoutPendingMessages } from './notifying/escalation.ts';
 import { IncidentMessages } from './notifying/messages.ts';
 import { QuietSummary } from './notifying/resolved-in-quiet-hours.ts';
 import { postTestAlert, testIncident } from './notifying/test-alert.ts';
+import { findOpenOutage, followOutage } from './open-outages.ts';
 import { currentOutcomes } from './outcomes/current-outcomes.ts';
 import { UncoveredOutcomes } from './outcomes/uncovered-outcomes.ts';
 import type { Pagers, PagersParts } from './pagers.ts';
@@ -120,20 +119,27 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
     const { exceptions } = await this.#readExceptions(cluster, changed.length > 0 ? [...open, ...changed] : [], at);
     const away = await readAbsences(this.#parts, cluster);
+    await this.#messages.readActivity(cluster, open);
+    const outage = findOpenOutage(open);
+    const current = new Map(known.map((alert) => [alert.id, alert]));
     for await (const grouped of eachInSlices(changed.map((alert) => withAbsences(alert, away)))) {
       const before = known.find(({ id }) => id === grouped.id);
       const incident = !before || (before.heldFor && grouped.state === 'open') ? withRepeats(grouped, ofDay) : grouped;
       const { change, muted = [] } = before ? judgeNews(before, incident, at) : {};
       const isOld = (!change || at < baseline.until) && isExisting(incident, before, baseline, at);
       const withAdvice = withThreadAdvice(incident, newsById.get(incident.id) ?? []);
-      const hold = findHold(incident, { isExisting: isOld, exceptions, at });
+      const follows = !before || before.follows ? followOutage(incident, outage, at) : undefined;
+      const hold = findHold({ ...incident, follows }, { isExisting: isOld, exceptions, at });
+      const isHandled = change && isRoutineStep(change, incident) && (await this.#messages.scene(incident)).handledBy;
       if (isOld && !before) this.#monitoringStarted.noteExisting(cluster);
-      await this.#saver.saveChange(before, { ...withAdvice, ...hold, muted }, change, at);
+      const after = { ...withAdvice, ...hold, follows, muted };
+      current.set(after.id, await this.#saver.saveChange(before, after, isHandled ? undefined : change, at));
     }
+    await this.#messages.readActivity(cluster, [...current.values()]);
     await this.#dailyReport.note(cluster, notes, at);
     await this.#nights.recordRuns(cluster, news, at);
 
-    const alsoAffected = this.#updateOrdersAndFindAffected(cluster, known, changed);
+    const alsoAffected = this.#orders.updateAndFindAffected(cluster, known, changed);
     for await (const { id } of eachInSlices([...changed, ...alsoAffected])) {
       const incident = await store.incident(id);
       if (!incident) continue;
@@ -143,7 +149,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const stops = notes.filter(({ kind, phase }) => kind === 'guest-down' && phase === 'note');
     if (stops.length > 0) await postStoppedGuests(this.#parts, this.#messages, stops, await this.exceptions(cluster));
     for (const note of notes.filter(({ kind }) => kind === 'host-back'))
-      await postNodeFullyBack(this.#parts, this.#messages, note, known, await this.exceptions(cluster));
+      await postNodeFullyBack(this.#parts, this.#messages, note, [...current.values()], await this.exceptions(cluster));
   }
 
   async #readExceptions(cluster: string, alerts: readonly Incident[], at: number) {
@@ -156,15 +162,6 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   /** Whether the alert is from before the start, and monitoring has yet to see that its problem is still there. */
   isStale(incident: Incident): boolean {
     return this.#catchUp.isStale(incident);
-  }
-
-  /** The card of an alert without news changes too when a keep-off order comes or goes. */
-  #updateOrdersAndFindAffected(cluster: string, known: readonly Incident[], changed: readonly Incident[]) {
-    const changedIds = new Set(changed.map(({ id }) => id));
-    const unchanged = known.filter(({ id }) => !changedIds.has(id));
-    const isOpen = ({ state }: Incident) => state === 'open';
-    const haveOrdersChanged = this.#orders.update(cluster, [...changed, ...unchanged].filter(isOpen));
-    return haveOrdersChanged ? unchanged.filter(isOpen) : [];
   }
 
   /** Handles what depends on time: the end of silences, snoozes, quiet hours and mutes, reminders and daily reports. */
@@ -182,8 +179,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const at = clock.now();
     const open = await store.incidents({ cluster, states: ['open'] });
     this.#orders.update(cluster, open);
+    await this.#messages.readActivity(cluster, open);
     const { exceptions, downtimes } = await this.#readExceptions(cluster, open, at);
     const due = [...overdueRebootNews(cluster, open, downtimes, at), ...newsOfClosings(open, exceptions, this.#parts)];
+    const outage = findOpenOutage(open);
     const others = open.filter(({ key }) => !due.some(({ incident }) => incident === key));
     const away = others.length > 0 ? await readAbsences(this.#parts, cluster) : [];
     for await (const stored of eachInSlices(others)) {
@@ -191,7 +190,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       const incident = withAbsences(stored, away);
       if (incident !== stored) await this.#saver.save(incident);
       if (this.isStale(incident)) continue;
-      await this.#runIsolated(incident.id, () => this.#tickIncident(incident, exceptions, at));
+      await this.#runIsolated(incident.id, () => this.#saver.review(incident, outage, exceptions, at));
     }
     if (due.length > 0) await this.#handleNews(cluster, due, at);
     for await (const id of eachInSlices(this.#messages.resolvedWithWorkLeft)) {
@@ -207,19 +206,6 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       if (news.length > 0) await this.#handleNews(cluster, news, at);
     });
     await this.#runIsolated('the backups of the night', () => this.#nights.recordMissing(cluster, at));
-  }
-
-  async #tickIncident(before: Incident, exceptions: readonly Exception[], at: number): Promise<void> {
-    const hold = findHold(before, { isExisting: before.heldFor === 'existing', exceptions, at });
-    let incident: Incident = { ...resolveIfOver(before, at, hold.heldFor), ...hold };
-    const { due, muted } = reviewMutes(incident, this.#shared.mutesOf(incident), at);
-    const change = changeOf(due, 'stays');
-    const isHeldDifferently = hold.held !== before.held || !isDeepStrictEqual(muted, before.muted ?? []);
-    if (change || isHeldDifferently || incident.state !== 'open')
-      incident = await this.#saver.saveChange(before, { ...incident, muted }, change, at);
-    incident = await this.#saver.remindIfDue(incident, at);
-    await this.#messages.show(incident);
-    await this.#messages.postInThread(incident, []);
   }
 
   async #showResolved(id: string, cluster: string): Promise<void> {
@@ -370,6 +356,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     this.#shared.load([...open, ...resolved], this.#parts.clock.now());
     for (const [cluster, alerts] of Map.groupBy(open, (alert) => alert.cluster)) {
       const at = this.#parts.clock.now();
+      await this.#messages.readActivity(cluster, [...alerts, ...resolved.filter((one) => one.cluster === cluster)]);
       const ends = endsOfUnconfigured(this.#parts.config, alerts, toSeconds(at));
       const close = () => this.#runIsolated(cluster, () => this.#handleNews(cluster, ends, at));
       if (ends.length > 0) await this.#clusterQueue.run(cluster, close);

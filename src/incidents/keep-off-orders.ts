@@ -30,6 +30,15 @@ export class KeepOffOrders {
     return orders;
   }
 
+  /** The card of an alert without news changes too when a keep-off order comes or goes. */
+  updateAndFindAffected(cluster: string, known: readonly Incident[], changed: readonly Incident[]) {
+    const changedIds = new Set(changed.map(({ id }) => id));
+    const unchanged = known.filter(({ id }) => !changedIds.has(id));
+    const isOpen = ({ state }: Incident) => state === 'open';
+    const haveOrdersChanged = this.update(cluster, [...changed, ...unchanged].filter(isOpen));
+    return haveOrdersChanged ? unchanged.filter(isOpen) : [];
+  }
+
   /** Takes all open alerts of the cluster, and says whether the orders have changed. */
   update(cluster: string, open: readonly Incident[]): boolean {
     const before = this.#byCluster.get(cluster) ?? NO_ORDERS;
@@ -65,7 +74,7 @@ const hasGuestsElsewhere = ({ news }: Incident): boolean =>
   news.some(({ kind, facts }) => hasTrait(kind, 'failover') || facts?.rescue || facts?.recovered);
 
 /** A failover that was found afterwards has no news about the node itself, which is up by then. */
-const isOfAbsentNode = (incident: Incident): boolean =>
+export const isOfAbsentNode = (incident: Incident): boolean =>
   nodeOfAlertKey(incident.key) !== undefined &&
   incident.news.some(({ kind }) => hasTrait(kind, 'nodeAway')) &&
   nodeUpSince(incident) === undefined;

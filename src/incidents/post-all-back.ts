@@ -4,12 +4,12 @@ import type { Incident } from '../core/alerts/incident.ts';
 import type { News } from '../core/alerts/news.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
-import { incidentCardKey } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { alertThreadName } from './cards/thread-cards.ts';
 import { openIncident } from './grouping/grouping.ts';
 import { bodyOf, titleOf } from './news-text.ts';
 import type { IncidentMessages } from './notifying/messages.ts';
+import { findOpenOutage } from './open-outages.ts';
 import type { IncidentParts } from './parts.ts';
 
 export const nodeBackKeyPrefix = ({ cluster, node = '', startedAt = 0 }: News): string =>
@@ -24,9 +24,10 @@ export function placesForNote(messages: IncidentMessages, note: News, now: numbe
 /**
  * That a node is fully back is no alert, but somebody waits to read it. It is posted where a warning about the node would
  * go, and mentions nobody. A check by the API alone adds little to the node's own alert, so it goes into that thread.
+ * While an outage is open or has left something to do, good news go into its thread.
  */
 export async function postNodeFullyBack(
-  { outbox, store, clock }: IncidentParts,
+  { outbox, clock }: IncidentParts,
   messages: IncidentMessages,
   news: News,
   recent: readonly Incident[],
@@ -44,19 +45,21 @@ export async function postNodeFullyBack(
     tone,
     footer: `Cluster ${cluster}`,
   });
-  const post = (place: ChatPlace, shown = card) =>
-    outbox.show(`${nodeBackKeyPrefix(news)}${placeKey(place)}`, place, shown);
+  const key = (place: ChatPlace) => `${nodeBackKeyPrefix(news)}${placeKey(place)}`;
+  const reply = async (alert: Incident | undefined, place: ChatPlace) => {
+    const thread = alert && (await messages.threadOf(alert, place));
+    if (thread) await outbox.show(key(thread), thread, { ...card, threadName: alertThreadName(alert) });
+    return thread !== undefined;
+  };
 
   if (facts?.overSsh) {
-    for (const place of placesForNote(messages, news, clock.now())) await post(place);
+    const leftToDo = recent.find((alert) => alert.key === `failover/${node}` && alert.state === 'open');
+    const unfinished = tone === 'good' ? (findOpenOutage(recent) ?? leftToDo) : undefined;
+    for (const place of placesForNote(messages, news, clock.now()))
+      if (!(await reply(unfinished, place))) await outbox.show(key(place), place, card);
     return;
   }
 
-  const nodeAlert = recent.find(({ key }) => key === ALERT_KEYS.node.of({ node: node ?? '' }));
-  if (!nodeAlert) return;
-  const reply = { ...card, threadName: alertThreadName(nodeAlert) };
-  for (const { place } of messages.routes(nodeAlert)) {
-    const { posted } = (await store.message(incidentCardKey(nodeAlert.id, place))) ?? {};
-    if (posted) await post({ ...place, thread: posted.thread ?? posted.message }, reply);
-  }
+  const nodeAlert = recent.find((alert) => alert.key === ALERT_KEYS.node.of({ node: node ?? '' }));
+  for (const { place } of nodeAlert ? messages.routes(nodeAlert) : []) await reply(nodeAlert, place);
 }

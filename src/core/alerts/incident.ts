@@ -38,8 +38,10 @@ export interface Incident {
   readonly acknowledged?: { readonly by: string; readonly at: number };
   readonly snoozed?: { readonly by: string; readonly at: number; readonly until: number; readonly reason: string };
   /** An alert that is held back is listed, but not posted yet. `held` words the reason for people. */
-  readonly heldFor?: 'existing' | 'silenced' | 'planned' | 'recurring';
+  readonly heldFor?: 'existing' | 'silenced' | 'planned' | 'recurring' | 'outage';
   readonly held?: string;
+  /** It is shown in the thread of the alert `outage`. When that is over, it has `until` then to end too. */
+  readonly follows?: { readonly outage: string; readonly until?: number };
   readonly muted?: readonly Mute[];
   readonly reminders: number;
   readonly remindedAt?: number;

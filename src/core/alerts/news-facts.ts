@@ -124,7 +124,13 @@ export type HaReset = 'will' | 'may' | 'no';
 export interface FactsByTopic {
   ha: HaFacts;
   node: NodeFacts;
-  quorum: { link?: number; between?: readonly string[]; missingNodes?: readonly string[]; haReset?: HaReset };
+  quorum: {
+    link?: number;
+    between?: readonly string[];
+    missingNodes?: readonly string[];
+    haReset?: HaReset;
+    lowered?: number;
+  };
   backup: BackupFacts;
   datastore: BackupFacts;
   replication: FailureFacts & { rootCause?: string; target?: string; lastSync?: number; copyTime?: string };

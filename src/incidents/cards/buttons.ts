@@ -20,6 +20,7 @@ import { copiesOfAlert, MOVE_HOME_OFFERED_MS } from '../failover/alert-copies.ts
 import { reachDisksOffers } from '../failover/card.ts';
 import { recoverGuestOffers } from '../failover/recovered-card.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
+import { findRequestDoing } from '../requests-at-work.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { distinctOffers } from './distinct-offers.ts';
 import { narrowToEscalation } from './escalation-card.ts';
@@ -32,12 +33,12 @@ const MAX_BUTTONS = 3;
 /** Returns the commands that help, followed by those that answer the alert. Commands that this bot lacks are left out. */
 export function incidentOffers(
   incident: Incident,
-  scene: Pick<AlertCardContext, 'now' | 'nodeOfGuest' | 'siteOffers' | 'orders'>,
+  scene: Pick<AlertCardContext, 'now' | 'nodeOfGuest' | 'siteOffers' | 'orders' | 'requests'>,
   hasCommand: (command: string) => boolean,
   judge?: JudgeOffer,
   escalation?: Escalation,
 ): readonly CommandOffer[] {
-  const isAvailable = ({ command }: CommandOffer) => hasCommand(command);
+  const isAvailable = (offer: CommandOffer) => hasCommand(offer.command) && !findRequestDoing(offer, scene.requests);
   if (incident.state === 'resolved') {
     const lost = lostChangesOffers(incident);
     // A move home is never urgent, and a later outage may forbid it. So its button waits for its check.
@@ -56,17 +57,27 @@ export function incidentOffers(
     ...offersFromDetectors(open),
     ...(scene.siteOffers?.(open) ?? []),
     ...systemOffers(open),
-    ...offersToFix(incident, judge),
+    ...offersToFix(incident, judge, scene.requests),
   ];
   // It notifies nobody, so there is nothing to answer.
   if (incident.heldFor === 'silenced') return offers.filter(isAvailable);
   // A phone must show the next step of an outage. Without one, the node may be a standby, whose absence is expected.
   const isOutage = isAboutOutage(incident);
-  const hasNextStep = isOutage && offers.some(({ command }) => command !== 'quorum');
+  const hasNextStep =
+    isOutage && [...offers, ...recoverGuestOffers(incident)].some(({ command }) => command !== 'quorum');
   if (!acknowledged) offers.push({ label: ACKNOWLEDGE_LABEL, command: 'alert ack', options: { id } });
   const isSnoozed = snoozed && snoozed.until > scene.now;
   if (!isSnoozed) offers.push(...inDetailsIf(isOutage, snoozeOffers(id)));
   return withProminentNextStep([...offers, ...inDetailsIf(hasNextStep, expectedOffers(incident))].filter(isAvailable));
+}
+
+/** Returns the request that does what the alert asks for, unless the same is left to do for another of its guests. */
+export function findHandlingRequest(incident: Incident, { requests = [], ...scene }: AlertCardContext) {
+  if (requests.length === 0) return undefined;
+  const verbOf = ({ command }: CommandOffer) => command.replace(/^(ct|vm) /, '');
+  const left = incidentOffers(incident, { ...scene, requests }, () => true).map(verbOf);
+  const taken = incidentOffers(incident, scene, () => true).filter((offer) => !left.includes(verbOf(offer)));
+  return taken.map((offer) => findRequestDoing(offer, requests)).find(Boolean);
 }
 
 /** The request for a node's guests gets the colour, unless a step comes before it. Buttons for many guests' files give way. */
@@ -104,11 +115,15 @@ export function offersFromDetectors(open: readonly News[]): readonly CommandOffe
   return open.some(({ kind }) => kind === 'failover-cleanup') ? all : all.slice(0, MAX_BUTTONS);
 }
 
-export function offersToFix(incident: Incident, judge?: JudgeOffer): readonly CommandOffer[] {
+export function offersToFix(
+  incident: Incident,
+  judge?: JudgeOffer,
+  requests?: AlertCardContext['requests'],
+): readonly CommandOffer[] {
   const forFailedNode = [
     ...lostChangesOffers(incident),
     ...reachDisksOffers(incident).slice(0, MAX_BUTTONS),
-    ...recoverGuestOffers(incident, judge),
+    ...recoverGuestOffers(incident, judge, requests),
   ];
   if (forFailedNode.length > 0) return forFailedNode;
 

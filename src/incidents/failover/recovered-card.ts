@@ -5,6 +5,7 @@ import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
 import { asText } from '../../core/basics/json.ts';
 import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
 import { mayHoldChanges } from '../../core/ha/endangered-copy.ts';
+import type { RequestRecord } from '../../core/plans/request.ts';
 import { NODE_UNREACHABLE } from '../../core/text/common-words.ts';
 import type { JudgeOffer } from '../../messages/offer-checks.ts';
 import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
@@ -12,6 +13,7 @@ import { startGuestOffer } from '../../monitoring/detectors/start-offer.ts';
 import { ENDING_LABELS } from '../grouping/ending.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
 import { lastOutageOfNode } from '../outage.ts';
+import { findRequestDoing } from '../requests-at-work.ts';
 import { copiesOfAlert } from './alert-copies.ts';
 import { recoveredGuestsOf, unmanagedGuests, unmanagedLines } from './card.ts';
 import { describeRecovery } from './figures.ts';
@@ -70,13 +72,16 @@ function resolvedTitle(incident: Incident, node: string): string {
 export function recoverGuestOffers(
   { key, news, state }: Incident,
   judge: JudgeOffer = () => 'stands',
+  requests?: readonly RequestRecord[],
 ): readonly CommandOffer[] {
   const nodeNews = news.findLast(
     ({ kind }) => hasTrait(kind, 'nodeAway') || isKind(kind, 'node-back', 'node-maintenance'),
   );
-  if (state === 'resolved' || nodeNews?.kind !== 'node-lost') return [];
+  if (state === 'resolved' || !nodeNews) return [];
   const nodeState = asText(nodeNews.facts?.state);
-  if (!/^(lost|fencing|fenced|up)$/.test(nodeState)) return [];
+  const isLost = nodeNews.kind === 'node-lost' && /^(lost|fencing|fenced|up)$/.test(nodeState);
+  const isOverdue = nodeNews.kind === 'node-shutdown' && nodeNews.advice?.id === 'look-at-screen';
+  if (!isLost && !isOverdue) return [];
 
   const stillDown = unmanagedGuests({ news: [nodeNews] });
   if (nodeState === 'up') return firstThatStand(stillDown.values().map(startGuestOffer), judge);
@@ -86,10 +91,14 @@ export function recoverGuestOffers(
   const isFenced = lastOutageOfNode(news)?.fencedAt !== undefined;
   const startOffer = ({ vmid, type }: GuestName) =>
     startElsewhereOffer(type === 'qemu' ? 'vm recover' : 'ct recover', String(vmid), String(vmid), isFenced);
-  const cannotStart = stillDown.values().filter((guest) => typeof judge(startOffer(guest)) === 'object');
-  const parts = firstThatStand(stillDown.values().map(startOffer), judge);
+  const toStart = stillDown.filter((guest) => !findRequestDoing(startOffer(guest), requests));
+  const cannotStart = toStart.values().filter((guest) => typeof judge(startOffer(guest)) === 'object');
+  const parts = firstThatStand(toStart.values().map(startOffer), judge);
   const node = nodeOfAlertKey(key);
-  const forAll = node && parts.length > 1 && startElsewhereOffer('recover', node, `guests of ${node}`, isFenced);
+  // The button must not name one guest only because the checks of the others are slower.
+  const areSeveral =
+    parts.length > 1 || (parts.length === 1 && toStart.some((guest) => judge(startOffer(guest)) === 'pending'));
+  const forAll = node && areSeveral && startElsewhereOffer('recover', node, `guests of ${node}`, isFenced);
   return [...(forAll ? [{ ...forAll, parts }] : parts), ...firstThatStand(cannotStart.map(restoreOffer), judge)];
 }
 

@@ -36,6 +36,7 @@ const ALERT_STAGES: readonly AlertStage[] = [
   ],
   ['existing', (_, { isExisting }) => (isExisting ? 'existed when monitoring started' : undefined)],
   ['planned', (alert, { exceptions }) => (exceptions.some(isPlanned) ? expectedReason(alert, exceptions) : undefined)],
+  ['outage', ({ follows }) => follows && `in the thread of alert ${follows.outage}`],
   ['recurring', (alert, { at }) => recurringReason(alert, at)],
 ];
 

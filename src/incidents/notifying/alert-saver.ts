@@ -1,7 +1,13 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Exception } from '../../core/alerts/exceptions.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { mayShareCard, type SharedAlerts } from '../across-clusters/shared-alerts.ts';
+import { resolveIfOver } from '../grouping/grouping.ts';
 import { currentPoints } from '../grouping/points.ts';
+import { reviewMutes } from '../muting/mutes.ts';
+import { findHold } from '../muting/stages.ts';
+import { followOutage } from '../open-outages.ts';
 import type { IncidentParts } from '../parts.ts';
 import { type AlertChange, addEscalation, changeOf } from './escalation.ts';
 import type { IncidentMessages } from './messages.ts';
@@ -51,7 +57,30 @@ export class AlertSaver {
     return mayShareCard(after) ? this.#queue.run('all', save) : save();
   }
 
-  async remindIfDue(incident: Incident, at: number): Promise<Incident> {
+  /** Applies to an open alert what depends on time alone, and shows it. */
+  async review(
+    before: Incident,
+    outage: Incident | undefined,
+    exceptions: readonly Exception[],
+    at: number,
+  ): Promise<void> {
+    const follows = before.follows && followOutage(before, outage, at);
+    const hold = findHold({ ...before, follows }, { isExisting: before.heldFor === 'existing', exceptions, at });
+    let incident: Incident = { ...resolveIfOver(before, at, hold.heldFor), ...hold, follows };
+    const { due, muted } = reviewMutes(incident, this.#shared.mutesOf(incident), at);
+    const change = changeOf(due, 'stays');
+    const isHeldDifferently = !isDeepStrictEqual(
+      [hold.held, follows, muted],
+      [before.held, before.follows, before.muted ?? []],
+    );
+    if (change || isHeldDifferently || incident.state !== 'open')
+      incident = await this.saveChange(before, { ...incident, muted }, change, at);
+    incident = await this.#remindIfDue(incident, at);
+    await this.#messages.show(incident);
+    await this.#messages.postInThread(incident, []);
+  }
+
+  async #remindIfDue(incident: Incident, at: number): Promise<Incident> {
     if (!isReminderDue(incident, at)) return incident;
     const reminded = { ...incident, reminders: incident.reminders + 1, remindedAt: at };
     const outcome = await this.#messages.remind(reminded);

@@ -51,6 +51,10 @@ export function changeOf(points: readonly Point[], why: Escalation['why']): Aler
   };
 }
 
+/** Whether the change only asks for a step that can wait. A request that is doing that step makes a message needless. */
+export const isRoutineStep = ({ why, severity }: AlertChange, alert: Incident): boolean =>
+  why === 'asks' && severity === 'warning' && !openMembers(alert).some(({ advice }) => advice?.urgent);
+
 /** A drive or a disk that has got better asks for less, which is no reason to notify. */
 function isImprovement({ why, news }: Point, before: Incident): boolean {
   if (why !== 'asks' || !hasTrait(news.kind, 'levels')) return false;

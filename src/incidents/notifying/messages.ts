@@ -1,25 +1,25 @@
 import { cardIdOf, type Escalation, type Incident } from '../../core/alerts/incident.ts';
 import type { News, Severity } from '../../core/alerts/news.ts';
-import type { Card, CardButton } from '../../core/chat/card.ts';
+import type { Card } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import type { StoredOffer } from '../../core/store/store.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { alertCardKey, incidentCardKey, incidentKeyPrefix, reminderKey } from '../../messages/keys.ts';
-import { storedOffer } from '../../messages/notices.ts';
-import { withoutRefusedOffers } from '../../messages/offer-checks.ts';
 import { placeKey } from '../../messages/places.ts';
 import type { SharedAlerts } from '../across-clusters/shared-alerts.ts';
-import { leadOf, withAllAlerts, withClusterLabels } from '../across-clusters/shared-card.ts';
-import { incidentOffers } from '../cards/buttons.ts';
+import { leadOf, withAllAlerts } from '../across-clusters/shared-card.ts';
+import { findHandlingRequest, incidentOffers } from '../cards/buttons.ts';
 import { incidentCard } from '../cards/card.ts';
 import { escalationCard, isEscalationCurrent, outdatedEscalationCard, supersedes } from '../cards/escalation-card.ts';
 import { offersFromConfig } from '../cards/script-and-restart-buttons.ts';
-import { newsForThread, threadLineCard, threadLineHash } from '../cards/thread-cards.ts';
+import { alertThreadName, newsForThread, threadLineCard, threadLineHash } from '../cards/thread-cards.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { findMessageHold, type MessageFacts } from '../muting/stages.ts';
+import { findOpenOutage, maySeemToEnd } from '../open-outages.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 import { routeQuietUntil } from '../quiet-hours.ts';
+import { readRequestsAtWork } from '../requests-at-work.ts';
 import {
   type AlertRoute,
   clusterAlertRoutes,
@@ -30,24 +30,9 @@ import {
 } from '../routes.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { CardDeliveries } from './card-deliveries.ts';
+import { type CardView, type CardWithOffers, withOffers } from './card-view.ts';
 import { isEscalationAnswered, tellersOf } from './escalation.ts';
 import { FIRST_REMINDER_MS, reminderCard, remindersLeft } from './reminders.ts';
-
-/** What the card of an alert shows at one place. Mostly that is the alert alone. */
-interface CardView {
-  readonly alerts: readonly Incident[];
-  /** The one that speaks for them. The scene is its own. */
-  readonly lead: Incident;
-  readonly scene: AlertCardContext;
-  /** It mentions the people of all of them. */
-  readonly route: AlertRoute;
-}
-
-/** The offers say which command each button of the card stands for. */
-interface CardWithOffers {
-  readonly card: Card;
-  readonly offers: readonly StoredOffer[];
-}
 
 /** A message that does not exist yet is posted at `place`, unless there is a reason to hold it. */
 type Post = { readonly incident: Incident; readonly place: ChatPlace; readonly hold?: string };
@@ -66,6 +51,7 @@ export class IncidentMessages {
   readonly #deliveries: CardDeliveries;
   /** Several clusters write to a shared card, and an older state of it must not come last. */
   readonly #cardQueue = new KeyedQueue();
+  readonly #activity = new Map<string, Pick<AlertCardContext, 'outage' | 'requests'>>();
 
   constructor(parts: IncidentMessagesParts, orders: KeepOffOrders, shared: SharedAlerts) {
     this.#parts = parts;
@@ -78,11 +64,23 @@ export class IncidentMessages {
     return this.#parts.config.clusters[cluster]?.zone ?? 'UTC';
   }
 
+  /** Notes the cluster's open outage and the requests at work, once for all the cards that are drawn next. */
+  async readActivity(cluster: string, alerts: readonly Incident[]): Promise<void> {
+    const { clock, store } = this.#parts;
+    const hasButtons = alerts.length + this.#resolvedWithWorkLeft.size > 0;
+    const requests = hasButtons ? await readRequestsAtWork(store, cluster, clock.now()) : [];
+    const outage = findOpenOutage(alerts);
+    this.#activity.set(cluster, { outage, requests });
+    for (const alert of alerts)
+      if (outage && maySeemToEnd(outage, alert, clock.now())) this.#resolvedWithWorkLeft.add(alert.id);
+  }
+
   /** Gathers what a card has to know besides its incident. */
   async scene(incident: Incident): Promise<AlertCardContext> {
     const { clock, nameOf, lastGood } = this.#parts;
     const { cluster } = incident;
-    return {
+    const scene: AlertCardContext = {
+      ...this.#activity.get(cluster),
       zone: this.zone(cluster),
       nameOf,
       now: clock.now(),
@@ -92,6 +90,7 @@ export class IncidentMessages {
       lastBackupAt: (vmid) => lastGood?.(cluster, vmid),
       siteOffers: (open) => offersFromConfig(open, cluster, this.#parts.config),
     };
+    return { ...scene, handledBy: findHandlingRequest(incident, scene) };
   }
 
   /** Posts the card where it may be posted by now, and edits it wherever it was posted. */
@@ -107,9 +106,10 @@ export class IncidentMessages {
       const { alerts, lead } = view;
       const card = this.#withMentions(withAllAlerts(incidentCard(lead, view.scene), lead, alerts), view);
       const route = this.#routeTo(incident, place);
-      const post = { incident, place, hold: this.reasonToHold(incident, route, scene.now) };
+      const post = { incident, place, hold: await this.#showBelowOutage(incident, route, scene) };
       const key = alertCardKey(incident, place);
-      if (await this.#showIfChanged(key, await this.#withOffers(view, card), post)) await this.#editReminders(view);
+      if (await this.#showIfChanged(key, await withOffers(this.#parts, view, card), post))
+        await this.#editReminders(view);
       // Alerts that have ended get no tick, so the last one on a card puts the escalations of all right.
       for (const alert of lead.state === 'resolved' ? alerts : [incident]) await this.#showEscalations(alert, view);
     }
@@ -117,12 +117,32 @@ export class IncidentMessages {
     if (incident.state !== 'resolved') return;
 
     const offers = incidentOffers(incident, scene, this.#parts.known);
-    if (offers.some(({ command }) => command !== 'node log' && command !== 'alert silence')) {
+    const willChange = scene.handledBy || (scene.outage && maySeemToEnd(scene.outage, incident, scene.now));
+    if (willChange || offers.some(({ command }) => command !== 'node log' && command !== 'alert silence')) {
       this.#resolvedWithWorkLeft.add(incident.id);
     } else {
       this.#resolvedWithWorkLeft.delete(incident.id);
       this.#forgetShownCards(incident);
     }
+  }
+
+  /** Shows an alert in the thread of the outage that it follows. Returns the reason not to post it in the channel, if any. */
+  async #showBelowOutage(incident: Incident, route: AlertRoute | undefined, scene: AlertCardContext) {
+    const hold = this.reasonToHold(incident, route, scene.now);
+    const outage = hold === 'outage' && incident.follows && (await this.#parts.store.incident(incident.follows.outage));
+    if (!outage || !route) return hold;
+    const thread = await this.threadOf(outage, route.place);
+    if (!thread) return this.reasonToHold({ ...incident, heldFor: undefined }, route, scene.now);
+    const card = { ...(await this.card(incident)), threadName: alertThreadName(outage) };
+    const key = `${incidentCardKey(incident.id, route.place)}/outage`;
+    await this.#showIfChanged(key, { card, offers: [] }, { incident, place: thread });
+    return hold;
+  }
+
+  /** Returns the thread below the card of an alert, if that place has the card. */
+  async threadOf(incident: Incident, place: ChatPlace): Promise<ChatPlace | undefined> {
+    const { posted } = (await this.#parts.store.message(alertCardKey(incident, place))) ?? {};
+    return posted?.message ? { ...place, thread: posted.thread ?? posted.message } : undefined;
   }
 
   /** Returns the alerts that the card of this one shows at a place. A channel sees only those that are routed to it. */
@@ -235,7 +255,8 @@ export class IncidentMessages {
     const isCardLate = await this.#deliveries.isLate(alertCardKey(incident, route.place));
     const hold = this.reasonToHold(asChanged, route, scene.now, { isAnswered, isCardLate });
     const about = lead.id === incident.id ? escalation : undefined;
-    await this.#showIfChanged(key, await this.#withOffers(view, card, about), { incident, place: route.place, hold });
+    const shown = await withOffers(this.#parts, view, card, about);
+    await this.#showIfChanged(key, shown, { incident, place: route.place, hold });
   }
 
   /** Returns the ids of resolved incidents whose card will change once somebody has done what it asks for. */
@@ -351,25 +372,9 @@ export class IncidentMessages {
     const { alerts, lead, scene, route } = view;
     const card = this.#withMentions(reminderCard(lead, alerts, scene), view);
     const isUnanswered = lead.state === 'open' && lead.acknowledged === undefined;
-    const shown = isUnanswered ? await this.#withOffers(view, card) : { card, offers: [] };
+    const shown = isUnanswered ? await withOffers(this.#parts, view, card) : { card, offers: [] };
     await store.saveOffers(shown.offers);
     await outbox.show(reminderKey(lead, route.place, number), route.place, shown.card);
-  }
-
-  async #withOffers({ alerts, lead: incident, scene }: CardView, written: Card, about?: Escalation) {
-    const judge = this.#parts.offerChecks?.judgeFor(incident.cluster, incident.id);
-    const wanted = { ...written, offers: incidentOffers(incident, scene, this.#parts.known, judge, about) };
-    const checked = judge ? withoutRefusedOffers(wanted, judge) : wanted;
-    const { offers: possible, ...card } = await this.fit(incident.cluster, checked);
-    const offers: StoredOffer[] = [];
-    const actions: CardButton[] = [];
-    for (const offer of withClusterLabels(possible, incident, alerts)) {
-      const stored = { ...storedOffer(incident.cluster, incidentKeyPrefix(incident.id), offer), at: scene.now };
-      offers.push(stored);
-      actions.push({ ref: stored.ref, label: offer.label, style: offer.style, isInDetails: offer.isInDetails });
-    }
-    if (actions.length === 0) return { card, offers };
-    return { card: { ...card, actions }, offers };
   }
 
   async showsOffer({ cluster, notice, ref }: StoredOffer): Promise<boolean> {

@@ -22,7 +22,9 @@ const FOUR_NODES: Outcomes = [
   ['Turn off ovh2'],
   ['Wait until HA has started 103 elsewhere'],
   [`Press Keep lost changes, then ${RUN_IT}`, 'ovh2 may be started or reconnected now'],
+  ['Press Start 104 elsewhere', 'CT 104 mongodb runs on'],
   ['Turn ovh2 on again', 'copy what you need from ovh2'],
+  ['Press Return ovh2 to normal', 'ovh2 is back to normal'],
   ['Lock container 117 wiki', `${BACKUP_FAILED}: 117 wiki (1 of 4 on ovh1)`],
   ['Unlock it'],
   [`Press Retry 117, then ${RUN_IT}`, 'Resolved: 117 wiki is backed up again'],
@@ -44,7 +46,7 @@ const ONE_HOST: Outcomes = [
 const TWO_NODES: Outcomes = [
   ['See which updates are waiting'],
   ['Press Update 2 nodes', 'Updated: 2 nodes'],
-  ['Turn off pve2', '101 docker was on pve2'],
+  ['Turn off pve2', '104 pihole were on pve2'],
   ['Run pvecm expected 1 on pve1', 'Start guests of pve2 elsewhere'],
   ['Press Start guests of pve2 elsewhere', 'VM 101 docker runs on pve1'],
   ['Turn pve2 on again', 'Return pve2 to normal'],
@@ -108,7 +110,11 @@ test.concurrent.for(SITES)(
         if (step.flip) await deliver('/api/flip', { switch: step.flip.id, on: step.flip.on });
         if (step.send) await deliver('/api/say', { person, channel: 'ops', input: { text: step.send } });
         if (step.press)
-          await press(person, step.press, step.press.endsWith('elsewhere') ? { seen: 'I pulled its plug' } : undefined);
+          await press(
+            person,
+            step.press,
+            step.press.startsWith('Start guests') ? { seen: 'I pulled its plug' } : undefined,
+          );
         if (step.title.endsWith(RUN_IT)) await press(person, RUN_IT);
         if (step.about.endsWith('Approve it as Oscar.')) await press('oscar', 'Approve');
         if (step.about.endsWith('and type pve.')) await press(person, RUN_IT, { typed: 'pve' });

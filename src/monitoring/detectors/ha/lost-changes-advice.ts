@@ -144,7 +144,7 @@ export function adviceToKeepCopies(copies: Copies): Advice | undefined {
   if (away) {
     const order = doNotRejoinText(away.node);
     const says = cardText`${order} until the changes are kept.`;
-    const further = keep ? [cardText`To keep them: ${asText(keep)}`] : [];
+    const further = keep ? [cardText`To keep the changes: ${asText(keep)}`] : [];
     return { id: 'keep-off', says, needs: [], urgent: cardTextAsString(order), isOnlyUrgent: true, further };
   }
   if (!keep) return undefined;

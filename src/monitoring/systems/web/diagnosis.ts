@@ -1,3 +1,4 @@
+import type { GuestName } from '../../../core/alerts/news.ts';
 import { vmidAndName } from '../../../core/text/parts.ts';
 import { startGuestOffer } from '../../detectors/start-offer.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
@@ -30,18 +31,28 @@ export function describeSiteSymptom(
 
 export const hasLocalUpstream = ({ upstream }: MonitoredSite): boolean => /^(127\.|::1$)/.test(upstream?.address ?? '');
 
-export function diagnoseSite(standing: SiteStatus, { world }: SystemContext): Diagnosis {
-  const { site, guest, excuse } = standing;
-  const listed = guest && world.guests[guest.vmid];
-  if (guest && listed?.status === 'stopped' && !excuse)
+/** A start by hand would only tell HA what it has been told already. `subject` begins the sentence. */
+export function diagnoseStoppedGuest(subject: string, guest: GuestName, { world }: SystemContext): Diagnosis {
+  const check = `check the log of ${vmidAndName(guest)} in Proxmox`;
+  if (world.guests[guest.vmid]?.hastate === 'started')
     return {
-      means: [
-        `Behind it is ${vmidAndName(guest)} on ${listed.node}. That guest is stopped, and nobody is known to have wanted that.`,
-      ],
-      next: { id: 'start-guest', says: `check the log of ${vmidAndName(guest)} in Proxmox, then start it.` },
-      offers: [startGuestOffer(guest)],
-      nodes: [listed.node],
+      means: [`${subject} is stopped, and HA should be starting it.`],
+      next: { id: 'start-guest', says: `${check} to see what holds up its start.` },
     };
+  return {
+    means: [`${subject} is stopped, and nobody is known to have wanted that.`],
+    next: { id: 'start-guest', says: `${check}, then start it.` },
+    offers: [startGuestOffer(guest)],
+  };
+}
+
+export function diagnoseSite(standing: SiteStatus, context: SystemContext): Diagnosis {
+  const { site, guest, excuse } = standing;
+  const listed = guest && context.world.guests[guest.vmid];
+  if (guest && listed?.status === 'stopped' && !excuse) {
+    const subject = `Behind it is ${vmidAndName(guest)} on ${listed.node}. That guest`;
+    return { ...diagnoseStoppedGuest(subject, guest, context), nodes: [listed.node] };
+  }
   const { means, next } = site.address === undefined ? diagnoseProxySite(standing) : diagnoseAddress(standing);
   const lines = [...means];
   if (guest && listed?.status === 'running')

@@ -73,7 +73,7 @@ function isDue(site: MonitoredSite, guest: GuestName | undefined, context: Syste
   // What is behind a wildcard may know only some of its names, and not the one that was made up to ask it.
   if (!failing || (name.startsWith('*') && site.usualStatus === undefined)) return false;
   if (guest && context.world.guests[guest.vmid]?.status === 'stopped')
-    return hasGuestCrashed(guest, context) && hadTimeToStart(excusedAt, at, context);
+    return hasGuestCrashed(guest, excusedAt, context) && hadTimeToStart(excusedAt, at, context);
   return hadTimeToStart(site.stoppedAt, at, context) && hasFailedLongEnough(failing, at, excusedAt, context);
 }
 

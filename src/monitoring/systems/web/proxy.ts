@@ -1,8 +1,8 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import { listFirstNames } from '../../../core/text/format.ts';
 import { vmidAndName } from '../../../core/text/parts.ts';
-import { startGuestOffer } from '../../detectors/start-offer.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
+import { diagnoseStoppedGuest } from './diagnosis.ts';
 import type { ProxyStatus, SiteStatus } from './due-or-excused.ts';
 import { isProxySite, type WebMemory } from './memory.ts';
 import { hadTimeToStart, hasFailedLongEnough, hasGuestCrashed } from './when-to-post.ts';
@@ -40,7 +40,7 @@ export function proxyTroubles(
   const common = { guest, nodes: node === undefined ? [] : [node], seenAt };
   const name = vmidAndName(guest);
   const names = sites.filter(({ site }) => isProxySite(site)).map(({ site }) => site.name);
-  const { means, ...advice } = whyDown(proxy);
+  const { means, ...advice } = whyDown(proxy, context);
   const sitesLines = names.length > 0 ? [`Sites: ${listFirstNames(names, 8)}`] : [];
   const down: DetectedTrouble = {
     ...common,
@@ -82,18 +82,16 @@ export function proxyTroubles(
 function hasBeenDownLongEnough({ guest, memory }: ProxyStatus, context: SystemContext): boolean {
   const { dead, stoppedSince, excusedAt, awayAt = 0, at = context.at } = memory;
   if (stoppedSince !== undefined)
-    return hasGuestCrashed(guest, context) && hadTimeToStart(excusedAt, context.at, context);
+    return hasGuestCrashed(guest, excusedAt, context) && hadTimeToStart(excusedAt, context.at, context);
   return hasFailedLongEnough(dead, at, Math.max(excusedAt ?? 0, awayAt), context);
 }
 
-function whyDown(proxy: ProxyStatus): Pick<DetectedTrouble, 'means' | 'next' | 'commands' | 'offers'> {
+function whyDown(
+  proxy: ProxyStatus,
+  context: SystemContext,
+): Pick<DetectedTrouble, 'means' | 'next' | 'commands' | 'offers'> {
   const { dead, invalid, stoppedSince } = proxy.memory;
-  if (stoppedSince !== undefined)
-    return {
-      means: ['The proxy’s container is stopped, and nobody is known to have wanted that.'],
-      next: { id: 'start-guest', says: `check the log of ${vmidAndName(proxy.guest)} in Proxmox, then start it.` },
-      offers: [startGuestOffer(proxy.guest)],
-    };
+  if (stoppedSince !== undefined) return diagnoseStoppedGuest('The proxy’s container', proxy.guest, context);
   const commands = [commandInProxy(proxy, 'nginx -t'), commandInProxy(proxy, 'systemctl restart nginx')];
   const next = {
     id: 'restart-nginx',

@@ -74,8 +74,10 @@ export const hadTimeToStart = (awayAt: number | undefined, at: number, context: 
 const CRASHED_AFTER = MINUTE;
 
 /** Whether a guest that nothing excuses has been stopped for longer than HA takes to start it again. */
-export function hasGuestCrashed({ vmid }: GuestName, context: SystemContext): boolean {
+export function hasGuestCrashed({ vmid }: GuestName, excusedAt: number | undefined, context: SystemContext): boolean {
   const { guests, power } = context.world;
+  // After a failover HA needs its time, however short the other waits are.
+  if (guests[vmid]?.hastate === 'started' && context.at - (excusedAt ?? -Infinity) < GUEST_START_TIME) return false;
   return (
     guests[vmid]?.status === 'stopped' &&
     context.at - (power.ran[vmid] ?? context.at) >= shortenWait(CRASHED_AFTER, context)

@@ -18,7 +18,7 @@ test('the failover card says which guests are down or run elsewhere, what they l
     '110 metabase lost up to 3 min 41 s of changes.',
     'Only ovh2 may still have the lost changes of 103, 110. When ovh2 rejoins, replication will delete them.',
     ['Next: ', bold('do not start or reconnect'), ' ', bold('ovh2'), ' until the changes are kept.'],
-    'To keep them: {root}replication keep node:ovh2',
+    'To keep the changes: {root}replication keep node:ovh2',
   ]);
   expect(details).toEqual([
     '103 robotoff was down at most 2 min 3 s',

@@ -147,7 +147,7 @@ test('a power loss is one thread that ends with who moved where and how much was
   const text = cards[0]!.lines!.join('\n');
   expect(text).toMatch(/103 robotoff lost up to 3 min 4\d s of changes \(4 min 5\d s if its node was only cut off\)\./);
   expect(text).toMatch(/110 metabase lost up to 3 min 4\d s of changes \(4 min 5\d s if its node was only cut off\)\./);
-  expect(text).toContain('To keep them: {root}replication keep node:ovh2');
+  expect(text).toContain('To keep the changes: {root}replication keep node:ovh2');
   expect(titles.length).toBeGreaterThan(1);
   expect(oldestBackup(memory)).toEqual({});
   const coverage = { ...backupCoverageDetector.initialMemory, good: { 110: 50, 103: 100, 999: 1 } };

@@ -62,6 +62,18 @@ describe('a site of the proxy', () => {
     }
   });
 
+  test('waits for HA to start its guest after a failover, and then offers no start of its own', () => {
+    const web = new SitesDriver().fails('shop', 'unreachable');
+    web.systemSeconds = 15;
+    web.guests[102] = { status: 'unknown', hastate: 'recovery' };
+    web.minutes(1);
+    web.guests[102] = { status: 'stopped', hastate: 'started' };
+    expect(web.minutes(4)).toEqual([]);
+    expect(web.minutes(2)).toEqual(['Site DOWN: shop']);
+    expect(web.card).toContain('HA should be starting it');
+    expect(web.news[0]?.offers).toBeUndefined();
+  });
+
   test('shares its alert with the others of its guest, whose crash has a button', () => {
     const web = new SitesDriver().fails('wiki', 'unreachable').fails('docs', 'unreachable');
     web.guests[117] = { status: 'stopped' };

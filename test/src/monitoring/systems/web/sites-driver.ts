@@ -23,6 +23,7 @@ export class SitesDriver {
   proxy: object | number = {};
   readonly news: News[] = [];
   ignore: string[] = [];
+  systemSeconds?: number;
   #memory = blankDetectorMemory('off');
 
   constructor() {
@@ -69,6 +70,7 @@ export class SitesDriver {
     const web = { proxy: 101, addresses: Object.keys(this.addresses) };
     return {
       ...DEFAULT_MONITORING_LIMITS,
+      systemSeconds: this.systemSeconds,
       withAgent: ['ovh1'],
       systems: { ...DEFAULT_MONITORING_LIMITS.systems, ignore: this.ignore, web },
     };

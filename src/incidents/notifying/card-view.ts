@@ -1,0 +1,48 @@
+import type { Escalation, Incident } from '../../core/alerts/incident.ts';
+import type { Card, CardButton } from '../../core/chat/card.ts';
+import type { StoredOffer } from '../../core/store/store.ts';
+import { incidentKeyPrefix } from '../../messages/keys.ts';
+import { storedOffer } from '../../messages/notices.ts';
+import { withoutRefusedOffers } from '../../messages/offer-checks.ts';
+import { withClusterLabels } from '../across-clusters/shared-card.ts';
+import { incidentOffers } from '../cards/buttons.ts';
+import type { IncidentMessagesParts } from '../parts.ts';
+import type { AlertRoute } from '../routes.ts';
+import type { AlertCardContext } from '../subjects/subject.ts';
+
+/** What the card of an alert shows at one place. Mostly that is the alert alone. */
+export interface CardView {
+  readonly alerts: readonly Incident[];
+  /** The one that speaks for them. The scene is its own. */
+  readonly lead: Incident;
+  readonly scene: AlertCardContext;
+  /** It mentions the people of all of them. */
+  readonly route: AlertRoute;
+}
+
+/** The offers say which command each button of the card stands for. */
+export interface CardWithOffers {
+  readonly card: Card;
+  readonly offers: readonly StoredOffer[];
+}
+
+export async function withOffers(
+  parts: IncidentMessagesParts,
+  { alerts, lead: incident, scene }: CardView,
+  written: Card,
+  about?: Escalation,
+) {
+  const judge = parts.offerChecks?.judgeFor(incident.cluster, incident.id);
+  const wanted = { ...written, offers: incidentOffers(incident, scene, parts.known, judge, about) };
+  const checked = judge ? withoutRefusedOffers(wanted, judge) : wanted;
+  const { offers: possible, ...card } = (await parts.setups?.fit(incident.cluster, checked)) ?? checked;
+  const offers: StoredOffer[] = [];
+  const actions: CardButton[] = [];
+  for (const offer of withClusterLabels(possible, incident, alerts)) {
+    const stored = { ...storedOffer(incident.cluster, incidentKeyPrefix(incident.id), offer), at: scene.now };
+    offers.push(stored);
+    actions.push({ ref: stored.ref, label: offer.label, style: offer.style, isInDetails: offer.isInDetails });
+  }
+  if (actions.length === 0) return { card, offers };
+  return { card: { ...card, actions }, offers };
+}
