@@ -54,7 +54,8 @@ export async function postNodeFullyBack(
 
   if (facts?.overSsh) {
     const leftToDo = recent.find((alert) => alert.key === `failover/${node}` && alert.state === 'open');
-    const unfinished = tone === 'good' ? (findOpenOutage(recent) ?? leftToDo) : undefined;
+    const addsNoStep = facts.allBack || (leftToDo && news.advice?.id === 'see-what-is-left');
+    const unfinished = addsNoStep ? (findOpenOutage(recent) ?? leftToDo) : undefined;
     for (const place of placesForNote(messages, news, clock.now()))
       if (!(await reply(unfinished, place))) await outbox.show(key(place), place, card);
     return;

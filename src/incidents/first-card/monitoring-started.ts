@@ -132,10 +132,10 @@ export class MonitoringStarted {
     const dueAt = this.#dueAt.get(cluster) ?? Number.POSITIVE_INFINITY;
     if (at >= until && (at < dueAt || at >= since + LATE_FINDINGS_MS)) return;
     const look = await this.#readLook(cluster);
-    this.#dueAt.delete(cluster);
-    // What has happened since has cards of its own.
+    this.#dueAt.set(cluster, at + toMs(MINUTE));
+    // What has happened since has cards of its own. The doubts on this one are looked at again when that is over.
     if (at >= until && dueAt > 0 && look.hasNewAlerts) return;
-    if (look.outcomes.doubts.length > 0) this.#dueAt.set(cluster, at + toMs(MINUTE));
+    if (look.outcomes.doubts.length === 0) this.#dueAt.delete(cluster);
     this.#looks.set(cluster, look);
     const { config } = this.#parts;
     const placesByKey = new Map(clusterAlertRoutes(config, cluster).map(({ place }) => [placeKey(place), place]));

@@ -71,7 +71,7 @@ test('after each step of an outage, the newest message has the next one', async 
   await simulator.plug('pve2');
   await passes(5, 100);
   expect(channel().at(-1)).toMatch(/Left to do.*\[Return pve2 to normal\]/s);
-  expect(threads()).toContain('All back after the outage of pve2');
+  expect(threads()).toContain('pve2 is up after its outage');
 
   await world.oscar.says('node return pve2');
   await world.nina.clicks('Approve');
