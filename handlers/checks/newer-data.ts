@@ -4,7 +4,7 @@ import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haServiceFor } from '../../src/core/ha/ha.ts';
 import { haMoveTo, readHaView } from '../../src/core/ha/ha-moves.ts';
-import { enablesJob } from '../../src/core/operations/replication.ts';
+import { runsJob } from '../../src/core/operations/replication.ts';
 import type { PlanDangerCode } from '../../src/core/plans/danger-codes.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
@@ -28,7 +28,7 @@ export const newerDataCheck = defineCheck({
       const newer = await findNewerData(guest, context.everything);
       const ofGuest = byGuest.get(guest.vmid) ?? [];
       // A plan that replicates first names the loss there. Its run checks the move by itself, once that is over.
-      const afterJobs = newer.filter(({ job }) => !enablesJob(ofGuest, job.id));
+      const afterJobs = newer.filter(({ job }) => !runsJob(ofGuest, job.id));
       const risks = await Promise.all(
         ofGuest.map((change) => lossDangers(change, guest, change.kind === 'move' ? afterJobs : newer, context)),
       );

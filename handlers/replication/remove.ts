@@ -44,8 +44,8 @@ export const replicationRemove = defineCommand({
     const left = replicaLeftBy(run);
     const lines = [...describeReplicaLeft(left, target, guest)];
     let title = `Replication job ${job} is ${left.isJobGone ? 'removed' : 'being removed'}`;
-    if (!left.isJobGone) lines.unshift(`Proxmox keeps trying, and needs ${target} for that.`);
-    if (left.error) lines.unshift(`The first try failed: ${left.error}`);
+    if (left.error) lines.unshift(`Proxmox failed, and keeps trying: ${left.error}`);
+    else if (!left.isJobGone) lines.unshift(`Proxmox removes it at its next round in which ${target} is reachable.`);
     if (left.volumes?.stayed.length) title += `, volumes LEFT on ${target}`;
     return {
       ...resultCard(title, run, lines),

@@ -5,7 +5,7 @@ import { setupAtNextStart } from '../../../src/core/cluster/guests.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { haSid } from '../../../src/core/ha/ha.ts';
 import { readHaView } from '../../../src/core/ha/ha-moves.ts';
-import { enablesJob } from '../../../src/core/operations/replication.ts';
+import { runsJob } from '../../../src/core/operations/replication.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
@@ -97,7 +97,7 @@ export function assumeNodeReturned(facts: MigrationFacts, node: string): Migrati
 
 /** Returns the facts as they will be once the jobs have run that these changes enable. */
 export function assumeReplicated(facts: MigrationFacts, changes: readonly PlanChange[]): MigrationFacts {
-  const states = facts.states?.map((one) => (enablesJob(changes, one.id) ? { ...one, lastSync: 1 } : one));
+  const states = facts.states?.map((one) => (runsJob(changes, one.id) ? { ...one, lastSync: 1 } : one));
   return { ...facts, states };
 }
 

@@ -132,7 +132,7 @@ export const PLAN_DANGER_CODES = {
 
   // Where a guest runs
   'may-not-start': ['serious', 'The guest may not start on the target.'],
-  'move-may-fail': ['serious', 'HA may fail to move the guest.'],
+  'move-may-fail': ['serious', 'HA or Proxmox may fail to move the guest.'],
   'next-start': ['serious', 'The guest’s pending settings do not work on the target.'],
   devices: ['serious', 'The guest uses a device that the target may lack.'],
   medium: ['serious', 'The VM needs an ISO image that the target may lack.'],

@@ -28,7 +28,7 @@ for (const [verb, title, refusal] of [
         dangers: ['last-replica'],
         facts: [LAST_COPY],
         preview: { lines: [], dangers: [{ code: 'no-undo', says: /ovh3/ }] },
-        result: { lines: [/within a minute/] },
+        result: { tone: 'warning', lines: [/./, /on ovh3 were not checked/] },
       },
       theJob,
     ));

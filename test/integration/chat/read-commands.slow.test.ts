@@ -309,7 +309,7 @@ describe('changes end to end', () => {
     await oscar.reads('Replication job 120-0 is enabled');
     expect(world.simulator.world.state.jobs.get('120-0')!.disable).toBeFalsy();
     await ask('replication remove 120-0', 'oscar', 'nina');
-    await oscar.reads('120-0 is being removed');
+    await oscar.reads('120-0 is removed');
     await world.slack.waitFor(() => !world.simulator.world.state.jobs.has('120-0'), 'the scheduler to remove the job');
     await oscar.says('replication disable 120-0');
     await oscar.reads('was not disabled', 'Next:');

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { findReplicationCause, replicationAdvice } from '../../../../src/core/pve/replication-cause.ts';
+import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { saidOf } from '../../monitoring/recorded-cases.ts';
 
 test.each([
@@ -72,4 +73,18 @@ test.each([
     says: cause ?? said,
     quote: said,
   });
+});
+
+test.each([
+  [
+    'cannot send tank/vm-205-disk-0@x: encrypted dataset tank/vm-205-disk-0 may not be sent with properties without the raw flag',
+    'move tank/vm-205-disk-0 to unencrypted storage',
+  ],
+  [
+    "zfs error: cannot open 'rpool/data/vm-105-state-before-update': dataset does not exist",
+    'snapshot delete vmid:105 snapshot:before-update',
+  ],
+])('after "%s" the advice has "%s"', (error, words) => {
+  const { says } = replicationAdvice(findReplicationCause([], { target: 'ovh3', error }));
+  expect(cardTextAsString(says)).toContain(words);
 });
