@@ -11,15 +11,17 @@ import {
   type WorkerGateParts,
 } from '../../src/core/cluster/hung-reads.ts';
 import { Failed, failure, unlessFailed } from '../../src/core/failure.ts';
+import { num } from '../../src/core/pve/answers/fields.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { capitalize } from '../../src/core/text/format.ts';
-import { outsideDeadline } from '../../src/core/waiting/bystanders.ts';
+import { currentDeadline, outsideDeadline } from '../../src/core/waiting/bystanders.ts';
 import type { Awaited } from '../../src/core/waiting/deadline.ts';
 import { isTimeoutAnswer, isTimeoutError, wasConnectionCut } from './error-kinds.ts';
 import type { ApiParams, ApiResponse } from './http.ts';
 import { HungReadRecords } from './hung-read-records.ts';
 import { NotConnected } from './tls.ts';
 import { NodeReports, type WorkerRead } from './worker-reads.ts';
+import { type Decision, decide, isCalm, LONGEST_SPELL, type Situation } from './worker-rules.ts';
 
 /** A read that takes this long is recorded until it answers, so that it counts even if the line or the bot dies first. */
 const OVERDUE_MS = 2_000;
@@ -30,6 +32,7 @@ const PING_MS = 3_000;
 const REVIEW_EVERY = MINUTE;
 
 const WorkersAnswer = z.object({ held: z.number() });
+const StatusBody = z.object({ data: z.object({ loadavg: z.array(num) }) });
 /** A large journal is only slow, so its second try asks for no line. */
 const EMPTY_LOG = { limit: 1, since: '2100-01-01' };
 
@@ -74,7 +77,7 @@ export class HeldBack extends Failed {
 
 /**
  * Every read of monitoring, commands and plans passes here. Of those that can hold a worker of pvedaemon for good, a node
- * gets one for each subject and two in all. One that has timed out keeps its place until there is a sign of recovery.
+ * gets one for each subject and two in all. One that has timed out keeps its place for as long as worker-rules.ts says.
  */
 export class WorkerGate implements WorkerGateControl {
   readonly #cluster: string;
@@ -125,32 +128,43 @@ export class WorkerGate implements WorkerGateControl {
     const work = this.#reports.workerReadOf(read.path, read.query);
     if (!work) {
       const answer = await send();
-      if (read.path === '/cluster/resources' && !read.query['type'])
-        this.#reports.take((answer.body as { data?: unknown } | null | undefined)?.data, this.#now());
+      if (!read.query['type'])
+        this.#reports.take(read.path, (answer.body as { data?: unknown } | null | undefined)?.data, this.#now());
       return answer;
     }
     await this.#records.load();
-    for (let ahead = this.#readsAhead(work); ahead.length > 0; ahead = this.#readsAhead(work))
+    // Monitoring can wait, so that it does not lose both places to one slow spell. Commands and runs cannot.
+    const isPolled = read.path.includes('/disks/') || (read.query['content'] === 'backup' && !read.query['vmid']);
+    const group = isPolled && !currentDeadline() ? work.group : undefined;
+    for (let ahead = this.#readsAhead(work, group); ahead.length > 0; ahead = this.#readsAhead(work, group))
       await Promise.race(ahead.map(({ ended }) => ended));
     return this.#run(work, read, send);
   }
 
   /** Returns the reads that this one must wait for. It throws if waiting would not help. */
-  #readsAhead(work: WorkerRead): Running[] {
+  #readsAhead(work: WorkerRead, group: WorkerRead['group']): Running[] {
     const { node, subject, touches } = work;
     const running = this.#runningOn(node);
-    const overlaps = (other: Running) => touches.includes(other.subject) || other.touches.includes(subject);
+    const overlaps = (other: Running) =>
+      touches.includes(other.subject) || other.touches.includes(subject) || (group && other.group === group);
     const alike = running.filter((other) => overlaps(other) && (!work.isBrief || other.isRecorded));
     if (alike.length > 0) return alike;
     const hung = this.#records.all.filter((read) => read.node === node);
     const own = hung.find((read) => touches.includes(read.subject));
+    const cause = own ?? hung.find((read) => group && this.#slowGroupOf(read) === group);
     const places = work.isSuspect ? MAX_HELD_WORKERS - 1 : MAX_HELD_WORKERS;
-    if (!own && this.#workersInUse(node) < places) return [];
-    if (!own && running.length > 0) return running;
+    if (!cause && this.#workersInUse(node) < places) return [];
+    if (!cause && running.length > 0) return running;
     // Where monitoring is off, nothing else looks for signs of recovery.
     void this.#reviewIfDue(node);
     // With nothing under way, only hung reads can have used up the places.
-    throw new HeldBack(this.#cluster, work, own ?? hung[0]!, !own);
+    throw new HeldBack(this.#cluster, work, cause ?? hung.find(({ workers }) => workers > 0)!, !own);
+  }
+
+  /** Where the node shows which reads hang, or has freed the worker, the rest of the group need not wait. */
+  #slowGroupOf({ path, query, at, workers, wasHeld, wasAway }: HungRead): WorkerRead['group'] {
+    if (workers === 0 || wasHeld || wasAway || this.#now() - at >= LONGEST_SPELL) return undefined;
+    return this.#reports.workerReadOf(path, query)?.group;
   }
 
   #runningOn(node: string): Running[] {
@@ -170,7 +184,8 @@ export class WorkerGate implements WorkerGateControl {
       if (running.isRecorded && before) return;
       running.isRecorded = true;
       const tried = { node, subject, path, query, at, uptime: this.#reports.node(node)?.uptime };
-      this.#records.set(work, { ...tried, since: before?.since ?? at, workers: (before?.workers ?? 0) + 1 });
+      const { since = at, workers = 0, seemsSlow } = before ?? {};
+      this.#records.set(work, { ...tried, since, seemsSlow, workers: workers + 1 });
     };
     const earlier = this.#records.find(work);
     const takeBack = () => {
@@ -256,33 +271,52 @@ export class WorkerGate implements WorkerGateControl {
     return done;
   }
 
-  async #reviewNode(node: string, person?: 'asked' | 'confirmed'): Promise<void> {
+  async #reviewNode(node: string, person?: Situation['person']): Promise<void> {
     const isRipe = ({ at }: HungRead) => person !== undefined || Math.abs(this.#now() - at) >= REVIEW_EVERY;
     const isUnderWay = ({ subject }: HungRead) => this.#runningOn(node).some((other) => other.subject === subject);
     const places = this.#records.all.filter((read) => read.node === node && isRipe(read) && !isUnderWay(read));
     if (places.length === 0 || this.#reports.node(node)?.status === 'offline' || !(await this.#answers(node))) return;
+    // pveproxy looks at the root disk for this answer. So does pvestatd, whose report shows that this will not hang.
+    const mayAsk = places.some((read) => this.#reports.isReported(read));
+    this.#reports.takeLoad(node, mayAsk ? await this.#loadOf(node) : undefined, this.#now());
     for (const place of places) {
       // Each try may take another worker, so the node is asked before each.
       const held = await this.#countHeldWorkers(node);
       const read = this.#records.find(place);
       if (!read || isUnderWay(read)) continue;
-      const sign = this.#reports.signOf(read, this.#now(), held, this.#records.all);
-      if (held && !read.wasHeld) this.#amend(read, { wasHeld: true });
-      if (this.#reports.isAway(read) && !read.wasAway) this.#amend(read, { wasAway: true });
-      if (sign === 'ended') {
-        this.#records.set(read);
-        continue;
-      }
-      // No word of a person counts against what the node itself shows.
-      const isAway = storageOfSubject(read.subject) !== undefined && this.#reports.isAway(read);
-      const isVouchedFor = person === 'confirmed' && !isAway && (held ?? 0) < MAX_HELD_WORKERS;
-      const isOver = isVouchedFor || (person !== undefined && held === 0);
-      const isWanted = sign === 'possible' || (person !== undefined && !held && !isAway);
-      const isLikely = (sign === 'likely' || isOver) && this.#runningOn(node).length === 0;
-      if (isLikely || (isWanted && this.#workersInUse(node) < MAX_HELD_WORKERS)) await this.#retry(read);
+      const others = this.#records.all.filter(
+        (other) => other.node === node && other !== read && other.workers > 0 && !isUnderWay(other),
+      );
+      const decision = await this.#apply({ ...this.#reports.situationOf(read, this.#now()), others, person, held });
       // A sign that has proved wrong is not believed for the next read.
-      if (isLikely && this.#records.find(read)) return;
+      if (decision === 'insist' && this.#records.find(read)) return;
     }
+  }
+
+  async #apply(read: Situation): Promise<Decision> {
+    const { node, subject } = read;
+    const { decision, why } = decide(read);
+    this.#records.parts?.log.debug({ cluster: this.#cluster, node, subject, decision, why }, 'a hung read was checked');
+    if (decision === 'release') {
+      this.#amend(read, { workers: 0, wasHeld: false, seemsSlow: true });
+      return this.#apply({ ...read, workers: 0 });
+    }
+    if (read.held && read.workers > 0 && !read.wasHeld) this.#amend(read, { wasHeld: true });
+    if (read.isAway && !read.wasAway) this.#amend(read, { wasAway: true });
+    if ((isCalm(read) || read.sinceBackup !== undefined) && !read.seemsSlow) this.#amend(read, { seemsSlow: true });
+    if (decision === 'forget') this.#records.set(read);
+    const hasRoom = this.#workersInUse(node) < MAX_HELD_WORKERS;
+    const isAlone = this.#runningOn(node).length === 0;
+    if ((decision === 'try' && hasRoom) || (decision === 'insist' && (hasRoom || isAlone))) await this.#retry(read);
+    return decision;
+  }
+
+  /** The load of the last minute. It is unknown where the node does not give it. */
+  #loadOf(node: string): Promise<number | undefined> {
+    return this.#send({ path: `/nodes/${node}/status`, query: {} }, PING_MS).then(
+      ({ body }) => StatusBody.safeParse(body).data?.data.loadavg[0],
+      () => undefined,
+    );
   }
 
   /** Only the very read that hung shows that it works again. */

@@ -1,7 +1,9 @@
 import { MINUTE } from '../../src/core/basics/time-units.ts';
-import { type HungRead, heldWorkers, MAX_HELD_WORKERS, storageOfSubject } from '../../src/core/cluster/hung-reads.ts';
+import { type HungRead, storageOfSubject } from '../../src/core/cluster/hung-reads.ts';
 import { NodeResource, StorageResource } from '../../src/core/pve/answers/resources.ts';
+import { TaskRow } from '../../src/core/pve/answers/tasks.ts';
 import type { ApiParams } from './http.ts';
+import type { Situation } from './worker-rules.ts';
 
 /** Says which reads can hold a worker of pvedaemon for good, and what shows that one has let go (PVE 9.2, source). */
 
@@ -14,14 +16,9 @@ export interface WorkerRead {
   readonly isBrief?: boolean;
   /** It goes to a share that pvestatd no longer reports, and so probably hangs. */
   readonly isSuspect?: boolean;
+  /** The reads of one group tend to be slow together. */
+  readonly group?: 'own disks' | 'shares';
 }
-
-/**
- * - `ended`: the workers are free again.
- * - `likely`: they probably are, so one more try is made even if the node seems to have none to spare.
- * - `possible`: nothing shows a hang, so one more try is made if a worker is left after it.
- */
-export type RecoverySign = 'ended' | 'likely' | 'possible' | undefined;
 
 const DISK_SUBJECTS: Readonly<Record<string, readonly [string, ...string[]]>> = {
   zfs: ['zfs'],
@@ -29,24 +26,39 @@ const DISK_SUBJECTS: Readonly<Record<string, readonly [string, ...string[]]>> = 
   smart: ['smart'],
   list: ['disks', 'zfs', 'lvm'],
 };
+const KIND_OF_STORAGE: Readonly<Record<string, Situation['kind']>> = { nfs: 'share', cifs: 'share', pbs: 'server' };
 const SHARES = ['nfs', 'cifs', 'cephfs', 'glusterfs'];
 
 /** Proxmox shows the last report of pvestatd for five minutes, so only a later one is known to be fresh. */
 const REPORT_IS_FRESH_AFTER = 6 * MINUTE;
-/** Proxmox gives a Backup Server 120 s for a list, after 7 s to activate it. */
-const BACKUP_SERVER_LIMIT = 130;
+/** A shorter backup does not explain a slow storage. A storage may also stay busy for this long after one. */
+const LONG_BACKUP = 10 * MINUTE;
 
-/** What pvestatd last reported. The rows are read only when a read needs them. */
+/** What the cluster last reported. The rows are read only when a read needs them. */
 export class NodeReports {
   #rows = new Map<unknown, readonly unknown[]>();
   #at = 0;
+  #tasks: readonly unknown[] = [];
+  readonly #loads = new Map<string, { load: number; waiting: number; calmSince: number | undefined }>();
 
-  /** Takes the answer of `/cluster/resources`. */
-  take(data: unknown, at: number): void {
+  /** Takes an answer that has passed the gate. */
+  take(path: string, data: unknown, at: number): void {
     if (!Array.isArray(data)) return;
+    if (path === '/cluster/tasks') this.#tasks = data.filter((row) => row?.type === 'vzdump');
+    if (path !== '/cluster/resources') return;
     const rows = data.filter((row) => row?.type === 'storage' || row?.type === 'node');
     this.#rows = Map.groupBy(rows, (row) => row.node);
     this.#at = at;
+  }
+
+  /** The load average counts the processes that run and those that wait in the kernel. The CPU usage counts the first. */
+  takeLoad(node: string, load: number | undefined, at: number): void {
+    const { cpu = 0, maxcpu = 0 } = this.node(node) ?? {};
+    const { calmSince = at } = this.#loads.get(node) ?? {};
+    this.#loads.delete(node);
+    if (load === undefined) return;
+    const waiting = load - cpu * maxcpu;
+    this.#loads.set(node, { load, waiting, calmSince: waiting < 0.5 ? calmSince : undefined });
   }
 
   node(name: string): NodeResource | undefined {
@@ -66,7 +78,7 @@ export class NodeReports {
     if (area === 'syslog') return { node, subject: 'journal', touches: ['journal'] };
     if (area === 'disks') {
       const touches = DISK_SUBJECTS[rest] ?? ['disks'];
-      return { node, subject: touches[0], touches };
+      return { node, subject: touches[0], touches, group: 'own disks' };
     }
     if (area === 'vzdump' && rest !== 'extractconfig') return undefined;
     const id = area === 'vzdump' ? String(query['volume']).replace(/:.*/s, '') : rest;
@@ -80,38 +92,55 @@ export class NodeReports {
     const { plugintype = '', status } = storages.find(({ storage }) => storage === id) ?? {};
     const subject = `storage/${id}`;
     const isBrief = plugintype === 'pbs' && query['content'] === 'snippets';
+    const isShare = SHARES.includes(plugintype);
+    const ownGroup = id === 'local' ? 'own disks' : undefined;
     return {
       node,
       subject,
       touches: [subject],
       isBrief,
-      isSuspect: SHARES.includes(plugintype) && status !== 'available',
+      isSuspect: isShare && status !== 'available',
+      group: isShare ? 'shares' : ownGroup,
     };
   }
 
-  /** Whether pvestatd has stopped reporting a storage that the read waits for. */
-  isAway({ node, path, query }: HungRead): boolean {
+  #isAway({ node, path, query }: HungRead): boolean {
     const touches = this.workerReadOf(path, query)?.touches ?? [];
     return this.#storages(node).some((row) => row.status !== 'available' && touches.includes(`storage/${row.storage}`));
   }
 
-  /** `held` is how many workers the node program has just seen waiting. */
-  signOf(read: HungRead, now: number, held: number | undefined, all: readonly HungRead[]): RecoverySign {
-    const { node, subject, at, workers, wasCutOff } = read;
-    const hasTriedTwice = workers >= MAX_HELD_WORKERS;
-    if (this.#hasRebooted(read) || (held === 0 && read.wasHeld)) return 'ended';
+  isReported({ node, at }: HungRead): boolean {
+    return this.#at - at >= REPORT_IS_FRESH_AFTER && this.node(node)?.status === 'online';
+  }
+
+  situationOf(read: HungRead, now: number): Omit<Situation, 'others' | 'person' | 'held'> {
+    const isReported = this.isReported(read);
+    const { load, waiting, calmSince = now } = (isReported && this.#loads.get(read.node)) || {};
+    const backups = this.#tasks.flatMap((row) => TaskRow.safeParse(row).data ?? []);
+    const ends = backups.flatMap(({ starttime = now, endtime = now }) =>
+      starttime <= read.at && read.at <= endtime + LONG_BACKUP && endtime - starttime >= LONG_BACKUP ? endtime : [],
+    );
+    return {
+      ...read,
+      kind: this.#kindOf(read),
+      age: now - read.at,
+      hasRebooted: this.#hasRebooted(read),
+      // Right after the bot's start, nothing is known to be back.
+      isAway: this.#isAway(read) || (read.wasAway === true && this.#at <= read.at),
+      isReported,
+      load,
+      waiting,
+      calmFor: now - Math.max(calmSince, read.at + REPORT_IS_FRESH_AFTER),
+      sinceBackup: ends.length > 0 && read.subject.startsWith('storage') ? now - Math.max(...ends) : undefined,
+      isBackupRunning: backups.some(({ node, endtime }) => node === read.node && endtime === undefined),
+    };
+  }
+
+  #kindOf({ node, subject }: HungRead): Situation['kind'] {
+    if (subject === 'zfs' || subject === 'journal') return subject;
+    if (!subject.startsWith('storage')) return 'drives';
     const storage = this.#storages(node).find((row) => row.storage === storageOfSubject(subject));
-    if (!held && storage?.plugintype === 'pbs') return now - at >= BACKUP_SERVER_LIMIT ? 'ended' : undefined;
-    if (held === 0 && (wasCutOff !== false || !hasTriedTwice)) return 'likely';
-    if (this.isAway(read) || (held ?? 0) >= MAX_HELD_WORKERS) return undefined;
-    if (read.wasAway && this.#at > at) return 'ended';
-    if (hasTriedTwice) return undefined;
-    const isOfStorage = subject.startsWith('storage');
-    const isReported = isOfStorage && this.#at - at >= REPORT_IS_FRESH_AFTER;
-    // A worker that hangs takes along the reads that it has accepted in the same instant.
-    if (held) return held < heldWorkers(all, node) && isReported ? 'likely' : undefined;
-    if (all.every((other) => other.node !== node || other.wasCutOff)) return 'likely';
-    return isReported || wasCutOff || !isOfStorage ? 'possible' : undefined;
+    return KIND_OF_STORAGE[storage?.plugintype ?? ''] ?? 'storage';
   }
 
   /** A node that has left the cluster counts too. An uptime stands still while pvestatd hangs. */

@@ -2,6 +2,7 @@ import type { DetectorWorld } from '../core/alerts/news.ts';
 import type { Outcome } from '../core/alerts/outcome.ts';
 import { HOUR } from '../core/basics/time-units.ts';
 import { backupCoverageDetector, backupOutcomes } from './conditions/backup-coverage.ts';
+import { diskOutcomes, hungReadsDetector } from './conditions/hung-reads.ts';
 import { guestOutcomes, stoppedGuestsDetector } from './conditions/stopped-guests.ts';
 import { judgeBySystemDisk, systemDisksDetector } from './conditions/system-disks.ts';
 import { judgeByAgent } from './conditions/unresponsive-vms.ts';
@@ -24,6 +25,7 @@ const JUDGES: readonly Judge[] = [
   (parts, world, at) => backupOutcomes(memoryOf(parts, backupCoverageDetector), world, at),
   (parts, world, at) => replicaOutcomes(memoryOf(parts, replicationDetector), world, at),
   (parts, world, at) => backupServerOutcomes(memoryOf(parts, pbsDetector), world, at),
+  (parts, world, at) => diskOutcomes(memoryOf(parts, hungReadsDetector), world, at),
 ];
 
 /** `at` is in epoch seconds. */

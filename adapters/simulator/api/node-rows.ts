@@ -65,6 +65,7 @@ export function nodeStatusRow(call: RouteCall): Record<string, unknown> {
 
   const used = nodeMemory(call, node);
   const load = nodeLoad(call, node);
+  const processes = load * node.cores + world.workers.waitingOn(node.name);
   const root = rootDisk(call, node);
   const release = packagesOf(world, node.name).runningKernel;
   const manager = PVE_VERSION_ROWS[node.pve];
@@ -90,7 +91,7 @@ export function nodeStatusRow(call: RouteCall): Record<string, unknown> {
     cpu: load,
     idle: 0,
     wait: 0,
-    loadavg: [load * node.cores, load * node.cores, 0.1].map((value) => value.toFixed(2)),
+    loadavg: [processes, processes, 0.1].map((value) => value.toFixed(2)),
     cpuinfo,
     'boot-info': { mode: 'efi', secureboot: 0 },
     'current-kernel': { machine: 'x86_64', release, sysname: 'Linux', version },

@@ -26,6 +26,8 @@ export class DaemonWorkers {
   /** `ovh1/zpool` */
   readonly #hanging = new Set<string>();
   readonly #waiting = new Set<() => void>();
+  /** By node, whether its own disks are no longer slow. */
+  readonly #slowDisks = new Map<string, () => boolean>();
   #held: HeldWorker[] = [];
 
   constructor(world: World) {
@@ -46,6 +48,16 @@ export class DaemonWorkers {
   heldOn(node: string): string[] {
     this.#held = this.#held.filter((held) => held.bootedAt === this.#world.node(held.node).bootedAt && !held.isOver());
     return this.#held.filter((held) => held.node === node).map(({ path }) => path);
+  }
+
+  /** Disks that are slow have other work, such as a scrub, which waits for them also between two calls. */
+  noteSlowDisks(node: string, isOver: () => boolean): void {
+    this.#slowDisks.set(node, isOver);
+  }
+
+  /** How many processes wait in the kernel. Each adds one to the load average. */
+  waitingOn(node: string): number {
+    return this.heldOn(node).length + (this.#slowDisks.get(node)?.() === false ? 1 : 0);
   }
 
   areAllHeld(node: string): boolean {

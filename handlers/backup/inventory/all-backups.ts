@@ -4,6 +4,7 @@ import type { KnownBackups } from '../../../src/core/backups/backups.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Backup, BackupJob, ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { Failed } from '../../../src/core/failure.ts';
 import { allInSlices } from '../../../src/core/waiting/slices.ts';
 import { type Attempt, answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { backupJobsIfPermitted, takesBackups } from '../../guest/backups.ts';
@@ -49,12 +50,18 @@ export async function readBackupInventory(
   const lists = await Promise.all(
     [...places].map(async ([name, { node, storage }]) => {
       let list: Attempt<KnownBackups> = { failed: 'it does not answer' };
-      if (storage.active) list = await attempt(() => readKnownBackups(reader, node, storage.id));
+      let isRefused = false;
+      const read = () =>
+        readKnownBackups(reader, node, storage.id).catch((error: unknown) => {
+          isRefused = error instanceof Failed && error.failure.kind === 'no-privilege';
+          throw error;
+        });
+      if (storage.active) list = await attempt(read);
       const trouble = 'failed' in list ? list.failed : list.value.gap;
       const place = { storage: storage.id, node: storage.shared ? undefined : node };
       if (!storage.active && mayStorageBeAway(exceptions, place)) away.add(storage.id);
       else if (trouble !== undefined) unread.push(`${name}: ${trouble}`);
-      return { id: storage.id, known: answerOf(list), hasGap: trouble !== undefined };
+      return { id: storage.id, known: answerOf(list), hasGap: trouble !== undefined, isRefused };
     }),
   );
   const backups = lists.flatMap(({ known }) => known?.backups ?? []);
@@ -74,7 +81,7 @@ export async function readBackupInventory(
     withGaps: idsOf(lists.filter(({ hasGap }) => hasGap)),
     onlyLogged: idsOf(lists.filter(({ known }) => known?.source === 'logs')),
     sources: [...new Set(sources)],
-    tokenCannotSee: lists.every(({ known }) => !known) && (await tokenCannotSeeBackups(reader)),
+    tokenCannotSee: lists.every(({ isRefused }) => isRefused) && (await tokenCannotSeeBackups(reader)),
   };
 }
 

@@ -6,7 +6,8 @@ import type { GuestName } from './news-facts.ts';
  */
 
 export const QUESTIONS = ['guest-runs', 'backup', 'replica', 'backup-server-job'] as const;
-export type Question = (typeof QUESTIONS)[number];
+/** `disks` has an outcome only while the bot cannot check them, and no exception accepts that. */
+export type Question = (typeof QUESTIONS)[number] | 'disks';
 
 /** `why` and `by` are short phrases in lower case, without a guest's name, an age or a time. */
 export type Verdict =

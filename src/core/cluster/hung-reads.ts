@@ -22,7 +22,7 @@ export const HungRead = z.object({
   at: z.number(),
   /** The node's last reported uptime before that. */
   uptime: z.number().optional(),
-  /** How many workers it may hold: one for each try. */
+  /** How many workers it may hold: one for each try since they were last known to be free. */
   workers: z.number(),
   /** The node answered nothing else either, so the line may be at fault. It is unknown until the read has ended. */
   wasCutOff: z.boolean().optional(),
@@ -30,6 +30,8 @@ export const HungRead = z.object({
   wasHeld: z.boolean().optional(),
   /** pvestatd has stopped reporting its storage since. */
   wasAway: z.boolean().optional(),
+  /** Its worker has come free, the node is calm, or a long backup explains it. */
+  seemsSlow: z.boolean().optional(),
 });
 export type HungRead = z.output<typeof HungRead>;
 

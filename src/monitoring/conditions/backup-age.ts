@@ -39,6 +39,8 @@ export interface BackupAgeMemory extends ArchiveMemory {
   judgedOn?: string[];
   /** When guests were created shortly before monitoring started, as far as the cluster's list of tasks reached. */
   created?: Record<number, number>;
+  /** Since these storages were last listed, a list has timed out or was held back. A local one is `node/storage`. */
+  heldBack?: string[];
 }
 
 export type BackupOutcome = Outcome & {
@@ -170,7 +172,9 @@ function judgeStorage(
     const standing = { lastAt, promisedAge, flaw, doubt, excuses, wasBad };
     // Only a list that is recent says that a backup still exists.
     const unlisted = { ...standing, lastAt: isUnread && !wasBad ? undefined : lastAt, doubt: NOT_LISTED };
-    const verdict = judgeBackup(isUnread || world.isSilent ? unlisted : standing, at);
+    const names = [storage, `${node}/${storage}`];
+    const isHeldBack = names.some((name) => memory.heldBack?.includes(name));
+    const verdict = judgeBackup(isUnread || isHeldBack || world.isSilent ? unlisted : standing, at);
     const known = { guest, node, subject: storage, lastSuccessAt: lastAt, promisedAge, flaw, isListWhole };
     const outcome = { question: 'backup', alertKey: BACKUP_AGE_KEY, ...known, ...verdict } as const;
     if (verdict.state === 'good' || !Number.isFinite(listedAt)) return [outcome];
@@ -178,6 +182,9 @@ function judgeStorage(
     const swappedAt = flaw ? 0 : (memory.swappedOut?.[storage]?.[vmid] ?? 0);
     const byLastListing = judgeBackup({ ...standing, lastAt: Math.max(swappedAt, lastAt ?? 0) || undefined }, at);
     if (byLastListing.state === verdict.state) return [outcome];
+    // The list that was held back may have had a newer backup, unless the storage has also stayed away.
+    const staysAway = at - listedAt > promisedAge && names.some((name) => world.storageAlert(name).isOffline);
+    if (isHeldBack && byLastListing.state === 'bad' && !staysAway) return [outcome];
     const place = { storage, node: world.storages[storage]?.shared ? undefined : node };
     return [{ ...outcome, ifAway: { place, verdict: byLastListing } }];
   });

@@ -64,6 +64,7 @@ export const backupCoverageDetector = defineCondition<BackupCoverageMemory, Told
     return [NOT_BACKED_UP_PATH, '/cluster/backup', '/cluster/resources', '/cluster/tasks'].includes(path);
   },
   readAnswer(memory, observation, { world }) {
+    rememberHeldBack(memory, observation, world);
     if (observation.status === 200 && Array.isArray(observation.data)) rememberAnswer(memory, observation, world);
     return undefined;
   },
@@ -111,6 +112,15 @@ export function backupOutcomes(memory: CoverageWithAlerts, world: DetectorWorld,
 }
 
 type CoverageWithAlerts = BackupCoverageMemory & { readonly open: Readonly<OpenTroubles<ToldGuests>> };
+
+function rememberHeldBack(memory: BackupCoverageMemory, answer: Observation, world: DetectorWorld): void {
+  const [, node, storage] = CONTENT_PATH.exec(pathWithoutQuery(answer.endpoint)) ?? [];
+  const isHeldBack = answer.isHeldBack || answer.status === 596;
+  if (!node || !storage || !(isHeldBack || answer.status === 200)) return;
+  const place = world.storages[storage]?.shared ? storage : `${node}/${storage}`;
+  const others = memory.heldBack?.filter((other) => other !== storage && other !== `${node}/${storage}`);
+  memory.heldBack = isHeldBack ? [...(others ?? []), place] : others;
+}
 
 function rememberAnswer(memory: BackupCoverageMemory, observation: Observation, world: DetectorWorld): void {
   const { endpoint, data, at, fromLogs } = observation;

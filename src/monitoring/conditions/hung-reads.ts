@@ -1,7 +1,8 @@
 import { worded } from '../../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
 import { type DetectorWorld, endsAs } from '../../core/alerts/news.ts';
-import { MINUTE } from '../../core/basics/time-units.ts';
+import type { Outcome } from '../../core/alerts/outcome.ts';
+import { HOUR, MINUTE } from '../../core/basics/time-units.ts';
 import {
   describeSubject,
   HungRead,
@@ -26,12 +27,16 @@ export const HUNG_READS_ENDPOINT = 'bot:hung-reads';
 
 /** The node shows that a worker still waits after this long, so it was not just one slow answer. */
 const STUCK_FOR = 3 * MINUTE;
-/** Without such a sign, the second try has had its turn by then. */
-const UNREAD_FOR = 10 * MINUTE;
+/** Without such a sign, a calm node has had its second try by then. */
+const UNREAD_FOR = 45 * MINUTE;
+/** What is only slow calls nobody until it has outlasted a night's backups or a scrub. */
+const SLOW_FOR = 7 * HOUR;
 
 interface HungReadsMemory {
   /** By node, the names of its pools when they were last listed. */
   readonly pools: Record<string, string[]>;
+  /** The gate's records, while it has any. */
+  reads?: readonly HungRead[];
 }
 
 interface ToldRead {
@@ -53,6 +58,7 @@ export const hungReadsDetector = defineCondition<HungReadsMemory, ToldRead>({
     if (listed && status === 200) memory.pools[listed] = readableRows(poolRow, data).map(({ name }) => name);
     if (listed) return undefined;
     const all = readableRows(HungRead, data);
+    memory.reads = all.length > 0 ? all : undefined;
     const wanted = all.filter((read) => !isIgnoredInConfig(keyOf(read), context));
     return {
       troubles: wanted.map((read) => troubleOf(read, all, memory, context.world)),
@@ -65,6 +71,15 @@ export const hungReadsDetector = defineCondition<HungReadsMemory, ToldRead>({
     };
   },
 });
+
+/** No summary is green while disks go unchecked. A storage that is away has an alert of its own, and may be expected. */
+export function diskOutcomes({ reads = [] }: HungReadsMemory, world: DetectorWorld, at: number): Outcome[] {
+  return reads.flatMap(({ node, subject, since, wasAway }): Outcome | [] => {
+    const isHarmless = (wasAway || subject === 'journal') && heldWorkers(reads, node) < MAX_HELD_WORKERS;
+    if (isHarmless || at - since < MINUTE || world.nodes[node]?.online === false) return [];
+    return { question: 'disks', state: 'unknown', why: `${describeSubject(subject).name} did not answer on ${node}` };
+  });
+}
 
 function troubleOf(
   read: HungRead,
@@ -81,9 +96,10 @@ function troubleOf(
   let title = `${capitalize(name)} does NOT ANSWER on ${node}`;
   if (subject === 'zfs' && pools.length > 0)
     title += `: ${pools.length > 1 ? 'one of ' : ''}${listFirstNames(pools, 3)}`;
-  const unread = isNodeFull ? `the disks, storages and backups on ${node}` : 'it';
+  let unread = id || read.wasHeld || subject === 'journal' ? 'it' : 'the disks there';
+  if (isNodeFull) unread = `the disks, storages and backups on ${node}`;
   const lines = [
-    'A question to it ran out of time. A disk or a server may hang, and with it the guests that use it.',
+    'A question to it ran out of time. A disk or a server may be overloaded or hang, and with it the guests that use it.',
     `More questions could block logins on ${node}, so Bascule does not check ${unread} for now.`,
   ];
   const says = cardText`on ${node}, read dmesg and run ${asCode(check)}. Once the hang is over, press Check again.`;
@@ -96,20 +112,22 @@ function troubleOf(
     since,
     // Proxmox takes minutes to report the storage as not available. That alert then joins this one.
     explainedBy: id && !isNodeFull ? [`storage/${id}`, ALERT_KEYS.nodeStorage.of({ node, storage: id })] : undefined,
-    after: isExplained(read, isNodeFull, world) ? 'shown' : waitFor(read),
+    after: isExplained(read, isNodeFull, world) ? 'shown' : waitFor(read, isNodeFull),
     ...worded(title, lines, { id: 'end-hang', says, needs: [node] }),
     offers: [{ label: 'Check again', command: 'alert recheck', options: { node } }],
   };
 }
 
-function waitFor({ workers, wasHeld, wasCutOff }: HungRead): number {
+function waitFor({ since, at, workers, wasHeld, wasCutOff, seemsSlow }: HungRead, isNodeFull: boolean): number {
   if (workers >= MAX_HELD_WORKERS && wasCutOff === false) return 0;
-  return wasHeld ? STUCK_FOR : UNREAD_FOR;
+  if (seemsSlow && !wasHeld && !isNodeFull) return SLOW_FOR;
+  // Each try has its own time to show a hang.
+  return Math.min(SLOW_FOR, at - since + (wasHeld ? STUCK_FOR : UNREAD_FOR));
 }
 
 /** Another alert names the cause, or the whole node answers nothing. */
-function isExplained({ node, subject, wasCutOff, workers }: HungRead, isNodeFull: boolean, world: DetectorWorld) {
-  if (world.nodes[node]?.online === false || (wasCutOff && workers < MAX_HELD_WORKERS)) return true;
+function isExplained({ node, subject, wasCutOff }: HungRead, isNodeFull: boolean, world: DetectorWorld) {
+  if (world.nodes[node]?.online === false || (wasCutOff && !isNodeFull)) return true;
   if (isNodeFull) return false;
   const id = storageOfSubject(subject);
   if (id && (isPostedAsShare(id, world) || [id, `${node}/${id}`].some((key) => world.storageAlert(key).isOffline)))

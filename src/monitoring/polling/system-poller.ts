@@ -80,8 +80,8 @@ export class SystemPoller {
     this.#busy.add(HUNG_READS_ENDPOINT);
     const data = await this.#connection.gate?.review();
     this.#busy.delete(HUNG_READS_ENDPOINT);
-    const isCalm =
-      data?.length === 0 && Object.keys(memoryOf(this.#memory.loaded.parts, hungReadsDetector).open).length === 0;
+    const { open, reads } = memoryOf(this.#memory.loaded.parts, hungReadsDetector);
+    const isCalm = data?.length === 0 && !reads && Object.keys(open).length === 0;
     if (!data || isCalm || this.#ended) return;
     const at = toSeconds(this.#parts.clock.now());
     await this.#memory.see({

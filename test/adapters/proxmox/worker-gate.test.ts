@@ -9,10 +9,14 @@ const NAS = '/nodes/ovh1/storage/backups/content?content=backup';
 const LOCAL = '/nodes/ovh1/storage/local/content';
 const TIMEOUT = { kind: 'answer', status: 596, reason: 'Connection timed out' } as const;
 
-async function openSite({ hasSsh = false } = {}) {
+/** With `overlooks`, the node program sees no waiting worker. With `isBusy`, the load is too high to prove anything. */
+async function openSite({ hasSsh = false, overlooks = false, isBusy = false } = {}) {
   const { sim, clock, connect } = await openCluster('9.2');
   const { workers } = sim.world;
   workers.proxyTimeoutMs = 0;
+  sim.world.node('ovh1').cores = isBusy ? 128 : 4;
+  sim.world.node('ovh1').bootedAt = 0;
+  sim.world.state.storages.get('backups')!.type = 'nfs';
   const settings = new Map<string, string>();
   const store = {
     setting: async (name: string) => settings.get(name),
@@ -21,7 +25,7 @@ async function openSite({ hasSsh = false } = {}) {
   const held = () => workers.heldOn('ovh1').length;
   const nodes = {
     has: () => hasSsh,
-    systemFacts: async () => ({ workers: { state: 'ok', facts: { held: held() } } as const }),
+    systemFacts: async () => ({ workers: { state: 'ok', facts: { held: overlooks ? 0 : held() } } as const }),
   };
   const start = () => {
     const connection = connect();
@@ -39,11 +43,24 @@ async function openSite({ hasSsh = false } = {}) {
       await site.bot.close();
       site.bot = start();
     },
-    /** Returns what still hangs. */
-    async passes(minutes: number) {
-      clock.waited += minutes * 60_000;
-      await site.bot.observe('/cluster/resources');
+    /** These reads time out until the faults are cleared, but keep no worker. */
+    slow: (path: RegExp) => sim.onRequest({ path, times: Infinity }, { ...TIMEOUT, busyMs: 0 }),
+    hangs: (path: RegExp) => sim.onRequest({ path, times: Infinity }, TIMEOUT),
+    /** The gate is asked after each of these steps of minutes. Returns what still hangs. */
+    async passes(...steps: number[]) {
+      for (const minutes of steps) {
+        clock.waited += minutes * 60_000;
+        await site.bot.observe('/cluster/resources');
+        await site.bot.gate!.review();
+      }
       return (await site.bot.gate!.review()).map(({ subject }) => subject);
+    },
+    async backupRan(fromMinutesAgo: number, untilMinutesAgo?: number) {
+      const ago = (minutes: number) => Math.floor(clock.now() / 1000) - minutes * 60;
+      const times = { starttime: ago(fromMinutesAgo), endtime: untilMinutesAgo && ago(untilMinutesAgo) };
+      const body = { data: [{ type: 'vzdump', node: 'ovh1', ...times }] };
+      sim.onRequest({ path: '/cluster/tasks' }, { kind: 'answer', status: 200, reason: 'OK', body });
+      await site.bot.observe('/cluster/tasks');
     },
   };
   await site.passes(0);
@@ -83,10 +100,89 @@ test('one slow answer is followed by a second try, and so are two reads that a d
   const site = await openSite();
   site.sim.onRequest({ path: POOLS }, TIMEOUT);
   expect([...(await site.reads(POOLS)), ...(await site.reads(POOLS))]).toEqual([596, 0]);
-  expect(await site.passes(2)).toEqual([]);
+  expect(await site.passes(7, 24)).toEqual([]);
   site.sim.onRequest({ path: '/nodes/ovh1/', times: 4 }, TIMEOUT);
   expect(await site.reads(POOLS, NAS)).toEqual([596, 596]);
-  expect(await site.passes(2)).toEqual([]);
+  expect(await site.passes(7)).toEqual([]);
+});
+
+test.each([
+  { what: 'ZFS', path: /disks/, read: POOLS, other: NAS },
+  { what: 'ZFS, with SSH,', path: /disks/, read: POOLS, other: NAS, hasSsh: true },
+  { what: 'a NAS', path: /backups/, read: NAS, other: POOLS },
+  { what: 'the NAS of a busy node', path: /backups/, read: NAS, other: POOLS, isBusy: true },
+])('six slow hours of $what end by themselves, and neither they nor a hang stop other reads', async (row) => {
+  const site = await openSite(row);
+  for (const [begin, held, steps] of [
+    [site.slow, 0, [2, 5, 11, 42, 300]],
+    [site.hangs, 1, [2, 5, 11, 400, 3000]],
+  ] as const) {
+    begin(row.path);
+    expect(await site.reads(row.read, row.read, row.read)).toEqual([596, 0, 0]);
+    expect(await site.passes(...steps)).toHaveLength(1);
+    expect([site.held(), ...(await site.reads(row.other))]).toEqual([held, 200]);
+    site.sim.faults.clear();
+    expect(await site.passes(20, 11)).toEqual([]);
+  }
+});
+
+test('a hang that does not show in the load gets one more try, and never a third', async () => {
+  const site = await openSite();
+  site.sim.world.workers.waitingOn = () => 0;
+  site.zpool(false);
+  await site.reads(POOLS);
+  await site.passes(7, 30, 7, 30, 400, 3000);
+  expect(site.held()).toBe(2);
+});
+
+test('two real hangs behind a dropped line get no further try', async () => {
+  const site = await openSite();
+  site.hangs(/disks|backups/);
+  site.sim.onRequest({ path: '/nodes/ovh1/version', times: 2 }, TIMEOUT);
+  await site.reads(POOLS, NAS);
+  await site.passes(2, 7, 400);
+  expect(site.held()).toBe(2);
+});
+
+test('a host on which all is slow keeps a try for afterwards', async () => {
+  const site = await openSite();
+  site.slow(/disks|content/);
+  const smart = '/nodes/ovh1/disks/smart?disk=/dev/sda';
+  expect(await site.reads(smart, POOLS, `${LOCAL}?content=backup`, NAS)).toEqual([596, 0, 0, 596]);
+  await site.passes(7, 11);
+  site.sim.faults.clear();
+  expect(await site.passes(2, 11, 2)).toEqual([]);
+});
+
+test('a storage that was slow during a long backup is tried half an hour after its end', async () => {
+  const site = await openSite({ isBusy: true });
+  site.sim.onRequest({ path: /backups/ }, TIMEOUT);
+  await site.reads(NAS);
+  await site.backupRan(5);
+  expect(await site.passes(60)).toHaveLength(1);
+  await site.backupRan(65, 1);
+  expect(await site.passes(20)).toHaveLength(1);
+  expect(await site.passes(10)).toEqual([]);
+});
+
+test('with SSH, one slow answer of ZFS is not blamed for the worker that a NAS holds', async () => {
+  const site = await openSite({ hasSsh: true });
+  site.hangs(/backups/);
+  await site.reads(NAS);
+  await site.passes(2);
+  site.sim.onRequest({ path: POOLS }, TIMEOUT);
+  await site.reads(POOLS);
+  expect([await site.passes(2), site.held()]).toEqual([['storage/backups'], 1]);
+});
+
+test('a directory that pvestatd misses is left alone, although the node program overlooks its worker', async () => {
+  const site = await openSite({ hasSsh: true, overlooks: true });
+  site.sim.switchStorage('local', false, 'hang');
+  await site.reads(LOCAL);
+  await site.passes(2, 2);
+  site.sim.world.state.storages.get('local')!.offlineSince = 0;
+  await site.passes(3, 6, 400);
+  expect(site.held()).toBe(1);
 });
 
 test('a storage is left alone while pvestatd misses it, and read again once that reports it', async () => {

@@ -71,8 +71,8 @@ function isExplainedByNodeAlert(wait: AnswerWait, memory: UnansweredMemory, post
   const { source, node, isOverSsh } = wait.question;
   if (node === undefined) return false;
   if (source !== 'pvestatd' && memory.waits[`${node}/pvestatd`]?.alert) return true;
-  const isOfHungRead = posted.some(({ key }) => key.startsWith(`${diskStallKey(node)}/`));
-  if (isOfHungRead && wait.isHeldBack) return true;
+  // conditions/hung-reads.ts knows why, and for how long that may last.
+  if (wait.isHeldBack) return true;
   let services = isOverSsh ? [] : ['pveproxy', 'pvedaemon'];
   if (source === 'pvestatd') services = ['pvestatd'];
   const keys = [

@@ -2,9 +2,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { openFleetWorld } from '../../../support/fakes/fleet-world.ts';
 
 test.each([
-  { access: 'with SSH', settings: {}, held: 1, label: 'no longer hanging' },
-  { access: 'without SSH', settings: { shell: undefined }, held: 2, label: 'Still NOT READ' },
-])('a hung zpool $access is posted once, leaves a worker, and is checked again', async ({ settings, held, label }) => {
+  { access: 'with SSH', settings: {} },
+  { access: 'without SSH', settings: { shell: undefined } },
+])('a hung zpool $access is posted once, leaves two workers, and is checked again', async ({ settings }) => {
   const world = await openFleetWorld({
     at: '2027-01-12T09:00',
     clusters: ['s1'],
@@ -30,15 +30,16 @@ test.each([
     await world.passes(40, 4);
   });
   expect(messages.map(({ title }) => title)).toEqual([expect.stringMatching(/ZFS does NOT ANSWER on s1a: \w/)]);
-  expect(workers.heldOn('s1a')).toHaveLength(held);
+  expect(workers.heldOn('s1a')).toHaveLength(1);
 
-  workers.switchProgram('s1a', 'zpool', true);
+  workers.switchProgram('s1a', 'zpool', !('shell' in settings));
   await world.alice.clicks('Check again');
-  await world.alice.reads(label);
-  if (held === 2) {
+  if ('shell' in settings) {
+    await world.alice.reads('Still NOT READ');
+    workers.switchProgram('s1a', 'zpool', true);
     await world.alice.says('alert recheck s1a force:yes');
-    await world.alice.reads('no longer hanging');
   }
+  await world.alice.reads('no longer hanging');
   await world.passes(4, 2);
   expect(await world.store.incidents({ cluster: 's1', states: ['open'] })).toEqual([]);
   expect(world.logged).toEqual([]);

@@ -1,0 +1,98 @@
+import { HOUR, MINUTE } from '../../src/core/basics/time-units.ts';
+import { type HungRead, MAX_HELD_WORKERS } from '../../src/core/cluster/hung-reads.ts';
+
+/**
+ * Decides what becomes of a read that has timed out. Unless its worker is known to be free, it has one try left, which
+ * must not be spent while the same slow spell lasts. Durations are in seconds.
+ */
+
+export interface Situation extends HungRead {
+  /** `share` is an NFS or SMB storage, `server` a Backup Server, and `drives` what may have had to wake a disk. */
+  readonly kind: 'share' | 'server' | 'storage' | 'zfs' | 'drives' | 'journal';
+  /** The time since its last try. */
+  readonly age: number;
+  /** The node's other reads that have timed out, and may still hold a worker. */
+  readonly others: readonly HungRead[];
+  /** Somebody has asked for another try, or has even confirmed that the hang is over. */
+  readonly person: 'asked' | 'confirmed' | undefined;
+  /** How many workers the node program sees waiting, if it can tell. */
+  readonly held: number | undefined;
+  readonly hasRebooted: boolean;
+  /** pvestatd no longer reports a storage that the read waits for. */
+  readonly isAway: boolean;
+  /** pvestatd has made a report since the last try. */
+  readonly isReported: boolean;
+  /** The load average, roughly how many of its processes wait for a disk or a share, and for how long none has. */
+  readonly load: number | undefined;
+  readonly waiting: number | undefined;
+  readonly calmFor: number;
+  /** The time since the long backups ended that ran at the last try. It is 0 while they run. */
+  readonly sinceBackup: number | undefined;
+  readonly isBackupRunning: boolean;
+}
+
+/**
+ * - `forget`: the hang is over.
+ * - `release`: its workers are free, but it stays held back until a try succeeds.
+ * - `try`: it is sent again, if that leaves a worker.
+ * - `insist`: it is sent again, although the records say that this could take the last worker.
+ */
+export type Decision = 'forget' | 'release' | 'try' | 'insist' | 'wait';
+
+export const LONGEST_SPELL = 6.5 * HOUR;
+/** Proxmox gives a Backup Server 120 s for a list, after 7 s to activate it. */
+const BACKUP_SERVER_LIMIT = 130;
+/** In a higher load, one waiting process is lost in the noise. */
+const LIGHT_LOAD = 8;
+
+/** The first row that applies decides. */
+// biome-ignore format: this is a table
+const RULES: readonly (readonly [when: string, Decision, applies: (s: Situation) => unknown])[] = [
+  ['the node has rebooted',                     'forget',  (s) => s.hasRebooted],
+  ['Proxmox has given up on the Backup Server', 'forget',  (s) => s.kind === 'server' && !s.held && s.age >= BACKUP_SERVER_LIMIT],
+  ['only one worker is left',                   'wait',    (s) => (s.held ?? 0) >= MAX_HELD_WORKERS],
+  ['it holds no worker, and has had a pause',   'try',     (s) => s.workers === 0 && (s.person || s.at === s.since || s.age >= 5 * MINUTE)],
+  ['it holds no worker',                        'wait',    (s) => s.workers === 0],
+  ['the node program finds all workers free',   'release', (s) => s.held === 0 && !mayBeOverlooked(s)],
+  ['pvestatd misses its storage',               'wait',    (s) => s.isAway && !(s.person && s.subject === 'storages')],
+  ['pvestatd reports its storage again',        'forget',  (s) => s.wasAway && !s.isAway],
+  ['a person has seen that the hang is over',   'insist',  (s) => s.person === 'confirmed'],
+  ['the waiting worker is that of another',     'release', (s) => s.held && isAnotherToBlame(s)],
+  ['the node program sees a worker wait',       'wait',    (s) => s.held],
+  // The kernel counts a worker that waits for NFS or SMB as load. One that waits for a program need not show there.
+  ['no process waits for the share',            'release', (s) => s.kind === 'share' && isCalm(s) && (s.load ?? LIGHT_LOAD) < LIGHT_LOAD],
+  ['a dropped line has used up both places',    'insist',  (s) => areBothCutOff(s) && s.waiting !== undefined && s.waiting < 1.5],
+  ['a person asks',                             'try',     (s) => s.person],
+  ['the Backup Server may still answer',        'wait',    (s) => s.kind === 'server'],
+  ['the line or the bot went down meanwhile',   'try',     (s) => s.wasCutOff !== false],
+  ['the next try asks for no line of the log',  'try',     (s) => s.kind === 'journal'],
+  ['a process still waits, or a backup runs',   'wait',    (s) => !s.isReported || (s.waiting ?? 0) >= 0.9 || s.isBackupRunning],
+  ['the drives are still awake',                'try',     (s) => s.kind === 'drives' && s.waiting !== undefined],
+  ['the disks of the node have calmed down',    'try',     (s) => (s.kind === 'zfs' || s.subject === 'storage/local') && isCalm(s) && s.age >= 30 * MINUTE],
+  ['the backup that slowed it is over',         'try',     (s) => (s.sinceBackup ?? 0) >= 30 * MINUTE],
+  ['a slow spell would be over by now',         'try',     (s) => s.age >= LONGEST_SPELL],
+];
+
+export function decide(situation: Situation): { readonly why: string; readonly decision: Decision } {
+  const [why, decision] = RULES.find(([, , applies]) => applies(situation)) ?? ['the slow spell may last', 'wait'];
+  return { why, decision };
+}
+
+export const isCalm = ({ calmFor }: Situation): boolean => calmFor >= 10 * MINUTE;
+
+/** A worker that waits for FUSE looks idle to the node program. pvestatd hangs on such a storage too, and misses it. */
+const mayBeOverlooked = ({ kind, wasHeld, isAway, isReported }: Situation): boolean =>
+  kind === 'storage' && !wasHeld && (isAway || !isReported);
+
+/** A wrong guess is safe, since the other read goes on counting for that worker. */
+function isAnotherToBlame({ subject, at, others, isReported }: Situation): boolean {
+  if (!subject.startsWith('storage')) return others.some((one) => one.wasAway || (one.wasHeld && one.at < at - MINUTE));
+  // A worker that hangs also takes along the reads that it has accepted in the same instant.
+  return isReported && others.some((one) => one.wasAway || one.at < at + MINUTE);
+}
+
+function areBothCutOff(situation: Situation): boolean {
+  const reads = [situation, ...situation.others];
+  const workers = reads.reduce((sum, read) => sum + read.workers, 0);
+  return workers === MAX_HELD_WORKERS && reads.every(({ wasCutOff }) => wasCutOff);
+}
