@@ -45,7 +45,8 @@ export abstract class StoryWorld {
   /** What people have changed, and when. */
   abstract readonly interventions: GroundTruth['interventions'];
   protected readonly clock: ManualClock;
-  readonly #config: Config;
+  /** A story may replace it before the bot starts. */
+  config: Config;
   readonly #pendingCalls = new PendingCalls();
   readonly #folder = mkdtempSync(join(tmpdir(), 'bascule-outage-'));
   readonly #triggers = new Set<{ readonly dueAt: number; run(): unknown }>();
@@ -58,7 +59,7 @@ export abstract class StoryWorld {
     this.simulator = simulator;
     this.clock = clock;
     this.channel = new Channel(this.now, this.tell, () => this.#running?.store);
-    this.#config = configOf(simulator, this.#folder, setup);
+    this.config = configOf(simulator, this.#folder, setup);
     if (setup.hasWebhooks)
       simulator.world.onNotice.push((notice) => this.#deliverWebhook(notificationBody('off', notice, this.now())));
   }
@@ -84,7 +85,7 @@ export abstract class StoryWorld {
   }
 
   async startBot(): Promise<void> {
-    const config = this.#config;
+    const { config } = this;
     const clock = asBotClock(this.clock);
     const log = makeLog('error', { write: (line) => this.#onBroken(new Error(`the bot logged ${line}`)) });
     const store = await openStore(config.store);
