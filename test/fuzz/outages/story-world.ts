@@ -1,4 +1,4 @@
-import { cpSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ManualClock, Simulator } from '../../../adapters/simulator/index.ts';
@@ -124,6 +124,16 @@ export abstract class StoryWorld {
   /** The store is put back as it was, since a bot that loses power saves nothing. */
   killBot(): Promise<void> {
     return this.#cutPower()();
+  }
+
+  /** Copies the store, as a backup of the bot's guest does. The result puts that copy back, while no bot runs. */
+  backUpStore(): () => void {
+    const [store, backup] = [join(this.#folder, 'store'), join(this.#folder, 'backup')];
+    if (existsSync(store)) cpSync(store, backup, { recursive: true });
+    return () => {
+      rmSync(store, { recursive: true });
+      if (existsSync(backup)) renameSync(backup, store);
+    };
   }
 
   /** The bot dies at this very moment, so that no step gets any further, and is started again after so many seconds. */

@@ -112,7 +112,8 @@ export function followFailoverAftermath(context: HaContext): void {
     for (const ofOutage of outages) reportCopies(context, node, ofOutage);
     const afterReturn = observed.filter(({ job }) => job.backAt !== undefined);
     followCleanup(context, node, aftermath, afterReturn);
-    const mayForget = (one: Observed) => isFinished(one) && !isStartingFrom(memory, one);
+    const mayForget = (one: Observed) =>
+      isFinished(one) && !isLateNews(one, context.at) && !isStartingFrom(memory, one);
     for (const { id } of outages.filter((ofOutage) => ofOutage.every(mayForget)).flat()) delete aftermath.jobs[id];
     if (Object.keys(aftermath.jobs).length === 0) delete byNode[node];
   }
@@ -135,6 +136,14 @@ function isStartingFrom(memory: HaMemory, { node, job }: Observed): boolean {
   const move = memory.services[sidOfVmid(memory, job.vmid)]?.move;
   return job.fate === 'in-use' && move?.to === node && move.endedAt === undefined;
 }
+
+/** Changes that were overwritten before anybody was told of them keep the alert open for a while, so that it is read. */
+const isLateNews = ({ node, job }: Observed, at: number) =>
+  job.isFoundLate &&
+  job.fate === 'overwritten' &&
+  !job.wasLeftDisabled &&
+  job.host !== node &&
+  at - job.since < 15 * MINUTE;
 
 function isFinished({ job, copy }: Observed): boolean {
   if (job.backAt === undefined || copy.switchedOff.length > 0) return false;
@@ -178,5 +187,11 @@ function followCleanup(context: HaContext, node: string, aftermath: FailoverAfte
   if (!(node in context.memory.nodes)) aftermath.unproven ??= `${node} has left the cluster`;
   const copies = observed.map(({ copy }) => copy);
   aftermath.mayGoHome = guestsOfCopies(copies.filter(({ mayMoveHome }) => mayMoveHome)).map(({ vmid }) => vmid);
-  reportFailoverCleanup(context, node, aftermath, copies);
+  reportFailoverCleanup(
+    context,
+    node,
+    aftermath,
+    copies,
+    observed.some((one) => isLateNews(one, at)),
+  );
 }

@@ -56,8 +56,13 @@ export function finishCatchUp(context: HaContext): void {
   if (!catchUp) return;
   delete memory.catchUp;
   const { services, tasks = [] } = catchUp;
+  const tasksByGuest = Map.groupBy(tasks, ({ id }) => Number(id));
+  for (const [id, { guest, source = '' }] of Object.entries(memory.replicas)) {
+    if ((memory.nodes[source]?.startedAll ?? 0) <= catchUp.pausedAt || catchUp.incomplete?.includes(source)) continue;
+    const [move] = findPastMoves(tasksByGuest.get(guest) ?? [], source);
+    if (move && move.migratedAt === undefined) memory.takenFrom = { ...memory.takenFrom, [id]: source };
+  }
   if (services) {
-    const tasksByGuest = Map.groupBy(tasks, ({ id }) => Number(id));
     for (const row of services.toSorted((a, b) => (a.sid < b.sid ? -1 : 1)))
       catchUpWithService(context, catchUp, row, tasksByGuest.get(vmidOfService(row.sid)) ?? []);
     seeHaServices(context, services);

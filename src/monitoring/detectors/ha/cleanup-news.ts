@@ -37,8 +37,9 @@ export function reportFailoverCleanup(
   node: string,
   aftermath: FailoverAftermath,
   copies: readonly EndangeredCopy[],
+  hasUntoldLoss = false,
 ): void {
-  const workLeft = describeWorkLeft(copies);
+  const workLeft = describeWorkLeft(copies) ?? (hasUntoldLoss && 'check the guests whose last changes are LOST');
   if (!workLeft) {
     endFailoverCleanup(context, node, aftermath, copies);
     return;

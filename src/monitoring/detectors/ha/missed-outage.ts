@@ -13,20 +13,24 @@ export function findMissedOutage(context: HaContext, host: string, vmid: number,
   const { id, target } = row;
   const earlier = memory.unexplainedJobs?.[id];
   if (earlier) delete memory.unexplainedJobs?.[id];
-  if (row.last_sync > 0 || row.remove_job !== undefined || target === host) return;
+  // Only the tasks tell of a recovery whose job has run since.
+  const wasTaken = memory.takenFrom?.[id] === target;
+  delete memory.takenFrom?.[id];
+  if ((row.last_sync > 0 && !wasTaken) || row.remove_job !== undefined || target === host) return;
   const replica = memory.replicas[id]?.isPast ? undefined : memory.replicas[id];
   if (Object.values(memory.aftermath ?? {}).some(({ jobs }) => id in jobs)) {
     if (replica) replica.isPast = true;
     return;
   }
-  if (!world.nodes[target]?.online || memory.nodes[target]?.unsolved || memory.catchUp) return;
+  if (!world.nodes[target]?.online || memory.catchUp) return;
   // The failovers of HA are worked out from its tasks, and some of them lose nothing.
   if (!row.disable && sidOfVmid(memory, vmid) in memory.services) return;
 
   const hasTurnedRound = replica?.source === target;
   if (!hasTurnedRound) {
     // A guest that comes from a third node has only a replica on the target. With several jobs, that is true of most.
-    if (!row.disable || row.pid !== undefined || (replica?.target === target && replica.source !== host)) return;
+    if (!row.disable || row.last_sync > 0 || row.pid !== undefined) return;
+    if (replica?.target === target && replica.source !== host) return;
     if (Object.values(memory.jobs).filter(({ guest }) => guest === vmid).length > 1) return;
     const hasOldDisks = earlier?.hasNoOldDisks ? false : showsOldDisks(memory, target, vmid, host);
     if (!hasOldDisks) {
@@ -47,10 +51,11 @@ export function forgetRemovedJobs({ jobs, replicas, unexplainedJobs = {} }: HaMe
   for (const id in unexplainedJobs) if (!jobs[id]) delete unexplainedJobs[id];
 }
 
+/** A job that is about to run again by itself counts only if an alert says that it has not. */
 export function guestsAwaitingReplication({ aftermath, unexplainedJobs = {} }: HaMemory, node: string): number[] {
   const { jobs = {}, saidCleanup } = aftermath?.[node] ?? {};
   return [
-    ...Object.values(jobs).filter(({ replicatesAgain, missed }) => saidCleanup && !replicatesAgain && !missed),
+    ...Object.values(jobs).filter((job) => (job.disabled || saidCleanup) && !job.replicatesAgain && !job.missed),
     ...Object.values(unexplainedJobs).filter(({ target, hasNoOldDisks }) => target === node && !hasNoOldDisks),
   ].map(({ vmid }) => vmid);
 }

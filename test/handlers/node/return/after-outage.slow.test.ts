@@ -29,16 +29,22 @@ async function runEnds(world: World): Promise<string | undefined> {
   return state === 'done' ? state : `${state}: ${note}`;
 }
 
-/** pve2 has failed, the VM 101 and the container 104 were recovered one by one, and pve2 is back. */
-async function afterRecovery(): Promise<World> {
+async function twoNodes(more: WorldOptions = {}): Promise<World> {
   const site = DEMO_SITES['two-nodes'];
   const world = await openTestWorld({
     ssh: true,
     simulator: { ...site.simulate('9.2'), speed: 0 },
     cluster: { ...site.cluster, alerts: [{ slack: OPS }] },
+    ...more,
   });
   site.prepare(world.simulator);
   await passes(world, 900, { step: 300 });
+  return world;
+}
+
+/** pve2 has failed, the VM 101 and the container 104 were recovered one by one, and pve2 is back. */
+async function afterRecovery(): Promise<World> {
+  const world = await twoNodes();
   await world.simulator.unplug('pve2');
   await passes(world, 120);
   world.simulator.world.expect(1);
@@ -123,6 +129,62 @@ test('replication enable takes several jobs, and after that the guests go home w
   await world.nina.clicks('Approve', 'pve2 to normal');
   expect(await runEnds(world)).toBe('done');
   expect(nodesOf(world)).toEqual(['pve2', 'pve2']);
+});
+
+/** Between two polls, pve2 fails, 101 and 104 are recovered by hand, and pve2 returns. */
+async function missesOutage(world: World, started = [101, 104]): Promise<void> {
+  const cluster = world.simulator.world;
+  await world.simulator.unplug('pve2');
+  for (const vmid of [101, 104]) {
+    cluster.state.jobs.get(`${vmid}-0`)!.disable = true;
+    cluster.reassign(world.guest(vmid)!, 'pve1');
+    world.guest(vmid)!.running = started.includes(vmid);
+  }
+  await world.simulator.plug('pve2');
+  world.simulator.replicationRound();
+  cluster.reports.catchUp();
+}
+
+test('one plan ends a drain and an outage that monitoring has not seen', async () => {
+  const world = await twoNodes();
+  await missesOutage(world);
+  await world.oscar.says('node drain pve2');
+  await world.nina.clicks('Approve', 'empty node pve2');
+  await world.becomes('done', 'node drain');
+  await world.oscar.says('node return pve2');
+  await world.nina.clicks('Approve', 'Deletes the lost changes of 101 docker, 104 pihole.');
+  expect(await runEnds(world)).toBe('done');
+  await world.oscar.reads('pve2 is back to normal', '3 guests moved home');
+  expect([...nodesOf(world), isDisabled(world, '101-0')]).toEqual(['pve2', 'pve2', false]);
+});
+
+test('a guest that never started on the survivor keeps its newer data, and the card leads back to it', async () => {
+  const world = await twoNodes();
+  await missesOutage(world, [104]);
+  await world.oscar.says('node return pve2');
+  await world.nina.clicks('Approve', 'Deletes the lost changes of 104 pihole.');
+  expect(await runEnds(world)).toBe('done');
+  await world.oscar.reads(
+    'only PARTLY',
+    'mv /etc/pve/nodes/pve1/qemu-server/101.conf /etc/pve/nodes/pve2/qemu-server/',
+  );
+  expect([...nodesOf(world), isDisabled(world, '101-0')]).toEqual(['pve1', 'pve2', true]);
+  await passes(world, 120);
+  world.simulator.world.reassign(world.guest(101)!, 'pve2');
+  await passes(world, 180);
+  await world.oscar.reads('Left to do after the outage of pve2', 'are used again by 101 docker');
+  expect(world.oscar.sees().join()).not.toContain('outage of pve1');
+});
+
+test('the return is not green while a guest stays away that the person may not see', async () => {
+  const policy = `@id("site.hidden") forbid (principal, action, resource is Guest) when { resource.vmid == 101 };`;
+  const world = await twoNodes({ config: sitePolicy(policy) });
+  await missesOutage(world);
+  await world.oscar.says('node return pve2');
+  await world.nina.clicks('Approve', 'Deletes the lost changes of 104 pihole.');
+  expect(await runEnds(world)).toBe('done');
+  expect(await world.oscar.reads('only PARTLY', 'Guests that you may not see')).not.toContain('docker');
+  expect(isDisabled(world, '101-0')).toBe(true);
 });
 
 /** HA has started 103 and 104 on ovh3, their lost changes were kept, and ovh2 is back. */
