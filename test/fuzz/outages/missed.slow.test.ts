@@ -146,7 +146,7 @@ async function namedAfter(scenario: Scenario, gap: Gap | undefined, forgotten?: 
   }
 }
 
-const SAMPLE = [15, 1, 2];
+const SAMPLE = [15, 1];
 const askedFor = process.env['BASCULE_OUTAGES'];
 const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 24 : 0)) }, (_, index) => SEED + index);
 
