@@ -23,7 +23,7 @@ export interface IncidentMessagesParts {
   /** Returns the nodes on which monitoring would find an unfinished receive. */
   readonly checkedForReceives?: (cluster: string) => readonly string[] | undefined;
   /** Without it, as in a replay, cards are written for a bot that can do everything. */
-  readonly setups?: Pick<ClusterSetups, 'fit' | 'onlyHostOfBot'>;
+  readonly setups?: Pick<ClusterSetups, 'fit' | 'nodeOfBot'>;
   readonly offerChecks?: Pick<OfferChecks, 'judgeFor'>;
   readonly nameOf: (person: string) => string;
   readonly adminsOn?: AdminLookup;

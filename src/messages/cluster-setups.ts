@@ -9,13 +9,19 @@ import type { CardWithOffers, Command } from '../core/commands/command.ts';
 import { Failed } from '../core/failure.ts';
 import type { Log } from '../core/log.ts';
 import type { NodeReader } from '../core/node-program/nodes.ts';
-import { findOnlyHostOfBot } from '../core/site/hosts-bot.ts';
+import { findNodeOfBot } from '../core/site/hosts-bot.ts';
 import { initStepsFor, type SetupObstacle } from '../core/site/init-steps.ts';
 import { readAbsentTopics } from '../core/site/site-needs.ts';
 import { within } from '../core/waiting/within.ts';
 import { withClusterInCommands, withClusterInTitle } from './cluster-on-card.ts';
 import { type BlockedUse, type CommandUse, commandsOnCard, fitCardToSetup } from './fit-card.ts';
-import { type ClusterSetup, factsToRead, findRightOnRequest, findSetupObstacle } from './setup-obstacles.ts';
+import {
+  type ClusterSetup,
+  factsToRead,
+  findRightOnRequest,
+  findSetupObstacle,
+  hasRightOnRequest,
+} from './setup-obstacles.ts';
 
 export interface ClusterSetupsParts {
   readonly config: Pick<Config, 'clusters' | 'readonly'>;
@@ -45,7 +51,7 @@ const QUESTIONS = {
   nodeCount: async (reader) => (await reader.nodes()).length,
   hasCeph: async (reader) => (await reader.ceph()) !== undefined,
   absentTopics: readAbsentTopics,
-  onlyHostOfBot: (reader) => findOnlyHostOfBot(reader, botMachine()),
+  nodeOfBot: (reader) => findNodeOfBot(reader, botMachine()),
   async programs({ name }, { config, ssh }) {
     const nodes = Object.keys(config.clusters[name]?.shell?.nodes ?? {});
     const access = ssh.get(name);
@@ -97,7 +103,9 @@ export class ClusterSetups {
 
   async #fit<C extends CardWithOffers>(cluster: string, card: C): Promise<C> {
     const { commands } = this.#parts;
-    const needy = commandsOnCard(card, commands).filter((command) => initStepsFor(command).length > 0);
+    const needy = commandsOnCard(card, commands).filter(
+      (command) => initStepsFor(command).length > 0 || hasRightOnRequest(command),
+    );
     if (needy.length === 0) return card;
     const obstacles = await Promise.all(needy.map((command) => this.obstacle(cluster, command)));
     if (obstacles.every((obstacle) => obstacle === undefined)) return card;
@@ -106,7 +114,7 @@ export class ClusterSetups {
     return fitCardToSetup(card, commands, findBlock);
   }
 
-  /** `asksNodes` is for `help` and `doctor`. A read that lacks a right keeps its buttons, which lead to the line for it. */
+  /** `asksNodes` is for `help` and `doctor`. Where changes are allowed, a read that lacks a right keeps its buttons. */
   async obstacle(cluster: string, command: Command, { asksNodes = false } = {}): Promise<SetupObstacle | undefined> {
     await Promise.all(factsToRead(command, this.#setup(cluster), asksNodes).map((fact) => this.#read(cluster, fact)));
     const setup = this.#setup(cluster);
@@ -129,10 +137,10 @@ export class ClusterSetups {
     return this.#facts.get(cluster)?.absentTopics?.some((topic) => `${command.name} `.startsWith(`${topic} `)) ?? false;
   }
 
-  /** It may read the settings of every guest, so nothing waits for it: a later call has the answer. */
-  onlyHostOfBot(cluster: string): string | undefined {
-    void this.#read(cluster, 'onlyHostOfBot');
-    return this.#facts.get(cluster)?.onlyHostOfBot;
+  /** It may read the settings of every guest, so it is asked once and nothing waits: a later call has the answer. */
+  nodeOfBot(cluster: string): string | undefined {
+    if (!Object.hasOwn(this.#facts.get(cluster) ?? {}, 'nodeOfBot')) void this.#read(cluster, 'nodeOfBot');
+    return this.#facts.get(cluster)?.nodeOfBot;
   }
 
   /** Says how to do by hand what was typed. The caller finds the guest, among those that the person may see. */

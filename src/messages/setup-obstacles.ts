@@ -6,6 +6,7 @@ import { type SiteFacts, siteNeedOf } from '../core/site/site-needs.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
 import { joinText } from '../core/text/parts.ts';
+import { isSetUpForWatching } from '../core/verbs/index.ts';
 
 /** What the bot was given at one cluster. Read-only mode that was switched on in chat is no part of it. */
 export interface ClusterSetup extends SiteFacts {
@@ -29,11 +30,14 @@ export function findSetupObstacle(command: Needs, setup: ClusterSetup): SetupObs
     const reason = step === 'changes' ? whyNoChanges(command, setup) : whyNoSsh(command, setup);
     return reason === undefined ? [] : [{ step, reason }];
   });
-  if (lacks.length === 0) return findForbiddenVerb(command, setup);
+  if (lacks.length === 0)
+    return findForbiddenVerb(command, setup) ?? (setup.watchesOnly ? findRightOnRequest(command, setup) : undefined);
   const [steps, reasons] = [lacks.map(({ step }) => step), lacks.map(({ reason }) => reason)];
   const onRequest = setup.watchesOnly ? undefined : findRightOnRequest(command, setup);
   return onRequest ?? { steps, reasons, next: initAdvice(steps) };
 }
+
+export const hasRightOnRequest = (command: Needs): boolean => essentialPrivileges(command)[0]?.onRequest !== undefined;
 
 /** Finds the right that an admin has not asked for. `line` gives it. */
 export function findRightOnRequest(command: Needs, { rights, tokenId }: Pick<ClusterSetup, 'rights' | 'tokenId'>) {
@@ -53,7 +57,9 @@ export function initAdvice(steps: readonly SetupStep[]): CardText {
 }
 
 /** The facts that can change the answer. The node program is slow, so it is asked only on request, or to check a no. */
-export function factsToRead(command: Needs, setup: ClusterSetup, asksNodes: boolean) {
+export function factsToRead(command: Needs, setup: ClusterSetup, isRequested: boolean) {
+  // The nodes and the token of a bot that only watches refuse some reads too.
+  const asksNodes = isRequested || (setup.watchesOnly && command.risk === 'read');
   const ofSite = [siteNeedOf(command.name)?.asks].filter((fact) => fact !== undefined);
   const mayBeStale = setup.programs !== undefined && findSetupObstacle(command, setup) !== undefined;
   if (setup.hasSsh && command.needsSsh && (asksNodes || mayBeStale)) return [...ofSite, 'rights', 'programs'] as const;
@@ -107,6 +113,10 @@ function findForbiddenVerb(command: Needs, setup: ClusterSetup): SetupObstacle |
   const { verbs = [] } = sshNeedOf(command);
   const isAllowed = setup.programs?.some((program) => verbs.some((verb) => program.verbs.includes(verb))) ?? true;
   if (verbs.length === 0 || isAllowed || mayDoWithoutSsh(command, setup)) return undefined;
+  if (!setup.watchesOnly && setup.programs?.every(isSetUpForWatching)) {
+    const next = cardText`an admin runs: ${asCode('bascule setup node --node all')}`;
+    return { steps: [], reasons: ['The nodes still allow only monitoring.'], next };
+  }
   const next = cardText`an admin runs: ${asCode('bascule node update')}, then for each node: ${asCode(`bascule setup node --verbs ${verbs.join()} --node NODE`)}`;
   return { steps: [], reasons: [`No node allows ${verbs.join(' or ')}.`], next };
 }

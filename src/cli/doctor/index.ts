@@ -29,6 +29,7 @@ import { leftoverRightsFindings } from './leftover-rights.ts';
 import { monitoringGapFindings, pbsRightsFindings } from './monitoring-rights.ts';
 import { copyHostChecks, nodeChecks } from './nodes.ts';
 import { otherTokenFindings, replacedSecretsCheck } from './old-secrets.ts';
+import { ownNodeFindings } from './own-node.ts';
 import { networkChecks } from './proxy-and-cas.ts';
 import { readingTokenFindings } from './reading-token.ts';
 import {
@@ -166,6 +167,7 @@ const clusterCheck = (name: string, entry: ClusterConfig, config: Config): Docto
       ...ifExpiring(await examineClusterToken(connection, entry.token)),
       ...otherTokenFindings(`${name}: other tokens`, 'pve', entry.token, await connection.observe(USER_LISTS.pve)),
       ...(await leftoverRightsFindings(`${name}: old rights`, connection.reader())),
+      ...(config.deadMan ? [] : await ownNodeFindings(`${name}: heartbeat`, connection.reader())),
       ...(await (entry.shell
         ? withNodes(name, entry.shell, (nodes) => offCommandFindings(config, connection, nodes))
         : offCommandFindings(config, connection))),

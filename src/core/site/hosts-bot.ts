@@ -14,15 +14,18 @@ export function hostsBot({ host, macs = [] }: BotMachine, name: string, cards: r
   return isSameHost(name, host) || cards.some(({ mac }) => mac !== undefined && macs.includes(mac));
 }
 
-/** Returns the name of a single host, if the bot runs on it or in one of its guests. */
-export async function findOnlyHostOfBot(reader: ClusterReader, bot: BotMachine): Promise<string | undefined> {
-  const [node, ...others] = await reader.nodes();
-  if (!node || others.length > 0) return undefined;
-  const running = (await reader.guests()).filter(({ status }) => status !== 'stopped');
-  if ([node, ...running].some(({ name }) => hostsBot(bot, name))) return node.name;
+/** A search by MAC address reads the config of each running guest, so larger clusters are searched only by name. */
+const MAX_CONFIGS = 100;
+
+/** Returns the node on which the bot runs, directly or in a guest. */
+export async function findNodeOfBot(reader: ClusterReader, bot: BotMachine): Promise<string | undefined> {
+  const nodes = (await reader.nodes()).map(({ name }) => ({ name, node: name }));
+  const running = (await reader.guests()).filter(({ status }) => status === 'running');
+  const named = [...nodes, ...running].find(({ name }) => hostsBot(bot, name));
+  if (named || (nodes.length > 1 && running.length > MAX_CONFIGS)) return named?.node;
   const details = await mapWithLimit(running, (guest) => reader.guestDetailFromConfig(guest));
-  return details.some(({ name, networks }) => hostsBot(bot, name, networks)) ? node.name : undefined;
+  return details.find(({ name, networks }) => hostsBot(bot, name, networks))?.node;
 }
 
-export const onlyHostWarning = (node: string): string =>
-  `Bascule seems to run on ${node}, the only host, so it cannot report a failure of that host.`;
+export const ownNodeWarning = (node: string): string =>
+  `Bascule seems to run on ${node}, so it cannot report a failure of that node.`;

@@ -11,7 +11,7 @@ export interface SiteFacts {
   readonly hasCeph?: boolean;
   readonly absentTopics?: readonly string[];
   /** The only node, if the bot itself runs there. */
-  readonly onlyHostOfBot?: string;
+  readonly nodeOfBot?: string;
   /** Known only if every node answered. */
   readonly programs?: readonly NodeProgramInfo[];
 }

@@ -33,6 +33,27 @@ export type UndoVerb<V extends ChangingVerbName> = Extract<Verbs[V]['undo'], { b
 
 export const VERB_NAMES: readonly VerbName[] = (Object.keys(NODE_VERBS) as VerbName[]).sort();
 
+/**
+ * A node allows only these to a bot that only watches. They serve alerts, `doctor`, the nightly checks of logins, and the
+ * lists that alerts and reports refer to. None changes anything or passes on a file. Nodes that were set up this way are
+ * recognised by exactly this list (`WIDEN_VERBS_SCRIPT`), so new facts belong into `system.facts`.
+ */
+export const MONITORING_VERBS: readonly string[] = [
+  'ct.users',
+  'hello',
+  'jump.keys',
+  'node.logins',
+  'quorum.facts',
+  'setup.facts',
+  'system.facts',
+  'update.list',
+  'zfs.snapshots',
+] satisfies VerbName[];
+
+export const isMonitoringVerb = (name: string): boolean => MONITORING_VERBS.includes(name);
+export const isSetUpForWatching = ({ verbs }: { readonly verbs: readonly string[] }): boolean =>
+  verbs.length === MONITORING_VERBS.length && verbs.every(isMonitoringVerb);
+
 export const isVerb = (name: string): name is VerbName => Object.hasOwn(NODE_VERBS, name);
 export const isChangingVerb = (name: string): name is ChangingVerbName => isVerb(name) && 'result' in NODE_VERBS[name];
 export const isReadingVerb = (name: VerbName): boolean => !isChangingVerb(name) || 'onlyReads' in NODE_VERBS[name];

@@ -6,7 +6,7 @@ import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
 import { checkedLines, expectedLine, type OutcomeSummary } from '../../core/alerts/outcome-text.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
-import { onlyHostWarning } from '../../core/site/hosts-bot.ts';
+import { ownNodeWarning } from '../../core/site/hosts-bot.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { MONITORING_STARTED } from '../../core/text/common-words.ts';
 import { countOf, linesAtMost } from '../../core/text/format.ts';
@@ -30,7 +30,7 @@ export interface FirstLook {
   readonly hasGap: boolean;
   readonly size: ClusterSize;
   readonly orders: NodeOrders;
-  readonly onlyHostOfBot?: string;
+  readonly nodeOfBot?: string;
   readonly hasHeartbeat?: boolean;
 }
 
@@ -77,10 +77,10 @@ const sizeLine = ({ nodes, guests }: NonNullable<ClusterSize>): string =>
 
 export const startCard = (look: FirstLook): Card => applyOrdersToCard(cardBeforeOrders(look), look.orders);
 
-function onlyHostLines({ onlyHostOfBot, hasHeartbeat }: FirstLook): CardText[] {
-  if (onlyHostOfBot === undefined) return [];
-  if (hasHeartbeat) return [`${onlyHostWarning(onlyHostOfBot)} That is left to your heartbeat service.`];
-  return [cardText`${onlyHostWarning(onlyHostOfBot)} A heartbeat service can: ${asCode('bascule init')} adds one.`];
+function ownNodeLines({ nodeOfBot, hasHeartbeat }: FirstLook): CardText[] {
+  if (nodeOfBot === undefined) return [];
+  if (hasHeartbeat) return [`${ownNodeWarning(nodeOfBot)} That is left to your heartbeat service.`];
+  return [cardText`${ownNodeWarning(nodeOfBot)} A heartbeat service can: ${asCode('bascule init')} adds one.`];
 }
 
 function cardBeforeOrders(look: FirstLook): Card {
@@ -91,7 +91,7 @@ function cardBeforeOrders(look: FirstLook): Card {
     ...(size ? [sizeLine(size)] : []),
     ...checkedLines([outcomes.counts]),
     ...acceptedLines(accepted),
-    ...onlyHostLines(look),
+    ...ownNodeLines(look),
     ONLY_CHANGES,
   ];
   const [first] = problems;
@@ -154,7 +154,7 @@ export function sharedStartCard(looks: readonly FirstLook[]): Card {
   lines.push(
     ...checkedLines(looks.map(({ outcomes }) => outcomes.counts)),
     ...acceptedLines(looks.flatMap(({ accepted }) => accepted)),
-    ...looks.flatMap(onlyHostLines),
+    ...looks.flatMap(ownNodeLines),
     ONLY_CHANGES,
   );
   if (first)

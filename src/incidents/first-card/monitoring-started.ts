@@ -180,11 +180,12 @@ export class MonitoringStarted {
   }
 
   /** Monitoring knows the names at once. A match by MAC address is added to the card when Proxmox has answered. */
-  #hostOfBot(cluster: string): string | undefined {
-    const { guests, nodesUp, setups } = this.#parts;
-    const [node] = nodesUp?.(cluster) ?? [];
-    const names = [node, ...(guests?.(cluster) ?? []).map(({ name }) => name)];
-    return node && names.some((name) => name && isSameHost(name, hostname())) ? node : setups?.onlyHostOfBot(cluster);
+  #nodeOfBot(cluster: string): string | undefined {
+    const { guests, marks, nodesUp, setups } = this.#parts;
+    const host = hostname();
+    const guest = guests?.(cluster).find(({ name }) => name && isSameHost(name, host));
+    const named = nodesUp?.(cluster)?.find((node) => isSameHost(node, host));
+    return named ?? setups?.nodeOfBot(cluster) ?? (guest && marks?.(cluster, guest.vmid)?.node);
   }
 
   async #readLook(cluster: string): Promise<FirstLook> {
@@ -204,7 +205,7 @@ export class MonitoringStarted {
       outcomes: summarizeOutcomes(currentOutcomes(this.#parts, cluster, all, exceptions), scene, isListed),
       hasGap: open.some(isMonitoringGap) || isSilent?.(cluster) === true,
       size: size?.(cluster),
-      onlyHostOfBot: size?.(cluster)?.nodes === 1 ? this.#hostOfBot(cluster) : undefined,
+      nodeOfBot: size?.(cluster) && this.#nodeOfBot(cluster),
       hasHeartbeat: config.deadMan !== undefined,
       orders: await this.#orders.of(cluster),
     };

@@ -18,7 +18,7 @@ afterAll(() => world.close());
 
 test('the first card says that the bot cannot report the failure of its own host', async () => {
   await world.polls();
-  expect(await world.alice.reads(MONITORING_STARTED, 'seems to run on pve, the only host')).toContain('heartbeat');
+  expect(await world.alice.reads(MONITORING_STARTED, 'seems to run on pve, so it cannot')).toContain('heartbeat');
 });
 
 test.each([

@@ -1,20 +1,20 @@
 import { hostname } from 'node:os';
 import { expect, onTestFinished, test } from 'vitest';
-import { homeLabWorld } from '../../../../adapters/simulator/cluster/site-worlds.ts';
+import { SITE_WORLDS } from '../../../../adapters/simulator/index.ts';
 import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
 import { openFirstInit } from './first-init.ts';
 
-test('on the only host init offers the heartbeat, and goes on when the second factor is left unfinished', async () => {
+test('on one of two nodes init offers the heartbeat, and goes on when the second factor is left unfinished', async () => {
   const { read, config, allowsChanges } = await openFirstInit();
-  const lab = homeLabWorld('9.2');
+  const lab = SITE_WORLDS['two-nodes']('9.2');
   const guests = lab.guests!.map((guest, index) => (index === 0 ? { ...guest, name: hostname() } : guest));
   const service = await listen(({ path }) => ({ status: path === '/ping/abc' ? 200 : 404 }));
   onTestFinished(() => service.close());
   const url = `http://127.0.0.1:${service.port}/ping/abc`;
 
   const person = await allowsChanges(await openSimulator({ world: { ...lab, guests } }));
-  await person.sees('Bascule seems to run on pve, the only host');
+  await person.sees(`Bascule seems to run on ${guests[0]!.node}, so it cannot`);
   await person.answers('Address of the heartbeat', `${url}d`);
   await person.answers('Address of the heartbeat', url);
   await person.answers('Set up a second factor', 'y');
