@@ -53,7 +53,8 @@ async function askWhich(prompter: Prompter, offers: ReadonlyMap<string, string>)
     name: 'optional',
     help: `\nThese stay off unless you allow them.${rows.join('')}`,
     asks: 'Which of these do you allow? Type their words, all or none',
-    initial: 'all',
+    // Root in VMs, and keys without an end, must be asked for by name.
+    initial: ON_REQUEST.map(({ word }) => word).join(' '),
     async check(text) {
       const unknown = wordsOf(text).find((word) => !offers.has(word) && !isVmidRange(word));
       return unknown && `There is no ${unknown} here. Type ${[...offers.keys()].join(', ')} or numbers of VMs.`;

@@ -207,6 +207,8 @@ test.each([
     expect(login.scriptOn('ovh4')).toBe(readFileSync(join(folder, 'bascule-node.sh'), 'utf8'));
     expect(login.scriptOn('ovh4')).toContain(publicKeyOf(simulator.sshKey));
 
+    expect(terminal.said()).toContain('(Enter for log rollback)');
+
     const lineOf = (command: string) => new RegExp(`^/pve ${command}.*`, 'm').exec(PAGE)![0];
 
     chat.types(lineOf('quorum'));
@@ -268,7 +270,7 @@ test('after init, a rollback, a log, SSH access to a VM and a drain need no seco
     ['Chat wakes nobody at night.', ''],
     ['Who else may approve changes?', 'oscar'],
     ['Through which node do people log in', ''],
-    ['Which of these do you allow?', ''],
+    ['Which of these do you allow?', 'all'],
     ['Run it as root on', 'yes'],
     ['Run it as root on pve1, pve2?', 'yes', allowWhatTheScriptAllows],
     ['Set up a second factor for', 'n'],

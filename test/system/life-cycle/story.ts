@@ -79,7 +79,7 @@ const installed = await type('init', [
   ['pager or phone', ''],
   ['Who else may approve', 'nobody'],
   ['Through which node', ''],
-  ['Which of these do you allow', ''],
+  ['Which of these do you allow', 'all'],
   YES,
   YES,
   ['as a systemd service', ''],
