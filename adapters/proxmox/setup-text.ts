@@ -205,7 +205,7 @@ export const PRIVILEGE_ALLOWS: Readonly<Record<string, string>> = {
   'VM.Config.Disk': 'add, grow, detach and delete disks',
   'VM.Config.HWType': 'change the virtual hardware of any VM',
   'VM.Config.Memory': 'change the memory of any guest',
-  'VM.Config.Network': 'change network cards and addresses',
+  'VM.Config.Network': 'change network cards and addresses, and the cloud-init keys and password of any VM',
   'VM.Config.Options': 'change other settings, such as protection and start at boot',
   'VM.Migrate': 'move any guest to another node',
   'VM.PowerMgmt': 'start, stop, reset and suspend any guest',

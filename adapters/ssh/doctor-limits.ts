@@ -1,5 +1,6 @@
 import type { NodeProgramInfo } from '../../src/core/node-program/nodes.ts';
 import type { DoctorFinding } from '../../src/core/site/doctor-finding.ts';
+import { isMonitoringVerb } from '../../src/core/verbs/index.ts';
 
 export interface ExpectedLimits {
   /** The SHA-256 of each script and template that the bot may send, by its name for people. */
@@ -33,7 +34,8 @@ function listWhatIsOpen({ verbs, scripts, privileged, jump, jumpToNodes }: NodeP
   const open: string[] = [];
   if (!scripts && verbs.includes('ct.script')) open.push('run any script as root in containers');
   if (!scripts && verbs.includes('proxy.site')) open.push('give nginx any template');
-  if (!privileged) open.push('become root in privileged containers, and from there on the node');
+  if (!privileged && !verbs.every(isMonitoringVerb))
+    open.push('become root in privileged containers, and from there on the node');
   if (jumpToNodes === undefined && jump.length > 0 && verbs.includes('jump.keys.set'))
     open.push('open the jump host to nodes and loopback');
   return open;

@@ -4,9 +4,18 @@ import { z } from 'zod';
 import { Failed, plainFailure } from '../../src/core/failure.ts';
 import type { NodeAllowances } from '../../src/core/node-program/node-allowances.ts';
 import type { NodeProgramInfo, NodeProgramTransport } from '../../src/core/node-program/nodes.ts';
+import { knownHarms } from '../../src/core/old-programs/known-harms.ts';
 import { releasedAgent } from '../../src/core/old-programs/releases.ts';
 import type { DoctorFinding } from '../../src/core/site/doctor-finding.ts';
-import { NODE_VERBS, VERB_NAMES, type VerbAnswer, type VerbArgs } from '../../src/core/verbs/index.ts';
+import {
+  isChangingVerb,
+  isMonitoringVerb,
+  isSetUpForWatching,
+  NODE_VERBS,
+  VERB_NAMES,
+  type VerbAnswer,
+  type VerbArgs,
+} from '../../src/core/verbs/index.ts';
 import { nodeProgramSha256, nodeVerbs } from './agent/program.ts';
 import { checkAllowances, checkMounts } from './doctor-allowances.ts';
 import { checkLimits, type ExpectedLimits } from './doctor-limits.ts';
@@ -15,6 +24,7 @@ import { NODE_PROGRAM_PATH } from './node-paths.ts';
 
 export interface ExpectedNode {
   readonly account: string;
+  readonly watchesOnly?: boolean;
   /** The jump account, where people jump through this node. */
   readonly jump?: string;
   /** Whether people may be given sudo in containers. */
@@ -50,7 +60,8 @@ export async function checkNodeSetup(
       says: `${expected.account} reaches bascule-node ${hello.version} through sudo`,
     },
     checkProgram(about('helper'), node, hello),
-    checkVerbs(about('verbs'), hello),
+    checkVerbs(about('verbs'), node, hello, expected),
+    ...(expected.watchesOnly ? checkNeedlessVerbs(about('verbs'), hello) : []),
     checkSudo(about('sudo for people'), hello, expected),
     ...checkJumpAccount(about('jump account'), hello, expected),
     ...checkBindMounts(about('bind mounts'), hello),
@@ -76,21 +87,45 @@ function checkProgram(about: string, node: string, hello: NodeProgramInfo): Doct
   if (earlier) {
     const lacking = nodeVerbs().filter((verb) => !earlier.verbs.includes(verb));
     const without = lacking.length > 0 ? `, but not for ${lacking.join(', ')}` : '';
-    const says = `version ${earlier.version} works${without}. An update is available`;
-    return { about, state: 'ok', says, remedy: `bascule node update ${node}` };
+    const harms = knownHarms(earlier.version);
+    const says = [`version ${earlier.version} works${without}`, ...harms, 'An update is available'].join('. ');
+    return { about, state: harms.length > 0 ? 'warning' : 'ok', says, remedy: `bascule node update ${node}` };
   }
   const says = `is not the expected program: expected sha256 ${wanted}, seen ${hello.sha256}`;
   return { about, state: 'wrong', says, remedy: RUN_SETUP };
 }
 
-function checkVerbs(about: string, hello: NodeProgramInfo): DoctorFinding {
+function checkVerbs(about: string, node: string, hello: NodeProgramInfo, { watchesOnly }: ExpectedNode): DoctorFinding {
   const knownVerbs = releasedAgent(hello.sha256)?.verbs ?? nodeVerbs();
+  const wanted = watchesOnly ? knownVerbs.filter(isMonitoringVerb) : knownVerbs;
   // Those for scripts, units and mounts are only missed where some are listed.
-  const missing = knownVerbs.filter((verb) => !hello.verbs.includes(verb) && !ALLOWANCE_VERBS.includes(verb));
+  const missing = wanted.filter((verb) => !hello.verbs.includes(verb) && !ALLOWANCE_VERBS.includes(verb));
   const guests = `guests ${hello.vmids.join(', ') || 'none'}`;
-  if (missing.length === 0) return { about, state: 'ok', says: `all ${hello.verbs.length} allowed, ${guests}` };
+  if (missing.length === 0)
+    return {
+      about,
+      state: 'ok',
+      says: `all ${watchesOnly ? 'for monitoring' : hello.verbs.length} allowed, ${guests}`,
+    };
+  if (isSetUpForWatching(hello))
+    return {
+      about,
+      state: 'warning',
+      says: 'the node allows only monitoring',
+      remedy: `to allow changes: bascule setup node --node ${node}`,
+    };
   const remedy = 'add them to verbs in /etc/bascule-node.json, unless this node must refuse them';
   return { about, state: 'warning', says: `not allowed: ${missing.join(', ')}; ${guests}`, remedy };
+}
+
+/** Root may have added a harmless list, or the scripts and units of the config. Those alone are no cause for a warning. */
+function checkNeedlessVerbs(about: string, { verbs }: NodeProgramInfo): DoctorFinding[] {
+  const needless = verbs.filter((verb) => !isMonitoringVerb(verb));
+  const isRisky = (verb: string) =>
+    (isChangingVerb(verb) || verb.startsWith('file.')) && !ALLOWANCE_VERBS.includes(verb);
+  if (!needless.some(isRisky)) return [];
+  const remedy = `set verbs in /etc/bascule-node.json to ${JSON.stringify(verbs.filter(isMonitoringVerb))}`;
+  return [{ about, state: 'warning', says: `a bot that only watches does not need ${needless.join(', ')}`, remedy }];
 }
 
 function checkSudo(about: string, hello: NodeProgramInfo, expected: ExpectedNode): DoctorFinding {

@@ -1,5 +1,6 @@
 /** Says what a script for a node does before root runs it. SECURITY.md has the same facts in full. */
 
+import { isMonitoringVerb } from '../../src/core/verbs/index.ts';
 import { nodeProgram, nodeProgramSha256, nodeVerbs } from './agent/program.ts';
 import { NODE_CONFIG_PATH, NODE_PROGRAM_PATH, SSHD_CONFIG_PATH, SUDOERS_PATH } from './node-paths.ts';
 import { ALL_VMIDS, accountsToMake, hereDocument, type NodeSetup } from './setup.ts';
@@ -13,7 +14,15 @@ export const describeSetup = ({ site }: NodeSetup): string =>
     `the program ${NODE_PROGRAM_PATH}, limited by ${NODE_CONFIG_PATH}`,
     ...accountsToMake(site).map(({ name, keyFolder, purpose }) => `the account ${name} (${keyFolder}), ${purpose}`),
     `${SUDOERS_PATH} and ${SSHD_CONFIG_PATH}`,
-  ])}\n${describeKeyRights(site)}`;
+  ])}\n${site.verbs.every(isMonitoringVerb) ? MONITORING_RIGHTS : describeKeyRights(site)}`;
+
+const MONITORING_RIGHTS = `${section('The bot only watches. It, or anybody who has its key, can then:', [
+  'read the state of the node, its disks, snapshots, backups and updates',
+  'list accounts, public keys, services and web sites, also of containers',
+  'ping addresses from the node',
+])}
+The node refuses to change anything, or to send files from guests or backups.
+An earlier set-up keeps its own limits, which may be wider. See SECURITY.md.`;
 
 /** Without limits, it describes those of a new set-up. */
 export function describeKeyRights(given?: Limits): string {
@@ -24,7 +33,10 @@ export function describeKeyRights(given?: Limits): string {
     [/prepare|ensure|^ct.keys|ct.script|restore|file.un|site$|cert/, `be root in all unprivileged ${which}${inVms}`],
     [/file|zfs|users|sites|facts|logins|hello/, `read node settings, and the files and vzdumps of all ${which}`],
     [/(user|proxy).remove|features|quota|detach/, 'remove accounts and web sites from guests, and shrink their disks'],
-    [/^(ha|guest|task|vm)\.|unlock/, 'start, stop and move guests through HA, recover and unlock them, stop tasks'],
+    [
+      /^(ha|guest|receive|task|vm)\.|unlock/,
+      'start, stop and move guests through HA, recover and unlock them, stop tasks',
+    ],
     [/^backup\./, 'change backup jobs, so that backups stop or old ones are pruned'],
     [/^(update|ceph)\.|maintenance/, "install updates, put the node into maintenance and set Ceph's noout"],
     [/^jump\.|ports|reach/, 'reach your internal networks from containers or through a jump account'],
@@ -37,7 +49,7 @@ export function describeKeyRights(given?: Limits): string {
   ]);
   return `${section('The bot, or anybody who has its key, can then:', allowed)}
 ${privileged.length > 0 ? `From the privileged containers ${privileged.join(', ')}, it can become root on the node.` : never}
-An earlier set-up keeps its own limits, which may be wider. See SECURITY.md.`;
+${given ? 'An earlier set-up keeps its limits, even wider ones, unless it only watched.' : 'Each node keeps its own limits, which may be narrower or wider. See SECURITY.md.'}`;
 }
 
 export const PROGRAM_FILE = 'bascule-node-program.pl';

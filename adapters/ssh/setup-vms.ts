@@ -1,4 +1,5 @@
 import { fail } from '../../src/core/failure.ts';
+import { isMonitoringVerb, MONITORING_VERBS } from '../../src/core/verbs/index.ts';
 import { nodeVerbs } from './agent/program.ts';
 import { NODE_CONFIG_PATH, NODE_PROGRAM_PATH } from './node-paths.ts';
 
@@ -98,6 +99,16 @@ export const ADD_VERBS_SCRIPT = addToListScript(
   `    $main::VERB{$_} or die { why => "the program is $main::VERSION, and has no $_. First run: bascule node update" } for @wanted;`,
 );
 
+/** Any other list is root's own choice, and stays. `--allow` adds the verbs of scripts and units at every level. */
+export const WIDEN_VERBS_SCRIPT = addToListScript(
+  'verbs',
+  `    # Only a node that allows exactly what a watching bot needs is changed.
+    join(' ', sort grep { !/^(script|unit)[.]/ } keys %{ $allowed->{verbs} }) eq '${MONITORING_VERBS.toSorted().join(' ')}' or exit;`,
+);
+
+export const widenVerbsCommands = (verbs: readonly string[]): string =>
+  verbs.every(isMonitoringVerb) ? '' : editConfigCommands(WIDEN_VERBS_SCRIPT, verbs);
+
 export const editConfigCommand = (entries: readonly string[]): string[] => [
   'perl',
   '-',
@@ -134,11 +145,11 @@ export function addVerbsCommands(verbs: readonly string[]): string {
   return editConfigCommands(ADD_VERBS_SCRIPT, verbs, 'these verbs are allowed already');
 }
 
-function editConfigCommands(script: string, entries: readonly string[], ifUnchanged: string): string {
+function editConfigCommands(script: string, entries: readonly string[], ifUnchanged = ''): string {
   return `told=$(${editConfigCommand(entries).join(' ')} <<'BASCULE_END'
 ${script}BASCULE_END
 )
-printf '%s\\n' "\${told:-${ifUnchanged}}"
+${ifUnchanged ? '' : '[ -z "$told" ] || '}printf '%s\\n' "\${told:-${ifUnchanged}}"
 [ -z "$told" ] || changed=1
 `;
 }

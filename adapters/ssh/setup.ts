@@ -2,6 +2,7 @@
 
 import { fail } from '../../src/core/failure.ts';
 import type { WantedAllowances } from '../../src/core/node-program/node-allowances.ts';
+import { isMonitoringVerb } from '../../src/core/verbs/index.ts';
 import { nodeProgram, nodeProgramSha256 } from './agent/program.ts';
 import { FORCED_COMMAND } from './forced-command.ts';
 import {
@@ -22,6 +23,8 @@ import {
   addVmsCommands,
   assertVmidRanges,
   editConfigCommand,
+  WIDEN_VERBS_SCRIPT,
+  widenVerbsCommands,
 } from './setup-vms.ts';
 
 /** What one site wants of its nodes. Everything is checked, since it ends in a script that root runs. */
@@ -40,7 +43,7 @@ export interface NodeSetupOptions {
   readonly privileged?: readonly string[];
   /** The SHA-256 of the setup scripts and templates that a new node takes. By default it takes none. */
   readonly scripts?: readonly string[];
-  /** Verbs the nodes allow (agent/README.md). */
+  /** Verbs the nodes allow (agent/README.md). A node that is set up keeps its own, unless it allows only monitoring. */
   readonly verbs: readonly string[];
   /** Whether people may be given sudo in containers. */
   readonly sudo?: boolean;
@@ -237,7 +240,7 @@ function bindsTask({ binds }: Site): string {
 `;
 }
 
-function guestsTask(site: Site, list: 'vms' | 'privileged', title: string): string {
+function addingTask(site: Site, list: 'vms' | 'privileged' | 'verbs', title: string): string {
   if (site[list].length === 0) return '';
   return `- name: ${title} (only added)
   ansible.builtin.command:
@@ -277,6 +280,7 @@ function installScript(site: Site, { helper, helperSha256, config, sudoers, sshd
 # Sets up one Proxmox VE node for Bascule. Run it as root; run again, it changes only what differs.
 # It never replaces ${NODE_CONFIG_PATH}, which is this node's own word on what Bascule may do.
 # Only what --binds, --vms and --privileged name is added to it, and with --allow its scripts and units are set.
+# If it allows only monitoring and the bot may now change things, the other verbs are added too.
 set -eu
 umask 077
 [ "$(id -u)" = 0 ] || { echo 'run this as root' >&2; exit 1; }
@@ -305,7 +309,7 @@ put ${NODE_PROGRAM_PATH} 0755 < "$work/helper"
 if [ ! -e ${NODE_CONFIG_PATH} ]; then
 ${hereDocument(`put ${NODE_CONFIG_PATH} 0644`, config)}
 fi
-${bindsCommands(site)}${addVmsCommands(site.vms)}${addPrivilegedCommands(site.privileged)}${site.allowances ? allowancesCommands(site.allowances) : ''}
+${widenVerbsCommands(site.verbs)}${bindsCommands(site)}${addVmsCommands(site.vms)}${addPrivilegedCommands(site.privileged)}${site.allowances ? allowancesCommands(site.allowances) : ''}
 # 3. the accounts
 ${accountCommands(site)}
 # 4. sudo, only if sudo itself finds it sound
@@ -340,8 +344,10 @@ function ansibleRole(
 `;
   const userTasks = accounts.map(({ name, shell }) => userTask(name, shell)).join('');
   const folderTasks = accounts.map(({ keyFolder }) => folderTask(keyFolder)).join('');
-  const vmsTask = guestsTask(site, 'vms', 'The VMs in which SSH access and files are allowed');
-  const privilegedTask = guestsTask(site, 'privileged', 'The privileged containers inside which changes are allowed');
+  const vmsTask = addingTask(site, 'vms', 'The VMs in which SSH access and files are allowed');
+  const privilegedTask = addingTask(site, 'privileged', 'The privileged containers inside which changes are allowed');
+  const widens = !site.verbs.every(isMonitoringVerb);
+  const verbsTask = widens ? addingTask(site, 'verbs', 'The verbs for changes, where only monitoring was allowed') : '';
   const tasks = `---
 - name: sudo is installed
   ansible.builtin.apt: { name: sudo, state: present }
@@ -356,7 +362,7 @@ function ansibleRole(
     that: ansible_check_mode or bascule_helper.stat.checksum == '${helperSha256}'
 - name: What this node allows (never replaced)
   ansible.builtin.copy: { src: bascule-node.json, dest: ${NODE_CONFIG_PATH}, owner: root, group: root, mode: '0644', force: false }
-${bindsTask(site)}${vmsTask}${privilegedTask}${allowancesTask(site)}${userTasks}${folderTasks}${botKeyTasks(site)}- name: The one sudoers line
+${verbsTask}${bindsTask(site)}${vmsTask}${privilegedTask}${allowancesTask(site)}${userTasks}${folderTasks}${botKeyTasks(site)}- name: The one sudoers line
   ansible.builtin.copy: { src: sudoers, dest: ${SUDOERS_PATH}, owner: root, group: root, mode: '0440', validate: visudo -cqf %s }
 - name: sshd's part
   ansible.builtin.copy: { src: sshd.conf, dest: ${SSHD_CONFIG_PATH}, owner: root, group: root, mode: '0644' }
@@ -374,6 +380,7 @@ ${bindsTask(site)}${vmsTask}${privilegedTask}${allowancesTask(site)}${userTasks}
     'files/bascule-node': helper,
     'files/bascule-node.json': config,
   };
+  if (widens) role['files/add-verbs.pl'] = WIDEN_VERBS_SCRIPT;
   if (site.binds.length > 0) role['files/add-binds.pl'] = ADD_BINDS_SCRIPT;
   if (site.vms.length > 0) role['files/add-vms.pl'] = ADD_VMS_SCRIPT;
   if (site.privileged.length > 0) role['files/add-privileged.pl'] = ADD_PRIVILEGED_SCRIPT;

@@ -38,5 +38,8 @@ async function readUpdatesOf(
 ): Promise<UpdatesOfNode> {
   if (!online) return { node: name, answer: { failed: 'it is unreachable' } };
   const read = () => (keepsLists ? nodes.updates(name) : readFreshUpdates(name, nodes, clock.now()));
-  return { node: name, answer: await attempt(read) };
+  const answer = await attempt(read);
+  // The node of a bot that only watches does not let it run `apt update`.
+  if ('value' in answer || answer.reason !== 'verb-not-allowed') return { node: name, answer };
+  return { node: name, answer: await attempt(() => nodes.updates(name)), isUnrefreshed: true };
 }

@@ -17,6 +17,7 @@ import { withNodes, withReader } from './with-cluster.ts';
 export function nodeChecks(cluster: string, entry: ClusterConfig, config: Config): DoctorCheck[] {
   const { shell, house } = entry;
   if (!shell) return [];
+  const watchesOnly = config.readonly || entry.readonly;
   return Object.keys(shell.nodes).map((node) => ({
     about: `node ${node}: login`,
     async look() {
@@ -26,7 +27,7 @@ export function nodeChecks(cluster: string, entry: ClusterConfig, config: Config
         const allowances = allowancesOfNode(wantedAllowances(config, cluster), node);
         const isOnlyCluster = Object.keys(config.clusters).length === 1;
         const limits = { scripts: wantedScripts(config, cluster), cluster: isOnlyCluster ? undefined : cluster };
-        const expected = { account: shell.user, sudo: house.ssh.sudo, jump, allowances, limits };
+        const expected = { account: shell.user, sudo: house.ssh.sudo, jump, allowances, limits, watchesOnly };
         const found = await checkNodeSetup(node, ssh, expected);
         const nodes = connectNodes(cluster, ssh, systemClock).reader;
         const singleClusterConfig = { ...config, clusters: { [cluster]: entry } };
@@ -34,7 +35,7 @@ export function nodeChecks(cluster: string, entry: ClusterConfig, config: Config
           ...found,
           ...(await volumeFindings(node, reader, nodes)),
           // Other lines report a cluster or a node that does not answer.
-          ...((await unlessFailed(() => closedVmFindings(node, reader, nodes))) ?? []),
+          ...(watchesOnly ? [] : ((await unlessFailed(() => closedVmFindings(node, reader, nodes))) ?? [])),
         ]);
       } finally {
         await ssh.close();

@@ -71,7 +71,8 @@ export const forbidChangesStep = (meant: MeantCluster): InitStep => ({
   },
 });
 
-const TOKEN_KEEPS_RIGHTS = 'Its token keeps its rights in Proxmox until you take them away there.';
+const TOKEN_KEEPS_RIGHTS =
+  'Its token keeps its rights in Proxmox until you take them away there. So does its SSH key on the nodes, if it has one.';
 
 function forbidChanges(prompter: Prompter, draft: ConfigDraft): void {
   for (const { name } of clustersInDraft(draft)) draft.set(['clusters', name, 'readonly'], true);

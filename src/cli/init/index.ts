@@ -30,7 +30,7 @@ import { saveLoginStep } from './save-login.ts';
 import { openSavedAnswers, type SavedAnswers } from './saved-answers.ts';
 import { wantsChanges, wantsNodeAccounts } from './scope.ts';
 import { secondFactorStep } from './second-factor.ts';
-import { firstSshStep, sshStep } from './ssh.ts';
+import { firstSshStep, sshStep, widenNodesStep } from './ssh.ts';
 import { StoppedByUser } from './terminal-input.ts';
 import { separateTokenInEnvironment } from './token-in-environment.ts';
 import type { ConfigDraft, InitRun, InitStep } from './types.ts';
@@ -108,7 +108,11 @@ export async function askQuestions(options: OptionValues): Promise<InitOutcome> 
   const habitsStep = firstHabitsStep(file, run, addedCluster);
   const nodesStep = firstSshStep(run, () => (wantsNodeAccounts(answers) ? addedCluster() : undefined));
   const steps = await planSteps(run, habitsStep);
-  if (options.ssh !== false) steps.push(options.ssh ? sshStep(run) : nodesStep);
+  const wasReadOnly = (...path: string[]) => settingAt(answers.configBefore ?? '', [...path, 'readonly']) === true;
+  const hasOnlyWatched = () =>
+    options.changes === true && (wasReadOnly() || wasReadOnly('clusters', run.meant.name ?? ''));
+  if (options.ssh) steps.push(sshStep(run, hasOnlyWatched));
+  else if (options.ssh === undefined) steps.push(widenNodesStep(run, hasOnlyWatched), nodesStep);
   steps.push(saveLoginStep(run));
   const isAllDone = steps.every((step) => step.isDone(draft));
   if (terminal && !isAllDone)

@@ -10,6 +10,7 @@ import { wantedScriptHashes } from '../../config/wanted-allowances.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { fail } from '../../core/failure.ts';
 import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
+import { MONITORING_VERBS } from '../../core/verbs/index.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import { commandReadingBotFile, howToCall } from '../how-to-call.ts';
 import { chooseConfiguredCluster } from './changes.ts';
@@ -24,7 +25,7 @@ import type { ConfigDraft, InitRun, InitStep } from './types.ts';
 
 /** `bascule init --ssh` sets up the bot's account on the nodes, for what the API of Proxmox cannot do. */
 
-export const sshStep = (run: InitRun): InitStep => ({
+export const sshStep = (run: InitRun, hasOnlyWatched = () => false): InitStep => ({
   name: 'ssh',
   heading: 'SSH access to the nodes',
   isDone: () => false,
@@ -40,14 +41,15 @@ export const sshStep = (run: InitRun): InitStep => ({
       jump = await askForJumpHost(prompter, key, flags['ssh-jump-key'] === undefined ? rootScripts : undefined);
     const peopleJump = entry.house.ssh.jump ? undefined : await askForPeopleJumpNode(prompter, addresses);
     const jumpAccount = entry.house.ssh.jump?.account ?? (peopleJump && JUMP_ACCOUNT);
-    // Only a person is asked, and only the first time: adding a node later must widen nothing.
-    const isAsked = run.canAsk && flags['ssh-host-keys'] === undefined && !entry.shell;
+    // Only a person is asked, and only when changes are first allowed: adding a node later must widen nothing.
+    const isAsked = run.canAsk && flags['ssh-host-keys'] === undefined && (!entry.shell || hasOnlyWatched());
     const vms = flags['ssh-vms']?.split(',') ?? [];
-    if (isAsked && !entry.readonly && draft.get(['readonly']) !== true)
-      vms.push(...(await askForOptionalFeatures(prompter, { name, entry, draft }, run)));
+    const watchesOnly = entry.readonly || draft.get(['readonly']) === true;
+    if (isAsked && !watchesOnly) vms.push(...(await askForOptionalFeatures(prompter, { name, entry, draft }, run)));
     usedFlags.add('ssh-vms');
     const scripts = wantedScriptHashes({ clusters: { [name]: entry } }, name);
-    const written = writeScripts(folder, key, entry, { jump: jumpAccount, vms, scripts });
+    const verbs = watchesOnly ? MONITORING_VERBS : nodeVerbs();
+    const written = writeScripts(folder, key, entry, { jump: jumpAccount, vms, scripts, verbs });
     const setup = { cluster: name, addresses, entry, jump, key, ...written };
     const nodes = await setUpNodes(prompter, setup, flags['ssh-host-keys'] === undefined ? rootScripts : undefined);
     const skipped = [...addresses.keys()].filter((node) => !nodes[node]);
@@ -79,6 +81,32 @@ export function firstSshStep(run: InitRun, added: () => string | undefined): Ini
     },
   };
 }
+
+/** This step follows `init --changes`, since nodes that were set up for a watching bot refuse every change. */
+export const widenNodesStep = (run: InitRun, hasOnlyWatched: () => boolean): InitStep => ({
+  name: 'widen-nodes',
+  heading: 'Changes on the nodes',
+  isDone: (draft) => !hasOnlyWatched() || draft.get(['clusters', run.meant.name ?? '', 'shell']) === undefined,
+  async run(prompter, draft) {
+    const { name, entry } = await chooseConfiguredCluster(prompter, run.file, run.meant);
+    const key = draft.reveal(draft.get(['clusters', name, 'shell', 'key']));
+    const command = howToCall(`setup node --cluster ${name} --node all${key ? '' : ' --public-key FILE'}`);
+    prompter.say(
+      'A node that was set up for watching allows only monitoring. Recovery, updates, SSH access and file restores need wider rights there.',
+    );
+    if (!key) return prompter.say(`To widen the rights: ${command}`);
+    const vms = run.canAsk ? await askForOptionalFeatures(prompter, { name, entry, draft }, run) : [];
+    const scripts = wantedScriptHashes({ clusters: { [name]: entry } }, name);
+    const allowed = { jump: entry.house.ssh.jump?.account, vms, scripts, verbs: nodeVerbs() };
+    const { script, scriptFile, summary: help } = writeScripts(dirname(run.file), key, entry, allowed);
+    const hosts = new Map(Object.entries(entry.shell?.nodes ?? {}).map(([node, { host }]) => [node, host]));
+    const offer = { name: 'widen-nodes', help, script, hosts, entry: ['clusters', name], canBeSkipped: true };
+    const outcome = await run.rootScripts?.offer(prompter, offer);
+    if (!outcome) prompter.say(help);
+    if (outcome?.answer !== 'yes')
+      prompter.say(`To widen the rights, run ${scriptFile} as root on each node, or type: ${command}`);
+  },
+});
 
 interface NewShell {
   readonly keyFile: string;
@@ -142,14 +170,13 @@ function writeScripts(
   folder: string,
   key: string,
   { house, shell }: ClusterConfig,
-  allowed: Pick<NodeSetupOptions, 'jump' | 'vms' | 'scripts'>,
+  allowed: Pick<NodeSetupOptions, 'jump' | 'vms' | 'scripts' | 'verbs'>,
 ) {
   const setup = nodeSetup({
     publicKey: publicKeyOf(key),
     account: shell?.user,
     ...allowed,
     vmids: ALL_VMIDS,
-    verbs: nodeVerbs(),
     sudo: house.ssh.sudo,
   });
   const script = `${setup.script}

@@ -13,6 +13,7 @@ import {
 import { readConfig } from '../../config/read.ts';
 import { wantedAllowances, wantedScriptHashes } from '../../config/wanted-allowances.ts';
 import { fail } from '../../core/failure.ts';
+import { MONITORING_VERBS } from '../../core/verbs/index.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { namedOrOnlyCluster } from './cluster.ts';
@@ -93,7 +94,7 @@ function prepareWholeSetup(options: OptionValues): NodeSetup {
     vms: options.vms?.split(','),
     privileged: options.privileged?.split(','),
     scripts: wantedScriptHashes(config, name),
-    verbs: nodeVerbs(),
+    verbs: config.readonly || entry.readonly ? MONITORING_VERBS : nodeVerbs(),
     sudo: house.ssh.sudo,
     binds: options.binds?.split(','),
     allowances: options.allow ? wantedAllowances(config, name) : undefined,

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeProgram, nodeVerbs } from '../../../adapters/ssh/agent/program.ts';
 import { ALL_VMIDS, type NodeSetupOptions, nodeSetup } from '../../../adapters/ssh/setup.ts';
-import { describeSetup, PROGRAM_FILE, withoutProgram } from '../../../adapters/ssh/setup-summary.ts';
+import { describeKeyRights, describeSetup, PROGRAM_FILE, withoutProgram } from '../../../adapters/ssh/setup-summary.ts';
 import { nodeUpdateScript } from '../../../adapters/ssh/setup-upkeep.ts';
 import { openTempFolder } from '../../support/temp-folder.ts';
 
@@ -24,7 +24,7 @@ test('the summary names every account and every place that the script writes, in
 
 test('no verb of the node program is left out of the summary', () => {
   const site = setupWith().site;
-  const summaryOf = (verbs: string[]) => describeSetup({ site: { ...site, verbs } } as never);
+  const summaryOf = (verbs: string[]) => describeKeyRights({ ...site, verbs });
   expect(usual.verbs.filter((verb) => summaryOf([verb]) === summaryOf([]))).toEqual([]);
   expect(summaryOf(['file.show'])).not.toContain('be root');
 });

@@ -1,5 +1,6 @@
 import { beforeEach, expect, test } from 'vitest';
-import { ADD_VERBS_SCRIPT, ADD_VMS_SCRIPT } from '../../../adapters/ssh/setup-vms.ts';
+import { ADD_VERBS_SCRIPT, ADD_VMS_SCRIPT, WIDEN_VERBS_SCRIPT } from '../../../adapters/ssh/setup-vms.ts';
+import { isChangingVerb, MONITORING_VERBS, VERB_NAMES } from '../../../src/core/verbs/index.ts';
 import { eachTestHasContainer, node } from './agent/container.ts';
 import { addVm, allow, path, vmid } from './agent/guests/vm-with-agent.ts';
 import { OPEN_CONFIG, run } from './agent/world.ts';
@@ -38,4 +39,21 @@ test('the script of setup node --vms allows a whole range, only adds, and leaves
   );
   expect((await add('110')).stderr).toContain('the program is 1.8.0, and VMs need 1.9.0');
   expect(node.read('bascule-node.json')).not.toContain('110');
+});
+
+test('a node that is set up for watching refuses changes and files until it is widened, and a list of root’s own stays', async () => {
+  const widened = async () => {
+    const words = ['perl', '-', path('bascule-node'), path('bascule-node.json'), ...VERB_NAMES];
+    expect(await run(words, WIDEN_VERBS_SCRIPT, '/usr/bin/env')).toMatchObject({ code: 0, stderr: '' });
+    return JSON.parse(node.read('bascule-node.json')).verbs.toSorted();
+  };
+  expect(MONITORING_VERBS.filter(isChangingVerb)).toEqual([]);
+  allow({ verbs: [...MONITORING_VERBS, 'unit.log'] });
+  const { answer } = await node.ask('file.show', { vmid: 103, path: '/etc/hosts', from: 'live' });
+  expect(answer.error.why).toBe('this node does not allow file.show');
+  expect(await widened()).toEqual(VERB_NAMES);
+  for (const verbs of [['hello', 'system.facts'], VERB_NAMES.filter((verb) => verb !== 'update.install')]) {
+    allow({ verbs });
+    expect(await widened()).toEqual(verbs);
+  }
 });

@@ -13,6 +13,11 @@ export interface SecurityClaim {
 
 export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   {
+    claim: 'Changing anything, or fetching files from guests or backups',
+    file: 'test/adapters/ssh/setup-vms.slow.test.ts',
+    test: 'set up for watching refuses changes and files',
+  },
+  {
     claim: 'Replace each secret',
     file: 'test/src/cli/init/replace/proxmox-tokens.slow.test.ts',
     test: 'keeps the rights and the end that the site gave it',

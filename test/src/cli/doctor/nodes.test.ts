@@ -4,6 +4,8 @@ import { checkNodeSetup } from '../../../../adapters/ssh/doctor.ts';
 import { FORCED_COMMAND } from '../../../../adapters/ssh/forced-command.ts';
 import { findingLine } from '../../../../src/cli/doctor/run-and-print.ts';
 import type { NodeProgramInfo, NodeProgramTransport } from '../../../../src/core/node-program/nodes.ts';
+import { releasedAgent } from '../../../../src/core/old-programs/releases.ts';
+import { MONITORING_VERBS } from '../../../../src/core/verbs/index.ts';
 
 /** What `bascule doctor` says of a node; that a real node answers so is proved in the system tests. */
 const soundHello: NodeProgramInfo = {
@@ -40,8 +42,8 @@ function shellThat(hello: Partial<NodeProgramInfo>, setup: object = {}): NodePro
   };
 }
 
-const said = async (hello: Partial<NodeProgramInfo>, setup?: object) =>
-  (await checkNodeSetup('ovh1', shellThat(hello, setup), expected))
+const said = async (hello: Partial<NodeProgramInfo>, setup?: object, watchesOnly = false) =>
+  (await checkNodeSetup('ovh1', shellThat(hello, setup), { ...expected, watchesOnly }))
     .filter(({ state }) => state !== 'ok')
     .map(findingLine);
 
@@ -104,4 +106,17 @@ test.each<[string, Partial<NodeProgramInfo>, object, string]>([
 test('a node that does not let itself be looked at is unknown, not sound', async () => {
   const verbs = nodeVerbs().filter((verb) => verb !== 'setup.facts');
   expect((await said({ verbs })).some((line) => line.startsWith('?     node ovh1: set-up'))).toBe(true);
+});
+
+test('the verbs of a node are compared with what the bot may do', async () => {
+  expect(await said({ verbs: MONITORING_VERBS }, {}, true)).toEqual([]);
+  expect((await said({}, {}, true)).join()).toMatch(
+    /^WARN .*does not need .*ct.keys.set.* → set verbs .*"system.facts"/,
+  );
+  expect((await said({ verbs: MONITORING_VERBS })).join()).toMatch(/only monitoring → .*setup node --node ovh1$/);
+});
+
+test('program 1.15.0, which has known harms, gets a warning', async () => {
+  const old = releasedAgent('508db921447b89b3bc42f4bc49ed7df50eeddc773686cd6f79c16f06f5482cb2')!;
+  expect((await said(old)).join()).toMatch(/^WARN .*thaw.*ZFS receive.* → bascule node update ovh1$/);
 });

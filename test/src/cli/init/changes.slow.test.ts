@@ -2,6 +2,7 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { openStore } from '../../../../adapters/store/index.ts';
+import { MONITORING_VERBS, VERB_NAMES } from '../../../../src/core/verbs/index.ts';
 import { openFirstInit } from './first-init.ts';
 
 test('init --changes lets a read-only bot change things, and init --ssh adds its account on the nodes', async () => {
@@ -55,4 +56,41 @@ test('init --changes lets a read-only bot change things, and init --ssh adds its
   await beside.answers('Run it as root on', 'no');
   await beside.sees('The bot runs already, with the config as it was');
   expect(await beside.ended).toBe(1);
+});
+
+test('the nodes of a watching bot allow only monitoring, and init --changes offers to widen that', async () => {
+  const { simulator, put, read, init, address } = await openFirstInit();
+  const verbs = () => JSON.parse(/"verbs": (\[.*?\])/s.exec(read('bascule-node-installer.sh'))![1]!);
+  const hostKeys = simulator.nodes.map((node) => {
+    simulator.nodeProgram(node).config!.verbs = [...MONITORING_VERBS];
+    const { host, port, hostKey } = simulator.ssh(node);
+    return `${node} ${host}:${port} ${hostKey}`;
+  });
+  put('bascule_ed25519', simulator.sshKey);
+  const first = init('--pve-address', address(), '--fingerprint', simulator.fingerprint, '--ssh');
+  await first.answers('How much may the bot do?', '');
+  await first.answers('Run it as root on', 'no');
+  await first.answers('Paste the last line', simulator.token('bascule@pve!watch'));
+  await first.answers('Chat wakes nobody at night.', '');
+  await first.answers('Through which node do people log in to guests?', '');
+  await first.answers('Run it as root on', 'no');
+  await first.answers('Paste the lines with SHA256', hostKeys.join('\n'));
+  expect(await first.ended, first.said()).toBe(0);
+  expect(first.said()).not.toMatch(/be root in|WARN +node/);
+  expect(verbs()).toEqual(MONITORING_VERBS);
+
+  const changes = init('--changes');
+  await changes.answers('Take these?', '');
+  await changes.answers('Run it as root on', 'no');
+  await changes.answers('Paste the last line', simulator.token('bascule@pve!operate'));
+  await changes.answers('Who else may approve changes?', 'Oscar');
+  await changes.answers('Which of these do you allow?', 'none');
+  await changes.sees('be root in all unprivileged containers');
+  await changes.answers('Run it as root on ovh1, ovh2, ovh3, ovh4?', 'no');
+  await changes.sees('To widen the rights');
+  await changes.answers('Set up a second factor for alice now?', 'n');
+  await changes.answers('Run it as root on', 'no');
+  await changes.sees('the node allows only monitoring');
+  expect(await changes.ended).toBe(0);
+  expect(verbs()).toEqual(VERB_NAMES);
 });

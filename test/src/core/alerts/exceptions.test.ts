@@ -181,6 +181,39 @@ test.each<[string, Absence[], Absence[], number, boolean]>([
   }
 });
 
+const holdsFor = (exception: Exception, absences: Absence[], away: number) =>
+  isHeld({ ...exception, absences, readAt: toMs(away) }, { ...BLIND, startedAt: 0 });
+
+test('a nightly shutdown does not lend its length to a line that drops', () => {
+  const night = press([BLIND], 'regular', { absences: gone(true, 1), lasted: 9 * HOUR });
+  const drop = press([BLIND], 'regular', { absences: gone(false, 1), lasted: 4 * MINUTE });
+  const both = { ...night, accepted: [...night.accepted!, ...drop.accepted!] };
+  expect(holdsFor(both, gone(true, 1), HOUR)).toBe(true);
+  expect(holdsFor(both, gone(false, 1), 5 * MINUTE)).toBe(true);
+  expect(holdsFor(both, gone(false, 1), HOUR)).toBe(false);
+  expect(isHeld(drop, { ...LOST, kind: 'node-shutdown' })).toBe(false);
+});
+
+const SAW: AcceptedState = { key: 'blind', kind: 'cluster-blind', severity: 'error', parts: [], guests: [{ vmid: 1 }] };
+const declaredLater = (lasted: number): AcceptedState[] => [{ ...SAW, declared: 'regular', alert: 'first', lasted }];
+
+test.each<[string, AcceptedState[] | undefined, string[]]>([
+  ['0.5.0', undefined, []],
+  ['0.6.0 without a state', [], ['night', 'week']],
+  ['0.6.0', [SAW], ['night', 'week']],
+  ['0.7.0 after a drop', declaredLater(4 * MINUTE), ['drop']],
+  ['0.7.0 after a night', declaredLater(9 * HOUR), ['night']],
+])('the silence of %s for a single host covers what it promised, and no power cut', (_, accepted, covered) => {
+  const stored = silence({ node: 'b', kind: 'node-lost', allNodes: ['b'], accepted });
+  const held = {
+    drop: holdsFor(stored, gone(false, 1), 6 * MINUTE),
+    cut: holdsFor(stored, gone(false, 1), HOUR),
+    night: holdsFor(stored, gone(true, 1), 9 * HOUR),
+    week: holdsFor(stored, gone(true, 1), 7 * DAY),
+  };
+  expect(Object.entries(held).flatMap(([name, isCovered]) => (isCovered ? name : []))).toEqual(covered);
+});
+
 test('a silence that is typed for a full storage lets it go away for some hours of work, but not for a week', () => {
   const subject = { storage: FULL.facts?.storage };
   const accepted = acceptedStates(subject, [alertOf(FULL)]);
