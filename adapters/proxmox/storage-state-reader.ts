@@ -226,8 +226,12 @@ export class StorageStateReader extends CachingReader {
     void this.askOnce(`whether ${id} is alive`, () => Promise.allSettled([ask()]));
   }
 
-  #ask(node: string, storage: string, read: ApiRead): Promise<Rows> {
+  protected noteList(node: string, storage: string, read: ApiRead): void {
     if (!this.#firstLists.has(placeOf(node, storage))) this.#firstLists.set(placeOf(node, storage), read);
+  }
+
+  #ask(node: string, storage: string, read: ApiRead): Promise<Rows> {
+    this.noteList(node, storage, read);
     return this.get(read, schema.StorageContentAnswer).catch((error: unknown) => {
       throw blameStorage(error, node, storage);
     });
