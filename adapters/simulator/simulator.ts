@@ -1,3 +1,4 @@
+import type { QdeviceConnection } from '../../src/core/cluster/qdevice.ts';
 import {
   type AllowedMount,
   allowancesOfNode,
@@ -199,6 +200,12 @@ export class Simulator extends RunningCluster {
 
   grant(ugid: string, path: string, role: string, propagate = true): void {
     this.world.state.acl.push({ ugid, path, role, propagate });
+  }
+
+  setQdeviceOn(node: string, connection: QdeviceConnection): void {
+    if (!this.world.qdevice) throw new Error('this world has no QDevice');
+    this.world.qdevice.clients = { ...this.world.qdevice.clients, [node]: connection };
+    this.world.recount();
   }
 
   setQdevice(connected: boolean): void {

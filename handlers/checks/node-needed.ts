@@ -6,6 +6,8 @@ import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { reasonsCephNeedsNode, reasonsQuorumNeedsNode } from '../../src/core/pve/node-needed.ts';
 import { describeCephError } from '../../src/core/systems/ceph.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
+import { readVotesAfterMoves, uncheckedVoteFacts } from '../cluster/quorum/read-votes.ts';
+import { qdeviceRemedy } from '../cluster/quorum/votes.ts';
 import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 
 /** Ceph and the quorum must hold while a node is off. Without quorum, nodes with HA reset themselves. */
@@ -17,7 +19,7 @@ export const nodeNeededCheck = defineCheck({
       ...changes.map((change) => absenceDangers(change, context)),
       cephErrorDangers(context),
     ]);
-    return { risks: risks.flat() };
+    return { risks: risks.flat(), observations: await uncheckedVoteFacts(context) };
   },
 });
 
@@ -37,7 +39,7 @@ async function absenceDangers(
   const { everything, what } = context;
   const [ceph, membership, services] = await Promise.all([
     everything.ceph(),
-    everything.membership(),
+    readVotesAfterMoves(node, context),
     everything.haServices(),
   ]);
   const lack = ceph && reasonsCephNeedsNode(node, ceph)[0];
@@ -52,9 +54,11 @@ async function absenceDangers(
     fail('conflict', {
       what,
       why: `${need.why}. The nodes on which HA runs guests would reset within 60 s`,
-      next: 'bring another node back first, or add a QDevice',
-      needs: 'any',
-      otherwise: 'You can add a QDevice.',
+      ...(qdeviceRemedy(membership) ?? {
+        next: 'bring another node back first, or add a QDevice',
+        needs: 'any',
+        otherwise: 'You can add a QDevice.',
+      }),
     });
   const until = reboot ? 'until it is back' : 'until somebody switches it on again';
   return [{ code: 'quorum', says: `${need.why}. Nothing can be changed or started ${until}.` }];

@@ -3,6 +3,8 @@ import { fail } from '../../src/core/failure.ts';
 import type { PlanGuard } from '../../src/core/plans/plan.ts';
 import { reasonsNodeIsNeeded, usesHa } from '../../src/core/pve/node-needed.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
+import { readVotesAfterMoves } from '../cluster/quorum/read-votes.ts';
+import { qdeviceRemedy } from '../cluster/quorum/votes.ts';
 import { readEmptiedNodes } from '../node/drain/emptied-nodes.ts';
 
 /** A drain is refused while another node is down or drained, or if Ceph or the quorum of HA needs this one. */
@@ -18,7 +20,7 @@ async function assertNodeCanLeave(node: string, context: CheckContext): Promise<
   const { everything, what } = context;
   const [nodes, membership, ceph, services, emptied] = await Promise.all([
     everything.nodes(),
-    everything.membership(),
+    readVotesAfterMoves(node, context),
     everything.ceph(),
     everything.haServices(),
     readEmptiedNodes(context),
@@ -26,7 +28,13 @@ async function assertNodeCanLeave(node: string, context: CheckContext): Promise<
   const [need] = reasonsNodeIsNeeded(node, { nodes, membership, ceph, mayLoseQuorum: !usesHa(services) });
   if (need) {
     const next = need.code === 'quorum' ? 'add a node or a QDevice first' : 'fix that first: one node at a time';
-    fail('conflict', { what, why: need.why, next, nodes: 'any' });
+    fail('conflict', {
+      what,
+      why: need.why,
+      next,
+      nodes: 'any',
+      ...(need.code === 'quorum' && qdeviceRemedy(membership)),
+    });
   }
   const other = [...emptied.values()].find((candidate) => candidate.node !== node);
   if (other) fail('conflict', { what, why: other.why, next: cardText`one node at a time; ${other.next}` });

@@ -13,7 +13,8 @@ export const quorumMarginCheck = defineCheck({
   async inspect(changes, { guest, reader }) {
     // A VM goes on running while it moves.
     const isDown = changes.some(({ kind, vmid }) => kind !== 'move' || guest(vmid)?.type === 'lxc');
-    const membership = await reader.membership();
+    const listed = await reader.membership();
+    const membership = isDown && listed.qdevice ? await reader.membership('each-node') : listed;
     if (!isDown || nodesThatMayFail(membership) > 0) return {};
     // With all votes present, as on two healthy nodes, no other time would be safer. So only policies are told.
     if (membership.present >= membership.expected)

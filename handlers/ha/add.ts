@@ -71,7 +71,7 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
   const found = await reader.findGuest(vmid);
   const label = guestLabel(found);
   const what = `${label} was not put under HA`;
-  const membership = await reader.membership();
+  const membership = await reader.membership('each-node');
   await requireGuestReachable(found, context, what);
   const guards = [requireQuorumWithoutItsNode(membership, found, what)];
   const sid = haSid(found);

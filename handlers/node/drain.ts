@@ -6,6 +6,8 @@ import { anyGuestPrivilegeOf } from '../../src/core/operations/privileges.ts';
 import { guestLock, nodeLock, nodeMaintenanceLock } from '../../src/core/plans/lock-names.ts';
 import { reasonsQuorumNeedsNode } from '../../src/core/pve/node-needed.ts';
 import { DRAIN_RECORDS } from '../../src/core/store/kept-records.ts';
+import { readVotes, uncheckedVoteFacts } from '../cluster/quorum/read-votes.ts';
+import { afterMoves } from '../cluster/quorum/votes.ts';
 import { estimateMovingSeconds } from '../guest/migration/downtime.ts';
 import { maintenanceByHand } from '../operations/by-hand/cluster.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
@@ -86,7 +88,11 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
   const steps = await planDrainSteps(drainedNode, { moves, stuck, stoppedMoves }, context, what);
   if (silence) steps.push(drainSilenceStep(name, silence, context));
   const { running, stopped } = guests;
-  const quorumDangers = reasonsQuorumNeedsNode(name, await everything.membership()).map(({ why }) => ({
+  const votes = afterMoves(
+    await readVotes(context),
+    moves.map(({ guest }) => guest),
+  );
+  const quorumDangers = reasonsQuorumNeedsNode(name, votes).map(({ why }) => ({
     code: 'quorum' as const,
     says: `${why}. While it is off, guests keep running, but nothing can be changed or started.`,
   }));
@@ -108,6 +114,7 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
     expectedSeconds: MINUTE * (1 + stuck.length) + Math.ceil(estimateMovingSeconds([...moves, ...stoppedMoves])),
     guards,
     observations: [
+      ...(await uncheckedVoteFacts(context)),
       ...interruptionFacts(moves, guests, 'Offline'),
       ...factPerGuest([...interruptedFirst(moves), ...stoppedMoves], guests, describeDrainMove, 'move to other nodes'),
       ...factPerGuest(stay, guests, ({ why }) => `is off, and stays there: ${why}`, 'are off, and stay there'),

@@ -5,6 +5,7 @@ import type { ChatPlace } from '../core/chat/chat.ts';
 import type { ClusterConnection } from '../core/cluster/cluster.ts';
 import type { ChangeCommand, ResultLapse } from '../core/commands/command.ts';
 import { Failed } from '../core/failure.ts';
+import type { NodeReader } from '../core/node-program/nodes.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import { escalationPlaces, placeKey } from '../messages/places.ts';
 import { isRecovery } from '../runs/queue.ts';
@@ -17,6 +18,7 @@ export interface ResultRechecksParts
   extends Pick<BasicParts, 'config' | 'store' | 'clock' | 'log' | 'onBroken'>,
     Pick<RequestMessagesParts, 'registry' | 'people' | 'planning' | 'outbox'> {
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
+  readonly ssh?: ReadonlyMap<string, { readonly reader: NodeReader }>;
   readonly messages: RequestMessages;
   readonly isUnchecked?: (id: string) => Promise<boolean>;
 }
@@ -98,7 +100,8 @@ export class ResultRechecks extends Rounds<ResultRechecksParts> {
     try {
       const { person } = await people.identify(request.actor);
       const reader = planning.viewFor(person, request.place, everything);
-      return await check.findLapse(request.plan, { reader, everything, before });
+      const nodes = this.parts.ssh?.get(request.cluster)?.reader;
+      return await check.findLapse(request.plan, { reader, everything, nodes, before });
     } catch (error) {
       this.#logIfBug(request, error);
       return before;

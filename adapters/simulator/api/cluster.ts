@@ -33,7 +33,7 @@ function clusterStatus(call: RouteCall): unknown[] {
     type: 'cluster',
     id: 'cluster',
     name: world.cluster,
-    version: nodes.length,
+    version: corosyncConfigVersion(call),
     nodes: nodes.length,
     quorate: Number(world.listsQuorum(entry)),
   };
@@ -144,25 +144,29 @@ const listCorosyncNodes = (call: RouteCall) =>
     ring0_addr: node.ip,
   }));
 
-/** The keys are corosync's own, with their blanks. Without a QDevice the answer is `{}`. */
+/** The keys are corosync's own, with their blanks. Where the service does not run, the answer is `{}`. */
 function qdeviceStatus(call: RouteCall): Record<string, string> {
   const { qdevice } = call.world;
-  if (!qdevice) return {};
+  const connection = call.world.qdeviceConnection(call.entry);
+  if (!qdevice || connection === 'stopped') return {};
   const settings = {
     Model: 'Net',
     Algorithm: 'Fifty-Fifty split',
     'Tie-breaker': 'Node with lowest node ID',
     'QNetd host': qdevice.host,
   };
-  if (!qdevice.connected) return { ...settings, State: 'Connect failed' };
+  if (connection === 'disconnected') return { ...settings, State: 'Connect failed' };
   const time = new Date(call.world.clock.now()).toISOString().slice(0, 19);
   const vote = call.world.quorate(call.entry) ? 'cast vote' : 'no change';
   return { ...settings, State: 'Connected', 'Echo reply': 'Enabled', 'Last poll call': `${time} (${vote})` };
 }
 
+/** It changes when a node or the QDevice is added or removed. */
+const corosyncConfigVersion = ({ world }: RouteCall) => world.nodes.size + (world.qdevice ? 1 : 0);
+
 const totemConfig = (call: RouteCall) => ({
   cluster_name: call.world.cluster,
-  config_version: String(call.world.nodes.size),
+  config_version: String(corosyncConfigVersion(call)),
   interface: { 0: { linknumber: '0' } },
   ip_version: 'ipv4-6',
   link_mode: 'passive',

@@ -1,3 +1,4 @@
+import type { QdeviceConnections } from '../../../src/core/cluster/qdevice.ts';
 import type { NodeState } from './state.ts';
 import type { QdeviceSpec } from './types.ts';
 
@@ -11,7 +12,10 @@ export interface Votes {
 }
 
 export interface Qdevice extends QdeviceSpec {
+  /** Whether its server is up. */
   connected: boolean;
+  /** The nodes whose own connection was set. */
+  clients?: QdeviceConnections;
 }
 
 /** Nodes that the given one can see, itself included. */
@@ -37,13 +41,14 @@ export function countQuorumVotes(
   nodes: Iterable<NodeState>,
   name: string,
   qdevice: Qdevice | undefined,
+  isConnected: (node: string) => boolean,
   expectedOverride?: number,
 ): Votes {
   const all = [...nodes];
   const side = nodesVisibleFrom(all, name);
   const qdeviceVotes = qdevice ? (qdevice.votes ?? 1) : 0;
   const expected = expectedOverride ?? sumVotes(all) + qdeviceVotes;
-  const votedFor = qdevice?.connected ? qdeviceSide(all) : undefined;
+  const votedFor = isConnected(name) ? qdeviceSide(all.filter((node) => isConnected(node.name))) : undefined;
   let present = sumVotes(side);
   if (side.length > 0 && side[0]?.side === votedFor) present += qdeviceVotes;
   const needed = Math.floor(expected / 2) + 1;

@@ -191,6 +191,8 @@ export interface RoleSpec {
 }
 
 export interface QdeviceSpec {
+  /** Its server runs in this guest, and is reached only while that runs on the same side of the network. */
+  vmid?: number;
   /** `10.0.9.9:5403` */
   host: string;
   /** Default 1. */

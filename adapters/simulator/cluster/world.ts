@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import type { QdeviceConnection } from '../../../src/core/cluster/qdevice.ts';
 import type { PveNotification } from '../notifications/index.ts';
 import { GuestReports } from './guest-reports.ts';
 import { Harms } from './harms.ts';
@@ -87,7 +88,16 @@ export class World {
   }
 
   votes(name: string): Votes {
-    return countQuorumVotes(this.nodes.values(), name, this.qdevice, this.#expectedVotes);
+    const isConnected = (node: string) => this.qdeviceConnection(node) === 'connected';
+    return countQuorumVotes(this.nodes.values(), name, this.qdevice, isConnected, this.#expectedVotes);
+  }
+
+  qdeviceConnection(node: string): QdeviceConnection {
+    const { clients, connected, vmid } = this.qdevice ?? {};
+    if (!this.qdevice || clients?.[node] === 'stopped') return 'stopped';
+    const guest = this.guest(vmid ?? 0);
+    const isReached = vmid === undefined || (guest?.running && this.reaches(node, guest.node));
+    return connected && isReached ? (clients?.[node] ?? 'connected') : 'disconnected';
   }
 
   /** Acts like `pvecm expected`, which holds until more votes than that are present again. */

@@ -23,7 +23,7 @@ function quorumFacts(_args: object, { program }: ProgramCall) {
   const quorate = world.quorate(node);
   const flags: string[] = [];
   if (quorate) flags.push('Quorate');
-  if (world.qdevice) flags.push('Qdevice');
+  if (world.qdeviceConnection(node) !== 'stopped') flags.push('Qdevice');
   return {
     quorate,
     expected,
@@ -31,30 +31,30 @@ function quorumFacts(_args: object, { program }: ProgramCall) {
     needed,
     blocked: !quorate,
     flags,
-    members: quorumMembers(world, node, present),
+    members: quorumMembers(world, node),
     links: corosyncLinks(world, node),
   };
 }
 
-function quorumMembers(world: World, node: string, presentVotes: number) {
+function quorumMembers(world: World, node: string) {
   const side = nodesVisibleFrom(world.nodes.values(), node);
+  const nodeVotes = side.reduce((total, member) => total + member.votes, 0);
+  const hasVote = (name: string) => world.votes(name).present > nodeVotes;
+  const isListed = side.some(({ name }) => world.qdeviceConnection(name) !== 'stopped');
+  const flagsOf = (name: string) =>
+    world.qdeviceConnection(name) === 'stopped' ? 'NR' : `A,${hasVote(name) ? 'V' : 'NV'},NMW`;
   const nodes = side.map((member) => ({
     nodeid: member.nodeid,
     votes: member.votes,
-    qdevice: null,
+    qdevice: isListed ? flagsOf(member.name) : null,
     name: member.ip,
     local: member.name === node,
     votesWhenUp: null,
   }));
-  if (!world.qdevice) return nodes;
-
-  const nodeVotes = side.reduce((total, member) => total + member.votes, 0);
-  const deviceVotes = world.qdevice.votes ?? 1;
-  const device = { nodeid: 0, qdevice: null, name: 'Qdevice', local: false };
-  const nodesWithFlags = (qdevice: string) => nodes.map((member) => ({ ...member, qdevice }));
-  const isDeviceVoting = presentVotes > nodeVotes;
-  if (isDeviceVoting) return [...nodesWithFlags('A,V,NMW'), { ...device, votes: deviceVotes, votesWhenUp: null }];
-  return [...nodesWithFlags('A,NV,NMW'), { ...device, votes: 0, votesWhenUp: deviceVotes }];
+  if (!isListed) return nodes;
+  const votes = world.qdevice?.votes ?? 1;
+  const count = hasVote(node) ? { votes, votesWhenUp: null } : { votes: 0, votesWhenUp: votes };
+  return [...nodes, { nodeid: 0, qdevice: null, name: 'Qdevice', local: false, ...count }];
 }
 
 export const quorumVerbs = { 'quorum.facts': { run: quorumFacts } };

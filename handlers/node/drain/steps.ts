@@ -8,6 +8,8 @@ import { recordStep } from '../../../src/core/operations/record.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { reasonsQuorumNeedsNode, usesHa } from '../../../src/core/pve/node-needed.ts';
 import { DRAIN_RECORDS } from '../../../src/core/store/kept-records.ts';
+import { readVotes } from '../../cluster/quorum/read-votes.ts';
+import { afterMoves } from '../../cluster/quorum/votes.ts';
 import { migrationConcurrency, migrationTimeout } from '../../guest/migration/downtime.ts';
 import { canMigrateConnections } from '../../guest/migration/plan.ts';
 import { planHaMaintenanceStep } from '../maintenance/ha-mode.ts';
@@ -36,7 +38,11 @@ export async function planDrainSteps(
     const step = await planHaMaintenanceStep(name, true, waitUntilEmpty(name, byHa, false), context, what);
     steps.push({ ...step, alone: true, needs: requiredStepNames(steps, stoppedMoves), causes: byHa.map(causedMove) });
   }
-  const losesQuorum = reasonsQuorumNeedsNode(name, await everything.membership()).length > 0;
+  const votes = afterMoves(
+    await readVotes(context),
+    moves.map(({ guest }) => guest),
+  );
+  const losesQuorum = reasonsQuorumNeedsNode(name, votes).length > 0;
   const isEmpty = waitUntilEmpty(name, beginsMaintenance ? [] : byHa, true, losesQuorum);
   steps.push(await finalCheckStep(name, requiredStepNames(steps, stoppedMoves), isEmpty, context));
   return steps;

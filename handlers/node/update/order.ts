@@ -1,7 +1,7 @@
 import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { addressesOfCard, connectedCards, gatewaysOfCard } from '../../../src/core/network/network-cards.ts';
 import { hostsBot } from '../../../src/core/site/hosts-bot.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
-import { addressesOfCard, connectedCards, gatewaysOfCard } from '../../checks/network/cards.ts';
 import { readNeighbours, readNodeAddresses } from '../../checks/network/neighbours.ts';
 import type { NetworkedGuest } from '../../guest/guest-networks.ts';
 import { bringsIdentities } from '../../guest/placement/identity.ts';

@@ -18,6 +18,7 @@ import { findZfsCopyReport, type ZfsCopyReport } from '../../../src/core/systems
 import { formatDateAndTime } from '../../../src/core/text/format.ts';
 import { allInSlices, mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { readKnownBackups } from '../../backup/inventory/known-backups.ts';
+import { readVotes } from '../../cluster/quorum/read-votes.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { ANY_NODE, type FailoverFacts, readFailoverFacts } from '../../failover/ha-forecast.ts';
 import { takesBackups } from '../../guest/backups.ts';
@@ -26,7 +27,8 @@ import { addStoredFiles } from '../../guest/placement/files.ts';
 
 /** The recovery plan is made from this state, all of which is read from the running cluster. */
 
-export type RecoverySources = Pick<ReadContext, 'reader' | 'clock' | 'zone' | 'sites' | 'bot' | 'defaults'>;
+export type RecoverySources = Pick<ReadContext, 'reader' | 'clock' | 'zone' | 'sites' | 'bot' | 'defaults'> &
+  Partial<Pick<ReadContext, 'nodes'>>;
 
 export interface RecoveryGuest {
   readonly detail: GuestDetail;
@@ -88,13 +90,13 @@ export interface RecoveryState {
 export const usesHa = ({ holdings }: RecoveryState): boolean => holdings.ha.services.length > 0;
 
 export async function readRecoveryState(
-  { reader, clock: { now }, zone, sites, bot, defaults }: RecoverySources,
+  { reader, nodes, clock: { now }, zone, sites, bot, defaults }: RecoverySources,
   systems: RecoveryState['systems'] = [],
   sent = findZfsCopyReport(systems),
 ): Promise<RecoveryState> {
   const guests = await reader.guests();
   const [membership, holdings, places] = await Promise.all([
-    reader.membership(),
+    readVotes({ reader, nodes }),
     readFailoverFacts(
       reader,
       guests.map(({ node }) => node),

@@ -1,4 +1,5 @@
 import type { Node } from '../../../src/core/cluster/cluster.ts';
+import { votesWithout } from '../../../src/core/cluster/membership.ts';
 import { haGaveUp, haServiceFor } from '../../../src/core/ha/ha.ts';
 import { haStartsGuestsOn } from '../../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
@@ -111,8 +112,7 @@ export function outageForecaster(state: RecoveryState): (down: readonly string[]
       if (to !== undefined) freeMemory.set(to, (freeMemory.get(to) ?? 0) - (member.detail.memoryTotal ?? 0));
       return fate;
     });
-    const gone = membership.members.filter(({ name, online }) => online && isDown(name));
-    const votes = membership.present - sum(gone.map((member) => member.votes));
+    const votes = votesWithout(membership, membership.members.map(nameOf).filter(isDown));
     return {
       down,
       byHa: fates.filter((fate) => fate.kind === 'ha'),

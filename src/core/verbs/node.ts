@@ -144,6 +144,11 @@ export const HOST_VERBS = {
             local: z.boolean(),
             /** The node's QDevice flags, such as `A,V,NMW`: alive, voting, no master wins. An N before a flag negates it. */
             qdevice: optionalText(40),
+            /** The QDevice's configured votes, while this node does not get them. */
+            votesWhenUp: count
+              .nullish()
+              .transform((votes) => votes ?? undefined)
+              .optional(),
           }),
         ),
         /**

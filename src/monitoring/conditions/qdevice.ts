@@ -1,98 +1,155 @@
 import { z } from 'zod';
-import { type Wording, worded } from '../../core/alerts/advice.ts';
+import { worded } from '../../core/alerts/advice.ts';
 import { NO_LONGER_SEEN, PROVEN_WELL } from '../../core/alerts/news.ts';
-import { DAY } from '../../core/basics/time-units.ts';
-import { QdeviceStatus } from '../../core/pve/answers/cluster.ts';
-import { num } from '../../core/pve/answers/fields.ts';
-import { asCode, cardText } from '../../core/text/card-text.ts';
+import { MINUTE } from '../../core/basics/time-units.ts';
+import {
+  adviceForLackingVotes,
+  configuredQdeviceVotes,
+  connectionInFlags,
+  connectionInStatus,
+  describeLackingVotes,
+  nodesLackingVote,
+  type QdeviceConnection,
+  type QdeviceConnections,
+} from '../../core/cluster/qdevice.ts';
+import { ClusterStatusRow, QdeviceStatus } from '../../core/pve/answers/cluster.ts';
+import { maybe, num, text } from '../../core/pve/answers/fields.ts';
 import { formatDuration } from '../../core/text/format.ts';
-import { pathWithoutQuery, readableEntries } from '../detectors/read-answers.ts';
+import { clusterMemberRows } from '../detectors/ha/answers.ts';
+import { readableEntries } from '../detectors/read-answers.ts';
+import { hasLeftCluster } from '../systems/readings.ts';
 import type { Assessment } from '../systems/tracking.ts';
-import { defineCondition } from './condition.ts';
+import { type ConditionContext, defineCondition } from './condition.ts';
 import { QUORUM_FACTS_ENDPOINT } from './corosync-links.ts';
 
-/** Detects that the vote of a cluster's QDevice no longer counts. */
+/** Detects nodes on which the vote of the cluster's QDevice does not count. */
 
-interface Qdevice {
-  /** This counts the answers in a row in which it was not connected. */
-  bad: number;
-  host?: string;
-  /** The time of the first such answer, or else when it was last seen connected. */
-  since: number;
-}
+export const QDEVICE_ENDPOINT = '/cluster/config/qdevice';
 
 interface QdeviceMemory {
-  qdevice?: Qdevice;
-  /** When the nodes last said that corosync has no QDevice, not even a stopped one. */
-  noQdeviceAt?: number;
+  /** `version` is that of corosync.conf when a node last knew of the QDevice. */
+  qdevice?: { host?: string; version?: number };
+  /** The present version of corosync.conf. */
+  version?: number;
+  /** The names of the nodes, by corosync's node id. */
+  names: Record<string, string>;
+  /** It is empty without a QDevice. `askedAt` is when the node's own API last answered. */
+  nodes: Record<string, { connection: QdeviceConnection; since: number; askedAt?: number }>;
 }
 
-/** A node whose corosync-qdevice has stopped answers as if there had never been one (PVE 9.2). */
-const COUNTS_AS_REMOVED_AFTER = DAY;
-/** One bad answer is no news, since a QDevice reconnects by itself. */
-const BAD_ANSWERS_TO_REPORT = 2;
+type Told = { readonly nodes: readonly string[] };
+type Context = ConditionContext<Told>;
 
-const CorosyncMembers = z.object({ members: z.array(z.object({ nodeid: num })).min(1) });
+/** One bad answer is no news, since a node reconnects by itself. */
+const REPORT_AFTER = 30;
+const API_ANSWER_LASTS = 5 * MINUTE;
+
+const QuorateCount = z.object({
+  quorate: z.literal(true),
+  expected: num,
+  members: z.array(z.object({ nodeid: num, votes: num, votesWhenUp: maybe(num), qdevice: maybe(text) })),
+});
 const EmptyAnswer = z.strictObject({});
-const KEY = 'quorum/qdevice';
 
-export const qdeviceDetector = defineCondition<QdeviceMemory, object>({
+export const qdeviceDetector = defineCondition<QdeviceMemory, Told>({
   name: 'qdevice',
   kinds: { bad: 'qdevice-lost', ok: 'qdevice-back' },
-  postsAgainOn: [],
-  initialMemory: {},
-  readsEndpoint: (endpoint) => [QUORUM_FACTS_ENDPOINT, '/cluster/config/qdevice'].includes(pathWithoutQuery(endpoint)),
-  readAnswer(memory, { endpoint, status, data, at }) {
+  postsAgainOn: ['nodes'],
+  initialMemory: { names: {}, nodes: {} },
+  readsEndpoint: (endpoint) => [QUORUM_FACTS_ENDPOINT, QDEVICE_ENDPOINT, '/cluster/status'].includes(endpoint),
+  readAnswer(memory, { endpoint, status, data, via }, context) {
     if (status !== 200) return undefined;
-    if (endpoint !== QUORUM_FACTS_ENDPOINT) return assessStatus(memory, data, at);
-    // Corosync lists a QDevice as node 0 for as long as it is configured.
-    const members = readableEntries(CorosyncMembers, data).flatMap(([, answer]) => answer.members);
-    const isUnlisted = members.length > 0 && !members.some(({ nodeid }) => nodeid === 0);
-    memory.noQdeviceAt = memory.qdevice && isUnlisted ? at : undefined;
+    if (endpoint === QDEVICE_ENDPOINT) return seeStatus(memory, via, data, context);
+    if (endpoint === QUORUM_FACTS_ENDPOINT) return seeFlags(memory, data, context);
+    if (!Array.isArray(data)) return undefined;
+    memory.version = ClusterStatusRow.safeParse(data.find((row) => row?.type === 'cluster')).data?.version;
+    memory.names = Object.fromEntries(clusterMemberRows(data).map(({ nodeid, name }) => [nodeid ?? name, name]));
     return undefined;
   },
 });
 
-function assessStatus(memory: QdeviceMemory, data: unknown, at: number): Assessment<object> | undefined {
-  const { qdevice: previous, noQdeviceAt = 0 } = memory;
+const answersItself = ({ nodes }: QdeviceMemory, node: string, at: number): boolean =>
+  Math.abs(at - (nodes[node]?.askedAt ?? 0)) < API_ANSWER_LASTS;
+
+/** Only corosync shows the connection of a node whose API is not asked, and whether a stopped QDevice is configured. */
+export const needsCorosyncFlags = (memory: QdeviceMemory, online: readonly string[], at: number): boolean =>
+  memory.qdevice !== undefined &&
+  online.some((node) => !answersItself(memory, node, at) || memory.nodes[node]?.connection === 'stopped');
+
+function seeStatus(memory: QdeviceMemory, node: string, data: unknown, context: Context) {
   const status = QdeviceStatus.safeParse(data).data;
-  const state = status?.State;
-  if (!state && !(previous && EmptyAnswer.safeParse(data).success)) return undefined;
-  const host = (status?.['QNetd host'] ?? previous?.host) || undefined;
-  const facts = { state: state ?? 'gone', host };
-  const since = previous?.bad ? previous.since : at;
-  const bad = (previous?.bad ?? 0) + 1;
-
-  if (state?.trim().toLowerCase() === 'connected') {
-    memory.qdevice = { bad: 0, since: at, host };
-    const subject = host ? `QDevice ${host}` : 'QDevice';
-    const title = `${subject} is connected again, after ${formatDuration(at - since)}: its vote counts`;
-    return { troubles: [], endOf: () => ({ ...PROVEN_WELL, ...worded(title), facts }) };
-  }
-
-  const isRemoved = noQdeviceAt > (previous?.since ?? at);
-  if (!state && (isRemoved || (bad > BAD_ANSWERS_TO_REPORT && at - since >= COUNTS_AS_REMOVED_AFTER))) {
-    delete memory.qdevice;
-    const title = isRemoved ? 'QDevice, which was removed' : 'QDevice, which counts as removed after a day';
-    return { troubles: [], endOf: () => ({ ...NO_LONGER_SEEN, ...worded(title), facts }) };
-  }
-
-  memory.qdevice = { bad, since, host };
-  if (bad < BAD_ANSWERS_TO_REPORT) return undefined;
-  const words = describeLoss(state, host ? `: ${host}` : '');
-  return { troubles: [{ key: KEY, told: {}, severity: 'warning', since, ...words, facts }], endOf: () => undefined };
+  if (status?.State) memory.qdevice = { host: status['QNetd host'], version: memory.version };
+  else if (!memory.qdevice || !EmptyAnswer.safeParse(data).success) return undefined;
+  memory.qdevice.version ??= memory.version;
+  const assessment = assess(memory, { [node]: connectionInStatus(status ?? {}) }, context, context.at);
+  // The API shows only the version of the configuration, which `pvecm qdevice remove` changes.
+  const isGone = Object.values(onlineConnections(memory, context)).every((connection) => connection === 'stopped');
+  return isGone && memory.qdevice.version !== memory.version ? forget(memory) : assessment;
 }
 
-function describeLoss(state: string | undefined, suffix: string): Wording {
-  if (state) {
-    const advice = { id: 'check-qdevice-host', says: 'check the QDevice host and the network to it.', needs: [] };
-    return worded(
-      `QDevice NOT CONNECTED${suffix}`,
-      [`The QDevice’s state is ${state}, so its vote does not count.`],
-      advice,
-    );
+function seeFlags(memory: QdeviceMemory, data: unknown, context: Context) {
+  const [, count] = readableEntries(QuorateCount, data)[0] ?? [];
+  const votes = count && configuredQdeviceVotes(count, Object.keys(memory.names).length);
+  if (!count || votes === undefined) return undefined;
+  if (votes === 0) return forget(memory);
+  memory.qdevice = { host: memory.qdevice?.host, version: memory.version };
+  const seen = count.members.flatMap(({ nodeid, qdevice }) => {
+    const node = memory.names[nodeid];
+    return node && !answersItself(memory, node, context.at) ? [[node, connectionInFlags(qdevice)] as const] : [];
+  });
+  return seen.length > 0 ? assess(memory, Object.fromEntries(seen), context) : undefined;
+}
+
+function forget(memory: QdeviceMemory): Assessment<Told> {
+  delete memory.qdevice;
+  memory.nodes = {};
+  return { troubles: [], endOf: () => ({ ...NO_LONGER_SEEN, ...worded('QDevice, which was removed') }) };
+}
+
+function onlineConnections({ nodes }: QdeviceMemory, { world }: Context): QdeviceConnections {
+  const online = Object.entries(nodes).filter(
+    ([node]) => world.nodes[node]?.online !== false && !hasLeftCluster(node, world),
+  );
+  return Object.fromEntries(online.map(([node, { connection }]) => [node, connection]));
+}
+
+function assess(
+  memory: QdeviceMemory,
+  seen: QdeviceConnections,
+  context: Context,
+  askedAt?: number,
+): Assessment<Told> | undefined {
+  const { at, world } = context;
+  let since = at;
+  for (const [node, connection] of Object.entries(seen)) {
+    const before = memory.nodes[node];
+    const isStillLacking = before && before.connection !== 'connected' && connection !== 'connected';
+    memory.nodes[node] = { connection, since: isStillLacking ? Math.min(before.since, at) : at, askedAt };
+    since = Math.min(since, memory.nodes[node].since);
   }
-  const means = 'The QDevice was removed, or its service on the node stopped: its vote does not count.';
-  const says = cardText`if nobody removed it, run on the nodes: ${asCode('systemctl status corosync-qdevice')}`;
-  return worded(`QDevice GONE${suffix}`, [means], { id: 'check-qdevice-service', says, needs: [] });
+  const connections = onlineConnections(memory, context);
+  for (const node of Object.keys(memory.nodes)) if (!connections[node]) delete memory.nodes[node];
+  const nodes = nodesLackingVote(connections);
+  const host = memory.qdevice?.host;
+  if (nodes.length === 0) {
+    const endOf: Assessment<Told>['endOf'] = (told, open) => {
+      // A node has not got its vote back by going down. Earlier releases stored no nodes.
+      if (told.nodes?.every((node) => !connections[node] && !hasLeftCluster(node, world))) return undefined;
+      const title = `QDevice ${host ? `${host} ` : ''}is connected again, after ${formatDuration(at - open.since)}: its vote counts`;
+      return { ...PROVEN_WELL, ...worded(title), facts: { state: 'Connected', host } };
+    };
+    return { troubles: [], endOf };
+  }
+  // The nodes answer one after the other, so a good answer does not yet shorten the list.
+  if (at - since < REPORT_AFTER) return undefined;
+  const title = `QDevice NOT CONNECTED on ${nodes.join(', ')}${host ? `: ${host}` : ''}`;
+  const lines = [...describeLackingVotes(connections), 'Quorum may be lost there if another node fails or reboots'];
+  const words = worded(
+    title,
+    lines.map((line) => `${line}.`),
+    adviceForLackingVotes(connections),
+  );
+  const facts = { state: Object.values(connections).includes('stopped') ? 'gone' : 'Connect failed', host };
+  const trouble = { key: 'quorum/qdevice', told: { nodes }, severity: 'warning', since, parts: nodes, facts } as const;
+  return { troubles: [{ ...trouble, ...words }], endOf: () => undefined };
 }

@@ -1,9 +1,11 @@
 import type { MonitoringRules } from '../../config/schema.ts';
 import type { Observation } from '../../core/alerts/news.ts';
-import { toMs, toSeconds } from '../../core/basics/time-units.ts';
+import { DAY, toMs, toSeconds } from '../../core/basics/time-units.ts';
+import { hasElapsed } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { createPacer } from '../../core/waiting/give-way.ts';
 import { corosyncPollInterval, hasCorosyncCuts } from '../conditions/corosync-links.ts';
+import { needsCorosyncFlags, QDEVICE_ENDPOINT, qdeviceDetector } from '../conditions/qdevice.ts';
 import { followUpEndpoints, memoryOf } from '../detectors/detector-list.ts';
 import { HA_MANAGER_PATH, HA_STATUS_ENDPOINT, readClusterStatus } from '../detectors/ha/answers.ts';
 import { haDetector } from '../detectors/ha/index.ts';
@@ -67,6 +69,7 @@ export class ClusterPoller {
   #haAtManagerPoll: KnownCluster['ha'];
   /** What the backup servers had lost when the backups were last listed. */
   #lostAtListing = '[]';
+  #allAskedAboutQdeviceAt = 0;
   #ended = false;
   #known: KnownCluster = UNKNOWN_CLUSTER;
   /** The questions are worked out again only when what is known of the cluster changes. */
@@ -213,7 +216,7 @@ export class ClusterPoller {
     if (lost !== this.#lostAtListing) this.#schedule.makeDue((endpoint) => endpoint.includes('/content?'));
     this.#lostAtListing = lost;
     const due = this.#takeDueQuestions();
-    await this.#askAll(due.filter(({ node }) => node === undefined));
+    await this.#askAll(due.filter(({ node, endpoint }) => node === undefined && endpoint !== QDEVICE_ENDPOINT));
     widenHeapIfManyGuests(this.#memory.loaded.world.guests);
     const hasHaChanged = this.#haAtManagerPoll !== this.#known.ha;
     this.#haAtManagerPoll = this.#known.ha;
@@ -226,6 +229,23 @@ export class ClusterPoller {
     const nodeQuestions = [...due.filter(({ node }) => node !== undefined), ...this.#takeDueQuestions()];
     await this.#askAll(this.#resting.withoutResting(nodeQuestions, this.#nowInSeconds()));
     await this.#askFollowUps();
+    if (due.some(({ endpoint }) => endpoint === QDEVICE_ENDPOINT)) await this.#askAboutQdevice();
+  }
+
+  /** A node whose service has stopped denies that there is a QDevice, so even then all are asked once a day. */
+  async #askAboutQdevice(): Promise<void> {
+    const now = this.#parts.clock.now();
+    const { qdevice } = memoryOf(this.#memory.loaded.parts, qdeviceDetector);
+    const isDue = qdevice !== undefined || hasElapsed(toMs(DAY), this.#allAskedAboutQdeviceAt, now);
+    if (!isDue || onlineNodes(this.#known.nodes).length < 2) return this.#askAll([{ endpoint: QDEVICE_ENDPOINT }]);
+    this.#allAskedAboutQdeviceAt = now;
+    const askEachNode = async () => {
+      const answers = await this.#connection.observeAllNodes(QDEVICE_ENDPOINT);
+      const heard = answers.filter(({ status, via }) => status === 200 && this.#known.nodes[via]);
+      for (const answer of heard.length > 0 ? heard : answers.slice(0, 1))
+        if (!this.#ended) await this.#processAnswer(answer);
+    };
+    await this.#late.inOrder([[QDEVICE_ENDPOINT, askEachNode]]);
   }
 
   async #askFollowUps(): Promise<void> {
@@ -347,11 +367,13 @@ export class ClusterPoller {
     const hasCuts = hasCorosyncCuts(parts);
     // A node by itself has no links.
     if (!hasCuts && Object.keys(this.#known.nodes).length < 2) return;
+    const online = onlineNodes(this.#known.nodes);
+    const needsFlags = needsCorosyncFlags(memoryOf(parts, qdeviceDetector), online, this.#nowInSeconds());
     const known = {
-      online: onlineNodes(this.#known.nodes),
+      online,
       every: corosyncPollInterval(parts, this.#rules().links),
       // Only the poll of the links can end a cut that it has seen.
-      wholeAt: (node: string) => (hasCuts ? undefined : corosyncLinksWholeAt(parts, node)),
+      wholeAt: (node: string) => (hasCuts || needsFlags ? undefined : corosyncLinksWholeAt(parts, node)),
     };
     this.#linkPoller.begin(known, async (observation) => {
       if (this.#ended) return;

@@ -48,12 +48,12 @@ export function carryOverConditions(stored: ByKey<object>, listed: DetectorWorld
       open[`link/${link}`] = { since: startedAt, told: { ...told, link: Number(link) } };
   }
   if (quorum) {
-    const { votes, qdevice, noQdeviceAt, ...own } = quorum;
+    const { votes, qdevice, noQdeviceAt: _, ...own } = quorum;
     parts['quorum'] = own;
     const openVotes = votes && carryOver('votes', { ...votes, told: undefined });
     if (openVotes && votes.told)
       openVotes['quorum/votes'] = { since: votes.told.since, told: unexpectedVotes(votes)[0]?.told };
-    const openQdevice = qdevice && carryOver('qdevice', { qdevice, noQdeviceAt });
+    const openQdevice = qdevice && carryOver('qdevice', { qdevice });
     if (openQdevice && qdevice.state === 'lost') openQdevice['quorum/qdevice'] = { since: qdevice.since, told: {} };
   }
   if (guests && !('open' in guests)) {

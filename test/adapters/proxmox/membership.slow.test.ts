@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { asked, openCluster } from './simulated-cluster.ts';
 
 describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
-  test('tells votes and members for three calls to one node, and asks the others whether there is a QDevice', async () => {
+  test('tells votes and members for three calls to one node', async () => {
     const world = await openCluster(pve);
     const told = await world.connect().reader().membership();
     expect(told).toMatchObject({
@@ -20,33 +20,19 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
       ['ovh3', true, 1],
       ['ovh4', true, 1],
     ]);
-    expect(told).not.toHaveProperty('qdeviceUnconfirmed');
-    expect(asked(world).filter((call) => call !== 'GET /cluster/config/qdevice')).toHaveLength(2);
+    expect(asked(world)).toHaveLength(3);
+    expect(await world.connect().reader().membership('each-node')).not.toHaveProperty('qdeviceUnconfirmed');
   });
 
-  test('has a QDevice although the node that was asked knows of none, since its service there has stopped', async () => {
+  test.each(['ovh1', 'ovh4'])('does not count the QDevice if its service has stopped on %s', async (node) => {
     const world = await openCluster(pve);
-    world.sim.world.qdevice = { host: '10.0.9.9:5403', connected: true };
-    world.sim.failNext({ path: '/cluster/config/qdevice' }, { status: 200, reason: 'OK', body: { data: {} } });
-    const told = await world.connect().reader().membership();
-    expect(told.qdevice).toEqual({ state: 'Connected', votes: 1, connected: true, stoppedOn: 'ovh1' });
-    expect(told).toMatchObject({ expected: 5, present: 5 });
-  });
-
-  test('asks the second node about a QDevice anew at each look, and does without it once it is dead', async () => {
-    const world = await openCluster(pve);
-    const connection = world.connect({ nodes: ['ovh1', 'ovh2'] });
-    const look = () => connection.reader().membership();
-    expect(await look()).not.toHaveProperty('qdevice');
-    world.sim.world.qdevice = { host: '10.0.9.9:5403', connected: true };
-    world.sim.failNext(
-      { path: '/cluster/config/qdevice', node: 'ovh1' },
-      { status: 200, reason: 'OK', body: { data: {} } },
-    );
-    expect((await look()).qdevice).toMatchObject({ connected: true, stoppedOn: 'ovh1' });
-    world.sim.world.qdevice = undefined;
-    await world.sim.unplug('ovh2');
-    expect(await look()).toMatchObject({ qdeviceUnconfirmed: true });
+    world.sim.world.qdevice = { host: '10.0.9.9:5403', connected: true, clients: { [node]: 'stopped' } };
+    const told = await world.connect().reader().membership('each-node');
+    expect(told).toMatchObject({
+      expected: 5,
+      present: 4,
+      qdevice: { connections: { ovh2: 'connected', [node]: 'stopped' } },
+    });
   });
 
   test('of which only one node can be asked may have a QDevice that this node does not know', async () => {
@@ -54,7 +40,7 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
     const told = await world
       .connect({ nodes: ['ovh1'] })
       .reader()
-      .membership();
+      .membership('each-node');
     expect(told).toMatchObject({ asked: 'ovh1', qdeviceUnconfirmed: true });
   });
 
@@ -130,12 +116,12 @@ describe.each(['8.4', '9.2'] as const)('a cluster of %s', (pve) => {
     expect(await world.connect().reader().membership()).toMatchObject({ expected: 3, present: 3, needed: 2 });
     await world.sim.unplug('ovh2');
     const told = await world.connect().reader().membership();
-    expect(told).toMatchObject({ quorate: true, expected: 3, present: 2, qdevice: { votes: 1, connected: true } });
+    expect(told).toMatchObject({ quorate: true, expected: 3, present: 2, qdevice: { votes: 1 } });
     world.sim.setQdevice(false);
     expect(await world.connect().reader().membership()).toMatchObject({
       quorate: false,
       present: 1,
-      qdevice: { connected: false },
+      qdevice: { connections: { ovh1: 'disconnected' } },
     });
   });
 

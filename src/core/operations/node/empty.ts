@@ -113,7 +113,7 @@ async function checkMayGoOff(
     reader.guests(),
     reader.haServices(),
     reader.nodes(),
-    reader.membership(),
+    reader.membership('each-node'),
     reader.ceph(),
   ]);
   const moving = guests.filter((guest) => isGuestMigrating(guest, services));

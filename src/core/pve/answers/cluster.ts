@@ -11,6 +11,8 @@ export const ClusterStatusRow = z.object({
   local: orElse(flag, false),
   ip: maybe(text),
   nodeid: maybe(num),
+  /** The cluster's row has the version of corosync.conf. */
+  version: maybe(num),
 });
 export type ClusterStatusRow = z.output<typeof ClusterStatusRow>;
 
@@ -20,6 +22,6 @@ export const CorosyncNodeRow = z
   .transform((row) => ({ name: row.name ?? row.node, votes: row.quorum_votes, address: row.ring0_addr }));
 export type CorosyncNodeRow = z.output<typeof CorosyncNodeRow>;
 
-/** `/cluster/config/qdevice` uses corosync's own keys, some with blanks. It is empty when there is no QDevice. */
+/** `/cluster/config/qdevice` uses corosync's own keys, some with blanks. It is empty where the service does not run. */
 export const QdeviceStatus = z.object({ State: maybe(text), Algorithm: maybe(text), 'QNetd host': maybe(text) });
 export type QdeviceStatus = z.output<typeof QdeviceStatus>;

@@ -1,6 +1,7 @@
 import { worded } from '../../../../src/core/alerts/advice.ts';
 import type { AlertReader, Incident } from '../../../../src/core/alerts/incident.ts';
 import type { Membership } from '../../../../src/core/cluster/membership.ts';
+import { countVotes } from '../../../../src/core/cluster/membership.ts';
 import { noAlerts } from '../../../support/commands/call-command.ts';
 
 /** Each number is the votes of one node, from ovh1 on. A node that is down has a minus. */
@@ -8,12 +9,11 @@ export function membershipOf(votes: readonly number[], more: Partial<Membership>
   const members = votes.map((own, index) => ({
     name: `ovh${index + 1}`,
     address: `10.0.0.${index + 1}`,
+    id: index + 1,
     online: own >= 0,
     votes: Math.abs(own),
   }));
-  const expected = votes.reduce((sum, own) => sum + Math.abs(own), more.qdevice?.votes ?? 0);
-  const present = votes.reduce((sum, own) => sum + Math.max(0, own), more.qdevice?.connected ? more.qdevice.votes : 0);
-  const needed = Math.floor(expected / 2) + 1;
+  const { expected, present, needed } = countVotes({ members, qdevice: more.qdevice, quorate: true });
   return {
     asked: 'ovh1',
     at: 0,
@@ -27,9 +27,11 @@ export function membershipOf(votes: readonly number[], more: Partial<Membership>
     ...more,
   };
 }
-export const device = (connected: boolean, votes = 1, stoppedOn?: string) => ({
-  qdevice: { state: '', connected, votes, stoppedOn },
-});
+export function device(isConnected: boolean, votes = 1, stoppedOn?: string): Pick<Membership, 'qdevice'> {
+  const usual = isConnected ? 'connected' : 'disconnected';
+  const each = ['ovh1', 'ovh2', 'ovh3', 'ovh4'].map((node) => [node, node === stoppedOn ? 'stopped' : usual]);
+  return { qdevice: { votes, connections: Object.fromEntries(each) } };
+}
 /** The sites are called A, B and C, and each digit is one of their nodes. */
 export const sitesOf = (layout: string) =>
   layout

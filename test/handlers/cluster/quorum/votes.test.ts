@@ -24,6 +24,7 @@ test.for<[name: string, fatal: boolean, says: RegExp, layout: string, votes: num
   ['two nodes that each need one vote', true, /run twice/, '1 2', [1, 1], { needed: 1 }],
   ['halves with a QDevice', true, /only the side that the QDevice can reach keeps quorum: A or B\./, '12 34', FOUR, device(true)],
   ['sides of which the QDevice can save one', true, /QDevice .*: A\./, '12 34', [1, 1, 1, -1], device(true)],
+  ['halves of which one lacks the vote of the QDevice', true, /QDevice .*: B\./, '12 34', FOUR, device(true, 1, 'ovh2')],
   ['halves whose QDevice is away', true, /both sides lose quorum/, '12 34', FOUR, device(false)],
   ['a site and the other nodes', false, /without a site keeps/, '1 9', FOUR],
 ])('a failed link between %s is fatal: %s', ([, fatal, says, layout, votes, more]) => {

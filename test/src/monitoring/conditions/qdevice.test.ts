@@ -1,61 +1,90 @@
-import { describe, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { DAY, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { QUORUM_FACTS_ENDPOINT } from '../../../../src/monitoring/conditions/corosync-links.ts';
-import { type Case, PolledCluster } from '../alert-state.ts';
+import { QDEVICE_ENDPOINT } from '../../../../src/monitoring/conditions/qdevice.ts';
 import { DetectorDriver, gistOf } from '../detector-driver.ts';
 import { NOW } from '../sample-resources.ts';
 
-describe('the QDevice', () => {
-  const device = (state: string) => ({ State: state, 'QNetd host': '10.0.0.9:5403', Algorithm: 'Fifty-Fifty split' });
-  const looks = (...answers: readonly object[]) => {
-    const watch = new DetectorDriver();
-    const told = answers.map((data, n) => gistOf(watch.sees('/cluster/config/qdevice', data, NOW + n * MINUTE)).join());
-    return { told, watch };
-  };
+const UP = { State: 'Connected', 'QNetd host': '10.0.0.9:5403' };
+const CUT = { ...UP, State: 'Connect failed' };
+const STOPPED = {};
+const OPENS = 'qdevice-lost warning opens';
+const ENDS = 'qdevice-back info ends';
 
-  test('is lost when two looks in a row say so, and back at once', () => {
-    const [up, down] = [device('Connected'), device('Disconnected')];
-    const { told, watch } = looks(up, down, up, down, down, down, up);
-    expect(told).toEqual(['', '', '', '', 'qdevice-lost warning opens', '', 'qdevice-back info ends']);
-    expect(watch.news[0]!.text).toContain(
-      'QDevice NOT CONNECTED: 10.0.0.9:5403\nThe QDevice’s state is Disconnected, so its vote does not count.',
-    );
-  });
+class Pair {
+  readonly watch = new DetectorDriver();
+  at = NOW;
+  version = 3;
+  isSecondOnline = true;
 
-  test('that was never there is not missed, and one that is gone may only have stopped', () => {
-    expect(looks({}, {}, {}).told).toEqual(['', '', '']);
-    const { told, watch } = looks(device('Connected'), {}, {}, {}, device('Connected'));
-    expect(told).toEqual(['', '', 'qdevice-lost warning opens', '', 'qdevice-back info ends']);
-    expect(watch.news[0]!.text).toContain('The QDevice was removed, or its service on the node stopped');
-  });
+  /** The answers are those of ovh1 and ovh2, a minute after the last poll. */
+  polls(...answers: object[]): string {
+    this.at += MINUTE;
+    const nodes = [1, 2].map((nodeid) => ({
+      type: 'node',
+      name: `ovh${nodeid}`,
+      nodeid,
+      online: Number(nodeid === 1 || this.isSecondOnline),
+    }));
+    this.watch.sees('/cluster/status', [{ type: 'cluster', quorate: 1, version: this.version }, ...nodes], this.at);
+    return gistOf(
+      answers.flatMap((data, n) => this.watch.sees(QDEVICE_ENDPOINT, data, this.at, { via: `ovh${n + 1}` })),
+    ).join();
+  }
 
-  test.each([
-    [[1, 2], [{ unseen: true, text: 'QDevice, which was removed' }]],
-    [[1, 2, 0], []],
-  ])('that is gone was removed only if corosync no longer lists it either: %j', (ids, news) => {
-    const { watch } = looks(device('Connected'), {}, {});
-    const members = ids.map((nodeid) => ({ nodeid }));
-    watch.sees(QUORUM_FACTS_ENDPOINT, { ovh1: { members } }, NOW + 3 * MINUTE, { via: 'ssh' });
-    expect(watch.sees('/cluster/config/qdevice', {}, NOW + 4 * MINUTE)).toMatchObject(news);
-  });
+  /** Corosync lists no QDevice, as when no member runs its service. */
+  corosyncExpects(expected: number): string {
+    const ovh1 = { quorate: true, expected, members: [1, 2].map((nodeid) => ({ nodeid, votes: 1 })) };
+    return gistOf(this.watch.sees(QUORUM_FACTS_ENDPOINT, { ovh1 }, this.at, { via: 'ssh' })).join();
+  }
+}
+
+function pairWithAlert(...answers: object[]): Pair {
+  const pair = new Pair();
+  expect([pair.polls(UP, UP), pair.polls(...answers), pair.polls(...answers)]).toEqual(['', '', OPENS]);
+  return pair;
+}
+
+test('the loss of the server is one message for both nodes, and so is its return', () => {
+  const pair = pairWithAlert(CUT, CUT);
+  expect(pair.watch.news.at(-1)?.text).toContain('missing on ovh1, ovh2, where its server cannot be reached');
+  expect([pair.polls(CUT, CUT), pair.polls(UP, UP)]).toEqual(['', ENDS]);
 });
 
-describe('the QDevice is not connected', () => {
-  const status = (cluster: PolledCluster, State?: string) =>
-    cluster.waits(60).sees('/cluster/config/qdevice', State ? { State, 'QNetd host': 'q:5403' } : {});
-  const corosyncHas = (cluster: PolledCluster, ...ids: number[]) =>
-    cluster.waits(1).sees(QUORUM_FACTS_ENDPOINT, { ovh1: { members: ids.map((nodeid) => ({ nodeid })) } });
-
-  test.each<Case>([
-    ['it connects', (c) => status(c, 'Connected'), 'resolved'],
-    ['it is still not connected after a day', (c) => status(c.waits(DAY), 'Connect failed'), 'stays open'],
-    ['the node knows of none', (c) => status(c), 'stays open'],
-    ['the node knows of none, but corosync does', (c) => status(corosyncHas(c, 0, 1, 2)), 'stays open'],
-    ['neither the node nor corosync knows of one', (c) => status(corosyncHas(c, 1, 2)), 'no longer seen'],
-    ['the node knows of none after a day', (c) => status(c.waits(DAY)), 'no longer seen'],
-  ])('%s', (_, happens, alertState) => {
-    const cluster = status(status(status(new PolledCluster(), 'Connected'), 'Connect failed'), 'Connect failed');
-    happens(cluster);
-    expect(cluster.alertState('quorum/qdevice')).toBe(alertState);
-  });
+test('a node that reconnects by the next poll is no news', () => {
+  const pair = new Pair();
+  expect([pair.polls(UP, CUT), pair.polls(CUT, UP), pair.polls(UP, CUT)]).toEqual(['', '', '']);
 });
+
+test('a QDevice that was never there is not missed, unless corosync expects its vote', () => {
+  const pair = new Pair();
+  expect([pair.polls(STOPPED), pair.corosyncExpects(2), pair.polls(STOPPED)]).toEqual(['', '', '']);
+  expect([pair.corosyncExpects(3), pair.polls(STOPPED)]).toEqual(['', OPENS]);
+});
+
+test('a second node that loses the vote is posted too', () => {
+  const pair = pairWithAlert(UP, STOPPED);
+  expect(pair.polls(CUT, STOPPED)).toBe('qdevice-lost warning goes-on');
+});
+
+test('only the node that lacked the vote can end its alert, and not by going down', () => {
+  const pair = pairWithAlert(UP, STOPPED);
+  pair.version += 1;
+  expect(pair.polls(UP)).toBe('');
+  pair.isSecondOnline = false;
+  expect([pair.polls(UP), pair.polls(UP)]).toEqual(['', '']);
+  pair.isSecondOnline = true;
+  expect([pair.polls(UP, STOPPED), pair.polls(UP, UP)]).toEqual(['', ENDS]);
+});
+
+test.each(['the API', 'corosync'])(
+  'it counts as removed when %s shows another configuration, never by time',
+  (source) => {
+    const pair = pairWithAlert(STOPPED, STOPPED);
+    pair.at += 30 * DAY;
+    expect([pair.polls(STOPPED, STOPPED), pair.corosyncExpects(3)]).toEqual(['', '']);
+    pair.version += 1;
+    expect(source === 'corosync' ? pair.corosyncExpects(2) : pair.polls(STOPPED, STOPPED)).toBe(ENDS);
+    expect(pair.watch.news.at(-1)).toMatchObject({ unseen: true, text: 'QDevice, which was removed' });
+  },
+);

@@ -1,0 +1,90 @@
+import type { ClusterReader, Guest } from '../../src/core/cluster/cluster.ts';
+import { type Membership, withQdevice } from '../../src/core/cluster/membership.ts';
+import { reachableAddresses } from '../../src/core/cluster/networks.ts';
+import { connectionInStatus, type Qdevice } from '../../src/core/cluster/qdevice.ts';
+import { unlessFailed } from '../../src/core/failure.ts';
+import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
+import { QdeviceStatus } from '../../src/core/pve/answers/cluster.ts';
+import { apiReads } from '../../src/core/pve/api-reads.ts';
+import { asOptional } from '../../src/core/waiting/bystanders.ts';
+import { mapWithLimit } from '../../src/core/waiting/slices.ts';
+import { within } from '../../src/core/waiting/within.ts';
+import type { ReadOnlyClient } from './client.ts';
+import { fetchAnswer } from './fetch-answer.ts';
+import { fetchClusterStatus } from './quorum.ts';
+import { isAddressOf } from './still-answers.ts';
+
+/** A node that takes longer counts as not asked. */
+const PATIENCE_MS = 2_500;
+
+/** Proxmox does not pass this question on, so only a node's own address shows its connection. */
+export const fetchQdeviceStatus = (client: ReadOnlyClient, url: string): Promise<QdeviceStatus | undefined> =>
+  unlessFailed(() => fetchAnswer(client, apiReads.qdevice(), QdeviceStatus, url));
+
+/**
+ * Proxmox does not say how many votes the device has. `pvecm qdevice setup` gives one with the fifty-fifty algorithm
+ * (even clusters), and one less than there are nodes with last-man-standing (odd clusters).
+ */
+export function qdeviceFrom(statuses: readonly [string, QdeviceStatus][], nodeCount: number): Qdevice | undefined {
+  const [, known] = statuses.find(([, { State }]) => State) ?? [];
+  if (!known) return undefined;
+  return {
+    votes: /lms|last man/i.test(known.Algorithm ?? '') ? Math.max(1, nodeCount - 1) : 1,
+    connections: Object.fromEntries(statuses.map(([node, status]) => [node, connectionInStatus(status)])),
+    host: known['QNetd host'],
+  };
+}
+
+/** Adds the connections of the other nodes that are online, as far as the bot has their addresses. */
+export async function withEachConnection(membership: Membership, client: ReadOnlyClient): Promise<Membership> {
+  const { asked, members, qdevice, qdeviceUnconfirmed } = membership;
+  const others = new Set(members.flatMap(({ name, online }) => (online && name !== asked ? name : [])));
+  // Most clusters have no QDevice, and shall not wait for a node that hangs.
+  if ([...others].every((node) => !qdevice && client.hangingNodes.has(node))) return membership;
+  const statuses: [string, QdeviceStatus][] = [];
+  const enough = Promise.withResolvers<void>();
+  const answers = client.urls.map(async (url) => {
+    const node = client.nodeNames.get(url) ?? (await unlessFailed(() => fetchNodeName(client, url)));
+    const status = node && others.has(node) && (await fetchQdeviceStatus(client, url));
+    if (!status) return;
+    statuses.push([node, status]);
+    others.delete(node);
+    if (others.size === 0 || (qdeviceUnconfirmed && statuses.every(([, { State }]) => !State))) enough.resolve();
+  });
+  await within(PATIENCE_MS, Promise.race([Promise.all(answers), enough.promise]));
+  if (statuses.length === 0) return membership;
+  const found = qdevice ?? qdeviceFrom(statuses, members.length);
+  if (qdeviceUnconfirmed) statuses.push([asked, {}]);
+  const connections = { ...found?.connections };
+  for (const [node, status] of statuses) connections[node] = connectionInStatus(status);
+  return withQdevice(membership, found && { ...found, connections });
+}
+
+const fetchNodeName = async (client: ReadOnlyClient, url: string) =>
+  (await fetchClusterStatus(client, url)).find(({ local }) => local)?.name;
+
+/** Looks for the QDevice's server among the nodes and running guests. Proxmox knows a VM's address only from cloud-init. */
+export async function withQdeviceHost(membership: Membership, reader: ClusterReader): Promise<Membership> {
+  const { members, qdevice } = membership;
+  if (!qdevice?.host) return membership;
+  const host = qdevice.host.replace(/:\d+$|[[\]]/g, '');
+  const address = canonicalIp(host);
+  const isServer = async (guest: Guest) => {
+    if (!address) return guest.name === host || isAddressOf(host, guest.name, undefined);
+    const { networks } = await reader.guestDetailFromConfig(guest);
+    const hasLease = guest.type === 'lxc' && networks.some(({ ip }) => ip === 'dhcp');
+    const inside = hasLease ? await reader.containerInterfaces(guest) : [];
+    return networks
+      .flatMap(({ ip, ip6, linkDown, name }) => (linkDown ? [] : [ip, ip6, ...reachableAddresses(inside, name)]))
+      .some((cidr) => canonicalIp(cidr) === address);
+  };
+  const online = members.filter((member) => member.online);
+  const node = online.find((member) => isAddressOf(host, member.name, member.address))?.name;
+  if (node) return { ...membership, qdevice: { ...qdevice, runsOn: { node } } };
+  const guests = (await reader.guests()).filter(
+    (guest) => guest.status !== 'stopped' && online.some(({ name }) => name === guest.node),
+  );
+  const found = await mapWithLimit(guests, (guest) => unlessFailed(() => asOptional(() => isServer(guest))));
+  const guest = guests[found.indexOf(true)];
+  return { ...membership, qdevice: { ...qdevice, runsOn: guest && { node: guest.node, vmid: guest.vmid } } };
+}

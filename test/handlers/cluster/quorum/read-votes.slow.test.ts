@@ -1,0 +1,70 @@
+import { expect, test } from 'vitest';
+import type { QdeviceSpec } from '../../../../adapters/simulator/cluster/types.ts';
+import { DEMO_SITES } from '../../../../src/cli/demo-sites.ts';
+import type { WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { letTimePass } from '../../../support/fakes/small-site.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
+
+/** Two nodes with a QDevice, and one guest under HA on pve2. Container 105 on pve1 has the address 192.168.1.53. */
+function openPair(options: WorldOptions, qdevice: QdeviceSpec = { host: '192.168.1.9:5403' }) {
+  const { world } = DEMO_SITES['two-nodes'].simulate('9.2');
+  const net0 = 'name=eth0,bridge=vmbr0,hwaddr=BC:24:11:00:00:53,ip=192.168.1.53/24,type=veth';
+  const guests = world!.guests!.map((one) => (one.vmid === 105 ? { ...one, config: { ...one.config, net0 } } : one));
+  const pair = { ...world!, guests, qdevice, ha: [{ sid: 'vm:101' }] };
+  const cluster = DEMO_SITES['two-nodes'].cluster;
+  return openTestWorld({ watch: true, automations: [], cluster, simulator: { world: pair, speed: 0 }, ...options });
+}
+
+test.each([
+  ['each address', 'pve2', 'stopped', 'pve1', {}],
+  ['one address and SSH', 'pve2', 'disconnected', 'pve1', { asks: ['pve1'], ssh: true }],
+  ['one address and SSH', 'pve1', 'stopped', 'pve2', { asks: ['pve1'], ssh: true }],
+] as const)(
+  'with %s, the bot finds the QDevice of %s %s, and keeps %s on',
+  async (_, node, connection, other, options) => {
+    const world = await openPair(options);
+    const { alice, simulator } = world;
+    const isOpenLater = async () => {
+      await letTimePass(world, 6, 6);
+      return (await world.store.incidents({ states: ['open'] })).some(({ kind }) => kind === 'qdevice-lost');
+    };
+    simulator.setQdeviceOn(node, connection);
+    await expect.poll(isOpenLater, { interval: 300 }).toBe(true);
+    const missing = `vote is missing on ${node},`;
+    await alice.says('quorum');
+    await alice.reads('can lose NO more nodes', missing);
+    await alice.says('ssh' in options ? `node drain ${other}` : `node shutdown ${other} down:yes`);
+    await alice.reads(`Without ${other} the cluster has no quorum`, missing);
+    if ('ssh' in options) {
+      await alice.says('node update all reboot:yes');
+      await alice.reads('updated', `Without ${other}`, missing);
+      await alice.says(`node drain ${node}`);
+      await alice.seesRequest(`empty node ${node}`);
+    }
+    simulator.setQdeviceOn(node, 'connected');
+    await expect.poll(isOpenLater, { interval: 300 }).toBe(false);
+  },
+);
+
+test('a node that cannot be asked is named, and nothing is refused for that', async () => {
+  const { alice } = await openPair({ asks: ['pve1'] });
+  await alice.says('quorum');
+  expect(await alice.reads('Quorum OK', 'counts on pve2 is unknown')).not.toContain('✅');
+  await alice.says('node shutdown pve1 down:yes');
+  await alice.reads('[Approve]', 'counts on pve2 is unknown');
+});
+
+test('a QDevice in a guest fails with its node, unless the plan moves it first', async () => {
+  const { alice, simulator } = await openPair({ ssh: true }, { host: '192.168.1.53:5403', vmid: 105 });
+  await alice.says('quorum');
+  await alice.reads('can lose NO more nodes', 'runs in a guest on pve1');
+  await alice.says('node shutdown pve1 down:yes');
+  await alice.reads('Without pve1 the cluster has no quorum', 'runs in a guest on pve1');
+  await alice.says('node drain pve1');
+  await alice.seesRequest('empty node pve1');
+  simulator.world.guest(105)!.node = 'pve2';
+  await alice.says('ha list');
+  await alice.reads('NOT protected', 'quorum is lost');
+  await simulator.unplug('pve2');
+  expect(simulator.world.quorate('pve1')).toBe(false);
+});
