@@ -86,7 +86,8 @@ export function createCommandReply({
 
   async function answerPublicly(card: Card, key: string, willBeUpdated: boolean): Promise<PostedMessage> {
     const shown = isBlind && willBeUpdated ? withEndOfUpdatesNote(card) : card;
-    if (isThinking && !deferral.private) return await fillThinking(shown, key);
+    // Filling the "thinking…" message is an edit, which notifies nobody.
+    if (isThinking && !deferral.private && !card.mentions?.length) return await fillThinking(shown, key);
     const message = await postNewMessage(shown, key);
     if (isThinking) await removeThinking();
     isThinking = false;

@@ -9,6 +9,7 @@ import { titleForApprovers } from '../core/plans/plan-title.ts';
 import { awaitedBoots } from '../core/plans/power-results.ts';
 import {
   LOCK_HOLDING_STATES,
+  NOT_STARTED_STATES,
   noteWithWarnings,
   OPEN_REQUEST_STATES,
   type RequestRecord,
@@ -26,6 +27,7 @@ import { escalatedCardKey, mirroredCardKey, outcomeCardKey, requestCardKey } fro
 import { ANSWER_NOTICE_PREFIX, storedOffer, withButtons } from '../messages/notices.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { announcementPlaces, approvalPlaces, escalationPlaces, isDirectMessage, placeKey } from '../messages/places.ts';
+import { ALLOW_CHANGES } from '../runs/change-hold.ts';
 import { describeRivalRun, describeSetRival, isRecovery, requestsSharingLocks } from '../runs/queue.ts';
 import { type CountingParts, describeApprovers, lacksApprovers, lacksOtherAdmin } from './approvers.ts';
 import { requestCard } from './cards/cards.ts';
@@ -291,7 +293,7 @@ export class RequestMessages {
   }
 
   async #cardWithButtons(request: RequestRecord, scene: SharedScene, place: ChatPlace): Promise<Card> {
-    const written = this.#cardOrErrorCard(request, scene, place);
+    const written = this.#callingAdminsIfHeld(this.#cardOrErrorCard(request, scene, place), request, place);
     // Only what has ended names next steps that the set-up may not allow.
     const isOpen = OPEN_REQUEST_STATES.includes(request.state);
     const { offers = [], ...whole } = isOpen ? written : await this.#parts.setups.fit(request.cluster, written);
@@ -306,6 +308,17 @@ export class RequestMessages {
     }));
     await this.#parts.store.saveOffers(stored);
     return withButtons(card, stored, offers);
+  }
+
+  /** Only an admin can lift the hold after an older store, and guests may be down until one does. */
+  #callingAdminsIfHeld(
+    card: CardWithOffers,
+    { plan, requester, state }: RequestRecord,
+    place: ChatPlace,
+  ): CardWithOffers {
+    if (!NOT_STARTED_STATES.includes(state) || !this.#parts.whyHeld?.(plan)) return card;
+    const mentions = this.#parts.people.mentionsForRole('admin', place.platform, [requester]);
+    return { ...card, mentions, offers: [ALLOW_CHANGES, ...(card.offers ?? [])] };
   }
 
   #cardOrErrorCard(request: RequestRecord, scene: SharedScene, place: ChatPlace): CardWithOffers {

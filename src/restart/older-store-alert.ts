@@ -7,6 +7,7 @@ import { formatDateAndTime } from '../core/text/format.ts';
 import type { Incidents } from '../incidents/incidents.ts';
 import { noticePlaces, placeKey } from '../messages/places.ts';
 import type { OlderStore } from '../runs/change-hold.ts';
+import { ALLOW_CHANGES } from '../runs/change-hold.ts';
 
 const KEY = 'store/older';
 
@@ -49,6 +50,6 @@ function alertWords(forgotten: string, proof: string) {
     id: 'allow-changes',
     says: 'read the chat of that time, and repeat what still applies. Make sure that no second bot runs. Then an admin allows changes.',
     needs: [],
-    command: { label: 'Allow changes', command: 'readonly off', options: { cluster: 'all' } },
+    command: ALLOW_CHANGES,
   });
 }

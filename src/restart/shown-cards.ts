@@ -59,6 +59,7 @@ export async function channelsWithDecisions({ chats, config, store }: CardReadin
 export async function readPostedCards(
   request: RequestRecord,
   parts: CardReadingParts,
+  onCard?: (card: ShownCard) => void,
 ): Promise<CardEvidence | undefined> {
   const { chats, config, store } = parts;
   const keys = allRequestCardKeys(config, request);
@@ -66,7 +67,9 @@ export async function readPostedCards(
     keys.map(async (key) => {
       const message = await store.message(key);
       const shown = message && (await readShownCard(chats, message, request.id));
-      return typeof shown === 'object' ? compareCard(shown, request.id, store, message) : shown;
+      if (typeof shown !== 'object') return shown;
+      onCard?.(shown);
+      return compareCard(shown, request.id, store, message);
     }),
   );
   const order = isApprovedForSetTime(request) ? MOST_DOUBTFUL_FIRST : STRONGEST_FIRST;

@@ -23,6 +23,7 @@ import { knownChanges } from '../runs/queue.ts';
 import { readUnchecked, saveUnchecked, type Unchecked } from '../runs/unchecked.ts';
 import { closeAsUnknown } from './close-request.ts';
 import { closeForgottenCard, type ForgottenCardParts } from './forgotten-card.ts';
+import { type ForgottenRemovalsParts, repeatForgottenRemovals } from './forgotten-removals.ts';
 import { showOlderStoreAlert } from './older-store-alert.ts';
 import {
   judgeOpenRequest,
@@ -40,7 +41,11 @@ import {
 } from './shown-cards.ts';
 import { readOwnTasks, withoutJournaledTasks } from './unknown-tasks.ts';
 
-export interface StartCheckParts extends ForgottenCardParts, Pick<BasicParts, 'log' | 'onBroken'> {
+export interface StartCheckParts
+  extends ForgottenCardParts,
+    ForgottenRemovalsParts,
+    Pick<BasicParts, 'log' | 'onBroken'> {
+  readonly people: ForgottenRemovalsParts['people'];
   readonly clusters: ReadonlyMap<string, ClusterConnection>;
   readonly downtime: DowntimeTracker;
   readonly anchors: AuditAnchors;
@@ -238,15 +243,25 @@ export class StartCheck {
         }
         if (!request || this.#unchecked.isProvenOlder) await closeForgottenCard(card, id, this.#parts);
       }
+      await this.#repeatRemovals();
       this.#unchecked.channels = this.#unchecked.channels.filter((other) => other !== place);
     });
   }
 
   async #compareCards(id: string): Promise<void> {
     const request = await this.#parts.store.request(id);
-    const card = request && (await readPostedCards(request, this.#parts));
-    if (isAhead(card)) await this.#write(() => this.#proveByCard(id));
+    const shown: ShownCard[] = [];
+    const card = request && (await readPostedCards(request, this.#parts, (one) => shown.push(one)));
+    if (isAhead(card))
+      await this.#write(async () => {
+        await this.#proveByCard(id);
+        await this.#repeatRemovals(shown);
+      });
     this.#postedCards.set(id, card);
+  }
+
+  #repeatRemovals(edited: readonly ShownCard[] = []): Promise<void> {
+    return repeatForgottenRemovals([...edited, ...[...this.#laterCards.values()].flat()], this.#parts);
   }
 
   #proveByCard(id: string): Promise<void> {

@@ -19,6 +19,8 @@ const SETTING = 'older-store';
 const AUDIT_ID = 'store';
 const WHY_HELD = 'Bascule started from an older copy of its store, so changes wait until an admin allows them';
 
+export const ALLOW_CHANGES = { label: 'Allow changes', command: 'readonly off', options: { cluster: 'all' } };
+
 const readOlderStore = (store: Pick<Store, 'setting'>) => readJsonSetting<OlderStore>(store, SETTING);
 
 function whyHeld(older: OlderStore | undefined, plan: Plan): string | undefined {

@@ -2,6 +2,7 @@ import type { CommandRegistry } from '../../commands/registry.ts';
 import type { Card } from '../../core/chat/card.ts';
 import type { ChangeCommand, ResultLapse } from '../../core/commands/command.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
+import { NOT_STARTED_STATES } from '../../core/plans/request.ts';
 import type { Store, StoredOffer } from '../../core/store/store.ts';
 import { outcomeCardKey, requestCardKey } from '../../messages/keys.ts';
 import { ANSWER_NOTICE_PREFIX } from '../../messages/notices.ts';
@@ -109,7 +110,8 @@ export async function cardStillOffers({ notice, ref }: StoredOffer, parts: Parts
   // What ends at a set time in the night is read hours later, and the rest of several guests waits for a repair.
   const { endedAt, plan } = request;
   const outcomeKey = plan.at && endedAt !== undefined ? outcomeCardKey(id, endedAt) : undefined;
-  const isUnfinished = request.state === 'waiting' || (plan.members !== undefined && request.state !== 'done');
+  const isUnfinished =
+    NOT_STARTED_STATES.includes(request.state) || (plan.members !== undefined && request.state !== 'done');
   if (!outcomeKey && !isUnfinished && endingCommandOf(request.command, parts) === undefined) return false;
   const card: Card | undefined = (await parts.store.message(outcomeKey ?? requestCardKey(id)))?.card;
   return card?.actions?.some((action) => action.ref === ref) ?? false;

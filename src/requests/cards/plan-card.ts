@@ -8,10 +8,11 @@ import type { Plan } from '../../core/plans/plan.ts';
 import type { AuditEntry, RequestRecord, StepRecord } from '../../core/plans/request.ts';
 import { runsSiteScript } from '../../core/plans/script-stop.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
+import { REMOVAL_RECORDS } from '../../core/store/kept-records.ts';
 import type { ButtonVerb } from '../../core/store/store.ts';
 import { mapCardTextWords } from '../../core/text/card-text.ts';
 import { formatDateAndTime } from '../../core/text/format.ts';
-import { decisionFooter } from '../../messages/decision-footer.ts';
+import { type AccessMark, decisionFooter } from '../../messages/decision-footer.ts';
 import { joinContents } from '../several-guests/joint-content.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { contentOfPlan, layOutPlan } from './plan-layout.ts';
@@ -117,10 +118,17 @@ const previewOf = (plan: Plan, command: ChangeCommand | undefined): PlanPreview 
   command?.preview(withEarlierFactsPlaced(plan)) ?? { title: plan.title, tone: 'plain', facts: plan.observations };
 
 /** Every card of a request ends with its id, its cluster, who asked and who approved. */
-export function requestFooter(request: RequestRecord, scene: Pick<RequestCardContext, 'nameOf'>): string {
+export function requestFooter(request: RequestRecord, scene: Pick<RequestCardContext, 'nameOf' | 'steps'>): string {
   const { cluster, id, requester } = request;
-  const parts = [decisionFooter(id, cluster, scene.nameOf(requester)), describeApproval(request, scene)];
+  const mark = scene.steps[0]?.state === 'done' ? accessMarkOf(request.plan) : undefined;
+  const parts = [decisionFooter(id, cluster, scene.nameOf(requester), mark), describeApproval(request, scene)];
   return parts.filter(Boolean).join(' · ');
+}
+
+/** A lockout or readmission is the first step of its plan. */
+function accessMarkOf({ steps: [first], target }: Plan): AccessMark | undefined {
+  if (first?.probe.kind !== 'book' || first.probe.call.shelf !== REMOVAL_RECORDS) return undefined;
+  return first.probe.call.value === null ? `undid ${target.identity}` : `removed ${target.id}`;
 }
 
 function describeApproval(request: RequestRecord, { nameOf }: Pick<RequestCardContext, 'nameOf'>): string {

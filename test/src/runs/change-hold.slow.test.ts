@@ -19,7 +19,7 @@ test('after a forgotten read-only mode, a snapshot runs and other changes wait f
   await oscar.runsIt();
   await world.becomes('done');
   await oscar.says('ct stop 120');
-  await oscar.reads('On hold', 'until an admin allows them');
+  await oscar.reads('On hold', 'until an admin allows them', '@U000ALICE', '[Allow changes]');
   await alice.clicks('Approve');
   await oscar.reads('Approved, not started yet', '/pve readonly off');
   await oscar.clicks('Allow changes');
