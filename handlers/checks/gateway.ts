@@ -1,12 +1,17 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Fact } from '../../src/core/chat/card.ts';
 import type { Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
+import {
+  addressesOfCard,
+  areOnSameNetwork,
+  connectedCards,
+  gatewaysOfCard,
+} from '../../src/core/network/network-cards.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
 import { type GuestNamer, visibleGuestNamer } from '../cards/guest-names.ts';
 import type { NetworkedGuest } from '../guest/guest-networks.ts';
 import { interruptedBy, isOnlyMoved } from './changes/interruptions.ts';
-import { addressesOfCard, areOnSameNetwork, connectedCards, gatewaysOfCard } from './network/cards.ts';
 import { nodeHasAddress, readNeighbours, readNodeAddresses } from './network/neighbours.ts';
 
 /** At most this many guests are read. A gateway serves many, so a part of a large cluster mostly shows it. */

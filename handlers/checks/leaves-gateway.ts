@@ -2,13 +2,13 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster/guests.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
+import { connectedCards, gatewaysOfCard } from '../../src/core/network/network-cards.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { gatewayOnNode, gatewaysOfRule } from '../../src/core/site/address-rule.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { setupOfLostGuest } from '../failover/guest-config.ts';
-import { connectedCards, gatewaysOfCard } from './network/cards.ts';
 import { nodeHasAddress, readNodeAddresses } from './network/neighbours.ts';
 
 /** A guest whose gateway is its own node takes that address along, and then depends on a node that it is not on. */

@@ -5,6 +5,8 @@ import { changesOfPlan } from '../../src/core/changes/step-changes.ts';
 import type { Fact } from '../../src/core/chat/card.ts';
 import type { Guest, NetworkCard } from '../../src/core/cluster/cluster.ts';
 import { haIsStarting, haServiceFor } from '../../src/core/ha/ha.ts';
+import { describeAddressClash } from '../../src/core/network/address-clash.ts';
+import { addressesOfCard, areOnSameNetwork, connectedCards } from '../../src/core/network/network-cards.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
@@ -12,8 +14,6 @@ import { setupOfLostGuest } from '../failover/guest-config.ts';
 import { mayHoldLease, type NetworkedGuest } from '../guest/guest-networks.ts';
 import { readLeasedAddresses } from '../guest/taken-addresses.ts';
 import { makesHaStart } from './changes/ha-state.ts';
-import { describeAddressClash } from './network/address-clash.ts';
-import { addressesOfCard, areOnSameNetwork, connectedCards } from './network/cards.ts';
 import { readNeighbours } from './network/neighbours.ts';
 import { readStartingGuest, type StartingGuest } from './network/starting-guest.ts';
 

@@ -3,8 +3,8 @@ import { setsNoHaState } from '../../src/core/changes/common-changes.ts';
 import { hasStages } from '../../src/core/changes/stages.ts';
 import type { Guest } from '../../src/core/cluster/guests.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
+import { readOriginalOfCopy } from '../../src/core/pve/copy-notes.ts';
 import { visibleGuestNamer } from '../cards/guest-names.ts';
-import { readOriginalOfCopy } from '../guest/restore/copy-notes.ts';
 import { findTerraformInNotes, findTerraformInTags, type TerraformTool } from '../guest/terraform-marks.ts';
 import { guestsOfChanges } from './changes/guests.ts';
 

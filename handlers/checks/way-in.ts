@@ -1,11 +1,11 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
+import { addressesOfCard } from '../../src/core/network/network-cards.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { hostsBot, isSameHost } from '../../src/core/site/hosts-bot.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { interruptedBy, isOnlyMoved } from './changes/interruptions.ts';
-import { addressesOfCard } from './network/cards.ts';
 import { readNodeAddresses } from './network/neighbours.ts';
 
 /** People reach the cluster through the bot, the jump host and the reverse proxy. Each runs on some node or guest. */

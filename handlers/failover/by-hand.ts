@@ -2,6 +2,7 @@ import type { GuestLocation } from '../../src/core/cluster/guest-lookup.ts';
 import type { HaSetup } from '../../src/core/ha/ha.ts';
 import { haSwitchLine } from '../../src/core/operations/ha.ts';
 import type { GuestType } from '../../src/core/plans/plan.ts';
+import { guestConfigFolder } from '../../src/core/pve/guest-config.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../../src/core/pve/type-words.ts';
 import { endReceiveLine } from '../../src/core/pve/unfinished-receive.ts';
 import type { HaHold } from './keep-steps.ts';
@@ -19,11 +20,6 @@ export interface ManualRecovery {
   readonly to: string;
   /** Ids of its replication jobs that are not disabled. */
   readonly jobs: readonly string[];
-}
-
-export function guestConfigFolder(node: string, type: GuestType): string {
-  const folder = type === 'lxc' ? 'lxc' : 'qemu-server';
-  return `/etc/pve/nodes/${node}/${folder}`;
 }
 
 export const guestToolOf = (type: GuestType): string => GUEST_TOOL[type];

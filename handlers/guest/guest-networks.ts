@@ -3,10 +3,10 @@ import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
 import type { ClusterReader, Guest, GuestDetail, NetworkCard } from '../../src/core/cluster/cluster.ts';
 import { unlessFailed } from '../../src/core/failure.ts';
 import type { NodeReader } from '../../src/core/node-program/nodes.ts';
+import { originalOfRestoredCopy } from '../../src/core/pve/copy-notes.ts';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { outsideDeadline } from '../../src/core/waiting/bystanders.ts';
 import { within } from '../../src/core/waiting/within.ts';
-import { originalOfRestoredCopy } from './restore/copy-notes.ts';
 
 /**
  * The API tells the networks of guests one by one, and the node program tells all of them in one call. What it does not

@@ -1,5 +1,6 @@
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
+import { addressesOfCard } from '../../src/core/network/network-cards.ts';
 import { type PlanDanger, parseStamp } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import type { Grant } from '../../src/core/store/kept-records.ts';
@@ -8,7 +9,6 @@ import { formatWholeDuration } from '../../src/core/text/format.ts';
 import { bold } from '../../src/core/text/parts.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
 import { fullDateOfStamp, fullDateText } from '../cards/full-date.ts';
-import { addressesOfCard } from '../checks/network/cards.ts';
 import { requireGuestReachable, requireUnlocked } from '../operations/preconditions.ts';
 import { accessExpiresOption, guestOption, meOrPersonOption, optional, untilTimeOption } from '../options/index.ts';
 import { describePeriod, endFromNow, failWithoutPeriod, type Period, type PeriodOptions } from '../options/period.ts';

@@ -64,10 +64,19 @@ export function ordersOfAlerts(open: readonly Incident[]): NodeOrders {
     else if (isAboutToLoseChanges(incident) && !hasNoQuorum) keepOff.push({ node, alert: incident.id, isSoon: true });
     else away.push(node);
   }
+  const restored = open
+    .filter(({ kind }) => kind === 'guest-beside-copy')
+    .map(({ id, news: [first] }) => ({ node: first?.from, vmid: first?.guests?.[0]?.vmid, alert: id }));
   // Each change redraws all open alerts, so the rest is noted only while some card depends on it.
-  if (keepOff.length === 0 && cleanups.length === 0 && !open.some(hasGuestsElsewhere)) return NO_ORDERS;
+  if (keepOff.length + cleanups.length + restored.length === 0 && !open.some(hasGuestsElsewhere)) return NO_ORDERS;
   const idByNode = cleanups.flatMap(({ id, news: [first] }) => (first?.from ? [[first.from, id] as const] : []));
-  return { keepOff, away, hasNoQuorum, cleanups: Object.fromEntries(idByNode.sort()) };
+  return {
+    keepOff,
+    away,
+    hasNoQuorum,
+    cleanups: Object.fromEntries(idByNode.sort()),
+    ...(restored.length > 0 && { restored }),
+  };
 }
 
 const hasGuestsElsewhere = ({ news }: Incident): boolean =>

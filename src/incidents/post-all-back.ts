@@ -7,6 +7,7 @@ import type { ChatPlace } from '../core/chat/chat.ts';
 import { placeKey } from '../messages/places.ts';
 import { alertThreadName } from './cards/thread-cards.ts';
 import { openIncident } from './grouping/grouping.ts';
+import { ordersOfAlerts } from './keep-off-orders.ts';
 import { bodyOf, titleOf } from './news-text.ts';
 import type { IncidentMessages } from './notifying/messages.ts';
 import { findOpenOutage } from './open-outages.ts';
@@ -38,6 +39,8 @@ export async function postNodeFullyBack(
   );
   if (mayBeOff || applyExceptions(exceptions, { news: [news] })) return;
   const { cluster, node, facts } = news;
+  const { restored } = ordersOfAlerts(recent.filter(({ state }) => state === 'open'));
+  if (facts?.allBack && restored?.some((guest) => guest.node === node)) return;
   const tone = facts?.allBack ? 'good' : 'plain';
   const card = await messages.fit<Card>(cluster, {
     title: titleOf(news),

@@ -45,7 +45,13 @@ export const NODES = {
   'host-ok': { reports: 'The end of `host-trouble`.' },
   'quorum-lost': [['The cluster has no quorum.', 'critical', 'It has quorum.']],
   'quorum-restored': { reports: 'The end of `quorum-lost`.' },
-  'qdevice-lost': [['The QDevice is not connected in two checks in a row.', 'warning', 'It is connected.']],
+  'qdevice-lost': [
+    [
+      'A node lacks the QDevice’s vote in two checks in a row.',
+      'warning',
+      'It has the vote, or the QDevice was removed.',
+    ],
+  ],
   'qdevice-back': { reports: 'The end of `qdevice-lost`.' },
   'votes-unexpected': [
     [
@@ -122,6 +128,14 @@ export const GUESTS = {
   ],
   'unfinished-receive': [
     ['After a failover, an unfinished replication will roll back a disk.', 'critical', 'Its process is gone.'],
+  ],
+  'guest-beside-copy': [
+    [
+      'A restored copy runs connected, and its original may start when its node returns.',
+      'warning',
+      'The original stays off, or the copy has stopped.',
+    ],
+    ['Both run, and may have the same address.', 'error', 'One has stopped or is disconnected.'],
   ],
   'guest-runs-twice': [['A guest runs on two nodes.', 'critical', 'The second copy has stopped.']],
   'guest-service-failed': [

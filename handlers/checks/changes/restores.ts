@@ -3,8 +3,8 @@ import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { GuestSetup } from '../../../src/core/cluster/guests.ts';
+import { readOriginalOfCopy } from '../../../src/core/pve/copy-notes.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
-import { readOriginalOfCopy } from '../../guest/restore/copy-notes.ts';
 import { restoreAsRootLine } from '../../guest/restore/root-commands.ts';
 
 type CreationChange = ChangeOf<'create' | 'replace'>;

@@ -1,5 +1,6 @@
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
+import { normalizeAddresses } from '../../../src/core/network/network-cards.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import {
@@ -8,7 +9,6 @@ import {
   networkedGuestOf,
   readNetworksAtOnce,
 } from '../../guest/guest-networks.ts';
-import { normalizeAddresses } from './cards.ts';
 
 /** The networks of other guests, as far as they were read. */
 export interface Neighbours {

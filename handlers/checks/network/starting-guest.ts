@@ -3,8 +3,8 @@ import type { GuestChange } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import { type Guest, type GuestSetup, type NetworkCard, setupAtNextStart } from '../../../src/core/cluster/guests.ts';
 import { haIsStarting, haServiceFor } from '../../../src/core/ha/ha.ts';
+import { originalOfRestoredCopy } from '../../../src/core/pve/copy-notes.ts';
 import { type GuestConfig, parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
-import { originalOfRestoredCopy } from '../../guest/restore/copy-notes.ts';
 import { makesHaStart } from '../changes/ha-state.ts';
 
 type NetworkSetup = Pick<GuestSetup, 'networks' | 'description' | 'onboot'>;

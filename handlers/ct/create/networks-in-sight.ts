@@ -1,8 +1,8 @@
 import type { ClusterReader, NetworkCard } from '../../../src/core/cluster/cluster.ts';
 import type { Subnet } from '../../../src/core/cluster/networks.ts';
+import { areOnSameNetwork, connectedCards } from '../../../src/core/network/network-cards.ts';
 import type { Defaults } from '../../../src/core/site/house-rules.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
-import { areOnSameNetwork, connectedCards } from '../../checks/network/cards.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import type { NetworkedGuest } from '../../guest/guest-networks.ts';
 import { readLeasedAddresses } from '../../guest/taken-addresses.ts';

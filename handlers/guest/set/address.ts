@@ -1,6 +1,7 @@
 import type { NetworkCard } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { canonicalIp, type IpFamily } from '../../../src/core/network/ip-addresses.ts';
+import { areOnSameNetwork } from '../../../src/core/network/network-cards.ts';
 import { addressStep } from '../../../src/core/operations/guest/address.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import {
@@ -12,7 +13,6 @@ import {
 import { isSameSetting } from '../../../src/core/pve/stored-setting.ts';
 import { addressRuleOf } from '../../../src/core/site/address-rule.ts';
 import type { CtRules } from '../../../src/core/site/house-rules.ts';
-import { areOnSameNetwork } from '../../checks/network/cards.ts';
 import { requireLinkOn } from '../../ct/create/link.ts';
 import {
   ADDRESS_KEYS,

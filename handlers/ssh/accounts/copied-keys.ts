@@ -2,9 +2,9 @@ import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import type { ClusterReader, Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fillPlaceholders, RUN_MARKER } from '../../../src/core/plans/plan.ts';
+import { readOriginalOfCopy } from '../../../src/core/pve/copy-notes.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { readOriginalOfCopy } from '../../guest/restore/copy-notes.ts';
 import { vmidOfBackup } from '../../guest/used-vmids.ts';
 import type { GrantPeriod } from '../grants/history.ts';
 

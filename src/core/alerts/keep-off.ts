@@ -27,6 +27,8 @@ export interface NodeOrders {
   readonly hasNoQuorum: boolean;
   /** By node, the id of the open alert about what is left to do after its outage. */
   readonly cleanups?: Readonly<Record<string, string>>;
+  /** The guests that an open alert warns of, since their restored copy runs. */
+  readonly restored?: readonly Readonly<{ node: string | undefined; vmid: number | undefined; alert: string }>[];
 }
 
 export const NO_ORDERS: NodeOrders = { keepOff: [], away: [], hasNoQuorum: false };

@@ -53,11 +53,13 @@ export function incidentOffers(
   const orders = ordersFromOtherAlerts(incident, scene.orders);
   const shownPart = escalation ? narrowToEscalation(incident, escalation) : incident;
   const open = openMembers(shownPart).map((news) => applyOrdersToNews(news, orders));
+  const restoresAgain = ({ command, options }: CommandOffer) =>
+    command.endsWith(' restore') && orders.restored?.some(({ vmid }) => String(vmid) === options['vmid']);
   const offers = [
     ...offersFromDetectors(open),
     ...(scene.siteOffers?.(open) ?? []),
     ...systemOffers(open),
-    ...offersToFix(incident, judge, scene.requests),
+    ...offersToFix(incident, judge, scene.requests).filter((offer) => !restoresAgain(offer)),
   ];
   // It notifies nobody, so there is nothing to answer.
   if (incident.heldFor === 'silenced') return offers.filter(isAvailable);

@@ -69,6 +69,11 @@ function rejoinLines(incident: Incident, node: string, orders: NodeOrders): read
   if (order) return [keepOffText(order)];
   const rejoin = judgeRejoin(copiesOfAlert(incident));
   if (rejoin?.is === 'second') return returnSecondLines(node, rejoin.after);
+  const restored = orders.restored?.find((guest) => guest.node === node)?.alert;
+  if (restored) {
+    const says = cardText`before ${node} returns, keep its guest from starting beside its restored copy: see ${linkToAlert(restored)}.`;
+    return adviceLines({ id: 'keep-original-off', says, needs: [] });
+  }
   if (rejoin?.is !== 'safe') return [];
   // Without quorum it is unknown which nodes are up, so the card never says that one may be started.
   if (orders.hasNoQuorum)

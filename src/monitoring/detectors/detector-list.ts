@@ -9,6 +9,7 @@ import { hungReadsDetector } from '../conditions/hung-reads.ts';
 import { leftLocksDetector } from '../conditions/left-locks.ts';
 import { missingRightsDetector } from '../conditions/missing-rights.ts';
 import { qdeviceDetector } from '../conditions/qdevice.ts';
+import { restoredCopiesDetector } from '../conditions/restored-copies.ts';
 import { runningTwiceDetector, secondCopiesToAsk } from '../conditions/running-twice.ts';
 import { stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
 import { systemDisksDetector } from '../conditions/system-disks.ts';
@@ -57,6 +58,7 @@ export const allDetectors: readonly Detector[] = [
   zfsDetector,
   runningTwiceDetector,
   unfinishedReceivesDetector,
+  restoredCopiesDetector,
   leftLocksDetector,
   stoppedGuestsDetector,
   haltedVmsDetector,

@@ -50,15 +50,13 @@ test('on Discord the card of a removal is found too, and a held request notifies
   const world = await openRestartWorld({ watch: true, automations: [], discord });
   const channel = discord.channel('ops');
   const startFromCopy = await copyStoreOf(world);
-  discord.user('alice').uses('person remove', { person: discord.user('vera').id }, { channel });
+  discord.user('alice').uses('person remove', { member: discord.user('vera').id }, { channel });
   await expect
-    .poll(
-      () =>
-        discord
-          .messages(channel)
-          .map((one) => discord.visibleText(one))
-          .join(),
-      { timeout: 20_000 },
+    .poll(() =>
+      discord
+        .messages(channel)
+        .map((one) => discord.visibleText(one))
+        .join(),
     )
     .toContain('[Approve');
   await world.nina.clicks('Approve');

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { addressesOfCard, areOnSameNetwork, connectedCards } from '../../../../handlers/checks/network/cards.ts';
+import { addressesOfCard, areOnSameNetwork, connectedCards } from '../../../../src/core/network/network-cards.ts';
 
 const card = { name: 'net0', bridge: 'vmbr0' };
 

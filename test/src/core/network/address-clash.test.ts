@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { describeAddressClash } from '../../../../handlers/checks/network/address-clash.ts';
 import type { StartingGuest } from '../../../../handlers/checks/network/starting-guest.ts';
 import type { NetworkCard } from '../../../../src/core/cluster/cluster.ts';
+import { describeAddressClash } from '../../../../src/core/network/address-clash.ts';
 
 const withCard = (vmid: number, type: string, card: Partial<NetworkCard>, copyOf?: number) =>
   ({

@@ -1,9 +1,15 @@
-import type { Guest, NetworkCard } from '../../../src/core/cluster/guests.ts';
-import { addressesOfCard, areOnSameNetwork, connectedCards } from './cards.ts';
-import type { StartingGuest } from './starting-guest.ts';
+import type { Guest, NetworkCard } from '../cluster/guests.ts';
+import { addressesOfCard, areOnSameNetwork, connectedCards } from './network-cards.ts';
+
+interface ComparedGuest {
+  readonly guest: { readonly vmid: number; readonly type?: Guest['type'] | undefined };
+  readonly networks: readonly NetworkCard[];
+  /** The vmid of its original, if it is a restored copy. */
+  readonly copyOf: number | undefined;
+}
 
 /** Says what two guests have in common on one network, as the words between their names: `shares the address 10.1.0.102 with`. */
-export function describeAddressClash(first: StartingGuest, second: StartingGuest): string | undefined {
+export function describeAddressClash(first: ComparedGuest, second: ComparedGuest): string | undefined {
   const pairs = connectedCards(first).flatMap((card) =>
     connectedCards(second)
       .filter((otherCard) => areOnSameNetwork(card, otherCard))
@@ -20,20 +26,20 @@ export function describeAddressClash(first: StartingGuest, second: StartingGuest
 }
 
 /** Says what the second guest is to the first. */
-function describeKinship(first: StartingGuest, second: StartingGuest): string {
+function describeKinship(first: ComparedGuest, second: ComparedGuest): string {
   if (first.copyOf === second.guest.vmid) return 'its original';
   if (second.copyOf === first.guest.vmid) return 'its copy';
   return 'another copy of its original';
 }
 
 /** Proxmox knows the address of a VM only where cloud-init sets it. Two such that differ were set apart on purpose. */
-function keepsAddressInside({ type }: Guest, card: NetworkCard, otherCard: NetworkCard): boolean {
+function keepsAddressInside({ type }: ComparedGuest['guest'], card: NetworkCard, otherCard: NetworkCard): boolean {
   if (type === 'lxc') return card.ip === 'manual' && otherCard.ip === 'manual';
   return addressesOfCard(card).length === 0 || addressesOfCard(otherCard).length === 0;
 }
 
 /** One is a restored copy of the other, or both are copies of one guest. */
-function areCopies(first: StartingGuest, second: StartingGuest): boolean {
-  const family = ({ copyOf, guest }: StartingGuest) => [guest.vmid, copyOf ?? guest.vmid];
+function areCopies(first: ComparedGuest, second: ComparedGuest): boolean {
+  const family = ({ copyOf, guest }: ComparedGuest) => [guest.vmid, copyOf ?? guest.vmid];
   return first.guest.type === second.guest.type && family(first).some((vmid) => family(second).includes(vmid));
 }

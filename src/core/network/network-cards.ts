@@ -1,5 +1,5 @@
-import type { GuestSetup, NetworkCard } from '../../../src/core/cluster/guests.ts';
-import { canonicalIp } from '../../../src/core/network/ip-addresses.ts';
+import type { GuestSetup, NetworkCard } from '../cluster/guests.ts';
+import { canonicalIp } from './ip-addresses.ts';
 
 export const connectedCards = ({ networks }: Pick<GuestSetup, 'networks'>): readonly NetworkCard[] =>
   networks.filter(({ bridge, linkDown }) => bridge !== undefined && !linkDown);
