@@ -44,7 +44,7 @@ const WORDS: Readonly<Record<Question, { noun: string; bad: string; last: string
   backup: { noun: 'backup', bad: 'MISSING', last: 'Last usable backup' },
   replica: { noun: 'replica', bad: 'TOO OLD', last: 'Last copy' },
   'backup-server-job': { noun: 'Backup Server job', bad: 'LATE', last: 'Last success' },
-  disks: { noun: 'disk', bad: 'NOT CHECKED', last: 'Last check' },
+  disks: { noun: 'storage check', bad: 'STOPPED', last: 'Last check' },
 };
 
 /**

@@ -45,7 +45,7 @@ async function openSite({ hasSsh = false, overlooks = false, isBusy = false } = 
     },
     /** These reads time out until the faults are cleared, but keep no worker. */
     slow: (path: RegExp) => sim.onRequest({ path, times: Infinity }, { ...TIMEOUT, busyMs: 0 }),
-    hangs: (path: RegExp) => sim.onRequest({ path, times: Infinity }, TIMEOUT),
+    hangs: (path: RegExp) => sim.onRequest({ path, times: Infinity }, { ...TIMEOUT }),
     /** The gate is asked after each of these steps of minutes. Returns what still hangs. */
     async passes(...steps: number[]) {
       for (const minutes of steps) {

@@ -22,6 +22,8 @@ export interface Habit {
   readonly alert?: RegExp;
   /** It ends and comes back, and people say so in the form. */
   readonly isRegular?: true;
+  /** Nobody is awake for its first alert, so people press the button on the resolved card in the morning. */
+  readonly isDeclaredAfterwards?: boolean;
   /** Once it is declared, every daily report says this. */
   readonly inReports?: RegExp;
   equip?(cluster: WorldSpec): void;
@@ -215,4 +217,24 @@ export const CANCELLED_BACKUP: Habit = {
     }
     return [once(1, 11, cancel)];
   },
+};
+
+/** Switches something off and on again at these hours of every night. */
+const nightly = (from: number, until: number, setOn: (isOn: boolean) => unknown): Act[] =>
+  [once(1, from, () => setOn(false)), once(1, until, () => setOn(true))].flatMap((act) => every(1, act));
+
+export const LINE_DROPS: Habit = {
+  name: 'the provider reconnects',
+  isRegular: true,
+  alert: /NO ANSWER/,
+  begin: ({ simulator }) => nightly(4, 4.15, (isOn) => simulator.switchLine(isOn)),
+};
+
+export const NAS_SLEEPS: Habit = {
+  name: 'it sleeps at night',
+  isRegular: true,
+  alert: /films/,
+  equip: ({ storages }) =>
+    storages.push({ id: 'films', type: 'nfs', content: ['iso'], shared: true, total: 900 * GIB }),
+  begin: ({ simulator }) => nightly(2, 6, (isOn) => simulator.switchStorage('films', isOn)),
 };

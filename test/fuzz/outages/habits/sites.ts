@@ -1,5 +1,6 @@
 import type { WorldSpec } from '../../../../adapters/simulator/index.ts';
 import { clusterOf, type Scenario } from '../hangs/scenario.ts';
+import type { HangingWorld } from '../hangs/world.ts';
 import {
   CANCELLED_BACKUP,
   COLD_STANDBY,
@@ -18,6 +19,8 @@ export interface Site {
   /** Two nodes have replication, and three also have HA. None has a QDevice. */
   readonly nodes: 1 | 2 | 3;
   readonly habits: readonly Habit[];
+  /** Replaces the usual config before the bot starts. */
+  setUp?(world: HangingWorld): Promise<void>;
 }
 
 const COMMON = [SCRATCH_GUEST, FULL_STORAGE, REBOOTS_IN_TURN, CANCELLED_BACKUP];

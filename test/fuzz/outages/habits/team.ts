@@ -27,7 +27,9 @@ export class Team implements Routine {
   readonly #unreadPages: string[];
   readonly #read = new Set<Message>();
   readonly #acts: Act[];
+  readonly #leftForMorning = new Map<Habit, Message>();
   #looks: number[] = [];
+  #fault: { readonly title: RegExp; alerts: number; pages: number } | undefined;
 
   constructor(world: HangingWorld, habits: readonly Habit[], pages: string[]) {
     this.world = world;
@@ -64,9 +66,19 @@ export class Team implements Routine {
     }
   }
 
+  /** Counts the alerts and pages about a real fault meanwhile. People do not complain about those. */
+  async hears(title: RegExp, story: () => Promise<void>) {
+    const fault = { title, alerts: 0, pages: 0 };
+    this.#fault = fault;
+    await story();
+    this.#fault = undefined;
+    return fault;
+  }
+
   #readPages(): void {
     for (const title of this.#unreadPages.splice(0))
-      if (!this.#undeclaredHabitOf(title)) this.#complain(`a page: ${title}`);
+      if (this.#fault?.title.test(title)) this.#fault.pages++;
+      else if (!this.#undeclaredHabitOf(title)) this.#complain(`a page: ${title}`);
   }
 
   async #readChannel(): Promise<void> {
@@ -83,6 +95,8 @@ export class Team implements Routine {
 
   async #readReport({ card, hasMentioned }: Message): Promise<void> {
     this.reports++;
+    for (const [habit, alert] of this.#leftForMorning) await this.#declare(habit, alert);
+    this.#leftForMorning.clear();
     // An empty node that was shut down is not posted, so people first read of it here.
     const habit = card.title.endsWith(': 1 open problem') && this.#undeclaredHabitOf(textOf(card).split('\n')[1] ?? '');
     if (habit) {
@@ -96,9 +110,15 @@ export class Team implements Routine {
 
   async #answer(message: Message): Promise<void> {
     const { title } = message.card;
+    if (this.#fault?.title.test(title)) {
+      if (message.isAlert) this.#fault.alerts++;
+      return;
+    }
     const habit = this.#undeclaredHabitOf(title);
     if (!habit) return this.#complain(`${message.hasMentioned ? 'a mention' : 'an alert'}: ${title}`);
-    await this.#declare(habit, message);
+    if (!habit.isDeclaredAfterwards) return this.#declare(habit, message);
+    if (!this.#leftForMorning.has(habit)) this.#leftForMorning.set(habit, message);
+    else if (message.isAlert) this.#complain(`a second alert: ${title}`);
   }
 
   async #declare(habit: Habit, message: Message): Promise<void> {
@@ -137,8 +157,14 @@ export async function withTeam(site: Site, wanted: Scenario, play: (team: Team) 
     if (state !== 'ok') pages.push(title);
     return { status: 200, text: '' };
   });
-  const world = await HangingWorld.open(scenario, clusterOfSite(site, scenario), `http://127.0.0.1:${pager.port}`);
+  const world = await HangingWorld.open(
+    scenario,
+    clusterOfSite(site, scenario),
+    `http://127.0.0.1:${pager.port}`,
+    'setUp' in site,
+  );
   try {
+    await site.setUp?.(world);
     const team = new Team(world, site.habits, pages);
     world.simulator.backups.addRunOfEachJob(FIRST_MIDNIGHT + HOUR);
     await world.jumpTo(world.now());

@@ -1,6 +1,7 @@
 import type { SimulatedBackupServer } from '../../../../adapters/simulator/backup-server/index.ts';
 import { PbsScheduler } from '../../../../adapters/simulator/backup-server/scheduler.ts';
 import { ManualClock, type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
+import { nodeProgramSha256 } from '../../../../adapters/ssh/agent/program.ts';
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
 import { toMs } from '../../../../src/core/basics/time-units.ts';
 import { startBackupServer } from '../../../support/fakes/backup-server.ts';
@@ -21,10 +22,17 @@ export class HangingWorld extends StoryWorld {
   readonly interventions = [];
   readonly #serverScheduler: PbsScheduler;
 
-  static async open(scenario: Scenario, cluster = clusterOf(scenario), pagerUrl?: string): Promise<HangingWorld> {
+  static async open(
+    scenario: Scenario,
+    cluster = clusterOf(scenario),
+    pagerUrl?: string,
+    isSetUpByInit = false,
+  ): Promise<HangingWorld> {
     const clock = new ManualClock(BEGINNING);
     const { pve } = scenario;
-    const simulator = await startSimulator({ pve, world: cluster, clock, speed: 0, taskMs: TASK_MS });
+    // `init` finds the other nodes by their addresses.
+    const access = isSetUpByInit ? { ssh: { programSha256: nodeProgramSha256() }, ownAddresses: true } : {};
+    const simulator = await startSimulator({ ...access, pve, world: cluster, clock, speed: 0, taskMs: TASK_MS });
     const server = await startBackupServer({ clock, datastores: [DATASTORE] });
     return new HangingWorld(scenario, simulator, server, clock, pagerUrl);
   }

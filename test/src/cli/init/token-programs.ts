@@ -51,6 +51,7 @@ export function runWithPveum(script: string, simulator: Simulator, folder: strin
         privsep: option('privsep') !== '0',
         expire: +option('expire'),
       });
+    if (call.startsWith('role add')) state.roles.set(path, { privs: option('privs').split(','), special: false });
     if (call.startsWith('acl modify'))
       state.acl.push({ path, role: option('roles'), ugid: option('tokens'), propagate: option('propagate') !== '0' });
     if (call.startsWith('acl delete'))

@@ -65,6 +65,19 @@ test.each([25, 27])('a nightly backup is too old after 26 hours: at %i', (hours)
   expect(watch.waits(NOW + 60).map(({ kind }) => kind)).toEqual(hours > 26 ? ['backup-too-old'] : []);
 });
 
+test('no backup is too old while its list is held back, even if its storage may be away, but the next list decides', () => {
+  const watch = new DetectorDriver();
+  const later = NOW + 4 * HOUR;
+  looks(watch, NOW, [job('a', 'local', { vmid: '210' })]);
+  lists(watch, 'local', NOW, [[210, NOW - 23 * HOUR]]);
+  watch.sees('/nodes/ovh1/storage/local/content?content=backup', undefined, later, { status: 0, isHeldBack: true });
+  expect(watch.waits(later)).toEqual([]);
+  const outcome = outcomesIn(watch.memory, later).find(({ subject }) => subject === 'local');
+  expect([outcome?.state, outcome?.ifAway]).toEqual(['unknown', undefined]);
+  lists(watch, 'local', later, [[210, NOW - 23 * HOUR]]);
+  expect(watch.waits(later + 60).map(({ kind }) => kind)).toEqual(['backup-too-old']);
+});
+
 test('of a guest in a daily and a weekly job to one storage, three days without a backup are too many', () => {
   const watch = new DetectorDriver();
   looks(watch, NOW, [job('a', 'local', { vmid: '210' }), job('b', 'local', { schedule: 'sun 02:00' })]);
