@@ -42,7 +42,6 @@ export type Decision = 'forget' | 'release' | 'try' | 'insist' | 'wait';
 export const LONGEST_SPELL = 6.5 * HOUR;
 /** Proxmox gives a Backup Server 120 s for a list, after 7 s to activate it. */
 const BACKUP_SERVER_LIMIT = 130;
-/** In a higher load, one waiting process is lost in the noise. */
 const LIGHT_LOAD = 8;
 
 /** The first row that applies decides. */
@@ -60,7 +59,7 @@ const RULES: readonly (readonly [when: string, Decision, applies: (s: Situation)
   ['the waiting worker is that of another',     'release', (s) => s.held && isAnotherToBlame(s)],
   ['the node program sees a worker wait',       'wait',    (s) => s.held],
   // The kernel counts a worker that waits for NFS or SMB as load. One that waits for a program need not show there.
-  ['no process waits for the share',            'release', (s) => s.kind === 'share' && isCalm(s) && (s.load ?? LIGHT_LOAD) < LIGHT_LOAD],
+  ['no process waits for the share',            'release', (s) => s.kind === 'share' && isCalm(s) && isLoadBelieved(s)],
   ['a dropped line has used up both places',    'insist',  (s) => areBothCutOff(s) && s.waiting !== undefined && s.waiting < 1.5],
   ['a person asks',                             'try',     (s) => s.person],
   ['the Backup Server may still answer',        'wait',    (s) => s.kind === 'server'],
@@ -79,6 +78,10 @@ export function decide(situation: Situation): { readonly why: string; readonly d
 }
 
 export const isCalm = ({ calmFor }: Situation): boolean => calmFor >= 10 * MINUTE;
+
+/** The noise of a high load may hide one waiting process, but hardly two. So it is believed once, if two reads have timed out. */
+const isLoadBelieved = ({ load = LIGHT_LOAD, others, at, since }: Situation): boolean =>
+  load < LIGHT_LOAD || (others.length > 0 && at === since);
 
 /** A worker that waits for FUSE looks idle to the node program. pvestatd hangs on such a storage too, and misses it. */
 const mayBeOverlooked = ({ kind, wasHeld, isAway, isReported }: Situation): boolean =>

@@ -144,8 +144,8 @@ test('two real hangs behind a dropped line get no further try', async () => {
   expect(site.held()).toBe(2);
 });
 
-test('a host on which all is slow keeps a try for afterwards', async () => {
-  const site = await openSite();
+test('a busy host on which all is slow keeps a try for afterwards', async () => {
+  const site = await openSite({ isBusy: true });
   site.slow(/disks|content/);
   const smart = '/nodes/ovh1/disks/smart?disk=/dev/sda';
   expect(await site.reads(smart, POOLS, `${LOCAL}?content=backup`, NAS)).toEqual([596, 0, 0, 596]);
