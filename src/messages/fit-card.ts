@@ -81,7 +81,9 @@ export function fitCardToSetup<C extends CardWithOffers>(
   lines.push(...new Set(inProxmox.filter((step) => !shownParts.has(step)).map((step) => `By hand: ${step}`)));
   const allowable = blocked.filter(({ obstacle }) => !obstacle.isOfCluster);
   if (allowable.length > 0) lines.push(howToAllow(allowable));
-  const code = [...new Set([...(card.code ?? []), ...ways.flatMap(blockToType)])];
+  const blocks = ways.flatMap(blockToType);
+  const ownCode = card.code?.filter((own) => !blocks.some((block) => block.endsWith(`\n${own}`))) ?? [];
+  const code = [...new Set([...ownCode, ...blocks])];
   return { ...card, lines, offers, hints, code: code.length > 0 ? code : undefined };
 }
 

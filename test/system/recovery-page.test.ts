@@ -55,6 +55,7 @@ test('after a node has died, the lines of its page start its guests elsewhere, a
   const { simulator } = crashWorld;
   const lost = running().filter((name) => name.endsWith(' on ovh1'));
   expect(lost).toEqual(['proxy on ovh1', 'off-query on ovh1', 'wiki on ovh1', 'docker-prod on ovh1']);
+  simulator.world.receives.cut('117-0');
   await simulator.unplug('ovh1');
   const quorum = await shells.type('ovh2', 'pvecm status; pvecm nodes');
   expect(quorum.out).toMatch(/Quorate: +Yes/);
@@ -63,6 +64,7 @@ test('after a node has died, the lines of its page start its guests elsewhere, a
   const typed = blocks('If ovh1 fails');
   expect(typed).toHaveLength(3);
   for (const { on, lines } of typed) expect(await shells.type(on, lines), lines).toEqual(FINE);
+  expect(simulator.world.receives.waiting).toEqual([]);
   const names = () => running().map((name) => name.split(' ')[0]!);
   for (const name of ['proxy', 'off-query', 'wiki']) expect(names().filter((one) => one === name)).toEqual([name]);
 
@@ -88,7 +90,7 @@ test('when a whole site has died, the page brings the quorum back and then its g
   const { simulator } = crashWorld;
   await simulator.unplug('ovh3');
   await simulator.unplug('ovh2');
-  const [first] = blocks('If ovh2 fails');
+  const [first] = blocks('If ovh2 fails').filter(({ on }) => on);
   const refused = await shells.type(first!.on, first!.lines);
   expect(refused.code).not.toBe(0);
   expect(running().filter((name) => name.startsWith('mongodb'))).toEqual([]);

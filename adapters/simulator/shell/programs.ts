@@ -204,9 +204,26 @@ const zfs: Program = (_args, { simulator: { disks, world }, node }) => {
   return { out: lines.join('\n') };
 };
 
+/** The only processes are the waiting receivers, each with its vmid as its number. */
+const pgrep: Program = ([option, pattern = ''], { simulator, node }) => {
+  const found = simulator.world.receives.waiting.filter((one) => {
+    const line = `/usr/bin/perl /usr/sbin/pvesm import ${one.volid} zfs - -snapshot __replicate_${one.vmid}-0_1__`;
+    return one.node === node && option === '-f' && new RegExp(pattern).test(line);
+  });
+  return found.length > 0 ? { out: found.map(({ vmid }) => vmid).join('\n') } : { code: 1 };
+};
+
+const kill: Program = ([signal, ...pids], { simulator, node }) => {
+  if (signal !== '-9') return failed('only kill -9 is simulated');
+  for (const pid of pids) simulator.world.receives.end(node, Number(pid));
+  return {};
+};
+
 export const simulatedPrograms: Readonly<Record<string, Program>> = {
   ls,
   mv,
+  pgrep,
+  kill,
   'lxc-stop': lxcStop,
   pct: guestTool('pct', 'lxc'),
   qm: guestTool('qm', 'qemu'),

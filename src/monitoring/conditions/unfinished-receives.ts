@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import { worded } from '../../core/alerts/advice.ts';
 import { type DetectorWorld, type GuestName, NO_LONGER_SEEN } from '../../core/alerts/news.ts';
 import { endReceiveLine, ReceivesAnswer, SHOW_ROLLBACKS } from '../../core/pve/unfinished-receive.ts';
-import { asCode, cardText, commandText } from '../../core/text/card-text.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
 import { completeReplicationJobs } from '../detectors/replication/job.ts';
 import {
@@ -73,10 +73,10 @@ function troubleOf({ vmid, volume }: Receives['receives'][number], node: string,
     ],
     {
       id: 'end-receive',
-      says: cardText`end it now, which does not interrupt the guest: ${commandText('replication abort', options)}`,
+      says: 'end that replication now. This does not interrupt the guest.',
       needs: [],
       command: { label: 'End the replication', style: 'primary', command: 'replication abort', options },
-      further: [`Or type the line below as root on ${node}. Ending it in another way can cause the rollback.`],
+      further: [`By hand, use only the line below, as root on ${node}. Other ways can cause the rollback.`],
       shell: [[guestPart(guest, endReceiveLine([vmid]))]],
     },
   );

@@ -7,6 +7,6 @@ test('without SSH access, recover gives a line for root that disables replicatio
   const given = { vmid: '200', seen: 'power is off in the panel' };
   const { next } = await refusalOf('vm recover', given, withOvh3Off(), { nodes: fakeNodes([], {}) });
   expect(next).toMatch(
-    /pvesh set \/cluster\/replication\/200-0 --disable 1 && pvesh set .*200-1 --disable 1 && mv .*200\.conf .* && qm start 200$/,
+    /pvesh set \/cluster\/replication\/200-0 --disable 1 && pvesh set .*200-1 --disable 1 && for .*pvesm import.*; done && mv .*200\.conf .* && qm start 200$/,
   );
 });

@@ -4,7 +4,7 @@ import { read } from '../../integration/manual/pages.ts';
 import { refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { nodesAllowing } from '../../support/commands/fake-nodes.ts';
-import type { World, WorldOptions } from '../../support/fakes/bot-world.ts';
+import { OPS, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { approveRecovery } from '../failover/replicated-guests.ts';
 
@@ -66,12 +66,13 @@ test('recover ends the receive before the start, and after HA’s failover one p
 });
 
 test('a read-only bot that first starts after a recovery by hand gives the line, and kills nothing', async () => {
-  const world = await open({ cluster: { readonly: true } });
+  const world = await open({ cluster: { readonly: true, alerts: [{ slack: OPS, kinds: ['ha-failover'] }] } });
   await cutPowerDuring(world, '104-0');
   Object.assign(world.guest(104)!, { node: 'ovh1', running: true });
   await passMinutes(world, 2);
   const alert = await world.oscar.reads(`${ALERT}: 104 mongodb on ovh1`, endReceiveLine([104]));
   expect(alert).not.toContain('End the replication');
+  expect(alert.match(/kill -9/g)).toHaveLength(1);
   expect(rollbacksAtTimeout(world)).toEqual([expect.stringContaining('under the running guest 104')]);
 });
 
