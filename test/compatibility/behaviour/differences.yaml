@@ -109,3 +109,17 @@
   what: [team asks less of the operator, team asks less of the admin]
   reason: Released in 79ee7c8d. It stops and deletes nothing, and the changes are lost if it waits for an approval.
   changelog: '*Keep lost changes* now needs only a confirmation'
+
+- part: commands
+  releases: [fa1f9fab, 79ee7c8d, 1b71ee9b]
+  id: '* recover *'
+  what: adds SSH * receive.end *
+  reason: It ends only a receive whose sender is gone, which would roll the disk back under the running guest.
+  changelog: '`recover` now ends the unfinished replication first'
+
+- part: idle-calls
+  releases: [fa1f9fab, 79ee7c8d, 1b71ee9b]
+  id: '*: node question receives'
+  what: new kind of call
+  reason: It reads the list of processes, only in clusters with replication, and goes along with other questions.
+  changelog: the critical alert `unfinished-receive`
