@@ -1,5 +1,15 @@
 import { HOUR, toMs } from '../../../src/core/basics/time-units.ts';
-import type { World } from './world.ts';
+import type { Harms } from './harms.ts';
+import type { ClusterState, NodeState, SimulatedVolume } from './state.ts';
+import type { SimulatorClock } from './types.ts';
+
+interface World {
+  readonly state: ClusterState;
+  readonly nodes: ReadonlyMap<string, NodeState>;
+  readonly volumes: readonly SimulatedVolume[];
+  readonly clock: SimulatorClock;
+  readonly harms: Harms;
+}
 
 /** A `pvesm import` on `node` whose sender has died. */
 export interface WaitingReceive {
@@ -42,7 +52,7 @@ export class UnfinishedReceives {
     const due = this.waiting.filter(({ cutAt }) => world.clock.now() - cutAt >= toMs(after));
     this.waiting = this.waiting.filter((one) => !due.includes(one));
     for (const { node, vmid, volid } of due) {
-      const guest = world.guest(vmid);
+      const guest = world.state.guests.get(vmid);
       if (guest?.node === node && guest.running)
         world.harms.note('rollback', `${volid} was rolled back on ${node} under the running guest ${vmid}`);
     }

@@ -23,7 +23,7 @@ test('its lines are those that `ct recover` gives where the bot has no SSH acces
   const page = partOf(await pageOf(four), 'If ovh1 fails');
   const down = withNodesOff(four, 'ovh1');
   const { next } = await refusalOf('ct recover', { vmid: '103', seen: 'the power cable lies on the floor' }, down);
-  const [lines = ''] = linesIn(page);
+  const [, lines = ''] = linesIn(page);
   expect(next).toContain(`on ovh3: ${lines.replaceAll(/\s*\n\s*/g, ' ')}`);
 });
 
@@ -37,6 +37,7 @@ test('while a node is away the page knows what replication and HA say of its gue
   expect(page).toContain('**CT 104 shop** on ovh3 (copied every 5 min if all went well).');
   expect(page).toContain('Whether its disks are there could not be checked.');
   expect(linesIn(page)).toEqual([
+    expect.stringMatching(/pvesm import .*104/),
     expect.stringContaining('pct start 103'),
     'pvesh set /cluster/replication/104-0 --disable 1',
   ]);
