@@ -1,6 +1,6 @@
 import type { Card, Fact } from '../../src/core/chat/card.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
-import { fail } from '../../src/core/failure.ts';
+import { fail, unlessFailed } from '../../src/core/failure.ts';
 import { createSnapshotStep, DELETE_SNAPSHOT } from '../../src/core/operations/snapshots.ts';
 import { guestLock } from '../../src/core/plans/lock-names.ts';
 import type { Plan, PlanGuard, PlannedStep, PlanTarget } from '../../src/core/plans/plan.ts';
@@ -11,7 +11,8 @@ import { SITE_NEEDS } from '../../src/core/site/site-needs.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { readDisksOnNode } from '../guest/disks-on-node.ts';
+import { type DisksOnNode, readDisksOnNode } from '../guest/disks-on-node.ts';
+import { readSnapshotStorages } from '../guest/snapshots.ts';
 import { defineOption, quoteTyped } from '../options/define.ts';
 import { guestOption, optional } from '../options/index.ts';
 import { planSnapshotDeletion } from './on-node/missing-snapshots.ts';
@@ -124,7 +125,13 @@ async function stepsOf(
 ): Promise<readonly PlannedStep[]> {
   const deletions: PlannedStep[] = [];
   if (remove.length > 0) {
-    const disks = await readDisksOnNode(guest, context, ({ name }) => remove.some((one) => one.name === name));
+    // This runs every hour, so nodes are asked only about guests that may be on ZFS.
+    const storages = await unlessFailed(async () =>
+      readSnapshotStorages(await context.reader.guestDetail(guest), context),
+    );
+    let disks: DisksOnNode = { kind: 'none', missing: [] };
+    if (storages?.zfs !== false)
+      disks = await readDisksOnNode(guest, context, ({ name }) => remove.some((one) => one.name === name));
     for (const snapshot of remove) {
       const step = await planSnapshotDeletion(guest, snapshot, disks, context);
       deletions.push({ ...step, name: `delete-${guest.vmid}-${snapshot.name}`, alone: true });

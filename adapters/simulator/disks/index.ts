@@ -7,22 +7,8 @@ import { nowInSeconds } from '../cluster/clock.ts';
 import type { SimulatedGuest, SimulatedReplicationJob, SimulatedVolume } from '../cluster/state.ts';
 import { configuredGuestName, type World } from '../cluster/world.ts';
 import { lastSeedChangeAt, type SeedFacts, type SeedPerson, writeDataSeed, writeSeed } from './seed.ts';
+import { type DiskSnapshot, type GuestSnapshot, guestSnapshots } from './snapshots.ts';
 import { copyTree } from './tree.ts';
-
-/** One snapshot of a volume, as ZFS has it. */
-export interface DiskSnapshot {
-  readonly name: string;
-  /** Epoch seconds. */
-  readonly at: number;
-  /** The snapshot has the same guid on a replica. */
-  readonly guid: string;
-  /** Who made it: the API, somebody with `zfs snapshot` on the node, or a replication job. */
-  readonly by: 'api' | 'zfs' | 'job';
-  /** The folder with its files, once they had to be written or copied. */
-  folder?: string;
-}
-
-type GuestSnapshot = Pick<DiskSnapshot, 'name' | 'at' | 'by'>;
 
 /** The files of one volume on one node. Until something changes them they are the seed, and written only when looked at. */
 export class SimulatedDisk {
@@ -178,7 +164,8 @@ export class SimulatedDisks {
       for (const disk of this.ofGuest(guest)) disk.goBack(name);
     });
     world.onReassign.push((guest, to) => {
-      for (const disk of [...this.ofGuest(guest), ...this.on(to, guest.vmid)]) disk.skipTo(guestSnapshots(guest, disk));
+      for (const disk of [...this.ofGuest(guest), ...this.on(to, guest.vmid)])
+        disk.skipTo(guestSnapshots(guest, disk.volume));
     });
     world.onReplicated.push((job, volid, source, target, at) => this.#replicate(job, volid, source, target, at));
   }
@@ -267,7 +254,7 @@ export class SimulatedDisks {
       if (node !== source && node !== job.target) continue;
       disk.add(`__replicate_${job.id}_${state.lastSync}__`, state.lastSync, 'job');
       if (node === guest.node) continue;
-      disk.follow(guestSnapshots(guest, disk).filter(({ at }) => at <= state.lastSync));
+      disk.follow(guestSnapshots(guest, disk.volume).filter(({ at }) => at <= state.lastSync));
     }
   }
 
@@ -276,7 +263,7 @@ export class SimulatedDisks {
    */
   #syncSnapshots(disk: SimulatedDisk, node: string): void {
     const guest = this.#world.guest(disk.vmid);
-    if (guest?.node === node) disk.follow(guestSnapshots(guest, disk));
+    if (guest?.node === node) disk.follow(guestSnapshots(guest, disk.volume));
   }
 
   #replicate(job: string, volid: string, sourceNode: string, targetNode: string, at: number): void {
@@ -410,22 +397,3 @@ const rootVolid = ({ config }: SimulatedGuest) =>
   String(config.rootfs ?? config.scsi0 ?? config['virtio0'] ?? '').split(',')[0];
 
 const isDisk = ({ content }: SimulatedVolume): boolean => content === 'rootdir' || content === 'images';
-
-/** Snapshots that were made of this disk. One that is being deleted is still there. */
-function guestSnapshots(guest: SimulatedGuest, { volume }: SimulatedDisk): GuestSnapshot[] {
-  const hasDisk = (config: SimulatedGuest['config']) =>
-    Object.entries(config).some(([key, value]) => key !== 'vmstate' && String(value).split(',')[0] === volume.volid);
-  // A test may leave the config of a snapshot empty.
-  const ofProxmox = guest.snapshots.filter(
-    ({ snapstate, config }) =>
-      snapstate !== 'prepare' && hasDisk(Object.keys(config).length > 0 ? config : guest.config),
-  );
-  return [
-    ...(volume.volid.includes('-cloudinit') ? [] : ofProxmox).map(({ name, snaptime }) => ({
-      name,
-      at: snaptime,
-      by: 'api' as const,
-    })),
-    ...(hasDisk(guest.config) ? (guest.onDisk ?? []) : []).map(({ name, at }) => ({ name, at, by: 'zfs' as const })),
-  ].sort((a, b) => a.at - b.at);
-}

@@ -1,4 +1,4 @@
-import type { DiskSnapshot } from '../disks/index.ts';
+import type { DiskSnapshot } from '../disks/snapshots.ts';
 import { refuse } from './answer.ts';
 import type { ProgramCall } from './call.ts';
 import type { PathPlace } from './place.ts';

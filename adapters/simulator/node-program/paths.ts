@@ -1,6 +1,6 @@
 import type { ZfsSnapshot } from '../../../src/core/node-program/nodes.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
-import type { DiskSnapshot } from '../disks/index.ts';
+import type { DiskSnapshot } from '../disks/snapshots.ts';
 import { badInput, fault, refuse, utf8Bytes, visibleBytes } from './answer.ts';
 import { bindPlace, mustNotBeRaw } from './bind-mounts.ts';
 import type { ProgramCall } from './call.ts';

@@ -1,4 +1,5 @@
-import type { DiskSnapshot, SimulatedDisk } from '../disks/index.ts';
+import type { SimulatedDisk } from '../disks/index.ts';
+import type { DiskSnapshot } from '../disks/snapshots.ts';
 import type { LocalGuestConfig } from './guest.ts';
 
 /** The files of a volume, or of the source of a bind mount. */

@@ -1,7 +1,7 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { listReplica, type ReplicaLeft } from '../../../src/core/operations/replication.ts';
+import { listReplica, type ReplicaLeft } from '../../../src/core/operations/replica-removal.ts';
 import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';

@@ -148,6 +148,11 @@ test('a VM shows the snapshots of sanoid, and renew, remove and migrate deal wit
 
   site.giveCloudInit(102);
   site.addVolume(102, 'cloudinit', 'pve1');
+  const program = world.simulator.nodeProgram('pve1');
+  const { config } = program;
+  program.config = { ...config!, verbs: program.known.filter((verb) => verb !== 'vm.cloudinit.remove') };
+  await answers('vm migrate 102 pve1', 'was not moved', 'pvesm free local-zfs:vm-102-cloudinit');
+  program.config = config;
   await answers('vm migrate 102 pve1', 'its old drive on pve1 is deleted first');
   await site.approve('VM 102');
   await world.alice.reads('Moved: 102 office runs on pve1');
