@@ -8,7 +8,7 @@ import { knownHarms } from '../../src/core/old-programs/known-harms.ts';
 import { releasedAgent } from '../../src/core/old-programs/releases.ts';
 import type { DoctorFinding } from '../../src/core/site/doctor-finding.ts';
 import {
-  isChangingVerb,
+  ADDED_WHILE_WATCHING,
   isMonitoringVerb,
   isSetUpForWatching,
   NODE_VERBS,
@@ -118,12 +118,9 @@ function checkVerbs(about: string, node: string, hello: NodeProgramInfo, { watch
   return { about, state: 'warning', says: `not allowed: ${missing.join(', ')}; ${guests}`, remedy };
 }
 
-/** Root may have added a harmless list, or the scripts and units of the config. Those alone are no cause for a warning. */
 function checkNeedlessVerbs(about: string, { verbs }: NodeProgramInfo): DoctorFinding[] {
   const needless = verbs.filter((verb) => !isMonitoringVerb(verb));
-  const isRisky = (verb: string) =>
-    (isChangingVerb(verb) || verb.startsWith('file.')) && !ALLOWANCE_VERBS.includes(verb);
-  if (!needless.some(isRisky)) return [];
+  if (needless.every((verb) => ADDED_WHILE_WATCHING.test(verb))) return [];
   const remedy = `set verbs in /etc/bascule-node.json to ${JSON.stringify(verbs.filter(isMonitoringVerb))}`;
   return [{ about, state: 'warning', says: `a bot that only watches does not need ${needless.join(', ')}`, remedy }];
 }

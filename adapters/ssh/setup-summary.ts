@@ -17,7 +17,7 @@ export const describeSetup = ({ site }: NodeSetup): string =>
   ])}\n${site.verbs.every(isMonitoringVerb) ? MONITORING_RIGHTS : describeKeyRights(site)}`;
 
 const MONITORING_RIGHTS = `${section('The bot only watches. It, or anybody who has its key, can then:', [
-  'read the state of the node, its disks, snapshots, backups and updates',
+  'read the state of the node, its disks, snapshots and backups',
   'list accounts, public keys, services and web sites, also of containers',
   'ping addresses from the node',
 ])}

@@ -1,5 +1,5 @@
 import { fail } from '../../src/core/failure.ts';
-import { isMonitoringVerb, MONITORING_VERBS } from '../../src/core/verbs/index.ts';
+import { ADDED_WHILE_WATCHING, isMonitoringVerb, MONITORING_VERBS } from '../../src/core/verbs/index.ts';
 import { nodeVerbs } from './agent/program.ts';
 import { NODE_CONFIG_PATH, NODE_PROGRAM_PATH } from './node-paths.ts';
 
@@ -99,11 +99,11 @@ export const ADD_VERBS_SCRIPT = addToListScript(
   `    $main::VERB{$_} or die { why => "the program is $main::VERSION, and has no $_. First run: bascule node update" } for @wanted;`,
 );
 
-/** Any other list is root's own choice, and stays. `--allow` adds the verbs of scripts and units at every level. */
+/** Any other list is root's own choice, and stays. */
 export const WIDEN_VERBS_SCRIPT = addToListScript(
   'verbs',
-  `    # Only a node that allows exactly what a watching bot needs is changed.
-    join(' ', sort grep { !/^(script|unit)[.]/ } keys %{ $allowed->{verbs} }) eq '${MONITORING_VERBS.toSorted().join(' ')}' or exit;`,
+  `    # Only a node that was set up for a watching bot is changed.
+    join(' ', sort grep { !/${ADDED_WHILE_WATCHING.source}/ } keys %{ $allowed->{verbs} }) eq '${MONITORING_VERBS.toSorted().join(' ')}' or exit;`,
 );
 
 export const widenVerbsCommands = (verbs: readonly string[]): string =>

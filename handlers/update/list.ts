@@ -18,7 +18,7 @@ export const updateList = defineCommand({
   positional: ['node'],
   action: 'update.list',
   byHand: updateListByHand,
-  needsSsh: { verbs: ['update.list'] },
+  needsSsh: { verbs: ['update.list', 'update.refresh'] },
   risk: 'read',
   everyCluster: true,
   async answer({ node: wanted }, context) {
@@ -38,8 +38,5 @@ async function readUpdatesOf(
 ): Promise<UpdatesOfNode> {
   if (!online) return { node: name, answer: { failed: 'it is unreachable' } };
   const read = () => (keepsLists ? nodes.updates(name) : readFreshUpdates(name, nodes, clock.now()));
-  const answer = await attempt(read);
-  // The node of a bot that only watches does not let it run `apt update`.
-  if ('value' in answer || answer.reason !== 'verb-not-allowed') return { node: name, answer };
-  return { node: name, answer: await attempt(() => nodes.updates(name)), isUnrefreshed: true };
+  return { node: name, answer: await attempt(read) };
 }

@@ -19,7 +19,6 @@ import {
 export interface UpdatesOfNode {
   readonly node: string;
   readonly answer: Attempt<NodeUpdates>;
-  readonly isUnrefreshed?: true;
 }
 
 interface ListScene {
@@ -47,9 +46,6 @@ export function updateListCard(found: readonly UpdatesOfNode[], scene: ListScene
   const lines: CardText[] = linesByNodes(
     found.flatMap(({ node, answer }) => problemsOf(answer).map((says) => ({ node, says }))),
   ).map(untyped);
-  const unrefreshed = namesOf(found.filter(({ isUnrefreshed, answer }) => isUnrefreshed && 'value' in answer));
-  if (unrefreshed)
-    lines.push(`The bot may not refresh the package lists of ${unrefreshed}, so newer updates may exist.`);
   const offers: CommandOffer[] = [];
   if (scene.keepsLists) {
     lines.push(cardText`The lists were not refreshed, since an update waits or runs: ${asCode('{root}approval list')}`);
@@ -65,7 +61,7 @@ export function updateListCard(found: readonly UpdatesOfNode[], scene: ListScene
   const hasProblem =
     unknown.length > 0 || answered.some(({ updates }) => updates.obstacles.length > 0 || lacksRepository(updates));
   const mayRunOldCode = answered.some(({ updates }) => describeOldServices(updates.needrestart) !== undefined);
-  let tone: CardWithOffers['tone'] = withWork.length > 0 || mayRunOldCode || unrefreshed ? 'plain' : 'good';
+  let tone: CardWithOffers['tone'] = withWork.length > 0 || mayRunOldCode ? 'plain' : 'good';
   if (hasProblem) tone = 'warning';
   return {
     title: listTitle(answered, unknown, only?.node ?? `cluster ${scene.cluster}`),

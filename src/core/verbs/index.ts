@@ -35,8 +35,8 @@ export const VERB_NAMES: readonly VerbName[] = (Object.keys(NODE_VERBS) as VerbN
 
 /**
  * A node allows only these to a bot that only watches. They serve alerts, `doctor`, the nightly checks of logins, and the
- * lists that alerts and reports refer to. None changes anything or passes on a file. Nodes that were set up this way are
- * recognised by exactly this list (`WIDEN_VERBS_SCRIPT`), so new facts belong into `system.facts`.
+ * list of snapshots. None changes anything or passes on a file. Nodes that were set up this way are
+ * recognised by this list (`WIDEN_VERBS_SCRIPT`), so new facts belong in `system.facts`.
  */
 export const MONITORING_VERBS: readonly string[] = [
   'ct.users',
@@ -46,13 +46,17 @@ export const MONITORING_VERBS: readonly string[] = [
   'quorum.facts',
   'setup.facts',
   'system.facts',
-  'update.list',
   'zfs.snapshots',
 ] satisfies VerbName[];
 
 export const isMonitoringVerb = (name: string): boolean => MONITORING_VERBS.includes(name);
+
+/** The bot's own advice, or `setup node --allow`, may have added these to such a node. Perl reads this pattern too. */
+export const ADDED_WHILE_WATCHING = /^(script[.]|unit[.]|update[.](list|refresh|check)|proxy[.]sites)/;
+
 export const isSetUpForWatching = ({ verbs }: { readonly verbs: readonly string[] }): boolean =>
-  verbs.length === MONITORING_VERBS.length && verbs.every(isMonitoringVerb);
+  MONITORING_VERBS.every((verb) => verbs.includes(verb)) &&
+  verbs.every((verb) => isMonitoringVerb(verb) || ADDED_WHILE_WATCHING.test(verb));
 
 export const isVerb = (name: string): name is VerbName => Object.hasOwn(NODE_VERBS, name);
 export const isChangingVerb = (name: string): name is ChangingVerbName => isVerb(name) && 'result' in NODE_VERBS[name];

@@ -48,7 +48,7 @@ test('a node that is set up for watching refuses changes and files until it is w
     return JSON.parse(node.read('bascule-node.json')).verbs.toSorted();
   };
   expect(MONITORING_VERBS.filter(isChangingVerb)).toEqual([]);
-  allow({ verbs: [...MONITORING_VERBS, 'unit.log'] });
+  allow({ verbs: [...MONITORING_VERBS, 'unit.log', 'update.list'] });
   const { answer } = await node.ask('file.show', { vmid: 103, path: '/etc/hosts', from: 'live' });
   expect(answer.error.why).toBe('this node does not allow file.show');
   expect(await widened()).toEqual(VERB_NAMES);

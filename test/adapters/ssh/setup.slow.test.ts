@@ -12,6 +12,7 @@ import {
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { nodeSetup } from '../../../adapters/ssh/setup.ts';
+import { MONITORING_VERBS, VERB_NAMES } from '../../../src/core/verbs/index.ts';
 import { newKey } from '../../support/fakes/ssh-server.ts';
 import { openTempFolder } from '../../support/temp-folder.ts';
 
@@ -27,7 +28,7 @@ const PROGRAMS = {
 };
 
 /** The script with a folder as its node: `run` resolves what it asked systemd for, and what it said. */
-function node(vms?: string[], from?: string[]) {
+function node(vms?: string[], from?: string[], verbs = ['ct.users']) {
   const root = openTempFolder().folder;
   const folders = ['bin', 'etc/ssh/bascule-keys', 'etc/ssh/sshd_config.d', 'etc/sudoers.d', 'run/systemd/system'];
   for (const folder of [...folders, 'usr/local/sbin', 'usr/local/lib'])
@@ -39,7 +40,7 @@ function node(vms?: string[], from?: string[]) {
     vmids: ['100-199'],
     vms,
     from,
-    verbs: ['ct.users'],
+    verbs,
   });
   const here = script
     .split(helper)
@@ -115,4 +116,11 @@ test.each([
   writeFileSync(keys, `${before} ${newKey().public}\n`);
   run();
   expect(/^restrict,command="env [^"]+"(.*) ssh-ed25519 .*\n$/.exec(readFileSync(keys, 'utf8'))?.[1]).toBe(limit);
+});
+
+test('the set-up for changes widens a node that allowed only monitoring, once, and says so', () => {
+  const { file, run } = node(undefined, undefined, [...VERB_NAMES]);
+  writeFileSync(file('etc/bascule-node.json'), JSON.stringify({ v: 1, vmids: [100], verbs: MONITORING_VERBS }));
+  expect(run().says).toMatch(/added to verbs in .* guest.adopt /);
+  expect(run().says).toBe('nothing to change\n');
 });

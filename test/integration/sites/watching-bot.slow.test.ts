@@ -53,18 +53,18 @@ test('on one of two nodes that allow only monitoring, the bot names its node, an
   const { bot, oscar, simulator } = world;
   for (const node of simulator.nodes) simulator.nodeProgram(node).config!.verbs = [...MONITORING_VERBS];
   async function passes(minutes: number) {
-    for (let done = 0; done < minutes; done += 1) {
-      for (const clock of [world.tasks, world.clock]) clock.passes(MINUTE);
+    for (let done = 0; done < minutes; done += 0.5) {
+      for (const clock of [world.tasks, world.clock]) clock.passes(MINUTE / 2);
       simulator.replicationRound();
       await bot.poller.poll('off');
       await bot.incidents.tick();
     }
   }
   const newestDrop = async () => (await world.store.incidents({})).find(({ key }) => key === 'blind')!;
-  await passes(6);
+  await passes(3);
   await oscar.reads(MONITORING_STARTED, 'seems to run on pve2', 'heartbeat');
   await oscar.says('update list');
-  await oscar.reads('may not refresh the package lists of pve1, pve2');
+  await oscar.reads('--verbs update.list,update.refresh');
 
   await simulator.switchLine(false);
   await passes(3);
