@@ -151,7 +151,11 @@ export class ReplicationScheduler {
         prepareTarget(this.#world, job, node, `--scan ${[...new Set(storages)].join(',')} --last_sync 1 --force`);
         for (const volid of this.#settings.copiesOf(job)) this.#world.dropVolume(volid, job.target);
         // Proxmox cleans up its own disks last, so a missing one keeps the job although the copy is gone.
-        for (const volid of volumes) requireDataset(this.#world, node.name, volid);
+        for (const volid of volumes) {
+          const { made } = requireDataset(this.#world, node.name, volid);
+          // A replica that a test has put there has no snapshots, but the identity of its disk.
+          if (this.#world.volumeOn(job.target, volid)?.made === made) this.#world.dropVolume(volid, job.target);
+        }
       } catch (error) {
         node.replication.set(job.id, state);
         this.#startLog(job, guest, state)(`start job removal - mode 'full'`);
