@@ -94,6 +94,8 @@ const guestTool =
     const [verb, id = '', archive = ''] = words;
     const guestPath = `/nodes/${context.node}/${type}/${id}`;
     if (verb === 'start' || verb === 'stop') return callApiAndWait(context, 'POST', `${guestPath}/status/${verb}`);
+    if (verb === 'snapshot')
+      return callApiAndWait(context, 'POST', `${guestPath}/snapshot`, { snapname: words[2] ?? '', ...options });
     if (verb === 'restore' && type === 'lxc')
       return callApiAndWait(context, 'POST', `/nodes/${context.node}/lxc`, {
         vmid: id,

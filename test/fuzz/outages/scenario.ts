@@ -28,7 +28,7 @@ const HABITS = ['prompt', 'late', 'absent', 'old-fashioned', 'hasty'] as const;
 export const GUESTS = { notes: 101, shop: 102, plain: 103, neighbour: 104, ballast: 105 } as const;
 
 /** With these VMs, the failed node has three guests that HA does not manage. */
-const FURTHER_VMS = { mail: 106, files: 107 } as const;
+export const FURTHER_VMS = { mail: 106, files: 107 } as const;
 
 /** What happens in the middle of a request, just before the bot writes down that one of its steps begins or has ended. */
 export interface Upset {
@@ -46,6 +46,14 @@ const UPSETS = [
   { event: 'both', during: 'recover' },
   { event: 'the node returns', during: 'recover' },
 ] as const;
+
+/** What leaves the replicas different from the configurations when the power goes. */
+export interface BadMoment {
+  /** The disk of this guest is being sent. */
+  readonly sending: number;
+  /** These snapshots were taken since the last replication. */
+  readonly snapshots: readonly { readonly vmid: number; readonly hasRam: boolean }[];
+}
 
 export type Scenario = ReturnType<typeof scenarioOf>;
 
@@ -79,6 +87,7 @@ export function scenarioOf(seed: number) {
     guests: GUESTS as Readonly<Record<string, number>>,
     managed: [GUESTS.notes, GUESTS.shop] as readonly number[],
     upset: undefined as Upset | undefined,
+    badMoment: undefined as BadMoment | undefined,
   };
 }
 
@@ -99,7 +108,20 @@ export function upsetScenarioOf(seed: number): Scenario {
   } as Scenario;
 }
 
-export function describeScenario({ seed, outage, pve, ha, habit, nodes, upset }: Scenario): string {
+/** The same sites lose power during a send and just after snapshots. One VM has an ISO image, and one a cloud-init drive. */
+export function badMomentScenarioOf(seed: number): Scenario {
+  const usual = upsetScenarioOf(seed);
+  const random = new SeededRandom(seed * 37 + 11);
+  const sending = random.pick(usual.managed.length > 0 ? usual.managed : guestsAtHome(usual));
+  const snapshots = [
+    { vmid: random.pick([GUESTS.notes, GUESTS.plain]), hasRam: false },
+    { vmid: random.pick([GUESTS.shop, ...Object.values(FURTHER_VMS)]), hasRam: seed % 3 > 0 },
+  ];
+  return { ...usual, upset: undefined, schedule: '*/30', badMoment: { sending, snapshots } };
+}
+
+export function describeScenario({ badMoment, seed, outage, pve, ha, habit, nodes, upset }: Scenario): string {
+  if (badMoment) return `seed ${seed}: a cut send of ${badMoment.sending}, on ${nodes.length} nodes with ${pve}`;
   if (upset) return `seed ${seed}: ${upset.event} during ${upset.during}, on ${nodes.length} nodes with ${pve}`;
   return `seed ${seed}: ${outage} on ${pve}, ${ha}, ${habit} person`;
 }
@@ -114,7 +136,10 @@ export function clusterOf(scenario: Scenario): WorldSpec {
   return {
     cluster: 'off',
     nodes: nodes.map((name) => ({ name, cores: 8, memory: 32 * GIB })),
-    storages: [{ id: 'local-zfs', type: 'zfspool', content: ['images', 'rootdir'], total: 900 * GIB }],
+    storages: [
+      { id: 'local-zfs', type: 'zfspool', content: ['images', 'rootdir'], total: 900 * GIB },
+      ...(scenario.badMoment ? [{ id: 'local', type: 'dir' as const, content: ['iso'], total: 90 * GIB }] : []),
+    ],
     guests: Object.entries(guests).map(([name, vmid]) => ({
       vmid,
       name,

@@ -1,5 +1,6 @@
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
 import { SeededRandom } from '../requests/seeded-random.ts';
+import { cutPowerAtBadMoment, insertMedia } from './bad-moment.ts';
 import { OUTAGE_EVENTS } from './events.ts';
 import { checkOutage, type OracleReport } from './oracle.ts';
 import { Person } from './person.ts';
@@ -15,14 +16,17 @@ export async function playOutage(scenario: Scenario): Promise<OracleReport> {
   try {
     if (scenario.ha === 'disarmed') world.simulator.disarmHa(random.pick(['freeze', 'ignore'] as const));
     if (scenario.ha === 'balancer') world.simulator.switchBalancer(true);
+    if (scenario.badMoment) insertMedia(world);
     await world.passes(random.below(4 * MINUTE));
     await world.startBot();
     await world.passes(70 + random.below(MINUTE));
-    if (scenario.upset) {
+    if (scenario.badMoment) await cutPowerAtBadMoment(world, person, scenario.badMoment);
+    else if (scenario.upset) {
       await world.simulator.unplug(scenario.home);
       await person.startsGuestsElsewhere(scenario.home);
     } else await OUTAGE_EVENTS[scenario.outage](world, person, random);
     await person.clearsUp();
+    if (scenario.badMoment) await person.runsReplication();
     return checkOutage(world, person);
   } finally {
     if (process.env['BASCULE_STORY']) console.log([JSON.stringify(scenario), ...world.transcript].join('\n'));

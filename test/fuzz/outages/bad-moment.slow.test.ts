@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { badMomentScenarioOf, describeScenario } from './scenario.ts';
+import { playOutage } from './story.ts';
+
+/** The first has two nodes, and in the second HA starts the guest whose send was cut. */
+const SAMPLE = IS_FULL_RUN ? [7, 2] : [7];
+
+const askedFor = process.env['BASCULE_OUTAGES'];
+const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 20 : 0)) }, (_, index) => SEED + index);
+
+for (const scenario of [...(askedFor === undefined ? SAMPLE : []), ...fresh].map(badMomentScenarioOf)) {
+  test(`every guest ends at home, with its data and a working replication, with ${describeScenario(scenario)}`, async () => {
+    expect((await playOutage(scenario)).violations).toEqual([]);
+  });
+}

@@ -1,0 +1,38 @@
+import { simulatedPrograms } from '../../../adapters/simulator/shell/programs.ts';
+import { MIB } from '../../../src/core/basics/byte-units.ts';
+import type { Person } from './person.ts';
+import { type BadMoment, FURTHER_VMS } from './scenario.ts';
+import type { OutageWorld } from './world.ts';
+
+/** Replication sends neither an ISO image nor a cloud-init drive. */
+export function insertMedia({ scenario, simulator: { world } }: OutageWorld): void {
+  const { mail, files } = FURTHER_VMS;
+  const common = { node: scenario.home, size: 4 * MIB, used: 4 * MIB, ctime: 1 };
+  const [image, drive] = ['local:iso/installer.iso', `local-zfs:vm-${files}-cloudinit`];
+  world.volumes.push(
+    { ...common, volid: image, storage: 'local', content: 'iso', format: 'iso' },
+    { ...common, volid: drive, storage: 'local-zfs', content: 'images', format: 'raw', vmid: files },
+  );
+  world.guest(mail)!.config['ide2'] = `${image},media=cdrom`;
+  world.guest(files)!.config['ide2'] = `${drive},media=cdrom`;
+}
+
+export async function cutPowerAtBadMoment(world: OutageWorld, person: Person, moment: BadMoment): Promise<void> {
+  const { simulator } = world;
+  const node = world.scenario.home;
+  for (const { vmid, hasRam } of moment.snapshots) {
+    const tool = simulatedPrograms[simulator.world.guest(vmid)!.kind === 'lxc' ? 'pct' : 'qm']!;
+    const takeSnapshot = async () => {
+      const { err } = await tool(['snapshot', `${vmid}`, 'late', ...(hasRam ? ['--vmstate', '1'] : [])], {
+        simulator,
+        node,
+      });
+      if (err) throw new Error(err);
+    };
+    await world.finishes(takeSnapshot());
+  }
+  simulator.world.receives.cut(`${moment.sending}-0`);
+  if (simulator.world.receives.waiting.length === 0) throw new Error('no send was cut');
+  await simulator.unplug(node);
+  await person.startsGuestsElsewhere(node);
+}
