@@ -24,7 +24,7 @@ const PICTURE = /(?:^ *\/pve (.+)\n *```\n\n *)?!\[.*\]\((?:docs\/)?pictures\/([
 /** Returns the name of each picture, with the line to type if it follows one. */
 function picturesOfTheManual(): Map<string, string | undefined> {
   const pictures = new Map<string, string | undefined>();
-  // `recover` refuses the words of its own example, so that nobody pastes them without having looked at the node.
+  // The manual leaves a gap for the proof of `recover`, so that nobody pastes it without having looked at the node.
   for (const page of globSync(['README.md', 'docs/*.md'], { cwd: root }).sort())
     for (const [, line, name = ''] of readFileSync(join(root, page), 'utf8').matchAll(PICTURE))
       pictures.set(name, line?.replace(/seen:".*"/, 'seen:"I have switched it off myself"') ?? pictures.get(name));

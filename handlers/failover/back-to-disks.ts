@@ -25,6 +25,7 @@ import {
   assertNoJobBeingRemoved,
   describeCopyAge,
   lostChangesDangers,
+  lostSnapshotFacts,
   type RecoverIntent,
   type RecoveryRequest,
 } from './plan.ts';
@@ -36,7 +37,7 @@ import { type GuestReplica, readReplicaOn } from './replicas.ts';
  * newest copy, and starts it there. The same plan keeps the lost changes.
  */
 
-type DiskHolder = Pick<GuestReplica, 'node' | 'taken' | 'uneven'> & {
+type DiskHolder = Pick<GuestReplica, 'node' | 'taken' | 'uneven' | 'lostSnapshots'> & {
   /** Replication writes to these disks, or has left them behind. Otherwise the guest itself ran on them. */
   readonly isReplica: boolean;
 };
@@ -111,7 +112,10 @@ export async function planBackToDisks(
       lock: null,
     },
     guards,
-    observations: [{ label: `Disks on ${to}`, value: describeAge(chosen, mayBeNewer, context), stands: 'in-summary' }],
+    observations: [
+      { label: `Disks on ${to}`, value: describeAge(chosen, mayBeNewer, context), stands: 'in-summary' },
+      ...lostSnapshotFacts(chosen),
+    ],
     risks: [...lostChangesDangers({ ...chosen, taken: copy }, from, context), ...newerDataDangers(mayBeNewer)],
     steps: thenCheckOldCopies(steps, mayBeNewer, [vmid]),
     locks: [...new Set([guestLock(reader.name, vmid), ...held.locks])],
@@ -127,7 +131,7 @@ async function rankHolders(
 ): Promise<readonly DiskHolder[]> {
   const copies = await Promise.all(
     complete.map(async (node) => {
-      if (jobs.length === 0) return { node, taken: undefined, uneven: false };
+      if (jobs.length === 0) return { node, taken: undefined, uneven: false, lostSnapshots: [] };
       return readReplicaOn(node, { vmid, type, from }, context);
     }),
   );

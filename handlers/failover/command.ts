@@ -110,7 +110,9 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
 }
 
 function resultLines({ intent: { replication: jobs }, observations, risks }: Plan<RecoverIntent>): CardText[] {
-  const lines: CardText[] = risks.filter(({ code }) => code === 'older-copy').map(({ says }) => says);
+  const lines: CardText[] = risks
+    .filter(({ code }) => code === 'older-copy' || code === 'may-not-boot')
+    .map(({ says }) => says);
   if (jobs.length > 0) lines.push('Replication stays disabled.');
   return [...lines, ...observations.filter(({ isInResult }) => isInResult).map(({ value }) => `${value}.`)];
 }

@@ -45,3 +45,6 @@ export function describeWhatStepsMade(steps: readonly PlannedStep[], rows: reado
   }
   return lines;
 }
+
+export const describeOutcome = ({ says, state, note }: StoredStep): string =>
+  `${says}: ${state === 'done' ? 'done' : note.replaceAll('\n', '; ')}`;

@@ -4,7 +4,7 @@ import type { GuestLookup } from '../../core/cluster/guest-lookup.ts';
 import { Failed } from '../../core/failure.ts';
 import { currentMember, type MemberPlan } from '../../core/plans/members.ts';
 import { LEFT_ALONE } from '../../core/plans/own-work.ts';
-import type { PlannedStep } from '../../core/plans/plan.ts';
+import { endsTemporaryStep, type PlannedStep } from '../../core/plans/plan.ts';
 import { noteWithWarnings, type RequestRecord, type StoppedBy } from '../../core/plans/request.ts';
 import type { NewAuditEntry, StoredStep } from '../../core/store/store.ts';
 import { Interrupted } from '../abort-signal.ts';
@@ -63,6 +63,16 @@ export class RunJournal {
   /** The steps, with their numbers, of the guest whose turn it is. In a plan that is not a joint one, these are all. */
   get currentSteps(): NumberedSteps {
     return this.stepsOf(currentMember(this.#request.plan, this.#rows));
+  }
+
+  get currentRows(): readonly StoredStep[] {
+    return this.currentSteps.flatMap(([n]) => this.row(n) ?? []);
+  }
+
+  stepsNotBegun(from = 0): readonly string[] {
+    return this.currentSteps
+      .filter(([n, step]) => n >= from && !this.hasBegun(n) && !endsTemporaryStep(this.#request.plan, step))
+      .map(([, { says }]) => says);
   }
 
   stepsOf({ first, plan }: MemberPlan): NumberedSteps {

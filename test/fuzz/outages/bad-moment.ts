@@ -1,5 +1,6 @@
 import { simulatedPrograms } from '../../../adapters/simulator/shell/programs.ts';
 import { MIB } from '../../../src/core/basics/byte-units.ts';
+import { textOf } from './channel.ts';
 import type { Person } from './person.ts';
 import { type BadMoment, FURTHER_VMS } from './scenario.ts';
 import type { OutageWorld } from './world.ts';
@@ -35,4 +36,7 @@ export async function cutPowerAtBadMoment(world: OutageWorld, person: Person, mo
   if (simulator.world.receives.waiting.length === 0) throw new Error('no send was cut');
   await simulator.unplug(node);
   await person.startsGuestsElsewhere(node);
+  const isRecovered = moment.snapshots.some(({ vmid }) => !world.scenario.managed.includes(vmid));
+  if (isRecovered && !world.channel.messages.some(({ card }) => /only in the configuration: late/.test(textOf(card))))
+    person.complaints.push('no card names the snapshots that were not replicated');
 }
