@@ -94,7 +94,7 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
     const condition = lock === null ? 'If its start fails' : 'Until somebody starts it';
     lines.push(`${condition}, the guest stays stopped on ${to}, also when ${from} returns.${kept}`);
   }
-  const paused = `Replication stays disabled until somebody enables it, since it would overwrite the newer data on ${from}.`;
+  const paused = `Replication stays disabled until somebody enables it, which keeps the newer data on ${from}.`;
   const unchecked = uncheckedReceiveLines(uncheckedMoves(plan));
   if (unchecked.length > 0)
     dangers.push({ code: 'caution', says: `${describeUncheckedReceive(to)} The result has the line that ends it.` });
