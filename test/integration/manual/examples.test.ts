@@ -152,7 +152,7 @@ function readChatLine(line: string): void {
 
 /** Pages for developers also quote paths and errors of Proxmox, such as `/storage` and `cluster not ready`. */
 function chatLinesOf(page: string): readonly string[] {
-  const isForDevelopers = /^(docs\/internals|adapters)\/|^CONTRIBUTING/.test(page);
+  const isForDevelopers = /^(docs\/internals|adapters|src)\/|^CONTRIBUTING/.test(page);
   return codeLines(read(page)).filter((line) => (isForDevelopers ? line.startsWith('/pve ') : isChatLine(line)));
 }
 
