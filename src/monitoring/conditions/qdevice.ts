@@ -81,9 +81,9 @@ function seeStatus(memory: QdeviceMemory, node: string, data: unknown, context: 
   if (status?.State) memory.qdevice = { host: status['QNetd host'], version: memory.version };
   else if (!memory.qdevice || !EmptyAnswer.safeParse(data).success) return undefined;
   memory.qdevice.version ??= memory.version;
-  const assessment = assess(memory, { [node]: connectionInStatus(status ?? {}) }, context, context.at);
+  const assessment = assess(memory, { [node]: connectionInStatus(status ?? {}) }, context, status?.State ?? 'gone');
   // The API shows only the version of the configuration, which `pvecm qdevice remove` changes.
-  const isGone = Object.values(onlineConnections(memory, context)).every((connection) => connection === 'stopped');
+  const isGone = Object.values(memory.nodes).every(({ connection }) => connection === 'stopped');
   return isGone && memory.qdevice.version !== memory.version ? forget(memory) : assessment;
 }
 
@@ -106,20 +106,17 @@ function forget(memory: QdeviceMemory): Assessment<Told> {
   return { troubles: [], endOf: () => ({ ...NO_LONGER_SEEN, ...worded('QDevice, which was removed') }) };
 }
 
-function onlineConnections({ nodes }: QdeviceMemory, { world }: Context): QdeviceConnections {
-  const online = Object.entries(nodes).filter(
-    ([node]) => world.nodes[node]?.online !== false && !hasLeftCluster(node, world),
-  );
-  return Object.fromEntries(online.map(([node, { connection }]) => [node, connection]));
-}
-
+/** `state` is in corosync's own words, and is given only with an answer of the API. */
 function assess(
   memory: QdeviceMemory,
   seen: QdeviceConnections,
   context: Context,
-  askedAt?: number,
+  state?: string,
 ): Assessment<Told> | undefined {
   const { at, world } = context;
+  for (const node of Object.keys(memory.nodes))
+    if (!seen[node] && (world.nodes[node]?.online === false || hasLeftCluster(node, world))) delete memory.nodes[node];
+  const askedAt = state === undefined ? undefined : at;
   let since = at;
   for (const [node, connection] of Object.entries(seen)) {
     const before = memory.nodes[node];
@@ -127,16 +124,16 @@ function assess(
     memory.nodes[node] = { connection, since: isStillLacking ? Math.min(before.since, at) : at, askedAt };
     since = Math.min(since, memory.nodes[node].since);
   }
-  const connections = onlineConnections(memory, context);
-  for (const node of Object.keys(memory.nodes)) if (!connections[node]) delete memory.nodes[node];
+  const connections = Object.fromEntries(Object.entries(memory.nodes).map(([node, one]) => [node, one.connection]));
   const nodes = nodesLackingVote(connections);
   const host = memory.qdevice?.host;
+  const facts = { state, host };
   if (nodes.length === 0) {
     const endOf: Assessment<Told>['endOf'] = (told, open) => {
       // A node has not got its vote back by going down. Earlier releases stored no nodes.
       if (told.nodes?.every((node) => !connections[node] && !hasLeftCluster(node, world))) return undefined;
       const title = `QDevice ${host ? `${host} ` : ''}is connected again, after ${formatDuration(at - open.since)}: its vote counts`;
-      return { ...PROVEN_WELL, ...worded(title), facts: { state: 'Connected', host } };
+      return { ...PROVEN_WELL, ...worded(title), facts };
     };
     return { troubles: [], endOf };
   }
@@ -149,7 +146,6 @@ function assess(
     lines.map((line) => `${line}.`),
     adviceForLackingVotes(connections),
   );
-  const facts = { state: Object.values(connections).includes('stopped') ? 'gone' : 'Connect failed', host };
   const trouble = { key: 'quorum/qdevice', told: { nodes }, severity: 'warning', since, parts: nodes, facts } as const;
   return { troubles: [{ ...trouble, ...words }], endOf: () => undefined };
 }

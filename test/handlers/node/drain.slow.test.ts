@@ -6,6 +6,7 @@ import { fourNodes, job, withNodesOff } from '../../support/commands/fake-cluste
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { OPS, openWorld, type World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { device } from '../cluster/quorum/memberships.ts';
 import { approve, openNodes } from './maintenance-world.ts';
 
 describe('emptying a node and bringing everybody home', () => {
@@ -85,7 +86,7 @@ describe('a plan to empty a node', () => {
     const refusal = await refusalOf('node drain', { node: 'ovh1' }, world);
     expect(refusal.why).toBe('Without ovh1 the cluster has no quorum: 1 of 2 needed votes');
     expect(refusal.next).toBe('add a node or a QDevice first');
-    world.membership = { expected: 3, present: 3, needed: 2 };
+    world.membership = { expected: 3, present: 3, needed: 2, ...device(true) };
     expect((await planOf('node drain', { node: 'ovh1' }, world)).title).toBe('Empty node ovh1');
   });
 

@@ -49,25 +49,21 @@ test('on Discord the card of a removal is found too, and a held request notifies
   discord.clock.freeze();
   const world = await openRestartWorld({ watch: true, automations: [], discord });
   const channel = discord.channel('ops');
+  const cardWith = (words: RegExp) => discord.messages(channel).find((one) => words.test(discord.visibleText(one)));
+  // Discord's clock stands still, so the search needs a known card to begin after.
+  discord.user('oscar').uses('ct stop', { vmid: '117' }, { channel });
+  await expect.poll(() => cardWith(/stop CT 117/)).toBeDefined();
   const startFromCopy = await copyStoreOf(world);
   discord.user('alice').uses('person remove', { member: discord.user('vera').id }, { channel });
-  await expect
-    .poll(() =>
-      discord
-        .messages(channel)
-        .map((one) => discord.visibleText(one))
-        .join(),
-    )
-    .toContain('[Approve');
+  await expect.poll(() => cardWith(/remove all access/)).toBeDefined();
+  await world.becomes('waiting', 'person remove');
   await world.nina.clicks('Approve');
   await world.becomes('done');
   await startFromCopy(() => world.slack.world.messages.splice(0));
   await expect.poll(() => removed(world)).toEqual(['vera']);
 
   discord.user('oscar').uses('ct stop', { vmid: '120' }, { channel });
-  const held = () =>
-    discord.messages(channel).find((one) => /On hold.*\[Allow changes/s.test(discord.visibleText(one)));
-  await expect.poll(() => held()?.pings).toContain(discord.user('alice').id);
+  await expect.poll(() => cardWith(/On hold.*CT 120.*\[Allow changes/s)?.pings).toContain(discord.user('alice').id);
 });
 
 test('the name of a requester cannot pass for a removal', () => {

@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../../support/commands/fake-cluster-reader.ts';
 import { openWorld, type World } from '../../../support/fakes/bot-world.ts';
+import { device } from '../../cluster/quorum/memberships.ts';
 import { approve } from '../maintenance-world.ts';
 
 describe('rebooting and switching off a node', () => {
@@ -135,6 +136,6 @@ test('on two nodes, node reboot with down:yes moves no guest, and with HA it nee
   expect((await planOf('node reboot', wanted, world)).intent['guests']).toEqual([117]);
   world.services = [{ sid: 'ct:103', node: 'ovh1', state: 'started', requested: 'started' }];
   expect((await refusalOf('node reboot', wanted, world)).next).toContain('add a QDevice');
-  world.membership = { expected: 3, present: 3, needed: 2 };
+  world.membership = { expected: 3, present: 3, needed: 2, ...device(true) };
   expect((await planOf('node reboot', wanted, world)).title).toBe('Reboot node ovh2');
 });
