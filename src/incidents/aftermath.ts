@@ -25,7 +25,9 @@ export async function readOutageAftermath(store: Store, cluster: string, node: s
   const keeps = ({ observes }: PlannedStep) => observes?.kind === 'old-copies' && observes.nodes.includes(node);
   const changes = runs.flatMap(({ plan }) => (plan.steps.some(keeps) ? changesOfPlan(plan) : []));
   const recovered = changes.filter((change) => change.kind === 'recover');
-  const jobChanges = changes.filter((change) => change.kind === 'replication');
+  // A job that has run since may be paused again, but not because of this outage.
+  const hasRun = (id: string) => copies.some(({ job, state }) => job === id && state === 'overwritten');
+  const jobChanges = changes.filter((change) => change.kind === 'replication').filter(({ job }) => !hasRun(job));
   const pausedJobs = [...withSwitchOff(copies, 'replication'), ...jobChanges].map(({ job }) => job);
   return { vmids: [...moved, ...recovered, ...copies].map(({ vmid }) => vmid), copies, pausedJobs };
 }

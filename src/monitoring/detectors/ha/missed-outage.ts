@@ -1,3 +1,4 @@
+import { MINUTE } from '../../../core/basics/time-units.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import type { PolledReplicationJob } from '../replication/job.ts';
 import { type HaContext, type HaMemory, sidOfVmid } from './memory.ts';
@@ -27,7 +28,10 @@ export function findMissedOutage(context: HaContext, host: string, vmid: number,
   if (!row.disable && sidOfVmid(memory, vmid) in memory.services) return;
 
   const hasTurnedRound = replica?.source === target;
-  if (!hasTurnedRound) {
+  // An outage that began before monitoring, and has just ended, need not wait for the lists of disks.
+  const { wasFoundAway, backAt = 0 } = memory.nodes[target] ?? {};
+  const isJustBack = wasFoundAway && row.disable && !memory.replicas[id] && at - backAt < 5 * MINUTE;
+  if (!hasTurnedRound && !isJustBack) {
     // A guest that comes from a third node has only a replica on the target. With several jobs, that is true of most.
     if (!row.disable || row.last_sync > 0 || row.pid !== undefined) return;
     if (replica?.target === target && replica.source !== host) return;

@@ -79,6 +79,8 @@ test('one button and one approval replicate the recovered guests and move them h
   expect(nodesOf(world)).toEqual(['pve2', 'pve2']);
   await passes(world, 120);
   await world.oscar.reads('Resolved: ', 'after the outage of pve2');
+  // This pause has nothing to do with the outage.
+  world.simulator.world.state.jobs.get('101-0')!.disable = true;
   await world.oscar.says('node return pve2');
   await world.oscar.reads('Nothing was changed for pve2', 'no guests to return');
 });
@@ -226,6 +228,11 @@ test.for(['8.4', '9.2'] as const)('on %s, the return restores what was switched 
   expect([103, 104].map((vmid) => world.guest(vmid)?.node)).toEqual(['ovh2', 'ovh2']);
   await passes(world, 180);
   await world.oscar.reads('Resolved: ', 'after the outage of ovh2');
+  const cleanups = (await world.store.incidents({})).filter(({ kind }) => kind === 'failover-cleanup');
+  expect(
+    cleanups.map(({ escalations = [] }) => escalations),
+    'not posted again during the run',
+  ).toEqual([[]]);
 });
 
 test('a guest whose replication fails stays with its failback off, and the others come home', async () => {
