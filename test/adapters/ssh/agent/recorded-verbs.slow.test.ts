@@ -126,3 +126,9 @@ test('a cluster that loses a link, a node and its quorum, and the guest of that 
   await says('quorum/lost');
   await says('guest/adopt-no-quorum');
 });
+
+test('the unfinished receive of a guest that has come to this node', async () => {
+  const { says, world, agent } = await openTwin({ vmid: 722 });
+  world.receives.waiting = [{ node: agent.node, vmid: 722, volid: 'local-zfs:subvol-722-disk-0', cutAt: Date.now() }];
+  for (const call of ['dataset', 'end-none', 'end-dataset', 'none']) await says(`receives/${call}`);
+});
