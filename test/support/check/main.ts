@@ -5,10 +5,11 @@ import { availableParallelism } from 'node:os';
 import { relative, resolve, sep } from 'node:path';
 import { mirroredTests } from './mirrored-tests.ts';
 
-// `npm run check [FILE…]`: types, lint, and the tests at the mirrored paths of the changed or named files.
+// `npm run check [FILE…]`: types, lint, all of `npm test`, and the slow tests at the mirrored paths of the changed or named files.
 
 const SOURCE = /^(src|handlers|adapters|policies)\//;
-const PROJECTS = ['everyday', 'attacks', 'slow', 'system'].flatMap((name) => ['--project', name]);
+const VITEST = ['run', '--config', 'test/vitest.config.ts', '--passWithNoTests'];
+const SLOW_PROJECTS = ['attacks', 'slow', 'system'].flatMap((name) => ['--project', name]);
 // Each worker loads the whole bot, which takes longer than most files do.
 const WORKERS = ['--maxWorkers', String(availableParallelism())];
 
@@ -59,13 +60,10 @@ const files = names.length > 0 ? namedFiles(names) : changedFiles();
 if (files.length === 0) refuse('Nothing differs from the branch main. Name the files: npm run check -- FILE');
 
 const allTests = globSync('test/**/*.test.ts').filter((test) => !test.startsWith('test/system/emulated-node/'));
-const tests = new Set(['test/structure.test.ts']);
-for (const file of files) {
-  const own = mirroredTests(file, allTests);
-  if (own.length === 0 && existsSync(file)) console.log(`no test has the path of ${file}`);
-  for (const test of own) tests.add(test);
-}
-console.log(`checking ${files.length} changed files with:\n  ${[...tests].sort().join('\n  ')}`);
+const mirrored = [...new Set(files.flatMap((file) => mirroredTests(file, allTests)))].sort();
+console.log(
+  [`checking ${files.length} changed files with npm test, and these of their own:`, ...mirrored].join('\n  '),
+);
 
 const present = files.filter((file) => existsSync(file));
 const sources = present.filter((file) => SOURCE.test(file) && file.endsWith('.ts'));
@@ -74,6 +72,7 @@ const results = await Promise.all([
   passes('types', 'npm', ['run', '--silent', 'typecheck']),
   present.length === 0 || passes('lint and format', 'biome', [...lint, ...present]),
   sources.length === 0 || passes('lint with types', 'oxlint', ['--no-error-on-unmatched-pattern', ...sources]),
-  passes('tests', 'vitest', ['run', '--config', 'test/vitest.config.ts', ...PROJECTS, ...WORKERS, ...tests]),
+  passes('npm test', 'npm', ['test', '--silent']),
+  mirrored.length === 0 || passes('slow tests', 'vitest', [...VITEST, ...SLOW_PROJECTS, ...WORKERS, ...mirrored]),
 ]);
 process.exitCode = results.every(Boolean) ? 0 : 1;
