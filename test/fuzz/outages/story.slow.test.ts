@@ -3,6 +3,14 @@ import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
 import { describeScenario, scenarioOf } from './scenario.ts';
 import { playOutage } from './story.ts';
 
+test('after a power cut the cards are true, and whoever follows them gets the lost files back', async () => {
+  const { violations, confirmed } = await playOutage(scenarioOf(0));
+  expect(violations).toEqual([]);
+  expect([...confirmed]).toEqual(
+    expect.arrayContaining(['copy kept', 'rejoin safe', 'loss', 'downtime', 'file got back']),
+  );
+}, 120_000);
+
 /** These seeds have every kind of outage, set-up and person, and put every sort of claim to the test. */
 const SAMPLE = [1, 2, 3, 77, 82, 95, 174];
 /** In this one a job is disabled while its run waits for the absent node. */

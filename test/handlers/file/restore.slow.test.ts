@@ -4,34 +4,9 @@ import { describe, expect, test } from 'vitest';
 import { CAN_APPROVE_UNTIL } from '../../../src/core/text/common-words.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { endOf } from '../../support/fakes/request-end.ts';
-import { BESIDE, CONF, OLD, openFilesWorld, openRestoreRequests, put, UNDONE } from './files-world.ts';
+import { BESIDE, CONF, OLD, openFilesWorld, openRestoreRequests, put } from './files-world.ts';
 
 const KEPT = /^nginx\.conf\.before-restore-\d{8}T\d{6}Z$/;
-
-test('a file comes back beside the one there now, and goes aside again', async () => {
-  const { world, text, beside, now, was, restores } = await openFilesWorld();
-  const [before, old] = [now(), was()];
-  const run = await restores();
-  expect(run.state).toBe('done');
-  const [name] = beside(BESIDE);
-  expect([now(), text(join(dirname(CONF), name!))]).toEqual([before, old]);
-  await world.oscar.reads(
-    'from manual-by-admin',
-    `The restored version is at ${dirname(CONF)}/${name}`,
-    `file undo id:${run.id}`,
-  );
-  await world.oscar.clicks('Undo', 'Copy saved');
-  await world.oscar.runsIt('undo the restore');
-  expect((await endOf(world, 'file undo')).state).toBe('done');
-  expect([beside(BESIDE), beside(UNDONE).map((each) => text(join(dirname(CONF), each))), now()]).toEqual([
-    [],
-    [old],
-    before,
-  ]);
-  await world.oscar.reads('The restore of /etc/nginx/nginx.conf', 'is undone', '.undone-');
-  await world.oscar.says(`file undo id:${run.id}`);
-  await world.oscar.reads(`The restore ${run.id} was not undone`, 'That restore was undone already');
-});
 
 test('overwriting takes somebody else’s word, keeps the old one, and is taken back whole', async () => {
   const { world, text, beside, now, was } = await openFilesWorld();

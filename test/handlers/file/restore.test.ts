@@ -1,3 +1,4 @@
+import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { CardWithOffers, ChangeCommand } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -9,6 +10,8 @@ import { fakeNodes } from '../../support/commands/fake-nodes.ts';
 import { CONF, daily, files, now, VOLID, withBackups } from '../../support/commands/nginx-conf.ts';
 import { argsOfCall } from '../../support/commands/node-run.ts';
 import { among, failing, has, lacks, refused, without } from '../../support/commands/outcomes.ts';
+import { endOf } from '../../support/fakes/request-end.ts';
+import { BESIDE, openFilesWorld, UNDONE } from './files-world.ts';
 import {
   BOUND,
   expectFileOutcome,
@@ -22,6 +25,31 @@ import {
   type Row,
   restore,
 } from './scenario.ts';
+
+test('a file comes back beside the one there now, and goes aside again', async () => {
+  const { world, text, beside, now, was, restores } = await openFilesWorld();
+  const [before, old] = [now(), was()];
+  const run = await restores();
+  expect(run.state).toBe('done');
+  const [name] = beside(BESIDE);
+  expect([now(), text(join(dirname(CONF), name!))]).toEqual([before, old]);
+  await world.oscar.reads(
+    'from manual-by-admin',
+    `The restored version is at ${dirname(CONF)}/${name}`,
+    `file undo id:${run.id}`,
+  );
+  await world.oscar.clicks('Undo', 'Copy saved');
+  await world.oscar.runsIt('undo the restore');
+  expect((await endOf(world, 'file undo')).state).toBe('done');
+  expect([beside(BESIDE), beside(UNDONE).map((each) => text(join(dirname(CONF), each))), now()]).toEqual([
+    [],
+    [old],
+    before,
+  ]);
+  await world.oscar.reads('The restore of /etc/nginx/nginx.conf', 'is undone', '.undone-');
+  await world.oscar.says(`file undo id:${run.id}`);
+  await world.oscar.reads(`The restore ${run.id} was not undone`, 'That restore was undone already');
+});
 
 describe('file restore', () => {
   const { preview, result } = commandNamed('file restore') as ChangeCommand;

@@ -1,8 +1,156 @@
-import { expect, test } from 'vitest';
-import { snapshots } from '../../../handlers/schedules/snapshots.ts';
+import { describe, expect, test } from 'vitest';
+import { snapshots as automation, snapshots } from '../../../handlers/schedules/snapshots.ts';
+import type { Notice, ScheduleContext } from '../../../src/core/commands/schedule.ts';
+import type { Plan } from '../../../src/core/plans/plan.ts';
+import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { HOUR } from '../../integration/ssh-access/ssh-access.ts';
+import { BOT, planOf } from '../../support/commands/call-command.ts';
+import { type FakeWorld, fakeView, NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { moment } from '../../support/setup/time.ts';
+import { everyone, PARIS, withScheduledGuests } from '../snapshot/schedule/scheduled-guests.ts';
 import { openAt } from './standing-clock.ts';
+
+describe('snapshot keep on its schedule', () => {
+  function around(world: FakeWorld, refuses = false) {
+    const asked: string[] = [];
+    const notices: Notice[] = [];
+    const open: Plan[] = [];
+    const context: ScheduleContext = {
+      cluster: 'off',
+      clock: { now: () => NOW, wait: async () => {} },
+      zone: PARIS,
+      root: '/pve ',
+      reader: fakeView(world),
+      nodes: fakeNodes([]),
+      kept: { entries: async () => [], entry: async () => undefined },
+      github: { keys: () => Promise.reject(new Error('no GitHub here')) },
+      defaults: everyone,
+      sites: [],
+      bot: BOT,
+      requests: async () => open.map((plan) => ({ plan }) as RequestRecord),
+      people: async () => [],
+      recall: async () => undefined,
+      remember: async () => {},
+      async requestCommand(command, options) {
+        asked.push(command);
+        if (refuses) return { refused: 'the budget of today is used up' };
+        const plan = await planOf(command, options, world, {
+          defaults: everyone,
+          reserved: open.flatMap((one) => one.reserves),
+        });
+        open.push(plan);
+        return { request: { plan } as RequestRecord };
+      },
+      postNotice: async (notice) => void notices.push(notice),
+    };
+    return { context, asked, notices, open };
+  }
+
+  test('it asks as often as there are plans, and for nothing when nothing is due', async () => {
+    const world = withScheduledGuests(20);
+    const { context, asked, open } = around(world);
+    await automation.run(context);
+    expect(asked).toEqual(['snapshot keep', 'snapshot keep', 'snapshot keep']);
+    expect(open.flatMap(({ locks }) => locks)).toHaveLength(20);
+    await automation.run(context);
+    expect(asked).toHaveLength(3);
+  });
+
+  test('a refusal ends the round', async () => {
+    const { context, asked } = around(withScheduledGuests(20), true);
+    await automation.run(context);
+    expect(asked).toHaveLength(1);
+  });
+
+  test('it tells of a guest that a rule names and that cannot be snapshotted, under the same key each time', async () => {
+    const world = withScheduledGuests(2);
+    world.unable = [301];
+    world.guests[0] = { ...world.guests[0]!, lock: 'backup' };
+    const { context, asked, notices } = around(world);
+    await automation.run(context);
+    await automation.run(context);
+    expect(asked).toEqual([]);
+    expect(notices).toHaveLength(2);
+    expect(notices[0]!.key).toBe(notices[1]!.key);
+    expect(notices[0]!.card.lines).toEqual([expect.stringContaining('CT 301 ct1: no snapshot is possible')]);
+  });
+});
+
+async function openWithHourlySnapshots(...vmids: number[]) {
+  return openTestWorld({
+    ssh: true,
+    cluster: { house: { snapshots: [{ vmids, keep: { hourly: '3h' } }] } },
+  });
+}
+
+describe('scheduled snapshots', () => {
+  test('scheduled snapshots are taken when due and deleted at their age, and nothing is asked in between', async () => {
+    const world = await openWithHourlySnapshots(103);
+    const made = () => world.guest(103)!.snapshots.filter(({ name }) => name.startsWith('bascule-hourly-'));
+    const counts: number[] = [];
+    for (let hour = 0; hour < 5; hour += 1) {
+      await world.runs('snapshots');
+      await world.runs('snapshots');
+      counts.push(made().length);
+      world.clock.passes(3_600_000);
+      world.tasks.passes(3_600_000);
+    }
+    expect(counts).toEqual([1, 2, 3, 3, 3]);
+    const asked = await world.store.requests({ limit: 50 });
+    expect(asked.map(({ command, state, requester }) => `${command} ${state} ${requester}`)).toEqual(
+      Array(5).fill('snapshot keep done automation:snapshots'),
+    );
+    expect(made().at(-1)?.description).toMatch(/^scheduled hourly\nbascule:/);
+  });
+
+  test('are neither made nor deleted by a bot whose clock has jumped, and that is told', async () => {
+    const world = await openWithHourlySnapshots(103);
+    await world.runs('snapshots');
+    const names = () => world.guest(103)!.snapshots.map(({ name }) => name);
+    const before = names();
+    world.clock.passes(400 * 24 * 3_600_000);
+    await world.runs('snapshots');
+    expect(names()).toEqual(before);
+    await world.oscar.reads('Scheduled snapshots NOT possible', 'the clocks of ovh2 and of the bot differ');
+  });
+
+  test('one that fails stops no other, is not taken for done, and is tried again', async () => {
+    const world = await openWithHourlySnapshots(103, 115);
+    world.simulator.failNext({ method: 'POST', path: /\/103\/snapshot$/ }, { status: 500, reason: 'pool is full' });
+    await world.oscar.says('snapshot keep');
+    await world.oscar.runsIt();
+    await world.oscar.reads(
+      '1 of 2 steps did not work',
+      'CT 103',
+      'pool is full',
+      'The finished steps were not undone',
+    );
+    const made = (vmid: number) => world.guest(vmid)!.snapshots.filter(({ name }) => name.startsWith('bascule-'));
+    expect([made(103).length, made(115).length]).toEqual([0, 1]);
+    await world.runs('snapshots');
+    expect([made(103).length, made(115).length]).toEqual([1, 1]);
+  });
+
+  test('are listed with their end, beside what only the node knows; it stops a rollback before anybody approves', async () => {
+    const world = await openWithHourlySnapshots(103);
+    await world.runs('snapshots');
+    await world.vera.says('snapshot list 103');
+    await world.vera.reads(
+      '1 snapshot, 1 more that Proxmox does not show',
+      'schedule, hourly',
+      'Schedule keeps: hourly 3 h',
+      '__replicate_103-0',
+    );
+    const guest = world.guest(103)!;
+    const [made] = guest.snapshots;
+    guest.onDisk = [{ name: 'by-zfs', at: made!.snaptime + 60 }];
+    for (const ugid of ['bascule@pve', 'bascule@pve!operate']) world.simulator.grant(ugid, '/vms', 'BasculeRollback');
+    await world.alice.says(`snapshot rollback 103 ${made!.name}`);
+    await world.alice.reads('was not rolled back', 'Proxmox does not know of: by-zfs on rootfs', 'zfs destroy');
+  });
+});
 
 test.each([
   {

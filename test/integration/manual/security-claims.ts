@@ -24,7 +24,7 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   {
     claim: 'Nobody can approve their own request, not even an admin',
-    file: 'test/policies/common.test.ts',
+    file: 'test/policies/common.slow.test.ts',
     test: 'nobody approves their own request',
   },
   {

@@ -6,7 +6,7 @@ import { noteText } from './garbled-text.ts';
 /**
  * Most tests ask what a person can learn from a card, or must not, wherever on it that stands. So the stand-ins read and
  * press a card as if its button Details were opened in place. The messages themselves stay as they were sent, and
- * test/src/messages/details.test.ts presses the real button. Of a bot in another process, only that button is seen.
+ * test/src/messages/details.slow.test.ts presses the real button. Of a bot in another process, only that button is seen.
  */
 
 type Json = Record<string, unknown>;
