@@ -75,7 +75,7 @@ const returnSteps = (world: Simulator['world'], audit: Audit, node: string): rea
   },
   {
     title: `Press Return ${node} to normal`,
-    about: 'The plan says whose lost changes it deletes. Approve it as Oscar.',
+    about: 'The plan says whose lost changes it deletes. Replication may take five minutes. Approve it as Oscar.',
     person: 'alice',
     press: `Return ${node} to normal`,
     happened: () => audit.has('done', 'node return'),

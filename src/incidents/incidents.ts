@@ -33,8 +33,9 @@ import { overdueRebootNews, readPlannedDowntimes } from './muting/planned-downti
 import { endSpentSilences, newsOfClosings } from './muting/spent-silences.ts';
 import { findHold } from './muting/stages.ts';
 import { AlertSaver } from './notifying/alert-saver.ts';
+import { isOfferOnAlert } from './notifying/card-view.ts';
 import { CatchUp } from './notifying/catch-up-after-start.ts';
-import { isRoutineStep, judgeNews, withoutPendingMessages } from './notifying/escalation.ts';
+import { isWorkOfRequest, judgeNews, withoutPendingMessages } from './notifying/escalation.ts';
 import { IncidentMessages } from './notifying/messages.ts';
 import { QuietSummary } from './notifying/resolved-in-quiet-hours.ts';
 import { postTestAlert, testIncident } from './notifying/test-alert.ts';
@@ -126,11 +127,11 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       const before = known.find(({ id }) => id === grouped.id);
       const incident = !before || (before.heldFor && grouped.state === 'open') ? withRepeats(grouped, ofDay) : grouped;
       const { change, muted = [] } = before ? judgeNews(before, incident, at) : {};
-      const isOld = (!change || at < baseline.until) && isExisting(incident, before, baseline, at);
-      const withAdvice = withThreadAdvice(incident, newsById.get(incident.id) ?? []);
       const follows = !before || before.follows ? followOutage(incident, outage, at) : undefined;
+      const isOld = !follows && (!change || at < baseline.until) && isExisting(incident, before, baseline, at);
+      const withAdvice = withThreadAdvice(incident, newsById.get(incident.id) ?? []);
       const hold = findHold({ ...incident, follows }, { isExisting: isOld, exceptions, at });
-      const isHandled = change && isRoutineStep(change, incident) && (await this.#messages.scene(incident)).handledBy;
+      const isHandled = change && isWorkOfRequest(change, incident, await this.#messages.scene(incident));
       if (isOld && !before) this.#monitoringStarted.noteExisting(cluster);
       const after = { ...withAdvice, ...hold, follows, muted };
       current.set(after.id, await this.#saver.saveChange(before, after, isHandled ? undefined : change, at));
@@ -343,8 +344,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   /** Whether the button belongs to an alert, and a message still shows it. */
   async showsOffer(offer: StoredOffer): Promise<boolean> {
-    const owner = offer.notice.startsWith(incidentKeyPrefix('')) ? this.#messages : this.#monitoringStarted;
-    return owner.showsOffer(offer);
+    if (offer.notice.startsWith(incidentKeyPrefix(''))) return isOfferOnAlert(this.#parts, offer);
+    return this.#monitoringStarted.showsOffer(offer);
   }
 
   /** After a start, this catches up on cards and threads that had fallen behind when the previous process ended. */

@@ -15,7 +15,7 @@ const REPLACES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** Monitoring needs this long to see all that one of those requests has changed. */
-const SEEN_WITHIN_MS = toMs(MINUTE);
+const SEEN_WITHIN_MS = toMs(2 * MINUTE);
 
 export async function readRequestsAtWork(store: Pick<Store, 'requests'>, cluster: string, now: number) {
   const running = await store.requests({ cluster, states: ['running'] });

@@ -16,7 +16,7 @@ export interface Point {
 
 /** That a node must stay off matters more than all that came with it, and no storm explains it away. */
 const KEEP_OFF = 'keep-off';
-export const isKeepOff = ({ name }: Point): boolean => name.endsWith(` asks ${KEEP_OFF}`);
+export const isKeepOff = ({ name }: Pick<Point, 'name'>): boolean => name.endsWith(` asks ${KEEP_OFF}`);
 
 export const namesOf = (points: readonly Point[]): string[] => points.map(({ name }) => name);
 export const currentPoints = ({ news }: Incident): Point[] => currentProblems(news).flatMap(pointsOf);

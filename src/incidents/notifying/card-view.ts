@@ -1,13 +1,13 @@
 import type { Escalation, Incident } from '../../core/alerts/incident.ts';
 import type { Card, CardButton } from '../../core/chat/card.ts';
 import type { StoredOffer } from '../../core/store/store.ts';
-import { incidentKeyPrefix } from '../../messages/keys.ts';
+import { alertCardKey, incidentKeyPrefix, reminderKey } from '../../messages/keys.ts';
 import { storedOffer } from '../../messages/notices.ts';
 import { withoutRefusedOffers } from '../../messages/offer-checks.ts';
 import { withClusterLabels } from '../across-clusters/shared-card.ts';
 import { incidentOffers } from '../cards/buttons.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
-import type { AlertRoute } from '../routes.ts';
+import { type AlertRoute, clusterAlertRoutes } from '../routes.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
 
 /** What the card of an alert shows at one place. Mostly that is the alert alone. */
@@ -45,4 +45,20 @@ export async function withOffers(
   }
   if (actions.length === 0) return { card, offers };
   return { card: { ...card, actions }, offers };
+}
+
+export async function isOfferOnAlert(
+  { config, store }: IncidentMessagesParts,
+  { cluster, notice, ref }: StoredOffer,
+): Promise<boolean> {
+  const id = notice.slice(incidentKeyPrefix('').length);
+  const incident = (await store.incident(id)) ?? { id };
+  for (const { place } of clusterAlertRoutes(config, cluster)) {
+    const reminderKeys = [1, 2, 3].map((number) => reminderKey(incident, place, number));
+    for (const key of [alertCardKey(incident, place), ...reminderKeys]) {
+      const message = await store.message(key);
+      if (message?.card.actions?.some((action) => action.ref === ref)) return true;
+    }
+  }
+  return false;
 }

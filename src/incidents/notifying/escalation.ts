@@ -9,6 +9,8 @@ import { newsHeadline } from '../grouping/ending.ts';
 import { currentPoints, currentProblems, isKeepOff, namesOf, type Point } from '../grouping/points.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { findMutes, isAcknowledgedOrSnoozed, mutesAfterAnswer } from '../muting/mutes.ts';
+import { findRequestDoing } from '../requests-at-work.ts';
+import type { AlertCardContext } from '../subjects/subject.ts';
 
 /**
  * An edit notifies nobody. This file decides, for every kind of news, when a change of an open alert must notify again:
@@ -51,9 +53,25 @@ export function changeOf(points: readonly Point[], why: Escalation['why']): Aler
   };
 }
 
-/** Whether the change only asks for a step that can wait. A request that is doing that step makes a message needless. */
-export const isRoutineStep = ({ why, severity }: AlertChange, alert: Incident): boolean =>
-  why === 'asks' && severity === 'warning' && !openMembers(alert).some(({ advice }) => advice?.urgent);
+/**
+ * Whether the change only repeats the card of a request: a step that can wait and is being done, or the lost changes that
+ * a recovery has kept. A message about it would hide that card, and wake people for their own work.
+ */
+export function isWorkOfRequest(
+  change: AlertChange,
+  alert: Incident,
+  { handledBy, requests }: AlertCardContext,
+): boolean {
+  const problems = currentProblems(alert.news);
+  if (change.why !== 'asks') return false;
+  if (!change.points.every((name) => isKeepOff({ name })))
+    return change.severity === 'warning' && !!handledBy && !problems.some(({ advice }) => advice?.urgent);
+  // A recovery disables the job before it moves the guest, but monitoring may see the move first.
+  const jobs = problems.flatMap(({ facts }) => facts?.rescue ?? []);
+  return (
+    jobs.length > 0 && jobs.every(({ job }) => findRequestDoing({ command: 'recover', options: { job } }, requests))
+  );
+}
 
 /** A drive or a disk that has got better asks for less, which is no reason to notify. */
 function isImprovement({ why, news }: Point, before: Incident): boolean {

@@ -2,7 +2,6 @@ import { cardIdOf, type Escalation, type Incident } from '../../core/alerts/inci
 import type { News, Severity } from '../../core/alerts/news.ts';
 import type { Card } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
-import type { StoredOffer } from '../../core/store/store.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { alertCardKey, incidentCardKey, incidentKeyPrefix, reminderKey } from '../../messages/keys.ts';
 import { placeKey } from '../../messages/places.ts';
@@ -108,8 +107,13 @@ export class IncidentMessages {
       const route = this.#routeTo(incident, place);
       const post = { incident, place, hold: await this.#showBelowOutage(incident, route, scene) };
       const key = alertCardKey(incident, place);
-      if (await this.#showIfChanged(key, await withOffers(this.#parts, view, card), post))
+      if (await this.#showIfChanged(key, await withOffers(this.#parts, view, card), post)) {
         await this.#editReminders(view);
+        // An alert that began in the thread of an outage must not leave old advice there.
+        const inThread = `${incidentCardKey(incident.id, place)}/outage`;
+        if (await this.#parts.store.message(inThread))
+          await this.#showIfChanged(inThread, { card: await this.card(incident), offers: [] });
+      }
       // Alerts that have ended get no tick, so the last one on a card puts the escalations of all right.
       for (const alert of lead.state === 'resolved' ? alerts : [incident]) await this.#showEscalations(alert, view);
     }
@@ -129,13 +133,15 @@ export class IncidentMessages {
   /** Shows an alert in the thread of the outage that it follows. Returns the reason not to post it in the channel, if any. */
   async #showBelowOutage(incident: Incident, route: AlertRoute | undefined, scene: AlertCardContext) {
     const hold = this.reasonToHold(incident, route, scene.now);
-    const outage = hold === 'outage' && incident.follows && (await this.#parts.store.incident(incident.follows.outage));
+    const outage = incident.follows && (await this.#parts.store.incident(incident.follows.outage));
     if (!outage || !route) return hold;
     const thread = await this.threadOf(outage, route.place);
-    if (!thread) return this.reasonToHold({ ...incident, heldFor: undefined }, route, scene.now);
+    const otherHold =
+      hold === 'outage' ? this.reasonToHold({ ...incident, heldFor: undefined }, route, scene.now) : hold;
+    if (!thread) return otherHold;
     const card = { ...(await this.card(incident)), threadName: alertThreadName(outage) };
     const key = `${incidentCardKey(incident.id, route.place)}/outage`;
-    await this.#showIfChanged(key, { card, offers: [] }, { incident, place: thread });
+    await this.#showIfChanged(key, { card, offers: [] }, { incident, place: thread, hold: otherHold });
     return hold;
   }
 
@@ -375,19 +381,6 @@ export class IncidentMessages {
     const shown = isUnanswered ? await withOffers(this.#parts, view, card) : { card, offers: [] };
     await store.saveOffers(shown.offers);
     await outbox.show(reminderKey(lead, route.place, number), route.place, shown.card);
-  }
-
-  async showsOffer({ cluster, notice, ref }: StoredOffer): Promise<boolean> {
-    const id = notice.slice(incidentKeyPrefix('').length);
-    const incident = (await this.#parts.store.incident(id)) ?? { id };
-    for (const { place } of this.#clusterRoutes(cluster)) {
-      const reminderKeys = [1, 2, 3].map((number) => reminderKey(incident, place, number));
-      for (const key of [alertCardKey(incident, place), ...reminderKeys]) {
-        const message = await this.#parts.store.message(key);
-        if (message?.card.actions?.some((action) => action.ref === ref)) return true;
-      }
-    }
-    return false;
   }
 
   #clusterRoutes(cluster: string): readonly AlertRoute[] {

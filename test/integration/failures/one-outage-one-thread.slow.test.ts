@@ -67,7 +67,8 @@ test('after each step of an outage, the newest message has the next one', async 
   await world.oscar.says('recover pve2 seen:"its mainboard is dead"');
   await world.nina.clicks('Approve');
   await world.becomes('done');
-  await passes(2, 40);
+  await passes(4, 20);
+  expect(channel().at(-1)).toMatch(/^✅.*node return/s);
   await simulator.plug('pve2');
   await passes(5, 100);
   expect(channel().at(-1)).toMatch(/Left to do.*\[Return pve2 to normal\]/s);

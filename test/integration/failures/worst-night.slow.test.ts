@@ -106,7 +106,8 @@ test.each(NIGHTS.filter(({ isSampled }) => isSampled || IS_FULL_RUN))(
     await getsApproval();
     const onSpares = cluster.replication!.map(({ target }, n) => ({ vmid: ON_PVE2[n], node: target, running: true }));
     expect(placesOf(world)).toEqual(onSpares);
-    expect(alice.sees().join('\n').split('A reboot undoes').length - 1).toBe(nodes === 2 ? 1 : 0);
+    const inThread = (await world.store.incidents({ states: ['open'] })).filter(({ heldFor }) => heldFor === 'outage');
+    expect(inThread.map(({ kind }) => kind)).toEqual(nodes === 2 ? ['votes-unexpected'] : []);
 
     await alice.reads('pve2 may be started');
     await simulator.plug('pve2');

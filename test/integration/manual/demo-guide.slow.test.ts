@@ -107,6 +107,9 @@ test.concurrent.for(SITES)(
         person = step.person ?? person;
         // The alert names the guests that ran at the last poll, and the update has only just restarted some.
         if (step.title === 'Turn off pve2') await expect.poll(unseenMoves, { timeout: 60_000 }).toEqual([]);
+        // Proxmox pauses a job for five minutes after its try during the outage.
+        if (step.press === 'Return ovh2 to normal')
+          for (const job of demo.simulator.world.node('ovh3').replication.values()) job.lastTry -= job.failCount * 300;
         if (step.flip) await deliver('/api/flip', { switch: step.flip.id, on: step.flip.on });
         if (step.send) await deliver('/api/say', { person, channel: 'ops', input: { text: step.send } });
         if (step.press)

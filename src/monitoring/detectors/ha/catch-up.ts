@@ -4,8 +4,8 @@ import { isBeingFencedOrRecovered, openOutageFoundLate, updateNodeOutages } from
 import { nodeRows } from '../resources.ts';
 import { type StartedTask, tasksListedSince } from '../task-rows.ts';
 import type { HaServiceRow } from './answers.ts';
-import type { CatchUp, HaContext } from './memory.ts';
-import { findPastMoves, type PastMove } from './past-moves.ts';
+import type { HaContext } from './memory.ts';
+import { type CatchUp, findPastMoves, type PastMove } from './past-moves.ts';
 import { followPastMove, isSilentForFailover, seeHaServices } from './services.ts';
 import { refineMovesByTasks, TASK_LEAD } from './tasks.ts';
 

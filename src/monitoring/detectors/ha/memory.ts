@@ -4,9 +4,8 @@ import type { EndangeredCopy } from '../../../core/ha/endangered-copy.ts';
 import { vmidOfService } from '../../../core/ha/ha-moves.ts';
 import type { HaGroupRow, HaResourceRow, HaRuleRow, HaSchedulerOptions } from '../../../core/pve/answers/ha-config.ts';
 import type { FailedTask } from '../failed-task.ts';
-import type { StartedTask } from '../task-rows.ts';
-import type { HaServiceRow } from './answers.ts';
 import type { FailoverDisk } from './failover-disks.ts';
+import type { CatchUp } from './past-moves.ts';
 
 /**
  * What monitoring stores about nodes and HA services. It is plain JSON. Times are epoch seconds, by the bot's
@@ -346,22 +345,6 @@ interface HaConfigMemory {
   '/cluster/ha/groups'?: ConfigAnswer<HaGroupRow[]>;
   '/cluster/ha/resources'?: ConfigAnswer<HaResourceRow[]>;
   '/cluster/options'?: ConfigAnswer<HaSchedulerOptions>;
-}
-
-/** This collects the first answers after a pause, until they can be read together. */
-export interface CatchUp {
-  readonly pausedAt: number;
-  readonly resumedAt: number;
-  /** The last sign of life of each node before the pause. */
-  readonly aliveAt: Record<string, number>;
-  /** This counts the answers since then about the members and the state of HA. */
-  statusAnswers: number;
-  services?: readonly HaServiceRow[];
-  tasks?: readonly StartedTask[];
-  /** These nodes had more tasks during the pause than the cluster lists. */
-  incomplete?: readonly string[];
-  /** These nodes have booted during the pause. */
-  booted?: readonly string[];
 }
 
 export interface HaContext {

@@ -1,6 +1,23 @@
 import { isGuestStart, type StartedTask, taskSucceededAt } from '../task-rows.ts';
+import type { HaServiceRow } from './answers.ts';
 
 /** Reads from the tasks of one guest where it went while nobody watched. */
+
+/** This collects the first answers after a pause, until they can be read together. */
+export interface CatchUp {
+  readonly pausedAt: number;
+  readonly resumedAt: number;
+  /** The last sign of life of each node before the pause. */
+  readonly aliveAt: Record<string, number>;
+  /** This counts the answers since then about the members and the state of HA. */
+  statusAnswers: number;
+  services?: readonly HaServiceRow[];
+  tasks?: readonly StartedTask[];
+  /** These nodes had more tasks during the pause than the cluster lists. */
+  incomplete?: readonly string[];
+  /** These nodes have booted during the pause. */
+  booted?: readonly string[];
+}
 
 export interface PastMove {
   readonly from: string;

@@ -1,5 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 import type { News } from '../../../src/core/alerts/news.ts';
+import { incidentCardKey } from '../../../src/messages/keys.ts';
+import { openPlatformWorld } from '../../support/fakes/platform-world.ts';
 import { openAlerting, textOf } from './alerts-without-chat.ts';
 import { news } from './news-world.ts';
 
@@ -50,6 +52,22 @@ test.each([
   expect(told().chat).toContainEqual(LOWERED);
 });
 
+test.each<[string, Partial<News>]>([
+  ['gets worse', { severity: 'error' }],
+  ['is about another node too', { node: undefined, nodes: ['pve1', 'pve2'] }],
+])('a warning about the Ceph disks of the failed node is posted only when it %s', async (_, worse) => {
+  const { hears, told } = await duringOutage();
+  const advice = { id: 'bring-back-nodes', says: 'bring back pve2.', needs: ['pve2'] };
+  const ceph = {
+    ...news({ kind: 'ceph-health', severity: 'warning', incident: 'ceph', node: 'pve2', text: 'Ceph' }),
+    advice,
+  };
+  await hears(ceph);
+  expect(told().chat).toEqual([]);
+  await hears({ ...ceph, phase: 'goes-on', ...worse });
+  expect(told().chat).toEqual([expect.stringMatching(/^Ceph/)]);
+});
+
 test('a channel that has no card of the outage gets the lowered votes itself', async () => {
   const { hears, told } = await duringOutage({ alerts: [{ web: 'all' }, { web: 'votes', kinds: ['votes-*'] }] });
   await hears(votes());
@@ -68,4 +86,21 @@ test('another fault is posted and paged, and its green end leads to the outage f
   expect(textOf(await incidents.card(ended!))).toContain('pve2 is still unreachable. The next step is in alert');
   await hears(back);
   expect(textOf(await incidents.card(ended!))).not.toContain('pve2');
+});
+
+test('on Discord, the lowered votes are in the thread of the outage too', async () => {
+  const { bot, wire, store, config, close } = await openPlatformWorld('Discord');
+  onTestFinished(close);
+  const { place } = wire.driver;
+  Object.assign(config.clusters['off']!, {
+    alerts: [{ discord: place.channel, severity: 'warning', kinds: [], tags: [], pools: [], mentions: [] }],
+  });
+  const posted = async (one: News, suffix = '') => {
+    await bot.incidents.take('off', [one]);
+    await bot.outbox.settled();
+    const alert = (await store.incidents({})).find(({ key }) => key === one.incident)!;
+    return (await store.message(`${incidentCardKey(alert.id, place)}${suffix}`))!.posted!;
+  };
+  const { message } = await posted(lost());
+  expect(await posted(votes(), '/outage')).toMatchObject({ platform: 'discord', thread: message });
 });
