@@ -133,9 +133,9 @@ export class MonitoringStarted {
     if (at >= until && (at < dueAt || at >= since + LATE_FINDINGS_MS)) return;
     const look = await this.#readLook(cluster);
     this.#dueAt.set(cluster, at + toMs(MINUTE));
-    // What has happened since has cards of its own. The doubts on this one are looked at again when that is over.
+    // What has happened since has cards of its own. If it has left traces on this one, they go when it is over.
     if (at >= until && dueAt > 0 && look.hasNewAlerts) return;
-    if (look.outcomes.doubts.length === 0) this.#dueAt.delete(cluster);
+    if (look.outcomes.doubts.length === 0 && !look.hasNewAlerts) this.#dueAt.delete(cluster);
     this.#looks.set(cluster, look);
     const { config } = this.#parts;
     const placesByKey = new Map(clusterAlertRoutes(config, cluster).map(({ place }) => [placeKey(place), place]));
