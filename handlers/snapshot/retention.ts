@@ -119,23 +119,16 @@ async function targetOf(only: GuestSnapshotWork['guest'] | undefined, { reader }
 }
 
 /** New snapshots are created first, so that the newest of a class is there before an older one is deleted. */
-async function stepsOf(
-  { guest, make, remove }: GuestSnapshotWork,
-  context: PlanContext,
-): Promise<readonly PlannedStep[]> {
+async function stepsOf({ guest, make, remove }: GuestSnapshotWork, context: PlanContext): Promise<PlannedStep[]> {
+  const readStorages = async () => readSnapshotStorages(await context.reader.guestDetail(guest), context);
+  let disks: DisksOnNode = { kind: 'none', missing: [] };
+  // This runs every hour, so nodes are asked only about guests that may be on ZFS.
+  if (remove.length > 0 && (await unlessFailed(readStorages))?.zfs !== false)
+    disks = await readDisksOnNode(guest, context, ({ name }) => remove.some((one) => one.name === name));
   const deletions: PlannedStep[] = [];
-  if (remove.length > 0) {
-    // This runs every hour, so nodes are asked only about guests that may be on ZFS.
-    const storages = await unlessFailed(async () =>
-      readSnapshotStorages(await context.reader.guestDetail(guest), context),
-    );
-    let disks: DisksOnNode = { kind: 'none', missing: [] };
-    if (storages?.zfs !== false)
-      disks = await readDisksOnNode(guest, context, ({ name }) => remove.some((one) => one.name === name));
-    for (const snapshot of remove) {
-      const step = await planSnapshotDeletion(guest, snapshot, disks, context);
-      deletions.push({ ...step, name: `delete-${guest.vmid}-${snapshot.name}`, alone: true });
-    }
+  for (const snapshot of remove) {
+    const step = await planSnapshotDeletion(guest, snapshot, disks, context);
+    deletions.push({ ...step, name: `delete-${guest.vmid}-${snapshot.name}`, alone: true });
   }
   return [
     ...make.map(({ kind, name }) => {

@@ -1,6 +1,8 @@
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
+import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Guest, Snapshot, Snapshots } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
 import { otherNodeOfJob } from '../../../src/core/ha/old-copies.ts';
 import { deleteSnapshotStep } from '../../../src/core/operations/snapshots.ts';
 import { guestTool } from '../../../src/core/pve/guest-label.ts';
@@ -21,6 +23,20 @@ export async function mayBeMissing(guest: Guest, { at }: Snapshot, disks: DisksO
   return nodes.some(({ name, online, uptime = age }) => ends.includes(name) && (!online || uptime < age));
 }
 
+export const uncheckedFact = ({ node, vmid }: Guest, name: string, consequence: string): Fact => ({
+  label: 'Not checked',
+  value: `after a failover, the disks may lack this snapshot. ${consequence}. To check, run on ${node}: zfs list -t snapshot | grep -e '-${vmid}-.*@${name} '`,
+  stands: 'in-summary',
+});
+
+/** Returns the latest time at which the guest may have been rolled back, or `since` if it was not. */
+async function lastRollbackSince(since: number, { node, vmid }: Guest, { everything }: PlanContext): Promise<number> {
+  const found = await unlessFailed(() => everything.tasks(node, { since, vmid }));
+  if (!found) return Infinity;
+  const rollbacks = found.tasks.filter(({ type }) => type.endsWith('rollback'));
+  return Math.max(found.cutAt ?? since, ...rollbacks.map(({ end }) => end ?? Infinity));
+}
+
 /**
  * Force also skips Proxmox's care for replication. So a snapshot that is only in doubt is forced once every job is past
  * it, and past any rollback to it, since the next run would start from there.
@@ -30,8 +46,7 @@ export async function planSnapshotDeletion(guest: Guest, snapshot: Snapshot, dis
   let force = disks.missing.some((one) => one.name === name);
   if (!force && (await mayBeMissing(guest, snapshot, disks, context))) {
     const [jobs, { base }] = await Promise.all([readJobsWithState(guest, context), context.reader.snapshots(guest)]);
-    // A rollback stops the guest, so there has been none since its start.
-    const neededUntil = name === base ? Math.max(at, toSeconds(context.clock.now()) - (guest.uptime ?? 0)) : at;
+    const neededUntil = name === base ? await lastRollbackSince(at, guest, context) : at;
     force = jobs.every(({ state }) => state && state.lastSync > neededUntil);
   }
   return deleteSnapshotStep(guest, name, at, force);

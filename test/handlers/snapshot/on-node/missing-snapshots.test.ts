@@ -32,3 +32,20 @@ test.each<[string, boolean, Given]>([
   const { steps } = await planOf('snapshot keep', {}, world, { defaults, nodes });
   expect(steps.map(({ call }) => 'params' in call && call.params)).toEqual([isForced ? { force: 1 } : {}]);
 });
+
+test.each([
+  ['is forced, although the guest has just started', 'vzstart', true],
+  ['is not forced just after a rollback, and the plan warns of the lock', 'vzrollback', false],
+])('without SSH, the deletion of the newest snapshot after an outage %s', async (_name, type, isForced) => {
+  const world = fourNodes();
+  const now = NOW / 1000;
+  world.snapshots[103] = [expired];
+  world.nodes = world.nodes.map((node) => ({ ...node, uptime: HOUR }));
+  world.guests = world.guests.map((guest) => ({ ...guest, uptime: 10 }));
+  world.states = world.states.map((state) => ({ ...state, lastSync: now - 60 }));
+  world.tasks = [{ type, start: now - 20, end: now - 10 } as never];
+  const wanted = { vmid: '103', snapshot: expired.name };
+  const { steps, observations } = await planOf('snapshot delete', wanted, world, { nodes: fakeNodes([]) });
+  expect(steps.map(({ call }) => 'params' in call && call.params)).toEqual([isForced ? { force: 1 } : {}]);
+  expect(observations.some(({ value }) => value.includes('locks the guest'))).toBe(!isForced);
+});
