@@ -2,7 +2,7 @@ import { worded } from '../../../core/alerts/advice.ts';
 import { endFields, endsAs } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { CardText } from '../../../core/chat/card.ts';
-import { cardText } from '../../../core/text/card-text.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { guestPart, quoted, vmidAndName } from '../../../core/text/parts.ts';
 import type { HaServiceRow } from './answers.ts';
@@ -50,7 +50,11 @@ function reportFailingMove(
   if (failedMove) lines.unshift([quoted(failedMove.error)]);
   if (companion)
     lines.push(cardText`The guest should probably go to ${companion.to}, as ${companion.name} did at the same time.`);
-  const says = `read the log of its failed migration on ${node}, and fix what that names.`;
+  // A failover leaves this drive behind, and HA's way back then fails on it (PVE 9.2).
+  const [, drive] = /volume '(\w[\w./-]*\/vm-\d+-cloudinit)' already exists/.exec(failedMove?.error ?? '') ?? [];
+  const says = drive
+    ? cardText`delete its old cloud-init drive, as root on ${knownTarget ?? 'the target node'}: ${asCode(`zfs destroy ${drive}`)}`
+    : `read the log of its failed migration on ${node}, and fix what that names.`;
   context.report({
     kind: 'ha-move-failing',
     severity: 'warning',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { endFailedMoves } from '../../../../../src/monitoring/detectors/ha/failing-moves.ts';
+import { countFailedMoves, endFailedMoves } from '../../../../../src/monitoring/detectors/ha/failing-moves.ts';
 import { type AlertState, alertStateAfter, reportedBy } from '../../alert-state.ts';
 import { newsOfCase, worst } from '../../recorded-cases.ts';
 import { NOW } from '../../sample-resources.ts';
@@ -33,4 +33,13 @@ test.each([
   expect(only).toMatchObject({ kind: 'ha-move-failing', from, to, guest: { vmid } });
   expect(only!.text).toContain('does not stop by itself');
   expect(only!.text).toContain(`stays on ${from}`);
+});
+
+test('a move that fails on an old cloud-init drive gets the line that deletes it on the target', () => {
+  const failedMove = { error: "volume 'rpool/data/vm-200-cloudinit' already exists" };
+  const service = { node: 'ovh1', target: 'ovh2', leaving: { at: NOW }, tries: { count: 2 }, failedMove };
+  const [news] = reportedBy((context) =>
+    countFailedMoves(context, { sid: 'vm:200' } as never, service as never, false),
+  );
+  expect(news?.text).toContain('on ovh2: zfs destroy rpool/data/vm-200-cloudinit');
 });
