@@ -91,8 +91,8 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
   }
   if (lock !== null || obstacles) {
     const kept = jobs.length > 0 ? ` Its newer data on ${from} is kept.` : '';
-    const condition = lock === null ? 'If its start fails' : 'Until somebody starts it';
-    lines.push(`${condition}, the guest stays stopped on ${to}, also when ${from} returns.${kept}`);
+    const condition = lock === null ? 'If a start fails, that guest' : 'Until somebody starts it, the guest';
+    lines.push(`${condition} stays stopped on ${to}, also when ${from} returns.${kept}`);
   }
   const paused = `Replication stays disabled until somebody enables it, which keeps the newer data on ${from}.`;
   const unchecked = uncheckedReceiveLines(uncheckedMoves(plan));

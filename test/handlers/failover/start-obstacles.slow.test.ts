@@ -31,7 +31,7 @@ test('the cards lead past a missing ISO image, bridge, device and data disk', as
   const plan = await nina.reads('start 3 guests');
   expect(plan).toMatch(/101 .*pve1 lacks local:iso\/installer.iso, so the CD drive is emptied/);
   expect(plan).not.toMatch(/101 .*may fail to start/);
-  expect(plan).toMatch(/^102 guest102, 103 guest103: If its start fails, .* stays stopped on pve1.* is kept/m);
+  expect(plan).toMatch(/^102 guest102, 103 guest103: If a start fails, .* stays stopped on pve1.* is kept/m);
   await nina.clicks('Approve');
   expect(await endOfRun(world)).toBe('failed');
   expect(runningOn(world, 'pve1')).toEqual([101]);
