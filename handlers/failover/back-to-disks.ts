@@ -11,6 +11,7 @@ import { thenCheckOldCopies } from '../../src/core/operations/old-copies.ts';
 import { guestLock } from '../../src/core/plans/lock-names.ts';
 import type { PlanDanger, PlannedStep } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { endReceiveLine } from '../../src/core/pve/unfinished-receive.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget } from '../cards/change-cards.ts';
@@ -83,9 +84,10 @@ export async function planBackToDisks(
     needed.filter((hold) => visible.has(hold.vmid)),
     setup,
   );
-  const byHand = linesToMoveInHa(guest, to, keeping).join(' && ');
+  const ending = chosen.isReplica ? [endReceiveLine([vmid])] : [];
+  const byHand = linesToMoveInHa(guest, to, [...keeping, ...ending]).join(' && ');
   const move = nodeCall({ cluster: reader.name, node: on }, 'guest.rehome', { vmid, type, to });
-  await rehearseOnNode(move, what, cardText`on ${on}: ${asCode(byHand)}`, context);
+  await rehearseOnNode(move, what, cardText`on ${to}: ${asCode(byHand)}`, context);
   const held = await planHaHolds(needed, context);
   const steps = [
     await disableStep(guest, what, byHand, context),

@@ -4,6 +4,7 @@ import { haSid } from '../../../src/core/ha/ha.ts';
 import { haPriorityOf } from '../../../src/core/ha/ha-moves.ts';
 import { onItsNode, vmidWord } from '../../../src/core/operations/by-hand.ts';
 import { GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
+import { endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
 import { linesToKeep, linesToMoveInHa, linesToStart } from '../../failover/by-hand.ts';
 
 /** How people change a guest without the bot. `pct`, `qm` and `vzdump` work only on the node that has the guest. */
@@ -27,12 +28,13 @@ export const recoverByHand =
       const home = haSetup?.rules.find(({ guests }) => guests.includes(haSid({ vmid, type })));
       const failsBack = jobs.length > 0 && home?.nodes.some(({ priority }) => priority > haPriorityOf(home, target));
       const keeping = linesToKeep(jobs, failsBack ? [{ vmid, setting: 'failback' }] : [], haSetup);
+      const ending = jobs.length > 0 ? [endReceiveLine([vmid])] : [];
       const newer = jobs.length > 0 ? ' The old node has newer data: read the alert before that node rejoins.' : '';
       return {
         does: `move ${guest.vmid} to its disks on ${target}`,
-        on: guest.node,
+        on: target,
         caution: `Only if HA has put it on ${guest.node} without its disks.${newer}`,
-        lines: [linesToMoveInHa({ vmid, type }, target, keeping).join(' &&\n')],
+        lines: [linesToMoveInHa({ vmid, type }, target, [...keeping, ...ending]).join(' &&\n')],
       };
     }
     const enabled = own.filter(({ disabled }) => !disabled);

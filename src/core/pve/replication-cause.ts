@@ -1,8 +1,9 @@
 import type { Advice } from '../chat/card.ts';
 import type { ClusterReader, ReplicationState } from '../cluster/cluster.ts';
 import { unlessFailed } from '../failure.ts';
-import { cardText, commandText } from '../text/card-text.ts';
+import { asCode, cardText, commandText } from '../text/card-text.ts';
 import { firstErrorLines, joinErrorLines } from './error-lines.ts';
+import { endReceiveLine } from './unfinished-receive.ts';
 
 /** Says why a replication job fails and what helps, for alerts and commands alike. */
 
@@ -22,9 +23,10 @@ interface KnownCause {
     | 'missing'
     | 'no-memory'
     | 'encrypted'
+    | 'receiving'
     | 'slow'
     | 'no-quorum';
-  /** The node that is full, or the volume that it is about. */
+  /** The node that is full, or the volume or vmid that it is about. */
   readonly subject?: string;
 }
 
@@ -59,6 +61,10 @@ const CAUSES: readonly (readonly [RegExp, (run: FailedRun, captured: string) => 
   [
     /^[^·]*\/(vm-\d+-state-[\w-]+)': dataset does not exist/,
     (_, subject) => ({ code: 'no-memory', subject, says: `saved memory ${subject} is missing` }),
+  ],
+  [
+    /-(\d+)-disk-\d+\/%recv/,
+    ({ target }, subject) => ({ code: 'receiving', subject, says: `an unfinished replication waits on ${target}` }),
   ],
   // Behind another error, this only says that the failed copy has left nothing.
   [
@@ -121,6 +127,10 @@ export function replicationAdvice(cause: ReplicationCause | undefined, target = 
   if (code === 'no-origin') {
     const says = `replicate the template of this linked clone to ${target} first, then run it again.`;
     return { id: 'replicate-template', says, needs };
+  }
+  if (code === 'receiving') {
+    const says = cardText`end the unfinished replication that blocks it, as root on ${target}: ${asCode(endReceiveLine([Number(subject)]))}`;
+    return { id: 'end-receive', says, needs };
   }
   const onSource = source ? [source] : [];
   if (code === 'encrypted') {

@@ -3,7 +3,7 @@ import type { Escalation, Incident } from '../../core/alerts/incident.ts';
 import { applyOrdersToNews } from '../../core/alerts/keep-off.ts';
 import { guestsWithProblem, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
-import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
+import { hasTrait, isKind, KINDS } from '../../core/alerts/news-kinds.ts';
 import { toSeconds } from '../../core/basics/time-units.ts';
 import type { CommandOffer } from '../../core/chat/card.ts';
 import { ACKNOWLEDGE_LABEL } from '../../core/text/common-words.ts';
@@ -69,7 +69,7 @@ export function incidentOffers(
     isOutage && [...offers, ...recoverGuestOffers(incident)].some(({ command }) => command !== 'quorum');
   if (!acknowledged) offers.push({ label: ACKNOWLEDGE_LABEL, command: 'alert ack', options: { id } });
   const isSnoozed = snoozed && snoozed.until > scene.now;
-  if (!isSnoozed) offers.push(...inDetailsIf(isOutage, snoozeOffers(id)));
+  if (!isSnoozed && !hasTrait(incident.kind, 'unsilenceable')) offers.push(...inDetailsIf(isOutage, snoozeOffers(id)));
   return withProminentNextStep([...offers, ...inDetailsIf(hasNextStep, expectedOffers(incident))].filter(isAvailable));
 }
 

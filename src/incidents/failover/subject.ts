@@ -37,7 +37,8 @@ export const FAILOVER_ALERTS: AlertSubject = {
   },
   wrapBody: (usual, incident, scene) => (news) =>
     bodyOfOutage(withGuestsOfNode(usual, incident, scene.zone), incident, news, scene),
-  linesBeforeAdvice: nodeSiteLines,
+  linesBeforeAdvice: (incident, scene) =>
+    incident.kind === 'failover-cleanup' ? receiveWarnings(incident, scene) : nodeSiteLines(incident),
   hasWorkLeft: (incident) => nodeOfAlertKey(incident.key) !== undefined && workLeftOfAlert(incident) !== undefined,
 };
 
@@ -47,10 +48,15 @@ const RECEIVE_LASTS_MS = toMs(3 * HOUR);
 /** Where monitoring can look, an unfinished receive has an alert of its own. */
 function receiveWarnings(incident: Incident, { checkedForReceives, nodeOfGuest, now }: AlertCardContext) {
   if (!checkedForReceives || now - incident.openedAt > RECEIVE_LASTS_MS) return [];
-  const replicated = new Set(copiesOfAlert(incident).map(({ vmid }) => vmid));
-  const unchecked = failoversAndRecoveries(incident).flatMap(({ guest: { vmid }, from, to, dataLoss }) => {
-    const isOnReplica = replicated.has(vmid) || dataLoss?.lastSync !== undefined;
-    const isHome = incident.state !== 'open' && nodeOfGuest?.(vmid) === from;
+  const copies = copiesOfAlert(incident);
+  // An outage that the bot has missed has no other card than “Left to do”.
+  const isMissed = incident.kind === 'failover-cleanup' && incident.news.some(({ facts }) => facts?.isFoundLate);
+  const moves = isMissed
+    ? copies.map(({ vmid, node }) => ({ guest: { vmid }, from: node, to: nodeOfGuest?.(vmid), dataLoss: undefined }))
+    : failoversAndRecoveries(incident);
+  const unchecked = moves.flatMap(({ guest: { vmid }, from, to, dataLoss }) => {
+    const isOnReplica = copies.some((copy) => copy.vmid === vmid) || dataLoss?.lastSync !== undefined;
+    const isHome = (isMissed || incident.state !== 'open') && nodeOfGuest?.(vmid) === from;
     return to && isOnReplica && !isHome && !checkedForReceives.includes(to) ? { vmid, to } : [];
   });
   return uncheckedReceiveLines(unchecked);

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { recoverByHand } from '../../../handlers/operations/by-hand/guests.ts';
 import { planOf } from '../../support/commands/call-command.ts';
 import { anywhere, type FakeWorld, job, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
 import { nodesAllowing, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
@@ -54,4 +55,12 @@ test('recover returns a guest to its original node if that is up, and elsewhere 
     'end-receive',
     'start',
   ]);
+});
+
+test('the lines for root end an unfinished receive before the start, on the node with the replica', () => {
+  const facts = { guest: { vmid: 110, node: 'ovh1', isNodeUp: true }, replicationJobs: [job('110-0', 'ovh1', 'ovh3')] };
+  expect(recoverByHand('lxc')({ target: 'ovh3' }, facts as never)).toMatchObject({
+    on: 'ovh3',
+    lines: [expect.stringMatching(/pvesm import.*--state started/s)],
+  });
 });

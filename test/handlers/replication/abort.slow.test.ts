@@ -45,7 +45,7 @@ test('recover ends the receive before the start, and after HA’s failover one p
   await cutPowerDuring(world, '103-0', '104-0');
   await passMinutes(world, 6);
   const alert = await world.oscar.reads(`${ALERT}: 103 nutrition on ovh3`, endReceiveLine([103]));
-  expect(alert).not.toContain('This is expected');
+  expect(alert).not.toMatch(/This is expected|Snooze/);
   await world.oscar.says('alert silence kind:unfinished-receive for:4h');
   await world.oscar.reads('cannot be silenced');
 
@@ -90,6 +90,16 @@ test('with an older node program, recover works, and the cards give the line', a
   await passMinutes(world, 5);
   const failover = await world.oscar.reads('Failover from ovh2', `${NOT_CHECKED} on ovh1`, endReceiveLine([104]));
   expect(failover).not.toContain(`${NOT_CHECKED} on ovh3`);
+});
+
+test('without SSH, the card after a missed outage gives the line', async () => {
+  const world = await open({ ssh: false });
+  await passMinutes(world, 3);
+  Object.assign(world.simulator.world.state.jobs.get('104-0')!, { disable: true });
+  Object.assign(world.guest(104)!, { node: 'ovh1' });
+  world.simulator.replicationRound();
+  await passMinutes(world, 6);
+  await world.oscar.reads('Left to do', `${NOT_CHECKED} on ovh1`, endReceiveLine([104]));
 });
 
 test.each([

@@ -50,6 +50,7 @@ export function reportFailoverCleanup(
   aftermath.saidCleanup = summary;
   const advice = node in context.memory.nodes ? adviceForCopies(copies) : adviceAfterRemoval(node);
   const lines = [...copyStateLines(copies), ...switchedOffLines(copies)];
+  const jobs = Object.values(aftermath.jobs);
   context.report({
     kind: 'failover-cleanup',
     severity: 'warning',
@@ -58,10 +59,10 @@ export function reportFailoverCleanup(
     from: node,
     guests: guestsOfCopies(copies),
     at: context.at,
-    startedAt: Math.min(...Object.values(aftermath.jobs).map(({ since }) => since)),
+    startedAt: Math.min(...jobs.map(({ since }) => since)),
     ...worded(cardText`Left to do after the outage of ${node}: ${workLeft}`, lines, advice),
     offers: offersForCopies(copies),
-    facts: factsOfCopies(copies),
+    facts: { ...factsOfCopies(copies), ...(jobs.some((job) => job.isFoundLate) && { isFoundLate: true }) },
   });
 }
 

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { findReplicationCause, replicationAdvice } from '../../../../src/core/pve/replication-cause.ts';
+import { endReceiveLine } from '../../../../src/core/pve/unfinished-receive.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { saidOf } from '../../monitoring/recorded-cases.ts';
 
@@ -87,4 +88,15 @@ test.each([
 ])('after "%s" the advice has "%s"', (error, words) => {
   const { says } = replicationAdvice(findReplicationCause([], { target: 'ovh3', error }));
   expect(cardTextAsString(says)).toContain(words);
+});
+
+test('a job that an unfinished receive blocks gets the line that ends it', () => {
+  const log = [
+    "(remote_prepare_local_job) cannot destroy 'rpool/data/vm-101-disk-0@__replicate_101-0_1__': snapshot has dependent clones",
+    "(remote_prepare_local_job) use '-R' to destroy the following datasets:",
+    '(remote_prepare_local_job) zfs error: rpool/data/vm-101-disk-0/%recv',
+    'cannot receive incremental stream: dataset is busy',
+  ];
+  const { says } = replicationAdvice(findReplicationCause(log, { target: 'pve1' }), 'pve1');
+  expect(cardTextAsString(says)).toContain(`on pve1: ${endReceiveLine([101])}`);
 });
