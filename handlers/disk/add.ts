@@ -9,6 +9,7 @@ import { ADD_DISK, addDiskStep } from '../../src/core/operations/disk/add.ts';
 import { CONFIGURE_GUEST, withProtectionLifted } from '../../src/core/operations/guest/config.ts';
 import type { GuestType, Plan } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
+import { diskForDefaults } from '../../src/core/pve/copied-disks.ts';
 import { newDiskFormat } from '../../src/core/pve/disk-formats.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { commandText } from '../../src/core/text/card-text.ts';
@@ -21,13 +22,13 @@ import {
   NOT_BACKED_UP_DANGER,
   requireDiskStorage,
 } from './changes/guest.ts';
-import { assertPathFitsGuest, chooseFreeKey, findFirstDisk, restartNeededCard } from './changes/new-place.ts';
+import { assertPathFitsGuest, chooseFreeKey, restartNeededCard } from './changes/new-place.ts';
 
 const options = {
   vmid: guestOption,
   disk: newDiskSizeOption,
   path: optional(mountPointOption),
-  storage: optional(storageOption, 'Storage of the new disk; default: that of its first disk'),
+  storage: optional(storageOption, 'Storage of the new disk; default: that of its system disk'),
   backup: optional(diskBackupOption),
   replicate: optional(diskReplicateOption),
 };
@@ -76,11 +77,11 @@ async function plan(
   const { backup = true, path, replicate = true, disk: gib } = wanted;
   assertPathFitsGuest(guest.type, path, commandText('disk add', { vmid: guest.vmid, disk: gib }), what);
   const storages = await context.reader.storages(guest.node);
-  const first = findFirstDisk(guest);
-  const target = requireDiskStorage(guest, storages, wanted.storage ?? first?.storage, what);
+  const model = diskForDefaults(guest);
+  const target = requireDiskStorage(guest, storages, wanted.storage ?? model?.storage, what);
   const storage = target.id;
   const disk = { key: chooseFreeKey(guest, what), storage, gib, path, backup, replicate };
-  const step = addDiskStep(guest, { ...disk, ...newDiskFormat(guest.type, target), discard: first?.discard });
+  const step = addDiskStep(guest, { ...disk, ...newDiskFormat(guest.type, target), discard: model?.discard });
   return {
     ...planBasics,
     title: `Add a disk to ${guestLabel(guest)}: ${disk.key}, ${gib} GiB on ${storage}`,

@@ -15,6 +15,7 @@ import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
 import type { Danger } from '../../src/core/plans/dangers.ts';
 import type { GuestType, Plan, PlanDanger } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
+import { diskForDefaults } from '../../src/core/pve/copied-disks.ts';
 import { readDiskSize } from '../../src/core/pve/disk-size.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -33,7 +34,7 @@ import {
   LIFTS_PROTECTION_LINE,
   NOT_BACKED_UP_DANGER,
 } from './changes/guest.ts';
-import { assertPathFitsGuest, chooseFreeKey, findFirstDisk, restartNeededCard } from './changes/new-place.ts';
+import { assertPathFitsGuest, chooseFreeKey, restartNeededCard } from './changes/new-place.ts';
 import { whileShutDown } from './changes/shut-down.ts';
 
 const options = {
@@ -131,7 +132,7 @@ function chooseFurtherPlace(wanted: Wanted, guest: GuestDetail, unused: Volume, 
   assertPathFitsGuest(guest.type, path, command, what);
   const risks = backup ? [] : [NOT_BACKED_UP_DANGER];
   if (guest.type === 'qemu') {
-    const example = `instead:${findFirstDisk(guest)?.key ?? 'scsi0'}`;
+    const example = `instead:${diskForDefaults(guest)?.key ?? 'scsi0'}`;
     const says =
       'If it is the old copy of a disk that the VM has, both have the same UUIDs, and the VM may mount or start from the wrong one. ' +
       `To go back to it, name the disk that it replaces, as in ${example}.`;

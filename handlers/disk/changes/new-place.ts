@@ -1,12 +1,12 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
-import type { GuestDetail, Volume } from '../../../src/core/cluster/cluster.ts';
+import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { GuestType } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
+import { diskForDefaults } from '../../../src/core/pve/copied-disks.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { resultCard } from '../../cards/change-cards.ts';
-import { disksInUse } from './guest.ts';
 
 /** A new disk and one that is attached again get their place in the guest in the same way. */
 
@@ -22,23 +22,19 @@ export function assertPathFitsGuest(type: GuestType, path: string | undefined, c
     fail('bad-input', { what, why: 'A VM mounts its disks itself, so it takes no path', next: command });
 }
 
-/** Keys are listed by name, and `mp0` or `efidisk0` would come before the disk that the guest starts from. */
-export const findFirstDisk = (guest: GuestDetail): Volume | undefined =>
-  disksInUse(guest).find(({ key }) => /^(rootfs|scsi|virtio|sata|ide)/.test(key));
-
 const PLACES_ON_BUS = { mp: 256, scsi: 31, virtio: 16, sata: 6 } as const;
 
-/** A VM is known to have a driver only for the bus of its first disk. One that boots from IDE gets SATA. */
-function busFor(type: GuestType, firstKey = 'scsi'): keyof typeof PLACES_ON_BUS {
+/** A VM is known to have a driver only for the bus of its system disk. One that boots from IDE gets SATA. */
+function busFor(type: GuestType, systemKey = 'scsi'): keyof typeof PLACES_ON_BUS {
   if (type === 'lxc') return 'mp';
-  if (firstKey.startsWith('scsi')) return 'scsi';
-  return firstKey.startsWith('virtio') ? 'virtio' : 'sata';
+  if (systemKey.startsWith('scsi')) return 'scsi';
+  return systemKey.startsWith('virtio') ? 'virtio' : 'sata';
 }
 
 /** Proxmox would replace a disk that has the key, also one that waits for the next start. */
 export function chooseFreeKey(guest: GuestDetail, what: string): string {
   const { next, type, volumes } = guest;
-  const bus = busFor(type, findFirstDisk(guest)?.key);
+  const bus = busFor(type, diskForDefaults(guest)?.key);
   const taken = new Set([...volumes, ...(next?.volumes ?? [])].map(({ key }) => key));
   for (let place = 0; place < PLACES_ON_BUS[bus]; place++) if (!taken.has(`${bus}${place}`)) return `${bus}${place}`;
   return fail('conflict', {

@@ -3,7 +3,7 @@ import { votesWithout } from '../../../src/core/cluster/membership.ts';
 import { haGaveUp, haServiceFor } from '../../../src/core/ha/ha.ts';
 import { haStartsGuestsOn } from '../../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
-import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
+import { diskForDefaults, disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { copiedDisks, wereCopiesSearched } from '../../../src/core/systems/zfs-copies.ts';
 import { linesToRestore, linesToStart } from '../../failover/by-hand.ts';
 import {
@@ -194,7 +194,7 @@ function restoreFromBackup(
   freeMemory: ReadonlyMap<string, number>,
   holdings: FailoverFacts,
 ): Pick<StuckAfterOutage, 'to' | 'lines'> {
-  const storage = detail.volumes.find((volume) => volume.storage !== undefined)?.storage;
+  const storage = diskForDefaults(detail)?.storage;
   if (!backup || storage === undefined || disksOfCopy('backup', detail).missingDisk) return {};
   const hasStorage = (node: string, id: string) =>
     (holdings.storages.get(node) ?? []).some((candidate) => candidate.id === id && candidate.active);

@@ -1,6 +1,7 @@
 import type { Guest, GuestDetail, Volume } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
+import { bootableDisks, systemDiskOf } from '../../../src/core/pve/copied-disks.ts';
 import { type GuestConfig, parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
@@ -82,8 +83,10 @@ async function readTemplate(
   const disks = template.volumes.filter(
     ({ key, storage }) => storage !== undefined && !key.startsWith('unused') && !isMedium(config[key]),
   );
+  const bootOrder = bootableDisks(disks).length > 1 ? parseGuestSetup(config).bootOrder : undefined;
   const bootDisk =
-    findBootDisk(config, disks) ?? refuse('The template has no disk to boot from', 'sets its boot order');
+    systemDiskOf({ volumes: disks, bootOrder }) ??
+    refuse('The template has no disk to boot from', 'sets its boot order');
   return { kind: 'template', name, template, config, disks, bootDisk };
 }
 
@@ -113,13 +116,6 @@ function findTemplateFlaw(config: GuestConfig): { readonly why: string; readonly
   return (
     device && { why: `The template’s ${device.key} is a device of its node`, remedy: `removes ${device.key} from it` }
   );
-}
-
-function findBootDisk(config: GuestConfig, disks: readonly Volume[]): Volume | undefined {
-  const bootable = disks.filter(({ key }) => /^(scsi|virtio|sata|ide)\d/.test(key));
-  const order = parseGuestSetup(config).bootOrder ?? [];
-  const [first] = order.flatMap((key) => bootable.filter((disk) => disk.key === key));
-  return first ?? (bootable.length === 1 ? bootable[0] : undefined);
 }
 
 /**

@@ -30,17 +30,25 @@ export function disksOfCopy(copy: CopyKind, setup: Setup, storageOf?: (id: strin
     const isTaken = replicate && owner === (setup.vmid ?? owner);
     return !everywhere && judgeDiskReplication({ replicate: isTaken }, storageOf?.(storage)) === 'left-out';
   });
-  const system = systemDiskAmong(disks, setup.bootOrder);
+  const system = systemDiskOf(setup);
   return { leftOut, missingDisk: leftOut.find((disk) => disk === system)?.key };
 }
 
-/** Without a boot order, Proxmox proposes the first disk on these buses. A VM whose order names no disk needs none. */
-function systemDiskAmong(disks: readonly Volume[], order: readonly string[] | undefined): Volume | undefined {
-  const bootable = ['rootfs', 'ide', 'scsi', 'virtio', 'sata'].flatMap((bus) =>
-    disks.filter(({ key }) => key.startsWith(bus)),
+/** They come in the order of buses that Proxmox proposes for a VM without a boot order. */
+export const bootableDisks = (volumes: readonly Volume[]): readonly Volume[] =>
+  ['rootfs', 'ide', 'scsi', 'virtio', 'sata'].flatMap((bus) =>
+    volumes.filter(({ key, volid }) => key.startsWith(bus) && !isCdOrCloudInit(volid)),
   );
-  return order ? order.flatMap((key) => bootable.filter((disk) => disk.key === key))[0] : bootable[0];
+
+/** The disk that the guest starts from. A VM whose boot order names no disk needs none. */
+export function systemDiskOf({ volumes, bootOrder }: Setup): Volume | undefined {
+  const disks = bootableDisks(volumes);
+  return bootOrder ? bootOrder.flatMap((key) => disks.filter((disk) => disk.key === key))[0] : disks[0];
 }
+
+/** Defaults follow the system disk. If a VM starts from the network or a device, they follow its first disk on a storage. */
+export const diskForDefaults = (setup: Setup): Volume | undefined =>
+  [systemDiskOf(setup), ...bootableDisks(setup.volumes)].find((disk) => disk?.storage);
 
 export const describeMissingSystemDisk = (copy: CopyKind, disk: string): string =>
   `The ${copy} lacks the system disk ${disk}, so the guest cannot start from it.`;

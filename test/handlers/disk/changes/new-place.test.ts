@@ -14,6 +14,7 @@ describe('a new disk', () => {
     ['the first gap', 'lxc', ['rootfs', 'mp0', 'mp2'], [], 'mp1'],
     ['no key that waits for the next start', 'lxc', ['rootfs', 'mp0'], ['mp1'], 'mp2'],
     ['the bus of the disk that a VM starts from', 'qemu', ['efidisk0', 'virtio0'], [], 'virtio1'],
+    ['SCSI although a data disk is on SATA', 'qemu', ['sata0', 'scsi0'], [], 'scsi1'],
     ['SATA beside IDE', 'qemu', ['ide0'], [], 'sata0'],
     ['SCSI where there is no disk', 'qemu', [], [], 'scsi0'],
   ] as const)('takes %s', (_says, type, taken, pending, key) => expect(keyFor(type, taken, pending)).toBe(key));
