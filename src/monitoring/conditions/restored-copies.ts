@@ -5,12 +5,11 @@ import type { CardText } from '../../core/chat/card.ts';
 import type { NetworkCard } from '../../core/cluster/guests.ts';
 import { describeAddressClash } from '../../core/network/address-clash.ts';
 import { connectedCards } from '../../core/network/network-cards.ts';
-import { GuestConfigAnswer } from '../../core/pve/answers/guest-config.ts';
 import { originalOfRestoredCopy } from '../../core/pve/copy-notes.ts';
-import { guestConfigFolder, parseGuestSetup } from '../../core/pve/guest-config.ts';
+import { guestConfigFolder } from '../../core/pve/guest-config.ts';
 import { asCode, cardText, commandText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
-import { GUEST_CONFIG_PATH } from '../detectors/resources.ts';
+import { configQuery, GUEST_CONFIG_PATH, readGuestConfig } from '../detectors/guest-configs.ts';
 import { tasksWithUpid } from '../detectors/task-rows.ts';
 import type { SystemQuery } from '../systems/system.ts';
 import type { Trouble } from '../systems/tracking.ts';
@@ -68,11 +67,9 @@ export const restoredCopiesDetector = defineCondition<Memory, Told>({
   },
 });
 
-function seeConfig({ configs, originals, restores }: Memory, { endpoint, data }: Observation): void {
-  const config = GuestConfigAnswer.safeParse(data).data;
-  if (!config) return;
-  const vmid = Number(GUEST_CONFIG_PATH.exec(endpoint)?.[2]);
-  const setup = parseGuestSetup(config);
+function seeConfig({ configs, originals, restores }: Memory, answer: Observation): void {
+  const { vmid, setup } = readGuestConfig(answer);
+  if (!setup) return;
   const original = originalOfRestoredCopy(setup.description);
   if (original === undefined || original === vmid) delete originals[vmid];
   else originals[vmid] = original;
@@ -143,10 +140,6 @@ export function restoredCopyQueries(memory: Memory & { readonly open: object }, 
   );
   const guests = [...unread.filter(({ status }) => status === 'running'), ...runningPairs(memory, world).flat()];
   const isUrgent = Object.keys(memory.open).length > 0 || guests.some(({ status }) => status === 'unknown');
-  return guests.flatMap(({ node, status, type, vmid }) => {
-    const every = isUrgent || !memory.configs[vmid]?.networks ? MINUTE : 10 * MINUTE;
-    return type && status !== 'unknown'
-      ? { endpoint: `/nodes/${node}/${type}/${vmid}/config`, every, queue: `configs of ${node}` }
-      : [];
-  });
+  const paceOf = ({ vmid }: ListedGuest) => (isUrgent || !memory.configs[vmid]?.networks ? MINUTE : 10 * MINUTE);
+  return guests.flatMap((guest) => configQuery(guest, paceOf(guest)));
 }

@@ -6,8 +6,9 @@ import { unknownStatusIn } from '../../core/pve/guest-status.ts';
 import { HIBERNATED_LOCK } from '../../core/pve/locks.ts';
 import { taskBeganBefore } from '../../core/pve/upid.ts';
 import { hasTaskFailed, rememberFailedTask, seeFailedTaskLog } from '../detectors/failed-task.ts';
+import { GUEST_CONFIG_PATH } from '../detectors/guest-configs.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
-import { GUEST_CONFIG_PATH, type GuestRow, guestRows } from '../detectors/resources.ts';
+import { type GuestRow, guestRows } from '../detectors/resources.ts';
 import { TASK_LIST_PATH } from '../detectors/task-rows.ts';
 import type { Assessment, OpenTroubles, Trouble } from '../systems/tracking.ts';
 import { type ConditionContext, defineCondition } from './condition.ts';
@@ -68,12 +69,11 @@ export const stoppedGuestsDetector = defineCondition<StoppedGuestsMemory, ToldDo
   readAnswer(memory, observation, context) {
     const path = pathWithoutQuery(observation.endpoint);
     const upid = taskOfLog(observation.endpoint);
-    const [, , vmidOfConfig] = GUEST_CONFIG_PATH.exec(path) ?? [];
     if (upid) {
       const task = memory.running?.[upid];
       if (task) seeTaskLog(task, observation);
       for (const { failedStart } of Object.values(memory.down)) seeFailedTaskLog(failedStart, observation);
-    } else if (vmidOfConfig) seeGuestConfig(memory.down[Number(vmidOfConfig)], observation);
+    } else if (GUEST_CONFIG_PATH.test(path)) seeGuestConfig(memory, observation);
     else if (TASK_LIST_PATH.test(path)) seeTaskList(memory, observation);
     else if (observation.status === 200 && guestRows(observation.data).length > 0) {
       seeGuests(memory, observation.data, context);

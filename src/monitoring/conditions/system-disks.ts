@@ -2,14 +2,12 @@ import { worded } from '../../core/alerts/advice.ts';
 import { type DetectorWorld, endsAs, type ListedGuest, type Observation } from '../../core/alerts/news.ts';
 import { type Outcome, withoutSystemDisk } from '../../core/alerts/outcome.ts';
 import { HOUR, MINUTE } from '../../core/basics/time-units.ts';
-import { GuestConfigAnswer } from '../../core/pve/answers/guest-config.ts';
 import { backupJobIncludes } from '../../core/pve/backup-jobs.ts';
 import { type CopyKind, describeMissingSystemDisk, disksOfCopy } from '../../core/pve/copied-disks.ts';
-import { parseGuestSetup } from '../../core/pve/guest-config.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
+import { configQuery, GUEST_CONFIG_PATH, readGuestConfig } from '../detectors/guest-configs.ts';
 import { completeReplicationJobs } from '../detectors/replication/job.ts';
-import { GUEST_CONFIG_PATH } from '../detectors/resources.ts';
 import type { SystemQuery } from '../systems/system.ts';
 import { defineCondition } from './condition.ts';
 
@@ -59,15 +57,14 @@ export const systemDisksDetector = defineCondition<Memory, { vmid: number; copy:
   },
 });
 
-function seeConfig({ guests }: Memory, { endpoint, status, data, at }: Observation, world: DetectorWorld): void {
-  const vmid = Number(GUEST_CONFIG_PATH.exec(endpoint)?.[2]);
+function seeConfig({ guests }: Memory, answer: Observation, world: DetectorWorld): void {
+  const { at } = answer;
+  const { vmid, setup } = readGuestConfig(answer);
   const guest = { readAt: 0, ...guests[vmid], backupAt: world.backups?.good[vmid] };
   guests[vmid] = guest;
-  const config = status === 200 && GuestConfigAnswer.safeParse(data).data;
-  if (!config) return;
+  if (!setup) return;
   // People mend the setting and back up at once. After a pause in monitoring, the order of the two is unknown.
   const until = at - guest.readAt > 2 * HOUR ? at : guest.readAt;
-  const setup = parseGuestSetup(config);
   guest.startup = setup.startup;
   for (const copy of COPIES) {
     const disk = disksOfCopy(copy, { ...setup, vmid }, (id) => world.storages[id]).missingDisk;
@@ -94,14 +91,18 @@ function troubleOf(memory: Memory, listed: ListedGuest, copy: CopyKind, world: D
   return { key, told: { vmid, copy, disk }, severity: 'warning' as const, guest, ...words };
 }
 
-/** A container's backup always has its root disk. Configs are read hourly, after a new backup, and sooner in trouble. */
-export const systemDiskQueries = (memory: Memory, world: DetectorWorld): SystemQuery[] =>
-  Object.values(world.guests).flatMap(({ vmid, node, type, status, template }) => {
-    if (template || status === 'unknown' || !(type === 'qemu' || (type && vmid in memory.jobs))) return [];
-    let every = COPIES.some((copy) => findMissingDisk(memory, vmid, copy, world)) ? 10 * MINUTE : HOUR;
-    if (memory.guests[vmid]?.backupAt !== world.backups?.good[vmid]) every = MINUTE;
-    return { endpoint: `/nodes/${node}/${type}/${vmid}/config`, every, queue: `configs of ${node}` };
+/** Configs are read hourly, after a new backup, and sooner in trouble. */
+export function systemDiskQueries(memory: Memory, world: DetectorWorld): SystemQuery[] {
+  const isCluster = Object.keys(world.nodes).length > 1;
+  return Object.values(world.guests).flatMap((guest) => {
+    const { vmid, type, template } = guest;
+    if (template) return [];
+    // A container's backup always has its root disk, so this one is read only for its start order on another node.
+    if (type === 'lxc' && !(vmid in memory.jobs)) return isCluster ? configQuery(guest, HOUR) : [];
+    if (memory.guests[vmid]?.backupAt !== world.backups?.good[vmid]) return configQuery(guest, MINUTE);
+    return configQuery(guest, COPIES.some((copy) => findMissingDisk(memory, vmid, copy, world)) ? 10 * MINUTE : HOUR);
   });
+}
 
 /** A recent copy is good only if the guest can start from it. */
 export function judgeBySystemDisk(outcome: Outcome, memory: Memory, world: DetectorWorld): Outcome {
@@ -109,6 +110,7 @@ export function judgeBySystemDisk(outcome: Outcome, memory: Memory, world: Detec
   if (!guest || state !== 'good' || (copy !== 'backup' && copy !== 'replica')) return outcome;
   const disk = findMissingDisk(memory, guest.vmid, copy, world);
   if (disk) return { ...outcome, ...withoutSystemDisk(copy, guest, disk) };
+  if (copy === 'backup' && world.guests[guest.vmid]?.type === 'lxc') return outcome;
   const isUnread = memory.guests[guest.vmid]?.readAt === 0;
   return isUnread ? { ...outcome, state: 'unknown', why: 'the config of the guest could not be read' } : outcome;
 }

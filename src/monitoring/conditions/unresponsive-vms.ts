@@ -6,8 +6,8 @@ import { MINUTE } from '../../core/basics/time-units.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart, timePart } from '../../core/text/parts.ts';
 import { frozenGuestAlert } from '../detectors/backups/frozen-guests.ts';
+import { GUEST_CONFIG_PATH, readGuestConfig } from '../detectors/guest-configs.ts';
 import { pathWithoutQuery } from '../detectors/read-answers.ts';
-import { GUEST_CONFIG_PATH } from '../detectors/resources.ts';
 import { forceRebootOffer } from '../detectors/start-offer.ts';
 import type { SystemContext } from '../systems/system.ts';
 import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
@@ -61,7 +61,7 @@ function record(agents: GuestAgents, observation: Observation, context: SystemCo
   else if (status !== 200) return;
   else if (endpoint.startsWith('/cluster/resources')) seeVms(agents, data, context);
   else if (endpoint === '/cluster/tasks') forgetReplacedVms(agents, data, context.world);
-  else if (vmid && /(^|,)(enabled=)?(0|no|off|false)(,|$)/.test(Object(data).agent))
+  else if (vmid && /(^|,)(enabled=)?(0|no|off|false)(,|$)/.test(readGuestConfig(observation).config?.['agent'] ?? ''))
     recordAgent(agents, vmid, 'none', context);
 }
 

@@ -1,12 +1,12 @@
 import { worded } from '../../core/alerts/advice.ts';
-import type { DetectedNews, Detector, DetectorWorld } from '../../core/alerts/news.ts';
+import type { DetectedNews, Detector, DetectorWorld, Observation } from '../../core/alerts/news.ts';
 import { HOUR, MINUTE } from '../../core/basics/time-units.ts';
-import { GuestConfigAnswer } from '../../core/pve/answers/guest-config.ts';
 import { TaskStatus } from '../../core/pve/answers/tasks.ts';
 import type { GuestConfig } from '../../core/pve/guest-config.ts';
 import { readUpid, taskSucceeded } from '../../core/pve/upid.ts';
 import { linesAtMost } from '../../core/text/format.ts';
 import { quoted, vmidAndName } from '../../core/text/parts.ts';
+import { GUEST_CONFIG_PATH, readGuestConfig } from './guest-configs.ts';
 import { decodePathPart, pathWithoutQuery } from './read-answers.ts';
 import { numberedLogLines, TASK_PATH } from './task-rows.ts';
 
@@ -26,7 +26,6 @@ export interface CreatedContainersMemory {
   making: Record<string, Creation>;
 }
 
-const CONFIG_PATH = /^\/nodes\/([^/]+)\/lxc\/(\d+)\/config$/;
 /** Both count from the start of the task. */
 const WAIT_FOR_CONFIG = 2 * MINUTE;
 const WAIT_FOR_EXIT = HOUR;
@@ -36,14 +35,13 @@ export const createdContainersDetector: Detector<CreatedContainersMemory> = {
   initialMemory: { making: {} },
   readsEndpoint(endpoint) {
     const path = pathWithoutQuery(endpoint);
-    return CONFIG_PATH.test(path) || (TASK_PATH.test(path) && decodePathPart(path).includes(':vzcreate:'));
+    return GUEST_CONFIG_PATH.test(path) || (TASK_PATH.test(path) && decodePathPart(path).includes(':vzcreate:'));
   },
-  readAnswer(memory, { endpoint, status, data, at }, world) {
-    if (status !== 200) return [];
-    const path = pathWithoutQuery(endpoint);
-    const upid = TASK_PATH.exec(path)?.[1];
-    if (upid === undefined) return seeConfig(memory, path, data, at, world);
-    followTask(memory, decodePathPart(upid), data);
+  readAnswer(memory, answer, world) {
+    if (answer.status !== 200) return [];
+    const upid = TASK_PATH.exec(pathWithoutQuery(answer.endpoint))?.[1];
+    if (upid === undefined) return seeConfig(memory, answer, world);
+    followTask(memory, decodePathPart(upid), answer.data);
     return [];
   },
   passTime: stopWaiting,
@@ -60,12 +58,12 @@ function followTask(memory: CreatedContainersMemory, upid: string, data: unknown
   if (warnings.length > 0) creation.warnings = linesAtMost(warnings, 10);
 }
 
-function seeConfig(memory: CreatedContainersMemory, path: string, data: unknown, at: number, world: DetectorWorld) {
-  const [, node, vmid] = CONFIG_PATH.exec(path) ?? [];
+function seeConfig(memory: CreatedContainersMemory, answer: Observation, world: DetectorWorld) {
+  const { node, vmid, config = {} } = readGuestConfig(answer);
   for (const [upid, creation] of Object.entries(memory.making)) {
-    if (creation.node !== node || creation.vmid !== Number(vmid) || creation.exit === undefined) continue;
+    if (creation.node !== node || creation.vmid !== vmid || creation.exit === undefined) continue;
     delete memory.making[upid];
-    return createdNews(creation, at, world, GuestConfigAnswer.safeParse(data).data ?? {});
+    return createdNews(creation, answer.at, world, config);
   }
   return [];
 }

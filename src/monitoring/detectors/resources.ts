@@ -6,9 +6,6 @@ import { oncePerAnswer, oncePerAnswerInSteps, readableRows, readableRowsInSteps,
 export type StorageRow = StorageResource;
 export type GuestRow = GuestResource;
 
-/** This matches the endpoint of a guest's config, and captures its type and vmid. */
-export const GUEST_CONFIG_PATH = /^\/nodes\/[^/]+\/(lxc|qemu)\/(\d+)\/config$/;
-
 export const storageRows = oncePerAnswerInSteps<readonly StorageRow[]>((data) =>
   readableRowsInSteps(StorageResource, rowsOfType(data, 'storage')),
 );

@@ -1,4 +1,5 @@
 import { HOUR, MINUTE } from '../../../core/basics/time-units.ts';
+import { configQuery } from '../../detectors/guest-configs.ts';
 import { nodeQuestionEndpoint } from '../../systems/readings.ts';
 import type { SystemContext, SystemQuery } from '../../systems/system.ts';
 import {
@@ -43,6 +44,7 @@ export function guestAgentQueries(agents: GuestAgents, context: SystemContext): 
     const due = dueVms(vms, context);
     const byNode = due.filter(isForNode).slice(0, VMS_PER_NODE_CALL);
     const byApi = due.filter((vm) => !byNode.includes(vm) && !isTokenRefused(vm, context));
+    const silent = vms.filter((vm) => hasFallenSilent(vm) && isForNode(vm));
     return [
       ...byApi.map((vm) => ({
         endpoint: agentEndpoint(node, vm.vmid, questionFor(vm.vmid, context)),
@@ -51,9 +53,7 @@ export function guestAgentQueries(agents: GuestAgents, context: SystemContext): 
         queue: `agents of ${node}`,
       })),
       // The node program also calls an agent silent that is switched off in the options.
-      ...vms
-        .filter((vm) => hasFallenSilent(vm) && isForNode(vm))
-        .map(({ vmid }) => ({ endpoint: `/nodes/${node}/qemu/${vmid}/config`, every: CHECK_EVERY })),
+      ...silent.flatMap(({ vmid }) => configQuery({ node, type: 'qemu', vmid }, CHECK_EVERY)),
       ...nodeQueries(node, byNode, context),
     ];
   });

@@ -1,8 +1,8 @@
 import type { DetectorWorld, Observation } from '../../../core/alerts/news.ts';
 import { DAY, MINUTE } from '../../../core/basics/time-units.ts';
-import { GuestConfigAnswer, startsAtBoot } from '../../../core/pve/answers/guest-config.ts';
 import { taskExplainsLock } from '../../../core/pve/locks.ts';
 import { failedTaskLogToAsk, guestTaskOfLog } from '../../detectors/failed-task.ts';
+import { configEndpoint, readGuestConfig } from '../../detectors/guest-configs.ts';
 import { type GuestRow, guestRows, nodeRows } from '../../detectors/resources.ts';
 import type { OpenTroubles } from '../../systems/tracking.ts';
 import { isHaltedState } from '../halted-vms.ts';
@@ -122,12 +122,12 @@ function runsOnlyForBackup(memory: StoppedGuestsMemory, { vmid, type, node }: Gu
   return runningOn(memory, node, 'vzdump') !== undefined || at - (memory.backedUp[node] ?? 0) < LAG_AFTER_BACKUP;
 }
 
-export function seeGuestConfig(down: DownGuest | undefined, { status, data, at }: Observation): void {
+export function seeGuestConfig(memory: StoppedGuestsMemory, answer: Observation): void {
+  const { vmid, config, onboot = false } = readGuestConfig(answer);
+  const down = memory.down[vmid];
   if (!down) return;
-  down.configAskedAt = at;
-  const config = status === 200 ? GuestConfigAnswer.safeParse(data).data : undefined;
+  down.configAskedAt = answer.at;
   if (!config) return;
-  const onboot = startsAtBoot(config) ?? false;
   if (down.onboot && !onboot) down.isInterrupted = false;
   down.onboot = onboot;
 }
@@ -150,7 +150,7 @@ export function stoppedGuestsToAsk(memory: StoppedGuestsMemory, at: number): str
     // At the first look there may be hundreds, which must not delay one that has just gone down.
     const list = hasRun ? endpoints : others;
     if (!down.isManagedByHa && (isDue(configAskedAt) || mayHaveChanged))
-      list.push(`/nodes/${node}/${type}/${vmid}/config`);
+      list.push(configEndpoint({ node, type, vmid }));
     if (isDue(askedAt) && (hasRun || onboot || shouldRun))
       list.push(`/nodes/${node}/tasks?vmid=${vmid}&source=all&limit=${hasRun ? 20 : 500}`);
     // The detector of HA reads those of its guests.

@@ -2,8 +2,8 @@ import { DateTime } from 'luxon';
 import type { Exception } from '../../../core/alerts/exception-record.ts';
 import type { Detector } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
-import { GuestConfigAnswer } from '../../../core/pve/answers/guest-config.ts';
 import { exceptionTag, readRuleException } from '../../../core/site/rule-exceptions.ts';
+import { configEndpoint, GUEST_CONFIG_PATH, readGuestConfig } from '../guest-configs.ts';
 
 /** Remembers which guests `rules except … backup` exempts. Their tag is in the list of guests, and the rest in their notes. */
 
@@ -13,29 +13,27 @@ interface ExemptGuests {
 }
 
 const TAG = exceptionTag('backup');
-const CONFIG_PATH = /^\/nodes\/[^/]+\/(?:lxc|qemu)\/(\d+)\/config$/;
 const READ_NOTES_EVERY = 15 * MINUTE;
 
 export const exemptGuestsDetector: Detector<ExemptGuests> = {
   name: 'exempt guests',
   initialMemory: { tagged: {} },
-  readsEndpoint: (endpoint) => endpoint === '/cluster/resources' || CONFIG_PATH.test(endpoint),
-  readAnswer(memory, { endpoint, status, data, at }, { guests, limits }) {
-    if (endpoint === '/cluster/resources') {
+  readsEndpoint: (endpoint) => endpoint === '/cluster/resources' || GUEST_CONFIG_PATH.test(endpoint),
+  readAnswer(memory, answer, { guests, limits }) {
+    if (answer.endpoint === '/cluster/resources') {
       const before = memory.tagged;
       memory.tagged = {};
       for (const { vmid, node, type, tags, status } of Object.values(guests)) {
         if (!tags.some((tag) => tag.toLowerCase() === TAG)) continue;
-        const endpoint = status === 'unknown' || !type ? undefined : `/nodes/${node}/${type}/${vmid}/config`;
+        const endpoint = status === 'unknown' || !type ? undefined : configEndpoint({ node, type, vmid });
         memory.tagged[vmid] = { ...before[vmid], endpoint };
       }
       return [];
     }
-    const vmid = Number(CONFIG_PATH.exec(endpoint)?.[1]);
+    const { vmid, setup } = readGuestConfig(answer);
     const guest = memory.tagged[vmid];
-    if (guest) guest.askedAt = at;
-    const config = guest && status === 200 && GuestConfigAnswer.safeParse(data).data;
-    if (config) guest.exception = exceptionIn(config['description'] ?? '', vmid, at, limits.zone);
+    if (guest) guest.askedAt = answer.at;
+    if (guest && setup) guest.exception = exceptionIn(setup.description, vmid, answer.at, limits.zone);
     return [];
   },
 };

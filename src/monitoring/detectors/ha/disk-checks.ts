@@ -1,6 +1,6 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import { vmidOfService } from '../../../core/ha/ha-moves.ts';
-import { GUEST_CONFIG_PATH } from '../resources.ts';
+import { configEndpoint, GUEST_CONFIG_PATH } from '../guest-configs.ts';
 import { reportHaError } from './errors.ts';
 import { refineLossOfMove, reportFailover } from './failover.ts';
 import { readFailoverDisks } from './failover-disks.ts';
@@ -54,13 +54,13 @@ export function failoverConfigsToAsk(memory: Pick<HaMemory, 'services'>, at: num
   for (const { sid, move } of servicesWithMove(memory)) {
     if (move.kind !== 'failover' || move.disks || at - (move.foundAt ?? move.movedAt) > ASK_CONFIG_FOR) continue;
     if (at - (move.disksAskedAt ?? 0) < ASK_CONFIG_EVERY) continue;
-    endpoints.push(`/nodes/${move.to}/${guestTypeInSid(sid)}/${vmidOfService(sid)}/config`);
+    endpoints.push(configEndpoint({ node: move.to, type: guestTypeInSid(sid), vmid: vmidOfService(sid) }));
   }
   return endpoints;
 }
 
 export function seeFailoverConfig(context: HaContext, path: string, data: unknown): void {
-  const [, type, vmid] = GUEST_CONFIG_PATH.exec(path) ?? [];
+  const [, , type, vmid] = GUEST_CONFIG_PATH.exec(path) ?? [];
   if (vmid === undefined) return;
   const sid = type === 'qemu' ? `vm:${vmid}` : `ct:${vmid}`;
   const service = context.memory.services[sid];

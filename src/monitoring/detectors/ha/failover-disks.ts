@@ -1,7 +1,6 @@
 import type { DetectorWorld } from '../../../core/alerts/news.ts';
-import { GuestConfigAnswer } from '../../../core/pve/answers/guest-config.ts';
 import { disksOfCopy } from '../../../core/pve/copied-disks.ts';
-import { parseGuestSetup } from '../../../core/pve/guest-config.ts';
+import { parseConfigAnswer } from '../guest-configs.ts';
 
 export interface FailoverDisk {
   /** Its key in the config, such as `rootfs`, `mp0` or `scsi0`. */
@@ -15,10 +14,9 @@ export interface FailoverDisk {
 
 /** Reads the disks from a guest's config. It is undefined when that has none, or names a storage that is not known. */
 export function readFailoverDisks(data: unknown, storages: DetectorWorld['storages']): FailoverDisk[] | undefined {
-  const config = GuestConfigAnswer.safeParse(data).data;
-  if (!config) return undefined;
+  const { config, setup } = parseConfigAnswer(data) ?? {};
+  if (!config || !setup) return undefined;
   const disks: FailoverDisk[] = [];
-  const setup = parseGuestSetup(config);
   const { leftOut } = disksOfCopy('replica', setup, (id) => storages[id]);
   for (const volume of setup.volumes) {
     const { key: disk, storage, everywhere = false } = volume;

@@ -1,6 +1,6 @@
 import type { Observation } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
-import { GUEST_CONFIG_PATH } from '../../detectors/resources.ts';
+import { GUEST_CONFIG_PATH } from '../../detectors/guest-configs.ts';
 import { queryEachNode, recordNodeReading } from '../readings.ts';
 import type { MonitoredSystem, SystemContext, SystemQuery } from '../system.ts';
 import { assess } from './assess.ts';

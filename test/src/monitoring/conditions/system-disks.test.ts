@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { systemQuestionsToAsk } from '../../../../src/monitoring/detectors/index.ts';
+import { lastSeenIn } from '../../../../src/monitoring/last-seen.ts';
 import { outcomesIn } from '../../../../src/monitoring/outcomes.ts';
 import { gistOf, PlainDetectorDriver } from '../detector-driver.ts';
 
@@ -59,4 +60,14 @@ test('a VM’s config is read hourly and after a new backup, and one that gives 
   expect(site.asks()).toMatchObject([{ endpoint: CONFIG, every: HOUR }]);
   site.backsUp(START + MINUTE);
   expect(site.asks()).toMatchObject([{ endpoint: CONFIG, every: MINUTE }]);
+});
+
+test('in a cluster, a container without a replica is read hourly for its start order', () => {
+  const { watch, asks } = openSite();
+  const nodes = ['ovh1', 'ovh2'].map((name) => ({ type: 'node', id: `node/${name}`, name, online: 1 }));
+  watch.sees('/cluster/status', [{ type: 'cluster', id: 'cluster', name: 'off', quorate: 1 }, ...nodes], START);
+  const endpoint = '/nodes/ovh1/lxc/103/config';
+  expect(asks()).toContainEqual(expect.objectContaining({ endpoint, every: HOUR }));
+  watch.sees(endpoint, { startup: 'order=2' }, START);
+  expect(lastSeenIn(watch.memory)?.guests).toContainEqual(expect.objectContaining({ vmid: 103, startup: 2 }));
 });

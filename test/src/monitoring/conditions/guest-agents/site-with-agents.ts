@@ -83,7 +83,7 @@ export function openSite(count = 1, route = 'API') {
     'off',
     { observe } as never,
     parts as never,
-    { see, passTime, systemQuestions, publishNews: () => undefined } as never,
+    { loaded: memory, see, passTime, systemQuestions, publishNews: () => undefined } as never,
   );
 
   async function passes(minutes: number): Promise<string[]> {
