@@ -30,6 +30,7 @@ export const initFlags = {
   'ct-bridge': { value: 'NAME', says: 'Their bridge or SDN vnet.' },
   'ct-vlan': { value: 'TAG', says: 'Their VLAN, or none.' },
   'ct-address': { value: 'RULE', says: 'Their IPv4: dhcp, FIRST-LAST/PREFIX, 10.1.0.{vmid}/24 or none.' },
+  'ct-range': { value: 'FIRST-LAST', says: 'Their numbers, or none for any.' },
   'ct-gateway': { value: 'ADDRESS', says: 'Their gateway, NODE=ADDRESS,… for one on each node, or none.' },
   'ct-address6': { value: 'RULE', says: 'Their IPv6: auto, dhcp, a range, fd00:1::{vmid}/64 or none.' },
   'ct-gateway6': { value: 'ADDRESS', says: 'Their IPv6 gateway.' },

@@ -105,7 +105,7 @@ const firstAdmin = (service: ChatService): FlagRule => ({
 function comparableHabit(habit: Habit, typed: string): string {
   const isAddress = habit === 'address' || habit === 'address6';
   const text = isAddress ? addressRuleOf(typed, habit === 'address' ? 4 : 6).text : typed;
-  const words = splitTypedList(text.toLowerCase());
+  const words = splitTypedList(habit === 'range' ? text.replace('-', ' ') : text.toLowerCase());
   return (habit === 'rules' ? words.toSorted() : words).join();
 }
 

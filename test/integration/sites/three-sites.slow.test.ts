@@ -163,15 +163,15 @@ test('the cluster of the demo', async () => {
   const { guest } = await liveForAWeek(async () => {
     await change('node reboot ovh4 down:yes', 'Rebooted', 20);
   });
-  expect(guest?.config['net0']).toMatch(/bridge=vmbr0,gw=10\.1\.0\.254,.*ip=10\.1\.0\.100\/24/);
+  expect(guest?.config['net0']).toMatch(/bridge=vmbr0,gw=10\.1\.0\.254,.*ip=10\.1\.0\.105\/24/);
   expect(titles()).toMatchInlineSnapshot(`
     [
       "⚠️ <started>: 1 existing problem on cluster off",
-      "✅ Created: CT 100 hello runs on ovh1, 10.1.0.100",
+      "✅ Created: CT 105 hello runs on ovh1, 10.1.0.105",
       "Recovery plan OUTDATED: cluster off",
       "⚠️ 6 guests have no backup job",
-      "✅ CT 100 hello is shut down on ovh1",
-      "✅ CT 100 hello runs on ovh1",
+      "✅ CT 105 hello is shut down on ovh1",
+      "✅ CT 105 hello runs on ovh1",
       "✅ Rebooted: ovh4 is back",
       "⚠️ 8 guests without a known current copy on another node: cluster off",
       "⚠️ Recovery plan: cluster off",

@@ -7,23 +7,19 @@ export interface CountedValue {
   readonly count: number;
 }
 
-/** The commonest comes first. Ties are settled by name, so that the same site always gets the same proposal. */
-export function rankByCount(values: readonly (string | undefined)[]): readonly CountedValue[] {
+/** The commonest comes first. Ties go to `favourite`, then by name, so that a site always gets the same proposal. */
+export function rankByCount(values: readonly (string | undefined)[], favourite?: string): readonly CountedValue[] {
   const known = values.filter((value) => value !== undefined);
+  const bonus = ({ value }: CountedValue) => Number(value === favourite);
   return [...Map.groupBy(known, (value) => value)]
     .map(([value, { length }]) => ({ value, count: length }))
-    .sort((a, b) => b.count - a.count || naturalOrder(a.value, b.value));
-}
-
-/** New containers are made like the other containers. Only where there is none do VMs count. */
-export function containersOrVms(guests: readonly GuestDetail[]): readonly GuestDetail[] {
-  const containers = guests.filter(({ type }) => type === 'lxc');
-  return containers.length > 0 ? containers : guests;
+    .sort((a, b) => b.count - a.count || bonus(b) - bonus(a) || naturalOrder(a.value, b.value));
 }
 
 /** The text reads `4 of 5 containers`. */
 export function shareOfGuests(count: number, among: readonly GuestDetail[]): string {
-  const noun = among.every(({ type }) => type === 'lxc') ? 'container' : 'VM';
+  const hasOnly = (wanted: GuestDetail['type']) => among.every(({ type }) => type === wanted);
+  const noun = (hasOnly('lxc') && 'container') || (hasOnly('qemu') && 'VM') || 'guest';
   return `${count} of ${countOf(among.length, noun)}`;
 }
 

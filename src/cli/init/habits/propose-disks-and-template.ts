@@ -1,7 +1,8 @@
 import type { GuestDetail, Storage } from '../../../core/cluster/cluster.ts';
+import { diskForDefaults } from '../../../core/pve/copied-disks.ts';
 import { bestTemplates, templateOrder } from '../../../core/pve/templates.ts';
 import { countOf } from '../../../core/text/format.ts';
-import { containersOrVms, rankByCount, shareOfGuests, splitTypedList } from './evidence.ts';
+import { rankByCount, shareOfGuests, splitTypedList } from './evidence.ts';
 import type { HabitProposal, HabitProposer, SiteSurvey } from './types.ts';
 
 /** These proposals say where a new container's disk lies, what it is made of, and where it is copied to. */
@@ -10,18 +11,14 @@ import type { HabitProposal, HabitProposer, SiteSurvey } from './types.ts';
 export const containerStoragesOf = ({ nodes }: SiteSurvey): readonly Storage[] =>
   nodes.flatMap(({ storages }) => storages.filter(({ active, content }) => active && content.includes('rootdir')));
 
-/** A VM's disks for firmware and TPM are tiny, and may lie anywhere. */
-function mainStorageOf({ volumes }: GuestDetail): string | undefined {
-  const root = volumes.find(({ key }) => key === 'rootfs');
-  return (root ?? volumes.find(({ key }) => /^(scsi|virtio|sata|ide)\d/.test(key)))?.storage;
-}
+const mainStorageOf = (guest: GuestDetail) => diskForDefaults(guest)?.storage;
 
 /** A container on one of these can have no snapshots. */
 const WITHOUT_SNAPSHOTS = ['dir', 'nfs', 'cifs', 'lvm'];
 
 export const proposeStorage: HabitProposer = (site) => {
   const usable = containerStoragesOf(site);
-  const guests = containersOrVms(site.guests);
+  const { guests } = site;
   const used = rankByCount(guests.map(mainStorageOf)).find(({ value }) => usable.some(({ id }) => id === value));
   if (used) return { value: used.value, evidence: shareOfGuests(used.count, guests) };
   const nodesWith = ({ id }: Storage) => usable.filter((storage) => storage.id === id).length;
@@ -57,7 +54,10 @@ function newestPlainTemplate(names: readonly string[], ostype?: string): string 
 
 export const proposeTemplate: HabitProposer = (site) => {
   const present = site.nodes.flatMap(({ templates }) => templates);
-  const ostypes = rankByCount(site.newest.map(({ ostype }) => ostype));
+  const ostypes = rankByCount(
+    site.newest.map(({ ostype }) => ostype),
+    'debian',
+  );
   for (const { value: ostype, count } of ostypes) {
     const name = newestPlainTemplate(present, ostype);
     const evidence = `${ostype} in ${count} of ${countOf(site.newest.length, 'container')}`;
@@ -117,24 +117,30 @@ const activeJobsOf = ({ jobs }: SiteSurvey) => jobs.filter(({ disabled, removing
 export const proposeReplication: HabitProposer = (site, { storage }) => {
   const able = nodesThatCanReplicate(site, storage);
   if (able.length < 2) return undefined;
-  const guests = containersOrVms(site.guests.filter((guest) => mainStorageOf(guest) === storage));
-  if (guests.length === 0) return { value: 'none', evidence: 'no guest to go by' };
-  const vmids = new Set(guests.map(({ vmid }) => vmid));
-  const jobs = activeJobsOf(site).filter(({ guest }) => vmids.has(guest));
-  const replicated = new Set(jobs.map(({ guest }) => guest));
-  const share = shareOfGuests(replicated.size, guests);
-  if (replicated.size * 2 < guests.length) return { value: 'none', evidence: `replicated: ${share}` };
+  const candidates = [...Map.groupBy(site.guests, mainStorageOf)].flatMap(([id, guests]) =>
+    nodesThatCanReplicate(site, id).length < 2 ? [] : guests,
+  );
+  if (candidates.length === 0) return { value: 'none', evidence: 'no guest to go by' };
+  const jobsByGuest = Map.groupBy(activeJobsOf(site), ({ guest }) => guest);
+  const hasJob = ({ vmid }: GuestDetail) => jobsByGuest.has(vmid);
+  // A site that replicates its containers wants that for new ones too, however many VMs go without.
+  const containers = candidates.filter((guest) => guest.type === 'lxc' && mainStorageOf(guest) === storage);
+  const guests = [candidates, containers].find((group) => group.filter(hasJob).length / group.length >= 0.5);
+  const replicated = (guests ?? candidates).filter(hasJob);
+  const evidence = `replicated: ${shareOfGuests(replicated.length, guests ?? candidates)}`;
+  if (!guests) return { value: 'none', evidence };
+  const jobs = replicated.flatMap(({ vmid }) => jobsByGuest.get(vmid) ?? []);
   const targets = rankByCount(jobs.map(({ target }) => target));
-  const sources = rankByCount(guests.filter(({ vmid }) => replicated.has(vmid)).map(({ node }) => node));
+  const sources = rankByCount(replicated.map(({ node }) => node));
   // The second node serves the containers that are made on the first.
   const ranked = new Set([...[...targets, ...sources].map(({ value }) => value), ...able]);
   const pair = [...ranked].filter((node) => able.includes(node)).slice(0, 2);
-  return { value: pair.join(', '), evidence: `replicated: ${share}` };
+  return { value: pair.join(', '), evidence };
 };
 
 export const proposeReplicationSchedule: HabitProposer = (site, { replicateTo }) => {
-  if (splitTypedList(replicateTo).length === 0) return undefined;
   const jobs = activeJobsOf(site);
+  if (jobs.length === 0 && splitTypedList(replicateTo).length === 0) return undefined;
   const [usual] = rankByCount(jobs.map(({ schedule }) => schedule));
   if (!usual) return { value: '*/15', evidence: 'the default of Proxmox' };
   return { value: usual.value, evidence: `${usual.count} of ${countOf(jobs.length, 'job')}` };

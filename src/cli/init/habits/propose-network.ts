@@ -10,7 +10,7 @@ import {
 } from '../../../core/network/ip-addresses.ts';
 import { addressRuleOf, isFixedAddressRule } from '../../../core/site/address-rule.ts';
 import { countOf } from '../../../core/text/format.ts';
-import { containersOrVms, rankByCount, shareOfGuests } from './evidence.ts';
+import { rankByCount, shareOfGuests } from './evidence.ts';
 import type { HabitProposal, HabitProposer, SettledHabits, SiteSurvey, SurveyedNode } from './types.ts';
 
 /** These proposals say which network a new container is in, and how it gets its addresses there. */
@@ -27,7 +27,7 @@ const PRIVATE_IPV4 = /^(10\.|192\.168\.|172\.(1[6-9]|2\d|3[01])\.)/;
 
 export const proposeBridge: HabitProposer = (site) => {
   const names = bridgeNamesOf(site);
-  const guests = containersOrVms(site.guests.filter(mainCardOf));
+  const guests = site.guests.filter(mainCardOf);
   const used = rankByCount(guests.map((guest) => mainCardOf(guest)?.bridge)).find(({ value }) => names.includes(value));
   if (used) return { value: used.value, evidence: shareOfGuests(used.count, guests) };
   const ranked = rankByCount(names);
@@ -45,7 +45,7 @@ export const proposeBridge: HabitProposer = (site) => {
 };
 
 export const proposeVlan: HabitProposer = (site, { bridge }) => {
-  const guests = containersOrVms(site.guests.filter((guest) => mainCardOf(guest)?.bridge === bridge));
+  const guests = site.guests.filter((guest) => mainCardOf(guest)?.bridge === bridge);
   const [usual] = rankByCount(guests.map((guest) => vlanOf(mainCardOf(guest))));
   if (!usual) return { value: 'none', evidence: 'no guest to go by' };
   return { value: usual.value, evidence: `${shareOfGuests(usual.count, guests)} there` };
@@ -53,13 +53,11 @@ export const proposeVlan: HabitProposer = (site, { bridge }) => {
 
 /** The guests in the chosen network. Of a VM without cloud-init, Proxmox does not know the addresses. */
 function neighboursIn({ guests }: SiteSurvey, { bridge, vlan = 'none' }: SettledHabits): readonly GuestDetail[] {
-  return containersOrVms(
-    guests.filter((guest) => {
-      const card = mainCardOf(guest);
-      if (!card || card.bridge !== bridge || vlanOf(card) !== vlan) return false;
-      return guest.type === 'lxc' || card.ip !== undefined || card.ip6 !== undefined;
-    }),
-  );
+  return guests.filter((guest) => {
+    const card = mainCardOf(guest);
+    if (!card || card.bridge !== bridge || vlanOf(card) !== vlan) return false;
+    return guest.type === 'lxc' || card.ip !== undefined || card.ip6 !== undefined;
+  });
 }
 
 function addressOf(guest: GuestDetail, family: IpFamily): string | undefined {
@@ -129,11 +127,23 @@ export const proposeAddress: HabitProposer = (site, settled) => {
   return proposal;
 };
 
+/** The addresses below those of the guests may belong to other devices, or to a DHCP server. */
+export const proposeRange: HabitProposer = (site, settled) => {
+  if (!settled.address?.includes('{vmid}')) return undefined;
+  const following = neighboursIn(site, settled).filter((guest) => addressHabitOf(guest, 4) === settled.address);
+  const first = Math.min(...following.map(({ vmid }) => vmid));
+  if (first === 100 || first >= 254) return undefined;
+  return { value: `${first}-254`, evidence: `${first} is the lowest with such an address` };
+};
+
 export const proposeAddress6: HabitProposer = (site, settled) => {
-  const proposal = proposeAddressOf(6, neighboursIn(site, settled)) ?? {
-    value: 'none',
-    evidence: 'no address to go by',
-  };
+  const neighbours = neighboursIn(site, settled);
+  let proposal = proposeAddressOf(6, neighbours) ?? { value: 'none', evidence: 'no address to go by' };
+  const byNode = [...Map.groupBy(neighbours, ({ node }) => node).values()].map(
+    (own) => proposeAddressOf(6, own)?.value,
+  );
+  if (new Set(byNode.filter((rule) => rule?.includes('{vmid}'))).size > 1)
+    proposal = { evidence: 'the prefix differs between the nodes' };
   // IPv6 is worth an open question only where there is nothing else.
   if (settled.address !== 'none') return { ...proposal, value: proposal.value ?? 'none' };
   return proposal.value === 'none' ? { evidence: 'without IPv4, containers need it' } : proposal;

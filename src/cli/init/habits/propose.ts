@@ -11,6 +11,7 @@ import {
   proposeGateway,
   proposeGateway6,
   proposeNameserver,
+  proposeRange,
   proposeVlan,
 } from './propose-network.ts';
 import { proposeRules } from './propose-rules.ts';
@@ -28,6 +29,7 @@ const PROPOSERS: Readonly<Record<Habit, HabitProposer>> = {
   bridge: proposeBridge,
   vlan: proposeVlan,
   address: proposeAddress,
+  range: proposeRange,
   gateway: proposeGateway,
   address6: proposeAddress6,
   gateway6: proposeGateway6,

@@ -19,6 +19,7 @@ export const HABIT_QUESTIONS = {
   bridge: { flag: 'ct-bridge', label: 'Network', asks: 'Bridge or vnet' },
   vlan: { flag: 'ct-vlan', label: 'VLAN', asks: 'VLAN tag, or none' },
   address: { flag: 'ct-address', label: 'IPv4', asks: 'IPv4: dhcp, a free range FIRST-LAST/PREFIX, an address with {vmid}, or none' },
+  range: { flag: 'ct-range', label: 'Numbers', asks: 'Numbers of new guests: FIRST-LAST, or none for any' },
   gateway: { flag: 'ct-gateway', label: 'Gateway', asks: 'Gateway: an address, NODE=ADDRESS for each node, or none' },
   address6: { flag: 'ct-address6', label: 'IPv6', asks: 'IPv6: auto, dhcp, a free range, an address with {vmid}, or none' },
   gateway6: { flag: 'ct-gateway6', label: 'IPv6 gateway', asks: 'IPv6 gateway: an address, NODE=ADDRESS for each node, or none' },
@@ -84,6 +85,7 @@ function readNetworkAnswer(habit: Habit, text: string, site: SiteSurvey, settled
   const issues = parseContainerHabits(habits).error?.issues.flatMap(issuesOfClosestForm) ?? [];
   const concerns = habit === 'address6' ? ['address6', 'address'] : [habit];
   const issue = issues.find(({ path }) => concerns.includes(String(path[1])));
+  if (issue && habit === 'range') return { problem: 'Type two rising numbers from 100 up, such as 150-254, or none.' };
   if (issue) return { problem: `${text}: ${issue.message.replace('remove the line', 'type none')}.` };
   if (meansNone(text)) return { value: 'none' };
   if (habit === 'address' || habit === 'address6') {
@@ -94,7 +96,7 @@ function readNetworkAnswer(habit: Habit, text: string, site: SiteSurvey, settled
     return { value: rule.text };
   }
   const byNode = containerSettingsOf(habits)[habit];
-  const nodes = typeof byNode === 'object' && byNode !== null ? Object.keys(byNode) : [];
+  const nodes = habit !== 'range' && typeof byNode === 'object' && byNode !== null ? Object.keys(byNode) : [];
   const named = readNames(nodes, site.members, 'node');
   return 'problem' in named ? named : { value: text };
 }

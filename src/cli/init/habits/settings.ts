@@ -16,7 +16,8 @@ function gatewaySettingOf(text: string): string | Record<string, string> {
 function settingOfHabit(habit: Habit, text: string): unknown {
   if (habit === 'replicateTo') return splitTypedList(text);
   if (habit === 'gateway' || habit === 'gateway6') return gatewaySettingOf(text);
-  if (['vlan', 'address6', 'nameserver'].includes(habit) && meansNone(text)) return undefined;
+  if (['vlan', 'range', 'address6', 'nameserver'].includes(habit) && meansNone(text)) return undefined;
+  if (habit === 'range') return text.split(/[\s,–-]+/).map(Number);
   if (habit === 'vlan') return /^\d+$/.test(text) ? Number(text) : text;
   if (habit === 'nameserver') return splitTypedList(text).join(' ');
   return text;

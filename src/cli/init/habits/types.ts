@@ -7,6 +7,7 @@ export const HABITS = [
   'bridge',
   'vlan',
   'address',
+  'range',
   'gateway',
   'address6',
   'gateway6',

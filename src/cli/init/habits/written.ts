@@ -27,7 +27,7 @@ export function readWrittenHabits(draft: ConfigDraft, cluster: string): WrittenH
   const implied: Record<string, string> = {};
   if (given.includes('gateway') && written['gateway'] !== 'none') implied['address'] = '10.1.0.{vmid}/24';
   if (given.includes('address') || implied['address']) {
-    Object.assign(implied, { bridge: 'vmbr0', vlan: 'none', address6: 'none', nameserver: 'none' });
+    Object.assign(implied, { bridge: 'vmbr0', vlan: 'none', range: 'none', address6: 'none', nameserver: 'none' });
     if (written['address']?.startsWith('10.1.0.{')) implied['gateway'] = '10.1.0.1';
   }
   if (given.includes('bridge')) implied['vlan'] = 'none';

@@ -43,9 +43,9 @@ test('init proposes the values of most guests as defaults for new containers, an
   await watch('homelab');
   const shown = await types({ habits: true });
   expect(shown).toContain(`
-  Storage      local-lvm           5 of 5 containers
-  Network      vmbr0               5 of 5 containers
-  VLAN         none                5 of 5 containers there
+  Storage      local-lvm           6 of 6 guests
+  Network      vmbr0               6 of 6 guests
+  VLAN         none                6 of 6 guests there
   IPv4         dhcp                4 of 5 containers there
   IPv6         none                5 of 5 containers there
   Template     debian-12-standard  debian in 5 of 5 containers
@@ -158,4 +158,15 @@ test('init --changes makes a new proposal for a missing line, and keeps the toke
   await watch('homelab', { readonly: false, house: { ct: { storage: 'local' } } }, 'bascule@pve!operate');
   expect(await types({ habits: true, 'keep-token': true })).not.toContain('Paste');
   expect(house('ct')).toMatchObject({ storage: 'local', address: 'dhcp' });
+});
+
+test.each<[string, object, InitValues, number[] | undefined]>([
+  ['begin at the lowest that follows the address rule', {}, {}, [101, 254]],
+  ['can be named', {}, { 'ct-range': '150-199' }, [150, 199]],
+  ['can be left open', {}, { 'ct-range': 'none' }, undefined],
+  ['stay open in a config that has its rule', { house: { ct: { address: '10.1.0.{vmid}/24' } } }, {}, undefined],
+])('the numbers of new guests %s', async (_, config, flags, range) => {
+  await watch('demo', config);
+  await script(flags);
+  expect((house('ct') as { range?: number[] }).range).toEqual(range);
 });

@@ -86,3 +86,9 @@ describe('addresses', () => {
     expect(proposed(site)['gateway']).toBe('a=10.0.0.1, b=10.0.0.2, c=10.0.0.3');
   });
 });
+
+test('the IPv6 prefix of one node is not proposed for all', () => {
+  const guests = [ct(100, 'ip=dhcp,ip6=fd00:a::100/64'), ct(101, 'ip=dhcp,ip6=fd00:a::101/64')];
+  expect(proposed(siteOf(guests))['address6']).toBe('fd00:a::{vmid}/64');
+  expect(proposed(siteOf([...guests, ct(102, 'ip=dhcp,ip6=fd00:b::102/64', 'b')]))['address6']).toBe('none');
+});

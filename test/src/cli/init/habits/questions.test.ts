@@ -10,6 +10,7 @@ test.each<[Habit, string, string | RegExp]>([
   ['address', '192.168.1.100 – 150/24', '192.168.1.100-192.168.1.150/24'],
   ['address', '192.168.1.50/24', /every container the same address/],
   ['address', 'none', 'none'],
+  ['range', '200-150', /two rising numbers/],
   ['gateway', 'x=10.0.0.1', /no node x/],
   ['gateway', 'router', /must be an IPv4 address/],
   ['replicateTo', 'b', /a ZFS storage that two nodes have/],
