@@ -144,7 +144,8 @@ function result(plan: Plan<GrantIntent>, run: RunRecord) {
   ];
   if (intent.links) lines.push(`${name} is linked to ${intent.login} on GitHub now.`);
   lines.push(...missingJumpLines(intent));
-  if (intent.address === undefined) lines.push(...portLines(intent));
+  const noAddress = 'The guest’s address is unknown, so there is no ssh command. Check its network from its console.';
+  if (intent.address === undefined) lines.unshift(noAddress, ...portLines(intent));
   for (const { label, value, isInResult } of plan.observations)
     if (isInResult) lines.push(cardText`${label}: ${value}.`);
   const doubts = plan.risks.filter(({ code }) => code === LOGIN_IN_DOUBT).map(({ says }) => says);
@@ -153,7 +154,7 @@ function result(plan: Plan<GrantIntent>, run: RunRecord) {
   const keys = countOf(intent.keys.length, 'key');
   return {
     ...card,
-    tone: doubts.length > 0 ? ('warning' as const) : card.tone,
+    tone: doubts.length > 0 || intent.address === undefined ? ('warning' as const) : card.tone,
     code: sshCommands(plan),
     details: [`Account ${intent.user}${hasSudo(plan) ? ' with sudo' : ''}, ${keys}`],
   };

@@ -55,13 +55,14 @@ export interface AddressOutcome {
 export function describeAddressOutcome(intent: CtCreateIntent, run: RunRecord): AddressOutcome {
   const { addresses, failed } = readStartResult(run);
   const families = settingsOf(intent).map((family) => {
-    const cidr = family.source ? addresses?.find((leased) => familyName(leased) === family.name) : family.setting;
-    return { ...family, ip: canonicalIp(cidr) };
+    const fixed = family.source ? undefined : canonicalIp(family.setting);
+    const isWanted = (cidr: string) => (fixed ? canonicalIp(cidr) === fixed : familyName(cidr) === family.name);
+    return { ...family, ip: addresses ? canonicalIp(addresses.find(isWanted)) : fixed };
   });
   const ip = families.find((family) => family.ip !== undefined)?.ip;
-  const lacking = families.filter((family) => family.ip === undefined);
+  const lacking = families.filter((family) => family.ip === undefined || failed !== null);
   const show = asCode(`{root}ct show ${intent.vmid}`);
-  const wanted = lacking.map(({ name, source = '' }) => `${name} address by ${source}`).join(' and no ');
+  const wanted = lacking.map(({ name, source, setting }) => `${name} address ${source ? `by ${source}` : setting}`);
   let lines: CardText[] = [];
   if (lacking.length === 0) {
     const sources = families.flatMap(({ source }) => source ?? []);
@@ -74,9 +75,8 @@ export function describeAddressOutcome(intent: CtCreateIntent, run: RunRecord): 
       cardText`The container’s address could not be read${failed ? ` (${failed})` : ''}. To look again: ${show}`,
     ];
   } else {
-    lines = [
-      cardText`The container has no ${wanted} yet. Check that ${describeLink(intent)} gives one out, then look again: ${show}`,
-    ];
+    const check = lacking[0]?.source ? `that ${describeLink(intent)} gives one out` : 'its network from its console';
+    lines = [cardText`The container has no ${wanted.join(' and no ')} yet. Check ${check}, then look again: ${show}`];
   }
   return { ip, isLacking: intent.start && lacking.length > 0, lines };
 }

@@ -155,7 +155,7 @@ export interface ContainerNetwork extends NetworkRequest {
 type PlannedAddresses = Partial<Pick<NetworkIntent, 'address' | 'address6'>>;
 
 const CARD = 'eth0';
-/** The start waits this long for DHCP or a router. A container that has no address by then is started all the same. */
+/** The start waits this long for the addresses. A container that has none by then is started all the same. */
 const ADDRESS_WAIT = 30;
 
 const followsVmid = ({ rule }: AddressRequest): boolean => rule.kind === 'pattern' && rule.text.includes('{vmid}');
@@ -264,14 +264,18 @@ export function networkIntent({ bridge, vlan, ipv4, ipv6 }: ContainerNetwork): N
   return intent;
 }
 
-/** Lets the start wait for the addresses that come from the network, which then are the result of that step. */
+/** Lets the start wait for the container’s addresses, which then are the result of that step. */
 export function withAddressWait(
   start: PlannedStep,
   { ipv4, ipv6 }: ContainerNetwork,
   { node, vmid }: { readonly node: string; readonly vmid: number },
+  { previous }: PlanContext,
 ): PlannedStep {
-  const families: IpFamily[] = [ipv4, ipv6]
-    .filter(({ setting, fixed }) => setting && !fixed)
+  // Plans of earlier releases did not wait for fixed addresses, and must keep their approvals.
+  const approved = previous?.steps.find(({ name }) => name === start.name)?.settle?.probe;
+  const awaited = approved?.kind === 'ct-addressed' ? approved.families : [];
+  const families = [ipv4, ipv6]
+    .filter(({ setting, fixed, family }) => setting && (!fixed || !approved || awaited.includes(family)))
     .map(({ family }) => family);
   if (families.length === 0 || !start.settle) return start;
   const probe = { kind: 'ct-addressed', node, vmid, card: CARD, families, seconds: ADDRESS_WAIT } as const;

@@ -121,7 +121,7 @@ async function requirePlacementOn(
   const room = requireRootDiskSpace(storages, request.storage ?? defaults.ct.storage, node.name, totalGiB, what);
   const link = await checkedLink;
   const { bridge } = link;
-  const replica = await chooseReplica(request.replicate, { node, nodes, storages }, room.storage, context, what);
+  const replica = await chooseReplica(request, { node, nodes, storages }, room.storage, context, what);
   return {
     node,
     template,

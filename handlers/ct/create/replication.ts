@@ -30,7 +30,7 @@ interface Source {
 
 /** Returns the node that gets the replica, or undefined where the container is not replicated. */
 export async function chooseReplica(
-  request: boolean | string | undefined,
+  { replicate: request, node: namedNode }: { readonly replicate?: boolean | string; readonly node?: string },
   source: Source,
   storage: Storage,
   { reader, defaults, previous }: PlanContext<{ readonly replicateTo?: string | null }>,
@@ -41,7 +41,10 @@ export async function chooseReplica(
   // Every node reaches a disk on shared storage, so the default of the config does not apply to it.
   const isDefault = configured.length > 0 && !storage.shared;
   if (request === false || (request === undefined && !isDefault)) return undefined;
-  const other = defaultReplicationTarget(defaults, node.name, nodes, previous?.intent.replicateTo);
+  let other = defaultReplicationTarget(defaults, node.name, nodes, previous?.intent.replicateTo);
+  // A node that the config names as the only target gets a guest only when somebody chooses that node.
+  if (request === true && nodes.length === 2 && (configured.length === 0 || namedNode))
+    other ??= nodes.find(({ name }) => name !== node.name)?.name;
   const wanted = typeof request === 'string' ? request : (other ?? refuseWithoutTarget(configured, node.name, what));
   const nodeNamed = (typed = '') => findByName(nodes, typed, ({ name }) => name);
   const chosen = nodeNamed(wanted);

@@ -115,7 +115,7 @@ async function requirePlacementOn(
   else await assertCloneReaches(node.name, storage, source, context, what);
   const { bridge } = await requireLinkOn(node.name, request.network, context, what);
   guards.push(`bridge:${node.name}/${bridge}`);
-  const replica = await chooseReplica(request.replicate, { node, nodes, storages }, storage, context, what);
+  const replica = await chooseReplica(request, { node, nodes, storages }, storage, context, what);
   guards.push(...(replica?.guards ?? []));
   const isOnlyNode = nodes.length === 1;
   return { node, storage, bridge, replicaOn: replica?.name, insteadOf: replica?.insteadOf, isOnlyNode, guards };

@@ -185,3 +185,12 @@ test('the card of the result: the last look at sshd counts', () =>
     { tone: 'warning', code: [text('2200')], lines: [text('a firewall'), ANY] },
     unreplicated,
   ));
+
+test.each([
+  [{ addresses: ['10.1.0.100/24'], failed: null }, 'good', '10.1.0.100'],
+  [{ addresses: [], failed: null }, 'warning', 'NO address yet'],
+  [{ addresses: ['10.1.0.7/24'], failed: null }, 'warning', 'NO address yet'],
+  [{ addresses: null, failed: 'timeout' }, 'warning', '10.1.0.100'],
+])('the result for a fixed address, after the start has found %j, is %s', (start, tone, title) =>
+  expectDecision(result, { results: { start } }, { tone, title: text(title) }, unreplicated),
+);

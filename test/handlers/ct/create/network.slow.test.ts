@@ -34,12 +34,14 @@ describe('a container that asks for its address', () => {
   });
 
   test('is kept, and said to have none, where nothing answers', async () => {
-    const world = await openLab({ ct: { address: 'dhcp', vlan: 30 } });
+    const world = await openLab({ ct: { address: 'dhcp', vlan: 30 } }, {}, { ssh: true });
     await plans(world, 'ct create wiki ovh1');
     await world.nina.clicks('Approve');
     await expect.poll(() => world.guest(101)?.running).toBe(true);
     world.clock.passes(31_000);
     await world.oscar.reads('runs on ovh1, NO address yet', 'Check that vmbr0, VLAN 30 gives one out');
+    await runs(world, 'ssh grant person:alice vmid:101');
+    await world.oscar.reads('⚠️ SSH access granted', 'address is unknown');
   });
 
   test('may have IPv6 alone, and is never reported with its link-local address', async () => {

@@ -9,7 +9,7 @@ const waitsFor = (probe: Record<string, unknown>) => ({
 
 // biome-ignore format: this is a table
 test.each<Row>([
-  ['the config decides', {}, { ...net0('vmbr0,ip=10.1.0.100/24,gw=10.1.0.1'), ...SAFE, gateway: '10.1.0.1', gatewayInside: true, ...waitsFor({ kind: 'guest-running' }) }],
+  ['the config decides', {}, { ...net0('vmbr0,ip=10.1.0.100/24,gw=10.1.0.1'), ...SAFE, gateway: '10.1.0.1', gatewayInside: true, ...waitsFor({ families: [4] }) }],
   ['address6:auto needs no IPv4 address', { address: 'none', address6: 'auto' }, { ...net0('vmbr0,ip6=auto'), address: 'none', address6: 'auto', ...waitsFor({ families: [6] }) }],
   ['some address is needed', { address: 'none' }, refused('bad-input', 'no address at all')],
   ['both families follow the vmid', {}, { ...net0('vmbr0,ip=10.1.0.100/24,gw=10.1.0.1,ip6=fd00::100/64,gw6=fd00::1'), gateway6: 'fd00::1', ...SAFE }, withIpv6],

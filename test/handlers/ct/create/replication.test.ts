@@ -37,6 +37,15 @@ describe('ct create', () => {
     expect((await planNewbie({ storage: 'ceph' }, world)).steps.map((step) => step.name)).toEqual(['create', 'start']);
   });
 
+  test.each([[[]], [['ovh1']]])(
+    'on two nodes, replicate:yes means the other one with replicateTo %j',
+    async (replicateTo) => {
+      const around = { defaults: { ...defaults, ct: { ...defaults.ct, replicateTo } } };
+      const pair = { ...fourNodes(), nodes: fourNodes().nodes.slice(0, 2) };
+      expect((await planNewbie({ node: 'ovh1', replicate: 'yes' }, pair, around)).intent['replicateTo']).toBe('ovh2');
+    },
+  );
+
   test('without replicateTo it is not replicated unless somebody asks', async () => {
     const around = { defaults: { ...defaults, ct: { ...defaults.ct, replicateTo: [] } } };
     expect((await planNewbie({}, fourNodes(), around)).intent['replicateTo']).toBeNull();
