@@ -130,7 +130,7 @@ async function restoreFromArchive(
     // Only disks that the backup holds are deleted; others stay, and become unused.
     const unusedVolids: string[] = [];
     for (const [key, value] of Object.entries(guest.config)) {
-      if (!DISK_KEY.test(key)) continue;
+      if (!DISK_KEY.test(key) || String(value).includes('media=cdrom')) continue;
       const isInBackup = archivedDisks.some(([archivedKey]) => archivedKey === key);
       if (isInBackup) world.dropVolume(volidIn(value), guest.node);
       else unusedVolids.push(volidIn(value));

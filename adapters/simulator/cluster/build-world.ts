@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { GIB } from '../../../src/core/basics/byte-units.ts';
+import { GIB, MIB } from '../../../src/core/basics/byte-units.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
 import { randomMacAddress, storedNetworkLine } from '../api/lxc-create.ts';
 import { builtInRoles } from '../api/roles.ts';
@@ -28,6 +28,11 @@ import { apiVersionOf, runsPve93 } from './versions.ts';
 import { World } from './world.ts';
 
 const START_ERRORS = { lxc: 'lxc_start_main: 279 No container config specified', qemu: 'kvm: -id: invalid option' };
+
+const SMALL_DRIVES = {
+  efi: { key: 'efidisk0', name: 'disk-1', options: 'efitype=4m,size=1M', size: MIB },
+  'cloud-init': { key: 'ide0', name: 'cloudinit', options: 'media=cdrom', size: 4 * MIB },
+};
 
 const byId = <T extends { id: string }>(items: T[]): Map<string, T> => new Map(items.map((item) => [item.id, item]));
 
@@ -88,7 +93,7 @@ function seedReplication(
     log: [],
   });
   for (const volume of [...volumes]) {
-    if (volume.vmid === job.guest && volume.node === source.name)
+    if (volume.vmid === job.guest && volume.node === source.name && !volume.volid.includes('-cloudinit'))
       volumes.push({ ...volume, node: job.target, sent: lastSync });
   }
 }
@@ -268,12 +273,18 @@ function buildGuest(
   if (!storage) throw new Error(`no storage for guest ${spec.vmid}`);
   const root = rootVolume(spec, kind, storage);
   volumes.push(root);
+  const drives: SimulatedGuest['config'] = {};
+  for (const { key, name, options, size } of (spec.drives ?? []).map((drive) => SMALL_DRIVES[drive])) {
+    const volid = root.volid.replace('disk-0', name);
+    volumes.push({ ...root, volid, size, used: size });
+    drives[key] = `${volid},${options}`;
+  }
   const running = spec.running ?? true;
   return {
     vmid: spec.vmid,
     kind,
     node: spec.node,
-    config: { ...guestConfig(spec, kind, root, clock), ...spec.config },
+    config: { ...guestConfig(spec, kind, root, clock), ...drives, ...spec.config },
     pending: spec.pending && { ...spec.pending },
     lock: spec.lock,
     running,

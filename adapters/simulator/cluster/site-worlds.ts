@@ -44,14 +44,20 @@ export const homeLabWorld = (pve: SimulatedPveVersion): WorldSpec => ({
   ...basculeRights(pve),
 });
 
-/** Four VMs and two containers, half of them on each of these nodes. */
+const INSTALLER_ISO = 'local:iso/debian-13.1.0-amd64-netinst.iso';
+
+/** Four VMs as Proxmox's wizard makes them and two containers, half of them on each of these nodes. */
 function mostlyVms(storage: string, first: string, second = first): GuestSpec[] {
-  const vm = { kind: 'qemu', disk: 32, onboot: true, storage, config: { agent: '1', ostype: 'l26' } } as const;
+  const wizard = { agent: '1', ostype: 'l26', boot: 'order=scsi0;ide2;net0', ide2: 'none,media=cdrom' };
+  const vm = (vmid: number, name: string, node: string, more: GuestSpec['config']) =>
+    ({ vmid, name, node, kind: 'qemu', disk: 32, onboot: true, storage, config: { ...wizard, ...more } }) as const;
+  // An ISO on a local storage blocks migrations, so it stays in its drive only on a single host.
+  const ide2 = first === second ? `${INSTALLER_ISO},media=cdrom` : wizard.ide2;
   return [
-    { ...vm, vmid: 100, name: 'homeassistant', node: first },
-    { ...vm, vmid: 101, name: 'docker', node: second },
-    { ...vm, vmid: 102, name: 'office', node: second },
-    { ...vm, vmid: 103, name: 'cloud', node: first },
+    { ...vm(100, 'homeassistant', first, { bios: 'ovmf', description: 'Runs the heating.\n' }), drives: ['efi'] },
+    vm(101, 'docker', second, { ide2 }),
+    vm(102, 'office', second, { ide2, description: '# Accounting\n\nIn use on weekdays.\n' }),
+    { ...vm(103, 'cloud', first, { bios: 'ovmf', ipconfig0: 'ip=dhcp' }), drives: ['efi', 'cloud-init'] },
     { ...homeContainer(104, 'pihole'), storage, node: second },
     { ...homeContainer(105, 'tools'), storage, node: first },
   ];
@@ -59,6 +65,7 @@ function mostlyVms(storage: string, first: string, second = first): GuestSpec[] 
 
 const oneHostWorld = (pve: SimulatedPveVersion): WorldSpec => ({
   ...homeLabWorld(pve),
+  templates: homeLabWorld(pve).templates?.concat({ volid: INSTALLER_ISO }),
   guests: mostlyVms('local-lvm', 'pve'),
 });
 

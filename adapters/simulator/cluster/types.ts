@@ -116,6 +116,8 @@ export interface GuestSpec {
   storage?: string;
   /** GiB of the first disk. */
   disk?: number;
+  /** A VM gets these drives too, on the same storage. */
+  drives?: readonly ('efi' | 'cloud-init')[];
   tags?: string;
   protection?: boolean;
   onboot?: boolean;

@@ -112,7 +112,7 @@ describe('two nodes', { timeout: 120_000 }, () => {
 
       await world.simulator.unplug('pve2');
       await letTimePass(world, 0.75, 0.25);
-      await alice.reads('NO quorum', '101 docker was on pve2');
+      await alice.reads('NO quorum', '101 docker', 'were on pve2');
       world.simulator.world.expect(1);
       await letTimePass(world, 1.5, 0.25);
       await alice.reads('UNREACHABLE: pve2', 'Start guests of pve2 elsewhere');

@@ -4,7 +4,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { realClock } from '../../../adapters/simulator/cluster/clock.ts';
-import { SITE_WORLDS, type SimulatedSiteName, startSimulator } from '../../../adapters/simulator/index.ts';
+import {
+  SITE_WORLDS,
+  type SimulatedSiteName,
+  startSimulator,
+  type WorldSpec,
+} from '../../../adapters/simulator/index.ts';
 import { createSlack } from '../../../adapters/slack/index.ts';
 import { slackManifest } from '../../../adapters/slack/manifest.ts';
 import { openStore } from '../../../adapters/store/index.ts';
@@ -30,7 +35,7 @@ export type WorldFromInit = Awaited<ReturnType<typeof openWorldFromInit>>;
  * Runs the real `bascule init --changes` for a simulated site, and then the bot on the files that it wrote. Bot and
  * cluster share one clock, which jumps. Alice is the admin, and Oscar approves.
  */
-export async function openWorldFromInit(site: SimulatedSiteName, flags: readonly string[] = []) {
+export async function openWorldFromInit(site: SimulatedSiteName | WorldSpec, flags: readonly string[] = []) {
   let aheadMs = 0;
   const now = () => Date.now() + aheadMs;
   // A node that reboots stays away for minutes of the shared clock, so that the bot sees it missing.
@@ -40,7 +45,7 @@ export async function openWorldFromInit(site: SimulatedSiteName, flags: readonly
     boot = { at: now() + toMs(2 * MINUTE), run };
     return () => undefined;
   };
-  const world = SITE_WORLDS[site]('9.2');
+  const world = typeof site === 'string' ? SITE_WORLDS[site]('9.2') : site;
   const simulator = await startSimulator({
     pve: '9.2',
     world,
@@ -131,6 +136,7 @@ export async function openWorldFromInit(site: SimulatedSiteName, flags: readonly
     oscar,
     bot,
     initSaid,
+    house: written.clusters[cluster]!.house,
     logged,
     now,
     passes,

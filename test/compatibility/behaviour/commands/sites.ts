@@ -53,6 +53,17 @@ function withSpares(world: WorldSpec, node: string, storage: string): WorldSpec 
   return { ...whole, guests: whole.guests?.map((guest) => (guest.template ? { ...guest, node } : guest)) };
 }
 
+/** The releases were recorded with VMs that have one disk, no other drive and no notes. */
+function asRecorded(site: 'one-host' | 'two-nodes'): WorldSpec {
+  const world = SITE_WORLDS[site]('9.2');
+  const plain = { drives: [], config: { agent: '1', ostype: 'l26' } };
+  return {
+    ...world,
+    templates: world.templates?.filter(({ volid }) => !volid.includes(':iso/')),
+    guests: world.guests?.map((guest) => (guest.kind === 'qemu' ? { ...guest, ...plain } : guest)),
+  };
+}
+
 /** The examples choose guests by tag and pool. */
 function labelled(world: WorldSpec): WorldSpec {
   const labels: Record<number, object> = {
@@ -101,7 +112,7 @@ const PAST = {
 export const SITES: readonly Site[] = [
   {
     name: 'one host',
-    simulator: { world: withSpares(labelled(SITE_WORLDS['one-host']('9.2')), 'pve', 'local-lvm') },
+    simulator: { world: withSpares(labelled(asRecorded('one-host')), 'pve', 'local-lvm') },
     people: ['alice'],
     cluster: { house: homeHouse({}, 'local-lvm') },
     words: { ...HOME_WORDS, ovh1: 'pve', ovh2: 'pve', ovh3: 'pve', backups: 'usb', 'local-zfs': 'local-lvm' },
@@ -109,7 +120,7 @@ export const SITES: readonly Site[] = [
   },
   {
     name: 'two nodes',
-    simulator: { world: withSpares(labelled(SITE_WORLDS['two-nodes']('9.2')), 'pve1', 'local-zfs') },
+    simulator: { world: withSpares(labelled(asRecorded('two-nodes')), 'pve1', 'local-zfs') },
     people: ['alice', 'oscar'],
     cluster: { house: homeHouse({ replicateTo: ['pve1', 'pve2'] }, 'local-zfs') },
     words: { ...HOME_WORDS, 102: '105', 200: '102', ovh1: 'pve1', ovh2: 'pve2', ovh3: 'pve2' },
