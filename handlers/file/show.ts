@@ -1,5 +1,5 @@
 import { toMs } from '../../src/core/basics/time-units.ts';
-import type { CardText, Fact } from '../../src/core/chat/card.ts';
+import type { CardText, CommandOffer, Fact } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { Failed, plainFailure } from '../../src/core/failure.ts';
@@ -14,7 +14,7 @@ import { damagedBackupDangers } from '../backup/inventory/owners.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, isSecretPath, typedPath } from '../guest/file-paths.ts';
 import { takeTimeWords } from '../options/files.ts';
-import { fileVersionOption, guestOption, optional, pathOption } from '../options/index.ts';
+import { choiceOption, fileVersionOption, guestOption, optional, pathOption } from '../options/index.ts';
 import { diffTexts, firstLinesForCard } from './contents/diff.ts';
 import { type FileContents, readFileVersion } from './contents/read.ts';
 import { findStorageObstacle, findWriteObstacle, obstacleLines, refuseForObstacle } from './restore/obstacles.ts';
@@ -25,6 +25,8 @@ import { openVersionOnNode } from './versions/open-on-node.ts';
 import { whileOpening } from './versions/opening-progress.ts';
 import { type PickedVersion, pickFileVersion } from './versions/pick.ts';
 import { withTypedLabel } from './versions/version.ts';
+
+const REVEALED = ['changed-lines', 'first-lines'] as const;
 
 export const fileShow = defineCommand({
   name: 'file show',
@@ -37,6 +39,9 @@ export const fileShow = defineCommand({
     vmid: guestOption,
     path: pathOption,
     from: optional(fileVersionOption, 'Which version: latest, yesterday, a date or its name; default: the current one'),
+    reveal: optional(
+      choiceOption(REVEALED, { summary: 'What to show, even of a private file', example: 'reveal:first-lines' }),
+    ),
   },
   positional: ['vmid', 'path', 'from'],
   takeWords: takeTimeWords,
@@ -44,7 +49,7 @@ export const fileShow = defineCommand({
   privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'read',
   private: true,
-  answer: (options, context) => answer(options.vmid, options.path, options.from ?? 'live', context),
+  answer: (options, context) => answer(options.vmid, options.path, options.from ?? 'live', options.reveal, context),
 });
 
 const MAX_NAMES = 60;
@@ -53,6 +58,7 @@ async function answer(
   wanted: string,
   path: FilePath,
   typedFrom: string,
+  reveal: (typeof REVEALED)[number] | undefined,
   context: ReadContext,
 ): Promise<CardWithOffers> {
   const what = `${displayPath(path)} was not shown`;
@@ -77,22 +83,35 @@ async function answer(
   const isSecret = mayHoldSecrets(path, file);
   const showsContents = mayRead && !isSecret;
   const masker = new SecretMasker();
-  const sections: Section[] = [];
-  if (showsContents)
-    sections.push(await compareWithCurrent(guest, picked, path, file, masker, context), contentSection(file, masker));
+  const comparison = showsContents ? await compareWithCurrent(guest, picked, path, file, masker, context) : undefined;
+  const shows = reveal ?? (comparison?.comparedWith ? 'changed-lines' : 'first-lines');
+  const hasText = showsContents && Boolean(file.text || comparison?.code.length);
+  const isWithheld = hasText && !reveal && !isWorldReadable([file, comparison?.comparedWith]);
+  const sections = comparison ? [comparison] : [];
+  if (showsContents && shows === 'first-lines' && !isWithheld) sections.push(contentSection(file, masker));
+  const offers: CommandOffer[] = [];
+  const offer = (label: string, part: typeof shows) =>
+    offers.push({ label, command: 'file show', options: { ...versionOptions(guest, path, from), reveal: part } });
+  if (isWithheld && comparison?.code.length) offer('Show the changed lines', 'changed-lines');
+  if (hasText && (isWithheld || shows === 'changed-lines')) offer('Show the file', 'first-lines');
 
   const { backup, ownerDangers = [] } = picked;
   const doubts = [...ownerDangers, ...(backup ? damagedBackupDangers(backup) : [])].map(({ says }) => says);
   const notes = [...doubts, ...unchecked.map((source) => cardText`Not checked for a newer version: ${source}`)];
   if (isSecret) notes.push('The contents are never shown, because this path may hold passwords or keys.');
   else if (!showsContents && file.type === 'file') notes.push('You may not see the contents of files (file.contents).');
-  if (masker.count > 0) notes.push(`${countOf(masker.count, 'secret')} hidden; the same number is the same secret.`);
+  const code = isWithheld ? [] : sections.flatMap((section) => section.code);
+  if (isWithheld)
+    notes.push('This file is not known to be world-readable. Showing it may send secrets to the chat service.');
+  else if (masker.count > 0)
+    notes.push(`${countOf(masker.count, 'secret')} hidden; the same number is the same secret.`);
 
-  const code = sections.flatMap((section) => section.code);
   const version = picked.source === 'live' ? '' : `, ${withTypedLabel(from, typedFrom)}`;
-  const current = sections.find((section) => section.current)?.current;
+  const current = comparison?.current;
   const isWorthRestoring = current !== undefined && context.mayRun('file restore');
   const obstacle = isWorthRestoring ? await findWriteObstacle(guest, path, context) : undefined;
+  if (isWorthRestoring && !obstacle)
+    offers.push(...restoreOffers(versionOptions(guest, path, from), current === 'deleted'));
   let hint: CardText = versionsCommand;
   if (picked.source !== 'live' && context.nodes.has(guest.node))
     hint = commandText('file restore', versionOptions(guest, path, from));
@@ -103,12 +122,15 @@ async function answer(
     facts: fileFacts(file, context.zone),
     code: code.length > 0 ? code : undefined,
     hints: [hint],
-    offers:
-      isWorthRestoring && !obstacle
-        ? restoreOffers(versionOptions(guest, path, from), current === 'deleted')
-        : undefined,
+    offers: offers.length > 0 ? offers : undefined,
     private: true,
   };
+}
+
+/** A container's backup on a Backup Server tells no mode, so there the current file decides. */
+function isWorldReadable(versions: readonly (FileContents | undefined)[]): boolean {
+  const modes = versions.flatMap((version) => version?.mode ?? []);
+  return modes.length > 0 && modes.every((mode) => /[4-7]$/.test(mode));
 }
 
 function fileFacts(file: FileContents, zone: string): readonly Fact[] {
@@ -132,6 +154,7 @@ interface Section {
   readonly code: readonly string[];
   /** It is set if the guest's files are within reach, and a restore would change something. */
   readonly current?: 'different' | 'deleted';
+  readonly comparedWith?: FileContents;
 }
 
 function contentSection(file: FileContents, masker: SecretMasker): Section {
@@ -172,26 +195,25 @@ async function compareWithCurrent(
   if (picked.source === 'live' || file.text === undefined) return { lines: [], code: [] };
   let current: FileContents;
   try {
-    current = await readFileVersion(
-      guest,
-      { source: 'live', node: guest.node, from: 'live', path },
-      path,
-      true,
-      context,
-    );
+    const live = { source: 'live', node: guest.node, from: 'live', path } as const;
+    current = await readFileVersion(guest, live, path, true, context);
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     const { kind, why } = plainFailure(error.failure);
     const lines = [`Not compared with the current one: ${why}`];
     return kind === 'not-found' ? { lines, code: [], current: 'deleted' } : { lines, code: [] };
   }
+  return { ...differenceSection(file, current, masker), comparedWith: current };
+}
+
+function differenceSection({ text = '', whole }: FileContents, current: FileContents, masker: SecretMasker): Section {
   if (current.text === undefined)
     return { lines: [`Not compared: the current one is not a small text file (${current.type}).`], code: [] };
-  if (current.text === file.text) {
-    if (file.whole === false) return { lines: ['The beginning is the same as in the current version.'], code: [] };
+  if (current.text === text) {
+    if (whole === false) return { lines: ['The beginning is the same as in the current version.'], code: [] };
     return { lines: ['The content is the same as in the current version.'], code: [] };
   }
-  const diff = diffTexts(masker.mask(file.text), masker.mask(current.text));
+  const diff = diffTexts(masker.mask(text), masker.mask(current.text));
   if (!diff) return { lines: ['Too many lines have changed since then to show them.'], code: [], current: 'different' };
   const more = diff.more > 0 ? `, ${countOf(diff.more, 'line')} not shown` : '';
   return {

@@ -17,7 +17,8 @@ export interface TextDiff {
 /** Returns undefined when the texts differ in too many lines. */
 export function diffTexts(oldText: string, newText: string): TextDiff | undefined {
   const patch = structuredPatch('old', 'new', oldText, newText, undefined, undefined, {
-    context: 3,
+    // An unchanged line next to a change may hold a password.
+    context: 0,
     maxEditLength: MAX_EDITS,
   });
   if (!patch) return undefined;

@@ -142,6 +142,7 @@ describe('bad input', () => {
     const card = await world.oscar.reads(`${CONF} in CT 103`, 'the bot has no SSH access to it');
     const backup = /^(pbs:\S+) /m.exec(card)![1]!;
     await world.oscar.says(`file show vmid:103 path:${CONF} from:${backup}`);
+    await world.oscar.clicks('Show the file');
     await world.oscar.reads('worker_connections', 'Not compared with the current one');
     await refused('a restore without access', restore, [
       'was not restored',

@@ -12,6 +12,8 @@ test('what it was is shown with its secrets masked, and its difference to now', 
     ),
   ).toBe(true);
   await world.oscar.says(`file show vmid:103 path:/srv/app/.env from:${OLD}`);
+  expect(await world.oscar.reads('world-readable')).not.toContain('DATABASE');
+  await world.oscar.clicks('Show the changed lines');
   const card = await world.oscar.reads('/srv/app/.env in CT 103', '2 secrets hidden');
   expect(card).toContain('-DATABASE_PASSWORD=***secret-1***');
   expect(card).toContain('+DATABASE_PASSWORD=***secret-2***');
@@ -20,6 +22,7 @@ test('what it was is shown with its secrets masked, and its difference to now', 
   await world.oscar.says(`file versions 103 ${CONF}`);
   const backup = /^(pbs:\S+) /m.exec(await world.oscar.reads('3 versions of'))![1]!;
   await world.oscar.says(`file show 103 ${CONF} from:${backup}`);
+  await world.oscar.clicks('Show the file', backup);
   await world.oscar.reads(`${CONF} in CT 103 nutrition, ${backup}`, 'worker_connections');
   await world.settled();
   expect(

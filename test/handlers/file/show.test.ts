@@ -10,7 +10,7 @@ const show = (given: Record<string, string>, around: Around = {}, world = withBa
   answerOf('file show', { vmid: '103', path: CONF, ...given }, world, { nodes: filesOn(files), ...around });
 
 describe('file show', () => {
-  test('tells what it is, its text, and how it differs from now', async () => {
+  test('tells what it is, and how it differs from now', async () => {
     const card = await show({ from: daily.from });
     expect(card.facts).toEqual([
       { label: 'Type', value: 'file' },
@@ -19,7 +19,7 @@ describe('file show', () => {
       { label: 'Owner', value: 'uid 0, gid 0' },
       { label: 'Changed', value: expect.stringMatching(/^2026-11-0/) },
     ]);
-    expect(card.code).toEqual(['@@ -1,1 +1,1 @@\n-timeout 60;\n+timeout 1;', 'timeout 60;']);
+    expect(card.code).toEqual(['@@ -1,1 +1,1 @@\n-timeout 60;\n+timeout 1;']);
     expect(text(card)).toContain('Changed since then: 1 line added (+), 1 removed (-).');
     expect(card).toMatchObject({ private: true, footer: `/pve file restore vmid:103 path:${CONF} from:${daily.from}` });
   });
@@ -52,15 +52,17 @@ describe('file show', () => {
   });
 
   test('reads a replica by its volume, and a backup through the API', async () => {
-    expect((await show({ from: 'ovh3:gone' })).code?.[1]).toBe('timeout 30;');
+    expect((await show({ from: 'ovh3:gone' })).code?.[0]).toContain('-timeout 30;');
     const asked: string[] = [];
     const card = await show({ from: 'pbs:2026-11-14T01:00:01Z' }, { nodes: filesOn(files, asked) });
-    expect(card.code?.[1]).toBe('timeout 60;');
+    expect(card.code?.[0]).toContain('-timeout 60;');
     expect(asked).toEqual([`show ovh1 ${CONF} live`]);
   });
 
   test('of a backup works without any access to nodes', async () => {
-    const card = await show({ from: VOLID }, { nodes: fakeNodes([]) });
+    const first = await show({ from: VOLID }, { nodes: fakeNodes([]) });
+    expect(first.code, 'its mode is unknown').toBeUndefined();
+    const card = await show({ from: VOLID, reveal: 'first-lines' }, { nodes: fakeNodes([]) });
     expect(card.code).toEqual(['timeout 60;']);
     expect(text(card)).toContain('Not compared with the current one: ovh1 has no SSH access');
   });
@@ -73,7 +75,7 @@ describe('file show', () => {
     });
     // Renamed, it is still the same one.
     world.backupOwners[VOLID] = { name: 'old-name', mac: 'BC:24:11:00:01:03' };
-    expect((await show({ from: VOLID }, {}, world)).code?.[1]).toBe('timeout 60;');
+    expect((await show({ from: VOLID }, {}, world)).code?.[0]).toContain('-timeout 60;');
   });
 
   test('of a backup that is a further name of a file says that Proxmox does not send it', async () => {

@@ -213,7 +213,7 @@ describe('file versions', () => {
     ]);
     expect(text(card)).toContain('Not checked: ovh1 cannot be reached');
     expect(text(card)).not.toContain('There is no current version.');
-    expect((await show({ from: 'ovh3:gone' }, { nodes }, world)).code?.at(-1)).toBe('timeout 30;');
+    expect((await show({ from: 'ovh3:gone' }, { nodes }, world)).code?.at(-1)).toContain('timeout 30;');
     const two = {
       ...nodes,
       zfsSnapshots: async () => ({

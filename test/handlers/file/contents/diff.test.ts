@@ -4,7 +4,7 @@ import { SecretMasker } from '../../../../src/core/text/mask-secrets.ts';
 
 test('a difference: is unified and counted', () => {
   expect(diffTexts('a\nb\nc\n', 'a\nB\nc\nd\n')).toEqual({
-    text: '@@ -1,3 +1,4 @@\n a\n-b\n+B\n c\n+d',
+    text: '@@ -2,1 +2,1 @@\n-b\n+B\n@@ -4,0 +4,1 @@\n+d',
     added: 2,
     removed: 1,
     more: 0,
@@ -24,7 +24,7 @@ test('a difference: is bounded in lines and in width, and given up where it is t
 test('a difference: of masked texts shows that a secret changed and not what it was', () => {
   const masker = new SecretMasker();
   const found = diffTexts(masker.mask('a=1\npassword=old1\n'), masker.mask('a=1\npassword=new2\n'))!;
-  expect(found.text).toBe('@@ -1,2 +1,2 @@\n a=1\n-password=***secret-1***\n+password=***secret-2***');
+  expect(found.text).toBe('@@ -2,1 +2,1 @@\n-password=***secret-1***\n+password=***secret-2***');
   expect(diffTexts(masker.mask('password=old1\n'), masker.mask('password=old1\n'))!.added).toBe(0);
 });
 
