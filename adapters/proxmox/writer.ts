@@ -3,10 +3,14 @@ import type { Clock } from '../../src/core/clock.ts';
 import type { CallResult, ClusterWriter, ProbeAnswer, StepTrace, TaskResult } from '../../src/core/cluster/cluster.ts';
 import { Failed, fail, failure } from '../../src/core/failure.ts';
 import { type ApiCall, type Effect, isApiCall, type Probe } from '../../src/core/plans/plan.ts';
+import { BackupConfigAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { apiReads } from '../../src/core/pve/api-reads.ts';
+import { parseArchivedConfig, withArchivedNotes } from '../../src/core/pve/archived-guest.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { changeBackupJobMembers } from './backup-job-members.ts';
 import type { ProxmoxClient } from './client.ts';
+import { fetchAnswer } from './fetch-answer.ts';
 import { probeCluster } from './probe.ts';
 import { replaceGuestSetting } from './replace-settings.ts';
 import { followTask, type TaskPolling } from './tasks.ts';
@@ -36,7 +40,7 @@ export class ProxmoxWriter implements ClusterWriter {
     if (!isApiCall(call)) throw notAnApiCallError(this.name);
     if (call.members) return changeBackupJobMembers(this.#client, call, call.members);
     if (call.replaces) return replaceGuestSetting(this.#client, call, call.replaces);
-    const { data } = await this.#client.send(call);
+    const { data } = await this.#client.send(await this.#withNotes(call));
     if (readUpid(data)) return { upid: data as string };
     if (data === 'OK' && call.path.endsWith('/vzdump')) failAsNotBackedUp(this.name, call);
     if (call.method !== 'PUT' && call.path.startsWith('/nodes/') && !WITHOUT_TASK.test(call.path)) {
@@ -50,7 +54,17 @@ export class ProxmoxWriter implements ClusterWriter {
     return {};
   }
 
-  followTask(upid: string, onLog?: (line: string) => void): Promise<TaskResult> {
+  async #withNotes({ notesFrom, ...call }: ApiCall): Promise<ApiCall> {
+    if (!notesFrom) return call;
+    const read = apiReads.backupConfig(notesFrom.node, notesFrom.volid);
+    const file = await fetchAnswer(this.#client, read, BackupConfigAnswer).catch((error: unknown) => {
+      throw error instanceof Failed ? new Failed({ ...error.failure, sent: 'no' }) : error;
+    });
+    const description = withArchivedNotes(asText(call.params['description']), parseArchivedConfig(file).notes);
+    return { ...call, params: { ...call.params, description } };
+  }
+
+  followTask(upid: string, onLog?: (line: string, isFromBot?: boolean) => void): Promise<TaskResult> {
     return followTask(this.#client, this.#clock, this.#patience, upid, onLog);
   }
 

@@ -120,11 +120,15 @@ async function downloadFile(call: RouteCall): Promise<FileAnswer> {
   return new FileAnswer(readFileSync(hostPath(root, path)).subarray(0, length));
 }
 
-/** The text of the guest's configuration file, as a backup keeps it. */
-export const configFileText = (guest: SimulatedGuest): string =>
-  Object.entries(configFileContent(guest))
-    .map(([key, value]) => (key === 'lxc' ? `${value}\n` : `${key}: ${value}\n`))
-    .join('');
+/** The text of the guest's configuration file, as a backup keeps it. Its notes come first, as encoded comments. */
+export function configFileText(guest: SimulatedGuest): string {
+  const { description = '', ...settings } = configFileContent(guest);
+  const notes = String(description)
+    .replace(/[^\n -~]+|[:%]/g, encodeURIComponent)
+    .replace(/(.*)\n|(.+)$/g, '#$1$2\n');
+  const lines = Object.entries(settings).map(([key, value]) => (key === 'lxc' ? `${value}\n` : `${key}: ${value}\n`));
+  return notes + lines.join('');
+}
 
 /** A backup that the world began with has no configuration of its own, so the guest's current one stands in. */
 export function archivedConfigText({ state }: RouteCall, backup: SimulatedVolume): string {

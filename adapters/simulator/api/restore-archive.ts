@@ -22,6 +22,8 @@ function parseConfig(file: string): Record<string, string> {
   const config: Record<string, string> = Object.fromEntries(settings);
   const rawLines = file.match(/^lxc\..*$/gm);
   if (rawLines) config.lxc = rawLines.join('\n');
+  const notes = file.match(/(?<=^#)(?!qmdump#).*\n/gm);
+  if (notes) config.description = decodeURIComponent(notes.join(''));
   return config;
 }
 

@@ -1,14 +1,12 @@
 import { fail } from '../../../src/core/failure.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
 import { fillPlaceholders, type PlanDanger } from '../../../src/core/plans/plan.ts';
+import { LONGEST_NOTES } from '../../../src/core/pve/archived-guest.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
 import { type NotesEdit, quoteTyped } from '../../options/index.ts';
 import { isLineOfBot, splitNotes } from '../bot-notes.ts';
 import type { SetPart, SetScene } from './part.ts';
-
-/** Proxmox takes this many characters, for containers and for VMs. */
-const LONGEST_NOTES = 8192;
 
 /** The lines of the bot stay, and stand first: the node program looks for one of them at the very beginning. */
 export function planNotes({ text, appends }: NotesEdit, { guest, what }: SetScene): SetPart | undefined {

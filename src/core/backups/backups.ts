@@ -132,6 +132,7 @@ export interface BackupArchiveSummary {
 
 /** A guest as it was when it was backed up. */
 export interface ArchivedGuest {
+  readonly notes?: string;
   readonly name?: string;
   /** The MAC address of net0. */
   readonly mac?: string;

@@ -20,6 +20,8 @@ export interface ApiCall {
   readonly members?: BackupJobMembers;
   /** The setting of a guest that the call overwrites. The writer does not send it once that has another value. */
   readonly replaces?: GuestLocation & { readonly key: string; readonly value: string };
+  /** The writer adds the notes in this backup to `description`. They may hold secrets or `{run}`, so no plan has them. */
+  readonly notesFrom?: { readonly node: string; readonly volid: string };
 }
 
 export interface BackupJobMembers {

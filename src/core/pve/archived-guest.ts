@@ -1,3 +1,4 @@
+import { unescape as decodePercents } from 'node:querystring';
 import type { ArchivedCard, ArchivedDisk, ArchivedGuest } from '../backups/backups.ts';
 import type { Volume } from '../cluster/guests.ts';
 import { naturalOrder } from '../text/order.ts';
@@ -10,7 +11,26 @@ import {
 } from './guest-config.ts';
 
 /** This reads the configuration in a backup: `key: value` lines, notes behind `#`, and snapshots behind `[name]`. */
-export const parseArchivedConfig = (file: string): ArchivedGuest => parseCopiedConfig(parseGuestConfigFile(file));
+export const parseArchivedConfig = (file: string): ArchivedGuest => ({
+  ...parseCopiedConfig(parseGuestConfigFile(file)),
+  notes: notesIn(file) || undefined,
+});
+
+/** Leaves out vzdump's own comments, and the lines by which earlier runs would take a restored guest for their work. */
+function notesIn(file: string): string {
+  const comments = file.split(/^\[/m, 1)[0]?.match(/^#(?!(?:qm|vz)dump#).*/gm) ?? [];
+  const lines = comments.map((line) => decodePercents(line.slice(1)));
+  return lines.filter((line) => !/^bascule:\w|^Restored from its backup .+ by Bascule$/.test(line)).join('\n');
+}
+
+/** Proxmox takes this many characters, for containers and for VMs. */
+export const LONGEST_NOTES = 8192;
+
+/** Where both do not fit, the bot's lines shrink to the marker of the run, before the notes lose their end. */
+export function withArchivedNotes(ofBot: string, notes = ''): string {
+  const head = ofBot.length + notes.length < LONGEST_NOTES ? ofBot : (/^bascule:\S+/m.exec(ofBot)?.[0] ?? ofBot);
+  return `${head}\n${notes}`.slice(0, LONGEST_NOTES).toWellFormed();
+}
 
 export function parseCopiedConfig(config: GuestConfig): ArchivedGuest {
   const setup = parseGuestSetup(config);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseArchivedConfig } from '../../../../src/core/pve/archived-guest.ts';
+import { parseArchivedConfig, withArchivedNotes } from '../../../../src/core/pve/archived-guest.ts';
 
 test('a container’s configuration in its backup: no address stays in what is sent again', () => {
   const file = `#notes: with a colon
@@ -17,6 +17,7 @@ hostname: older
 `;
   expect(parseArchivedConfig(file)).toEqual({
     name: 'wiki',
+    notes: 'notes: with a colon',
     mac: 'BC:24:11:00:01:17',
     setup: expect.objectContaining({ unprivileged: true, snippets: [expect.objectContaining({ key: 'hookscript' })] }),
     cards: [
@@ -53,4 +54,17 @@ scsi1: local-zfs:vm-200-disk-1,backup=0,size=1T
     ['scsi0', true, 80],
     ['scsi1', false, 1024],
   ]);
+});
+
+test('notes are decoded, without vzdump’s comments, old markers and the notes of snapshots', () => {
+  const file =
+    '#bascule%3Aabcd1234 asked by Al\n## Caf%C3%A9%3A 5%\n#\n#{run}\nname: a\n#qmdump#map:scsi0:drive-scsi0:z::\n[old]\n#then\n';
+  expect(parseArchivedConfig(file).notes).toBe('# Café: 5%\n\n{run}');
+});
+
+test('long notes displace the bot’s words first, and never its marker', () => {
+  const ofBot = 'Restored by Bascule\nbascule:abcd1234 asked by Al';
+  expect(withArchivedNotes(ofBot, 'x')).toBe(`${ofBot}\nx`);
+  for (const length of [8175, 8192])
+    expect(withArchivedNotes(ofBot, 'x'.repeat(length))).toBe(`bascule:abcd1234\n${'x'.repeat(8175)}`);
 });
