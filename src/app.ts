@@ -43,7 +43,8 @@ Settings.defaultLocale = 'en-US';
 
 /** The commands of the bot, and those of the site's own scripts. Nothing of these is loaded for a site without any. */
 export async function loadCommands(config: Pick<Config, 'clusters' | 'scripts'>): Promise<readonly Command[]> {
-  if (Object.keys(config.scripts).length === 0) return commands;
+  const setups = Object.values(config.clusters).flatMap(({ house }) => Object.keys(house.scripts));
+  if (Object.keys(config.scripts).length + setups.length === 0) return commands;
   const { commandsOfScripts } = await import('../handlers/script/declared/commands.ts');
   return [...commands, ...commandsOfScripts(readSiteScripts(config))];
 }

@@ -28,8 +28,7 @@ export interface TaskPolling {
 
 export const DEFAULT_TASK_POLLING: TaskPolling = { first: 500, longest: 2_000, tolerance: toMs(2 * MINUTE) };
 
-/** Only the tail of a log is kept. It is read a page at a time. */
-const TAIL_LINES = 40;
+/** A log is read a page at a time. */
 const PAGE_LINES = 500;
 const PAGES_PER_POLL = 10;
 
@@ -54,7 +53,7 @@ export async function followTask(
   clock: Clock,
   patience: TaskPolling,
   upid: string,
-  onLog?: (line: string) => void,
+  onLog?: (line: string, isFromBot?: boolean) => void,
 ): Promise<TaskResult> {
   const { node } = requireUpid(upid);
   const log = new LogReader(client, upid, onLog);
@@ -67,7 +66,7 @@ export async function followTask(
       if (!state.running) return await log.finish(state.exit);
       if (onLog) await log.passOnNewLines();
     } catch (error) {
-      if (unreachableSince === undefined) onLog?.(`${node} does not answer; waiting for it`);
+      if (unreachableSince === undefined) onLog?.(`${node} does not answer; waiting for it`, true);
       unreachableSince ??= clock.now();
       if (!isTemporary(error)) throw lostTaskError(upid, error);
       if (clock.now() - unreachableSince >= patience.tolerance) throw lostTaskError(upid, error);
@@ -117,11 +116,10 @@ class LogReader {
   readonly #onLog: ((line: string) => void) | undefined;
   readonly #migration: MigrationLog | undefined;
   readonly #findings = new TaskFindings();
-  /** Hook scripts print what they like, and the lines go on into the thread, the card and the audit. */
+  /** Hook scripts print what they like, and errors and warnings go on into the card and the audit. */
   #masker = new GrowingLogMasker();
   #nextLine = 0;
   #totalLines = 0;
-  #tail: string[] = [];
 
   constructor(client: ReadOnlyClient, upid: string, onLog?: (line: string) => void) {
     const { node, type } = requireUpid(upid);
@@ -150,7 +148,6 @@ class LogReader {
       warnings: Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0) + Number(this.#findings.hasSkippedFiles),
       exit,
       killed: taskWasKilled(exit),
-      log: [...this.#tail, ...unread],
       hasSkippedFiles: this.#findings.hasSkippedFiles || undefined,
       warned: this.#findings.warnings,
       cause: ok ? [] : [...this.#findings.cause(exit), ...unread],
@@ -182,7 +179,6 @@ class LogReader {
     const page = await this.#fetchLines(this.#nextLine, PAGE_LINES);
     this.#nextLine += page.length;
     const lines = this.#masker.maskNextLines(page.filter((line) => !line.startsWith(AFTER_EVERY_ERROR)));
-    this.#tail = [...this.#tail, ...lines].slice(-TAIL_LINES);
     for (const line of lines) {
       this.#onLog?.(line);
       this.#migration?.readLine(line);

@@ -42,9 +42,6 @@ export function nodeWriter(ssh: NodeProgramTransport, cluster: string, clock: Cl
           upload,
         );
         return readChangeAnswer(answer, call);
-      } catch (error) {
-        if (error instanceof EndedBadly) for (const line of error.log) onLog?.(line);
-        throw error;
       } finally {
         progress.abort();
       }
@@ -80,11 +77,10 @@ export function nodeWriter(ssh: NodeProgramTransport, cluster: string, clock: Cl
 /** The step ends as it would have if the answer had not been lost. */
 function probeByKeptAnswer(answer: Json, call: NodeCall): ProbeAnswer {
   try {
-    const { says = 'OK', log, result } = readChangeAnswer(answer, call);
-    return { state: 'done', evidence: says, log, result };
+    const { says = 'OK', result } = readChangeAnswer(answer, call);
+    return { state: 'done', evidence: says, result };
   } catch (error) {
-    if (error instanceof EndedBadly)
-      return { state: 'partial', evidence: error.why, log: error.log, result: error.result };
+    if (error instanceof EndedBadly) return { state: 'partial', evidence: error.why, result: error.result };
     if (error instanceof Failed) return { state: 'unknown', evidence: error.why };
     throw error;
   }

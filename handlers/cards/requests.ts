@@ -13,6 +13,7 @@ import {
   type StepRecord,
 } from '../../src/core/plans/request.ts';
 import { formatSetTime } from '../../src/core/plans/set-time.ts';
+import { maskOptions } from '../../src/core/store/audited-options.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { formatCommandLine } from '../../src/core/text/format-command-line.ts';
@@ -59,7 +60,7 @@ export function requestFacts(request: RequestRecord, zone: string, now: number):
   if (reason !== '') facts.push({ label: 'Reason', value: [quoted(asOneLine(reason))] });
   facts.push(
     { label: 'Risk', value: [request.risk, ...request.plan.risks.map((danger) => danger.code)].join(', ') },
-    { label: 'Typed', value: [quoted(formatCommandLine(request.command, request.options))] },
+    { label: 'Typed', value: [quoted(formatCommandLine(request.command, maskOptions(request.options, ['notes'])))] },
   );
   const secondsLeft = toSeconds(request.expiresAt - now);
   if (request.state === 'waiting' && secondsLeft > 0)

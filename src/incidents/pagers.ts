@@ -8,6 +8,7 @@ import { DAY, toMs } from '../core/basics/time-units.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { Store } from '../core/store/store.ts';
 import type { Notices } from '../messages/notices.ts';
+import { sightOf } from '../messages/places.ts';
 import { leadOf } from './across-clusters/shared-card.ts';
 import { hasSeverityAtLeast } from './kinds.ts';
 import type { PagerResult } from './pager-call.ts';
@@ -26,8 +27,11 @@ import type { Pager, PagerMessage } from './pagers/services/format.ts';
 import type { IncidentMessagesParts } from './parts.ts';
 import { routeQuietUntil } from './quiet-hours.ts';
 import { whyRouteRejects } from './routes.ts';
+import { alertToPost } from './visible-incident.ts';
 
-export interface PagersParts extends Pick<IncidentMessagesParts, 'marks'>, Pick<BasicParts, 'clock' | 'log'> {
+export interface PagersParts
+  extends Pick<IncidentMessagesParts, 'marks' | 'guests'>,
+    Pick<BasicParts, 'clock' | 'log'> {
   readonly config: Pick<Config, 'pagers' | 'clusters'>;
   readonly store: Pick<Store, 'incidents' | 'setting' | 'saveSetting'>;
   readonly notices: Pick<Notices, 'post'>;
@@ -175,7 +179,9 @@ export class Pagers {
       if (!this.#lastCalls.has(key)) this.#lastCalls.set(key, parsePagerCall(await store.setting(key)));
     // A service that has heard of an alert hears all the rest of it, also if the tags of its guest change.
     const called = covered.find((alert) => this.#lastCalls.get(keyOf(alert)));
-    const alerts = covered.filter((alert) => alert === called || this.#passesFilters(pager, alert));
+    const alerts = covered
+      .filter((alert) => alert === called || this.#passesFilters(pager, alert))
+      .map((alert) => alertToPost(alert, sightOf(this.#parts, alert.cluster, [pager])));
     const incident = called ?? alerts.find(({ state }) => state === 'open');
     if (!incident) return undefined;
 

@@ -32,6 +32,8 @@ export interface IncidentMessagesParts {
   readonly hasAgentAnswered?: (cluster: string, vmid: number) => boolean | Promise<boolean>;
   /** Returns a guest's tags, pool and node as monitoring last saw them. */
   readonly marks?: (cluster: string, vmid: number) => GuestRoutingFacts | undefined;
+  /** Returns the guests as monitoring last saw them, without templates. */
+  readonly guests?: (cluster: string) => readonly { readonly vmid: number; readonly name?: string }[];
 }
 
 /** The oldest replica and the oldest backup among the guests that should have one. Times are epoch seconds. */
@@ -45,8 +47,6 @@ export interface IncidentParts
     Pick<SharedCauseParts, 'remoteStorages'>,
     Partial<ClusterMemories> {
   readonly store: Store;
-  /** Returns the guests as monitoring last saw them, without templates. */
-  readonly guests?: (cluster: string) => readonly { readonly vmid: number; readonly name?: string }[];
   readonly vitals?: (cluster: string) => OldestCopies | undefined;
   /** Returns undefined until monitoring has listed the guests. `checkedAt` is when it last did, in epoch seconds. */
   readonly outcomes?: (cluster: string) => { readonly checkedAt: number; readonly all: readonly Outcome[] } | undefined;

@@ -4,7 +4,7 @@ import type { Incident } from '../core/alerts/incident.ts';
 import type { News } from '../core/alerts/news.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
-import { placeKey } from '../messages/places.ts';
+import { placeKey, sightAt } from '../messages/places.ts';
 import { alertThreadName } from './cards/thread-cards.ts';
 import { openIncident } from './grouping/grouping.ts';
 import { ordersOfAlerts } from './keep-off-orders.ts';
@@ -12,6 +12,7 @@ import { bodyOf, titleOf } from './news-text.ts';
 import type { IncidentMessages } from './notifying/messages.ts';
 import { findOpenOutage } from './open-outages.ts';
 import type { IncidentParts } from './parts.ts';
+import { visibleNews } from './visible-incident.ts';
 
 export const nodeBackKeyPrefix = ({ cluster, node = '', startedAt = 0 }: News): string =>
   `back/${cluster}/${node}/${startedAt}/`;
@@ -28,7 +29,7 @@ export function placesForNote(messages: IncidentMessages, note: News, now: numbe
  * While an outage is open or has left something to do, good news go into its thread.
  */
 export async function postNodeFullyBack(
-  { outbox, clock }: IncidentParts,
+  parts: IncidentParts,
   messages: IncidentMessages,
   news: News,
   recent: readonly Incident[],
@@ -42,16 +43,16 @@ export async function postNodeFullyBack(
   const { restored } = ordersOfAlerts(recent.filter(({ state }) => state === 'open'));
   if (facts?.allBack && restored?.some((guest) => guest.node === node)) return;
   const tone = facts?.allBack ? 'good' : 'plain';
-  const card = await messages.fit<Card>(cluster, {
-    title: titleOf(news),
-    lines: bodyOf(news),
-    tone,
-    footer: `Cluster ${cluster}`,
-  });
-  const key = (place: ChatPlace) => `${nodeBackKeyPrefix(news)}${placeKey(place)}`;
+  const post = async (place: ChatPlace, below?: Incident) => {
+    const shown = visibleNews(news, [], sightAt(parts, cluster, place));
+    if (!shown) return;
+    const threadName = below && alertThreadName(messages.visibleAt(below, place));
+    const card: Card = { title: titleOf(shown), lines: bodyOf(shown), tone, footer: `Cluster ${cluster}`, threadName };
+    await parts.outbox.show(`${nodeBackKeyPrefix(news)}${placeKey(place)}`, place, await messages.fit(cluster, card));
+  };
   const reply = async (alert: Incident | undefined, place: ChatPlace) => {
     const thread = alert && (await messages.threadOf(alert, place));
-    if (thread) await outbox.show(key(thread), thread, { ...card, threadName: alertThreadName(alert) });
+    if (thread) await post(thread, alert);
     return thread !== undefined;
   };
 
@@ -59,8 +60,8 @@ export async function postNodeFullyBack(
     const leftToDo = recent.find((alert) => alert.key === `failover/${node}` && alert.state === 'open');
     const addsNoStep = facts.allBack || (leftToDo && news.advice?.id === 'see-what-is-left');
     const unfinished = addsNoStep ? (findOpenOutage(recent) ?? leftToDo) : undefined;
-    for (const place of placesForNote(messages, news, clock.now()))
-      if (!(await reply(unfinished, place))) await outbox.show(key(place), place, card);
+    for (const place of placesForNote(messages, news, parts.clock.now()))
+      if (!(await reply(unfinished, place))) await post(place);
     return;
   }
 

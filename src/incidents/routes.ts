@@ -7,7 +7,7 @@ import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { ChatService, Platform } from '../core/chat/platforms.ts';
 import type { GuestType } from '../core/cluster/guests.ts';
-import { noticePlaces, placeKey, placeOfSetting } from '../messages/places.ts';
+import { coversAllGuests, coversGuest, noticePlaces, placeKey, placeOfSetting } from '../messages/places.ts';
 import { hasSeverityAtLeast } from './kinds.ts';
 import type { QuietHours } from './quiet-hours.ts';
 
@@ -53,7 +53,7 @@ export function clusterAlertRoutes(
   });
 }
 
-/** An error or critical alert that matches no channel goes to the first one, so that no filter loses it. */
+/** An error or critical alert that matches no channel goes to the first that may name its guests, or else to the first. */
 export function routesForIncident(
   routes: readonly AlertRoute[],
   incident: Incident,
@@ -61,8 +61,12 @@ export function routesForIncident(
 ): readonly AlertRoute[] {
   const accepting = mergeByPlace(routes.filter((route) => whyRouteRejects(route, incident, findGuest) === undefined));
   if (accepting.length > 0 || !hasSeverityAtLeast(incident.severity, 'error')) return accepting;
-  return routes.slice(0, 1);
+  return [...routes.filter(coversAllGuests), ...routes].slice(0, 1);
 }
+
+export const oneRoutePerPlace = (routes: readonly AlertRoute[]): readonly AlertRoute[] => [
+  ...new Map(routes.map((route) => [placeKey(route.place), route])).values(),
+];
 
 /** Two routes to one channel make one message. If one of them has no quiet hours, the message has none. */
 function mergeByPlace(routes: readonly AlertRoute[]): readonly AlertRoute[] {
@@ -99,14 +103,12 @@ function acceptsKinds(route: RouteFilters, incident: Incident): boolean {
   return kinds.some((kind) => route.kinds.some((pattern) => matchesKindPattern(pattern, kind)));
 }
 
-function acceptsGuests({ tags, pools }: RouteFilters, incident: Incident, findGuest: GuestLookup): boolean {
-  if (tags.length + pools.length === 0) return true;
+function acceptsGuests(route: RouteFilters, incident: Incident, findGuest: GuestLookup): boolean {
+  if (coversAllGuests(route)) return true;
   return incident.news.flatMap(guestsWithProblem).some(({ vmid }) => {
     const guest = findGuest(vmid);
     // For a guest that cannot be looked up just now, this route may be the right one: better twice than never.
-    if (guest === undefined) return true;
-    if (guest.tags.some((tag) => tags.includes(tag.toLowerCase()))) return true;
-    return guest.pool !== undefined && pools.includes(guest.pool);
+    return guest === undefined || coversGuest(route, guest);
   });
 }
 

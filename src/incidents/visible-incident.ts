@@ -3,6 +3,7 @@ import type { Incident } from '../core/alerts/incident.ts';
 import { guestsWithProblem, openMembers } from '../core/alerts/members.ts';
 import type { News } from '../core/alerts/news.ts';
 import { KINDS } from '../core/alerts/news-kinds.ts';
+import type { ShownOutcome } from '../core/alerts/outcome.ts';
 import type { CardText, CommandOffer } from '../core/chat/card.ts';
 import {
   type GuestVisibility,
@@ -12,14 +13,15 @@ import {
   revealsHidden,
   visibleAdvice,
 } from '../core/people/guest-visibility.ts';
-import { cardTextAsString } from '../core/text/card-text.ts';
+import { cardTextAsString, commandText } from '../core/text/card-text.ts';
 import { quoted } from '../core/text/parts.ts';
 import { listVmidsAndNames } from '../monitoring/detectors/guest-names.ts';
 import { describeNewsSubject, problemLabel } from './cards/group-card.ts';
+import { hasEndedWithoutProof } from './grouping/ending.ts';
 import { worstKindAndSeverity } from './grouping/grouping.ts';
 import { isFailedBackup } from './kinds.ts';
 
-/** This file trims an alert for a person who may see only some guests. Everybody may see problems of a node or storage. */
+/** This file trims an alert for a person or channel that may see only some guests. Everybody may see problems of a node or storage. */
 
 /** Returns undefined where the whole incident is about hidden guests. */
 export function visibleIncident(incident: Incident, sight: GuestVisibility): Incident | undefined {
@@ -48,11 +50,41 @@ export function visibleIncident(incident: Incident, sight: GuestVisibility): Inc
   return trimmed;
 }
 
+/** The alert for a channel or pager. One that is only about hidden guests may have nowhere else to go, so it is never dropped. */
+export function alertToPost(incident: Incident, sight: GuestVisibility): Incident {
+  if (!sight.isLimited) return incident;
+  const visible = visibleIncident(incident, sight) ?? namelessIncident(incident);
+  const escalations = incident.escalations?.flatMap((escalation) => {
+    const news = visible.news.find((item) => escalation.members.includes(item.incident));
+    return news ? { ...escalation, title: cardTextAsString(news.title) } : [];
+  });
+  const advising = incident.advising?.map(({ title, lines, advice, ...line }) => {
+    const shown = lines.filter((text) => !revealsHidden(text, sight));
+    return { ...line, ...worded(redactText(title, sight), shown, advice && visibleAdvice(advice, sight)) };
+  });
+  return { ...visible, escalations, advising };
+}
+
+function namelessIncident({ held: _, returned: __, snoozed, ...incident }: Incident): Incident {
+  const { cluster, id, key, kind, severity } = incident;
+  const subject = 'a guest that is not shown here';
+  const words = worded(`${KINDS[kind].label}: ${subject}`, [commandText('alert show', { id })]);
+  // The card of this kind shows nothing but its words.
+  const opens: News = { kind: 'bot-trouble', phase: 'opens', incident: key, cluster, severity, ...words };
+  const unseen = hasEndedWithoutProof(incident) || undefined;
+  const ends: News = { ...opens, phase: 'ends', unseen, ...worded(`alert ${id}, about ${subject}`) };
+  const news = incident.state === 'open' ? [opens] : [opens, ends];
+  return { ...incident, kind: opens.kind, news, snoozed: snoozed && { ...snoozed, reason: '' } };
+}
+
 /** Whether a hidden guest's problem is still open in the incident. Acknowledging or snoozing would mute that too. */
 export const concernsHiddenGuests = (incident: Incident, sight: GuestVisibility): boolean =>
   openMembers(incident).some(
     (news) => isAboutGuests(news) && guestsWithProblem(news).some(({ vmid }) => sight.hides(vmid)),
   );
+
+export const visibleOutcomes = (outcomes: readonly ShownOutcome[], sight: GuestVisibility): readonly ShownOutcome[] =>
+  outcomes.filter(({ guest }) => !guest || !sight.hides(guest.vmid));
 
 const isAboutGuests = ({ guest, guests = [], kind }: News): boolean =>
   guest !== undefined || (guests.length > 0 && (KINDS[kind].topic === 'backup' || KINDS[kind].topic === 'guest'));
@@ -69,7 +101,8 @@ function isWhollyHidden(
   return incident.split('/').some((part) => !names.includes(part) && mentionsHiddenGuest(part, sight));
 }
 
-function visibleNews(news: News, earlier: readonly News[], sight: GuestVisibility): News | undefined {
+export function visibleNews(news: News, earlier: readonly News[], sight: GuestVisibility): News | undefined {
+  if (!sight.isLimited) return news;
   if (isWhollyHidden(news, sight)) return undefined;
   const trimmed = withoutHiddenGuests(news, sight);
   if (!isAboutGuests(news) || guestsWithProblem(trimmed).length > 0) return trimmed;
@@ -98,8 +131,9 @@ function withoutHiddenGuests(news: News, sight: GuestVisibility): News {
   const offers = news.offers?.filter(isVisible).map((offer) => ({ ...offer, parts: offer.parts?.filter(isVisible) }));
   // The name of a backup job is its comment, which may list its guests. Cards then use its id.
   const jobName = facts?.jobName && isShown([quoted(facts.jobName)]) ? facts.jobName : undefined;
+  const remarks = facts?.remarks?.filter((remark) => isShown([quoted([remark.words, ...remark.guests].join(', '))]));
   const quotes = {
-    facts: facts && { ...withoutRevealingErrors(facts, sightWithNames), jobName },
+    facts: facts && { ...withoutRevealingErrors(facts, sightWithNames), jobName, remarks },
     guests: news.guests && visible.map((guest) => withoutRevealingErrors(guest, sightWithNames)),
   };
   const trimmed = { ...news, ...redactHiddenGuestsInJson(quotes, sightWithNames) };

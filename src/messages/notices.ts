@@ -5,14 +5,15 @@ import { HOUR, toMs } from '../core/basics/time-units.ts';
 import type { Card, CardButton, CommandOffer } from '../core/chat/card.ts';
 import type { Clock } from '../core/clock.ts';
 import type { Notice } from '../core/commands/schedule.ts';
+import { redactHiddenGuestsInJson } from '../core/people/guest-visibility.ts';
 import { canonicalJson } from '../core/plans/plan.ts';
 import type { Store, StoredOffer } from '../core/store/store.ts';
 import type { ClusterSetups } from './cluster-setups.ts';
 import { noticeMessageKey } from './keys.ts';
 import type { Outbox } from './outbox.ts';
-import { coversAllGuests, noticePlaces } from './places.ts';
+import { coversAllGuests, noticePlaces, type SightParts, sightAt } from './places.ts';
 
-export interface NoticeParts {
+export interface NoticeParts extends SightParts {
   readonly config: Config;
   readonly store: Store;
   readonly outbox: Outbox;
@@ -42,14 +43,15 @@ export class Notices {
     const { clock, config, setups, store } = this.#parts;
     const { offers = [], ...card } = await setups.fit(cluster, { ...notice.card, offers: notice.offers });
     const at = clock.now();
-    const buttons = offers.map((offer) => ({ offer, stored: { ...storedOffer(cluster, key, offer), at } }));
-    await store.saveOffers(buttons.map(({ stored }) => stored));
+    const stored = offers.map((offer) => ({ ...storedOffer(cluster, key, offer), at }));
+    await store.saveOffers(stored);
     // A notice has no asker, so it cannot be private.
     const { private: _, ...publicCard } = applyOrdersToCard(card, await this.#parts.orders(cluster));
-    const actions = buttons.map(({ offer, stored }) => buttonFor(offer, stored));
-    const shown: Card = actions.length > 0 ? { ...publicCard, actions } : publicCard;
-    for (const [index, place] of noticePlaces(config, cluster, whole && coversAllGuests).entries())
-      await outbox.show(noticeMessageKey(cluster, key, index), place, shown);
+    const shown = withButtons(publicCard, stored, offers);
+    for (const [index, place] of noticePlaces(config, cluster, whole && coversAllGuests).entries()) {
+      const visible = redactHiddenGuestsInJson(shown, sightAt(this.#parts, cluster, place));
+      await outbox.show(noticeMessageKey(cluster, key, index), place, visible);
+    }
   }
 
   /** Whether the notice still shows this button. One from an older state of the notice may no longer make sense. */

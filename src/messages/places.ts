@@ -1,15 +1,17 @@
 import type { Config } from '../config/schema.ts';
 import type { ChatPlace, Platform } from '../core/chat/chat.ts';
 import { type ChatService, PLATFORM_IDS, PLATFORMS, platformOfChannel } from '../core/chat/platforms.ts';
+import { type GuestVisibility, SEES_ALL } from '../core/people/guest-visibility.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 
-/** Works out from the config in which channels a notice or a request is shown. */
+/** Works out from the config in which channels a notice or a request is shown, and which guests they may name. */
 
 type ChannelConfig = Pick<Config, 'clusters' | ChatService>;
 type Request = Pick<RequestRecord, 'cluster' | 'place' | 'plan'>;
 /** The config writes a channel as `PLATFORM: ID`. */
 type ChannelSetting = Readonly<Partial<Record<Platform, string>>>;
 type AlertRule = Config['clusters'][string]['alerts'][number];
+type GuestFilter = Readonly<Record<'pools' | 'tags', readonly string[]>>;
 
 /**
  * Where the bot posts about a cluster by itself: in its alert channels, or else in its first channel. A notice has no
@@ -35,15 +37,14 @@ export function alertPlaces(config: ChannelConfig, cluster: string): readonly Ch
 }
 
 /** A channel that filters by tag or pool gets no weekly lists and no recovery plan, since they name every guest. */
-export const coversAllGuests = ({ pools, tags }: AlertRule): boolean => pools.length + tags.length === 0;
+export const coversAllGuests = ({ pools, tags }: GuestFilter): boolean => pools.length + tags.length === 0;
+
+export const coversGuest = (filter: GuestFilter, { pool = '', tags }: { pool?: string; tags?: readonly string[] }) =>
+  filter.pools.includes(pool) || (tags ?? []).some((tag) => filter.tags.includes(tag.toLowerCase()));
 
 /** A channel that gets the alerts of only some guests is not shown what is requested for others. */
 function placesAboutTarget(config: ChannelConfig, { cluster, plan: { target } }: Request): readonly ChatPlace[] {
-  return noticePlaces(config, cluster, (rule) => {
-    if (coversAllGuests(rule)) return true;
-    if (rule.pools.includes(target.pool ?? '')) return true;
-    return (target.tags ?? []).some((tag) => rule.tags.includes(tag.toLowerCase()));
-  });
+  return noticePlaces(config, cluster, (rule) => coversAllGuests(rule) || coversGuest(rule, target));
 }
 
 /** Whether the place is a conversation with the bot, which only one person sees. */
@@ -116,4 +117,24 @@ export const placeKey = ({ platform, channel }: ChatPlace): string => `${platfor
 
 export function channelPlace(channel: string, config: ChannelConfig): ChatPlace {
   return { platform: platformOfChannel(channel, config), channel };
+}
+
+export interface SightParts {
+  readonly config: Pick<Config, 'clusters'>;
+  readonly marks?: (cluster: string, vmid: number) => Parameters<typeof coversGuest>[1] | undefined;
+  readonly guests?: (cluster: string) => readonly { readonly vmid: number; readonly name?: string }[];
+}
+
+/** The guests that a channel or pager with these filters may be told of. One whose pool and tags are unknown is hidden. */
+export function sightOf(parts: SightParts, cluster: string, filters: readonly GuestFilter[]): GuestVisibility {
+  if (filters.length === 0 || filters.some(coversAllGuests)) return SEES_ALL;
+  const hides = (vmid: number) => !filters.some((filter) => coversGuest(filter, parts.marks?.(cluster, vmid) ?? {}));
+  const hidden = parts.guests?.(cluster).filter(({ vmid }) => hides(vmid));
+  return { isLimited: true, hides, hidden: new Map(hidden?.map(({ vmid, name = '' }) => [vmid, name])) };
+}
+
+export function sightAt(parts: SightParts, cluster: string, place: ChatPlace): GuestVisibility {
+  const { alerts = [] } = parts.config.clusters[cluster] ?? {};
+  const filters = alerts.filter((rule) => placeKey(placeOfSetting(rule)) === placeKey(place));
+  return sightOf(parts, cluster, filters);
 }

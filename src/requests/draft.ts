@@ -9,6 +9,7 @@ import { type NodeCall, type Plan, planFingerprint } from '../core/plans/plan.ts
 import type { RequestRecord } from '../core/plans/request.ts';
 import { auditedOptions } from '../core/store/audited-options.ts';
 import type { ButtonVerb, NewAuditEntry, RequestButton } from '../core/store/store.ts';
+import { maskSecrets } from '../core/text/mask-secrets.ts';
 import { buttonRef } from './cards/plan-card.ts';
 
 /** These functions make a request as it is first stored: its record, its buttons, and its entries in the audit. */
@@ -126,10 +127,11 @@ export function submissionAuditEntries(
  * The audit is kept and exported for ever, and scripts of `defaults:` may hold passwords: their hash is in the intent.
  * A step has them in its call, and again in the probe and the undo that repeat this call. So may a guest's notes.
  */
-function withoutScripts<T>(value: T): T {
-  if (Array.isArray(value)) return value.map(withoutScripts) as T;
+function withoutScripts<T>(value: T, field = ''): T {
+  if (typeof value === 'string' && ['description', 'comment', 'text'].includes(field)) return maskSecrets(value) as T;
+  if (Array.isArray(value)) return value.map((item) => withoutScripts(item)) as T;
   if (value === null || typeof value !== 'object') return value;
-  const copy = Object.fromEntries(Object.entries(value).map(([key, item]) => [key, withoutScripts(item)]));
+  const copy = Object.fromEntries(Object.entries(value).map(([key, item]) => [key, withoutScripts(item, key)]));
   if (copy['key'] === 'description' && 'vmid' in copy) return { ...copy, value: '(left out)' } as T;
   if (writesOldNotes(copy)) return { ...copy, params: { ...copy['params'], description: '(left out)' } } as T;
   const { args, asIs } = copy as Partial<NodeCall>;

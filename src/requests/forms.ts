@@ -5,6 +5,7 @@ import type { PolicyNeed } from '../core/people/policy.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import type { ButtonVerb } from '../core/store/store.ts';
 import { countOf } from '../core/text/format.ts';
+import { maskSecrets } from '../core/text/mask-secrets.ts';
 
 /** This file holds the forms that the buttons of a request open before a click counts, and reads their answers. */
 
@@ -91,9 +92,9 @@ const reviewForm: ButtonForm = {
 };
 
 export const readReviewNote = (answers: ButtonClick['answers'] = {}): string =>
-  onOneLine(answers[NOTE] ?? '').slice(0, REASON_MAX);
+  maskedLine(answers[NOTE] ?? '').slice(0, REASON_MAX);
 
-const onOneLine = (text: string): string => text.trim().replaceAll(/\s*\n\s*/g, ' ');
+const maskedLine = (text: string): string => maskSecrets(text.trim()).replaceAll(/\s*\n\s*/g, ' ');
 
 /** Reads whether the word was typed, and the reason. Throws Failed when something that a policy asks for is missing. */
 export function readConfirmation(
@@ -119,13 +120,13 @@ export function readConfirmation(
 
 /** Reads why somebody denies a request. It may be empty only where no policy asks for a reason. */
 export function readDenialReason(needs: readonly PolicyNeed[], answers: ButtonClick['answers'] = {}): string {
-  const isEmpty = onOneLine(answers[REASON] ?? '') === '';
+  const isEmpty = maskedLine(answers[REASON] ?? '') === '';
   if (isEmpty && !hasNeed(needs, 'reason')) return '';
   return requireReason(answers, 'Not denied');
 }
 
 function requireReason(answers: Readonly<Record<string, string>>, notDone: string): string {
-  const reason = onOneLine(answers[REASON] ?? '');
+  const reason = maskedLine(answers[REASON] ?? '');
   const refuse = (why: string, besideField: string) =>
     fail('bad-input', {
       what: `${notDone}: it needs a short reason`,

@@ -1,7 +1,7 @@
 import type { CommandRegistry } from '../commands/registry.ts';
 import type { BasicParts } from '../config/basic-parts.ts';
 import { DAY, toMs } from '../core/basics/time-units.ts';
-import type { Card, CardDecision } from '../core/chat/card.ts';
+import type { Card, CardDecision, CommandOffer } from '../core/chat/card.ts';
 import type { ChatPlace, PostedMessage, Reply } from '../core/chat/chat.ts';
 import type { CardWithOffers } from '../core/commands/command.ts';
 import { redactHiddenGuestsInJson, visibilityOfRequester } from '../core/people/guest-visibility.ts';
@@ -10,7 +10,6 @@ import { awaitedBoots } from '../core/plans/power-results.ts';
 import {
   LOCK_HOLDING_STATES,
   NOT_STARTED_STATES,
-  noteWithWarnings,
   OPEN_REQUEST_STATES,
   type RequestRecord,
   type RequestState,
@@ -20,7 +19,6 @@ import {
 import { stopLacksSecondPerson } from '../core/plans/script-stop.ts';
 import type { StoredOffer, StoredStep } from '../core/store/store.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
-import { linesAtMost } from '../core/text/format.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import type { ClusterSetups } from '../messages/cluster-setups.ts';
 import { escalatedCardKey, mirroredCardKey, outcomeCardKey, requestCardKey } from '../messages/keys.ts';
@@ -35,6 +33,7 @@ import { denialCard, isFreshDenial } from './cards/denial-notice.ts';
 import { cardStillOffers, hasResultEnded, lapseOfResult, resultsEndedBy } from './cards/ended-results.ts';
 import type { RequestCardContext } from './cards/plan-card.ts';
 import { buttonsRefusedToAll } from './cards/refused-buttons.ts';
+import { stepCard } from './cards/step-card.ts';
 import { REVOKING_ACTIONS } from './changed-plans/as-approved.ts';
 import type { EmergencyOverride } from './emergency-override.ts';
 import { commandPrefixAt, type Planning } from './planning.ts';
@@ -42,7 +41,6 @@ import { internalErrorCard } from './refusal-cards.ts';
 
 /** Log lines edit the card at most once in so many milliseconds. A change of state always does. */
 export const LOG_EDIT_MS = 1000;
-export const THREAD_LOG_LINES = 40;
 /** Cards of requests that ended longer ago are not redrawn when the bot starts. */
 const REDRAW_WITHIN_MS = toMs(DAY);
 const ENDED_STATES = ['done', 'failed', 'denied', 'withdrawn', 'expired', 'superseded'] as const;
@@ -300,10 +298,14 @@ export class RequestMessages {
     const root = commandPrefixAt(place, this.#parts.config);
     const named = this.#parts.setups.nameCluster(request.cluster, withoutHiddenGuests(whole, request), root);
     const card: Card = { ...named, isUntyped: true, decision: decisionOf(request, named, place) };
+    return this.#withOffers(card, offers, request);
+  }
+
+  async #withOffers(card: Card, offers: readonly CommandOffer[], request: RequestRecord, owner = request.id) {
     if (offers.length === 0) return card;
     const at = request.endedAt ?? this.#parts.clock.now();
     const stored = offers.map((offer) => ({
-      ...storedOffer(request.cluster, `${ANSWER_NOTICE_PREFIX}${request.id}`, offer),
+      ...storedOffer(request.cluster, ANSWER_NOTICE_PREFIX + owner, offer),
       at,
     }));
     await this.#parts.store.saveOffers(stored);
@@ -332,23 +334,16 @@ export class RequestMessages {
     }
   }
 
-  /** A step that has a task or a log gets a message in the thread of the card. */
-  async stepEnded(request: RequestRecord, step: StoredStep, log: readonly string[]): Promise<void> {
-    const posted = (await this.#parts.store.message(requestCardKey(request.id)))?.posted;
-    if (!posted || (step.upid === undefined && log.length === 0)) return;
-    let card: Card = {
-      title: `${step.says}: ${STEP_RESULTS[step.state] ?? step.state}`,
-      tone: step.state === 'done' ? 'plain' : 'bad',
-      lines: linesAtMost(noteWithWarnings(step).split('\n'), 5),
-      isUntyped: true,
-    };
-    if (log.length > 0) card = { ...card, code: [log.slice(-THREAD_LOG_LINES).join('\n')] };
-    if (step.upid !== undefined) card = { ...card, footer: step.upid };
-    await this.#parts.outbox.show(
-      `thread/${request.id}/${step.n}`,
-      threadOf(posted),
-      asReply(withoutHiddenGuests(card, request), request),
-    );
+  async stepEnded(request: RequestRecord, step: StoredStep): Promise<void> {
+    const { outbox, registry, store } = this.#parts;
+    const posted = (await store.message(requestCardKey(request.id)))?.posted;
+    const written = stepCard(request, step);
+    if (!posted || !written) return;
+    const { offers: wanted = [], ...card } = written;
+    const offers = wanted.filter(({ command }) => registry.commands.has(command));
+    const owner = `${request.id}/${step.n}`;
+    const reply = asReply(withoutHiddenGuests(card, request), request);
+    await outbox.show(`thread/${owner}`, threadOf(posted), await this.#withOffers(reply, offers, request, owner));
   }
 }
 
@@ -370,12 +365,6 @@ const asReply = (card: Card, request: RequestRecord): Card => ({
   ...card,
   threadName: withoutHiddenGuests({ title: request.plan.title, tone: 'plain' }, request).title,
 });
-
-const STEP_RESULTS: Readonly<Partial<Record<StoredStep['state'], string>>> = {
-  failed: 'FAILED',
-  'in-doubt': 'result UNKNOWN',
-  'undo-failed': 'undo FAILED',
-};
 
 /** The part of a card's context that is the same in every place. */
 type SharedScene = Omit<RequestCardContext, 'root' | 'refusedButtons'>;

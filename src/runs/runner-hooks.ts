@@ -28,7 +28,7 @@ export interface RunnerHooks {
    */
   lastCheck(request: RequestRecord, steps?: readonly number[]): Promise<LastCheckResult>;
   changed(id: string, log?: string): Promise<void>;
-  stepEnded(request: RequestRecord, step: StoredStep, log: readonly string[]): Promise<void>;
+  stepEnded(request: RequestRecord, step: StoredStep): Promise<void>;
   /**
    * Says why guests of that node may be running there by now, or undefined if it is still off. No bot has monitored the
    * node for `unmonitoredSeconds`.

@@ -37,7 +37,7 @@ export function leaderInbox(
         return leader.redraw(cluster);
       case 'step-ended': {
         const request = await store.request(letter.run);
-        return request && leader.stepEnded(request, letter.step, letter.log);
+        return request && leader.stepEnded(request, letter.step);
       }
       case 'check': {
         if (!answer) return;

@@ -7,7 +7,7 @@ import type { Store } from '../core/store/store.ts';
 import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import { Poller } from '../monitoring/polling/poller.ts';
 import type { PollerParts } from '../monitoring/polling/poller-types.ts';
-import { LOG_EDIT_MS, THREAD_LOG_LINES } from '../requests/messages.ts';
+import { LOG_EDIT_MS } from '../requests/messages.ts';
 import { Interrupted } from '../runs/abort-signal.ts';
 import { readAbsence } from '../runs/bot-downtime.ts';
 import { readWhyHeld } from '../runs/change-hold.ts';
@@ -85,8 +85,7 @@ export class OwnedCluster {
       nameOf: parts.side.nameOf,
       lastCheck: ({ id }, steps) => this.#askForLastCheck(id, steps),
       changed: (run, line) => this.#sendProgress(run, line),
-      stepEnded: ({ id }, step, log) =>
-        this.#send({ kind: 'step-ended', run: id, step, log: log.slice(-THREAD_LOG_LINES) }),
+      stepEnded: ({ id }, step) => this.#send({ kind: 'step-ended', run: id, step, log: [] }),
     };
     this.runner = new Runner({
       store,

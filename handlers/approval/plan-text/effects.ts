@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { isRecord } from '../../../src/core/basics/json.ts';
 import { writesOldNotes } from '../../../src/core/operations/guest/config.ts';
 import { type Effect, isApiCall, isNodeCall, type Json } from '../../../src/core/plans/plan.ts';
+import { maskSecrets } from '../../../src/core/text/mask-secrets.ts';
 import { hideLiteralSecrets } from '../../../src/core/text/script-secrets.ts';
 import { visibleBlock } from '../../../src/core/text/untrusted.ts';
 
@@ -30,7 +31,8 @@ function withArguments(head: string, values: { readonly [name: string]: Json }):
 }
 
 function argumentLines(values: { readonly [name: string]: Json }, indent: string): readonly string[] {
-  return Object.entries(values).flatMap(([name, value]) => {
+  return Object.entries(values).flatMap(([name, given]) => {
+    const value = typeof given === 'string' && ['description', 'comment'].includes(name) ? maskSecrets(given) : given;
     if (Array.isArray(value) && value.length > 0)
       return [`${indent}${name}:`, ...value.flatMap((item: Json) => itemLines(item, `${indent}  `))];
     if (isRecord(value)) return [`${indent}${name}:`, ...argumentLines(value, `${indent}  `)];

@@ -173,7 +173,8 @@ function resultLines(plan: CreatePlan, run: RunRecord): readonly CardText[] {
   const { access, backupJobs, bindMount, node, setup, vmid, zone } = plan.intent;
   const lines: CardText[] = [];
   if (access) lines.push(accessLine(access, zone, run));
-  if (setup) lines.push(`The script ${setup.name} ran in the container; its output is in the thread.`);
+  if (setup)
+    lines.push(`The script ${setup.name} ran in the container. To read its output, press Show output in the thread.`);
   if (bindMount)
     lines.push(
       `${bindMount.path} is ${bindMount.source} of ${node}, and is in no snapshot, replica or backup of the container.`,

@@ -6,6 +6,7 @@ import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { listAtMost } from '../../../src/core/text/format.ts';
+import { maskSecrets } from '../../../src/core/text/mask-secrets.ts';
 import { quoted } from '../../../src/core/text/parts.ts';
 import { truncate, visibleLine } from '../../../src/core/text/untrusted.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
@@ -47,7 +48,7 @@ function changeLines(intent: SetIntent): CardText[] {
   if (tags?.added.length) lines.push(`Tags added: ${listAtMost(tags.added, MOST_TAGS)}`);
   if (tags?.removed.length) lines.push(`Tags removed: ${listAtMost(tags.removed, MOST_TAGS)}`);
   if (notes) {
-    const text = truncate(visibleLine(notes.text.replaceAll(/\s+/g, ' ')), NOTES_IN_SUMMARY);
+    const text = truncate(visibleLine(maskSecrets(notes.text).replaceAll(/\s+/g, ' ')), NOTES_IN_SUMMARY);
     lines.push(cardText`${notes.appends ? 'Added to the notes' : 'Notes'}: ${text ? quoted(text) : 'none'}`);
   }
   lines.push(...changedRows(intent).map(describeSettingChange));
@@ -60,7 +61,8 @@ function changeLines(intent: SetIntent): CardText[] {
 export function setPreview(plan: Plan<SetIntent>): PlanPreview {
   const { notes, pool, settings = [] } = plan.intent;
   const details: CardText[] = [];
-  if (notes && notes.text.length > NOTES_IN_SUMMARY) details.push(cardText`Notes: ${quoted(visibleLine(notes.text))}`);
+  if (notes && notes.text.length > NOTES_IN_SUMMARY)
+    details.push(cardText`Notes: ${quoted(visibleLine(maskSecrets(notes.text)))}`);
   const remarks = notesOfSettings(settings);
   const waiting = settings.filter(({ waits }) => waits);
   if (waiting.length > 0) remarks.unshift(restartLine(waiting));

@@ -1,6 +1,7 @@
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { BackupStorage } from '../../../src/core/cluster/cluster.ts';
 import { formatDateAndTime } from '../../../src/core/text/format.ts';
+import { maskSecrets } from '../../../src/core/text/mask-secrets.ts';
 import { inSlices } from '../../../src/core/waiting/slices.ts';
 import { bindMountWarning } from '../../cards/bind-mounts.ts';
 import type { RecoveryGuest, RecoveryState } from '../forecast/cluster-state.ts';
@@ -97,7 +98,7 @@ function noNodeLeftBlocks(places: readonly BackupStorage[]): readonly DocumentBl
 function addStorageCommand({ id, type, settings, encrypted }: BackupStorage): string {
   const words = [`pvesm add ${type} ${id} --content backup`];
   for (const [key, value] of Object.entries(settings)) {
-    if (key !== 'path') words.push(`--${key} ${quoteForShell(value)}`);
+    if (key !== 'path') words.push(`--${key} ${quoteForShell(key === 'options' ? maskSecrets(value) : value)}`);
   }
   if (type === 'pbs' || type === 'cifs') words.push('--password');
   if (encrypted) words.push(`--encryption-key ${id}.enc`);

@@ -41,9 +41,7 @@ function scriptTextOf({ steps: [step] }: Plan): string {
 }
 
 /** The step has none if its script never began, or if the node could not say how it ended. */
-export function scriptResultOf({ steps }: Pick<RunRecord, 'steps'>): SiteScriptResult | undefined {
-  return steps[0]?.result as SiteScriptResult | undefined;
-}
+const scriptResultOf = ({ steps }: RunRecord) => steps[0]?.result as SiteScriptResult | undefined;
 
 export function scriptResultCard({ intent }: Plan<ScriptIntent>, run: RunRecord): CardWithOffers {
   const title = `Script OK: ${intent.name} ${intent.place}`;
@@ -70,7 +68,11 @@ export function failedScriptCard({ intent }: Plan<ScriptIntent>, run: RunRecord)
   );
 }
 
-export function describeScriptEnd({ end, exit, seconds }: SiteScriptResult): string {
+/** Of a container's setup script, the node reports only the exit code. */
+export type ScriptEnd = Partial<Pick<SiteScriptResult, 'end' | 'exit' | 'seconds'>>;
+
+export function describeScriptEnd({ end, exit, seconds }: ScriptEnd): string {
+  if (seconds === undefined) return `Exit code ${exit ?? 'unknown'}.`;
   const took = seconds < 1 ? 'less than 1 s' : formatDuration(seconds);
   if (end === 'late') return `The script was ended at its time limit, after ${took}.`;
   if (end === 'stopped') return `The script was stopped on request after ${took}, with all that it had started.`;

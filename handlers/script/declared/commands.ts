@@ -8,6 +8,7 @@ import { planScript, type ScriptIntent } from './plan.ts';
 
 /** Makes a command of each script that the site declares, and adds the two that show scripts and their output. */
 export function commandsOfScripts(scripts: readonly SiteScript[]): readonly Command[] {
+  if (scripts.length === 0) return [scriptOutput];
   return [...scripts.map(commandOfScript), scriptListCommand(scripts), scriptOutput];
 }
 

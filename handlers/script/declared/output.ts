@@ -5,13 +5,16 @@ import { membersOfPlan, rowsOfMember } from '../../../src/core/plans/members.ts'
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import { titleInSentence } from '../../../src/core/plans/plan-title.ts';
 import { describeRequestState, type RunRecord } from '../../../src/core/plans/request.ts';
-import { runsSiteScript } from '../../../src/core/plans/script-stop.ts';
+import { isScriptCall, outputOfStep } from '../../../src/core/plans/script-stop.ts';
 import { SCRIPT_OUTPUT_COMMAND } from '../../../src/core/site/site-scripts.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { guestOption, optional, requestIdOption } from '../../options/index.ts';
 import { failMayNotReadFiles } from '../../service/units/file-contents.ts';
 import { pageFromEnd, pagesBackOption } from '../../service/units/last-lines.ts';
-import { describeScriptEnd, scriptResultOf } from './cards.ts';
+import { describeScriptEnd, type ScriptEnd } from './cards.ts';
+
+const SETUP_COMMANDS = ['ct create', 'vm create'];
+const runsScript = ({ steps }: Plan): boolean => steps.some(({ call }) => isScriptCall(call));
 
 export const scriptOutput = defineCommand({
   ...SCRIPT_OUTPUT_COMMAND,
@@ -24,12 +27,13 @@ export const scriptOutput = defineCommand({
   },
   positional: ['id'],
   judgesItsTarget: true,
+  alsoForRequesterOf: SETUP_COMMANDS,
   private: true,
-  async answer({ id: wanted, vmid, back = 0 }, { records, reader, may, root }) {
-    const { id, plan, cluster, left, state } = await records.request(wanted);
+  async answer({ id: wanted, vmid, back = 0 }, { asker, records, reader, may, root }) {
+    const { id, plan, cluster, command, left, requester, state } = await records.request(wanted);
     const what = `No output of ${id} is shown`;
-    if (!runsSiteScript(plan))
-      fail('bad-input', { what, why: 'The request ran no script command', next: asCode(`${root}run show id:${id}`) });
+    if (!runsScript(plan))
+      fail('bad-input', { what, why: 'The request ran no script', next: asCode(`${root}run show id:${id}`) });
     // The policies are asked about the cluster of this command, so it must be that of the run.
     if (cluster !== reader.name)
       fail('bad-input', { what, why: `The request ran on cluster ${cluster}`, next: `add cluster:${cluster}` });
@@ -39,7 +43,9 @@ export const scriptOutput = defineCommand({
     );
     if (chosen.length === 0)
       fail('not-found', { what, why: `The request is not for guest ${vmid ?? ''}`, next: 'leave vmid: out' });
-    const readable = chosen.filter(({ mayRead }) => mayRead);
+    // An installer prints the login for whoever has asked for the guest.
+    const isOwnSetup = requester === asker.id && SETUP_COMMANDS.includes(command);
+    const readable = chosen.filter(({ mayRead }) => mayRead || isOwnSetup);
     if (readable.length === 0) failMayNotReadFiles(what);
     const ended = readable.flatMap(({ plan: own, result }) => (result ? [{ ...result, plan: own }] : []));
     const [first, second] = ended;
@@ -78,7 +84,7 @@ export const scriptOutput = defineCommand({
 async function hasOutputToShow(id: string, context: SuggestionContext): Promise<boolean> {
   const { records, reader } = context;
   const { plan, cluster } = await records.request(id);
-  if (!runsSiteScript(plan) || cluster !== reader.name) return false;
+  if (!runsScript(plan) || cluster !== reader.name) return false;
   return (await readOutputs(plan, await records.run(id), context)).some(({ mayRead, result }) => mayRead && result);
 }
 
@@ -86,10 +92,16 @@ function readOutputs(plan: Plan, run: RunRecord, context: Pick<ReadContext, 'rea
   return Promise.all(
     membersOfPlan(plan).map(async (member) => ({
       plan: member.plan,
-      result: scriptResultOf(plan.members ? { steps: rowsOfMember(run.steps, member) } : run),
+      result: jointOutput(plan.members ? rowsOfMember(run.steps, member) : run.steps),
       mayRead: await mayReadOutput(member.plan, context),
     })),
   );
+}
+
+/** The setup of a VM runs two scripts, and the last one says how it ended. */
+function jointOutput(steps: RunRecord['steps']) {
+  const end = steps.findLast(outputOfStep)?.result as ScriptEnd | undefined;
+  return end && { ...end, output: steps.flatMap((step) => outputOfStep(step) ?? []) };
 }
 
 /**

@@ -101,7 +101,10 @@ function aftercareLines(plan: CreatePlan, ip: string | undefined): readonly Card
   const { intent } = plan;
   const { backupJobs, mac, owner, vmid } = intent;
   const lines: CardText[] = [`${owner.user} has permanent SSH access, with sudo.`];
-  if (intent.setup) lines.push(`The script ${intent.setup.name} ended with exit code 0; its output is in the thread.`);
+  if (intent.setup)
+    lines.push(
+      `The script ${intent.setup.name} ended with exit code 0. To read its output, press Show output in the thread.`,
+    );
   if (ip === undefined) lines.push(`Your DHCP server or router shows its address, under ${mac}.`);
   if (intent.hasJumpHost)
     lines.push('The jump host does not accept these keys, so log in from a network that reaches the VM.');

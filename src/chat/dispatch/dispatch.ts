@@ -6,6 +6,7 @@ import type { VisibleLastSeen } from '../../core/cluster/last-seen.ts';
 import { type Command, shownCommandName } from '../../core/commands/command.ts';
 import { Failed, plainFailure } from '../../core/failure.ts';
 import { setTimeAsTyped } from '../../core/plans/set-time.ts';
+import { maskOptions } from '../../core/store/audited-options.ts';
 import { withDeadline } from '../../core/waiting/bystanders.ts';
 import { failureCard } from '../../requests/refusal-cards.ts';
 import { readOrRemember } from '../answers/silent-cluster.ts';
@@ -37,9 +38,11 @@ export class CommandDispatcher {
   }
 
   async run(typed: CommandInvocation, root: string): Promise<void> {
-    let asked = typed;
+    // Only people read these words, so nothing needs their secrets: no plan, no record and no card.
+    const options = maskOptions(typed.parsed.options, ['reason', 'seen']);
+    let asked: CommandInvocation = { ...typed, parsed: { ...typed.parsed, options } };
     try {
-      asked = await this.#inLongForm(typed);
+      asked = await this.#inLongForm(asked);
       asked = { ...asked, parsed: withChoicesListed(asked.parsed, this.#parts.registry, root) };
       const { command } = asked.parsed;
       this.counts.set(command.name, (this.counts.get(command.name) ?? 0) + 1);

@@ -31,7 +31,7 @@ import type { PolicyResource } from '../../core/people/policy.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { WAS_NOT_RUN } from '../../core/text/common-words.ts';
 import { inSlices } from '../../core/waiting/slices.ts';
-import { concernsHiddenGuests, visibleIncident } from '../../incidents/visible-incident.ts';
+import { concernsHiddenGuests, visibleIncident, visibleOutcomes } from '../../incidents/visible-incident.ts';
 import { visibleSystemReport } from '../../incidents/visible-system-report.ts';
 import { commandPrefixAt } from '../../requests/planning.ts';
 import { personalMenu } from '../answers/personal-menu.ts';
@@ -128,10 +128,7 @@ export class HandlerContexts {
           .systems(cluster)
           ?.map((report) => applyOrdersToReport(visibleSystemReport(report, sight), orders));
       },
-      async outcomes(cluster) {
-        const sight = await viewer.sight(cluster);
-        return (await incidents.outcomes(cluster)).filter(({ guest }) => !guest || !sight.hides(guest.vmid));
-      },
+      outcomes: async (cluster) => visibleOutcomes(await incidents.outcomes(cluster), await viewer.sight(cluster)),
       orders: (cluster) => incidents.orders(cluster),
       hasAgentAnswered: (cluster, vmid) => incidents.hasAgentAnswered(cluster, vmid),
       backupNights: (cluster) => incidents.backupNights(cluster),

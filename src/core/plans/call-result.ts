@@ -5,8 +5,6 @@ export interface CallResult {
   readonly upid?: string;
   /** One line that tells people what the call did. */
   readonly says?: string;
-  /** Lines to post in the thread, such as the output of a script. */
-  readonly log?: readonly string[];
   /** Small facts for the result card, such as the name that a file got. They are stored with the step. */
   readonly result?: Json;
   /** The wanted state existed already. Nothing was changed, so there is nothing to undo. */
@@ -37,8 +35,6 @@ export interface ProbeAnswer {
   readonly again?: boolean;
   /** Small facts for the result card. They are stored with the step. */
   readonly result?: Json;
-  /** What the call has printed, where the node has kept that. */
-  readonly log?: readonly string[];
   /** The state is not reached yet, but Proxmox still works on it: HA has the order, or the sync runs. */
   readonly underWay?: boolean;
   /** The state is unknown, and no later probe can tell more. */

@@ -14,6 +14,10 @@ export const isScriptCall = (call: Effect): call is NodeCall =>
 export const runsSiteScript = ({ steps }: Plan): boolean =>
   steps.some(({ call, goesWith }) => isNodeCall(call) && call.verb === 'script.run' && goesWith === undefined);
 
+/** What the script of a step has printed, with secrets masked. Other steps have nothing. */
+export const outputOfStep = ({ result }: Pick<StepRecord, 'result'>): readonly string[] | undefined =>
+  (result as { readonly output?: readonly string[] } | undefined)?.output;
+
 export const isScriptUnderWay = ({ plan }: RequestRecord, steps: readonly StepRecord[]): boolean =>
   plan.steps.some(
     ({ call, name }) => isScriptCall(call) && steps.some((row) => row.name === name && row.state === 'intent'),

@@ -1,5 +1,6 @@
 import type { BackupJob } from '../cluster/cluster.ts';
 import type { BackupJobMembers } from '../plans/plan.ts';
+import { maskSecrets } from '../text/mask-secrets.ts';
 import { truncate } from '../text/untrusted.ts';
 
 export { longestGapBetweenRuns } from './calendar-event.ts';
@@ -42,5 +43,5 @@ const MAX_JOB_NAME_LENGTH = 40;
 /** Names a job whose id says nothing to people, by its comment or else by its storage. Other jobs need no name. */
 export function nameBackupJob(job: { id: string; comment?: string; storage?: string }): string | undefined {
   if (!GENERATED_JOB_ID.test(job.id)) return undefined;
-  return truncate(job.comment?.trim() || `job to ${job.storage ?? 'local'}`, MAX_JOB_NAME_LENGTH);
+  return truncate(maskSecrets(job.comment ?? '').trim() || `job to ${job.storage ?? 'local'}`, MAX_JOB_NAME_LENGTH);
 }

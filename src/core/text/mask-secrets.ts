@@ -126,7 +126,7 @@ const lengthOfHeadlessBlock = (text: string, margin: number): number =>
   lengthBeforeEndMark(text) || lengthOfUnmarkedKey(text, margin);
 
 /** This matches a value that is already masked. It holds nothing that ends a value, so later rules see it whole. */
-const MASKED = /^["']?\*{3}secret-\d+\*{3}["']?[;,]?$/;
+const MASKED = /^["']?\*{3}secret-\d+\*{3}["'”]?[;,]?$/;
 
 /** This matches a name, perhaps in quotes, and what stands between it and its value. */
 const ASSIGNMENT =

@@ -12,6 +12,7 @@ import type {
 } from '../chat/card.ts';
 import { cardText, cardTextParts } from './card-text.ts';
 import { formatDateAndTime, formatDuration, formatZoneName } from './format.ts';
+import { maskSecrets } from './mask-secrets.ts';
 
 interface NamedGuest {
   readonly vmid: number;
@@ -36,10 +37,11 @@ export function nodePart(names: string | readonly string[], says?: string): Card
   return { says: says ?? nodes.join(', '), nodes };
 }
 
-export const quoted = (says: string): CardQuote => ({ says, isQuoted: true });
+/** Marks the words of people or other programs, and masks their secrets. */
+export const quoted = (words: string): CardQuote => ({ says: maskSecrets(words), isQuoted: true });
 
 /** Marks people's words where only a string can stand, as in a failure or a stored note. */
-export const inQuotes = (words: string): string => `“${words.replace(/[“”]/g, '"').replace(/\s+/g, ' ')}”`;
+export const inQuotes = (words: string): string => `“${maskSecrets(words).replace(/[“”]/g, '"').replace(/\s+/g, ' ')}”`;
 
 /** Finds such words again, also where the end of the text was cut off. */
 export const splitAtQuotes = (text: string): CardTextPart[] =>

@@ -72,6 +72,9 @@ const FILE_PATH = new RegExp(`^(?:~|\\.{1,2})?/(?:(?:${TOP_FOLDERS})(?:/[\\w.@+-
 const PAM_OR_NSS_KEYWORDS =
   /^(?:\[\w+=[^\]]*\].*|(?:required|requisite|sufficient|optional|include|substack)(?:\s.*)?|(?:(?:files|compat|systemd|ldap|sss|nis|nisplus|winbind|db|extrausers)(?:\s+|$))+)$/;
 
+/** People give reasons such as `password reset` and `token expired`. */
+const EVENT = /^(?:reset|rotation|rotated|renewal|changed?|update|expired|leaked|lost|forgotten)$/i;
+
 /** A list of updates has lines such as `passwd: 1:4.13-1 -> 1:4.13-2`. */
 const VERSION_CHANGE = /^\d\S* -> \d\S*$/;
 
@@ -79,6 +82,7 @@ export function canBeSecretValue(value: string): boolean {
   const bare = value.trim();
   return (
     !TRIVIAL_VALUE.test(bare) &&
+    !EVENT.test(bare) &&
     !VERSION_CHANGE.test(bare) &&
     !VARIABLE.test(bare) &&
     !REFERENCE.test(bare) &&

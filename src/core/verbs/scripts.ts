@@ -152,14 +152,18 @@ const PIECE_OF_LINE = new RegExp(`.{1,${MAX_LINE_LENGTH}}`, 'gsu');
 /** The output of a script can be read nowhere else, so a long line is broken and not shortened. */
 const breakLongLine = (printed: string): string[] => printed.match(PIECE_OF_LINE) ?? [''];
 
-/** A change that the node carried out, and that ended badly. `log` is what it printed. */
+/** A change that the node carried out, and that ended badly. */
 export class EndedBadly extends FailedWithResult {
-  readonly log: readonly string[];
-  constructor(what: string, why: string, next: string, log: readonly string[] = [], result?: Json) {
+  constructor(what: string, why: string, next: string, result?: Json) {
     super(failure('refused', { what, why, next, sent: 'refused' }), result);
-    this.log = log;
   }
 }
+
+const READ_OUTPUT = 'press Show output to read what it printed';
+
+/** The channel reads these lines. Just before them an installer may have printed its login, and `set -x` prints arguments. */
+const causeIn = (printed: readonly string[], count: number): readonly string[] =>
+  printed.filter((text) => !/^\++ |^\s*$/.test(text)).slice(-count);
 
 function whyScriptFailed({ end, exit }: SiteScriptEnd, { args }: SiteScriptCall): string {
   const halfDone = 'and was ended with all that it had started. Its work may be half done';
@@ -179,14 +183,12 @@ function describeSiteScriptEnd(ended: SiteScriptEnd, call: SiteScriptCall): Call
   const lastLines = printed.slice(-RESULT_LINES).map((text) => truncate(text, RESULT_LINE_LENGTH));
   const cut = ended.output.cut || printed.length > RESULT_LINES;
   const result: SiteScriptResult = { ...ended, output: kept, lastLines, cut };
-  const log = call.isOutputPrivate ? [] : kept;
   if (ended.end !== 'exit' || ended.exit !== 0) {
     const place = args.vmid === undefined ? `on ${node}` : `in ${args.vmid}`;
-    const why = [whyScriptFailed(ended, call), ...(call.isOutputPrivate ? [] : lastLines.slice(-3))].join('\n');
-    const next = call.isOutputPrivate ? 'read its output with script output' : 'read its output in the thread';
-    throw new EndedBadly(`Script ${args.name} FAILED ${place}`, why, next, log, result);
+    const why = [whyScriptFailed(ended, call), ...(call.isOutputPrivate ? [] : causeIn(lastLines, 1))].join('\n');
+    throw new EndedBadly(`Script ${args.name} FAILED ${place}`, why, READ_OUTPUT, result);
   }
-  return { says: 'the script ended OK', log, result };
+  return { says: 'the script ended OK', result };
 }
 
 function describeScriptEnd(
@@ -194,31 +196,29 @@ function describeScriptEnd(
   call: VerbCall<{ vmid: number }>,
 ): CallResult {
   const masker = new SecretMasker();
-  const log = [...outputLines(stdout, masker), ...outputLines(stderr, masker, 'on standard error:')];
+  const [printed, errors] = [outputLines(stdout, masker), outputLines(stderr, masker)];
+  const result = { sha256, exit, output: errors.length > 0 ? [...printed, 'on standard error:', ...errors] : printed };
   const failedUnits = call.original && exit === 1 && !stderr.cut ? unitsIfOnlyTheyFailed(stderr.text) : [];
   // The run goes on to compare these with the original.
-  if (failedUnits.length > 0) return { log, result: { sha256, exit, failedUnits } };
+  if (failedUnits.length > 0) return { result: { ...result, failedUnits } };
   // The check of a copy needs no network, and waits for the start by itself.
   const note = unready && !call.original ? `; begun although after a minute ${unready}` : '';
-  if (exit === 0) return { says: `the script ended OK${note}`, log, result: { sha256, exit } };
+  if (exit === 0) return { says: `the script ended OK${note}`, result };
   const { node, args, original } = call;
-  const lastLines = log.slice(-3).join('\n');
+  const lastLines = causeIn(original ? [...printed, ...errors] : errors, 3).join('\n') || causeIn(printed, 1).join();
   throw new EndedBadly(
     `Setup script FAILED in CT ${args.vmid} on ${node}`,
     stopped
       ? 'it was stopped on request, and its work may be half done'
       : `it ended with exit code ${exit}${note}${lastLines && `:\n${lastLines}`}`,
-    original ? howToInspectBackup(original.vmid) : 'read its output in the thread, then check inside the container',
-    log,
+    original ? howToInspectBackup(original.vmid) : READ_OUTPUT,
+    result,
   );
 }
 
-function outputLines(output: SetupScriptEnd['stdout'], masker: SecretMasker, heading?: string): readonly string[] {
+function outputLines(output: SetupScriptEnd['stdout'], masker: SecretMasker): readonly string[] {
   if (output.text === '') return [];
   const printed = maskScriptOutput(output, masker);
-  const lines: string[] = [];
-  if (heading) lines.push(heading);
-  if (output.cut || printed.length > MAX_LINES) lines.push(`… only the end of ${output.bytes} bytes`);
-  for (const line of printed.slice(-MAX_LINES)) lines.push(truncate(line, MAX_LINE_LENGTH));
-  return lines;
+  const lines = printed.slice(-MAX_LINES).map((text) => truncate(text, MAX_LINE_LENGTH));
+  return output.cut || printed.length > MAX_LINES ? [`… only the end of ${output.bytes} bytes`, ...lines] : lines;
 }

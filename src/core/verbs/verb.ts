@@ -16,7 +16,7 @@ export interface VerbCall<Args> {
   readonly seconds?: number;
   /** The names of the `args` in which no placeholders are filled. A `${run}` in a script belongs to the script. */
   readonly asIs?: readonly string[];
-  /** What the call prints is kept only in the result of its step. It reaches no thread, and no text of a failure. */
+  /** Not even the text of a failure quotes what the call has printed. */
   readonly isOutputPrivate?: boolean;
   /** The call checks a restored copy of this container. Units that have failed there too do not count against it. */
   readonly original?: { readonly node: string; readonly vmid: number };

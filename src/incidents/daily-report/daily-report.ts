@@ -1,4 +1,5 @@
 import { DateTime } from 'luxon';
+import { isProblem } from '../../core/alerts/accepted.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { backupCalendarPicture, lastBackupNights } from '../../core/backups/backup-calendar.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
@@ -6,10 +7,11 @@ import { changesOfPlan } from '../../core/changes/step-changes.ts';
 import type { Card } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import type { BackupCalendar } from '../../core/chat/picture.ts';
+import type { GuestVisibility } from '../../core/people/guest-visibility.ts';
 import { LostLead } from '../../core/store/store.ts';
 import type { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { eachInSlices } from '../../core/waiting/slices.ts';
-import { placeKey } from '../../messages/places.ts';
+import { placeKey, sightAt } from '../../messages/places.ts';
 import type { BackupNightRecorder } from '../backup-nights.ts';
 import { nextTimeOfDay } from '../daylight-saving.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
@@ -17,7 +19,8 @@ import { readExceptions } from '../muting/exception-sources.ts';
 import type { CatchUp } from '../notifying/catch-up-after-start.ts';
 import { awaitsOutcomes, currentOutcomes } from '../outcomes/current-outcomes.ts';
 import type { IncidentParts } from '../parts.ts';
-import { clusterAlertRoutes } from '../routes.ts';
+import { clusterAlertRoutes, oneRoutePerPlace } from '../routes.ts';
+import { visibleIncident, visibleOutcomes } from '../visible-incident.ts';
 import { type BackupTestResult, type DailyReportFacts, dailyReportCard, isWeeklyReportDay } from './card.ts';
 import { addToDailyNotes, type DailyNotes, dailyNotesSchema, emptyDailyNotes, notesAfterReport } from './notes.ts';
 import { sharedReportCard } from './several-clusters.ts';
@@ -150,11 +153,8 @@ export class DailyReport {
 
   #inEachChannel(whole: DailyReportFacts, dueAt: number): readonly ReportPart[] {
     const routes = clusterAlertRoutes(this.#parts.config, whole.cluster).filter(({ digest }) => digest);
-    const byPlace = new Map(routes.map((route) => [placeKey(route.place), route]));
-    return [...byPlace.values()].map(({ place, tags, pools }) => {
-      // The calendar names every guest, so a channel that is meant for only some of them does not get it.
-      const isForSomeGuests = tags.length + pools.length > 0;
-      const scene = isForSomeGuests ? { ...whole, backups: undefined } : whole;
+    return oneRoutePerPlace(routes).map(({ place }) => {
+      const scene = visibleFacts(whole, sightAt(this.#parts, whole.cluster, place));
       return { place, dueAt, scene, alone: dailyReportCard(scene) };
     });
   }
@@ -225,4 +225,19 @@ export class DailyReport {
   #saveNotes(cluster: string, notes: DailyNotes): Promise<void> {
     return this.#parts.store.saveSetting(`incidents/${cluster}/notes`, JSON.stringify(notes));
   }
+}
+
+/** A channel for some guests gets only those facts of which it is known whom they are about. */
+function visibleFacts(whole: DailyReportFacts, sight: GuestVisibility): DailyReportFacts {
+  if (!sight.isLimited) return whole;
+  const { backups: _calendar, tests: _tests, vitals: _oldestCopies, notes, ...facts } = whole;
+  const problems = facts.incidents.filter((alert) => isProblem(alert, facts.exceptions ?? [], facts.keepOff ?? []));
+  const backedUp = notes.backedUp.filter((vmid) => !sight.hides(vmid));
+  return {
+    ...facts,
+    notes: { ...emptyDailyNotes(notes.since), updates: notes.updates, backedUp },
+    incidents: problems.flatMap((incident) => visibleIncident(incident, sight) ?? []),
+    outcomes: visibleOutcomes(facts.outcomes ?? [], sight),
+    exceptions: facts.exceptions?.filter(({ vmid }) => vmid !== undefined && !sight.hides(vmid)),
+  };
 }

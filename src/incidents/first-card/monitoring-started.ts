@@ -9,17 +9,19 @@ import { kindWithAliases } from '../../core/alerts/news-kinds.ts';
 import { summarizeOutcomes } from '../../core/alerts/outcome-text.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
+import { SEES_ALL } from '../../core/people/guest-visibility.ts';
 import { isSameHost } from '../../core/site/hosts-bot.ts';
 import type { StoredOffer } from '../../core/store/store.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { storedOffer, withButtons } from '../../messages/notices.ts';
-import { placeKey } from '../../messages/places.ts';
+import { placeKey, sightAt } from '../../messages/places.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { type MonitoringStart, predatesMonitoring } from '../kinds.ts';
 import { readExceptions } from '../muting/exception-sources.ts';
 import { currentOutcomes } from '../outcomes/current-outcomes.ts';
 import type { IncidentParts } from '../parts.ts';
 import { clusterAlertRoutes } from '../routes.ts';
+import { visibleIncident, visibleOutcomes } from '../visible-incident.ts';
 import { type FirstLook, sharedStartCard, startCard } from './card.ts';
 
 /**
@@ -150,7 +152,8 @@ export class MonitoringStarted {
       if (!isHere || (!watch.enabled && name !== cluster)) continue;
       const look = this.#looks.get(name) ?? (await this.#readLook(name));
       if (!this.#looks.has(name)) this.#looks.set(name, look);
-      looks.push(look);
+      const sight = sightAt(this.#parts, name, place);
+      looks.push(sight.isLimited ? await this.#readLook(name, sight) : look);
     }
     const together = groupByStart(looks).find((group) => group.some((look) => look.cluster === cluster)) ?? [];
     const [first, ...others] = looks.filter((look) => together.includes(look));
@@ -188,13 +191,15 @@ export class MonitoringStarted {
     return named ?? setups?.nodeOfBot(cluster) ?? (guest && marks?.(cluster, guest.vmid)?.node);
   }
 
-  async #readLook(cluster: string): Promise<FirstLook> {
+  async #readLook(cluster: string, sight = SEES_ALL): Promise<FirstLook> {
     const { clock, config, isSilent, size, store } = this.#parts;
-    const all = await store.incidents({ cluster, states: ['open'] });
+    const stored = await store.incidents({ cluster, states: ['open'] });
+    const all = stored.flatMap((alert) => visibleIncident(alert, sight) ?? []).filter(({ state }) => state === 'open');
     const exceptions = await readExceptions(this.#parts, cluster);
     const open = all.filter((alert) => !isAccepted(exceptions, alert));
     const existing = open.filter(({ heldFor }) => heldFor === 'existing');
     const scene = { now: clock.now(), zone: config.clusters[cluster]?.zone ?? 'UTC' };
+    const outcomes = visibleOutcomes(currentOutcomes(this.#parts, cluster, stored, exceptions), sight);
     const isListed = (alert: string) => existing.some(({ id }) => id === alert);
     return {
       cluster,
@@ -202,7 +207,7 @@ export class MonitoringStarted {
       existing,
       accepted: all.filter((alert) => !open.includes(alert)),
       hasNewAlerts: existing.length < open.length,
-      outcomes: summarizeOutcomes(currentOutcomes(this.#parts, cluster, all, exceptions), scene, isListed),
+      outcomes: summarizeOutcomes(outcomes, scene, isListed),
       hasGap: open.some(isMonitoringGap) || isSilent?.(cluster) === true,
       size: size?.(cluster),
       nodeOfBot: size?.(cluster) && this.#nodeOfBot(cluster),

@@ -5,7 +5,8 @@ import { alertCardKey, incidentKeyPrefix, reminderKey } from '../../messages/key
 import { storedOffer } from '../../messages/notices.ts';
 import { withoutRefusedOffers } from '../../messages/offer-checks.ts';
 import { withClusterLabels } from '../across-clusters/shared-card.ts';
-import { incidentOffers } from '../cards/buttons.ts';
+import { findHandlingRequest, incidentOffers } from '../cards/buttons.ts';
+import { offersFromConfig } from '../cards/script-and-restart-buttons.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 import { type AlertRoute, clusterAlertRoutes } from '../routes.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
@@ -18,6 +19,23 @@ export interface CardView {
   readonly scene: AlertCardContext;
   /** It mentions the people of all of them. */
   readonly route: AlertRoute;
+}
+
+type ClusterScene = Pick<AlertCardContext, 'zone' | 'orders' | 'outage' | 'requests'>;
+
+export function sceneOf(parts: IncidentMessagesParts, incident: Incident, known: ClusterScene): AlertCardContext {
+  const { clock, nameOf, lastGood } = parts;
+  const { cluster } = incident;
+  const scene: AlertCardContext = {
+    ...known,
+    nameOf,
+    now: clock.now(),
+    checkedForReceives: parts.checkedForReceives?.(cluster),
+    nodeOfGuest: (vmid) => parts.marks?.(cluster, vmid)?.node,
+    lastBackupAt: (vmid) => lastGood?.(cluster, vmid),
+    siteOffers: (open) => offersFromConfig(open, cluster, parts.config),
+  };
+  return { ...scene, handledBy: findHandlingRequest(incident, scene) };
 }
 
 /** The offers say which command each button of the card stands for. */

@@ -4,13 +4,12 @@ import type { Card } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { alertCardKey, incidentCardKey, incidentKeyPrefix, reminderKey } from '../../messages/keys.ts';
-import { placeKey } from '../../messages/places.ts';
+import { placeKey, sightAt } from '../../messages/places.ts';
 import type { SharedAlerts } from '../across-clusters/shared-alerts.ts';
 import { leadOf, withAllAlerts } from '../across-clusters/shared-card.ts';
-import { findHandlingRequest, incidentOffers } from '../cards/buttons.ts';
+import { incidentOffers } from '../cards/buttons.ts';
 import { incidentCard } from '../cards/card.ts';
 import { escalationCard, isEscalationCurrent, outdatedEscalationCard, supersedes } from '../cards/escalation-card.ts';
-import { offersFromConfig } from '../cards/script-and-restart-buttons.ts';
 import { alertThreadName, newsForThread, threadLineCard, threadLineHash } from '../cards/thread-cards.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
@@ -23,13 +22,15 @@ import {
   type AlertRoute,
   clusterAlertRoutes,
   joinRoutes,
+  oneRoutePerPlace,
   reachesSamePeople,
   routesForIncident,
   withRouteMentions,
 } from '../routes.ts';
 import type { AlertCardContext } from '../subjects/subject.ts';
+import { alertToPost, visibleNews } from '../visible-incident.ts';
 import { CardDeliveries } from './card-deliveries.ts';
-import { type CardView, type CardWithOffers, withOffers } from './card-view.ts';
+import { type CardView, type CardWithOffers, sceneOf, withOffers } from './card-view.ts';
 import { isEscalationAnswered, tellersOf } from './escalation.ts';
 import { FIRST_REMINDER_MS, reminderCard, remindersLeft } from './reminders.ts';
 
@@ -76,20 +77,9 @@ export class IncidentMessages {
 
   /** Gathers what a card has to know besides its incident. */
   async scene(incident: Incident): Promise<AlertCardContext> {
-    const { clock, nameOf, lastGood } = this.#parts;
     const { cluster } = incident;
-    const scene: AlertCardContext = {
-      ...this.#activity.get(cluster),
-      zone: this.zone(cluster),
-      nameOf,
-      now: clock.now(),
-      checkedForReceives: this.#parts.checkedForReceives?.(cluster),
-      nodeOfGuest: (vmid) => this.#parts.marks?.(cluster, vmid)?.node,
-      orders: await this.#orders.of(cluster),
-      lastBackupAt: (vmid) => lastGood?.(cluster, vmid),
-      siteOffers: (open) => offersFromConfig(open, cluster, this.#parts.config),
-    };
-    return { ...scene, handledBy: findHandlingRequest(incident, scene) };
+    const orders = await this.#orders.of(cluster);
+    return sceneOf(this.#parts, incident, { ...this.#activity.get(cluster), zone: this.zone(cluster), orders });
   }
 
   /** Posts the card where it may be posted by now, and edits it wherever it was posted. */
@@ -112,10 +102,11 @@ export class IncidentMessages {
         // An alert that began in the thread of an outage must not leave old advice there.
         const inThread = `${incidentCardKey(incident.id, place)}/outage`;
         if (await this.#parts.store.message(inThread))
-          await this.#showIfChanged(inThread, { card: await this.card(incident), offers: [] });
+          await this.#showIfChanged(inThread, { card: await this.card(this.visibleAt(incident, place)), offers: [] });
       }
       // Alerts that have ended get no tick, so the last one on a card puts the escalations of all right.
-      for (const alert of lead.state === 'resolved' ? alerts : [incident]) await this.#showEscalations(alert, view);
+      for (const alert of lead.state === 'resolved' ? this.shownAt(incident, place) : [incident])
+        await this.#showEscalations(alert, view);
     }
     await this.#correctThread(incident, scene);
     if (incident.state !== 'resolved') return;
@@ -139,7 +130,8 @@ export class IncidentMessages {
     const otherHold =
       hold === 'outage' ? this.reasonToHold({ ...incident, heldFor: undefined }, route, scene.now) : hold;
     if (!thread) return otherHold;
-    const card = { ...(await this.card(incident)), threadName: alertThreadName(outage) };
+    const threadName = alertThreadName(this.visibleAt(outage, route.place));
+    const card = { ...(await this.card(this.visibleAt(incident, route.place))), threadName };
     const key = `${incidentCardKey(incident.id, route.place)}/outage`;
     await this.#showIfChanged(key, { card, offers: [] }, { incident, place: thread, hold: otherHold });
     return hold;
@@ -157,14 +149,19 @@ export class IncidentMessages {
     return routed.length > 0 ? routed : [incident];
   }
 
+  visibleAt(incident: Incident, place: ChatPlace): Incident {
+    return alertToPost(incident, sightAt(this.#parts, incident.cluster, place));
+  }
+
   async #viewAt(incident: Incident, route: AlertRoute, scene: AlertCardContext): Promise<CardView> {
-    const alerts = this.shownAt(incident, route.place);
+    const routed = this.shownAt(incident, route.place);
+    const alerts = routed.map((alert) => this.visibleAt(alert, route.place));
     const lead = leadOf(alerts, scene.now);
     return {
       alerts,
       lead,
       scene: lead.id === incident.id ? scene : await this.scene(lead),
-      route: alerts.map((alert) => this.#routeTo(alert, route.place) ?? route).reduce(joinRoutes),
+      route: routed.map((alert) => this.#routeTo(alert, route.place) ?? route).reduce(joinRoutes),
     };
   }
 
@@ -201,12 +198,9 @@ export class IncidentMessages {
 
   /** Returns the places whose platform has the incident's card, so that a change of it is only an edit there. */
   async postedPlaceKeys(incident: Incident): Promise<readonly string[]> {
-    const keys: string[] = [];
-    for (const { place } of this.#clusterRoutes(incident.cluster)) {
-      const message = await this.#parts.store.message(alertCardKey(incident, place));
-      if (message?.posted || message?.perhaps) keys.push(placeKey(place));
-    }
-    return keys;
+    const places = this.#clusterRoutes(incident.cluster).map(({ place }) => place);
+    const cards = await Promise.all(places.map((place) => this.#parts.store.message(alertCardKey(incident, place))));
+    return places.filter((_, n) => cards[n]?.posted || cards[n]?.perhaps).map(placeKey);
   }
 
   /** Whether the alert's card waits at every place, so that the chat is most likely out of reach. */
@@ -218,13 +212,14 @@ export class IncidentMessages {
   async #showEscalations(incident: Incident, view: CardView): Promise<void> {
     const route = incident.escalations && this.#routeTo(incident, view.route.place);
     if (!route) return;
-    const due = (incident.escalations ?? [])
+    const visible = this.visibleAt(incident, route.place);
+    const due = (visible.escalations ?? [])
       .filter(({ at, places }) => at <= view.scene.now && places.includes(placeKey(route.place)))
       .filter(({ severity }) => hasSeverityAtLeast(severity, route.severity))
       .filter((escalation) => !tellersOf(escalation, view.alerts).some((by) => this.#hasTold(by, escalation, route)));
     for (const escalation of due) {
       const isOutdated = due.some((other) => supersedes(other, escalation));
-      await this.#showEscalation(incident, escalation, route, view, isOutdated);
+      await this.#showEscalation(visible, escalation, route, view, isOutdated);
     }
   }
 
@@ -249,9 +244,7 @@ export class IncidentMessages {
     if (isOutdated || !isEscalationCurrent(incident, escalation)) {
       // The end of one cluster's part must not read like the end of all.
       const isOver = !isOutdated && (alerts.length === 1 || lead.state === 'resolved');
-      const card = isOver
-        ? escalationCard(incident, escalation, scene, alerts)
-        : outdatedEscalationCard(incident, escalation);
+      const card = (isOver ? escalationCard : outdatedEscalationCard)(incident, escalation, scene, alerts);
       await this.#showIfChanged(key, { card, offers: [] });
       return;
     }
@@ -289,9 +282,8 @@ export class IncidentMessages {
   /** Returns the routes that the incident belongs to, whether they have quiet hours now or not. */
   routes(incident: Incident): readonly AlertRoute[] {
     const { config, marks } = this.#parts;
-    return routesForIncident(clusterAlertRoutes(config, incident.cluster), incident, (vmid) =>
-      marks?.(incident.cluster, vmid),
-    );
+    const { cluster } = incident;
+    return routesForIncident(clusterAlertRoutes(config, cluster), incident, (vmid) => marks?.(cluster, vmid));
   }
 
   reasonToHold(incident: Incident, route: AlertRoute | undefined, now: number, more?: Partial<MessageFacts>) {
@@ -311,14 +303,15 @@ export class IncidentMessages {
       // A shared card has a row for each alert instead.
       if (this.shownAt(incident, place).length > 1) continue;
       const message = await store.message(alertCardKey(incident, place));
-      if (!message) continue;
-      if (!message.posted) {
-        isCardPending = true;
-        continue;
-      }
+      if (message && !message.posted) isCardPending = true;
+      if (!message?.posted) continue;
       const thread: ChatPlace = { ...place, thread: message.posted.thread ?? message.posted.message };
+      const visible = this.visibleAt(incident, place);
       for (const line of lines) {
-        const card = await this.fit(incident.cluster, threadLineCard(incident, line, scene));
+        const earlier = visible.news.filter(({ at = 0 }) => at < (line.at ?? scene.now));
+        const shown = visibleNews(line, earlier, sightAt(this.#parts, incident.cluster, place));
+        if (!shown) continue;
+        const card = await this.fit(incident.cluster, threadLineCard(visible, shown, scene));
         await outbox.show(`${incidentCardKey(incident.id, place)}/${threadLineHash(line)}`, thread, card);
       }
     }
@@ -327,9 +320,10 @@ export class IncidentMessages {
 
   /** Edits the thread lines whose advice is no longer right, or is right again. */
   async #correctThread(incident: Incident, scene: AlertCardContext): Promise<void> {
-    for (const line of incident.advising ?? []) {
-      const shown = { card: await this.fit(incident.cluster, threadLineCard(incident, line, scene)), offers: [] };
-      for (const { place } of this.#clusterRoutes(incident.cluster)) {
+    for (const { place } of this.#clusterRoutes(incident.cluster)) {
+      const visible = this.visibleAt(incident, place);
+      for (const line of visible.advising ?? []) {
+        const shown = { card: await this.fit(incident.cluster, threadLineCard(visible, line, scene)), offers: [] };
         await this.#showIfChanged(`${incidentCardKey(incident.id, place)}/${line.print}`, shown);
       }
     }
@@ -357,6 +351,7 @@ export class IncidentMessages {
     const scene = await this.scene(incident);
     for (const { route } of toRemind) {
       const view = await this.#viewAt(incident, route, scene);
+      if (view.lead.state === 'resolved') continue;
       // The reminders of a shared card are numbered together, so the first alert that is due posts each.
       const isTold = remindersLeft(incident, view.alerts) < 0 || (await this.#parts.store.message(keyAt(route)));
       if (!this.#decide(keyAt(route), { incident, place: route.place, hold: isTold && 'shared-card' })) continue;
@@ -384,8 +379,7 @@ export class IncidentMessages {
   }
 
   #clusterRoutes(cluster: string): readonly AlertRoute[] {
-    const routes = clusterAlertRoutes(this.#parts.config, cluster);
-    return [...new Map(routes.map((route) => [placeKey(route.place), route])).values()];
+    return oneRoutePerPlace(clusterAlertRoutes(this.#parts.config, cluster));
   }
 
   #forgetShownCards(incident: Incident): void {

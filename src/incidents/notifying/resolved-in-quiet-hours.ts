@@ -62,8 +62,9 @@ export class QuietSummary {
         if (quietEnd === undefined || quietEnd > now || (await store.message(alertCardKey(incident, place)))) continue;
         const key = `quiet/${cluster}/${quietEnd}/${placeKey(place)}`;
         const missed = byMessage.get(key);
-        if (missed) missed.incidents.push(incident);
-        else byMessage.set(key, { place, incidents: [incident] });
+        const visible = this.#messages.visibleAt(incident, place);
+        if (missed) missed.incidents.push(visible);
+        else byMessage.set(key, { place, incidents: [visible] });
       }
     }
     return byMessage;

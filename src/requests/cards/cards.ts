@@ -14,6 +14,7 @@ import {
 import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../core/text/common-words.ts';
+import { maskSecrets } from '../../core/text/mask-secrets.ts';
 import { linesOfNote } from '../refusal-cards.ts';
 import { jointResultCard } from '../several-guests/joint-result-card.ts';
 import { listGuestsByState, readMemberResults } from '../several-guests/member-results.ts';
@@ -227,7 +228,7 @@ function neverRanCard(request: RequestRecord, scene: RequestCardContext): Card {
     ? sameRequestFor(guests, request.options).line
     : formatCommandLine(request.command, request.options);
   const command = scene.root + line;
-  if (state === 'expired' && command.length <= MAX_COMMAND_LENGTH)
+  if (state === 'expired' && command.length <= MAX_COMMAND_LENGTH && maskSecrets(line) === line)
     lines.push(cardText`Next: if it is still needed, ${asCode(command)}`);
   return {
     title: `${result}: ${titleInSentence(plan)}`,

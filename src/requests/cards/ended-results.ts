@@ -104,9 +104,11 @@ export async function lapseOfResult(request: RequestRecord, parts: Parts): Promi
 
 export async function cardStillOffers({ notice, ref }: StoredOffer, parts: Parts): Promise<boolean> {
   if (!notice.startsWith(ANSWER_NOTICE_PREFIX)) return false;
-  const id = notice.slice(ANSWER_NOTICE_PREFIX.length);
+  const [id = '', step] = notice.slice(ANSWER_NOTICE_PREFIX.length).split('/');
   const request = await parts.store.request(id);
   if (!request) return false;
+  // The log of a step is never outdated.
+  if (step !== undefined) return true;
   // What ends at a set time in the night is read hours later, and the rest of several guests waits for a repair.
   const { endedAt, plan } = request;
   const outcomeKey = plan.at && endedAt !== undefined ? outcomeCardKey(id, endedAt) : undefined;

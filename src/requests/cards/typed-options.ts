@@ -2,7 +2,6 @@ import type { CardText } from '../../core/chat/card.ts';
 import type { ChangeCommand } from '../../core/commands/command.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { maskSecrets } from '../../core/text/mask-secrets.ts';
-import { quoted } from '../../core/text/parts.ts';
 import { quoteWord } from '../../core/text/quote-word.ts';
 
 const MENTION = /<@!?([A-Za-z0-9]+)(?:\|[^>]*)?>/g;
@@ -36,7 +35,8 @@ export function typedOptionLines(
     if (isSubject && asWords(plan.title).includes(asWords(value))) return [];
     return [`${name}:${quoteWord(maskSecrets(value))}`];
   });
-  return shown.length > 0 ? [['Options: ', quoted(shown.join(' '))]] : [];
+  // Masked as one line, an option with a name like `token` would hide all that follow it.
+  return shown.length > 0 ? [['Options: ', { says: shown.join(' '), isQuoted: true }]] : [];
 }
 
 /** With a blank at each end, `ovh1` is not found in `ovh10`. */

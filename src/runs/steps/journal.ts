@@ -106,7 +106,6 @@ export class RunJournal {
   async perform(n: number, name: string, says: string, work: StepWork): Promise<StoredStep> {
     const stored = this.row(n);
     const allowedWork: StepWork = this.#context.cutOff ? { ...work, repeat: 'never' } : work;
-    const log: string[] = [];
     const { signal } = this.#context;
     const { lost } = work;
     const step = performStep(allowedWork, stored ?? this.#pendingRow(n, name, says), {
@@ -119,16 +118,13 @@ export class RunJournal {
       overruledBy: (upid) => findOverruler(this.#parts.store, this.#request.id, upid),
       hasLeftBackupLock: (guest) => this.#context.guestLookup.hasLeftBackupLock(guest),
       interruptions: (startedAt) => this.#context.sameGuest.interruptions(n, startedAt),
-      onLog: (line) => {
-        log.push(line);
-        this.#parts.side.changed(this.#request.id, line).catch(this.#parts.onBroken);
-      },
+      onLog: (line) => void this.#parts.side.changed(this.#request.id, line).catch(this.#parts.onBroken),
     }).catch((error: unknown) => {
       if (!(error instanceof Interrupted) || signal.aborted || !lost?.aborted) throw error;
       return this.#abandon(this.row(n) ?? this.#pendingRow(n, name, says), String(lost.reason));
     });
     const row = await withScriptStop(step, work.call, this.#context);
-    if (row !== stored) await this.#parts.side.stepEnded(this.#request, row, log);
+    if (row !== stored) await this.#parts.side.stepEnded(this.#request, row);
     return row;
   }
 
@@ -199,7 +195,7 @@ export class RunJournal {
 
 /** The audit is exported and never deleted, so it gets how a script ended, but not what it printed. */
 function withoutOutput(result: Json): Json {
-  if (typeof result !== 'object' || result === null || !('lastLines' in result)) return result;
+  if (typeof result !== 'object' || result === null || !('exit' in result)) return result;
   const { output: _output, lastLines: _lastLines, ...rest } = result;
   return rest;
 }

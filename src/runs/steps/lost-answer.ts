@@ -79,7 +79,6 @@ export class LostAnswer {
     const isOurs = seen.state === 'done' || seen.state === 'partial';
     if (isOurs && (await this.#becameTask(seen))) taskEnd = await this.#findTaskEnd(seen);
     if (taskEnd) step.update({ upid: step.row.upid ?? seen.upid });
-    for (const line of seen.log ?? []) step.log(line);
 
     if (seen.state === 'done') return this.#course.settle(seen.evidence);
     if (seen.state === 'running' && seen.upid) {

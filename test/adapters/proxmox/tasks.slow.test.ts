@@ -68,16 +68,15 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
     expect(await failureOf(stranger.writer.followTask('UPID:no'))).toMatchObject({ kind: 'internal', sent: 'unknown' });
   });
 
-  test('a long log is kept at its end', async () => {
+  test('a long log is read to its end', async () => {
     const { world, cluster, done } = await openWriter(pve);
     const warnings = Array.from({ length: 700 }, (_, index) => `line ${index}`);
     world.sim.onTask(ofCreate, { warnings });
-    const { upid, end } = await done(create.call);
-    expect(end.log).toHaveLength(40);
-    expect(end.log.at(-1)).toMatch(/^TASK WARNINGS/);
+    const { upid } = await done(create.call);
     const lines: string[] = [];
     await cluster.writer.followTask(upid, (line) => lines.push(line));
     expect(lines.length).toBeGreaterThan(700);
+    expect(lines.at(-1)).toMatch(/^TASK WARNINGS/);
   });
 
   test('what a hook script prints into the log is masked', async () => {

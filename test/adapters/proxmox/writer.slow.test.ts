@@ -23,8 +23,7 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
     const { upid } = await cluster.writer.send(create.call);
     const end = await cluster.writer.followTask(upid!, (line) => lines.push(line));
     expect(end).toMatchObject({ ok: true, exit: 'OK', warnings: 0, killed: false });
-    expect(end.log.at(-1)).toBe('TASK OK');
-    expect(lines).toEqual(end.log);
+    expect(lines.at(-1)).toBe('TASK OK');
     expect(await probe(created, { upid })).toMatchObject({ state: 'done', upid });
     expect(await probe(created)).toMatchObject({ state: 'done', upid });
   });

@@ -62,16 +62,16 @@ describe('an answer', () => {
       stderr: output(''),
     };
     const told = await send('ct.script', script);
-    expect(told.log).toEqual(['… only the end of 99999 bytes', 'a\\u{202E}  b', expect.stringMatching(/^y{999}…$/)]);
-    expect(told.result).toEqual({ sha256: 'aa', exit: 0 });
+    const printed = ['… only the end of 99999 bytes', 'a\\u{202E}  b', expect.stringMatching(/^y{999}…$/)];
+    expect(told.result).toEqual({ sha256: 'aa', exit: 0, output: printed });
     const log: string[] = [];
-    const failed = { ...script, exit: 7, stdout: output(''), stderr: output('one\ntwo\n') };
+    const failed = { ...script, exit: 7, stdout: output('admin / pw\n'), stderr: output('one\n+ echo root:pw\ntwo\n') };
     expect(await failureOf(send('ct.script', failed, (line) => log.push(line)))).toMatchObject({
       kind: 'refused',
       sent: 'refused',
-      why: expect.stringMatching(/exit code 7:\n.*one\ntwo/s),
+      why: 'it ended with exit code 7:\none\ntwo',
     });
-    expect(log).toEqual(['on standard error:', 'one', 'two']);
+    expect(log).toEqual([]);
   });
 });
 
@@ -140,7 +140,7 @@ test('a probe tells what the lost answer would have told', async () => {
   const output = { text: 'password=hunter2hunter2\nfreed\n', bytes: 30, cut: false };
   const answer = { sha256: 'ab', end: 'exit', exit: 0, seconds: 1, output };
   const done = await probe({ state: 'done', evidence: '', answer });
-  expect(done).toMatchObject({ state: 'done', log: [expect.stringContaining('password='), 'freed'] });
+  expect(done).toMatchObject({ state: 'done', result: { output: [expect.stringContaining('password='), 'freed'] } });
   expect(JSON.stringify(done)).not.toContain('hunter2');
   const late = await probe({ state: 'partial', evidence: '', answer: { ...answer, end: 'late', exit: null } });
   expect(late).toMatchObject({ state: 'partial', evidence: expect.stringContaining('it still ran after 5 s') });

@@ -110,6 +110,26 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   { claim: 'A lack of approvers does not let', file: 'test/attacks/alone.attack.test.ts', test: 'an emptied group' },
   {
+    claim: 'Task logs and the output of setup scripts are not posted',
+    file: 'test/attacks/channels.attack.test.ts',
+    test: 'planted secrets reach no channel',
+  },
+  {
+    claim: 'Notes, reasons and comments are masked',
+    file: 'test/attacks/channels.attack.test.ts',
+    test: 'planted secrets reach no channel',
+  },
+  {
+    claim: 'gets alerts and reports without the other guests',
+    file: 'test/attacks/channels.attack.test.ts',
+    test: 'planted secrets reach no channel',
+  },
+  {
+    claim: 'sends only the changed lines of a file',
+    file: 'test/attacks/channels.attack.test.ts',
+    test: 'planted secrets reach no channel',
+  },
+  {
     claim:
       'The person whose SSH access, GitHub link or second factor is being removed cannot approve, deny or cancel that request',
     file: 'test/attacks/own-removal.attack.test.ts',

@@ -233,55 +233,37 @@ test.each<[StoredStep['state'], string]>([
   ['done', 'done'],
   ['in-doubt', 'result UNKNOWN'],
   ['undo-failed', 'undo FAILED'],
-])('the thread shows the start of the note and the end of the log of a step that is %s', async (state, result) => {
-  const { messages, request, shown } = deskOf({ stored: { [CARD]: posted } });
-  const log = Array.from({ length: 41 }, (_, n) => `${n}`);
-  await messages.stepEnded(request, row(0, { state, note: [...'abcdef'].join('\n') }), log);
-  const card = shown.get('thread/r1/0');
-  expect(card).toMatchObject({
-    title: `Step 0: ${result}`,
-    lines: [...'abcde', '… 1 more line'],
-    code: [log.slice(1).join('\n')],
-  });
-  expect(card).not.toHaveProperty('footer');
-});
-
-/** What of a step reaches the thread below its request's card. */
-function postsInThread(posted: PostedMessage | undefined, step: Partial<StoredStep>, log: readonly string[]) {
-  const shown: { key: string; place: ChatPlace; card: Card }[] = [];
-  const parts = {
-    store: { message: async () => (posted ? { posted } : undefined) },
-    outbox: { show: async (key: string, place: ChatPlace, card: Card) => void shown.push({ key, place, card }) },
-  } as unknown as RequestMessagesParts;
-  const whole = row(2, { name: 'script', says: 'Running it', note: 'OK', ...step });
-  return new RequestMessages(parts)
-    .stepEnded({ id: 'r1', plan: { title: 'Tidy CT 103' } } as RequestRecord, whole, log)
-    .then(() => shown);
-}
-const postedCard: PostedMessage = { platform: 'slack', channel: 'C1', message: '1.1' };
-
-test('the thread gets what a script printed, although no task of Proxmox did it', async () => {
-  const [one] = await postsInThread(postedCard, { state: 'failed', note: 'exit code 3' }, ['begun', 'no such package']);
+])('the thread shows the start of the note of a step that is %s, and a button for its log', async (state, result) => {
+  const [one] = await postsInThread(postedCard, { state, upid: 'UPID:ovh1:1', note: [...'abcdef'].join('\n') });
   expect(one).toMatchObject({ key: 'thread/r1/2', place: { channel: 'C1', thread: '1.1' } });
-  expect(one?.card).toEqual({
-    title: 'Running it: FAILED',
-    tone: 'bad',
-    lines: ['exit code 3'],
-    isUntyped: true,
-    code: ['begun\nno such package'],
+  expect(one?.card).toMatchObject({
+    title: `Running it: ${result}`,
+    lines: [...'abcde', '… 1 more line'],
+    footer: 'UPID:ovh1:1',
+    actions: [{ label: 'Show log' }],
     threadName: 'Tidy CT 103',
   });
 });
 
-test('the thread gets a task by its name, also without a log', async () => {
-  const [one] = await postsInThread(postedCard, { upid: 'UPID:ovh1:1' }, []);
-  expect(one?.card).toMatchObject({ footer: 'UPID:ovh1:1', tone: 'plain' });
-  expect(one?.card.code).toBeUndefined();
-});
+/** What of a step reaches the thread below its request's card. */
+function postsInThread(posted: PostedMessage | undefined, step: Partial<StoredStep>) {
+  const shown: { key: string; place: ChatPlace; card: Card }[] = [];
+  const parts = {
+    store: { message: async () => (posted ? { posted } : undefined), saveOffers: async () => {} },
+    clock: { now: () => 0 },
+    registry: { commands: new Set(['task show']) },
+    outbox: { show: async (key: string, place: ChatPlace, card: Card) => void shown.push({ key, place, card }) },
+  } as unknown as RequestMessagesParts;
+  const whole = row(2, { name: 'script', says: 'Running it', note: 'OK', ...step });
+  return new RequestMessages(parts)
+    .stepEnded({ id: 'r1', cluster: 'off', plan: { title: 'Tidy CT 103' } } as RequestRecord, whole)
+    .then(() => shown);
+}
+const postedCard: PostedMessage = { platform: 'slack', channel: 'C1', message: '1.1' };
 
 test('the thread gets nothing of a step that has nothing to tell, or below a card that nobody saw', async () => {
-  expect(await postsInThread(postedCard, {}, [])).toEqual([]);
-  expect(await postsInThread(undefined, { upid: 'UPID:ovh1:1' }, ['x'])).toEqual([]);
+  expect(await postsInThread(postedCard, {})).toEqual([]);
+  expect(await postsInThread(undefined, { upid: 'UPID:ovh1:1' })).toEqual([]);
 });
 
 describe('what a process that died left untold', () => {

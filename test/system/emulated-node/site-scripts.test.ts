@@ -93,7 +93,7 @@ test('a script goes on when the call is killed, and the probe finds it running a
   await machine.sh('touch /root/gated-open');
   await expect
     .poll(() => writer.probe(call, 'killed'), { timeout: 120_000 })
-    .toMatchObject({ state: 'done', log: [NODE] });
+    .toMatchObject({ state: 'done', result: { output: [NODE] } });
   expect(await machine.sh('cat /root/gated-runs')).toMatch(/^\d+\n?$/);
 });
 

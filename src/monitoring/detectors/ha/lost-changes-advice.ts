@@ -12,7 +12,7 @@ import {
 import { cardText, cardTextAsString, commandText } from '../../../core/text/card-text.ts';
 import { guestsOfCopies, SAVE_VM_CHANGES } from '../../../core/text/copy-states.ts';
 import { listFirstNames } from '../../../core/text/format.ts';
-import { bold } from '../../../core/text/parts.ts';
+import { bold, guestsPart } from '../../../core/text/parts.ts';
 import { guestList } from '../guest-names.ts';
 
 /** Words the endangered copies of one node for cards and thread lines: what is switched off, the next step, and its buttons. */
@@ -186,10 +186,11 @@ export function adviceForCopies(copies: Copies): Advice | undefined {
   const kept = copies.filter((copy) => mayHoldChanges(copy) && !copy.isGivenUp);
   if (kept.length === 0) return { id: step.adviceId, says: asText(offer), needs: [node] };
   const says = cardText`copy what you need from ${node}, then ${asText(offer)}`;
-  const further = ['That last step deletes the lost changes.'];
-  const volumes = guestsOfCopies(kept).flatMap((vm) => (vm.type === 'qemu' ? `vm-${vm.vmid}-disk-*` : []));
+  const further: CardText[] = ['That last step deletes the lost changes.'];
+  const vms = guestsOfCopies(kept).filter(({ type }) => type === 'qemu');
+  const volumes = vms.map(({ vmid }) => `vm-${vmid}-disk-*`);
   const disks = `A VM’s changes are only on its old disks on ${node}: ${listFirstNames(volumes, MAX_BUTTONS_PER_KIND)}`;
-  if (volumes.length > 0) further.push(`${disks}. To save them, ${SAVE_VM_CHANGES}.`);
+  if (volumes.length > 0) further.push(cardText`${guestsPart(vms, disks)}. To save them, ${SAVE_VM_CHANGES}.`);
   return { id: 'copy-lost-changes', says, needs: [node], further };
 }
 

@@ -57,7 +57,8 @@ describe('ct create person: docker: setup:', () => {
       'alice-hub can log in until',
       'ssh -J bascule-jump@gate.example.org',
     );
-    await world.oscar.reads('Running base in CT 100', 'base is ready');
+    await world.oscar.clicks('Show output', 'Running base in CT 100');
+    await world.oscar.reads('Output of', 'base is ready');
     const guest = world.guest(100)!;
     expect(guest).toMatchObject({ running: true, config: { features: 'keyctl=1,nesting=1' } });
     const keys = readFileSync(keyFile(world), 'utf8');
@@ -92,11 +93,13 @@ describe('ct create person: docker: setup:', () => {
     expect(read).not.toMatch(/not-a-real-secret|more lines?/);
   });
 
-  test('a setup script that fails removes the container again, and its output is in the thread', async () => {
+  test('a setup script that fails removes the container again, and its output can still be read', async () => {
     const world = await openWithScript('#!/bin/sh\necho no mirror >&2\nexit 3\n');
     expect(await createWithEverything(world)).toMatchObject({ state: 'failed', left: [] });
     await world.oscar.reads('FAILED, undone: create CT 100 fresh on ovh1', 'exit code 3');
     await world.oscar.reads('Running base in CT 100', 'no mirror');
+    await world.oscar.clicks('Show output');
+    await world.oscar.reads('Output of', 'Exit code 3.', 'no mirror');
     expect(world.guest(100)).toBeUndefined();
     expect(wayIn(world)).not.toContain('10.1.0.100');
     expect(await world.store.keptRecords(GRANT_RECORDS)).toEqual([]);

@@ -69,9 +69,12 @@ test.each([
   ['wait_for_cloud-init', { end: 'late' }, 'still ran after 900 s', 1],
 ] as const)('a new VM with a setup script is destroyed if %s fails', async (name, end, why, count) => {
   await open();
-  simulatedScriptsOf(world.simulator.world).set(name, () => ({ output: '', ...end }));
+  simulatedScriptsOf(world.simulator.world).set(name, () => ({ output: 'admin / lantern\nE: no mirror\n', ...end }));
   await approve();
-  await world.oscar.reads('FAILED, undone', why);
+  await world.oscar.reads('FAILED, undone', why, 'E: no mirror');
+  await world.oscar.clicks('Show output');
+  await world.oscar.reads('Output of', 'lantern');
+  expect(world.vera.sees().join()).not.toContain('lantern');
   expect([world.guest(300), runs().length]).toEqual([undefined, count]);
 });
 

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { readChangeAnswer } from '../../../../adapters/ssh/writer.ts';
+import { outputOfStep } from '../../../../src/core/plans/script-stop.ts';
 import { maskPrintedEnd } from '../../../../src/core/text/printed-lines.ts';
 import { NODE_VERBS } from '../../../../src/core/verbs/index.ts';
 import { looseCall } from '../../../support/commands/node-run.ts';
@@ -112,7 +113,9 @@ describe('wherever the last 16 KiB of an output begin, no secret is shown', () =
 describe('the end of what a script printed is kept', () => {
   const outputOf = (text: string, cut = false) => {
     const answer = { sha256: 'ab', end: 'exit', exit: 0, seconds: 5, output: { text, bytes: 20_000, cut } };
-    return readChangeAnswer(answer, looseCall({ cluster: 'off', node: 'ovh1', verb: 'script.run', args: {} })).log;
+    return outputOfStep(
+      readChangeAnswer(answer, looseCall({ cluster: 'off', node: 'ovh1', verb: 'script.run', args: {} })),
+    );
   };
   const key = `${'HUNTER2x'.repeat(8)}\n`.repeat(50);
 

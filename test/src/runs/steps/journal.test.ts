@@ -19,7 +19,7 @@ async function watched(rows: readonly StoredStep[] = [], more: object = {}) {
   Object.assign(store, { writeStep: async (_: StoredStep, entries: NewAuditEntry[]) => void audit.push(...entries) });
   Object.assign(side, {
     changed: async (_id: string, line?: string) => void shown.push(line),
-    stepEnded: async (_request: unknown, { state }: StoredStep, log: string[]) => void ended.push([state, log]),
+    stepEnded: async (_request: unknown, { state }: StoredStep) => void ended.push(state),
   });
   return { journal, audit, shown, ended };
 }
@@ -96,14 +96,18 @@ describe('a probe', () => {
 });
 
 describe('a call', () => {
-  const writer = { send: async () => ({ log: ['made'] }), probe: async () => sees('absent') };
+  const send = async (_: unknown, onLog: (line: string) => void) => {
+    onLog('made');
+    return {};
+  };
+  const writer = { send, probe: async () => sees('absent') };
   const begun = row(0, { state: 'intent', ours: false, startedAt: START });
 
   test('shows its lines, and reports its end once, also if the run comes by again', async () => {
     const { journal, shown, ended } = await watched([], { writer });
     await journal.perform(0, 'a', 'A', SNAPSHOT);
     await journal.perform(0, 'a', 'A', SNAPSHOT);
-    expect([shown.filter(Boolean), ended]).toEqual([['made'], [['done', ['made']]]]);
+    expect([shown.filter(Boolean), ended]).toEqual([['made'], ['done']]);
   });
 
   test.each([

@@ -38,7 +38,7 @@ const CREATE_VM = { ...ONCE, probe: { ...VM, kind: 'vm-created' } } as unknown a
 // The usual pauses add up to 119.5 s. Later ones last 30 s each.
 // biome-ignore format: this is a table
 describe('an answer that is lost', () => test.each<Case>([
-  ['and the call took effect', { ...noAnswer, probes: [sees('done', { log: ['printed'] })] }, done(1, { log: [expect.any(String), 'printed'] })],
+  ['and the call took effect', { ...noAnswer, probes: [sees('done', { result: 7 })] }, done(1, { result: 7 })],
   ['and its task is read for its warnings', { ...noAnswer, probes: [sees('done', TASK)], tasks: [ended('error')] }, done(1, { ...TASK, says: 'error' })],
   ['and its task cannot be read', { ...noAnswer, probes: [sees('done', TASK)], tasks: [lost] }, done(1, { upid: undefined })],
   ['and the task that is found is of another step', { ...noAnswer, probes: [sees('done', TASK)], tools: ofAnother }, done(1, { upid: undefined })],

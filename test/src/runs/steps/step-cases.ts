@@ -39,7 +39,7 @@ export const ONCE: StepWork = { ...SNAPSHOT, repeat: 'never' };
 export const TASK = { upid: 'UPID:1' };
 export const lost = failed('no answer');
 export const ended = (exit: string, more: Partial<TaskEnd> = {}): TaskEnd => ({
-  ...{ ok: exit === 'OK', warnings: 0, exit, killed: false, log: [] },
+  ...{ ok: exit === 'OK', warnings: 0, exit, killed: false },
   ...more,
 });
 export const absent = sees('absent');

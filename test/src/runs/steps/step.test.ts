@@ -58,7 +58,7 @@ test.each<[string, Script]>([
 // biome-ignore format: this is a table
 describe('a call that is answered', () => test.each<Case>([
   ['without a task', { calls: [{}] }, done(1, { note: 'OK', sent: 1, startedAt: START, endedAt: START, log: [] })],
-  ['with words, lines and facts', { calls: [{ says: 'set', log: ['a'], result: 7 }] }, done(1, { note: 'set', log: ['a'], result: 7 })],
+  ['with words and facts', { calls: [{ says: 'set', result: 7 }] }, done(1, { note: 'set', result: 7 })],
   ['keeps a fact that was noted ahead', { stored: { result: 7 }, calls: [TASK], tasks: [ended('OK')] }, done(1, { result: 7 })],
   ['with nothing to do', { calls: [{ already: true, says: 'set' }] }, wasSo(1, { says: 'set' })],
   ['with nothing to do, since the first try got through', { stored: AGAIN, calls: [{ already: true }], probes: [sees('done')] }, done(1)],

@@ -10,6 +10,7 @@ import { recordStep } from '../../../../src/core/operations/record.ts';
 import { switchReplicationStep } from '../../../../src/core/operations/replication.ts';
 import { isApiCall, type PlannedStep, RUN_MARKER } from '../../../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../../../src/core/plans/request.ts';
+import { outputOfStep } from '../../../../src/core/plans/script-stop.ts';
 import type { StoredStep } from '../../../../src/core/store/store.ts';
 import { Runner } from '../../../../src/runs/runner.ts';
 import type { RunnerHooks } from '../../../../src/runs/runner-hooks.ts';
@@ -113,7 +114,7 @@ function runner(more: { lastCheck?: RunnerHooks['lastCheck']; ssh?: boolean; wri
     side: {
       lastCheck: more.lastCheck ?? (async () => ({ go: true })),
       changed: async () => undefined,
-      stepEnded: async (_request, step, log) => void ended.push({ step, log }),
+      stepEnded: async (_request, step) => void ended.push({ step, log: outputOfStep(step) ?? [] }),
       nameOf: (id) => id,
       whyNodeMayBeOn: async () => undefined,
     },
@@ -279,7 +280,7 @@ describe('a lost answer of a node', () => {
 });
 
 describe('a script', () => {
-  test('that ends well tells its thread what it printed', async () => {
+  test('that ends well keeps what it printed', async () => {
     await approved([script('#!/bin/sh\nprintf "one\\n\\033[31mtwo\\n"; echo bad >&2\n')]);
     expect((await finish()).state).toBe('done');
     const { step, log } = ended.at(-1)!;
@@ -287,7 +288,7 @@ describe('a script', () => {
     expect(step).toMatchObject({ note: 'the script ended OK', result: { exit: 0 } });
   });
 
-  test('that ends badly fails with its last words, and its output reaches the thread', async () => {
+  test('that ends badly fails with its last words, and its output is kept', async () => {
     await approved([script('#!/bin/sh\necho begun\necho no such package >&2\nexit 3\n')]);
     const request = await finish();
     expect(request.state).toBe('failed');

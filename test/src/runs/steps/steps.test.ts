@@ -9,6 +9,7 @@ import { nodeProgramStep } from '../../../../src/core/operations/node-verb.ts';
 import { recordStep } from '../../../../src/core/operations/record.ts';
 import type { Json, PlannedStep } from '../../../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../../../src/core/plans/request.ts';
+import { outputOfStep } from '../../../../src/core/plans/script-stop.ts';
 import type { StoredStep } from '../../../../src/core/store/store.ts';
 import { Interrupted } from '../../../../src/runs/abort-signal.ts';
 import { Runner } from '../../../../src/runs/runner.ts';
@@ -86,7 +87,7 @@ async function finish(shell: NodeProgramTransport): Promise<RequestRecord> {
     side: {
       lastCheck: async () => ({ go: true }),
       changed: async () => undefined,
-      stepEnded: async (_request, step, log) => void ended.push({ step, log }),
+      stepEnded: async (_request, step) => void ended.push({ step, log: outputOfStep(step) ?? [] }),
       nameOf: (id) => id,
       whyNodeMayBeOn: async () => undefined,
     },
@@ -110,7 +111,7 @@ describe('what a script prints', () => {
   const told = async () =>
     JSON.stringify([ended, await store.auditFrom(0, 1000), await store.request('r1'), await store.steps('r1')]);
 
-  test('reaches thread, journal and audit without its secrets', async () => {
+  test('is kept without its secrets', async () => {
     await request([script]);
     const key = `-----BEGIN OPENSSH PRIVATE KEY-----\n${SECRET}\nAAAA\n-----END OPENSSH PRIVATE KEY-----`;
     const printed = `+ export DB_PASSWORD=${SECRET}\n${key}\nready\n`;
