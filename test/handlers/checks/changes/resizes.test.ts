@@ -15,7 +15,7 @@ test('what several steps set on one guest counts together, and apart from other 
     configure({ values: { memory: '512' } }),
     configure({ vmid: 999, values: { cores: '1' } }),
   ];
-  const context = { guest: (vmid: number) => (vmid < 999 ? { vmid } : undefined) } as CheckContext;
+  const context = { changes, guest: (vmid: number) => (vmid < 999 ? { vmid } : undefined) } as unknown as CheckContext;
   expect(resizedGuests(changes as never, context)).toEqual([
     { guest: { vmid: 103 }, values: { cores: '2', memory: '512' } },
     { guest: { vmid: 110 }, values: { cores: '8' } },
