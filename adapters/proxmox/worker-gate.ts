@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import { MINUTE, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
@@ -20,8 +21,8 @@ import { isTimeoutAnswer, isTimeoutError, wasConnectionCut } from './error-kinds
 import type { ApiParams, ApiResponse } from './http.ts';
 import { HungReadRecords } from './hung-read-records.ts';
 import { NotConnected } from './tls.ts';
-import { NodeReports, type WorkerRead } from './worker-reads.ts';
-import { type Decision, decide, isCalm, LONGEST_SPELL, type Situation } from './worker-rules.ts';
+import { NodeReports, REPORT_IS_FRESH_AFTER, type WorkerRead } from './worker-reads.ts';
+import { type Decision, decide, isBusy, LONGEST_SPELL, type Situation, signsOfLoad } from './worker-rules.ts';
 
 /** A read that takes this long is recorded until it answers, so that it counts even if the line or the bot dies first. */
 const OVERDUE_MS = 2_000;
@@ -146,12 +147,12 @@ export class WorkerGate implements WorkerGateControl {
     const { node, subject, touches } = work;
     const running = this.#runningOn(node);
     const overlaps = (other: Running) =>
-      touches.includes(other.subject) || other.touches.includes(subject) || (group && other.group === group);
+      touches.includes(other.subject) || other.touches.includes(subject) || (group && other.group);
     const alike = running.filter((other) => overlaps(other) && (!work.isBrief || other.isRecorded));
     if (alike.length > 0) return alike;
     const hung = this.#records.all.filter((read) => read.node === node);
     const own = hung.find((read) => touches.includes(read.subject));
-    const cause = own ?? hung.find((read) => group && this.#slowGroupOf(read) === group);
+    const cause = own ?? hung.find((read) => group && this.#pauses(read, group));
     const places = work.isSuspect ? MAX_HELD_WORKERS - 1 : MAX_HELD_WORKERS;
     if (!cause && this.#workersInUse(node) < places) return [];
     if (!cause && running.length > 0) return running;
@@ -161,10 +162,11 @@ export class WorkerGate implements WorkerGateControl {
     throw new HeldBack(this.#cluster, work, cause ?? hung.find(({ workers }) => workers > 0)!, !own);
   }
 
-  /** Where the node shows which reads hang, or has freed the worker, the rest of the group need not wait. */
-  #slowGroupOf({ path, query, at, workers, wasHeld, wasAway }: HungRead): WorkerRead['group'] {
-    if (workers === 0 || wasHeld || wasAway || this.#now() - at >= LONGEST_SPELL) return undefined;
-    return this.#reports.workerReadOf(path, query)?.group;
+  /** A timeout that nothing explains pauses its own group, and briefly the other too: the whole node may be overloaded. */
+  #pauses({ path, query, since, at, workers, wasHeld, wasAway }: HungRead, group: WorkerRead['group']): boolean {
+    const own = this.#reports.workerReadOf(path, query)?.group;
+    if (!own || workers === 0 || wasHeld || wasAway) return false;
+    return this.#now() < (own === group ? at + LONGEST_SPELL : since + REPORT_IS_FRESH_AFTER);
   }
 
   #runningOn(node: string): Running[] {
@@ -184,8 +186,8 @@ export class WorkerGate implements WorkerGateControl {
       if (running.isRecorded && before) return;
       running.isRecorded = true;
       const tried = { node, subject, path, query, at, uptime: this.#reports.node(node)?.uptime };
-      const { since = at, workers = 0, seemsSlow } = before ?? {};
-      this.#records.set(work, { ...tried, since, seemsSlow, workers: workers + 1 });
+      const { since = at, workers = 0 } = before ?? {};
+      this.#records.set(work, { ...tried, since, workers: workers + 1 });
     };
     const earlier = this.#records.find(work);
     const takeBack = () => {
@@ -199,6 +201,7 @@ export class WorkerGate implements WorkerGateControl {
     const noteTimeout = async () => {
       record();
       this.#amend(work, { wasCutOff: !(await this.#answers(node)) });
+      if (isBusy({ waiting: await this.#readLoad(node) })) this.#amend(work, { wasBusy: true });
     };
     this.#running.add(running);
     if (isRetry) record();
@@ -226,7 +229,7 @@ export class WorkerGate implements WorkerGateControl {
 
   #amend(place: Pick<HungRead, 'node' | 'subject'>, fields: Partial<HungRead>): void {
     const read = this.#records.find(place);
-    if (read) this.#records.set(read, { ...read, ...fields });
+    if (read && !isDeepStrictEqual(read, { ...read, ...fields })) this.#records.set(read, { ...read, ...fields });
   }
 
   /** pveproxy answers this without a worker. */
@@ -276,17 +279,16 @@ export class WorkerGate implements WorkerGateControl {
     const isUnderWay = ({ subject }: HungRead) => this.#runningOn(node).some((other) => other.subject === subject);
     const places = this.#records.all.filter((read) => read.node === node && isRipe(read) && !isUnderWay(read));
     if (places.length === 0 || this.#reports.node(node)?.status === 'offline' || !(await this.#answers(node))) return;
-    // pveproxy looks at the root disk for this answer. So does pvestatd, whose report shows that this will not hang.
-    const mayAsk = places.some((read) => this.#reports.isReported(read));
-    this.#reports.takeLoad(node, mayAsk ? await this.#loadOf(node) : undefined, this.#now());
+    await this.#readLoad(node);
+    let held: number | undefined;
     for (const place of places) {
-      // Each try may take another worker, so the node is asked before each.
-      const held = await this.#countHeldWorkers(node);
+      // Each try may take another worker, so the node is asked before each. Once all were free, none of these reads has one.
+      if (held !== 0) held = await this.#countHeldWorkers(node);
       const read = this.#records.find(place);
       if (!read || isUnderWay(read)) continue;
-      const others = this.#records.all.filter(
-        (other) => other.node === node && other !== read && other.workers > 0 && !isUnderWay(other),
-      );
+      const others = this.#records.all
+        .filter((other) => other.node === node && other !== read && other.workers > 0 && !isUnderWay(other))
+        .map((other) => this.#reports.situationOf(other, this.#now()));
       const decision = await this.#apply({ ...this.#reports.situationOf(read, this.#now()), others, person, held });
       // A sign that has proved wrong is not believed for the next read.
       if (decision === 'insist' && this.#records.find(read)) return;
@@ -298,25 +300,31 @@ export class WorkerGate implements WorkerGateControl {
     const { decision, why } = decide(read);
     this.#records.parts?.log.debug({ cluster: this.#cluster, node, subject, decision, why }, 'a hung read was checked');
     if (decision === 'release') {
-      this.#amend(read, { workers: 0, wasHeld: false, seemsSlow: true });
+      this.#amend(read, { workers: 0, wasHeld: false });
       return this.#apply({ ...read, workers: 0 });
     }
-    if (read.held && read.workers > 0 && !read.wasHeld) this.#amend(read, { wasHeld: true });
-    if (read.isAway && !read.wasAway) this.#amend(read, { wasAway: true });
-    if ((isCalm(read) || read.sinceBackup !== undefined) && !read.seemsSlow) this.#amend(read, { seemsSlow: true });
+    // A read that has only just timed out may be the one whose worker waits.
+    const recent = read.others.filter(({ at }) => this.#now() - at < REVIEW_EVERY).length;
+    if ((read.held ?? 0) > recent && read.workers > 0) this.#amend(read, { wasHeld: true });
+    if (read.isAway) this.#amend(read, { wasAway: true });
+    if (read.waiting !== undefined) this.#amend(read, signsOfLoad(read));
     if (decision === 'forget') this.#records.set(read);
-    const hasRoom = this.#workersInUse(node) < MAX_HELD_WORKERS;
-    const isAlone = this.#runningOn(node).length === 0;
-    if ((decision === 'try' && hasRoom) || (decision === 'insist' && (hasRoom || isAlone))) await this.#retry(read);
+    const hasRoom = () => this.#workersInUse(node) < MAX_HELD_WORKERS;
+    const running = () => this.#runningOn(node).map(({ ended }) => ended);
+    while (decision === 'try' && !hasRoom() && running().length > 0) await Promise.race(running());
+    if ((decision === 'try' && hasRoom()) || (decision === 'insist' && (hasRoom() || running().length === 0)))
+      await this.#retry(read);
     return decision;
   }
 
-  /** The load of the last minute. It is unknown where the node does not give it. */
-  #loadOf(node: string): Promise<number | undefined> {
-    return this.#send({ path: `/nodes/${node}/status`, query: {} }, PING_MS).then(
+  /** pveproxy looks at the root disk for this answer. So does pvestatd, whose report shows that this will not hang. */
+  async #readLoad(node: string): Promise<number | undefined> {
+    if (!this.#records.all.some((read) => read.node === node && this.#reports.isReported(read))) return undefined;
+    const load = await this.#send({ path: `/nodes/${node}/status`, query: {} }, PING_MS).then(
       ({ body }) => StatusBody.safeParse(body).data?.data.loadavg[0],
       () => undefined,
     );
+    return this.#reports.takeLoad(node, load, this.#now());
   }
 
   /** Only the very read that hung shows that it works again. */

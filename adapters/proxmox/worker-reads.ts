@@ -30,7 +30,7 @@ const KIND_OF_STORAGE: Readonly<Record<string, Situation['kind']>> = { nfs: 'sha
 const SHARES = ['nfs', 'cifs', 'cephfs', 'glusterfs'];
 
 /** Proxmox shows the last report of pvestatd for five minutes, so only a later one is known to be fresh. */
-const REPORT_IS_FRESH_AFTER = 6 * MINUTE;
+export const REPORT_IS_FRESH_AFTER = 6 * MINUTE;
 /** A shorter backup does not explain a slow storage. A storage may also stay busy for this long after one. */
 const LONG_BACKUP = 10 * MINUTE;
 
@@ -39,7 +39,7 @@ export class NodeReports {
   #rows = new Map<unknown, readonly unknown[]>();
   #at = 0;
   #tasks: readonly unknown[] = [];
-  readonly #loads = new Map<string, { load: number; waiting: number; calmSince: number | undefined }>();
+  readonly #loads = new Map<string, { waiting: number; calmSince: number | undefined }>();
 
   /** Takes an answer that has passed the gate. */
   take(path: string, data: unknown, at: number): void {
@@ -51,14 +51,15 @@ export class NodeReports {
     this.#at = at;
   }
 
-  /** The load average counts the processes that run and those that wait in the kernel. The CPU usage counts the first. */
-  takeLoad(node: string, load: number | undefined, at: number): void {
+  /** Returns how many processes wait in the kernel: the load average counts these, and those that use the CPU. */
+  takeLoad(node: string, load: number | undefined, at: number): number | undefined {
     const { cpu = 0, maxcpu = 0 } = this.node(node) ?? {};
     const { calmSince = at } = this.#loads.get(node) ?? {};
     this.#loads.delete(node);
-    if (load === undefined) return;
+    if (load === undefined) return undefined;
     const waiting = load - cpu * maxcpu;
-    this.#loads.set(node, { load, waiting, calmSince: waiting < 0.5 ? calmSince : undefined });
+    this.#loads.set(node, { waiting, calmSince: waiting < 0.5 ? calmSince : undefined });
+    return waiting;
   }
 
   node(name: string): NodeResource | undefined {
@@ -115,7 +116,7 @@ export class NodeReports {
 
   situationOf(read: HungRead, now: number): Omit<Situation, 'others' | 'person' | 'held'> {
     const isReported = this.isReported(read);
-    const { load, waiting, calmSince = now } = (isReported && this.#loads.get(read.node)) || {};
+    const { waiting, calmSince = now } = (isReported && this.#loads.get(read.node)) || {};
     const backups = this.#tasks.flatMap((row) => TaskRow.safeParse(row).data ?? []);
     const ends = backups.flatMap(({ starttime = now, endtime = now }) =>
       starttime <= read.at && read.at <= endtime + LONG_BACKUP && endtime - starttime >= LONG_BACKUP ? endtime : [],
@@ -128,10 +129,9 @@ export class NodeReports {
       // Right after the bot's start, nothing is known to be back.
       isAway: this.#isAway(read) || (read.wasAway === true && this.#at <= read.at),
       isReported,
-      load,
       waiting,
       calmFor: now - Math.max(calmSince, read.at + REPORT_IS_FRESH_AFTER),
-      sinceBackup: ends.length > 0 && read.subject.startsWith('storage') ? now - Math.max(...ends) : undefined,
+      sinceBackup: ends.length > 0 ? now - Math.max(...ends) : undefined,
       isBackupRunning: backups.some(({ node, endtime }) => node === read.node && endtime === undefined),
     };
   }

@@ -1,5 +1,5 @@
 import { HOUR, MINUTE } from '../../src/core/basics/time-units.ts';
-import { type HungRead, MAX_HELD_WORKERS } from '../../src/core/cluster/hung-reads.ts';
+import { type HungRead, heldWorkers, MAX_HELD_WORKERS } from '../../src/core/cluster/hung-reads.ts';
 
 /**
  * Decides what becomes of a read that has timed out. Unless its worker is known to be free, it has one try left, which
@@ -12,7 +12,7 @@ export interface Situation extends HungRead {
   /** The time since its last try. */
   readonly age: number;
   /** The node's other reads that have timed out, and may still hold a worker. */
-  readonly others: readonly HungRead[];
+  readonly others: readonly (HungRead & Pick<Situation, 'kind' | 'isAway'>)[];
   /** Somebody has asked for another try, or has even confirmed that the hang is over. */
   readonly person: 'asked' | 'confirmed' | undefined;
   /** How many workers the node program sees waiting, if it can tell. */
@@ -22,8 +22,7 @@ export interface Situation extends HungRead {
   readonly isAway: boolean;
   /** pvestatd has made a report since the last try. */
   readonly isReported: boolean;
-  /** The load average, roughly how many of its processes wait for a disk or a share, and for how long none has. */
-  readonly load: number | undefined;
+  /** Roughly how many processes wait for a disk or a share, by the load average, and for how long none has. */
   readonly waiting: number | undefined;
   readonly calmFor: number;
   /** The time since the long backups ended that ran at the last try. It is 0 while they run. */
@@ -42,7 +41,7 @@ export type Decision = 'forget' | 'release' | 'try' | 'insist' | 'wait';
 export const LONGEST_SPELL = 6.5 * HOUR;
 /** Proxmox gives a Backup Server 120 s for a list, after 7 s to activate it. */
 const BACKUP_SERVER_LIMIT = 130;
-const LIGHT_LOAD = 8;
+const SETTLES_IN = 30 * MINUTE;
 
 /** The first row that applies decides. */
 // biome-ignore format: this is a table
@@ -58,17 +57,17 @@ const RULES: readonly (readonly [when: string, Decision, applies: (s: Situation)
   ['a person has seen that the hang is over',   'insist',  (s) => s.person === 'confirmed'],
   ['the waiting worker is that of another',     'release', (s) => s.held && isAnotherToBlame(s)],
   ['the node program sees a worker wait',       'wait',    (s) => s.held],
-  // The kernel counts a worker that waits for NFS or SMB as load. One that waits for a program need not show there.
-  ['no process waits for the share',            'release', (s) => s.kind === 'share' && isCalm(s) && isLoadBelieved(s)],
+  ['an overload of disks and a share is over',  'insist',  (s) => hasOverloadEnded(s)],
   ['a dropped line has used up both places',    'insist',  (s) => areBothCutOff(s) && s.waiting !== undefined && s.waiting < 1.5],
   ['a person asks',                             'try',     (s) => s.person],
   ['the Backup Server may still answer',        'wait',    (s) => s.kind === 'server'],
   ['the line or the bot went down meanwhile',   'try',     (s) => s.wasCutOff !== false],
   ['the next try asks for no line of the log',  'try',     (s) => s.kind === 'journal'],
-  ['a process still waits, or a backup runs',   'wait',    (s) => !s.isReported || (s.waiting ?? 0) >= 0.9 || s.isBackupRunning],
+  ['a process still waits, or a backup runs',   'wait',    (s) => !s.isReported || isBusy(s) || s.isBackupRunning],
   ['the drives are still awake',                'try',     (s) => s.kind === 'drives' && s.waiting !== undefined],
-  ['the disks of the node have calmed down',    'try',     (s) => (s.kind === 'zfs' || s.subject === 'storage/local') && isCalm(s) && s.age >= 30 * MINUTE],
-  ['the backup that slowed it is over',         'try',     (s) => (s.sinceBackup ?? 0) >= 30 * MINUTE],
+  ['the disks of the node are calm',            'try',     (s) => isOfOwnDisks(s) && isCalm(s) && s.age >= SETTLES_IN],
+  ['the backup that slowed it is over',         'try',     (s) => (s.sinceBackup ?? 0) >= SETTLES_IN],
+  ['the processes that waited have gone on',    'try',     (s) => s.wasBusy && isCalm(s) && s.sinceBackup === undefined && s.age >= SETTLES_IN],
   ['a slow spell would be over by now',         'try',     (s) => s.age >= LONGEST_SPELL],
 ];
 
@@ -77,11 +76,24 @@ export function decide(situation: Situation): { readonly why: string; readonly d
   return { why, decision };
 }
 
-export const isCalm = ({ calmFor }: Situation): boolean => calmFor >= 10 * MINUTE;
+const isCalm = ({ calmFor }: Situation): boolean => calmFor >= 10 * MINUTE;
+export const isBusy = ({ waiting = 0 }: Pick<Situation, 'waiting'>): boolean => waiting >= 0.9;
+const isOfOwnDisks = ({ kind, subject }: Situation): boolean =>
+  kind === 'zfs' || kind === 'drives' || subject === 'storage/local';
 
-/** The noise of a high load may hide one waiting process, but hardly two. So it is believed once, if two reads have timed out. */
-const isLoadBelieved = ({ load = LIGHT_LOAD, others, at, since }: Situation): boolean =>
-  load < LIGHT_LOAD || (others.length > 0 && at === since);
+/** Returns what to remember of the load. On a node that was calm from the start, a later load has another cause. */
+export function signsOfLoad(read: Situation): Pick<HungRead, 'wasBusy' | 'seemsSlow'> {
+  const { wasBusy = isBusy(read), sinceBackup = Infinity, seemsSlow, others } = read;
+  const isAtRest = wasBusy ? !isBusy(read) : others.length === 0 && (seemsSlow || isCalm(read));
+  return { wasBusy, seemsSlow: isAtRest || sinceBackup < SETTLES_IN };
+}
+
+/** This try leaves a worker unless both reads hang, although pvestatd reports and the load has risen and fallen again. */
+function hasOverloadEnded(read: Situation): boolean {
+  const share = read.others.find(({ kind, isAway }) => kind === 'share' && !isAway);
+  if (!share || !isOfOwnDisks(read) || !holdBothPlaces(read) || read.isBackupRunning) return false;
+  return isCalm(read) && [read, share].some(({ wasBusy }) => wasBusy);
+}
 
 /** A worker that waits for FUSE looks idle to the node program. pvestatd hangs on such a storage too, and misses it. */
 const mayBeOverlooked = ({ kind, wasHeld, isAway, isReported }: Situation): boolean =>
@@ -94,8 +106,8 @@ function isAnotherToBlame({ subject, at, others, isReported }: Situation): boole
   return isReported && others.some((one) => one.wasAway || one.at < at + MINUTE);
 }
 
-function areBothCutOff(situation: Situation): boolean {
-  const reads = [situation, ...situation.others];
-  const workers = reads.reduce((sum, read) => sum + read.workers, 0);
-  return workers === MAX_HELD_WORKERS && reads.every(({ wasCutOff }) => wasCutOff);
-}
+const holdBothPlaces = (read: Situation): boolean =>
+  heldWorkers([read, ...read.others], read.node) === MAX_HELD_WORKERS;
+
+const areBothCutOff = (read: Situation): boolean =>
+  holdBothPlaces(read) && [read, ...read.others].every(({ wasCutOff }) => wasCutOff);

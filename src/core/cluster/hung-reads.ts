@@ -30,7 +30,9 @@ export const HungRead = z.object({
   wasHeld: z.boolean().optional(),
   /** pvestatd has stopped reporting its storage since. */
   wasAway: z.boolean().optional(),
-  /** Its worker has come free, the node is calm, or a long backup explains it. */
+  /** The load showed a waiting process when it was first read after the last try. */
+  wasBusy: z.boolean().optional(),
+  /** The node is calm, or a long backup explains it. */
   seemsSlow: z.boolean().optional(),
 });
 export type HungRead = z.output<typeof HungRead>;

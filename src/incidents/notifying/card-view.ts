@@ -1,4 +1,5 @@
 import type { Escalation, Incident } from '../../core/alerts/incident.ts';
+import { openMembers } from '../../core/alerts/members.ts';
 import type { Card, CardButton } from '../../core/chat/card.ts';
 import type { StoredOffer } from '../../core/store/store.ts';
 import { alertCardKey, incidentKeyPrefix, reminderKey } from '../../messages/keys.ts';
@@ -36,6 +37,12 @@ export function sceneOf(parts: IncidentMessagesParts, incident: Incident, known:
     siteOffers: (open) => offersFromConfig(open, cluster, parts.config),
   };
   return { ...scene, handledBy: findHandlingRequest(incident, scene) };
+}
+
+/** A card that could not be posted in time arrives when all is over, and must call nobody then. */
+export function callsNobody({ alerts, lead }: CardView): boolean {
+  const problems = alerts.flatMap(openMembers);
+  return lead.state === 'resolved' || (problems.length > 0 && problems.every(({ isQuiet }) => isQuiet));
 }
 
 /** The offers say which command each button of the card stands for. */

@@ -30,7 +30,7 @@ import {
 import type { AlertCardContext } from '../subjects/subject.ts';
 import { alertToPost, visibleNews } from '../visible-incident.ts';
 import { CardDeliveries } from './card-deliveries.ts';
-import { type CardView, type CardWithOffers, sceneOf, withOffers } from './card-view.ts';
+import { type CardView, type CardWithOffers, callsNobody, sceneOf, withOffers } from './card-view.ts';
 import { isEscalationAnswered, tellersOf } from './escalation.ts';
 import { FIRST_REMINDER_MS, reminderCard, remindersLeft } from './reminders.ts';
 
@@ -169,9 +169,8 @@ export class IncidentMessages {
     return this.routes(incident).find((route) => placeKey(route.place) === placeKey(place));
   }
 
-  /** A card that could not be posted in time arrives when all is over, and must call nobody then. */
-  #withMentions(card: Card, { lead, route }: CardView, severity: Severity = lead.severity): Card {
-    return lead.state === 'resolved' ? card : withRouteMentions(card, route, severity, this.#parts.adminsOn);
+  #withMentions(card: Card, view: CardView, severity: Severity = view.lead.severity): Card {
+    return callsNobody(view) ? card : withRouteMentions(card, view.route, severity, this.#parts.adminsOn);
   }
 
   /** Edits or posts the message of this key, unless it shows that card already. Says whether the outbox got the card. */

@@ -19,7 +19,7 @@ import { isPostedAsShare } from '../systems/shares/troubles.ts';
 import type { Trouble } from '../systems/tracking.ts';
 import { poolRow } from '../systems/zfs-pools/kernel.ts';
 import { ZFS_POOL_LIST_PATH, ZFS_POOL_PATH } from '../systems/zfs-pools/status.ts';
-import { defineCondition } from './condition.ts';
+import { type ConditionContext, defineCondition } from './condition.ts';
 
 /** Posts the reads that have timed out, and that the bot no longer sends so as to leave pvedaemon a worker. */
 
@@ -27,8 +27,9 @@ export const HUNG_READS_ENDPOINT = 'bot:hung-reads';
 
 /** The node shows that a worker still waits after this long, so it was not just one slow answer. */
 const STUCK_FOR = 3 * MINUTE;
-/** Without such a sign, a calm node has had its second try by then. */
-const UNREAD_FOR = 45 * MINUTE;
+/** Without such a sign, a hang looks like a slow spell. So it is posted early, but mentions people only later. */
+const UNREAD_FOR = 10 * MINUTE;
+const QUIET_FOR = 45 * MINUTE;
 /** What is only slow calls nobody until it has outlasted a night's backups or a scrub. */
 const SLOW_FOR = 7 * HOUR;
 
@@ -43,6 +44,7 @@ interface ToldRead {
   readonly node: string;
   readonly subject: string;
   readonly isNodeFull: boolean;
+  readonly isQuiet?: boolean;
 }
 
 const keyOf = ({ node, subject }: HungRead): string => ALERT_KEYS.hungRead.of({ node, subject });
@@ -50,7 +52,7 @@ const keyOf = ({ node, subject }: HungRead): string => ALERT_KEYS.hungRead.of({ 
 export const hungReadsDetector = defineCondition<HungReadsMemory, ToldRead>({
   name: 'hung reads',
   kinds: { bad: 'not-monitored', ok: 'monitored-again' },
-  postsAgainOn: ['isNodeFull'],
+  postsAgainOn: ['isNodeFull', 'isQuiet'],
   initialMemory: { pools: {} },
   readsEndpoint: (endpoint) => endpoint === HUNG_READS_ENDPOINT || ZFS_POOL_LIST_PATH.test(endpoint),
   readAnswer(memory, { endpoint, status, data }, context) {
@@ -61,7 +63,7 @@ export const hungReadsDetector = defineCondition<HungReadsMemory, ToldRead>({
     memory.reads = all.length > 0 ? all : undefined;
     const wanted = all.filter((read) => !isIgnoredInConfig(keyOf(read), context));
     return {
-      troubles: wanted.map((read) => troubleOf(read, all, memory, context.world)),
+      troubles: wanted.map((read) => troubleOf(read, all, memory, context)),
       endOf({ node, subject }, { key }) {
         const isOver = node in context.world.nodes && !all.some((read) => keyOf(read) === key);
         const what = `${describeSubject(subject).name} on ${node}`;
@@ -85,12 +87,15 @@ function troubleOf(
   read: HungRead,
   all: readonly HungRead[],
   memory: HungReadsMemory,
-  world: DetectorWorld,
+  { at, world, open }: ConditionContext<ToldRead>,
 ): Trouble<ToldRead> {
   const { node, subject, since } = read;
   const { name, check } = describeSubject(subject);
   const id = storageOfSubject(subject);
   const isNodeFull = heldWorkers(all, node) >= MAX_HELD_WORKERS;
+  const { post, mention } = waitsOf(read);
+  const told = open[keyOf(read)]?.told;
+  const isQuiet = at - since < mention && (!told || told.isQuiet === true);
   const [, , pool] = ZFS_POOL_PATH.exec(read.path) ?? [];
   const pools = pool ? [decodeURIComponent(pool)] : (memory.pools[node] ?? []);
   let title = `${capitalize(name)} does NOT ANSWER on ${node}`;
@@ -102,27 +107,30 @@ function troubleOf(
     'A question to it ran out of time. A disk or a server may be overloaded or hang, and with it the guests that use it.',
     `More questions could block logins on ${node}, so Bascule does not check ${unread} for now.`,
   ];
+  if (isQuiet) lines.push('A backup or a scrub can cause this too. If it lasts, this warning becomes an error.');
   const says = cardText`on ${node}, read dmesg and run ${asCode(check)}. Once the hang is over, press Check again.`;
   return {
     key: keyOf(read),
-    told: { node, subject, isNodeFull },
+    told: { node, subject, isNodeFull, isQuiet },
     kind: subject === 'zfs' ? 'drive-trouble' : 'not-monitored',
-    severity: subject === 'journal' && !isNodeFull ? 'warning' : 'error',
+    severity: isQuiet || (subject === 'journal' && !isNodeFull) ? 'warning' : 'error',
+    ...(isQuiet && { isQuiet }),
     node,
     since,
     // Proxmox takes minutes to report the storage as not available. That alert then joins this one.
     explainedBy: id && !isNodeFull ? [`storage/${id}`, ALERT_KEYS.nodeStorage.of({ node, storage: id })] : undefined,
-    after: isExplained(read, isNodeFull, world) ? 'shown' : waitFor(read, isNodeFull),
+    after: isExplained(read, isNodeFull, world) ? 'shown' : post,
     ...worded(title, lines, { id: 'end-hang', says, needs: [node] }),
     offers: [{ label: 'Check again', command: 'alert recheck', options: { node } }],
   };
 }
 
-function waitFor({ since, at, workers, wasHeld, wasCutOff, seemsSlow }: HungRead, isNodeFull: boolean): number {
-  if (workers >= MAX_HELD_WORKERS && wasCutOff === false) return 0;
-  if (seemsSlow && !wasHeld && !isNodeFull) return SLOW_FOR;
+function waitsOf({ since, at, workers, wasHeld, wasAway, wasCutOff, seemsSlow }: HungRead) {
+  if (workers >= MAX_HELD_WORKERS && wasCutOff === false) return { post: 0, mention: 0 };
   // Each try has its own time to show a hang.
-  return Math.min(SLOW_FOR, at - since + (wasHeld ? STUCK_FOR : UNREAD_FOR));
+  const after = (seconds: number) => (workers === 0 ? SLOW_FOR : Math.min(SLOW_FOR, at - since + seconds));
+  const post = after(wasHeld ? STUCK_FOR : UNREAD_FOR);
+  return { post, mention: wasHeld || wasAway ? post : after(seemsSlow ? SLOW_FOR : QUIET_FOR) };
 }
 
 /** Another alert names the cause, or the whole node answers nothing. */

@@ -6,15 +6,16 @@ import { openCluster } from './simulated-cluster.ts';
 
 const POOLS = '/nodes/ovh1/disks/zfs';
 const NAS = '/nodes/ovh1/storage/backups/content?content=backup';
+/** Commands read this, and do not wait for their turn as monitoring does. */
+const NAS_OF_GUEST = `${NAS}&vmid=100`;
 const LOCAL = '/nodes/ovh1/storage/local/content';
 const TIMEOUT = { kind: 'answer', status: 596, reason: 'Connection timed out' } as const;
 
-/** With `overlooks`, the node program sees no waiting worker. With `isBusy`, the load is too high to prove anything. */
-async function openSite({ hasSsh = false, overlooks = false, isBusy = false } = {}) {
+/** With `overlooks`, the node program sees no waiting worker. */
+async function openSite({ hasSsh = false, overlooks = false } = {}) {
   const { sim, clock, connect } = await openCluster('9.2');
   const { workers } = sim.world;
   workers.proxyTimeoutMs = 0;
-  sim.world.node('ovh1').cores = isBusy ? 128 : 4;
   sim.world.node('ovh1').bootedAt = 0;
   sim.world.state.storages.get('backups')!.type = 'nfs';
   const settings = new Map<string, string>();
@@ -102,7 +103,7 @@ test('one slow answer is followed by a second try, and so are two reads that a d
   expect([...(await site.reads(POOLS)), ...(await site.reads(POOLS))]).toEqual([596, 0]);
   expect(await site.passes(7, 24)).toEqual([]);
   site.sim.onRequest({ path: '/nodes/ovh1/', times: 4 }, TIMEOUT);
-  expect(await site.reads(POOLS, NAS)).toEqual([596, 596]);
+  expect(await site.reads(POOLS, NAS_OF_GUEST)).toEqual([596, 596]);
   expect(await site.passes(7)).toEqual([]);
 });
 
@@ -110,7 +111,6 @@ test.each([
   { what: 'ZFS', path: /disks/, read: POOLS, other: NAS },
   { what: 'ZFS, with SSH,', path: /disks/, read: POOLS, other: NAS, hasSsh: true },
   { what: 'a NAS', path: /backups/, read: NAS, other: POOLS },
-  { what: 'the NAS of a busy node', path: /backups/, read: NAS, other: POOLS, isBusy: true },
 ])('six slow hours of $what end by themselves, and neither they nor a hang stop other reads', async (row) => {
   const site = await openSite(row);
   for (const [begin, held, steps] of [
@@ -126,12 +126,21 @@ test.each([
   }
 });
 
-test('a hang that does not show in the load gets one more try, and never a third', async () => {
+test.each([
+  { what: 'ZFS', path: /disks/, firstLoad: 0 },
+  { what: 'a NAS', path: /backups/, firstLoad: 0 },
+  { what: 'a NAS, while another load ends,', path: /backups/, firstLoad: 3 },
+  { what: 'ZFS and a NAS', path: /disks|backups/, firstLoad: 0 },
+])('a hang of $what leaves a worker although it does not show in the load', async ({ path, firstLoad }) => {
   const site = await openSite();
-  site.sim.world.workers.waitingOn = () => 0;
-  site.zpool(false);
-  await site.reads(POOLS);
-  await site.passes(7, 30, 7, 30, 400, 3000);
+  site.hangs(path);
+  for (const load of [firstLoad, 0, firstLoad, 0]) {
+    site.sim.world.workers.waitingOn = () => load;
+    await site.reads(POOLS, NAS);
+    await site.passes(7);
+    await site.reads(POOLS, NAS);
+    await site.passes(11, 30, 400);
+  }
   expect(site.held()).toBe(2);
 });
 
@@ -139,23 +148,51 @@ test('two real hangs behind a dropped line get no further try', async () => {
   const site = await openSite();
   site.hangs(/disks|backups/);
   site.sim.onRequest({ path: '/nodes/ovh1/version', times: 2 }, TIMEOUT);
-  await site.reads(POOLS, NAS);
+  await site.reads(POOLS, NAS_OF_GUEST);
   await site.passes(2, 7, 400);
   expect(site.held()).toBe(2);
 });
 
-test('a busy host on which all is slow keeps a try for afterwards', async () => {
-  const site = await openSite({ isBusy: true });
+test.each([2, 20])('a host on which all is slow for %i minutes is read again afterwards', async (minutes) => {
+  const site = await openSite();
   site.slow(/disks|content/);
   const smart = '/nodes/ovh1/disks/smart?disk=/dev/sda';
-  expect(await site.reads(smart, POOLS, `${LOCAL}?content=backup`, NAS)).toEqual([596, 0, 0, 596]);
-  await site.passes(7, 11);
+  expect(await site.reads(smart, POOLS, `${LOCAL}?content=backup`, NAS)).toEqual([596, 0, 0, 0]);
+  await site.passes(minutes);
+  expect(await site.reads(NAS)).toEqual([minutes === 2 ? 0 : 596]);
+  await site.passes(minutes);
   site.sim.faults.clear();
   expect(await site.passes(2, 11, 2)).toEqual([]);
 });
 
+test('pools are read again after an overload that began with the NAS, and ended just after their timeout', async () => {
+  const site = await openSite();
+  site.slow(/disks|backups/);
+  await site.reads(NAS);
+  await site.passes(7);
+  expect(await site.reads(POOLS)).toEqual([596]);
+  site.sim.faults.clear();
+  expect(await site.passes(7, 11)).toEqual(['storage/backups']);
+});
+
+test('with SSH, two slow reads are not blamed for each other’s tries', async () => {
+  const site = await openSite({ hasSsh: true });
+  site.sim.onRequest({ path: /disks|backups/, times: Infinity }, { ...TIMEOUT });
+  const { workers } = site.sim.world;
+  const hold = workers.hold.bind(workers);
+  let round = 0;
+  workers.hold = (node, path) => {
+    const began = round;
+    hold(node, path, () => round > began);
+  };
+  await site.reads(POOLS, NAS_OF_GUEST);
+  round += 1;
+  expect(await site.passes(2)).toHaveLength(2);
+  expect((await site.bot.gate!.review()).filter(({ wasHeld }) => wasHeld)).toEqual([]);
+});
+
 test('a storage that was slow during a long backup is tried half an hour after its end', async () => {
-  const site = await openSite({ isBusy: true });
+  const site = await openSite();
   site.sim.onRequest({ path: /backups/ }, TIMEOUT);
   await site.reads(NAS);
   await site.backupRan(5);

@@ -39,9 +39,9 @@ test.each(DAYS > 2 ? SITES : SITES.slice(0, 2))(
         const happens = (onDay: number, share: number) => (day <= 2 ? day === onDay : random.chance(share));
         const length = () => (day === 1 ? 6 * HOUR : random.pick(SPELLS));
         await team.livesUntil(momentOf(day, 1) - 10);
-        if (day <= 2 || random.chance(0.3)) await isSlow(team, NAS.path, length());
-        await team.livesUntil(momentOf(day, 8.1));
-        if (happens(1, 0.15)) await scrubs(team, random.pick(SPELLS), hasSsh);
+        if (day <= 2 || random.chance(0.3)) await hasSlowSpell(team, NAS, length(), hasSsh);
+        for (const hour of [7.6, 8.1]) await team.livesUntil(momentOf(day, hour));
+        if (happens(1, 0.15)) await hasSlowSpell(team, POOL, random.pick(SPELLS), hasSsh);
         else if (happens(2, 0.15)) await hangs(team, random.pick([NAS, POOL]));
         if (happens(2, 0.25)) await diskFails(team);
         expect(team.complaints).toEqual([]);
@@ -78,11 +78,13 @@ async function isSlow(team: Team, path: RegExp, seconds: number): Promise<void> 
   await looks(team, 7, 11, 14, 2);
 }
 
-/** Without SSH, nothing tells a pool that is slow for long from one that hangs. */
-async function scrubs(team: Team, seconds: number, hasSsh: boolean): Promise<void> {
-  const { alerts, pages } = await team.hears(POOL.alert, () => isSlow(team, POOL.path, seconds));
-  expect(alerts, 'a scrub').toBeLessThanOrEqual(hasSsh || seconds < HOUR ? 0 : 1);
-  expect(pages, 'a scrub').toBe(0);
+/** Without SSH, a slow spell gets a quiet card, and nothing tells a pool that is slow for long from one that hangs. */
+async function hasSlowSpell(team: Team, what: typeof NAS, seconds: number, hasSsh: boolean): Promise<void> {
+  const { alerts, mentions, pages } = await team.hears(what.alert, () => isSlow(team, what.path, seconds));
+  const calls = !hasSsh && what === POOL && seconds >= HOUR ? 1 : 0;
+  expect(alerts, 'a slow spell').toBeLessThanOrEqual(hasSsh ? 0 : team.world.simulator.nodes.length);
+  expect(mentions, 'a slow spell').toBeLessThanOrEqual(calls);
+  expect(pages, 'a slow spell').toBe(0);
 }
 
 async function hangs(team: Team, { path, alert }: typeof NAS): Promise<void> {

@@ -29,7 +29,7 @@ export class Team implements Routine {
   readonly #acts: Act[];
   readonly #leftForMorning = new Map<Habit, Message>();
   #looks: number[] = [];
-  #fault: { readonly title: RegExp; alerts: number; pages: number } | undefined;
+  #fault: { readonly title: RegExp; alerts: number; mentions: number; pages: number } | undefined;
 
   constructor(world: HangingWorld, habits: readonly Habit[], pages: string[]) {
     this.world = world;
@@ -68,7 +68,7 @@ export class Team implements Routine {
 
   /** Counts the alerts and pages about a real fault meanwhile. People do not complain about those. */
   async hears(title: RegExp, story: () => Promise<void>) {
-    const fault = { title, alerts: 0, pages: 0 };
+    const fault = { title, alerts: 0, mentions: 0, pages: 0 };
     this.#fault = fault;
     await story();
     this.#fault = undefined;
@@ -112,6 +112,7 @@ export class Team implements Routine {
     const { title } = message.card;
     if (this.#fault?.title.test(title)) {
       if (message.isAlert) this.#fault.alerts++;
+      if (message.hasMentioned) this.#fault.mentions++;
       return;
     }
     const habit = this.#undeclaredHabitOf(title);

@@ -4,46 +4,52 @@ import { openFleetWorld } from '../../../support/fakes/fleet-world.ts';
 test.each([
   { access: 'with SSH', settings: {} },
   { access: 'without SSH', settings: { shell: undefined } },
-])('a hung zpool $access is posted once, leaves two workers, and is checked again', async ({ settings }) => {
-  const world = await openFleetWorld({
-    at: '2027-01-12T09:00',
-    clusters: ['s1'],
-    isTidy: true,
-    automations: [],
-    nights: 1,
-    snapshots: 0,
-    cluster: () => settings,
-  });
-  onTestFinished(() => world.close());
-  const sim = world.fleet.cluster('s1');
-  if ('shell' in settings) sim.nodeProgram('s1a').config!.verbs = [];
-  const { workers } = sim.world;
-  workers.proxyTimeoutMs = 0;
-  await world.startBot();
-  await world.passes(8, 4);
-
-  workers.switchProgram('s1a', 'zpool', false);
-  const { messages } = await world.hears(async () => {
-    await world.passes(16, 2);
-    await world.stopBot();
+])(
+  'a hung zpool $access is posted soon, calls people once, leaves two workers, and is checked again',
+  async ({ settings }) => {
+    const world = await openFleetWorld({
+      at: '2027-01-12T09:00',
+      clusters: ['s1'],
+      isTidy: true,
+      automations: [],
+      nights: 1,
+      snapshots: 0,
+      cluster: () => settings,
+    });
+    onTestFinished(() => world.close());
+    const sim = world.fleet.cluster('s1');
+    if ('shell' in settings) sim.nodeProgram('s1a').config!.verbs = [];
+    const { workers } = sim.world;
+    workers.proxyTimeoutMs = 0;
     await world.startBot();
-    await world.passes(40, 4);
-  });
-  expect(messages.map(({ title }) => title)).toEqual([expect.stringMatching(/ZFS does NOT ANSWER on s1a: \w/)]);
-  expect(workers.heldOn('s1a')).toHaveLength(1);
+    await world.passes(8, 4);
 
-  workers.switchProgram('s1a', 'zpool', !('shell' in settings));
-  await world.alice.clicks('Check again');
-  if ('shell' in settings) {
-    await world.alice.reads('Still NOT READ');
-    workers.switchProgram('s1a', 'zpool', true);
-    await world.alice.says('alert recheck s1a force:yes');
-  }
-  await world.alice.reads('no longer hanging');
-  await world.passes(4, 2);
-  expect(await world.store.incidents({ cluster: 's1', states: ['open'] })).toEqual([]);
-  expect(world.logged).toEqual([]);
-});
+    workers.switchProgram('s1a', 'zpool', false);
+    const { messages } = await world.hears(async () => {
+      await world.passes(16, 2);
+      await world.stopBot();
+      await world.startBot();
+      await world.passes(4, 2);
+    });
+    expect(messages.map(({ title }) => title)).toEqual([expect.stringMatching(/ZFS does NOT ANSWER on s1a: \w/)]);
+    const later = await world.hears(() => world.passes(40, 8));
+    const calls = [messages, later.messages].map((some) => some.filter((one) => one.calls).length);
+    expect(calls).toEqual('shell' in settings ? [0, 1] : [1, 0]);
+    expect(workers.heldOn('s1a')).toHaveLength(1);
+
+    workers.switchProgram('s1a', 'zpool', !('shell' in settings));
+    await world.alice.clicks('Check again');
+    if ('shell' in settings) {
+      await world.alice.reads('Still NOT READ');
+      workers.switchProgram('s1a', 'zpool', true);
+      await world.alice.says('alert recheck s1a force:yes');
+    }
+    await world.alice.reads('no longer hanging');
+    await world.passes(4, 2);
+    expect(await world.store.incidents({ cluster: 's1', states: ['open'] })).toEqual([]);
+    expect(world.logged).toEqual([]);
+  },
+);
 
 test('a share that hangs and is then reported as not available calls people once', async () => {
   const world = await openFleetWorld({
