@@ -80,6 +80,7 @@ export function requireUnlocked(guest: Guest, what: string, harmlessLocks: reado
     what,
     why: `The guest is locked (${lock})`,
     next: howToUnlock(guest, lock),
+    needs: guest.status === 'unknown' ? [guest.node] : [],
     passesWithin: secondsToWaitFor(guest),
   });
 }

@@ -1,9 +1,9 @@
 import { checkOptions } from '../commands/parse.ts';
 import { ownOptionName } from '../commands/unknown-option.ts';
-import { adviceOf } from '../core/alerts/advice.ts';
+import { adviceOf, nextStep } from '../core/alerts/advice.ts';
 import { canonicalJson } from '../core/basics/json.ts';
 import { HOUR, MINUTE, toMs } from '../core/basics/time-units.ts';
-import type { CardText, CommandOffer } from '../core/chat/card.ts';
+import type { CardText, CardTextPart, CommandOffer } from '../core/chat/card.ts';
 import { type Clock, hasElapsed } from '../core/clock.ts';
 import type { CardWithOffers, ChangeCommand, Command } from '../core/commands/command.ts';
 import { Failed, type PlainFailure, plainFailure } from '../core/failure.ts';
@@ -161,35 +161,46 @@ function usesOn({ offers = [], lines = [] }: CardWithOffers): readonly Use[] {
 
 /** Takes away what would be refused, and says why. A pending offer stays, since its button may be the urgent one. */
 export function withoutRefusedOffers<C extends CardWithOffers>(card: C, judge: JudgeOffer): C {
-  const reasons = new Map<string, string>();
+  const refusals = new Map<string, Refusal>();
   for (const use of usesOn(card)) {
     const verdict = judge(use);
-    if (typeof verdict === 'string') continue;
-    // A step that may need a node could go against an order to keep that node off.
-    const remedy = verdict.needs?.length === 0 ? `. Instead, ${verdict.next}` : '';
-    const subject = [use.command, use.options['vmid'] ?? use.options['job'] ?? []].flat().join(' ');
-    reasons.set(
-      keyOf(use),
-      `${subject} is not possible now: ${verdict.why.replace(/\.$/gm, '').replaceAll('\n', '; ')}${remedy}`,
-    );
+    if (typeof verdict !== 'string') refusals.set(keyOf(use), describeRefusal(use, verdict));
   }
-  if (reasons.size === 0) return card;
-  const unsaid = new Set(reasons.values());
-  const reword = (line: CardText): CardText => {
-    if (typeof line === 'string') return line;
-    return line.map((part) => {
-      if (!isCommandPart(part)) return part;
-      const reason = reasons.get(keyOf(part));
-      if (!reason) return part;
-      if (part.isAside) return '';
-      unsaid.delete(reason);
-      return quoted(`(${reason})`);
-    });
+  if (refusals.size === 0) return card;
+  const unsaid = new Set(refusals.values().map(inOneLine));
+  const reword = (line: CardText): CardText[] => {
+    if (typeof line === 'string') return [line];
+    const parts: CardTextPart[] = [];
+    for (const part of line) {
+      const refusal = isCommandPart(part) && refusals.get(keyOf(part));
+      if (!refusal) parts.push(part);
+      if (!refusal || (isCommandPart(part) && part.isAside)) continue;
+      unsaid.delete(inOneLine(refusal));
+      // A step that leads up to a refused command gives way to its remedy.
+      if (refusal.remedy && adviceOf(line) && part === line.findLast(Boolean))
+        return [
+          ...refusal.why.map((why) => [quoted(`${why}.`)]),
+          nextStep({ id: 'remedy', says: [quoted(refusal.remedy)], needs: [] }),
+        ];
+      parts.push(quoted(`(${inOneLine(refusal)})`));
+    }
+    return [parts];
   };
   return {
     ...card,
-    offers: card.offers?.filter((offer) => !reasons.has(keyOf(offer))),
-    lines: card.lines?.map(reword),
+    offers: card.offers?.filter((offer) => !refusals.has(keyOf(offer))),
+    lines: card.lines?.flatMap(reword),
     details: [...(card.details ?? []), ...[...unsaid].map((reason) => cardText`${quoted(reason)}`)],
   };
 }
+
+type Refusal = ReturnType<typeof describeRefusal>;
+
+function describeRefusal({ command, options }: Use, { why, next, needs }: PlainFailure) {
+  const subject = [command, options['vmid'] ?? options['job'] ?? []].flat().join(' ');
+  // A step that may need a node could go against an order to keep that node off.
+  const remedy = needs?.length === 0 ? next : undefined;
+  return { why: `${subject} is not possible now: ${why.replace(/\.$/gm, '')}`.split('\n'), remedy };
+}
+
+const inOneLine = ({ why, remedy }: Refusal): string => why.join('; ') + (remedy ? `. Instead, ${remedy}` : '');

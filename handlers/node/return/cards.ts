@@ -34,7 +34,7 @@ export function previewReturn(plan: Plan<ReturnIntent>) {
 
   const lines: string[] = [];
   if (changes.some(({ kind }) => kind === 'replication')) lines.push('Bascule enables replication again.');
-  if (moves.length === 0) lines.push('No guest has to move.');
+  if (moves.length === 0) lines.push(plan.isPartial ? 'This moves no guest.' : 'No guest has to move.');
   if (named(moves).length > 0) lines.push(`To ${plan.intent.node}: ${listFirstNames(named(moves), 6)}`);
   if (running.length > offline.length) lines.push('VMs keep running.');
   if (plan.intent.byHa?.length) lines.push('HA moves its own guests home as soon as the maintenance ends.');

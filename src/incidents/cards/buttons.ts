@@ -84,7 +84,7 @@ export function findHandlingRequest(incident: Incident, { requests = [], ...scen
 
 /** The request for a node's guests gets the colour, unless a step comes before it. Buttons for many guests' files give way. */
 function withProminentNextStep(offers: readonly CommandOffer[]): readonly CommandOffer[] {
-  const next = offers.find(({ command, style }) => style !== undefined || /recover$|^node return$/.test(command));
+  const next = offers.find(({ command, parts, style }) => style || parts || command.endsWith('recover'));
   const restores = offers.filter(({ command }) => command === 'file restore');
   return offers.flatMap((offer) =>
     offer === next

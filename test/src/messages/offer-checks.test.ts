@@ -83,3 +83,8 @@ test('a refusal of several lines stands on one line of the alert', async () => {
   await checks.settled();
   expect(cardTextAsString(draw().lines[0]!)).toContain('not possible now: 101 stays on pve1; 102 stays on pve1)');
 });
+
+test('a remedy that needs no node becomes the next step', () => {
+  const { lines } = withoutRefusedOffers(card, () => ({ kind: 'conflict', ...locked, needs: [] }));
+  expect(lines.map(cardTextAsString)).toEqual(['ct start 103 is not possible now: The guest is locked.', 'Next: wait']);
+});

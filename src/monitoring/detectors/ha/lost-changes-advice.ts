@@ -186,7 +186,7 @@ export function adviceForCopies(copies: Copies): Advice | undefined {
   const kept = copies.filter((copy) => mayHoldChanges(copy) && !copy.isGivenUp);
   if (kept.length === 0) return { id: step.adviceId, says: asText(offer), needs: [node] };
   const says = cardText`copy what you need from ${node}, then ${asText(offer)}`;
-  const further: CardText[] = ['That last step deletes the lost changes.'];
+  const further: CardText[] = ['Returning to normal resumes replication, which deletes the lost changes.'];
   const vms = guestsOfCopies(kept).filter(({ type }) => type === 'qemu');
   const volumes = vms.map(({ vmid }) => `vm-${vmid}-disk-*`);
   const disks = `A VM’s changes are only on its old disks on ${node}: ${listFirstNames(volumes, MAX_BUTTONS_PER_KIND)}`;
