@@ -1,11 +1,12 @@
 import type { MonitoringRules } from '../../config/schema.ts';
 import type { Observation } from '../../core/alerts/news.ts';
-import { DAY, toMs, toSeconds } from '../../core/basics/time-units.ts';
+import { DAY, MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
 import { hasElapsed } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { createPacer } from '../../core/waiting/give-way.ts';
 import { corosyncPollInterval, hasCorosyncCuts } from '../conditions/corosync-links.ts';
 import { needsCorosyncFlags, QDEVICE_ENDPOINT, qdeviceDetector } from '../conditions/qdevice.ts';
+import { votesDetector } from '../conditions/votes.ts';
 import { followUpEndpoints, memoryOf } from '../detectors/detector-list.ts';
 import { HA_MANAGER_PATH, HA_STATUS_ENDPOINT, readClusterStatus } from '../detectors/ha/answers.ts';
 import { haDetector } from '../detectors/ha/index.ts';
@@ -369,11 +370,14 @@ export class ClusterPoller {
     if (!hasCuts && Object.keys(this.#known.nodes).length < 2) return;
     const online = onlineNodes(this.#known.nodes);
     const needsFlags = needsCorosyncFlags(memoryOf(parts, qdeviceDetector), online, this.#nowInSeconds());
+    // The return of the last node restores lowered votes, whose alert would otherwise be posted in error.
+    const awaitsVotes =
+      memoryOf(parts, votesDetector).lowered && online.length === Object.keys(this.#known.nodes).length;
     const known = {
       online,
-      every: corosyncPollInterval(parts, this.#rules().links),
+      every: corosyncPollInterval(parts, awaitsVotes ? MINUTE : this.#rules().links),
       // Only the poll of the links can end a cut that it has seen.
-      wholeAt: (node: string) => (hasCuts || needsFlags ? undefined : corosyncLinksWholeAt(parts, node)),
+      wholeAt: (node: string) => (hasCuts || needsFlags || awaitsVotes ? undefined : corosyncLinksWholeAt(parts, node)),
     };
     this.#linkPoller.begin(known, async (observation) => {
       if (this.#ended) return;

@@ -70,7 +70,9 @@ test('after each step of an outage, the newest message has the next one', async 
   await passes(4, 20);
   expect(channel().at(-1)).toMatch(/^✅.*node return/s);
   await simulator.plug('pve2');
-  await passes(5, 100);
+  await passes(3, 40);
+  await expect.poll(threads).toContain('Votes are as expected again');
+  await passes(4, 100);
   expect(channel().at(-1)).toMatch(/Left to do.*\[Return pve2 to normal\]/s);
   expect(threads()).toContain('pve2 is up after its outage');
 
