@@ -7,8 +7,10 @@ import { guestLock, haLock } from '../../src/core/plans/lock-names.ts';
 import type { PlanDanger, PlannedStep } from '../../src/core/plans/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
+import { reasonsQuorumNeedsNode } from '../../src/core/pve/node-needed.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { readVotes } from '../cluster/quorum/read-votes.ts';
 import {
   describePreference,
   type FailoverFacts,
@@ -71,7 +73,7 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
   const found = await reader.findGuest(vmid);
   const label = guestLabel(found);
   const what = `${label} was not put under HA`;
-  const membership = await reader.membership('each-node');
+  const membership = await readVotes(context);
   await requireGuestReachable(found, context, what);
   const guards = [requireQuorumWithoutItsNode(membership, found, what)];
   const sid = haSid(found);
@@ -107,6 +109,8 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
   await dryRunFirstHaStep(steps, context, what, manualCommand);
   const move = predictHaMove(detail, after);
   const risks = [...move.risks];
+  for (const { why } of membership.qdevice ? reasonsQuorumNeedsNode(found.node, membership) : [])
+    risks.push({ code: 'quorum', says: `${why}. Until that is fixed, HA cannot restart the guest elsewhere.` });
   const nodeHasHaGuest = services.some(({ node, requested }) => node === found.node && requested !== 'ignored');
   if (!nodeHasHaGuest) risks.push(firstOnNodeDanger(found.node));
   return {

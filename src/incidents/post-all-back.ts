@@ -1,13 +1,13 @@
 import { ALERT_KEYS } from '../core/alerts/alert-keys.ts';
 import { allowsAbsentNode, applyExceptions, type Exception } from '../core/alerts/exceptions.ts';
 import type { Incident } from '../core/alerts/incident.ts';
+import { openMembers } from '../core/alerts/members.ts';
 import type { News } from '../core/alerts/news.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import { placeKey, sightAt } from '../messages/places.ts';
 import { alertThreadName } from './cards/thread-cards.ts';
 import { openIncident } from './grouping/grouping.ts';
-import { ordersOfAlerts } from './keep-off-orders.ts';
 import { bodyOf, titleOf } from './news-text.ts';
 import type { IncidentMessages } from './notifying/messages.ts';
 import { findOpenOutage } from './open-outages.ts';
@@ -22,6 +22,14 @@ export function placesForNote(messages: IncidentMessages, note: News, now: numbe
   const warning = openIncident([], { ...note, severity: 'warning', phase: 'opens' }, now);
   return messages.routes(warning).flatMap((route) => (messages.reasonToHold(warning, route, now) ? [] : route.place));
 }
+
+/** The check of a returned node sees neither its QDevice connection nor restored copies of its guests. */
+const isFaultOf = (node: string, alert: Incident): boolean =>
+  alert.state === 'open' &&
+  alert.heldFor !== 'silenced' &&
+  openMembers(alert).some(({ kind, from, parts }) =>
+    kind === 'qdevice-lost' ? parts?.includes(node) : kind === 'guest-beside-copy' && from === node,
+  );
 
 /**
  * That a node is fully back is no alert, but somebody waits to read it. It is posted where a warning about the node would
@@ -40,14 +48,14 @@ export async function postNodeFullyBack(
   );
   if (mayBeOff || applyExceptions(exceptions, { news: [news] })) return;
   const { cluster, node, facts } = news;
-  const { restored } = ordersOfAlerts(recent.filter(({ state }) => state === 'open'));
-  if (facts?.allBack && restored?.some((guest) => guest.node === node)) return;
-  const tone = facts?.allBack ? 'good' : 'plain';
+  const fault = facts?.allBack ? recent.find((alert) => isFaultOf(node ?? '', alert)) : undefined;
+  const tone = facts?.allBack && !fault ? 'good' : 'plain';
   const post = async (place: ChatPlace, below?: Incident) => {
     const shown = visibleNews(news, [], sightAt(parts, cluster, place));
     if (!shown) return;
     const threadName = below && alertThreadName(messages.visibleAt(below, place));
-    const card: Card = { title: titleOf(shown), lines: bodyOf(shown), tone, footer: `Cluster ${cluster}`, threadName };
+    const title = fault ? `${node} is up, but NOT back to normal: see alert ${fault.id}` : titleOf(shown);
+    const card: Card = { title, lines: bodyOf(shown), tone, footer: `Cluster ${cluster}`, threadName };
     await parts.outbox.show(`${nodeBackKeyPrefix(news)}${placeKey(place)}`, place, await messages.fit(cluster, card));
   };
   const reply = async (alert: Incident | undefined, place: ChatPlace) => {
@@ -59,7 +67,7 @@ export async function postNodeFullyBack(
   if (facts?.overSsh) {
     const leftToDo = recent.find((alert) => alert.key === `failover/${node}` && alert.state === 'open');
     const addsNoStep = facts.allBack || (leftToDo && news.advice?.id === 'see-what-is-left');
-    const unfinished = addsNoStep ? (findOpenOutage(recent) ?? leftToDo) : undefined;
+    const unfinished = addsNoStep ? (findOpenOutage(recent) ?? leftToDo ?? fault) : undefined;
     for (const place of placesForNote(messages, news, parts.clock.now()))
       if (!(await reply(unfinished, place))) await post(place);
     return;

@@ -1,3 +1,4 @@
+import type { Incident } from '../../../src/core/alerts/incident.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
@@ -8,7 +9,7 @@ import {
   nodesNotAsked,
   withQdevice,
 } from '../../../src/core/cluster/membership.ts';
-import { configuredQdeviceVotes, connectionInFlags } from '../../../src/core/cluster/qdevice.ts';
+import { configuredQdeviceVotes, connectionInFlags, usualQdeviceVotes } from '../../../src/core/cluster/qdevice.ts';
 import type { NodeReader, QuorumFacts } from '../../../src/core/node-program/nodes.ts';
 import { askOnce } from '../../../src/core/waiting/bystanders.ts';
 import { answerOf, attempt } from '../reading/attempt.ts';
@@ -54,4 +55,12 @@ export function withCorosyncFlags(membership: Membership, facts: QuorumFacts): M
   );
   const connections = { ...Object.fromEntries(flagged), ...qdevice?.connections };
   return withQdevice(membership, { ...qdevice, votes, connections });
+}
+
+/** If its service has stopped on every node that was asked, the API shows no QDevice. Its alert still does. */
+export function withStoppedQdevice(membership: Membership, open: readonly Incident[]): Membership {
+  const lacking = open.find(({ kind }) => kind === 'qdevice-lost')?.news.at(-1)?.parts;
+  if (!lacking || membership.qdevice || membership.qdeviceUnknown) return membership;
+  const connections = Object.fromEntries(lacking.map((node) => [node, 'stopped'] as const));
+  return withQdevice(membership, { votes: usualQdeviceVotes(membership.members.length), connections });
 }

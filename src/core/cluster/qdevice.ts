@@ -37,6 +37,8 @@ interface CorosyncCount {
   readonly members: readonly Readonly<{ nodeid: number; votes: number; votesWhenUp?: number | undefined }>[];
 }
 
+export const usualQdeviceVotes = (nodeCount: number): number => (nodeCount % 2 === 0 ? 1 : nodeCount - 1);
+
 /** The votes that corosync's configuration gives a QDevice: 0 if it has none, and undefined if that does not show. */
 export function configuredQdeviceVotes({ expected, members }: CorosyncCount, nodeCount: number): number | undefined {
   const device = members.find(({ nodeid }) => nodeid === 0);
@@ -44,7 +46,7 @@ export function configuredQdeviceVotes({ expected, members }: CorosyncCount, nod
   if (members.length !== nodeCount) return undefined;
   // While no member runs the service, only the expected votes show what `pvecm qdevice setup` has added.
   const surplus = members.reduce((rest, { votes }) => rest - votes, expected);
-  return [0, nodeCount % 2 === 0 ? 1 : nodeCount - 1].includes(surplus) ? surplus : undefined;
+  return [0, usualQdeviceVotes(nodeCount)].includes(surplus) ? surplus : undefined;
 }
 
 export const nodesLackingVote = (connections: QdeviceConnections = {}): string[] =>

@@ -36,6 +36,8 @@ test.each([
     await alice.says('ssh' in options ? `node drain ${other}` : `node shutdown ${other} down:yes`);
     await alice.reads(`Without ${other} the cluster has no quorum`, missing);
     if ('ssh' in options) {
+      await alice.says(`ha add ${other === 'pve1' ? 100 : 102}`);
+      await alice.reads(missing, 'HA cannot restart the guest elsewhere');
       await alice.says('node update all reboot:yes');
       await alice.reads('updated', `Without ${other}`, missing);
       await alice.says(`node drain ${node}`);
@@ -45,6 +47,25 @@ test.each([
     await expect.poll(isOpenLater, { interval: 300 }).toBe(false);
   },
 );
+
+test('no answer relies on a QDevice whose service has stopped, even if the API then shows none', async () => {
+  const world = await openPair({});
+  const { alice, simulator } = world;
+  simulator.setQdeviceOn('pve1', 'stopped');
+  await letTimePass(world, 6, 3);
+  await simulator.unplug('pve1');
+  await letTimePass(world, 4, 2);
+  await simulator.plug('pve1');
+  await letTimePass(world, 10, 2);
+  await alice.reads('pve1 is up, but NOT back to normal');
+  simulator.setQdeviceOn('pve2', 'stopped');
+  await letTimePass(world, 6, 3);
+  await alice.reads('QDevice NOT CONNECTED on pve1, pve2');
+  await alice.says('quorum');
+  await alice.reads('can lose NO more nodes', 'vote is missing on pve1, pve2');
+  await alice.says('status');
+  expect(await alice.reads('2 of 2 nodes up', 'QDevice NOT CONNECTED')).not.toContain('✅');
+});
 
 test('a node that cannot be asked is named, and nothing is refused for that', async () => {
   const { alice } = await openPair({ asks: ['pve1'] });
