@@ -147,6 +147,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       await this.#messages.show(incident);
       await this.#messages.postInThread(incident, newsById.get(id) ?? []);
     }
+    // The result of a recovery may still say that the node can be started.
+    if (changed.some(({ kind }) => kind === 'guest-beside-copy')) await this.#parts.redrawRequests?.(cluster);
     const stops = notes.filter(({ kind, phase }) => kind === 'guest-down' && phase === 'note');
     if (stops.length > 0) await postStoppedGuests(this.#parts, this.#messages, stops, await this.exceptions(cluster));
     for (const note of notes.filter(({ kind }) => kind === 'host-back'))

@@ -47,6 +47,7 @@ export interface IncidentParts
     Pick<SharedCauseParts, 'remoteStorages'>,
     Partial<ClusterMemories> {
   readonly store: Store;
+  readonly redrawRequests?: (cluster: string) => Promise<void>;
   readonly vitals?: (cluster: string) => OldestCopies | undefined;
   /** Returns undefined until monitoring has listed the guests. `checkedAt` is when it last did, in epoch seconds. */
   readonly outcomes?: (cluster: string) => { readonly checkedAt: number; readonly all: readonly Outcome[] } | undefined;

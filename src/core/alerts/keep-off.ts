@@ -102,6 +102,20 @@ function applyOrdersToLine(line: CardText, orders: NodeOrders): CardText {
   return cardText`${parts.slice(0, labelAt)}${nextStep(allowed, cardTextAsString(parts.slice(labelAt, labelAt + 1)))}`;
 }
 
+/** Returns the node of which the line says that it may be started. */
+export const nodeInvitedBy = (line: CardText): string | undefined =>
+  cardTextParts(line)
+    .flatMap((part) => (typeof part === 'object' && 'claims' in part ? part.claims : []))
+    .flatMap((claim) => (claim.kind === 'rejoin' && claim.isSafe ? claim.node : []))[0];
+
+/** Alerts and results say this in place of “may be started”, although the node's disks are safe. */
+export function restoredCopyWarning(node: string | undefined, { restored }: NodeOrders): CardText | undefined {
+  const alert = restored?.find((guest) => guest.node === node)?.alert;
+  if (!node || !alert) return undefined;
+  const link = { says: `alert ${alert}`, to: { alert } };
+  return cardText`A guest of ${node} may start beside its restored copy. Prevent that before ${node} returns: see ${link}.`;
+}
+
 export const doNotRejoinText = (node: string, beginsSentence = false): CardText =>
   stated.rejoin({ kind: 'rejoin', node, isSafe: false }, beginsSentence);
 

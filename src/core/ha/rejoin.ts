@@ -5,7 +5,7 @@ import { nodePart } from '../text/parts.ts';
 import { forbidsRejoin, type JudgedCopy } from './endangered-copy.ts';
 import { type HaView, haFailoverOf, vmidOfService } from './ha-moves.ts';
 
-/** Decides whether a failed node may be started or reconnected, for alerts and results alike. No other code does. */
+/** Decides for alerts and results alike whether the disks of a failed node allow it to be started or reconnected. */
 
 export type Rejoin =
   | { readonly is: 'safe' | 'forbidden' | 'unknown' }

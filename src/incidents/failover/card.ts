@@ -104,7 +104,7 @@ export function failoverCard(incident: Incident, zone: string, present: PresentP
   const lostChanges = describeLostChanges(incident, zone, present.orders);
 
   const lines: CardText[] = [
-    ...(isOpen ? unmanagedLines(incident, node, wasShutDown) : []),
+    ...(isOpen ? unmanagedLines(incident, node, present, wasShutDown) : []),
     ...startErrorsOf(moves),
     ...moves.filter(isFailedFailover).flatMap((move) => failedStartLines(move, isOpen)),
     ...(isOpen ? moves.flatMap((move) => missingDiskLines(move, isKeptOff)) : []),
@@ -276,14 +276,16 @@ function unmanagedGuestNames(incident: Pick<Incident, 'news'>): readonly string[
 }
 
 /** Says which guests are down that HA does not manage, and what starts them. Their node's return may not. */
-export function unmanagedLines(incident: Incident, node: string, wasShutDown = false): readonly string[] {
+export function unmanagedLines(incident: Incident, node: string, present: PresentPlaces, wasShutDown = false) {
   const guests = unmanagedGuests(incident);
   if (guests.length === 0) return [];
   const names = listVmidsAndNames(guests);
   if (nodeUpSince(incident) !== undefined) return [`${node} is back, but these guests are not running yet: ${names}.`];
   if (wasShutDown) return [`Down until ${node} is back: ${names}`];
   const [is, it] = guests.length === 1 ? ['is', 'it'] : ['are', 'them'];
-  return [`${names} ${is} down (no HA). Start ${it} elsewhere, or wait for ${node}.`];
+  const areRestored = guests.every(({ vmid }) => present.orders?.restored?.some((guest) => guest.vmid === vmid));
+  const advice = present.handledBy || areRestored ? '' : ` Start ${it} elsewhere, or wait for ${node}.`;
+  return [`${names} ${is} down (no HA).${advice}`];
 }
 
 /** Only a node that was fenced or shut down has certainly stopped its guests: an unreachable one may have run on. */

@@ -1,6 +1,6 @@
 import { adviceLines } from '../../core/alerts/advice.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
-import { keepOffText, NO_ORDERS, type NodeOrders } from '../../core/alerts/keep-off.ts';
+import { keepOffText, NO_ORDERS, type NodeOrders, restoredCopyWarning } from '../../core/alerts/keep-off.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { isCopyAtRisk } from '../../core/ha/endangered-copy.ts';
 import { judgeRejoin, returnSecondLines } from '../../core/ha/rejoin.ts';
@@ -69,11 +69,8 @@ function rejoinLines(incident: Incident, node: string, orders: NodeOrders): read
   if (order) return [keepOffText(order)];
   const rejoin = judgeRejoin(copiesOfAlert(incident));
   if (rejoin?.is === 'second') return returnSecondLines(node, rejoin.after);
-  const restored = orders.restored?.find((guest) => guest.node === node)?.alert;
-  if (restored) {
-    const says = cardText`before ${node} returns, keep its guest from starting beside its restored copy: see ${linkToAlert(restored)}.`;
-    return adviceLines({ id: 'keep-original-off', says, needs: [] });
-  }
+  const warning = restoredCopyWarning(node, orders);
+  if (warning) return [warning];
   if (rejoin?.is !== 'safe') return [];
   // Without quorum it is unknown which nodes are up, so the card never says that one may be started.
   if (orders.hasNoQuorum)

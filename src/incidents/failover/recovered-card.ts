@@ -1,5 +1,4 @@
 import type { Incident } from '../../core/alerts/incident.ts';
-import type { NodeOrders } from '../../core/alerts/keep-off.ts';
 import type { GuestName } from '../../core/alerts/news.ts';
 import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
 import { asText } from '../../core/basics/json.ts';
@@ -18,7 +17,7 @@ import { copiesOfAlert } from './alert-copies.ts';
 import { recoveredGuestsOf, unmanagedGuests, unmanagedLines } from './card.ts';
 import { describeRecovery } from './figures.ts';
 import { describeEndedOutage, describeLostChanges, wasNodeRemoved, workLeftOfAlert } from './lost-changes.ts';
-import { nameOrCount } from './title.ts';
+import { nameOrCount, type PresentPlaces } from './title.ts';
 
 /** HA leaves some guests of a failed node to people. Here are the buttons that start them elsewhere, and the card after that. */
 
@@ -32,7 +31,7 @@ const MAX_BUTTONS = 3;
 export function recoveredGuestsCard(
   incident: Incident,
   zone: string,
-  orders?: NodeOrders,
+  present: PresentPlaces,
 ): Pick<Card, 'title' | 'lines' | 'details'> {
   const guests = recoveredGuestsOf(incident);
   const node =
@@ -42,7 +41,7 @@ export function recoveredGuestsCard(
   const locations = (name: (some: readonly GuestName[]) => string) =>
     [...Map.groupBy(started, ({ to }) => to)].map(([to, some]) => `${name(some)} on ${to}`).join(', ');
 
-  const lines: CardText[] = isOpen ? [...unmanagedLines(incident, node)] : [];
+  const lines: CardText[] = isOpen ? unmanagedLines(incident, node, present) : [];
   if (down.length > MAX_GUEST_LINES) lines.push(`Moved, but not seen running: ${listVmidsAndNames(down)}.`);
   else lines.push(...down.map((guest) => describeRecovery(guest, zone)));
   if (started.length > MAX_GUEST_LINES) lines.push(`Started elsewhere: ${locations(listVmidsAndNames)}.`);
@@ -51,7 +50,7 @@ export function recoveredGuestsCard(
     const pronoun = guests.length === 1 ? 'it' : 'them';
     lines.push(`${node} does not start ${pronoun} again.`);
   }
-  const { lines: lostChanges, details } = describeLostChanges(incident, zone, orders);
+  const { lines: lostChanges, details } = describeLostChanges(incident, zone, present.orders);
   lines.push(...lostChanges);
 
   let title = `${NODE_UNREACHABLE}: ${node}`;

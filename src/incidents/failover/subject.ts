@@ -28,10 +28,10 @@ export const FAILOVER_ALERTS: AlertSubject = {
   observationOf: ({ at = 0, facts }) => facts?.oldCopies && canonicalJson([at, facts.oldCopies]),
   staysInHistory: (news) => isNoteOnCopies(news) || hasTrait(news.kind, 'failover'),
   ownBody(incident, scene) {
-    const { zone, orders } = scene;
+    const { zone } = scene;
     const hasFailover = failoversOf(incident).length > 0;
     if (!hasFailover && recoveredGuestsOf(incident).length === 0) return undefined;
-    const body = hasFailover ? failoverCard(incident, zone, scene) : recoveredGuestsCard(incident, zone, orders);
+    const body = hasFailover ? failoverCard(incident, zone, scene) : recoveredGuestsCard(incident, zone, scene);
     const lines = [...(body.lines ?? []), ...receiveWarnings(incident, scene)];
     return { ...body, lines, picture: failoverPicture(incident, zone) };
   },

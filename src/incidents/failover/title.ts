@@ -1,13 +1,10 @@
-import type { NodeOrders } from '../../core/alerts/keep-off.ts';
 import type { GuestName } from '../../core/alerts/news.ts';
 import { vmidAndName } from '../../core/text/parts.ts';
+import type { AlertCardContext } from '../subjects/subject.ts';
 
 /** Says for the title of an open failover where its guests are now, which may no longer be where HA started them. */
 
-export interface PresentPlaces {
-  readonly orders?: NodeOrders;
-  readonly nodeOfGuest?: (vmid: number) => string | undefined;
-}
+export type PresentPlaces = Pick<AlertCardContext, 'orders' | 'nodeOfGuest' | 'handledBy'>;
 
 export interface PlacedGuest {
   readonly guest: GuestName;

@@ -8,7 +8,7 @@ import { connectedCards } from '../../core/network/network-cards.ts';
 import { originalOfRestoredCopy } from '../../core/pve/copy-notes.ts';
 import { guestConfigFolder } from '../../core/pve/guest-config.ts';
 import { asCode, cardText, commandText } from '../../core/text/card-text.ts';
-import { guestPart } from '../../core/text/parts.ts';
+import { guestPart, nodePart } from '../../core/text/parts.ts';
 import { configQuery, GUEST_CONFIG_PATH, readGuestConfig } from '../detectors/guest-configs.ts';
 import { tasksWithUpid } from '../detectors/task-rows.ts';
 import type { SystemQuery } from '../systems/system.ts';
@@ -123,7 +123,7 @@ function troubleOf(
   if (!(onboot || isStartedByHa) || !(isAway || wasWarned)) return [];
   const file = asCode(`${guestConfigFolder(node, type ?? 'qemu')}/${vmid}.conf`);
   let says: CardText = isAway
-    ? cardText`before ${node} returns, set ${asCode('onboot: 0')} in ${file} as root on ${copy.node}, or shut the copy down.`
+    ? cardText`before ${nodePart(node)} returns, set ${asCode('onboot: 0')} in ${file} as root on ${copy.node}, or shut the copy down.`
     : keepOff(original);
   if (isStartedByHa) says = commandText('ha set', { vmid, state: 'disabled' });
   return trouble(

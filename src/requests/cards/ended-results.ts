@@ -1,8 +1,8 @@
 import type { CommandRegistry } from '../../commands/registry.ts';
+import { type NodeOrders, nodeInvitedBy, restoredCopyWarning } from '../../core/alerts/keep-off.ts';
 import type { Card } from '../../core/chat/card.ts';
 import type { ChangeCommand, ResultLapse } from '../../core/commands/command.ts';
-import type { RequestRecord } from '../../core/plans/request.ts';
-import { NOT_STARTED_STATES } from '../../core/plans/request.ts';
+import { NOT_STARTED_STATES, type RequestRecord } from '../../core/plans/request.ts';
 import type { Store, StoredOffer } from '../../core/store/store.ts';
 import { outcomeCardKey, requestCardKey } from '../../messages/keys.ts';
 import { ANSWER_NOTICE_PREFIX } from '../../messages/notices.ts';
@@ -100,6 +100,15 @@ export async function lapseOfResult(request: RequestRecord, parts: Parts): Promi
   if (request.state !== 'done' || endingCommandOf(request.command, parts) === undefined) return undefined;
   const stored = await readStoredLapse(request, parts.store);
   return stored && stored.at >= (request.endedAt ?? 0) ? stored.lapse : undefined;
+}
+
+/** A run has checked only the disks of a failed node. Monitoring knows of restored copies, also of later ones. */
+export async function withRestoredCopyWarning(card: Card, readOrders: () => Promise<NodeOrders>): Promise<Card> {
+  if (!card.lines?.some(nodeInvitedBy)) return card;
+  const orders = await readOrders();
+  const warnings = card.lines.map((line) => restoredCopyWarning(nodeInvitedBy(line), orders));
+  const tone = card.tone === 'good' && warnings.some(Boolean) ? 'warning' : card.tone;
+  return { ...card, tone, lines: card.lines.map((line, index) => warnings[index] ?? line) };
 }
 
 export async function cardStillOffers({ notice, ref }: StoredOffer, parts: Parts): Promise<boolean> {

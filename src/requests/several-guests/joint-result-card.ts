@@ -1,4 +1,5 @@
-import type { CardText, CardTextPart, CommandOffer } from '../../core/chat/card.ts';
+import { nodeInvitedBy } from '../../core/alerts/keep-off.ts';
+import type { CardText, CommandOffer } from '../../core/chat/card.ts';
 import { LONGEST_CARD_LINE, leadingLinesWithin } from '../../core/chat/card-limits.ts';
 import type { CardWithOffers } from '../../core/commands/command.ts';
 import { splitLeftovers } from '../../core/plans/leftover-lines.ts';
@@ -8,7 +9,7 @@ import type { RequestRecord } from '../../core/plans/request.ts';
 import { runsSiteScript } from '../../core/plans/script-stop.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { sameRequestFor } from '../../core/plans/some-guests.ts';
-import { asCode, cardText, cardTextAsString, cardTextParts } from '../../core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { countOf } from '../../core/text/format.ts';
 import { hasOwnCommand, sayOnce } from '../../core/text/say-once.ts';
 import { truncate } from '../../core/text/untrusted.ts';
@@ -47,7 +48,8 @@ export function jointResultCard(
   const results = [warned, done.filter((guest) => !warned.includes(guest))]
     .flatMap((some) => [...resultTitles(some), ...(summary ? [] : joinTexts(some, 'lines', guests.length))])
     .concat(summary?.lines ?? [])
-    .filter((line) => inState(guests, 'not-begun', 'refused').length === 0 || !cardTextParts(line).some(invitesNode));
+    // A recovery that was cut short does not say that its node may return: that may be what has ended it.
+    .filter((line) => inState(guests, 'not-begun', 'refused').length === 0 || !nodeInvitedBy(line));
   const { lines: next, offers } = waysToGoOn(request, guests, scene.root);
   const notes = plan.notes ?? [];
   const byHand = commands.length > 0 ? [['# To check or clear it by hand:', ...new Set(commands)].join('\n')] : [];
@@ -83,10 +85,6 @@ export function jointResultCard(
   ];
   return { ...fitted, lines: [...lines, ...next] };
 }
-
-/** A recovery that was cut short does not say that its node may return: that may be what has ended it. */
-const invitesNode = (part: CardTextPart) =>
-  typeof part === 'object' && 'claims' in part && part.claims.some((claim) => claim.kind === 'rejoin' && claim.isSafe);
 
 const inState = (guests: readonly MemberResult[], ...states: readonly MemberResult['state'][]) =>
   guests.filter(({ state }) => states.includes(state));

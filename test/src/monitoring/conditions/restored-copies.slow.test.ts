@@ -14,6 +14,10 @@ async function restoreWhileAway(vmid: number) {
   await letTimePass(world, 2);
   world.simulator.world.expect(1);
   await letTimePass(world, 3);
+  await world.alice.says('recover 101 seen:unplugged');
+  await world.oscar.clicks('Approve');
+  await finishRun(world);
+  await world.alice.reads('pve2 may be started', 'approved by oscar');
   await world.alice.says(`restore ${vmid} node:pve1 start:yes`);
   await world.oscar.clicks('Approve');
   await finishRun(world);
@@ -28,6 +32,8 @@ test('an original that would start beside its copy is named before its node retu
   const { world, alertsAfter } = await restoreWhileAway(102);
   await world.alice.reads('102 office may START on pve2 beside its restored copy 106', 'qemu-server/102.conf');
   expect(await world.alice.reads('Node UNREACHABLE', '[Acknowledge]')).not.toContain('[Restore 102');
+  await world.alice.reads('Prevent that before pve2 returns', 'approved by oscar');
+  expect(world.alice.sees().join()).not.toContain('may be started');
   await world.simulator.plug('pve2');
   expect(await alertsAfter(12)).toEqual(['error']);
   await world.alice.reads('BOTH run: 102 office and its restored copy 106');
