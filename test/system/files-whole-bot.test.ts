@@ -78,7 +78,8 @@ describe.skipIf(reasonToSkip())('the whole bot with the real node program', () =
 
     test('a file from a Backup Server is compared and saved as a copy, and that is undone', async () => {
       write(vm.root + path, 'broken\n');
-      expect(await answerTo(world, `file show 200 "${path}" ${from}`)).toMatch(/-good\n\+broken/);
+      const compared = await answerTo(world, `file show 200 "${path}" ${from} reveal:changed-lines`);
+      expect(compared).toMatch(/-good\n\+broken/);
       const { id } = await carriesOut(world, () => world.oscar.clicks('Save a copy'));
       const folder = dirname(vm.root + path);
       expect(readdirSync(folder).map((name) => describeFile(`${folder}/${name}`))).toEqual([

@@ -57,6 +57,7 @@ test('backups are listed unopened, one is opened with progress, and its file rep
   await world.oscar.clicks('Open backup 1', path);
   await world.oscar.reads(`Opening ${from}`, 'starts a small VM');
   backup.slowAnswers = 0;
+  await world.oscar.clicks('Show the changed lines', path);
   await world.oscar.reads('-good', '+broken', '0640', 'scsi0.part.1');
   await world.oscar.clicks('Replace', '+broken');
   await world.oscar.reads(`This replaces the current ${path}`);
@@ -151,7 +152,7 @@ test.each([
   const card = await answers(`file versions 200 ${path}`, `versions of ${path}`, why, 'Restore the VM as a copy');
   expect(card).not.toMatch(/Replace|no current version/);
   await answers(`file restore 200 ${path} ${from}`, `${path} was not restored`, why);
-  await answers(`file show 200 ${path} ${from}`, `${path} in VM 200`, 'good');
+  await answers(`file show 200 ${path} ${from} reveal:first-lines`, `${path} in VM 200`, 'good');
 });
 
 test('what cannot come back is refused with what works', async () => {
