@@ -159,11 +159,16 @@ export class EndedBadly extends FailedWithResult {
   }
 }
 
-const READ_OUTPUT = 'press Show output to read what it printed';
+const READ_OUTPUT = 'to read what it printed, press Show output here or in the thread';
+const COMPLAINT =
+  /^E: |error|fail|fatal|denied|refused|invalid|unable|missing|timed out|cannot|could ?n|not found|no (?:such|space)/i;
 
-/** The channel reads these lines. Just before them an installer may have printed its login, and `set -x` prints arguments. */
-const causeIn = (printed: readonly string[], count: number): readonly string[] =>
-  printed.filter((text) => !/^\++ |^\s*$/.test(text)).slice(-count);
+/** The channel reads the cause. An installer's last words may be its login, and `set -x` prints arguments. */
+function causeIn(printed: readonly string[], errors: readonly string[] = []): readonly string[] {
+  const endOf = (lines: readonly string[]) => lines.filter((text) => !/^\++ |^\s*$/.test(text)).slice(-3);
+  const complaints = [...endOf(printed), ...endOf(errors)].filter((text) => COMPLAINT.test(text));
+  return [...new Set([...complaints, ...endOf(errors).slice(-1)])].slice(-3);
+}
 
 function whyScriptFailed({ end, exit }: SiteScriptEnd, { args }: SiteScriptCall): string {
   const halfDone = 'and was ended with all that it had started. Its work may be half done';
@@ -185,7 +190,7 @@ function describeSiteScriptEnd(ended: SiteScriptEnd, call: SiteScriptCall): Call
   const result: SiteScriptResult = { ...ended, output: kept, lastLines, cut };
   if (ended.end !== 'exit' || ended.exit !== 0) {
     const place = args.vmid === undefined ? `on ${node}` : `in ${args.vmid}`;
-    const why = [whyScriptFailed(ended, call), ...(call.isOutputPrivate ? [] : causeIn(lastLines, 1))].join('\n');
+    const why = [whyScriptFailed(ended, call), ...(call.isOutputPrivate ? [] : causeIn(lastLines))].join('\n');
     throw new EndedBadly(`Script ${args.name} FAILED ${place}`, why, READ_OUTPUT, result);
   }
   return { says: 'the script ended OK', result };
@@ -205,7 +210,9 @@ function describeScriptEnd(
   const note = unready && !call.original ? `; begun although after a minute ${unready}` : '';
   if (exit === 0) return { says: `the script ended OK${note}`, result };
   const { node, args, original } = call;
-  const lastLines = causeIn(original ? [...printed, ...errors] : errors, 3).join('\n') || causeIn(printed, 1).join();
+  const lastLines = (original ? [...printed, ...errors].filter(Boolean).slice(-3) : causeIn(printed, errors)).join(
+    '\n',
+  );
   throw new EndedBadly(
     `Setup script FAILED in CT ${args.vmid} on ${node}`,
     stopped

@@ -69,9 +69,20 @@ describe('an answer', () => {
     expect(await failureOf(send('ct.script', failed, (line) => log.push(line)))).toMatchObject({
       kind: 'refused',
       sent: 'refused',
-      why: 'it ended with exit code 7:\none\ntwo',
+      why: 'it ended with exit code 7:\ntwo',
     });
     expect(log).toEqual([]);
+  });
+
+  test.each([
+    ['admin / pw\n', '', ''],
+    ['admin / pw\n', '+ false\n', ''],
+    ['', 'admin / pw\nE: no mirror\n', ':\nE: no mirror'],
+    ['admin / pw\nMigration failed\nCleaning up\n', '', ':\nMigration failed'],
+  ])('a failed setup that printed %j and %j shows its cause, but not its login', async (stdout, stderr, cause) => {
+    const output = (text: string) => ({ text, bytes: text.length, cut: false });
+    const failed = { sha256: 'aa', exit: 1, stdout: output(stdout), stderr: output(stderr) };
+    expect(await failureOf(send('ct.script', failed))).toMatchObject({ why: `it ended with exit code 1${cause}` });
   });
 });
 
