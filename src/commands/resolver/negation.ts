@@ -12,12 +12,17 @@ interface Placed {
 export function losesNegation(words: readonly Word[], placed: Placed, { command }: LexiconEntry): boolean {
   const { free, options, taken } = placed;
   const slotOf = (word: Word) => [...taken].find(([, span]) => span.includes(word))?.[0];
-  return words.filter(isNegation).some((negation) => {
+  const negations = words.filter(
+    (word, n) => isNegation(word) || (word.lower === 'than' && words[n - 1]?.lower === 'other'),
+  );
+  return negations.some((negation) => {
     const own = slotOf(negation);
     // `without backup` becomes `backup:no`, but no snapshot is called `without`.
     if (own) return negation.lower !== 'no' && options[own.name] === negation.text;
     const negated = negatedWord(negation, words, placed);
     if (negated && slotOf(negated)) return true;
+    // `not vms` must not list them, whereas `no vms on pve2?` asks whether there are any.
+    if (negation.lower !== 'no' && /^(?:vm|ct|lxc|container)s$/.test(negated?.lower ?? '')) return true;
     if (command.risk === 'read' || !free.has(negation)) return false;
     // `wiki won't start` is a complaint, and no order to leave it alone.
     const isComplaint = words.slice(0, words.indexOf(negation)).some(({ guest }) => guest);

@@ -219,7 +219,7 @@ export const isUnknown = (word: Word): boolean => word.mayBeName && !namesSometh
 export const saysNo = ({ label, lower }: Word): boolean =>
   !label && /^(?:no?|none|off|false|0|dont|without|never|disabled?|deactivated?)$/.test(lower);
 export const isNegation = ({ isQuoted, label, lower }: Word): boolean =>
-  !label && !isQuoted && /^(?:not?|never|without|except|excluding)$/.test(lower);
+  !label && !isQuoted && /^(?:not?|never|without|except|excluding|besides|outside)$/.test(lower);
 export const isAmong = (word: Word, set: ReadonlySet<string>): boolean => word.forms.some((form) => set.has(form));
 
 const isSlipForBoth = ({ nearForm, nearNames }: Word) => nearForm !== undefined && nearNames?.guest === nearForm;
