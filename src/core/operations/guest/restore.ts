@@ -56,6 +56,12 @@ export function restoreStep(guest: GuestRef, volid: string, params: ApiCall['par
   };
 }
 
+/** The description that a restore sends replaces the notes in the backup, so the writer has to add them. */
+export const withNotesOf = (volid: string, node: string, restore: PlannedStep<ApiCall>): PlannedStep<ApiCall> => ({
+  ...restore,
+  call: { ...restore.call, notesFrom: { node, volid } },
+});
+
 function archiveParams(type: GuestRef['type'], volid: string): ApiCall['params'] {
   if (type === 'lxc') return { restore: 1, ostemplate: volid };
   return { archive: volid };

@@ -9,6 +9,7 @@ test.each(['8.4', '9.2'] as const)(
   'ct restore makes a stopped, disconnected copy with a new number and address (Proxmox VE %s)',
   async (pve) => {
     const world = await openTestWorld({ pve });
+    world.guest(110)!.config['description'] = 'Owner: billing\n';
     await makeBackup(world, 110);
     const original = structuredClone(world.guest(110));
     await world.oscar.says('ct restore 110');
@@ -22,6 +23,7 @@ test.each(['8.4', '9.2'] as const)(
     expect(world.guest(110)).toEqual(original);
     const copy = world.guest(100)!;
     expect(copy).toMatchObject({ running: false, node: 'ovh3', config: { onboot: 0, protection: 0 } });
+    expect(copy.config['description']).toMatch(/^CT 110 metabase as of .*\nOwner: billing/s);
     expect(copy.config['net0']).toContain('link_down=1');
     expect(copy.config['net0']).toContain('ip=10.1.0.100/24');
     const mac = (text: unknown) => /hwaddr=([^,]+)/.exec(String(text))?.[1];
