@@ -59,7 +59,7 @@ type Context = ConditionContext<ToldDowntime>;
 export const stoppedGuestsDetector = defineCondition<StoppedGuestsMemory, ToldDowntime>({
   name: 'guests',
   kinds: { bad: 'guest-down', ok: 'guest-up' },
-  postsAgainOn: ['holder', 'error'],
+  postsAgainOn: ['holder', 'error', 'isOnReplica'],
   initialMemory: { ran: {}, down: {}, stops: {}, backedUp: {} },
   readsEndpoint(endpoint) {
     const path = pathWithoutQuery(endpoint);

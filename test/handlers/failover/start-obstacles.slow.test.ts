@@ -70,6 +70,7 @@ test('no alert calls a locked guest started or crashed, and its newer data outla
 
   await world.simulator.plug('pve2');
   await letTimePass(world, 3);
+  await oscar.reads('Guest DOWN: 101', 'OLDER replica', 'pve1/qemu-server/101.conf /etc/pve/nodes/pve2/');
   await oscar.says('node return pve2');
   await oscar.reads('type on pve1: qm shutdown 102 && qm migrate 102 pve2 --force 1');
   const { steps } = (await world.request()).plan;

@@ -2,8 +2,9 @@ import { worded } from '../../../core/alerts/advice.ts';
 import { type DetectorWorld, type ListedGuest, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { CardText } from '../../../core/chat/card.ts';
+import { guestConfigFolder } from '../../../core/pve/guest-config.ts';
 import { unknownStatusIn } from '../../../core/pve/guest-status.ts';
-import { cardText } from '../../../core/text/card-text.ts';
+import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { guestPart, quoted, timePart } from '../../../core/text/parts.ts';
 import { vzdumpLockCause } from '../../detectors/backups/diagnosis.ts';
 import { startErrorLines } from '../../detectors/ha/start-error.ts';
@@ -21,6 +22,7 @@ export interface ToldDowntime extends Pick<DownGuest, 'type' | 'node'> {
   /** The UPID of the task that holds it, and the error of one that failed. Each is empty if there is none. */
   readonly holder?: string;
   readonly error?: string;
+  readonly isOnReplica?: boolean;
 }
 
 export interface Downtime {
@@ -76,14 +78,29 @@ export function downtimeTrouble(
   const from = lostWith?.[vmid] ?? node;
   if (from !== node) lines.push(`It was moved here after ${from} failed, and has not been seen running since.`);
   else if (!holder && !downtime.culprit && hasRunSinceBoot) lines.push(`Most likely it ${POWEROFF_OR_CRASH}.`);
-  const says = `check its log in Proxmox, then ${listed.lock ? 'unlock and ' : ''}start it.`;
+  const start = `${listed.lock ? 'unlock and ' : ''}start it`;
+  let says: CardText = `check its log in Proxmox, then ${start}.`;
+  const isOnReplica = from !== node && world.awaitingReplication?.(from).includes(vmid) === true;
+  // This is part of the step, since a card of several alerts shows nothing else.
+  if (isOnReplica) says = `${says} That uses its OLDER replica: its newer data is on ${from}.`;
+  if (isOnReplica && !down.isManagedByHa) {
+    const move = `mv ${guestConfigFolder(node, down.type)}/${vmid}.conf ${guestConfigFolder(from, down.type)}/`;
+    says = cardText`${says} To ${start} there instead, if ${from} is up and the guest never ran on ${node}, first run as root: ${asCode(move)}`;
+  }
   const advice = holder
     ? adviceToStopTask(holder, vmid, world)
     : { id: 'start-guest', says, needs: [node], command: startGuestOffer(guest) };
   const isFromBefore = down.isFromBefore && down.since === firstLookAt;
   return {
     key: downAlertKey(vmid),
-    told: { vmid, type: down.type, node, holder: holder?.upid ?? '', error: down.failedStart?.error ?? '' },
+    told: {
+      vmid,
+      type: down.type,
+      node,
+      holder: holder?.upid ?? '',
+      error: down.failedStart?.error ?? '',
+      isOnReplica,
+    },
     severity: 'warning',
     since: ranAt ?? down.since,
     guest,
