@@ -28,4 +28,8 @@ test('when a drained node is no longer safe to switch off, its card and a new me
   await looksAgain(world, 'Must NOT go off: ovh2', '110 metabase runs on ovh2');
   await world.simulator.unplug('ovh2');
   await looksAgain(world, 'Guests DOWN with ovh2', '110 metabase');
+  world.guest(110)!.node = 'ovh1';
+  await looksAgain(world, 'Still unreachable: ovh2');
+  await world.settled();
+  expect(showing('Empty, safe to switch off')).toBe(0);
 });
