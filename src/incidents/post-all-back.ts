@@ -47,8 +47,8 @@ export async function postNodeFullyBack(
     (one) => one.source === 'silence' && one.node === news.node && allowsAbsentNode(one),
   );
   if (mayBeOff || applyExceptions(exceptions, { news: [news] })) return;
-  const { cluster, node, facts } = news;
-  const fault = facts?.allBack ? recent.find((alert) => isFaultOf(node ?? '', alert)) : undefined;
+  const { cluster, node, facts, advice } = news;
+  const fault = advice ? undefined : recent.find((alert) => isFaultOf(node ?? '', alert));
   const tone = facts?.allBack && !fault ? 'good' : 'plain';
   const post = async (place: ChatPlace, below?: Incident) => {
     const shown = visibleNews(news, [], sightAt(parts, cluster, place));
@@ -66,7 +66,7 @@ export async function postNodeFullyBack(
 
   if (facts?.overSsh) {
     const leftToDo = recent.find((alert) => alert.key === `failover/${node}` && alert.state === 'open');
-    const addsNoStep = facts.allBack || (leftToDo && news.advice?.id === 'see-what-is-left');
+    const addsNoStep = !advice || (leftToDo && advice.id === 'see-what-is-left');
     const unfinished = addsNoStep ? (findOpenOutage(recent) ?? leftToDo ?? fault) : undefined;
     for (const place of placesForNote(messages, news, parts.clock.now()))
       if (!(await reply(unfinished, place))) await post(place);

@@ -1,5 +1,6 @@
 import type { Guest } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { unlessFailed } from '../../../src/core/failure.ts';
 import { deleteSnapshotStep } from '../../../src/core/operations/snapshots.ts';
 import { blocksReplication, readDisksOnNode } from '../../guest/disks-on-node.ts';
 import { tokenHasPrivilege } from '../../operations/token-rights.ts';
@@ -8,11 +9,12 @@ import { forcedDeletionLine } from '../../snapshot/on-node/missing-snapshots.ts'
 /** Plans the removal of the snapshots that were never replicated. The next replication deletes them on `home` anyway. */
 export async function planMissingSnapshots(guest: Guest, home: string, context: PlanContext) {
   const { vmid, node, pool } = guest;
+  const disks = await readDisksOnNode(guest, context);
+  const isUnread = disks.kind === 'failed' || !context.nodes.has(node);
+  const unchecked = isUnread ? await describeUnchecked(guest, context) : [];
   // Every snapshot lacks a disk that is not replicated, and is still good for the other disks.
-  const missing = (await readDisksOnNode(guest, context)).missing.filter(({ lacking }) =>
-    lacking.some(({ replicate }) => replicate),
-  );
-  if (missing.length === 0) return undefined;
+  const missing = disks.missing.filter(({ lacking }) => lacking.some(({ replicate }) => replicate));
+  if (missing.length === 0) return { steps: [], blocksJobs: false, notes: unchecked };
   const names = missing.map(({ name }) => name);
   const blocksJobs = missing.some(blocksReplication);
   if (!(await tokenHasPrivilege(context, 'VM.Snapshot', `/vms/${vmid}`, pool))) {
@@ -20,7 +22,10 @@ export async function planMissingSnapshots(guest: Guest, home: string, context: 
     return {
       steps: [],
       blocksJobs,
-      notes: [`the bot may not delete its snapshots that were never replicated. Run on ${node}: ${lines}`],
+      notes: [
+        `the bot may not delete its snapshots that were never replicated. Run on ${node}: ${lines}`,
+        ...unchecked,
+      ],
     };
   }
   const steps = (await context.reader.snapshots(guest)).all
@@ -34,6 +39,15 @@ export async function planMissingSnapshots(guest: Guest, home: string, context: 
   const notes = [
     `loses the snapshots that were never replicated: ${names.join(', ')}`,
     ...memory.map(({ volid }) => `their saved memory is not deleted on ${home}. To free it there: pvesm free ${volid}`),
+    ...unchecked,
   ];
   return { steps, blocksJobs, notes };
+}
+
+async function describeUnchecked(guest: Guest, { reader, everything }: PlanContext): Promise<string[]> {
+  const isReplicated = (await everything.replicationJobs()).some((job) => job.guest === guest.vmid);
+  if (!isReplicated || (await unlessFailed(() => reader.snapshots(guest)))?.all.length === 0) return [];
+  return [
+    `its snapshots could NOT be checked over SSH. Any that were not replicated before the outage are lost, but stay listed. To compare, on ${guest.node}: zfs list -t snapshot`,
+  ];
 }

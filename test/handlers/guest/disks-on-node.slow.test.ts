@@ -123,8 +123,12 @@ test('without SSH, a job that fails on missing memory is mended, the card has th
   await site.pve2Returns();
 
   await answers('node return pve2', 'Deletes the lost changes of 101', 'pvesm free local-zfs:vm-101-cloudinit');
+  await world.alice.reads('Approval needed', 'its snapshots could NOT be checked');
   await site.approve('pve2 to normal');
   await world.alice.reads('only PARTLY');
+  for (const vmid of [102, 104]) world.guest(vmid)!.running = true;
+  await site.passes(60, 120, 120);
+  await world.alice.reads('not all its guests are back', 'Still on another node: 101');
   site.cluster.dropVolume('local-zfs:vm-101-cloudinit', 'pve2');
   await world.alice.says('node return pve2');
   await site.approve('To pve2: 101');

@@ -15,7 +15,8 @@ const posted = (month: Month, channel: string): Message[] =>
   month.channels.messages.filter((one) => one.channel === channel && one.thread === undefined);
 const isReport = (message: Message): boolean => titleOf(message).startsWith('Daily report');
 /** With the node program, the bot says after each start of a node whether all on it runs again. */
-const isAllBack = (message: Message): boolean => titleOf(message).startsWith('All back after the ');
+const isAllBack = (message: Message): boolean =>
+  /^All back after the |not all its guests are back/.test(titleOf(message));
 const isShutdown = (message: Message): boolean => titleOf(message).startsWith('Shutdown started on ');
 const alerts = (month: Month) =>
   posted(month, OPS).filter((one) => !isReport(one) && !isAllBack(one) && !isShutdown(one));

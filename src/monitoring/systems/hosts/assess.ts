@@ -220,7 +220,7 @@ function forgetGone(memory: HostsMemory, { world: { nodes, systems, limits } }: 
 function checkNode(
   memory: HostsMemory,
   node: string,
-  { backAt }: NodeReboot,
+  { backAt, ran = [] }: NodeReboot,
   troubles: TroubleAtNode[],
   { world }: SystemContext,
 ): NodeCheck {
@@ -242,7 +242,8 @@ function checkNode(
   }
   const inMaintenance = world.nodes[node]?.state === 'node-maintenance';
   const unreplicated = world.awaitingReplication?.(node).map((vmid) => world.guests[vmid] ?? { vmid });
-  return { node, troubles, unknown, hasAgent, inMaintenance, unreplicated };
+  const elsewhere = ran.flatMap((vmid) => world.guests[vmid] ?? []).filter((guest) => guest.node !== node);
+  return { node, troubles, unknown, hasAgent, inMaintenance, unreplicated, elsewhere };
 }
 
 function followReboot(
