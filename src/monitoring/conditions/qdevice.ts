@@ -14,6 +14,7 @@ import {
 } from '../../core/cluster/qdevice.ts';
 import { ClusterStatusRow, QdeviceStatus } from '../../core/pve/answers/cluster.ts';
 import { maybe, num, text } from '../../core/pve/answers/fields.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import { clusterMemberRows } from '../detectors/ha/answers.ts';
 import { readableEntries } from '../detectors/read-answers.ts';
@@ -84,14 +85,17 @@ function seeStatus(memory: QdeviceMemory, node: string, data: unknown, context: 
   const assessment = assess(memory, { [node]: connectionInStatus(status ?? {}) }, context, status?.State ?? 'gone');
   // The API shows only the version of the configuration, which `pvecm qdevice remove` changes.
   const isGone = Object.values(memory.nodes).every(({ connection }) => connection === 'stopped');
-  return isGone && memory.qdevice.version !== memory.version ? forget(memory) : assessment;
+  if (!isGone || memory.qdevice.version === memory.version) return assessment;
+  return forget(memory, 'QDevice, which may have been removed', [
+    cardText`corosync.conf has changed, but the API does not show how. If ${asCode('pvecm status')} still lists a QDevice, its vote is still missing: start corosync-qdevice on each node.`,
+  ]);
 }
 
 function seeFlags(memory: QdeviceMemory, data: unknown, context: Context) {
   const [, count] = readableEntries(QuorateCount, data)[0] ?? [];
   const votes = count && configuredQdeviceVotes(count, Object.keys(memory.names).length);
   if (!count || votes === undefined) return undefined;
-  if (votes === 0) return forget(memory);
+  if (votes === 0) return forget(memory, 'QDevice, which was removed');
   memory.qdevice = { host: memory.qdevice?.host, version: memory.version };
   const seen = count.members.flatMap(({ nodeid, qdevice }) => {
     const node = memory.names[nodeid];
@@ -100,10 +104,10 @@ function seeFlags(memory: QdeviceMemory, data: unknown, context: Context) {
   return seen.length > 0 ? assess(memory, Object.fromEntries(seen), context) : undefined;
 }
 
-function forget(memory: QdeviceMemory): Assessment<Told> {
+function forget(memory: QdeviceMemory, ...words: Parameters<typeof worded>): Assessment<Told> {
   delete memory.qdevice;
   memory.nodes = {};
-  return { troubles: [], endOf: () => ({ ...NO_LONGER_SEEN, ...worded('QDevice, which was removed') }) };
+  return { troubles: [], endOf: () => ({ ...NO_LONGER_SEEN, ...worded(...words) }) };
 }
 
 /** `state` is in corosync's own words, and is given only with an answer of the API. */

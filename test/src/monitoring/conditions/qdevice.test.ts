@@ -85,6 +85,7 @@ test.each(['the API', 'corosync'])(
     expect([pair.polls(STOPPED, STOPPED), pair.corosyncExpects(3)]).toEqual(['', '']);
     pair.version += 1;
     expect(source === 'corosync' ? pair.corosyncExpects(2) : pair.polls(STOPPED, STOPPED)).toBe(ENDS);
-    expect(pair.watch.news.at(-1)).toMatchObject({ unseen: true, text: 'QDevice, which was removed' });
+    const words = source === 'corosync' ? /which was removed$/ : /may have been removed\n.*pvecm status/;
+    expect(pair.watch.news.at(-1)).toMatchObject({ unseen: true, text: expect.stringMatching(words) });
   },
 );

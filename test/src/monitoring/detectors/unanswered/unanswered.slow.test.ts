@@ -115,7 +115,8 @@ function monitor({ ignore = [] as string[], watch = {} } = {}) {
     },
     onNews: async (_: string, news: News[]) => void site.news.push(...news),
   };
-  const start = () => new ClusterPoller('off', { observe, observeAllNodes: async () => [] } as never, parts as never);
+  const observeAllNodes = async (endpoint: string) => (endpoint.endsWith('/qdevice') ? [await observe(endpoint)] : []);
+  const start = () => new ClusterPoller('off', { observe, observeAllNodes } as never, parts as never);
   const site = {
     poller: start(),
     asked: [] as string[],
