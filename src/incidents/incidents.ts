@@ -24,6 +24,7 @@ import { BackupNightRecorder } from './backup-nights.ts';
 import { withThreadAdvice } from './cards/thread-cards.ts';
 import { DailyReport } from './daily-report/daily-report.ts';
 import { isNoteOnCopies, loadAlertsOfNotes } from './failover/alert-copies.ts';
+import { withProofOfEndedReceive } from './failover/ended-receive.ts';
 import { isExisting, MonitoringStarted } from './first-card/monitoring-started.ts';
 import { FLAP_WINDOW_MS, groupNewsInSteps } from './grouping/grouping.ts';
 import { KeepOffOrders } from './keep-off-orders.ts';
@@ -116,7 +117,8 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const ofDay = await store.incidents({ cluster, states: ['resolved'], since: at - toMs(DAY) });
     const resolved = ofDay.filter(({ changedAt }) => at - changedAt <= FLAP_WINDOW_MS);
     const known = [...open, ...resolved, ...(await loadAlertsOfNotes(store, cluster, news, resolved))];
-    const { changed, newsById, notes } = await runGivingWay(groupNewsInSteps(known, news, at));
+    const withProof = await Promise.all(news.map((one) => withProofOfEndedReceive(one, known, store)));
+    const { changed, newsById, notes } = await runGivingWay(groupNewsInSteps(known, withProof, at));
 
     const { exceptions } = await this.#readExceptions(cluster, changed.length > 0 ? [...open, ...changed] : [], at);
     const away = await readAbsences(this.#parts, cluster);

@@ -60,7 +60,8 @@ test('recover ends the receive before the start, and after HA’s failover one p
   await world.oscar.runsIt('unfinished replication');
   await world.becomes('done', 'replication abort');
   await passMinutes(world, 1);
-  await world.oscar.reads('No longer seen: the unfinished replication of 103');
+  await world.oscar.reads('Resolved: the unfinished replication of 103', 'ended it before it could roll back');
+  expect(world.oscar.sees().join()).not.toContain('no proof that the problem is fixed');
   expect(world.oscar.sees().join()).not.toMatch(new RegExp(`${ALERT}: 104|${NOT_CHECKED}`));
   expect(rollbacksAtTimeout(world)).toEqual([]);
 });
@@ -74,6 +75,8 @@ test('a read-only bot that first starts after a recovery by hand gives the line,
   expect(alert).not.toContain('End the replication');
   expect(alert.match(/kill -9/g)).toHaveLength(1);
   expect(rollbacksAtTimeout(world)).toEqual([expect.stringContaining('under the running guest 104')]);
+  await passMinutes(world, 1);
+  await world.oscar.reads('No longer seen: the unfinished replication of 104', 'may have been rolled back');
 });
 
 test('with an older node program, recover works, and the cards give the line', async () => {
