@@ -96,7 +96,7 @@ test('a node that died while the bot was away may have written until it was firs
   const lost = world.tasks.now() / 1000 - simulator.world.node('pve2').replication.get('101-0')!.lastSync;
   await passes(3, 30);
   simulator.world.expect(1);
-  await passes(2, 300);
+  await passes(4, 150);
   await world.oscar.says('recover 101 seen:"its mainboard is dead"');
   await world.nina.clicks('Approve');
   await world.becomes('done');
@@ -105,6 +105,12 @@ test('a node that died while the bot was away may have written until it was firs
   const [, minutes] = /lost up to (\d+) min/.exec(await world.oscar.reads('101 docker was started', 'lost up to'))!;
   expect(Number(minutes)).toBeGreaterThanOrEqual(Math.floor(lost / 60));
   expect(Number(minutes)).toBeLessThan(lost / 60 + 2);
+
+  // In a later gap, it may have returned and failed again.
+  await passes(1, 3600);
+  simulator.world.reassign(world.guest(102)!, 'pve1');
+  await passes(2, 40);
+  expect(await world.oscar.reads('101 docker was started', 'lost up to')).toMatch(/102 office.*lost up to 1 h/);
 });
 
 test('the guests of a node that does not come back from its shutdown can be started elsewhere', async () => {

@@ -41,6 +41,9 @@ export interface NodeMemory {
   lastOnline?: number;
   /** When a node without quorum first listed it as offline. No outage opens until quorum is back. */
   missedAt?: number;
+  /** When it was last listed, with or without quorum, and when the last long gap between two such lists ended. */
+  listedAt?: number;
+  gapEndedAt?: number;
   /** Monitoring began during its latest outage. */
   wasFoundAway?: true;
   /** This counts the answers of `/cluster/status` in a row that lacked it. */

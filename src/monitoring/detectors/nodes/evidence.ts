@@ -14,6 +14,8 @@ const STAMP_DELAY = 5;
 const MAX_POLL_GAP = 25;
 /** A node that the others miss is asked itself every 20 s, so its answer counts for this long. */
 const ANSWER_VALID_FOR = MINUTE;
+/** In a longer gap in monitoring, a node may have booted, run its guests and failed again. */
+const LONG_GAP = 3 * MINUTE;
 
 export function ensureNodeMemory(memory: HaMemory, name: string): NodeMemory {
   memory.nodes[name] ??= {};
@@ -73,11 +75,17 @@ export function toBotClock({ nodes }: HaMemory, node: string | undefined, time: 
   return time + (nodes[node ?? '']?.skew ?? 0);
 }
 
+function noteListed(node: NodeMemory, at: number): void {
+  if (at - (node.listedAt ?? node.onlineAt ?? at) > LONG_GAP) node.gapEndedAt = at;
+  node.listedAt = at;
+}
+
 export function seeMemberStatus(memory: HaMemory, { nodes: members }: MembershipAnswer, at: number): void {
   if (members.length === 0) return;
   memory.hasMemberList = true;
   for (const { name, online } of members) {
     const node = ensureNodeMemory(memory, name);
+    noteListed(node, at);
     node.online = online;
     node.onlineAt = at;
     if (online) node.lastOnline = at;
@@ -93,7 +101,9 @@ export function seeMemberStatus(memory: HaMemory, { nodes: members }: Membership
 export function seeMembersWithoutQuorum({ nodes }: HaMemory, { nodes: members }: MembershipAnswer, at: number): void {
   for (const { name, online } of members) {
     const node = nodes[name];
-    if (node) node.missedAt = online ? undefined : (node.missedAt ?? at);
+    if (!node) continue;
+    noteListed(node, at);
+    node.missedAt = online ? undefined : (node.missedAt ?? at);
   }
 }
 

@@ -28,9 +28,12 @@ export function wasSeenRunningCutOff({ cutSince, cutUntil }: NodeMemory, aliveAt
  * Says by when a node had failed. Its last timestamp proves that only if HA wrote them to the end, and it was read after the
  * failure. Otherwise the node may have run until it was first missed, however long the bot had been away by then.
  */
-export function failedBy({ open, alive = 0, lastOnline = 0, lookedAt = 0 }: NodeMemory, aliveAt: number): number {
+export function failedBy(node: NodeMemory, aliveAt: number): number {
+  const { open, online, alive = 0, lastOnline = 0, lookedAt = 0, gapEndedAt = 0 } = node;
   const missedAt = open?.missedAt ?? open?.noticedAt ?? aliveAt;
   const isStamped = alive >= lastOnline - WATCHDOG.earliest && lookedAt >= missedAt;
+  // It may have returned and failed again while nobody looked.
+  if (gapEndedAt > missedAt && !online) return isStamped ? alive + HA_ROUND : Math.max(aliveAt + HA_ROUND, gapEndedAt);
   if (isStamped || open?.fencedAt !== undefined || open?.kind === 'node-shutdown') return aliveAt + HA_ROUND;
   return Math.max(aliveAt + HA_ROUND, missedAt);
 }
@@ -41,7 +44,7 @@ export function findStopOfGuests(node: NodeMemory, aliveAt: number, now: number)
   const atOnce = { ranUntil: aliveAt, stoppedBy: failedBy(node, aliveAt) };
   if (open?.kind === 'node-shutdown') return atOnce;
   const isFenced = open?.fencedAt !== undefined;
-  const latest = isFenced ? aliveAt + WATCHDOG.latest : Math.max(now, atOnce.stoppedBy);
+  const latest = isFenced ? atOnce.stoppedBy - HA_ROUND + WATCHDOG.latest : Math.max(now, atOnce.stoppedBy);
   if (cutSince === undefined) return { ...atOnce, stoppedByIfCutOff: latest };
 
   const ranUntil = wasSeenRunningCutOff(node, aliveAt) ? Math.min(cutUntil, aliveAt + WATCHDOG.earliest) : aliveAt;

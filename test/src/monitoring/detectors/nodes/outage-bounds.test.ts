@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { lose } from '../../node-timelines.ts';
+import { die, lose } from '../../node-timelines.ts';
 import { T0, told } from '../../timeline.ts';
 import { cluster, failOver, lastOfKind, NEVER, returnAt, task } from '../ha/ha-timelines.ts';
 
@@ -24,4 +24,15 @@ test('after the bot was away for two hours, a node that was seen to fail is back
   const news = returnAt(line, 7200);
   expect(lastOfKind(news, 'ha-failover').facts?.downtime).toBe(148);
   expect(lastOfKind(news, 'node-back').text).toBe('ovh2 is back, after at most 6 min');
+});
+
+test('the loss includes what a node wrote that returned and failed again while the bot was away', () => {
+  const line = cluster().until(60);
+  line.jobs['103-0']!.every = NEVER;
+  die(line, 'ovh2');
+  const seen = line.until(130).observations.length;
+  die(line.node('ovh2', { up: true, state: 'online' }).until(900), 'ovh2');
+  line.observations.splice(seen);
+  failOver(line, 1050);
+  expect(lastOfKind(returnAt(line, 1100), 'ha-failover').dataLoss?.seconds?.[1]).toBeGreaterThan(900);
 });
