@@ -59,6 +59,7 @@ export function recoverCommand(type: GuestType): ChangeCommand<RecoverOptions, R
     needsSsh: { verbs: ['guest.adopt', 'guest.rehome'] },
     version: 1,
     severalGuests: true,
+    replaces: ['recover', 'ct recover', 'vm recover'],
     // That a node is off cannot be known ahead of time.
     atSetTime: false,
     buttonForm: async () => ({ title: 'Start elsewhere', required: ['seen'] }),

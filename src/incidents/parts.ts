@@ -20,6 +20,8 @@ export interface IncidentMessagesParts {
   readonly clock: { now(): number };
   readonly log: Log;
   readonly known: (command: string) => boolean;
+  /** By command, what it `replaces`. */
+  readonly replacedBy?: Readonly<Record<string, readonly string[] | undefined>>;
   /** Returns the nodes on which monitoring would find an unfinished receive. */
   readonly checkedForReceives?: (cluster: string) => readonly string[] | undefined;
   /** Without it, as in a replay, cards are written for a bot that can do everything. */

@@ -1,40 +1,35 @@
 import { MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { CommandOffer } from '../core/chat/card.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
-import type { Store } from '../core/store/store.ts';
+import type { IncidentMessagesParts } from './parts.ts';
 
 /** An alert does not ask for what a request is already doing. One that still waits for approval does nothing yet. */
 
-const RECOVERIES = ['recover', 'ct recover', 'vm recover'];
+export type RequestAtWork = RequestRecord & { readonly replaces?: readonly string[] };
 
-/** For the guests in its plan, such a request takes the place of these commands. */
-const REPLACES: Readonly<Record<string, readonly string[]>> = {
-  'ct recover': RECOVERIES,
-  'vm recover': RECOVERIES,
-  'node return': ['node return', 'replication enable', 'file restore'],
-};
-
-/** Monitoring needs this long to see all that one of those requests has changed. */
+/** Monitoring needs this long to see all that a request has changed. */
 const SEEN_WITHIN_MS = toMs(2 * MINUTE);
 
-export async function readRequestsAtWork(store: Pick<Store, 'requests'>, cluster: string, now: number) {
+export async function readRequestsAtWork(parts: IncidentMessagesParts, cluster: string): Promise<RequestAtWork[]> {
+  const { store, clock, replacedBy = {} } = parts;
   const running = await store.requests({ cluster, states: ['running'] });
-  const justEnded = { commands: Object.keys(REPLACES), endedSince: now - SEEN_WITHIN_MS };
-  return [...running, ...(await store.requests({ cluster, states: ['done'], ...justEnded }))];
+  const justEnded = { commands: Object.keys(replacedBy), endedSince: clock.now() - SEEN_WITHIN_MS };
+  if (justEnded.commands.length === 0) return [...running];
+  const done = await store.requests({ cluster, states: ['done'], ...justEnded });
+  return [...running, ...done].map((request) => ({ ...request, replaces: replacedBy[request.command] }));
 }
 
 /** Returns the request that does all that the button would ask for. */
 export function findRequestDoing(
   { command, options, parts = [] }: Pick<CommandOffer, 'command' | 'options' | 'parts'>,
-  requests: readonly RequestRecord[] = [],
+  requests: readonly RequestAtWork[] = [],
 ): RequestRecord | undefined {
   const all = parts.length > 0 ? parts.map((part) => part.options) : [options];
   // The id of a replication job begins with its vmid.
   const vmids = all.map(({ vmid, job }) => Number(vmid ?? job?.split('-')[0]));
   return requests.find((request) => {
     const { guests = [], target } = request.plan;
-    if (REPLACES[request.command]?.includes(command))
-      return vmids.every((vmid) => guests.some((guest) => guest.vmid === vmid));
+    if (request.replaces?.includes(command)) return vmids.every((vmid) => guests.some((guest) => guest.vmid === vmid));
     // A person may have typed the name of the guest.
     const asked: typeof options = {
       ...request.options,

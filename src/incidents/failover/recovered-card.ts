@@ -4,7 +4,6 @@ import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
 import { asText } from '../../core/basics/json.ts';
 import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
 import { mayHoldChanges } from '../../core/ha/endangered-copy.ts';
-import type { RequestRecord } from '../../core/plans/request.ts';
 import { NODE_UNREACHABLE } from '../../core/text/common-words.ts';
 import type { JudgeOffer } from '../../messages/offer-checks.ts';
 import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
@@ -12,7 +11,7 @@ import { startGuestOffer } from '../../monitoring/detectors/start-offer.ts';
 import { ENDING_LABELS } from '../grouping/ending.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
 import { lastOutageOfNode } from '../outage.ts';
-import { findRequestDoing } from '../requests-at-work.ts';
+import { findRequestDoing, type RequestAtWork } from '../requests-at-work.ts';
 import { copiesOfAlert } from './alert-copies.ts';
 import { recoveredGuestsOf, unmanagedGuests, unmanagedLines } from './card.ts';
 import { describeRecovery } from './figures.ts';
@@ -71,7 +70,7 @@ function resolvedTitle(incident: Incident, node: string): string {
 export function recoverGuestOffers(
   { key, news, state }: Incident,
   judge: JudgeOffer = () => 'stands',
-  requests?: readonly RequestRecord[],
+  requests?: readonly RequestAtWork[],
 ): readonly CommandOffer[] {
   const nodeNews = news.findLast(
     ({ kind }) => hasTrait(kind, 'nodeAway') || isKind(kind, 'node-back', 'node-maintenance'),

@@ -66,9 +66,9 @@ export class IncidentMessages {
 
   /** Notes the cluster's open outage and the requests at work, once for all the cards that are drawn next. */
   async readActivity(cluster: string, alerts: readonly Incident[]): Promise<void> {
-    const { clock, store } = this.#parts;
+    const { clock } = this.#parts;
     const hasButtons = alerts.length + this.#resolvedWithWorkLeft.size > 0;
-    const requests = hasButtons ? await readRequestsAtWork(store, cluster, clock.now()) : [];
+    const requests = hasButtons ? await readRequestsAtWork(this.#parts, cluster) : [];
     const outage = findOpenOutage(alerts);
     this.#activity.set(cluster, { outage, requests });
     for (const alert of alerts)

@@ -2,7 +2,7 @@ import type { Incident } from '../../core/alerts/incident.ts';
 import type { NodeOrders } from '../../core/alerts/keep-off.ts';
 import type { News } from '../../core/alerts/news.ts';
 import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
-import type { RequestRecord } from '../../core/plans/request.ts';
+import type { RequestAtWork } from '../requests-at-work.ts';
 
 export interface AlertCardContext {
   readonly zone: string;
@@ -13,9 +13,9 @@ export interface AlertCardContext {
   /** The alert of the cluster's open outage. */
   readonly outage?: Incident;
   /** These requests are at work, so no button offers what they do. */
-  readonly requests?: readonly RequestRecord[];
+  readonly requests?: readonly RequestAtWork[];
   /** The one among them that has taken over the next step of this alert. */
-  readonly handledBy?: RequestRecord;
+  readonly handledBy?: RequestAtWork;
   /** Returns the time of a guest's last successful backup in epoch seconds, or undefined if that is unknown. */
   readonly lastBackupAt?: (vmid: number) => number | undefined;
   readonly checkedForReceives?: readonly string[];
