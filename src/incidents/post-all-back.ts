@@ -47,8 +47,8 @@ export async function postNodeFullyBack(
     (one) => one.source === 'silence' && one.node === news.node && allowsAbsentNode(one),
   );
   if (mayBeOff || applyExceptions(exceptions, { news: [news] })) return;
-  const { cluster, node, facts, advice } = news;
-  const fault = advice ? undefined : recent.find((alert) => isFaultOf(node ?? '', alert));
+  const { cluster, node = '', facts, advice } = news;
+  const fault = advice ? undefined : recent.find((alert) => isFaultOf(node, alert));
   const tone = facts?.allBack && !fault ? 'good' : 'plain';
   const post = async (place: ChatPlace, below?: Incident) => {
     const shown = visibleNews(news, [], sightAt(parts, cluster, place));
@@ -73,6 +73,6 @@ export async function postNodeFullyBack(
     return;
   }
 
-  const nodeAlert = recent.find((alert) => alert.key === ALERT_KEYS.node.of({ node: node ?? '' }));
+  const nodeAlert = recent.find((alert) => alert.key === ALERT_KEYS.node.of({ node }));
   for (const { place } of nodeAlert ? messages.routes(nodeAlert) : []) await reply(nodeAlert, place);
 }

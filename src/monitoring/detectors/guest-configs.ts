@@ -5,16 +5,19 @@ import { oncePerAnswer, pathWithoutQuery } from './read-answers.ts';
 
 /** Asks for a guest's config and reads it. Every detector gets each answer, whichever of them wanted it. */
 
-type GuestPlace = { readonly node: string; readonly type?: string | undefined; readonly vmid: number | string };
+type GuestPlace = { readonly node: string; readonly type: string; readonly vmid: number | string };
 
 export const GUEST_CONFIG_PATH = /^\/nodes\/([^/]+)\/(lxc|qemu)\/(\d+)\/config$/;
 
 export const configEndpoint = ({ node, type, vmid }: GuestPlace): string => `/nodes/${node}/${type}/${vmid}/config`;
 
 /** A node is asked for one config at a time, and only once for a config that several detectors want. */
-export function configQuery(guest: GuestPlace & { readonly status?: string }, every: number) {
+export function configQuery(
+  guest: Omit<GuestPlace, 'type'> & Readonly<{ type?: string; status?: string }>,
+  every: number,
+) {
   if (!guest.type || guest.status === 'unknown') return [];
-  return [{ endpoint: configEndpoint(guest), every, queue: `configs of ${guest.node}` }];
+  return [{ endpoint: configEndpoint({ ...guest, type: guest.type }), every, queue: `configs of ${guest.node}` }];
 }
 
 export const parseConfigAnswer = oncePerAnswer((data) => {

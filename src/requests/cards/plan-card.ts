@@ -128,7 +128,8 @@ export function requestFooter(request: RequestRecord, scene: Pick<RequestCardCon
 /** A lockout or readmission is the first step of its plan. */
 function accessMarkOf({ steps: [first], target }: Plan): AccessMark | undefined {
   if (first?.probe.kind !== 'book' || first.probe.call.shelf !== REMOVAL_RECORDS) return undefined;
-  return first.probe.call.value === null ? `undid ${target.identity}` : `removed ${target.id}`;
+  if (first.probe.call.value !== null) return `removed ${target.id}`;
+  return target.identity === undefined ? undefined : `undid ${target.identity}`;
 }
 
 function describeApproval(request: RequestRecord, { nameOf }: Pick<RequestCardContext, 'nameOf'>): string {
