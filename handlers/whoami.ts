@@ -18,11 +18,14 @@ export const whoami = defineCommand({
     const accounts = Object.entries(asker.accounts).map(([platform, id]) => `${platform} ${id}`);
     const changes = entries.filter(({ risk, shortFor }) => !shortFor && risk !== 'read' && risk !== 'control');
     const possible = changes.filter(({ obstacle }) => !obstacle);
+    const onlyWatches =
+      changes.some(({ obstacle }) => obstacle?.steps.includes('changes')) &&
+      possible.every(({ name }) => name.startsWith('alert '));
     let line = 'You have read access, but cannot request changes.';
-    if (possible.length > 0)
+    if (onlyWatches)
+      line = `You have read access${possible.length > 0 ? ', and can silence alerts' : ''}. This bot only watches.`;
+    else if (possible.length > 0)
       line = `You have read access, and can request changes (${countOf(possible.length, 'command')}).`;
-    else if (changes.some(({ obstacle }) => obstacle?.steps.includes('changes')))
-      line = 'You have read access. This bot only watches.';
     else if (asker.roles.length === 0)
       line = 'You have no role. Next: ask an admin to add you under people: in the config';
     return {
