@@ -60,8 +60,9 @@ test('package.json names the same Nodes as the launcher', () => {
 });
 
 test('the manual names the Node that Bascule needs', () => {
-  expect(INSTALLATION).toContain(`Node ${launcher.OLDEST_NODE} or newer`);
-  for (const version of manifest.engines.node.match(/\d+\.\d+/g)!) expect(INSTALLATION).toContain(`(from ${version})`);
+  expect(INSTALLATION).toContain(`a version before ${launcher.OLDEST_NODE}`);
+  const [older, newer] = manifest.engines.node.match(/\d+\.\d+/g)!;
+  expect(INSTALLATION).toContain(`Node.js ${older}, or ${newer} or newer`);
 });
 
 /** The `pveum` lines to which the manual leads, with the optional ones, as rights of a simulated cluster. */
