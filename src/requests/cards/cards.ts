@@ -1,4 +1,4 @@
-import { formatCommandLine } from '../../commands/parse.ts';
+import { formatCommandLine, holdsSecret } from '../../commands/parse.ts';
 import { hasStages } from '../../core/changes/stages.ts';
 import type { Card, CardButton } from '../../core/chat/card.ts';
 import type { CardWithOffers } from '../../core/commands/command.ts';
@@ -14,7 +14,6 @@ import {
 import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../core/text/common-words.ts';
-import { maskSecrets } from '../../core/text/mask-secrets.ts';
 import { linesOfNote } from '../refusal-cards.ts';
 import { jointResultCard } from '../several-guests/joint-result-card.ts';
 import { listGuestsByState, readMemberResults } from '../several-guests/member-results.ts';
@@ -228,7 +227,7 @@ function neverRanCard(request: RequestRecord, scene: RequestCardContext): Card {
     ? sameRequestFor(guests, request.options).line
     : formatCommandLine(request.command, request.options);
   const command = scene.root + line;
-  if (state === 'expired' && command.length <= MAX_COMMAND_LENGTH && maskSecrets(line) === line)
+  if (state === 'expired' && command.length <= MAX_COMMAND_LENGTH && !holdsSecret(line))
     lines.push(cardText`Next: if it is still needed, ${asCode(command)}`);
   return {
     title: `${result}: ${titleInSentence(plan)}`,

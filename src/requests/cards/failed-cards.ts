@@ -1,4 +1,4 @@
-import { formatCommandLine } from '../../commands/parse.ts';
+import { formatCommandLine, holdsSecret } from '../../commands/parse.ts';
 import { hasStages } from '../../core/changes/stages.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
 import type { CardWithOffers } from '../../core/commands/command.ts';
@@ -59,7 +59,8 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   const isUnfinished = scene.command?.plansWhatIsLeft && stops.length === 0 && !aftermath.isClosed;
   const offersRest = isUnfinished || (!progress && stops.some(({ body }) => body['stoppedBy'] !== 'person'));
   const lead = isUnfinished ? 'Next: fix the cause, then go on with the rest' : 'To go on with the rest';
-  if (offersRest) lines.push(cardText`${lead}: ${asCode(scene.root + formatCommandLine(command, options))}`);
+  const typed = formatCommandLine(command, options);
+  if (offersRest && !holdsSecret(typed)) lines.push(cardText`${lead}: ${asCode(scene.root + typed)}`);
   if (commands.length > 0) lines.push('To check or clear it by hand:');
   return {
     title: `${resultInWords(aftermath, isStopped)}: ${titleInSentence(request.plan)}`,

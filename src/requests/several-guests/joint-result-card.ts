@@ -11,6 +11,7 @@ import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { sameRequestFor } from '../../core/plans/some-guests.ts';
 import { asCode, cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { countOf } from '../../core/text/format.ts';
+import { holdsSecret } from '../../core/text/format-command-line.ts';
 import { hasOwnCommand, sayOnce } from '../../core/text/say-once.ts';
 import { truncate } from '../../core/text/untrusted.ts';
 import { isJointRecovery } from '../../runs/queue.ts';
@@ -205,7 +206,7 @@ function waysToGoOn(joint: RequestRecord, guests: readonly MemberResult[], root:
     const condition = joint.plan.steps.some(({ whileOff }) => whileOff) ? ', only while their node is off' : '';
     const line = cardText`To go on with the rest${condition}: ${asCode(`${root}${offer.line}`)}`;
     offers.push(offer);
-    if (cardTextAsString(line).length <= LONGEST_CARD_LINE) lines.push(line);
+    if (cardTextAsString(line).length <= LONGEST_CARD_LINE && !holdsSecret(offer.line)) lines.push(line);
   }
   const retried = failed[0] && failed.length === 1 ? failed[0].vmid : countOf(failed.length, 'guest');
   if (failed.length > 0) offers.push({ ...sameRequestFor(failed, typed), label: `Retry ${retried}` });

@@ -32,7 +32,7 @@ const result = ({ target }: Plan) => ({
 function cardOf(
   state: RequestState,
   rows: readonly StepState[],
-  { vmids = [101, 102, 103], reserves = [] as string[], audit = [] as object[] } = {},
+  { vmids = [101, 102, 103], reserves = [] as string[], audit = [] as object[], typed = {} } = {},
 ) {
   const plans = vmids.map((vmid) => memberPlan(vmid, reserves));
   const plan = {
@@ -42,7 +42,7 @@ function cardOf(
     at: { epochMs: Date.parse('2026-12-30T22:00Z'), zone: 'UTC' },
   };
   const steps = rows.map((state, n) => ({ ...plan.steps[n], state, note: 'out of space '.repeat(9), sent: 1 }));
-  const options = { vmid: vmids.join(), at: '2026-12-30 22:00', reason: 'kernel' };
+  const options = { vmid: vmids.join(), at: '2026-12-30 22:00', reason: 'kernel', ...typed };
   const request = {
     id: 'r1',
     state,
@@ -99,6 +99,13 @@ test('the rest and the failed guest are offered with the same options, but not f
     ['Go on with the rest', { vmid: '103', reason: 'kernel' }],
     ['Retry 102', { vmid: '102', reason: 'kernel' }],
   ]);
+});
+
+test('a rest whose options hold a secret is offered by its button alone', () => {
+  const notes = 'db password=hunter2';
+  const { offers, ...shown } = cardOf('failed', ['done', 'failed'], { typed: { notes } });
+  expect(offers?.[0]?.options).toMatchObject({ notes });
+  expect(JSON.stringify(shown)).not.toContain('hunter2');
 });
 
 test('a rest whose names the run still reserves is offered once the unknown result is closed', () => {
