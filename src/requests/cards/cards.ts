@@ -1,4 +1,4 @@
-import { formatCommandLine, holdsSecret } from '../../commands/parse.ts';
+import { formatCommandLine } from '../../commands/parse.ts';
 import { hasStages } from '../../core/changes/stages.ts';
 import type { Card, CardButton } from '../../core/chat/card.ts';
 import type { CardWithOffers } from '../../core/commands/command.ts';
@@ -14,6 +14,7 @@ import {
 import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../core/text/common-words.ts';
+import { holdsSecret } from '../../core/text/format-command-line.ts';
 import { linesOfNote } from '../refusal-cards.ts';
 import { jointResultCard } from '../several-guests/joint-result-card.ts';
 import { listGuestsByState, readMemberResults } from '../several-guests/member-results.ts';

@@ -1,4 +1,4 @@
-import { formatCommandLine, holdsSecret } from '../../commands/parse.ts';
+import { formatCommandLine } from '../../commands/parse.ts';
 import { hasStages } from '../../core/changes/stages.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
 import type { CardWithOffers } from '../../core/commands/command.ts';
@@ -10,6 +10,7 @@ import type { RequestRecord } from '../../core/plans/request.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { listAtMost } from '../../core/text/format.ts';
+import { holdsSecret } from '../../core/text/format-command-line.ts';
 import { capitalizeUnlessName, linesOfNote } from '../refusal-cards.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
