@@ -10,8 +10,10 @@ import { cardText } from '../../core/text/card-text.ts';
 export async function withProofOfEndedReceive(news: News, known: readonly Incident[], store: Store): Promise<News> {
   if (news.kind !== 'unfinished-receive' || news.phase !== 'ends') return news;
   const { cluster, incident, node, guest } = news;
-  const found = known.find(({ key }) => key === incident)?.news.findLast(({ phase }) => phase === 'opens');
-  const endedSince = toMs((found ?? news).at);
+  const alert = known.find(({ key }) => key === incident);
+  if (!alert) return news;
+  const foundAt = alert.news.findLast(({ phase }) => phase === 'opens')?.at;
+  const endedSince = foundAt === undefined ? alert.openedAt : toMs(foundAt);
   const running = await store.requests({ cluster, states: ['running'] });
   for (const { id, plan } of [...running, ...(await store.requests({ cluster, endedSince }))]) {
     const step = plan.steps.find(
