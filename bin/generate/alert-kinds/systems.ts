@@ -51,8 +51,8 @@ export const STORAGE = {
     ['An SSD has 10 % (`watch.driveWorn`) or 60 days of its life left.', ['warning', 'error'], 'It is replaced.'],
     ['A ZFS pool has been writing one transaction group for 5 min (SSH).', 'critical', 'The write completes.'],
     [
-      'A ZFS command times out twice while the node answers, or still hangs after 3 min (SSH).',
-      'error',
+      'A ZFS command [hangs](what-is-checked.md#reads-that-hang) for 10 min, or for 3 min with SSH.',
+      ['warning', 'error'],
       'The hang is over.',
     ],
     [

@@ -53,7 +53,10 @@ describe('the way to the guest', () => {
       { guest: { networks: [] }, login: listening('::', 2222) },
       {
         intent: without('address'),
-        result: { code: [], lines: [has('ends'), has('the container has no address'), has('port 2222')] },
+        result: {
+          code: [],
+          lines: [has('address is unknown'), has('port 2222'), has('ends'), has('the container has no address')],
+        },
       },
     ],
     [

@@ -96,7 +96,7 @@ describe('wherever the last 16 KiB of an output begin, no secret is shown', () =
   });
 
   test('of a script that was ended in the middle of a line', () => {
-    const output = { text: 'cloning https://bob:HUNTER2x', bytes: 28, cut: false };
+    const output = { text: 'error cloning https://bob:HUNTER2x', bytes: 34, cut: false };
     const answer = { sha256: 'ab', end: 'late', exit: null, seconds: 5, output };
     const call = looseCall({ cluster: 'off', node: 'ovh1', verb: 'script.run', args: { name: 'purge', seconds: 5 } });
     expect(() => readChangeAnswer(answer, call)).toThrow('cloning https://bob:***secret-1***…');
