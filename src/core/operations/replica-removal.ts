@@ -64,7 +64,8 @@ export const REPLICA_LEFT = {
   /** Proxmox deletes only the volumes that have a snapshot of the job (PVE 9.2). */
   async probe(cluster, { id, target, before }, trace) {
     const job = await fetchReplicationJob(cluster, id);
-    const error = job && (await whyRemovalFailed(cluster, job, trace));
+    // The job can go between the two reads, and then has no status.
+    const error = job && (await unlessFailed(() => whyRemovalFailed(cluster, job, trace)));
     if (job && !error) return probeAnswer('running', `Proxmox removes replication job ${id} at its next round`);
     const found = await listReplica(cluster.freshReader(), Number.parseInt(id, 10), target);
     const volumes = found && {

@@ -30,6 +30,8 @@ async function openSite({ ssh = true, pve = '9.2' as '8.4' | '9.2' } = {}) {
 
   async function approve(words: string) {
     await nina.clicks('Approve', words);
+    // The scheduler also acts between two reads of the bot.
+    using _scheduler = setInterval(() => simulator.replicationRound(), 50);
     const stateLater = () => passes(6).then(async () => (await world.request()).state);
     await expect.poll(stateLater, { timeout: 40_000, interval: 150 }).not.toMatch(/waiting|approved|running/);
     await world.settled();
