@@ -77,6 +77,8 @@ export const PROJECTS = [
     ...onLoopback,
     ...withDirectReads,
     name: 'everyday',
+    // Few of these wait, and each worker has to load the whole bot.
+    maxWorkers: Math.min(availableParallelism(), 8),
     include: ['test/**/*.test.ts'],
     exclude: ['test/{system,attacks,fuzz/input}/**', 'test/**/*.slow.test.ts'],
   },
