@@ -137,9 +137,16 @@ export class WorkerGate implements WorkerGateControl {
     // Monitoring can wait, so that it does not lose both places to one slow spell. Commands and runs cannot.
     const isPolled = read.path.includes('/disks/') || (read.query['content'] === 'backup' && !read.query['vmid']);
     const group = isPolled && !currentDeadline() ? work.group : undefined;
-    for (let ahead = this.#readsAhead(work, group); ahead.length > 0; ahead = this.#readsAhead(work, group))
-      await Promise.race(ahead.map(({ ended }) => ended));
-    return this.#run(work, read, send);
+    // With one place taken, a line that has dropped must not cost monitoring the other.
+    let mustPing = group !== undefined;
+    for (;;) {
+      const ahead = this.#readsAhead(work, group);
+      const hung = this.#records.all.find(({ node, workers }) => node === work.node && workers > 0);
+      if (ahead.length > 0) await Promise.race(ahead.map(({ ended }) => ended));
+      else if (!hung || !mustPing) return this.#run(work, read, send);
+      else if (await this.#answers(work.node)) mustPing = false;
+      else throw new HeldBack(this.#cluster, work, hung, true);
+    }
   }
 
   /** Returns the reads that this one must wait for. It throws if waiting would not help. */
@@ -200,7 +207,9 @@ export class WorkerGate implements WorkerGateControl {
     };
     const noteTimeout = async () => {
       record();
-      this.#amend(work, { wasCutOff: !(await this.#answers(node)) });
+      // A line that drops now does not explain an earlier try that timed out without that.
+      const hungBefore = earlier?.wasCutOff === false && earlier.workers > 0;
+      this.#amend(work, { wasCutOff: !hungBefore && !(await this.#answers(node)) });
       if (isBusy({ waiting: await this.#readLoad(node) })) this.#amend(work, { wasBusy: true });
     };
     this.#running.add(running);

@@ -88,7 +88,9 @@ export class NodeReports {
     if (id === '' || path.endsWith('/status')) {
       const kind = query['content'];
       const activated = storages.filter(({ content }) => !kind || content.split(',').includes(String(kind)));
-      return { node, subject: 'storages', touches: ['storages', ...activated.map((row) => `storage/${row.storage}`)] };
+      const touches = ['storages', ...activated.map((row) => `storage/${row.storage}`)];
+      const hasShare = activated.some(({ plugintype = '' }) => SHARES.includes(plugintype));
+      return { node, subject: 'storages', touches, group: hasShare ? 'shares' : undefined };
     }
     const { plugintype = '', status } = storages.find(({ storage }) => storage === id) ?? {};
     const subject = `storage/${id}`;

@@ -34,7 +34,7 @@ export interface Situation extends HungRead {
  * - `forget`: the hang is over.
  * - `release`: its workers are free, but it stays held back until a try succeeds.
  * - `try`: it is sent again, if that leaves a worker.
- * - `insist`: it is sent again, although the records say that this could take the last worker.
+ * - `insist`: it is sent again although both places are taken, since a person or the load shows that one worker is free.
  */
 export type Decision = 'forget' | 'release' | 'try' | 'insist' | 'wait';
 
@@ -42,6 +42,8 @@ export const LONGEST_SPELL = 6.5 * HOUR;
 /** Proxmox gives a Backup Server 120 s for a list, after 7 s to activate it. */
 const BACKUP_SERVER_LIMIT = 130;
 const SETTLES_IN = 30 * MINUTE;
+/** This is as far as can be from a spell that comes every night. */
+const NEVER_CALM_AFTER = 12 * HOUR;
 
 /** The first row that applies decides. */
 // biome-ignore format: this is a table
@@ -58,11 +60,12 @@ const RULES: readonly (readonly [when: string, Decision, applies: (s: Situation)
   ['the waiting worker is that of another',     'release', (s) => s.held && isAnotherToBlame(s)],
   ['the node program sees a worker wait',       'wait',    (s) => s.held],
   ['an overload of disks and a share is over',  'insist',  (s) => hasOverloadEnded(s)],
-  ['a dropped line has used up both places',    'insist',  (s) => areBothCutOff(s) && s.waiting !== undefined && s.waiting < 1.5],
+  ['a dropped line has used up both places',    'insist',  (s) => areBothCutOff(s) && s.waiting !== undefined && !isBusy(s)],
   ['a person asks',                             'try',     (s) => s.person],
   ['the Backup Server may still answer',        'wait',    (s) => s.kind === 'server'],
-  ['the line or the bot went down meanwhile',   'try',     (s) => s.wasCutOff !== false],
+  ['the line or the bot went down meanwhile',   'try',     (s) => s.wasCutOff ?? !s.isBackupRunning],
   ['the next try asks for no line of the log',  'try',     (s) => s.kind === 'journal'],
+  ['the node may simply never be calm',         'try',     (s) => s.isReported && s.age >= NEVER_CALM_AFTER],
   ['a process still waits, or a backup runs',   'wait',    (s) => !s.isReported || isBusy(s) || s.isBackupRunning],
   ['the drives are still awake',                'try',     (s) => s.kind === 'drives' && s.waiting !== undefined],
   ['the disks of the node are calm',            'try',     (s) => isOfOwnDisks(s) && isCalm(s) && s.age >= SETTLES_IN],
@@ -88,7 +91,7 @@ export function signsOfLoad(read: Situation): Pick<HungRead, 'wasBusy' | 'seemsS
   return { wasBusy, seemsSlow: isAtRest || sinceBackup < SETTLES_IN };
 }
 
-/** This try leaves a worker unless both reads hang, although pvestatd reports and the load has risen and fallen again. */
+/** Linux counts a process that waits for NFS or SMB in the load. So the share's worker is free, even if the disks hang. */
 function hasOverloadEnded(read: Situation): boolean {
   const share = read.others.find(({ kind, isAway }) => kind === 'share' && !isAway);
   if (!share || !isOfOwnDisks(read) || !holdBothPlaces(read) || read.isBackupRunning) return false;

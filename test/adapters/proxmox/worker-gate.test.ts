@@ -2,6 +2,8 @@ import { expect, test } from 'vitest';
 import { unlessFailed } from '../../../src/core/failure.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import { withDeadline } from '../../../src/core/waiting/bystanders.ts';
+import { SeededRandom } from '../../fuzz/requests/seeded-random.ts';
+import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
 import { openCluster } from './simulated-cluster.ts';
 
 const POOLS = '/nodes/ovh1/disks/zfs';
@@ -115,7 +117,7 @@ test.each([
   const site = await openSite(row);
   for (const [begin, held, steps] of [
     [site.slow, 0, [2, 5, 11, 42, 300]],
-    [site.hangs, 1, [2, 5, 11, 400, 3000]],
+    [site.hangs, 1, [2, 5, 11, 400, 200]],
   ] as const) {
     begin(row.path);
     expect(await site.reads(row.read, row.read, row.read)).toEqual([596, 0, 0]);
@@ -152,6 +154,76 @@ test('two real hangs behind a dropped line get no further try', async () => {
   await site.passes(2, 7, 400);
   expect(site.held()).toBe(2);
 });
+
+test('a node on which some process always waits is read again after half a day', async () => {
+  const site = await openSite();
+  site.sim.world.workers.waitingOn = () => 2;
+  site.sim.onRequest({ path: POOLS }, TIMEOUT);
+  await site.reads(POOLS);
+  expect(await site.passes(7, 600)).toEqual(['zfs']);
+  expect(await site.passes(120)).toEqual([]);
+});
+
+test('a line that drops during a slow spell of the NAS does not end the checks of the pools', async () => {
+  const site = await openSite();
+  site.slow(/backups/);
+  await site.reads(NAS);
+  await site.passes(7, 60);
+  site.slow(/ovh1/);
+  await site.reads(POOLS);
+  site.sim.faults.clear();
+  expect(await site.reads(POOLS)).toEqual([200]);
+  expect(await site.passes(400)).toEqual([]);
+});
+
+test('a slow NAS that a command has met in the list of storages does not take the second place too', async () => {
+  const site = await openSite();
+  site.slow(/storage/);
+  await site.reads('/nodes/ovh1/storage');
+  await site.passes(7);
+  expect(await site.reads(NAS, POOLS)).toEqual([0, 200]);
+  site.sim.faults.clear();
+  expect(await site.passes(400)).toEqual([]);
+});
+
+test('a line that drops during the second try of a hang earns it no third', async () => {
+  const site = await openSite();
+  site.sim.world.workers.waitingOn = () => 0;
+  site.hangs(/disks/);
+  await site.reads(POOLS);
+  const pong = { kind: 'answer', status: 200, reason: 'OK', body: { data: {} } } as const;
+  for (const answer of [pong, TIMEOUT]) site.sim.onRequest({ path: '/nodes/ovh1/version' }, answer);
+  await site.passes(400, 7, 11);
+  expect(site.held()).toBe(2);
+});
+
+test.each(Array.from({ length: IS_FULL_RUN ? 300 : 3 }, (_, n) => SEED + n))(
+  'no mixture of hangs, slow spells, line drops, other load and restarts takes the last worker (seed %i)',
+  async (seed) => {
+    const random = new SeededRandom(seed);
+    const site = await openSite({ hasSsh: random.chance(0.25) });
+    const { workers } = site.sim.world;
+    const waitingOn = workers.waitingOn.bind(workers);
+    let otherLoad = 0;
+    workers.waitingOn = (node) => waitingOn(node) + otherLoad;
+    const place = () => random.pick([/disks/, /backups/, /disks|content/]);
+    const events = [
+      () => site.hangs(place()),
+      () => site.slow(place()),
+      () => site.sim.faults.clear(),
+      () => site.sim.onRequest({ path: '/nodes/ovh1/version', times: 2 }, TIMEOUT),
+      () => site.restarts(),
+      () => site.bot.gate!.recheck('ovh1', false),
+    ];
+    for (let step = 0; step < 12; step += 1) {
+      for (const event of events) if (random.chance(0.25)) await event();
+      otherLoad = random.pick([0, 0, 3]);
+      await site.reads(...[POOLS, NAS, NAS_OF_GUEST, LOCAL].filter(() => random.chance(0.6)));
+      await site.passes(random.pick([2, 7]), random.pick([11, 30, 400]));
+      expect(site.held()).toBeLessThan(3);
+    }
+  },
+);
 
 test.each([2, 20])('a host on which all is slow for %i minutes is read again afterwards', async (minutes) => {
   const site = await openSite();
