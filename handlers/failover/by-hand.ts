@@ -2,7 +2,7 @@ import type { GuestLocation } from '../../src/core/cluster/guest-lookup.ts';
 import type { HaSetup } from '../../src/core/ha/ha.ts';
 import { haSwitchLine } from '../../src/core/operations/ha.ts';
 import type { GuestType } from '../../src/core/plans/plan.ts';
-import { guestConfigFolder } from '../../src/core/pve/guest-config.ts';
+import { guestConfigFolder, moveConfigLine } from '../../src/core/pve/guest-config.ts';
 import { GUEST_NOUN, GUEST_TOOL } from '../../src/core/pve/type-words.ts';
 import { endReceiveLine } from '../../src/core/pve/unfinished-receive.ts';
 import type { HaHold } from './keep-steps.ts';
@@ -21,8 +21,6 @@ export interface ManualRecovery {
   /** Ids of its replication jobs that are not disabled. */
   readonly jobs: readonly string[];
 }
-
-export const guestToolOf = (type: GuestType): string => GUEST_TOOL[type];
 
 /** This line prints the node and stops the chain if it is a member again, since its guests then run there. */
 export const notAMemberLine = (node: string): string => `! pvecm nodes | grep ' ${node}$'`;
@@ -48,8 +46,8 @@ export function linesToStart({ vmid, type, from, to, jobs }: ManualRecovery): re
     notAMemberLine(from),
     ...jobs.map(pauseLine),
     ...(jobs.length > 0 ? [endReceiveLine([vmid])] : []),
-    `mv ${guestConfigFolder(from, type)}/${vmid}.conf ${guestConfigFolder(to, type)}/`,
-    `${guestToolOf(type)} start ${vmid}`,
+    moveConfigLine(type, vmid, from, to),
+    `${GUEST_TOOL[type]} start ${vmid}`,
   ];
 }
 
@@ -72,13 +70,7 @@ export function linesToMoveInHa(
   keeping: readonly string[],
 ): readonly string[] {
   const set = `ha-manager set ${GUEST_NOUN[type]}:${vmid} --state`;
-  return [
-    ...keeping,
-    `${set} disabled`,
-    'sleep 30',
-    `mv ${guestConfigFolder('*', type)}/${vmid}.conf ${guestConfigFolder(to, type)}/`,
-    `${set} started`,
-  ];
+  return [...keeping, `${set} disabled`, 'sleep 30', moveConfigLine(type, vmid, '*', to), `${set} started`];
 }
 
 export interface ManualRestore extends ManualRecovery {
@@ -99,7 +91,7 @@ export function linesToRestore({ vmid, type, from, to, jobs, backups, storage }:
     `FILE=$(pvesm list ${backups} --vmid ${vmid} | tail -n 1 | cut -d ' ' -f 1)`,
     `${restore} --storage ${storage}`,
     ...linesToStart({ vmid, type, from, to, jobs }).slice(1, -1),
-    `${guestToolOf(type)} start $NEW`,
+    `${GUEST_TOOL[type]} start $NEW`,
   ];
 }
 

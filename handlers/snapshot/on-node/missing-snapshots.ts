@@ -5,14 +5,14 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
 import { otherNodeOfJob } from '../../../src/core/ha/old-copies.ts';
 import { deleteSnapshotStep } from '../../../src/core/operations/snapshots.ts';
-import { guestTool } from '../../../src/core/pve/guest-label.ts';
+import { GUEST_TOOL } from '../../../src/core/pve/type-words.ts';
 import type { DisksOnNode } from '../../guest/disks-on-node.ts';
 import { readJobsWithState } from '../../guest/snapshots.ts';
 
 /** Proxmox fails to delete a snapshot that the disks lack, and leaves the guest locked, unless it is forced (VE 9.2). */
 
 export const forcedDeletionLine = ({ type, vmid }: Guest, name: string): string =>
-  `${guestTool(type)} delsnapshot ${vmid} ${name} --force 1`;
+  `${GUEST_TOOL[type]} delsnapshot ${vmid} ${name} --force 1`;
 
 /** Where ZFS cannot be read, a snapshot is in doubt if a node of the guest's replication has been down since. */
 export async function mayBeMissing(guest: Guest, { at }: Snapshot, disks: DisksOnNode, context: PlanContext) {

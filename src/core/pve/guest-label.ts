@@ -14,11 +14,6 @@ export function guestLabel(guest: Pick<GuestRef, 'type' | 'vmid' | 'name'>): str
   return `${kind} ${guest.vmid} ${guest.name}`.trim();
 }
 
-/** Names the program that manages such a guest in a node's shell. */
-export function guestTool(type: GuestType): 'pct' | 'qm' {
-  return type === 'lxc' ? 'pct' : 'qm';
-}
-
 /** Returns `mp0`, or `mp0 in snapshot v1`. */
 export const volumeLabel = ({ key, snapshot }: Pick<Volume, 'key' | 'snapshot'>): string =>
   snapshot === undefined ? key : `${key} in snapshot ${snapshot}`;

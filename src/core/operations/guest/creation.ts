@@ -5,7 +5,8 @@ import { RUN_MARKER, type UndoCall } from '../../plans/plan.ts';
 import type { TimedTrace } from '../../plans/probe.ts';
 import { guestTypeAndVmid } from '../../pve/api-reads.ts';
 import type { GuestConfig } from '../../pve/guest-config.ts';
-import { type GuestRef, guestTool } from '../../pve/guest-label.ts';
+import type { GuestRef } from '../../pve/guest-label.ts';
+import { GUEST_TOOL } from '../../pve/type-words.ts';
 import { CREATING_TASK_TYPES, readUpid, taskBeganBefore, taskSucceeded, taskWasKilled } from '../../pve/upid.ts';
 import { describeSpot, describeTaskEnd, hasMarkOfRun, stillRunning, withTaskEnd } from '../evidence.ts';
 import { fetchGuestConfig, findOurTask, guestTaskType, locateGuest, type OurTask, probeAnswer } from '../lookups.ts';
@@ -115,7 +116,7 @@ async function judgeMissingCreation(
 export function creationCleanupLines({ node, type, vmid }: GuestLocation, storages: readonly string[]): string[] {
   const steps = [`unlock ${vmid}`, `stop ${vmid}`, `set ${vmid} --protection 0`, `destroy ${vmid} --purge 1`];
   const lists = storages.map((storage) => `pvesm list ${storage} --vmid ${vmid}`);
-  return [...steps.map((step) => `${guestTool(type)} ${step}`), ...lists].map((line) => `ssh root@${node} ${line}`);
+  return [...steps.map((step) => `${GUEST_TOOL[type]} ${step}`), ...lists].map((line) => `ssh root@${node} ${line}`);
 }
 
 /** The task of a clone runs on the node of its original and has that number. The copy is there until it is whole. */

@@ -7,7 +7,8 @@ import type { ApiCall, PlannedStep } from '../../plans/plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { guestTypeAndVmid } from '../../pve/api-reads.ts';
 import { parseGuestSetup } from '../../pve/guest-config.ts';
-import { type GuestRef, guestLabel, guestTool } from '../../pve/guest-label.ts';
+import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
+import { GUEST_TOOL } from '../../pve/type-words.ts';
 import { readUpid, taskSucceeded, taskWasKilled } from '../../pve/upid.ts';
 import { inProxmox } from '../by-hand.ts';
 import { stillRunning } from '../evidence.ts';
@@ -36,7 +37,7 @@ const backupIn = (given: StoredCall['given']): string => String(given['ostemplat
  */
 export function restoreStep(guest: GuestRef, volid: string, params: ApiCall['params']): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
-  const tool = guestTool(type);
+  const tool = GUEST_TOOL[type];
   return {
     name: 'restore',
     says: `Restoring ${guestLabel(guest)} on ${node}`,
@@ -94,7 +95,7 @@ export function replaceStep(
   params: ApiCall['params'],
 ): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
-  const tool = guestTool(type);
+  const tool = GUEST_TOOL[type];
   return {
     name: 'replace',
     says: `Restoring ${guestLabel(guest)} in its place`,

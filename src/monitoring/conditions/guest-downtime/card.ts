@@ -2,7 +2,7 @@ import { worded } from '../../../core/alerts/advice.ts';
 import { type DetectorWorld, type ListedGuest, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { CardText } from '../../../core/chat/card.ts';
-import { guestConfigFolder } from '../../../core/pve/guest-config.ts';
+import { moveConfigLine } from '../../../core/pve/guest-config.ts';
 import { unknownStatusIn } from '../../../core/pve/guest-status.ts';
 import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { guestPart, quoted, timePart } from '../../../core/text/parts.ts';
@@ -84,7 +84,7 @@ export function downtimeTrouble(
   // This is part of the step, since a card of several alerts shows nothing else.
   if (isOnReplica) says = `${says} That uses its OLDER replica: its newer data is on ${from}.`;
   if (isOnReplica && !down.isManagedByHa) {
-    const move = `mv ${guestConfigFolder(node, down.type)}/${vmid}.conf ${guestConfigFolder(from, down.type)}/`;
+    const move = moveConfigLine(down.type, vmid, node, from);
     says = cardText`${says} To ${start} there instead, if ${from} is up and the guest never ran on ${node}, first run as root: ${asCode(move)}`;
   }
   const advice = holder
