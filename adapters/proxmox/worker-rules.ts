@@ -1,5 +1,5 @@
 import { HOUR, MINUTE } from '../../src/core/basics/time-units.ts';
-import { type HungRead, heldWorkers, MAX_HELD_WORKERS } from '../../src/core/cluster/hung-reads.ts';
+import { type HungRead, heldWorkers, MAX_HELD_WORKERS, QUIET_FOR } from '../../src/core/cluster/hung-reads.ts';
 
 /**
  * Decides what becomes of a read that has timed out. Unless its worker is known to be free, it has one try left, which
@@ -61,7 +61,7 @@ const RULES: readonly (readonly [when: string, Decision, applies: (s: Situation)
   ['the node program sees a worker wait',       'wait',    (s) => s.held],
   ['an overload of disks and a share is over',  'insist',  (s) => hasOverloadEnded(s)],
   ['a dropped line has used up both places',    'insist',  (s) => areBothCutOff(s) && s.waiting !== undefined && !isBusy(s)],
-  ['a person asks',                             'try',     (s) => s.person],
+  ['a person asks, and the spell may be over',  'try',     (s) => s.person && !isBusy(s) && !s.isBackupRunning],
   ['the Backup Server may still answer',        'wait',    (s) => s.kind === 'server'],
   ['the line or the bot went down meanwhile',   'try',     (s) => s.wasCutOff ?? !s.isBackupRunning],
   ['the next try asks for no line of the log',  'try',     (s) => s.kind === 'journal'],
@@ -87,7 +87,9 @@ const isOfOwnDisks = ({ kind, subject }: Situation): boolean =>
 /** Returns what to remember of the load. On a node that was calm from the start, a later load has another cause. */
 export function signsOfLoad(read: Situation): Pick<HungRead, 'wasBusy' | 'seemsSlow'> {
   const { wasBusy = isBusy(read), sinceBackup = Infinity, seemsSlow, others } = read;
-  const isAtRest = wasBusy ? !isBusy(read) : others.length === 0 && (seemsSlow || isCalm(read));
+  // A later timeout gets its own time to pass before this one counts as a hang.
+  const isStuck = others.some(({ at }) => read.at + read.age - at >= QUIET_FOR);
+  const isAtRest = wasBusy ? !isBusy(read) : !isStuck && (seemsSlow || isCalm(read));
   return { wasBusy, seemsSlow: isAtRest || sinceBackup < SETTLES_IN };
 }
 

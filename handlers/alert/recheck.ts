@@ -56,6 +56,7 @@ export const alertRecheck = defineCommand({
       tone: 'warning',
       lines: [
         `Each question that hangs keeps one of the three workers of pvedaemon. With none left, nobody can log in to ${node} or stop a guest there, so Bascule does not risk the last one.`,
+        ...(heldWorkers(after, node) < MAX_HELD_WORKERS ? ['It asks again by itself once the node is less busy.'] : []),
         cardText`Next: end the hang, and confirm that on ${node} with ${asCode(checks)}. Only then: ${forced}`,
       ],
     };

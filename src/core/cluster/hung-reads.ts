@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { MINUTE } from '../basics/time-units.ts';
 import type { Log } from '../log.ts';
 import type { NodeAnswer, NodeQuestions } from '../systems/systems.ts';
 
@@ -9,6 +10,8 @@ import type { NodeAnswer, NodeQuestions } from '../systems/systems.ts';
 
 /** The bot's reads never hold more workers of a node than this. */
 export const MAX_HELD_WORKERS = 2;
+/** A timeout that nothing explains mentions nobody for this long. */
+export const QUIET_FOR = 45 * MINUTE;
 
 /** It is stored. Times are epoch seconds. */
 export const HungRead = z.object({

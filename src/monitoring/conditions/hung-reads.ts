@@ -8,6 +8,7 @@ import {
   HungRead,
   heldWorkers,
   MAX_HELD_WORKERS,
+  QUIET_FOR,
   storageOfSubject,
 } from '../../core/cluster/hung-reads.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
@@ -29,7 +30,6 @@ export const HUNG_READS_ENDPOINT = 'bot:hung-reads';
 const STUCK_FOR = 3 * MINUTE;
 /** Without such a sign, a hang looks like a slow spell. So it is posted early, but mentions people only later. */
 const UNREAD_FOR = 10 * MINUTE;
-const QUIET_FOR = 45 * MINUTE;
 /** What is only slow calls nobody until it has outlasted a night's backups or a scrub. */
 const SLOW_FOR = 7 * HOUR;
 

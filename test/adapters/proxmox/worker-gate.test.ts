@@ -307,6 +307,34 @@ test('a storage is left alone while pvestatd misses it, and read again once that
   expect(await site.passes(2)).toEqual([]);
 });
 
+test.each([
+  { what: 'a scrub', path: /disks/, read: POOLS },
+  { what: 'a backup', path: /backups/, read: NAS },
+])('Check again during $what does not spend the last try', async ({ path, read }) => {
+  const site = await openSite();
+  site.slow(path);
+  await site.reads(read);
+  if (read === NAS) await site.backupRan(5);
+  await site.passes(15);
+  await site.bot.gate!.recheck('ovh1', false);
+  site.sim.faults.clear();
+  await site.backupRan(20, 1);
+  expect(await site.passes(20, 11)).toEqual([]);
+});
+
+test('a NAS still counts as only slow when ZFS times out hours later, unless that lasts', async () => {
+  const site = await openSite();
+  site.slow(/disks|backups/);
+  const nas = async () => (await site.bot.gate!.review()).find(({ subject }) => subject === 'storage/backups');
+  await site.reads(NAS);
+  await site.passes(7, 120);
+  await site.reads(POOLS);
+  await site.passes(7);
+  expect(await nas()).toMatchObject({ seemsSlow: true });
+  await site.passes(40);
+  expect(await nas()).toMatchObject({ seemsSlow: false });
+});
+
 test('a reboot frees the workers', async () => {
   const site = await openSite();
   site.zpool(false);
