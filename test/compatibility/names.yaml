@@ -28,6 +28,7 @@ terminal:
   - audit rotate --config b.yaml
   - replay a.json recordings --json
   - config schema
+  - init --ct-range 100-199
 npm run: [start, bascule, simulator]
 
 # Cedar: the group of each action, and what it is asked about where that is not anything.
@@ -154,6 +155,7 @@ kinds: [
   replication-job-removed, replication-direction-switched, storage-full, storage-offline, storage-ok, zfs-degraded,
   zfs-ok, ceph-health, ceph-ok, certificate-expiring, certificate-ok, updates-available, system-mail, test,
   ct-created, guest-down, guest-up, guest-locked, cluster-blind, cluster-seen, unparseable-notification,
+  unfinished-receive, guest-beside-copy,
 ]
 
 # With their labels.
