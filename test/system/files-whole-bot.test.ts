@@ -49,7 +49,8 @@ describe.skipIf(reasonToSkip())('the whole bot with the real node program', () =
     const spec = demoWorld('9.2');
     spec.storages.push({ id: 'store', type: 'btrfs', content: ['rootdir', 'backup'] });
     spec.guests?.push({ vmid: VMID, name: 'site', node: 'ovh1', storage: 'store' });
-    world = await openWorld({ ssh: true, simulator: { speed: 0, pbs: true, world: spec } });
+    // In real time, a schedule could post its card where a test expects an answer.
+    world = await openWorld({ ssh: true, automations: [], simulator: { speed: 0, pbs: true, world: spec } });
   });
   afterAll(() => world.close());
 
