@@ -23,19 +23,6 @@ const REAL_DAEMONS = 'test/system/systems/{ceph,external-ceph,vpn,kubernetes}.te
 /** The everyday tests run these on SQLite alone, and with fewer entries. */
 const ALSO_ON_POSTGRES = ['test/adapters/store/*.test.ts', 'test/src/core/store/audit-check.test.ts'];
 
-/**
- * A worker opens hundreds of worlds, and little of its code gets hot. By default, V8 would mark the whole heap and compile
- * the same functions again and again, on threads that compete with the other workers.
- */
-const LONG_LIVED_WORKER = [
-  '--no-flush-bytecode',
-  '--no-turbofan',
-  '--single-threaded-gc',
-  '--min-semi-space-size=32',
-  '--initial-old-space-size=768',
-  '--heap-growing-percent=150',
-];
-
 const onLoopback = {
   root,
   setupFiles: [
@@ -51,7 +38,6 @@ const onLoopback = {
   expect: pollTimeout,
   // Files share a process, since loading the bot costs more than most files do. So a test leaves nothing behind.
   isolate: false,
-  execArgv: LONG_LIVED_WORKER,
   // Node loads the sources itself, as it does for the bot. That is faster than Vite's runner, and no test mocks a module.
   experimental: { viteModuleRunner: false, nodeLoader: false },
   // Tests wait for the network half of their time. A worker takes up to a gigabyte and a half.
@@ -96,7 +82,6 @@ export const PROJECTS = [
     exclude: ['test/system/emulated-node/**', ...(IS_FULL_RUN ? [] : [REAL_DAEMONS])],
     // These start processes of their own. Those that change the machine wait for each other (system/node/real-node.ts).
     isolate: true,
-    execArgv: [],
     maxWorkers: 3,
   },
   {
