@@ -1,10 +1,10 @@
-import { atSite, type Lines, linesOf } from './commands/lines.ts';
+import { atSite, linesOf } from './commands/lines.ts';
 import { listenToPolicies, observe, type PolicyTap } from './commands/listen.ts';
 import { prepareFor } from './commands/prepare.ts';
 import { loadRelease, type Release } from './commands/release.ts';
 import type { CommandRow } from './commands/row.ts';
 import { openSiteBot, type SiteBot } from './commands/site-bot.ts';
-import { SITES, type Site } from './commands/sites.ts';
+import { type Lines, SITES, type Site } from './commands/sites.ts';
 
 /** Types the examples of every command of the code under `root`, on each site. */
 export async function record(root: string): Promise<CommandRow[]> {

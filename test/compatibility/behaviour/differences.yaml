@@ -1,7 +1,7 @@
 # Where today's code may do less, or something else, than a release did. A difference belongs here only if it corrects a
 # wrong result or is already released.
 #
-#   part       commands, outages or idle-calls
+#   part       commands, outages, troubles or idle-calls
 #   releases   the commits from which today's code differs
 #   id, what   as the failing test prints them; one or a list, in which * stands for any text
 #   reason     why no site is worse off
@@ -123,3 +123,17 @@
   what: new kind of call
   reason: It reads the list of processes, only in clusters with replication, and goes along with other questions.
   changelog: the critical alert `unfinished-receive`
+
+- part: commands
+  releases: 1b71ee9b
+  id: 'watching: alert silence *'
+  what: is planned
+  reason: A silence changes nothing in the cluster, and policies still decide who may set one.
+  changelog: A bot that only watches can set and end silences
+
+- part: idle-calls
+  releases: [fa1f9fab, 79ee7c8d]
+  id: ['watching: API GET /nodes/{node}/qemu/{vmid}/config', 'watching: API GET /nodes/{node}/tasks']
+  what: asks much more
+  reason: Released in 1b71ee9b. Before it asks a guest agent through the API, the bot checks that nothing is freezing the VM.
+  changelog: Guest agents are [left alone around a freeze]

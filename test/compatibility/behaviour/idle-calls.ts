@@ -21,13 +21,16 @@ const STEP_MINUTES = 20;
 const SAMPLE_MINUTES = 10;
 const POLLS_A_MINUTE = 6;
 
+/** Only while this list is fresh does the bot ask which drives sleep, and at its next poll for their SMART values. */
+const LIST_OF_DRIVES = 'API GET /nodes/{node}/disks/list';
+
 /** Every call also counts under one of these. */
 const TOTALS = { api: 'API, all calls', node: 'node program, all calls' };
 export const isTotal = (id: string) => Object.values(TOTALS).some((total) => id.endsWith(total));
 
-/** Jitter decides whether a daily call falls into the day once or twice, for each of up to four nodes. */
+/** Jitter decides whether a daily call falls into the day once or twice, so it can at most double a rare call. */
 const JITTER_CALLS = 10;
-const mostAllowed = (id: string, before: number) => before * (isTotal(id) ? 1.2 : 1.5) + JITTER_CALLS;
+const mostAllowed = (id: string, before: number) => before * (isTotal(id) ? 1.2 : 1.5) + Math.min(before, JITTER_CALLS);
 
 export function compareIdleCalls(released: readonly IdleCallRow[], today: readonly IdleCallRow[]) {
   const recorded = new Map(released.map((row) => [row.id, row.callsADay]));
@@ -53,20 +56,25 @@ async function countDay({ world, simulator }: Site): Promise<Map<string, number>
   await world.passes(3 * STEP_MINUTES, STEP_MINUTES);
   const takeCalls = watchCalls(simulator);
   const looks: string[][] = [];
+  const followUps: string[] = [];
   while (looks.length < DAY_MINUTES / STEP_MINUTES) {
     await world.passes(STEP_MINUTES, STEP_MINUTES);
     looks.push(takeCalls());
+    if (!looks.at(-1)!.includes(LIST_OF_DRIVES)) continue;
+    for (let poll = 0; poll < 2; poll += 1) await world.passes(1 / POLLS_A_MINUTE);
+    followUps.push(...takeCalls());
   }
   for (let poll = 0; poll < SAMPLE_MINUTES * POLLS_A_MINUTE; poll += 1) await world.passes(1 / POLLS_A_MINUTE);
   const atRealPace = takeCalls();
 
   const counts = new Map<string, number>();
   const inDay = looks.flat();
-  for (const kind of new Set([...inDay, ...atRealPace])) {
+  for (const kind of new Set([...inDay, ...followUps, ...atRealPace])) {
     const countIn = (calls: readonly string[]) => calls.filter((call) => call === kind).length;
     // Some calls are made only between looks that are close together, so the day has none of them.
     const isFrequent = looks.every((look) => look.includes(kind)) || countIn(inDay) < countIn(atRealPace);
-    counts.set(kind, Math.max(countIn(inDay), isFrequent ? (countIn(atRealPace) * DAY_MINUTES) / SAMPLE_MINUTES : 0));
+    const projected = isFrequent ? (countIn(atRealPace) * DAY_MINUTES) / SAMPLE_MINUTES : 0;
+    counts.set(kind, Math.max(countIn(inDay) + countIn(followUps), projected));
   }
   const sum = (pattern: RegExp) =>
     [...counts].reduce((all, [kind, count]) => all + (pattern.test(kind) ? count : 0), 0);

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { complaints, type Difference, printOpenFaults } from './differences.ts';
 import { type OutageRow, record, WAYS_TO_TELL } from './outages.ts';
 import { readRecording, releasesWith, TODAY } from './recordings.ts';
+import { compareSeverities } from './severities.ts';
 
 const RELEASES = releasesWith('outages');
 
@@ -14,22 +15,18 @@ test.each(RELEASES)(
   },
 );
 
-test('whoever a release told of an outage is still told, with and without a stored silence', async () => {
+test('whoever a release told of an outage is still told, as urgently, with and without a stored silence', async () => {
   const today = new Map((await record(TODAY)).map((row) => [row.id, row]));
-  const found = RELEASES.flatMap((release) => {
-    const rows = readRecording<OutageRow>(release, 'outages');
-    const advice = `The outages have changed: npm run record-release -- ${release} outages`;
-    expect(
-      rows.map(({ id }) => id),
-      advice,
-    ).toEqual([...today.keys()]);
-    return rows.flatMap(({ id, ...told }): Difference[] =>
-      WAYS_TO_TELL.filter((way) => told[way] && !today.get(id)?.[way]).map((way) => ({
-        release,
-        id,
-        what: `loses the ${way}`,
-      })),
-    );
+  const recorded = RELEASES.flatMap((release) =>
+    readRecording<OutageRow>(release, 'outages').map((row) => ({ release, ...row })),
+  );
+  const advice = 'The outages have changed: npm run record-release -- COMMIT outages';
+  expect(new Set(recorded.map(({ id }) => id)), advice).toEqual(new Set(today.keys()));
+
+  const found = recorded.flatMap(({ release, id, alerts = {}, ...told }): Difference[] => {
+    const now = today.get(id)!;
+    const lost = WAYS_TO_TELL.filter((way) => told[way] && !now[way]).map((way) => ({ what: `loses the ${way}` }));
+    return [...lost, ...compareSeverities(alerts, now.alerts ?? {})].map((one) => ({ release, id, ...one }));
   });
 
   printOpenFaults('outages', found);

@@ -1,12 +1,17 @@
 import type { Heard } from '../../support/fakes/fleet-world.ts';
+import { type Severities, severitiesOf } from './severities.ts';
 import { loadFrom, onSite, type Site, type SiteName } from './sites.ts';
 
-/** Records who is told of an ordinary outage: without a silence, and under one that an older release has stored. */
+/** Records who is told of an outage, and how urgently: without a silence, and under one that an older release has stored. */
 
 /** A new message or reply in the channel, a mention of the group on call, and a page. An edit tells nobody. */
 export const WAYS_TO_TELL = ['channel', 'mention', 'pager'] as const;
 
-export type OutageRow = { readonly id: string } & Readonly<Record<(typeof WAYS_TO_TELL)[number], boolean>>;
+export type OutageRow = {
+  readonly id: string;
+  /** They are noted without a silence, and are missing in the recordings of 0.6.0. */
+  readonly alerts?: Severities;
+} & Readonly<Record<(typeof WAYS_TO_TELL)[number], boolean>>;
 
 interface Scene extends Site {
   readonly root: string;
@@ -16,8 +21,8 @@ interface Scene extends Site {
 interface Outage {
   readonly site: SiteName;
   readonly name: string;
-  /** What somebody has silenced. */
-  readonly silenced: { readonly node: string } | { readonly vmid: number } | { readonly storage: string };
+  /** What somebody has silenced. Without it, the outage is played only without a silence. */
+  readonly silenced?: { readonly node: string } | { readonly vmid: number } | { readonly storage: string };
   /** The trouble that was there when they did. What is told of it does not count. */
   readonly before?: (scene: Scene) => unknown;
   readonly happens: (scene: Scene) => unknown;
@@ -80,6 +85,11 @@ const OUTAGES: readonly Outage[] = [
   { site: 'four nodes', name: 'HA fails over', silenced: { node: 'z7c' }, happens: cutPower('z7c') },
   { site: 'four nodes', name: 'two nodes die, and quorum is lost', silenced: { node: 'z7d' }, happens: cutPower('z7c', 'z7d') },
   { site: 'four nodes', name: 'container crashes on another node', silenced: { node: 'z7a' }, happens: ({ crash }) => crash(107103) },
+  { site: 'watching', name: 'power cut', happens: cutPower('z1a', 'z1b') },
+  { site: 'watching', name: 'node dies with guests', happens: cutPower('z1b') },
+  { site: 'watching', name: 'VM crashes', happens: ({ crash }) => crash(101113) },
+  { site: 'watching', name: 'pool degrades', happens: setPool('z1a', 'DEGRADED') },
+  { site: 'watching', name: 'backup fails', happens: failTasks('vzdump', 'job errors'), at: '21:50' },
 ];
 
 /** In the form in which the releases store them. The end is hours after the last look. */
@@ -93,20 +103,26 @@ export async function record(root: string): Promise<OutageRow[]> {
   const rows: OutageRow[] = [];
   for (const outage of OUTAGES)
     for (const [silence, end] of Object.entries(SILENCES)) {
-      const { messages, replies, pages } = await play(root, outage, end && { ...outage.silenced, ...end });
+      if (end && !outage.silenced) continue;
+      const { messages, replies, pages, alerts } = await play(root, outage, end && { ...outage.silenced, ...end });
       const posts = [...messages, ...replies];
       rows.push({
         id: `${outage.site}: ${outage.name}, ${silence}`,
         channel: posts.length > 0,
         mention: posts.some(({ calls }) => calls),
         pager: pages.some(({ state }) => state === 'alerting'),
+        ...(!end && { alerts }),
       });
     }
   return rows;
 }
 
 /** Each story has a site of its own, so that whatever is told can only be about its outage. */
-async function play(root: string, outage: Outage, silence: object | undefined): Promise<Heard> {
+async function play(
+  root: string,
+  outage: Outage,
+  silence: object | undefined,
+): Promise<Heard & { alerts: Severities }> {
   const { haltGuest } = await loadFrom<typeof import('../../../adapters/simulator/cluster/world.ts')>(
     root,
     'adapters/simulator/cluster/world.ts',
@@ -139,9 +155,10 @@ async function play(root: string, outage: Outage, silence: object | undefined): 
         `${outage.site} is not quiet before "${outage.name}": ${calm.messages.map(({ title }) => title)}`,
       );
 
-    return listen(async () => {
+    const heard = await listen(async () => {
       await outage.happens(scene);
       await look(looks);
     });
+    return { ...heard, alerts: severitiesOf(await world.store.incidents({})) };
   });
 }

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** Each is a module of this folder that exports `record`, and a file in the folder of each release. */
-export const PARTS = ['commands', 'outages', 'idle-calls'] as const;
+export const PARTS = ['commands', 'outages', 'troubles', 'idle-calls'] as const;
 export type Part = (typeof PARTS)[number];
 
 /** One line of a recording. */

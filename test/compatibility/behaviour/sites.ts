@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Simulator } from '../../../adapters/simulator/index.ts';
 import type { FleetWorld, FleetWorldOptions } from '../../support/fakes/fleet-world.ts';
+import { type Roles, setUpToWatch } from './watch-level.ts';
 
 /**
  * Puts the whole bot of a checkout on a small site. The simulator and the stand-ins are that checkout's too, so only what
@@ -13,6 +14,7 @@ const SITES = {
   'one host': { cluster: 's1', scale: 3, guests: [0, 1, 13] },
   'two nodes': { cluster: 'z1', scale: 1, guests: [0, 1, 13] },
   'four nodes': { cluster: 'z7', scale: 1, guests: [0, 1, 2, 3, 13] },
+  watching: { cluster: 'z1', scale: 1, guests: [0, 1, 13] },
 } as const;
 
 export type SiteName = keyof typeof SITES;
@@ -43,6 +45,11 @@ export async function onSite<Result>(
   try {
     const simulator = world.fleet.cluster(cluster);
     keepOnly(guests, simulator);
+    if (name === 'watching') {
+      const roles = await loadFrom<Roles>(root, 'adapters/proxmox/roles.ts');
+      // Monitoring goes by these settings. This world connects SSH all the same, so a few other reads still use it.
+      Object.assign(world.config.clusters[cluster]!, setUpToWatch(simulator, roles));
+    }
     await world.startBot();
     const result = await story({ cluster, world, simulator });
     if (world.logged.length > 0) throw new Error(`The bot on ${name} has logged:\n${world.logged.join('\n')}`);

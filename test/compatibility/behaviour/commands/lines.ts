@@ -1,4 +1,4 @@
-import { type Site, SPARE } from './sites.ts';
+import { type Lines, type Site, SPARE } from './sites.ts';
 
 /** Turns the examples of a release into lines that name real things of a site. */
 
@@ -67,12 +67,8 @@ const fitted = (example: string): string =>
 export const atSite = (line: string, { words }: Site): string =>
   line.replace(/\b(local-zfs|10\.1\.0\.210|\w+)\b/g, (word) => words[word] ?? word);
 
-export interface Lines {
-  readonly healthy: readonly string[];
-  readonly outage: readonly string[];
-}
-
 export function linesOf(examples: readonly string[], site: Site): Lines {
+  if (site.lines) return site.lines;
   const here = (lines: readonly string[]) => [...new Set(lines.map((line) => atSite(fitted(line), site)))];
   const inOutage = site.fails ? examples.filter((line) => IN_OUTAGE.test(line)) : [];
   return { healthy: here([...examples, ...MORE]), outage: here(inOutage) };

@@ -21,6 +21,8 @@ export async function prepareFor(line: string, { site, bot, run }: Stage): Promi
     guest.lock = 'backup';
     return () => delete guest.lock;
   }
+  // The other states take real changes, to the guests of the examples.
+  if (site.onlyWatches || site.lines) return undefined;
   if (line.startsWith('replication enable') && site.fails) {
     await run('replication disable 103-0');
     return () => run('replication enable 103-0');

@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { TODAY } from '../recordings.ts';
 
 /** The parts of a release that the recorder uses. Their types are today's, and hold for every recorded release so far. */
 export async function loadRelease(root: string) {
@@ -17,6 +18,8 @@ export async function loadRelease(root: string) {
     ...(await load<typeof import('../../../../policies/entities.ts')>('policies/entities.ts')),
     ...(await load<typeof import('../../../../adapters/store/index.ts')>('adapters/store/index.ts')),
     ...(await load<typeof import('../../../../adapters/ssh/agent/program.ts')>('adapters/ssh/agent/program.ts')),
+    ...(await load<typeof import('../../../../adapters/proxmox/roles.ts')>('adapters/proxmox/roles.ts')),
+    isToday: root === TODAY,
   };
 }
 

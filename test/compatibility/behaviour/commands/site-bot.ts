@@ -6,11 +6,13 @@ import { lastNightOf } from '../../../../adapters/simulator/cluster/demo-past.ts
 import { type Simulator, startSimulator } from '../../../../adapters/simulator/index.ts';
 import { DAY } from '../../../../src/core/basics/time-units.ts';
 import type { Chat } from '../../../../src/core/chat/chat.ts';
+import { connectorFor } from '../../../support/fakes/direct-reads.ts';
 import { UNLIMITED } from '../../../support/fakes/no-rate-limits.ts';
 import { githubPlatform } from '../../../support/platforms/github.ts';
 import { ed25519 } from '../../../support/platforms/github-keys.ts';
+import { setUpToWatch } from '../watch-level.ts';
 import type { Release } from './release.ts';
-import { type Site, SPARE } from './sites.ts';
+import type { Site } from './sites.ts';
 
 /** One bot of a release on one site. Its clock stands, so that every recording holds the same times. */
 
@@ -66,19 +68,21 @@ export async function openSiteBot(release: Release, site: Site) {
   };
   editFiles();
   for (const daysAgo of [1, 0]) simulator.backups.addRunOfEachJob(lastNightOf(simulator.world) - daysAgo * DAY);
-  for (const vmid of [SPARE.protectedCt, SPARE.protectedVm]) addUnusedDisk(simulator, vmid);
+  const staged = site.stage(simulator);
   const github = await githubPlatform(clock.now);
   for (const login of ['alice', '4bob', 'bob-hub']) github.person(login, ed25519(login));
   const vera = github.person('vera', ed25519('vera'), ed25519('lost'));
 
   const folder = mkdtempSync(join(tmpdir(), 'bascule-behaviour-'));
+  const level = site.onlyWatches && setUpToWatch(simulator, release);
   const config = release.configSchema.parse({
-    clusters: { off: { ...accessTo(simulator), zone: 'Europe/Paris', ...site.cluster } },
+    clusters: { off: { ...accessTo(simulator), zone: 'Europe/Paris', ...site.cluster, ...level } },
     people: Object.fromEntries([...site.people, ...VIEWERS].map((name) => [name, PEOPLE[name]])),
     github: { apiUrl: github.apiUrl, webUrl: github.webUrl },
     store: { file: join(folder, 'bascule.sqlite') },
     keys: join(folder, 'keys'),
     limits: UNLIMITED,
+    scripts: site.scripts,
   });
   simulator.allowOnNodes(release.wantedAllowances(config, 'off'));
   const errors: string[] = [];
@@ -91,22 +95,26 @@ export async function openSiteBot(release: Release, site: Site) {
     log,
     wires,
     chats: [chat],
-    clusters: release.connectClusters(config, wires, log),
+    // Direct reads go through today's adapter, so a release uses the wire.
+    clusters: release.connectClusters(config, wires, log, release.isToday ? connectorFor([simulator]) : undefined),
     ssh: release.connectSsh(config, wires, log),
+    commands: site.scripts && (await release.loadCommands(config)),
     schedules: [],
     polls: 'by hand',
     onBroken: (error) => errors.push(String(error)),
   });
   await bot.start();
 
-  async function passMinutes(minutes: number) {
-    for (let left = minutes; left > 0; left -= 1) {
-      now += 60_000;
+  /** The bot looks once in each `step` of minutes. */
+  async function passMinutes(minutes: number, step = 1) {
+    for (let left = minutes; left > 0; left -= step) {
+      now += step * 60_000;
       simulator.replicationRound();
       simulator.world.reports.catchUp();
       await bot.poller.poll('off');
       await bot.incidents.tick();
     }
+    if (errors.length > 0) throw new Error(`${site.name}: ${errors.join('\n')}`);
   }
 
   let deliveries = 0;
@@ -162,9 +170,8 @@ export async function openSiteBot(release: Release, site: Site) {
     },
     async lookUpIds(): Promise<Record<string, string>> {
       const alert = (await store.incidents({})).find(({ key }) => key.includes('nas'));
-      const backup = simulator.world.volumes.find(({ vmid, content }) => vmid === SPARE.ct && content === 'backup');
       const [silence] = await store.keptRecords('silences');
-      return { alert: alert!.id, silence: silence!.key, backup: backup!.volid };
+      return { ...(alert && { alert: alert.id }), ...(silence && { silence: silence.key }), ...staged };
     },
     async close() {
       await bot.stop();
@@ -188,13 +195,6 @@ function replaceRandomValues({ world }: Simulator): void {
         .replace(/\w{8}(-\w{4}){3}-\w{12}/, `00000000-0000-4000-8000-00000000${digits}`);
     }
   }
-}
-
-function addUnusedDisk({ world }: Simulator, vmid: number): void {
-  const disk = world.volumes.find((volume) => volume.vmid === vmid && volume.content !== 'backup')!;
-  const volid = disk.volid.replace(/\d+$/, '1');
-  world.volumes.push({ ...disk, volid });
-  world.guest(vmid)!.config['unused0'] = volid;
 }
 
 function accessTo(simulator: Simulator) {

@@ -2,11 +2,18 @@ import { join } from 'node:path';
 import {
   DEMO_VM_SETTINGS,
   SITE_WORLDS,
+  type Simulator,
   type SimulatorOptions,
   type WorldSpec,
   withVmSources,
 } from '../../../../adapters/simulator/index.ts';
 import { GIB } from '../../../../src/core/basics/byte-units.ts';
+import { addSecondDisk, NEGLECTED } from './neglected-site.ts';
+
+export interface Lines {
+  readonly healthy: readonly string[];
+  readonly outage: readonly string[];
+}
 
 /** The clusters on which the lines are typed. Every release meets today's simulator, so that only the bot differs. */
 export interface Site {
@@ -15,6 +22,14 @@ export interface Site {
   readonly people: readonly string[];
   /** Part of the cluster's config. Every recorded release must accept it. */
   readonly cluster: object;
+  /** The site's own scripts, as the config declares them. */
+  readonly scripts?: object;
+  /** The bot has the token and the settings of the level `watch`. */
+  readonly onlyWatches?: boolean;
+  /** Changes the cluster before the bot starts. In lines, `{name}` stands for each value of the result. */
+  readonly stage: (simulator: Simulator) => Readonly<Record<string, string>>;
+  /** These are typed in place of the examples. */
+  readonly lines?: Lines;
   /** What stands here for the guests, nodes and storages that the examples name. */
   readonly words: Readonly<Record<string, string>>;
   /** These lines really run first, so that there is something to revoke or undo. `{name}` is the id of each. */
@@ -23,7 +38,7 @@ export interface Site {
   readonly fails?: string;
 }
 
-/** Every site has these guests too, since many commands take only one that is stopped, protected or without backups. */
+/** The examples need these guests too: many commands take only one that is stopped, protected or without backups. */
 export const SPARE = { ct: 150, vm: 250, protectedCt: 151, protectedVm: 251 } as const;
 
 function withSpares(world: WorldSpec, node: string, storage: string): WorldSpec {
@@ -51,6 +66,12 @@ function withSpares(world: WorldSpec, node: string, storage: string): WorldSpec 
     ]),
   });
   return { ...whole, guests: whole.guests?.map((guest) => (guest.template ? { ...guest, node } : guest)) };
+}
+
+function stageSpares(simulator: Simulator) {
+  for (const vmid of [SPARE.protectedCt, SPARE.protectedVm]) addSecondDisk(simulator, vmid, 'unused0');
+  const backup = simulator.world.volumes.find(({ vmid, content }) => vmid === SPARE.ct && content === 'backup');
+  return { backup: backup!.volid };
 }
 
 /** The releases were recorded with VMs that have one disk, no other drive and no notes. */
@@ -109,53 +130,60 @@ const PAST = {
   request: 'file restore vmid:103 path:/etc/motd from:before-upgrade overwrite:yes',
 };
 
-export const SITES: readonly Site[] = [
-  {
-    name: 'one host',
-    simulator: { world: withSpares(labelled(asRecorded('one-host')), 'pve', 'local-lvm') },
-    people: ['alice'],
-    cluster: { house: homeHouse({}, 'local-lvm') },
-    words: { ...HOME_WORDS, ovh1: 'pve', ovh2: 'pve', ovh3: 'pve', backups: 'usb', 'local-zfs': 'local-lvm' },
-    past: PAST,
+const ONE_HOST: Site = {
+  name: 'one host',
+  simulator: { world: withSpares(labelled(asRecorded('one-host')), 'pve', 'local-lvm') },
+  people: ['alice'],
+  cluster: { house: homeHouse({}, 'local-lvm') },
+  words: { ...HOME_WORDS, ovh1: 'pve', ovh2: 'pve', ovh3: 'pve', backups: 'usb', 'local-zfs': 'local-lvm' },
+  stage: stageSpares,
+  past: PAST,
+};
+
+const TWO_NODES: Site = {
+  name: 'two nodes',
+  simulator: { world: withSpares(labelled(asRecorded('two-nodes')), 'pve1', 'local-zfs') },
+  people: ['alice', 'oscar'],
+  cluster: { house: homeHouse({ replicateTo: ['pve1', 'pve2'] }, 'local-zfs') },
+  words: { ...HOME_WORDS, 102: '105', 200: '102', ovh1: 'pve1', ovh2: 'pve2', ovh3: 'pve2' },
+  stage: stageSpares,
+  past: PAST,
+  fails: 'pve2',
+};
+
+export const FOUR_NODES: Site = {
+  name: 'four nodes',
+  simulator: {
+    world: withSpares(SITE_WORLDS.demo('9.2'), 'ovh1', 'local-zfs'),
+    pbs: true,
+    systems: true,
+    past: true,
   },
-  {
-    name: 'two nodes',
-    simulator: { world: withSpares(labelled(asRecorded('two-nodes')), 'pve1', 'local-zfs') },
-    people: ['alice', 'oscar'],
-    cluster: { house: homeHouse({ replicateTo: ['pve1', 'pve2'] }, 'local-zfs') },
-    words: { ...HOME_WORDS, 102: '105', 200: '102', ovh1: 'pve1', ovh2: 'pve2', ovh3: 'pve2' },
-    past: PAST,
-    fails: 'pve2',
-  },
-  {
-    name: 'four nodes',
-    simulator: {
-      world: withSpares(SITE_WORLDS.demo('9.2'), 'ovh1', 'local-zfs'),
-      pbs: true,
-      systems: true,
-      past: true,
-    },
-    people: ['alice', 'oscar', 'nina'],
-    cluster: {
-      house: {
-        ct: { replicateTo: ['ovh3', 'ovh1'] },
-        vm: DEMO_VM_SETTINGS,
-        rules: RULES,
-        scripts: SCRIPTS,
-        snapshots: SNAPSHOTS,
-        units: [{ guests: [103], restart: ['nginx'], log: ['nginx'] }],
-        proxy: {
-          vmid: 101,
-          template: join(SIMULATOR_FILES, 'demo-site.conf'),
-          templates: { password: join(SIMULATOR_FILES, 'demo-site-password.conf') },
-          upstreams: ['10.1.0.0/24'],
-          addresses: ['203.0.113.10'],
-        },
-        ssh: { jump: { node: 'ovh1', host: 'ovh1.example.org' } },
+  people: ['alice', 'oscar', 'nina'],
+  cluster: {
+    house: {
+      ct: { replicateTo: ['ovh3', 'ovh1'] },
+      vm: DEMO_VM_SETTINGS,
+      rules: RULES,
+      scripts: SCRIPTS,
+      snapshots: SNAPSHOTS,
+      units: [{ guests: [103], restart: ['nginx'], log: ['nginx'] }],
+      proxy: {
+        vmid: 101,
+        template: join(SIMULATOR_FILES, 'demo-site.conf'),
+        templates: { password: join(SIMULATOR_FILES, 'demo-site-password.conf') },
+        upstreams: ['10.1.0.0/24'],
+        addresses: ['203.0.113.10'],
       },
+      ssh: { jump: { node: 'ovh1', host: 'ovh1.example.org' } },
     },
-    words: { cts: 'ml', vms: 'dev' },
-    past: { ...PAST, site: 'proxy add old.example.org 117 80' },
-    fails: 'ovh2',
   },
-];
+  words: { cts: 'ml', vms: 'dev' },
+  stage: stageSpares,
+  past: { ...PAST, site: 'proxy add old.example.org 117 80' },
+  fails: 'ovh2',
+};
+
+const WATCHING: Site = { ...TWO_NODES, name: 'watching', people: ['alice'], cluster: {}, onlyWatches: true, past: {} };
+
+export const SITES: readonly Site[] = [ONE_HOST, TWO_NODES, FOUR_NODES, NEGLECTED, WATCHING];
