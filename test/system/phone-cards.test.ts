@@ -2,11 +2,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { openScreen } from '../../bin/generate/pictures/screen.ts';
 import { type Capture, FAILOVER, openSite } from '../../bin/generate/pictures/site.ts';
 import { APPROVAL_NEEDED, BACKUP_FAILED, MONITORING_STARTED, QUORUM_OK } from '../../src/core/text/common-words.ts';
-import { useRealTime } from '../support/setup/time.ts';
 import { CHROMIUM } from './chromium.ts';
-
-// The renderers tell times by the clock of the browser.
-useRealTime();
 
 const PLATFORMS = ['slack', 'discord'] as const;
 /** Each line has words of its answer, so that a short refusal cannot pass in its place. */
@@ -36,7 +32,7 @@ test.skipIf(!CHROMIUM)(
     const expectToFit = async (what: string, capture: Capture) => {
       const { reach, overflow } = await screen.draw(capture);
       expect.soft(reach, `${what} on ${capture.platform}`).toBeGreaterThan(60);
-      expect.soft(reach, `${what} on ${capture.platform}`).toBeLessThanOrEqual(700);
+      expect.soft(reach, `${what} on ${capture.platform}: ${JSON.stringify(capture.payload)}`).toBeLessThanOrEqual(700);
       expect.soft(overflow, `${what} on ${capture.platform} is cut off`).toBe(0);
     };
 

@@ -48,6 +48,8 @@ export async function openScreen(width: number) {
   await page.addScriptTag({ content: output[0].code });
   return {
     async draw(capture: Capture): Promise<Drawing> {
+      // The renderers tell times by the clock of the browser.
+      await page.clock.setFixedTime(capture.at);
       await page.evaluate(`drawMessage(${JSON.stringify(capture)}, '${logo}')`);
       await page.locator('img').evaluateAll((images) => Promise.all(images.map((image) => image.decode())));
       // The renderer gives an image 300 px even where its embed has less room.
