@@ -82,6 +82,8 @@ export const PROJECTS = [
     exclude: ['test/system/emulated-node/**', ...(IS_FULL_RUN ? [] : [REAL_DAEMONS])],
     // These start processes of their own. Those that change the machine wait for each other (system/node/real-node.ts).
     isolate: true,
+    // .ci/run repeats a failed file as a whole.
+    retry: 0,
     maxWorkers: 3,
   },
   {
