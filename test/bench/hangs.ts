@@ -36,6 +36,15 @@ interface Situation {
   readonly name: string;
   readonly isNodeOff?: true;
   readonly begin?: (cluster: Simulator) => Promise<void> | void;
+  readonly beforeEachBot?: (cluster: Simulator) => void;
+}
+
+/** The bots share no store, so each would leave one more worker of pvedaemon hanging, until none is left. */
+function letNasHangAnew(cluster: Simulator): void {
+  cluster.switchStorage('nas', true);
+  if (cluster.nodes.some((node) => cluster.world.workers.heldOn(node).length > 0))
+    throw new Error('a worker still hangs');
+  cluster.switchStorage('nas', false, 'hang');
 }
 
 async function letHang(cluster: Simulator, node: string): Promise<void> {
@@ -50,14 +59,14 @@ const SITUATIONS: readonly Situation[] = [
   {
     name: 'a node is off, the NAS hangs',
     isNodeOff: true,
-    begin: (cluster) => cluster.switchStorage('nas', false, 'hang'),
+    beforeEachBot: letNasHangAnew,
   },
 ];
 
 export async function hangRows(): Promise<Row[]> {
   const rows: Row[] = [];
   let recoverMs: number | undefined;
-  for (const { name, isNodeOff, begin } of SITUATIONS) {
+  for (const { name, isNodeOff, begin, beforeEachBot } of SITUATIONS) {
     const ssh = { programSha256: nodeProgramSha256() };
     const fleet = await startFleet({
       pbsTokenLines: PBS_TOKEN_LINES,
@@ -75,6 +84,7 @@ export async function hangRows(): Promise<Row[]> {
     await begin?.(cluster);
     cluster.onRequest({ times: ALWAYS }, { kind: 'delay', ms: ANSWER_MS });
     const measure = async (line: string, aim: number | undefined) => {
+      beforeEachBot?.(cluster);
       const measured = await timeToCard(cluster, line);
       rows.push({ what: `to the card, ${name}: ${line.replace(/ (z7|hostname).*/, '')}`, measured, unit: 'ms', aim });
       return measured;
