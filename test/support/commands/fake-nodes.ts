@@ -125,7 +125,7 @@ export function quorumFacts(more: Partial<QuorumFacts> = {}): QuorumFacts {
 
 /** What a node says of itself where root has allowed no VM. */
 export const helloWithoutVms: NodeReader['hello'] = async () => ({
-  version: '1.17.0',
+  version: '1.18.0',
   sha256: '',
   known: [],
   verbs: [],
