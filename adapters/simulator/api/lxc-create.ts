@@ -194,6 +194,7 @@ export function startContainerCreation(call: RouteCall): string {
   };
   beforeCreation(call, vmid);
   call.state.guests.set(vmid, guest);
+  setIdentity(call.world, guest);
   const upid = call.tasks.start(taskSpec(call, 'vzcreate', vmid), (run) =>
     buildContainer(call, guest, keys, disks, run),
   );
@@ -238,8 +239,7 @@ async function buildContainer(
     world.reports.beforeChange(guest);
     const { arch, ostype, systemd } = systemOfTemplate(template);
     guest.systemd = systemd;
-    guest.config = { arch, ostype, ...initialConfig(call, keys, disks, volumes) };
-    setIdentity(world, guest);
+    guest.config = { ...guest.config, arch, ostype, ...initialConfig(call, keys, disks, volumes) };
     guest.lock = undefined;
     await run.pass(0.65, 'complete');
     run.log(`Detected container architecture: ${arch}`);

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { GIB, MIB } from '../../../src/core/basics/byte-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import { beginFreeze } from '../cluster/guest-agents.ts';
-import { identityRefusal, setIdentity } from '../cluster/identity.ts';
+import { identityIn, identityRefusal, setIdentity } from '../cluster/identity.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { runsPve93 } from '../cluster/versions.ts';
@@ -102,6 +102,8 @@ function allocateDrive(call: RouteCall, vmid: number, storage: SimulatedStorage,
 async function buildOrRemove(call: RouteCall, vm: SimulatedGuest, errorPrefix: string, build: () => Promise<void>) {
   const { state, world } = call;
   const before = new Set(world.volumes);
+  setIdentity(world, vm);
+  const identity = identityIn(vm.config);
   try {
     await build();
   } catch (error) {
@@ -111,7 +113,7 @@ async function buildOrRemove(call: RouteCall, vm: SimulatedGuest, errorPrefix: s
     throw new Error(`${errorPrefix} ${(error as Error).message}`);
   }
   if (vm.kind === 'qemu') Object.assign(vm.config, { smbios1: `uuid=${randomUUID()}`, vmgenid: randomUUID() });
-  setIdentity(world, vm);
+  setIdentity(world, vm, identity);
   vm.lock = undefined;
   state.pools.get(call.params.pool ?? '')?.vms.push(vm.vmid);
 }

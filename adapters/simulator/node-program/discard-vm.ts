@@ -12,7 +12,7 @@ function findLocalVm({ program }: ProgramCall, vmid: number): SimulatedGuest | u
 }
 
 function mustBeLeftByBot({ vmid, lock, config }: SimulatedGuest, marker: string, { program }: ProgramCall): void {
-  const { description = '', ...settings } = config;
+  const { description = '', meta: _identity, ...settings } = config;
   if (Object.keys(settings).length > 0 && (lock !== 'clone' || !hasMarker(String(description), marker)))
     refuse('forbidden', `it has settings, and is no clone that carries ${marker}`);
   const task = program.tasks

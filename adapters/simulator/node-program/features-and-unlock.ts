@@ -24,7 +24,7 @@ function ctUnlock({ vmid, marker, upid }: VerbArgs<'ct.unlock'>, call: ProgramCa
     .filter(({ type, id }) => /^vz(?:create|restore|clone|migrate)$/.test(type) && id === String(vmid));
   if (creates.some(({ status }) => status === 'running')) refuse('conflict', 'a task that creates it is still running');
   const isMarked = hasMarker(description, marker);
-  const isBare = Object.keys(now).join() === 'lock' && description === '';
+  const isBare = Object.keys(now).every((key) => key === 'lock' || key === 'meta') && description === '';
   if (!isMarked && !(isBare && creates.some((task) => task.upid === upid && task.type === 'vzcreate')))
     refuse('forbidden', `neither ${marker} nor the task given shows whose it is`);
   beginClusterChange(call, 'ct.unlock', vmid);

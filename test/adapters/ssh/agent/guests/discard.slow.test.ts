@@ -97,6 +97,14 @@ test('a killed create is found in the archive of tasks, and a disk that stays is
   expect(existsSync(join(node.folder, CONFIG))).toBe(false);
 });
 
+test.each([
+  ['create', create],
+  ['clone', clone],
+])('a killed %s goes although Proxmox VE 9.3 has given it an identity', async (lock, task) => {
+  leaveBehind(`lock: ${lock}\nmeta: rtime=1795000000,uid=abcdefghijklmnopqrst\n`, task);
+  expect((await discard()).result.changed).toBe(true);
+});
+
 const NOT_OURS: readonly (readonly [string, string, readonly Task[], string])[] = [
   ['a restore over a VM of the bot', '#bascule%3Arun-1\nname: a\nlock: create\n', [create], 'settings beside the lock'],
   ['a restore under a free number', 'lock: create\n', [{ what: 'qmrestore:150' }], 'qmrestore by bascule@pve'],

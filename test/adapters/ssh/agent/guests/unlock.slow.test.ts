@@ -39,6 +39,12 @@ describe('ct.unlock', () => {
     expect((await unlock({ upid })).answer.result).toMatchObject({ changed: true });
   });
 
+  test('takes a lock beside which Proxmox VE 9.3 has written only the identity', async () => {
+    lockedWith('lock: create\nmeta: rtime=1795000000,uid=abcdefghijklmnopqrst\n');
+    ended();
+    expect((await unlock({ upid })).answer.result).toMatchObject({ changed: true });
+  });
+
   test('leaves a create alone that still runs', async () => {
     lockedWith('#bascule%3Arun-1\nlock: create\n');
     const start = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]!.split(' ')[19]!;
@@ -54,6 +60,7 @@ describe('ct.unlock', () => {
     ['another marker', '#bascule%3Arun-2\nhostname: x\nlock: create\n'],
     ['our marker as the beginning of another', '#bascule%3Arun-12\nhostname: x\nlock: create\n'],
     ['no marker and a finished config', 'hostname: x\nlock: create\n'],
+    ['a setting beside its identity', 'lock: create\nmemory: 512\nmeta: uid=abcdefghijklmnopqrst\n'],
     ['another lock', '#bascule%3Arun-1\nlock: backup\n'],
   ])('refuses a guest with %s', async (_, config) => {
     lockedWith(config);

@@ -75,9 +75,10 @@ sub carries_marker {
     return scalar $config->{description} =~ /(?:\A|\s)\Q$marker\E(?:\s|\z)/x;
 }
 
+# Since Proxmox VE 9.3, the write that takes the lock also gives the guest an identity in `meta`.
 sub holds_only_lock {
     my ($config) = @_;
-    return join(',', keys %{ $config->{now} }) eq 'lock' && !%{ $config->{sections} };
+    return join(',', grep { $_ ne 'meta' } keys %{ $config->{now} }) eq 'lock' && !%{ $config->{sections} };
 }
 
 # Returns the evidence that the lock may be removed, or ends the call.
