@@ -74,6 +74,8 @@ export type { SeenSshCall, SshAddress } from './ssh-server.ts';
 
 export interface SimulatorOptions {
   pve: SimulatedPveVersion;
+  /** Plays 9.2 as it was recorded in August 2026. By default it has the newest known rules, as 9.3 always does. */
+  asRecorded?: boolean;
   /** Port of the first node's listener; 0 takes any. The other nodes always take any. */
   port?: number;
   host?: string;
@@ -142,6 +144,7 @@ export async function startSimulator(options: SimulatorOptions): Promise<Simulat
   const clock = options.clock ?? realClock;
   const host = options.host ?? '127.0.0.1';
   const world = buildWorld(options.world ?? demoWorld(options.pve), options.pve, clock);
+  world.asRecorded = options.asRecorded ?? false;
   const faults = new Faults();
   const effects = new EffectLog();
   if (options.pbs) addPbs(world);

@@ -56,7 +56,7 @@ export async function openUpgradedWorld(
     ssh: true,
     automations: [],
     sealer: createAuditSealer(AUDIT_KEY),
-    simulator: { speed: 0, clock: clockAt(back) },
+    simulator: { asRecorded: true, speed: 0, clock: clockAt(back) },
     ...(url === undefined ? {} : { store: { url } }),
   });
   const runs = new Map<string, Run>();

@@ -84,7 +84,7 @@ function makeMachine(prefix: string) {
 
 /** Writes what the questions of `init` leave in a folder. */
 async function answerQuestions(folder: string) {
-  const simulator = await startSimulator({ pve: '9.2' });
+  const simulator = await startSimulator({ pve: '9.2', asRecorded: true });
   onTestFinished(() => simulator.close());
   const slack = await startSlack();
   onTestFinished(() => slack.stop());

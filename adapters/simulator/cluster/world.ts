@@ -18,6 +18,8 @@ export type NodePowerListener = (node: NodeState) => void;
 export class World {
   /** What all nodes have in common: 9.2 also for 9.3. Each node has its own release. */
   readonly pve: SimulatedApiVersion;
+  /** Nodes of 9.2 lack the updates since August 2026. Routes ask `hasNewestRules`. */
+  asRecorded = false;
   readonly clock: SimulatorClock;
   readonly cluster: string | undefined;
   readonly state: ClusterState;

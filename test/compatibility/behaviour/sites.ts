@@ -44,6 +44,7 @@ export async function onSite<Result>(
   const world = await openFleetWorld({ clusters: [cluster], scale, isTidy: true, nights: 1, snapshots: 0, ...options });
   try {
     const simulator = world.fleet.cluster(cluster);
+    simulator.world.asRecorded = true;
     keepOnly(guests, simulator);
     if (name === 'watching') {
       const roles = await loadFrom<Roles>(root, 'adapters/proxmox/roles.ts');

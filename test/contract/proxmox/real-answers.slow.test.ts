@@ -31,7 +31,7 @@ const state = async (id: string) =>
   (await client.call('GET', '/nodes/ovh1/replication')).data.find((row: { id: string }) => row.id === id);
 
 test('a run that hangs holds up the other jobs of its node, and a requested one is then due in 1970', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   for (const vmid of [130, 131]) {
     await ends(client.call('POST', LXC, container(vmid)));
     await job(`${vmid}-0`);
@@ -51,7 +51,7 @@ test('a run that hangs holds up the other jobs of its node, and a requested one 
 });
 
 test('a destroyed container leaves its copy, and the next one of that number cannot be replicated there', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   await ends(client.call('POST', LXC, container(130)));
   await job('130-0');
   await minute();
@@ -81,7 +81,7 @@ test('a destroyed container leaves its copy, and the next one of that number can
 });
 
 test('a job marked for removal stays while its target is off, and each try counts as a failure', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   client.simulator.unplug(client.simulator.world.state.jobs.get('117-0')!.target);
   await client.call('DELETE', '/cluster/replication/117-0');
   await minute();
@@ -94,7 +94,7 @@ test('a job marked for removal stays while its target is off, and each try count
 });
 
 test('unused disks and those that only a snapshot has are replicated, and spoil the job where they cannot be', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   await ends(
     client.call('POST', LXC, container(130, { mp0: 'local-zfs:1,mp=/data', mp1: 'local-zfs:1,mp=/x,replicate=0' })),
   );
@@ -110,7 +110,7 @@ test('unused disks and those that only a snapshot has are replicated, and spoil 
 });
 
 test('a rollback sends replication back to the snapshot that both sides have', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   await ends(client.call('POST', LXC, container(130)));
   await ends(client.call('POST', `${LXC}/130/snapshot`, { snapname: 'before' }));
   await job('130-0');
@@ -125,7 +125,7 @@ test('a rollback sends replication back to the snapshot that both sides have', a
 });
 
 test('what is not there is refused in the task of some calls, and at once by others', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   const missing = "Configuration file 'nodes/ovh1/lxc/999.conf' does not exist";
   expect(await ends(client.call('POST', `${LXC}/999/status/start`))).toBe(missing);
   expect(await ends(client.call('POST', `${LXC}/999/snapshot`, { snapname: 'v1' }))).toBe(missing);
@@ -138,7 +138,7 @@ test('what is not there is refused in the task of some calls, and at once by oth
 });
 
 test('a taken number is said before anything else that is wrong', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   const wrong = { pool: 'none', 'ssh-public-keys': 'nonsense', rootfs: 'none:8' };
   expect((await client.call('POST', LXC, container(103, wrong))).reason).toMatch(/^CT 103 already exists on node/);
   expect((await client.call('POST', LXC, container(130, wrong))).reason).toBe('SSH public key validation error');
@@ -149,7 +149,7 @@ test('a taken number is said before anything else that is wrong', async () => {
 });
 
 test('a backup says its mode first for a guest that is off, and stops a running one only for several disks', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   await ends(client.call('POST', LXC, container(130, { mp0: 'local-zfs:1,mp=/data,backup=1' })));
   const backUp = () =>
     task(client.call('POST', '/nodes/ovh1/vzdump', { vmid: 130, storage: 'backups', mode: 'snapshot' }));
@@ -161,14 +161,14 @@ test('a backup says its mode first for a guest that is off, and stops a running 
 });
 
 test('a backup to a storage that takes none ends without a line of any guest', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   const { exit, log } = await task(client.call('POST', '/nodes/ovh1/vzdump', { vmid: 117, storage: 'local-zfs' }));
   expect(exit).toMatch(/can't use storage 'local-zfs' for backups - wrong content type$/);
   expect(log).toEqual([`TASK ERROR: ${exit}`]);
 });
 
 test('notes of a backup with an unknown variable are refused at once', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   const answer = await client.call('POST', '/nodes/ovh1/vzdump', {
     vmid: 117,
     storage: 'backups',
@@ -181,7 +181,7 @@ test('notes of a backup with an unknown variable are refused at once', async () 
 });
 
 test('destroying with purge takes the guest out of HA and of backup jobs, and says only the first', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   const { state: world } = client.simulator.world;
   const before = [...world.backupJobs.values()].flatMap(({ vmid }) => vmid.split(','));
   expect(before).toContain('103');
@@ -193,7 +193,7 @@ test('destroying with purge takes the guest out of HA and of backup jobs, and sa
 });
 
 test('which versions are installed can be read with Sys.Audit, and what apt would install with Sys.Modify only', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   client.simulator.world.node('ovh1').updates = ['pve-manager', 'curl'];
   const watch = { token: 'bascule@pve!watch' };
   expect((await client.call('GET', '/nodes/ovh1/apt/update', undefined, watch)).status).toBe(403);
@@ -204,7 +204,7 @@ test('which versions are installed can be read with Sys.Audit, and what apt woul
 });
 
 test('a container restored over itself from a damaged archive is gone, with its snapshots and its disk', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   await ends(client.call('POST', LXC, container(130)));
   await ends(client.call('POST', '/nodes/ovh1/vzdump', { vmid: 130, storage: 'backups', mode: 'snapshot' }));
   const ostemplate = client.simulator.world.volumes.find(
@@ -225,7 +225,7 @@ test('a container restored over itself from a damaged archive is gone, with its 
 });
 
 test('a container moves to its replica with the rest only, and its job turns round', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   const job = client.simulator.world.state.jobs.get('117-0')!;
   const { target } = job;
   const { exit, log } = await task(client.call('POST', `${LXC}/117/migrate`, { target, restart: 1 }));
@@ -237,7 +237,7 @@ test('a container moves to its replica with the rest only, and its job turns rou
 });
 
 test('HA says what is wrong with a guest that it does not take, and keeps its lists in order', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   const root = { token: 'root@pam!root' };
   const ask = async (method: string, path: string, params?: Record<string, string | number>) =>
     (await client.call(method, `/cluster/ha/${path}`, params, root)).reason;
@@ -263,7 +263,7 @@ test('8.4 puts a VM under HA as a container, if it is told so', async () => {
 });
 
 test('a backup job keeps its last guest, and a retention that contradicts itself is refused', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   const root = { token: 'root@pam!root' };
   const job = (method: string, params?: Record<string, string>) =>
     client.call(method, '/cluster/backup/only', params, root);
@@ -282,7 +282,7 @@ test('a backup job keeps its last guest, and a retention that contradicts itself
 });
 
 test('a backup of a VM that is gone is refused at once, and leaves no VM behind', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   const archive = 'backups:backup/vzdump-qemu-200-2026_12_01-02_00_00.vma.zst';
   const answer = await client.call('POST', '/nodes/ovh1/qemu', { vmid: 230, archive, storage: 'local-zfs' });
   expect(answer).toMatchObject({ status: 500, reason: `volume '${archive}' does not exist` });
@@ -290,7 +290,7 @@ test('a backup of a VM that is gone is refused at once, and leaves no VM behind'
 });
 
 test('an option that no container has cannot be deleted either', async () => {
-  client = await startClient();
+  client = await startClient({ asRecorded: true });
   expect(await client.call('PUT', `${LXC}/117/config`, { delete: 'nonsense' })).toMatchObject({
     status: 400,
     errors: { delete: "unknown option 'nonsense'" },

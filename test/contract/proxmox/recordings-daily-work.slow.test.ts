@@ -8,7 +8,7 @@ describe('the simulator answers as the recorded Proxmox VE did in daily work', (
   for (const { pve, name, world, entry, steps } of dailyScenarios) {
     test(`${pve}: ${name}`, async () => {
       const recordings = readRecordings(`daily/${pve}`);
-      const simulator = await startSimulator({ pve, world, taskMs: 6, speed: 0 });
+      const simulator = await startSimulator({ pve, world, asRecorded: true, taskMs: 6, speed: 0 });
       const player = new Player(simulator, entry);
       const found: string[] = [];
       try {

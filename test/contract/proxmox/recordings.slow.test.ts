@@ -16,7 +16,13 @@ async function differences(player: Player, recordings: Map<string, Recording>, n
 }
 
 async function replay(scenario: Scenario, recordings: Map<string, Recording>): Promise<string[]> {
-  const simulator = await startSimulator({ pve: scenario.pve, world: scenario.world, taskMs: 6, speed: 0 });
+  const simulator = await startSimulator({
+    pve: scenario.pve,
+    world: scenario.world,
+    asRecorded: true,
+    taskMs: 6,
+    speed: 0,
+  });
   const player = new Player(simulator, scenario.entry);
   const found: string[] = [];
   try {

@@ -49,6 +49,7 @@ export async function openSiteBot(release: Release, site: Site) {
   const wires = { now: clock.now, wait: release.systemClock.wait };
   const simulator = await startSimulator({
     pve: '9.2',
+    asRecorded: true,
     speed: 0,
     taskMs: 1,
     clock: { now: clock.now, after: (ms, run) => clearTimeout.bind(null, setTimeout(run, ms)) },
