@@ -121,6 +121,7 @@ async function messagesOf(
       },
       log: makeLog('error'),
       known: (command: string) => commands.some(({ name }) => name === command),
+      isChange: (command: string) => commands.some((one) => one.name === command && 'plan' in one),
       nameOf: String,
       lastGood: (_: string, vmid: number) => lastBackupTime(memory, vmid),
       marks: (_: string, vmid: number) => marks(vmid),

@@ -20,6 +20,8 @@ export interface IncidentMessagesParts {
   readonly clock: { now(): number };
   readonly log: Log;
   readonly known: (command: string) => boolean;
+  /** Whether the command makes a plan, instead of only showing something. */
+  readonly isChange?: (command: string) => boolean;
   /** By command, what it `replaces`. */
   readonly replacedBy?: Readonly<Record<string, readonly string[] | undefined>>;
   /** Returns the nodes on which monitoring would find an unfinished receive. */

@@ -7,6 +7,7 @@ import { storedOffer } from '../../messages/notices.ts';
 import { withoutRefusedOffers } from '../../messages/offer-checks.ts';
 import { withClusterLabels } from '../across-clusters/shared-card.ts';
 import { findHandlingRequest, incidentOffers } from '../cards/buttons.ts';
+import { withCureFirst } from '../cards/cure-first.ts';
 import { offersFromConfig } from '../cards/script-and-restart-buttons.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 import { type AlertRoute, clusterAlertRoutes } from '../routes.ts';
@@ -63,7 +64,7 @@ export async function withOffers(
   const { offers: possible, ...card } = (await parts.setups?.fit(incident.cluster, checked)) ?? checked;
   const offers: StoredOffer[] = [];
   const actions: CardButton[] = [];
-  for (const offer of withClusterLabels(possible, incident, alerts)) {
+  for (const offer of withClusterLabels(withCureFirst(possible, parts), incident, alerts)) {
     const stored = { ...storedOffer(incident.cluster, incidentKeyPrefix(incident.id), offer), at: scene.now };
     offers.push(stored);
     actions.push({ ref: stored.ref, label: offer.label, style: offer.style, isInDetails: offer.isInDetails });

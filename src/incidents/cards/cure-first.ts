@@ -1,0 +1,21 @@
+import type { CommandOffer } from '../../core/chat/card.ts';
+import type { IncidentMessagesParts } from '../parts.ts';
+
+type Parts = Pick<IncidentMessagesParts, 'isChange'>;
+
+const mutes = ({ command }: CommandOffer): boolean => command === 'alert snooze' || command === 'alert silence';
+
+/** A button that only shows something is no cure, unless the alert has marked it as the step to take first. */
+export const isCure = (offer: CommandOffer, { isChange }: Parts): boolean =>
+  !mutes(offer) && !offer.isInDetails && (offer.style === 'primary' || isChange?.(offer.command) === true);
+
+/**
+ * Puts the cures first, in their own order, and muting behind Details. Call it last: where the set-up or a check has taken
+ * the cure away, muting stays in sight.
+ */
+export function withCureFirst<Offer extends CommandOffer>(offers: readonly Offer[], parts: Parts): readonly Offer[] {
+  const cures = offers.filter((offer) => isCure(offer, parts));
+  if (cures.length === 0) return offers;
+  const others = offers.filter((offer) => !cures.includes(offer));
+  return [...cures, ...others.map((offer) => (mutes(offer) ? { ...offer, isInDetails: true } : offer))];
+}
