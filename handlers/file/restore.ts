@@ -1,27 +1,20 @@
 import { backupClaims, isUsableBackup } from '../../src/core/backups/usable-backups.ts';
 import { toMs, toSeconds } from '../../src/core/basics/time-units.ts';
-import type { CardText, Fact } from '../../src/core/chat/card.ts';
+import type { Fact } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
-import {
-  type CardWithOffers,
-  defineCommand,
-  type PlanBody,
-  type PlanContext,
-  type PlanPreview,
-} from '../../src/core/commands/command.ts';
+import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { FilePath, FileVersion } from '../../src/core/node-program/nodes.ts';
 import { nodeProgramStep, nodeProgramUndo } from '../../src/core/operations/node-verb.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import type { NodeCall, Plan, PlanDanger, PlanGuard } from '../../src/core/plans/plan.ts';
-import type { RunRecord } from '../../src/core/plans/request.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { asCode, cardText, cardTextAsString, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatFileSize } from '../../src/core/text/format.ts';
 import { type CallPlace, nodeCall } from '../../src/core/verbs/call.ts';
 import { damagedBackupDangers } from '../backup/inventory/owners.ts';
-import { dangersOf, guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { fullDateMoment, fullDateText } from '../cards/full-date.ts';
+import { guestTarget } from '../cards/change-cards.ts';
+import { fullDateText } from '../cards/full-date.ts';
 import { askAheadForAccessFiles } from '../checks/files/access-files.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, pathForPlan, splitPath, typedPath } from '../guest/file-paths.ts';
@@ -30,17 +23,16 @@ import { findLostFilesByHand } from '../operations/by-hand/guests.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { takeTimeWords } from '../options/files.ts';
 import { fileVersionOption, guestOption, optional, overwriteOption, pathOption } from '../options/index.ts';
-import { loadedCopyWarnings, whyCopyStaysReadable } from './restore/copy-beside.ts';
+import { fileRestorePreview, fileRestoreResult, VERSION_LABEL } from './restore/cards.ts';
+import { whyCopyGoesToRoot, whyCopyStaysReadable } from './restore/copy-beside.ts';
 import { databaseLogDangers } from './restore/database-log.ts';
 import { checkSkippedFiles } from './restore/incomplete.ts';
 import { refuseForObstacle } from './restore/obstacles.ts';
-import { guessedOwnerLines } from './restore/owner.ts';
 import {
   type FileRestoreIntent,
   findRestorableVersion,
   type RestorableVersion,
   restoreCheckCommands,
-  restoredFileNames,
 } from './restore/restorable.ts';
 import { mayHoldSecrets, withBindMountCheck } from './versions/bind-mounts.ts';
 import { type NamedVersion, nameVersionByTime } from './versions/by-time-or-label.ts';
@@ -82,54 +74,9 @@ export const fileRestore = defineCommand({
   plansSlowly: true,
   version: 1,
   plan,
-  preview,
-  result,
+  preview: fileRestorePreview,
+  result: fileRestoreResult,
 });
-
-const HOW_TO_REPLACE = 'To restore to the original path instead, ask again with overwrite:yes.';
-const NEEDS_RESTART = 'Restart any service that uses this path, so that it reads the restored version.';
-
-const warningLines = ({ guessedOwner, incomplete }: FileRestoreIntent): readonly string[] => [
-  ...guessedOwnerLines(guessedOwner),
-  ...(incomplete ? [incomplete] : []),
-];
-
-function preview(plan: Plan<FileRestoreIntent>): PlanPreview {
-  const { intent } = plan;
-  const { inPlace, node, onNode, replaces } = intent;
-  const placement = describePlacement(intent);
-  const details = [...rootOnlyLines(intent)];
-  if (replaces) details.unshift(placement, NEEDS_RESTART);
-  details.push(`An undo is possible for 24 hours, as long as the guest stays on ${node}.`);
-  const lines = replaces ? [] : [placement];
-  const isFromArchive = intent.guid === undefined;
-  // An archive cannot carry all that a snapshot has, and people must see that loss before they approve.
-  if (isFromArchive) lines.push(`${intent.keeps}.`);
-  else details.push(`${intent.keeps}.`);
-  if (inPlace) lines.push('You can undo this for 24 hours.');
-  else if (!intent.incomplete) lines.push(HOW_TO_REPLACE);
-  const ofNode =
-    onNode === undefined ? [] : [`The path is in a bind mount, so this changes ${onNode} of ${node} itself.`];
-  const dangers = [...dangersOf('changes-node', ofNode), ...dangersOf('caution', warningLines(intent))];
-  return previewCard(plan, lines, { dangers, details });
-}
-
-function result(plan: Plan<FileRestoreIntent>, run: RunRecord): CardWithOffers {
-  const { intent } = plan;
-  const logs = plan.risks.filter(({ code }) => code === 'database-log');
-  const warnings = [...warningLines(intent), ...logs.map(({ says }) => says)];
-  const lines = [...warnings, ...resultLines(plan, run), ...loadedCopyWarnings(plan)];
-  if (intent.replaces) lines.push(NEEDS_RESTART);
-  if (!intent.inPlace && !intent.incomplete) lines.push(HOW_TO_REPLACE);
-  const offers = restoredFileNames(plan, run) ? [{ label: 'Undo', command: 'file undo', options: { id: run.id } }] : [];
-  const card = { ...resultCard(resultTitle(intent), run, lines), offers };
-  return warnings.length === 0 ? card : { ...card, tone: 'warning' };
-}
-
-function resultTitle({ path, guest, from, inPlace, replaces }: FileRestoreIntent): string {
-  if (!inPlace) return `Copy saved, ${path} unchanged: ${guest}, from ${from}`;
-  return `${replaces ? 'Replaced' : 'Restored'}: ${path} in ${guest}, from ${from}`;
-}
 
 function planVerb(inPlace: boolean, replaces: boolean): string {
   if (!inPlace) return 'Save a copy of';
@@ -183,13 +130,21 @@ async function plan(
   }
   const incomplete = version.type === 'directory' ? checkSkippedFiles(found.backup, replaces, what) : undefined;
   const location = { cluster: reader.name, node: guest.node, type: guest.type };
-  const call = restoreCall(location, found, guest.vmid, wanted.path, inPlace);
+  const whyRootOnly = inPlace ? undefined : await whyCopyGoesToRoot(found, shown, guest.node, nodes);
+  const keepOwner = !inPlace && whyRootOnly === undefined;
+  const call = restoreCall(location, found, guest.vmid, wanted.path, {
+    overwrite: inPlace,
+    ...(keepOwner && { keepOwner }),
+  });
+  // Whoever sets a time expects the file to be used until then, and nobody would be there to be asked again.
+  const state = replaces && !context.at ? `${live.identity} ${live.size} ${live.mtime}` : undefined;
+  const current = context.previous ? context.previous.intent.current : state;
   const detail = await reader.guestDetail(guest);
   if (inPlace) askAheadForAccessFiles(guest, shown, nodes, true);
   await withRefusalTitle(what, () => nodes.dryRun(call), live ? undefined : missingFolderHint(wanted.path));
   const leftBeside = inPlace ? live : { type: version.type };
   const isRootOnly =
-    leftBeside !== undefined && (await whyCopyStaysReadable(leftBeside, guest.node, nodes)) === undefined;
+    !keepOwner && leftBeside !== undefined && (await whyCopyStaysReadable(leftBeside, guest.node, nodes)) === undefined;
   const undo = nodeCall(location, 'file.undo', { vmid: guest.vmid, run: '{run}' });
   return {
     refusal: what,
@@ -206,12 +161,14 @@ async function plan(
       ...(archive ? {} : { guid: version.guid }),
       ...(found.bind ? { onNode: found.bind.path } : {}),
       // The guards bind the content, so a request stays approved when a release words this differently.
-      keeps: context.previous?.intent.keeps ?? describeKeptMetadata(found, isRootOnly && !inPlace),
+      keeps: context.previous?.intent.keeps ?? describeKeptMetadata(found, keepOwner || (isRootOnly && !inPlace)),
       type: version.type,
       inPlace,
       replaces,
       rootOnly: isRootOnly,
-      ...(isRootOnly && !inPlace ? { owner: lostOwnerAndMode(version) } : {}),
+      ...(isRootOnly && !inPlace ? { owner: lostOwnerAndMode(version), whyRootOnly } : {}),
+      ...(keepOwner ? { copyOwner: version.uid } : {}),
+      ...(current ? { current } : {}),
     },
     guards: [sourceGuard(found), targetGuard(inPlace, live !== undefined)],
     observations: [
@@ -225,6 +182,7 @@ async function plan(
       ...restoreDangers(
         mayHoldSecrets(wanted.path, found),
         replaces ? live.type : undefined,
+        current !== undefined && current !== state,
         shown,
         productionTagDangers(guest),
       ),
@@ -255,10 +213,10 @@ function restoreCall(
   { version, archive }: RestorableVersion,
   vmid: number,
   path: FilePath,
-  overwrite: boolean,
+  how: { readonly overwrite: boolean; readonly keepOwner?: boolean },
 ): NodeCall<'file.restore' | 'file.unpack'> {
   const file = { vmid, run: '{run}', ...pathForPlan(path), from: version.from };
-  const placement = { overwrite, stamp: '{stamp}' };
+  const placement = { ...how, stamp: '{stamp}' };
   if (!archive) return nodeCall(place, 'file.restore', { ...file, guid: version.guid, ...placement });
   const args = { ...file, bytes: archive.bytes, sha256: archive.sha256, ...placement };
   return { ...nodeCall(place, 'file.unpack', args), archive: archive.source };
@@ -270,28 +228,16 @@ function missingFolderHint(path: FilePath): string | undefined {
   return parent && `if its folder is gone too, restore that: path:${typedPath(parent.folder)}`;
 }
 
-/** A single file that only root may read has nothing left of its owner and mode. */
-function describeKeptMetadata({ version, archive }: RestorableVersion, isRootOnly: boolean): string {
-  if (isRootOnly && version.type === 'file') return 'The file’s content and time are restored';
+/** The private copy of a single file does not keep its mode. */
+function describeKeptMetadata({ version, archive }: RestorableVersion, isPrivate: boolean): string {
+  if (isPrivate && version.type === 'file') return 'The file’s content and time are restored';
   return archive?.keeps ?? 'Owner, mode, times, ACLs and links are restored too';
-}
-
-function rootOnlyLines({ inPlace, owner, rootOnly: isRootOnly }: FileRestoreIntent): readonly string[] {
-  if (!isRootOnly) return [];
-  if (inPlace) return ['Only root can read the version that is kept. An undo restores its owner and mode.'];
-  return [`Only root can read the copy. Before it is used, give it ${owner ?? 'its owner and mode'}.`];
-}
-
-function describePlacement({ path, inPlace, replaces }: FileRestoreIntent): string {
-  if (!inPlace)
-    return `The current version stays. The restored one is saved beside it as ${path}.restored-<time of approval>`;
-  if (!replaces) return `${path} does not exist now, and will be put back.`;
-  return `The current version is kept as ${path}.before-restore-<time of approval>`;
 }
 
 function restoreDangers(
   isSecret: boolean,
   replacedType: string | undefined,
+  hasChanged: boolean,
   shown: string,
   prod: readonly PlanDanger[],
 ): readonly PlanDanger[] {
@@ -300,7 +246,12 @@ function restoreDangers(
     replacedType === 'directory'
       ? `This replaces the current ${shown} as a whole folder. Newer files and changes are moved aside with it.`
       : `This replaces the current ${shown}.`;
-  if (replacedType) risks.push({ code: 'overwrites', says }, ...prod);
+  // The item makes people approve again. It does so only once, or a file that a program keeps writing could never be replaced.
+  const change = hasChanged && {
+    items: ['changed'],
+    says: `${shown} has changed since this was requested. Those changes, and any further ones, are replaced too.`,
+  };
+  if (replacedType) risks.push({ code: 'overwrites', says, ...change }, ...prod);
   if (isSecret)
     risks.push({
       code: 'protected-data',
@@ -317,7 +268,13 @@ async function restoreObservations(
   const current = live ? `${describeType(live)}, changed ${fullDateText(toMs(live.mtime), zone)}` : 'none';
   const claim = backup && isUsableBackup(backup) ? { claims: backupClaims([backup]) } : {};
   const facts: Fact[] = [
-    { label: 'Version', value: describeAge(version, clock.now(), zone), stands: 'in-summary' },
+    { label: VERSION_LABEL, value: `changed ${fullDateText(toMs(version.mtime), zone)}`, stands: 'in-summary' },
+    // A folder's own time says nothing about the age of its files.
+    {
+      label: 'Saved',
+      value: describeAge(version, clock.now(), zone),
+      ...(version.type === 'directory' && { stands: 'in-summary' }),
+    },
     { label: 'Type', value: describeType(version, await weight) },
     { label: 'Owner', value: ownerText(version) },
     { label: 'Current version', value: current },
@@ -336,10 +293,7 @@ function uncheckedFacts(sources: readonly string[]): readonly Fact[] {
 }
 
 function describeAge(version: FileVersion, now: number, zone: string): string {
-  if (version.class === 'live') {
-    const [node = version.from] = version.from.split(':');
-    return `as it is on ${node}, changed ${fullDateText(toMs(version.mtime), zone)}`;
-  }
+  if (version.class === 'live') return `as it is on ${version.from.replace(/:.*/, '')}`;
   return `${fullDateText(toMs(version.taken), zone)}, ${formatAge(toSeconds(now) - version.taken)} old`;
 }
 
@@ -355,17 +309,4 @@ function describeType({ type, size }: FileVersion, weight?: Awaited<RestorableVe
   if (!weight) return 'folder';
   const moreThan = weight.complete === false ? 'more than ' : '';
   return `folder, ${moreThan}${countOf(weight.entries ?? 0, 'name')}, ${formatFileSize(weight.bytes ?? 0)}`;
-}
-
-function resultLines(plan: Plan<FileRestoreIntent>, run: RunRecord): readonly CardText[] {
-  const names = restoredFileNames(plan, run);
-  if (!names) return [];
-  const until = fullDateMoment(toMs(names.undoUntil), run.zone ?? 'UTC');
-  const lines = [`The restored version is at ${names.restored}`];
-  if (names.kept) lines.push(`The previous version is at ${names.kept}`);
-  return [
-    ...lines,
-    ...rootOnlyLines(plan.intent),
-    cardText`You can undo this until ${until}, as long as the guest stays on ${plan.intent.node}: ${commandText('file undo', { id: run.id })}`,
-  ];
 }

@@ -74,10 +74,13 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   const newestLeftOut = Math.max(firstTooOld?.taken ?? 0, found.unopened ?? 0);
   const damaged = damagedVersionLines(versions);
   const claims = backupClaims(rows.filter(([version]) => isReliableVersion(version)).map(([{ backup }]) => backup));
-  const lines = [describeFindings(labelled), ...searchLines({ ...found, obstacle })];
-  lines.push(...damaged, ...notComparedLines(listedVersions, perContent));
+  const lines = [...searchLines({ ...found, obstacle }), ...damaged];
+  const remarks = [...notComparedLines(listedVersions, perContent)];
+  // A table of one row does not say what was searched.
+  if (rows.length > 1) remarks.unshift(describeFindings(labelled));
+  else lines.unshift(describeFindings(labelled));
   if (unopened > 0)
-    lines.push(`${unopened} ${unopened === 1 ? 'is' : 'are'} not opened yet, and may not contain this path.`);
+    remarks.push(`${unopened} ${unopened === 1 ? 'is' : 'are'} not opened yet, and may not contain this path.`);
   if (newestLeftOut > 0)
     lines.push(cardText`Older versions: ${olderVersionsCommand(guest, path, newestLeftOut + 1, context.root)}`);
 
@@ -102,7 +105,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
       rows: rows.map(([version, label]) => tableRow(version, label, context)),
       ...(claims.length > 0 ? { claims } : {}),
     },
-    details,
+    details: [...details, ...remarks],
     hints: [
       asCode(
         `${context.root}file show vmid:${guest.vmid} path:${typedPath(path)} from:${quoteWord(suggestedVersion(rows))}`,
@@ -127,7 +130,7 @@ function countVersions(rows: readonly Row[], unopened: number): string {
   return countOf(possible, possible > different ? 'possible version' : 'version');
 }
 
-/** The first line sums up the result: `Unchanged in 11 snapshots. Probably different in 1 backup.` */
+/** Sums up the result: `Unchanged in 11 snapshots. Probably different in 1 backup.` */
 function describeFindings(rows: readonly Row[]): string {
   const hasCurrent = rows.some(([, label]) => label === 'current');
   const findingOf = ([version, label]: Row) => {

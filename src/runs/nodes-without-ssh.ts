@@ -35,6 +35,7 @@ export function nodesWithoutSsh(cluster: string): NodeReader {
     folderContents: refusing('finding a file in snapshots'),
     knowsStorages: refusing('seeing the volumes of a guest'),
     reportsNodeTies: refusing('recovering a guest'),
+    leavesCopiesToOwners: refusing('restoring files'),
     restrictsCopiesToRoot: refusing('restoring files'),
     undoChecksFolders: refusing('restoring files'),
     updates: refusing('updates'),

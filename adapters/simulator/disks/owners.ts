@@ -8,6 +8,8 @@ import { lstatSync, type PathLike, type Stats } from 'node:fs';
 export interface SimulatedOwner {
   readonly uid: number;
   readonly gid: number;
+  /** The path of a restored copy that keeps this owner. Other copies belong to root. */
+  readonly ofCopy?: string;
 }
 
 const owners = new Map<string, SimulatedOwner>();

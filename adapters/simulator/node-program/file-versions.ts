@@ -52,7 +52,7 @@ export function simulatedOwnerOf(root: string, relative: string): { uid: number;
   if (isCopyRestrictedToRoot(root, relative)) return { uid: 0, gid: 0 };
   const stat = lstatOf(root, relative);
   const assigned = stat && assignedOwnerOf(stat);
-  if (assigned) return assigned;
+  if (assigned) return { uid: assigned.uid, gid: assigned.gid };
   const [top, name] = relative.split('/');
   if (top === 'home' && name !== undefined) {
     const passwd = resolveInVolume(root, 'etc/passwd', true);
@@ -72,7 +72,7 @@ function isCopyRestrictedToRoot(root: string, relative: string): boolean {
   if (!/\.(?:restored|before-restore|undone)-\d{8}T\d{6}Z$/.test(relative)) return false;
   const stat = lstatOf(root, relative);
   if (!stat) throw new Error(`there is no ${relative}`);
-  return (stat.mode & 0o77) === 0;
+  return (stat.mode & 0o77) === 0 && assignedOwnerOf(stat)?.ofCopy !== relative;
 }
 
 function kindOf(stat: Stats): string {

@@ -2,10 +2,11 @@ import { hash } from 'node:crypto';
 import { chmodSync, renameSync, type Stats } from 'node:fs';
 import { DAY } from '../../../src/core/basics/time-units.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
+import { assignedOwnerOf, assignOwner } from '../disks/owners.ts';
 import { copyTree, hostPath, joinRelative, listFolderNames, lookUpPath, lstatOf } from '../disks/tree.ts';
 import { fault, refuse } from './answer.ts';
 import type { ProgramCall, RestoreRecord } from './call.ts';
-import { failAtLink, measureTree, mustOpenEntry } from './file-versions.ts';
+import { failAtLink, measureTree, mustOpenEntry, simulatedOwnerOf } from './file-versions.ts';
 import { withVzdumpFile } from './other-storages.ts';
 import { type PathPlace, placeOfPath, requireSnapshot, versionRoot, visiblePathInContainer } from './paths.ts';
 import { mustBeWritable, mustHoldNoMount } from './shared-data.ts';
@@ -61,6 +62,16 @@ export function restrictToRoot(place: PathPlace, relative: string): number | und
   return stat.mode & 0o7777;
 }
 
+function restrictToOwner(place: PathPlace, relative: string): void {
+  const stat = currentEntry(place, relative);
+  restrictToRoot(place, relative);
+  if (!stat?.isFile()) return;
+  const copy = hostPath(place.disk.change(), relative);
+  const owner = assignedOwnerOf(stat) ?? simulatedOwnerOf(place.disk.live(), place.relative);
+  assignOwner(copy, { ...owner, ofCopy: relative });
+  chmodSync(copy, stat.mode & 0o700);
+}
+
 export function stateOfEntry(root: string, relative: string): Pick<RestoreRecord, 'identity' | 'tree'> {
   const stat = lstatOf(root, relative);
   const names = stat?.isDirectory() ? listFolderNames(root, relative) : [];
@@ -108,7 +119,7 @@ export function prepareRestore(args: RestoreArgs, place: PathPlace, bytes: numbe
   function putInPlace(sourceRoot: string, source: string) {
     if (keeps) moveEntry(place, place.relative, kept);
     copyTree(sourceRoot, source, place.disk.change(), restored);
-    if (!overwrite) restrictToRoot(place, restored);
+    if (!overwrite) (args.keepOwner ? restrictToOwner : restrictToRoot)(place, restored);
     const keptMode = keeps ? restrictToRoot(place, kept) : undefined;
     const record = { path: place.path, overwrite, stamp, kept: keeps, keptMode, at: program.now() };
     program.records.set(restoreKey(args), { ...record, ...stateOfEntry(place.disk.live(), restored) });

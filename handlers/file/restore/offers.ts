@@ -5,7 +5,11 @@ import type { FilePath } from '../../../src/core/node-program/nodes.ts';
 import type { FoundVersions } from '../versions/find.ts';
 import { damageOfVersion, isUnopened, type Row } from '../versions/version.ts';
 
-export const versionOptions = ({ vmid }: Guest, path: FilePath, from: string): CommandOffer['options'] => ({
+export const versionOptions = (
+  { vmid }: Pick<Guest, 'vmid'>,
+  path: FilePath,
+  from: string,
+): CommandOffer['options'] => ({
   vmid: String(vmid),
   path: 'path' in path ? path.path : `base64:${path.pathBase64}`,
   from,
@@ -24,7 +28,10 @@ export function restoreOffers(options: CommandOffer['options'], isDeleted: boole
 /** So many older contents get buttons. There may be many, and the newest are asked for most. */
 const MAX_OFFERED = 2;
 
-/** The buttons compare and restore the newest older contents, and open each row that is not opened yet. */
+/**
+ * The buttons compare and restore the newest older contents, and open each row that is not opened yet. Only
+ * those of the likeliest version are shown at once.
+ */
 export function versionOffers(
   rows: readonly Row[],
   { guest, isDeleted = false, obstacle, failure }: FoundVersions,
@@ -44,11 +51,13 @@ export function versionOffers(
     const [version, rowLabel] = row;
     const label = older.length > 1 ? rowLabel : undefined;
     const options = versionOptions(guest, path, version.name);
+    const ofRow: CommandOffer[] = [];
     if ((isUnopened(version) || version.type === 'directory') && mayRun('file show'))
-      offers.push({ label: `Open ${rowLabel}`, command: 'file show', options });
+      ofRow.push({ label: `Open ${rowLabel}`, command: 'file show', options });
     else if (mayReadContents && hasCurrent)
-      offers.push({ label: label ? `Compare ${label}` : 'Show difference', command: 'file show', options });
-    if (canRestore && offered.includes(row)) offers.push(...restoreOffers(options, isDeleted, label));
+      ofRow.push({ label: label ? `Compare ${label}` : 'Show difference', command: 'file show', options });
+    if (canRestore && offered.includes(row)) ofRow.push(...restoreOffers(options, isDeleted, label));
+    offers.push(...ofRow.map((offer): CommandOffer => (row === offered[0] ? offer : { ...offer, isInDetails: true })));
   }
   return [...offers, ...(obstacle?.offers ?? []).filter(({ command }) => mayRun(command))];
 }

@@ -63,6 +63,11 @@ export type FileRestoreIntent = {
   readonly rootOnly?: boolean;
   /** The owner and mode that such a copy would have had. */
   readonly owner?: string;
+  readonly whyRootOnly?: string;
+  /** The restored copy belongs to this uid, and not to root. */
+  readonly copyOwner?: number;
+  /** The state of the file to be replaced, when the request was first made. */
+  readonly current?: string;
 };
 
 /** When the result of a restore is unknown, these commands show what its node recorded, and the folder itself. */

@@ -199,6 +199,8 @@ export interface NodeReader extends NodeUpdateReader {
   ): Promise<FolderContents | undefined>;
   /** Whether the node's program lets only root access a copy that it puts beside a file, as it does since 1.3.0. */
   restrictsCopiesToRoot(node: string): Promise<boolean>;
+  /** Whether such a copy can keep its owner instead, as it can since 1.18.0. */
+  leavesCopiesToOwners(node: string): Promise<boolean>;
   /** Whether an undo on this node notices changes anywhere inside a restored folder, as it does since 1.5.0. */
   undoChecksFolders(node: string): Promise<boolean>;
   /**

@@ -14,6 +14,7 @@ export function programAbilities(versions: Pick<ProgramVersions, 'isAtLeast'>) {
       takesAnySite: since('1.7'),
       opensAnyStorage: since('1.9'),
       switchesRebalancing: since('1.12'),
+      leavesCopiesToOwners: since('1.18'),
     } satisfies Partial<NodeReader>,
     hashesEveryVersion: since('1.5'),
     checksUpgradeSafely: since('1.8'),

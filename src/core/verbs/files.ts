@@ -35,7 +35,7 @@ import {
 
 const file = { vmid, path: arg.optionalText, pathBase64: arg.optionalText };
 const volume = arg.optionalText;
-const restore = { ...file, run, from: arg.text, overwrite: arg.flag, stamp: arg.text };
+const restore = { ...file, run, from: arg.text, overwrite: arg.flag, stamp: arg.text, keepOwner: arg.optionalFlag };
 
 /** The node program copies for at most half an hour, and then puts the copy in place. */
 const RESTORE_SECONDS = 40 * MINUTE;

@@ -39,8 +39,11 @@ export function requestCard(request: RequestRecord, scene: RequestCardContext): 
   const hasResult = request.state === 'in-doubt' || request.state === 'done' || request.state === 'failed';
   if (request.plan.members && hasResult) return jointResultCard(request, scene, doneCard);
   switch (request.state) {
-    case 'waiting':
-      return { ...waitingRequestCard(request, scene), offers: risks.flatMap(({ offers = [] }) => offers) };
+    case 'waiting': {
+      const preview = request.plan.members ? undefined : scene.command?.preview(request.plan);
+      const offers = [...risks, preview].flatMap((part) => part?.offers ?? []);
+      return { ...waitingRequestCard(request, scene), offers };
+    }
     case 'approved':
       return approvedCard(request, scene);
     case 'running':

@@ -95,6 +95,7 @@ export function filesOn(files: FakeFiles, asked: string[] = []): NodeReader {
       };
     },
     folderContents: async () => [],
+    leavesCopiesToOwners: async () => true,
     restrictsCopiesToRoot: async () => true,
     undoChecksFolders: async () => true,
     opensAnyStorage: async () => true,

@@ -52,6 +52,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
     folderContents: missing('folderContents'),
     knowsStorages: async () => true,
     reportsNodeTies: async () => true,
+    leavesCopiesToOwners: missing('leavesCopiesToOwners'),
     restrictsCopiesToRoot: missing('restrictsCopiesToRoot'),
     undoChecksFolders: missing('undoChecksFolders'),
     updates: missing('updates'),

@@ -67,6 +67,21 @@ describe.each([
     expect(await texts()).toBe('root now\ndata now\n');
   });
 
+  test('gets a copy that its owner alone can read, without setuid or capabilities', async () => {
+    const file = `${ct.root}/etc/app/tool`;
+    await machine.sh(`
+      echo then > ${file}
+      chown ${CT_ROOT + 1000}:${CT_ROOT + 1000} ${file}
+      chmod 6755 ${file}
+      setcap -n ${CT_ROOT} cap_net_raw+ep ${file}
+      zfs snapshot ${ct.dataset}@owned`);
+    const asked = restore(vmid, '/etc/app/tool', { from: 'owned', overwrite: false, keepOwner: true });
+    const copy = `${ct.root}${(await machine.ask('file.restore', asked)).restored}`;
+    expect(await machine.sh(`stat -c '%u %a' ${copy}; getcap ${copy}; zfs destroy ${ct.dataset}@owned`)).toBe(
+      `${CT_ROOT + 1000} 700\n`,
+    );
+  });
+
   test('gets a copy beside a file of its root disk, for root alone', async () => {
     const { restored } = await machine.ask('file.restore', restore(vmid, '/etc/app/x.conf', { overwrite: false }));
     expect(await machine.sh(`stat -c '%u %a' ${ct.root}${restored}; cat ${ct.root}${restored}`)).toBe(

@@ -215,7 +215,7 @@ $VERB{'file.pack'} = {
 };
 $VERB{'file.unpack'} = {
     args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1], path => [\&a_path, 0], pathBase64 => [\&a_path64, 0], from => [\&a_version, 1], overwrite => [\&a_flag, 1],
-        stamp => [\&a_stamp, 1], bytes => [\&a_length, 1], sha256 => [\&a_sha256, 1] },
+        stamp => [\&a_stamp, 1], bytes => [\&a_length, 1], sha256 => [\&a_sha256, 1], keepOwner => [\&a_flag, 0] },
     changes => 'vmid', run => \&file_unpack, probe => \&file_unpack_probe, archive => 1,
 };
 

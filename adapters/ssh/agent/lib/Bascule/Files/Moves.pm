@@ -6,7 +6,7 @@ use strict;
 use warnings;
 use utf8;
 
-use Fcntl qw(S_IMODE S_ISDIR S_ISLNK);
+use Fcntl qw(S_IMODE S_ISDIR S_ISLNK S_ISREG);
 
 use Bascule::Answers qw(fault visible);
 use Bascule::Commands qw($DRY_RUN record_dry_run);
@@ -20,8 +20,8 @@ use Bascule::Files::Sharers qw(must_anchor_no_mount);
 use Bascule::Guests::Running qw(guest_state inside);
 
 our @EXPORT_OK = qw(
-    $BESIDE current_entry exists_if_known must_hold_no_mount restrict_to_root run_in_sandbox run_moves run_on_files
-    set_owner_and_mode with_access
+    $BESIDE current_entry exists_if_known must_hold_no_mount restrict_to_owner restrict_to_root run_in_sandbox run_moves
+    run_on_files set_owner_and_mode with_access
 );
 
 our $MOVES = <<'END_OF_MOVES';
@@ -100,6 +100,17 @@ sub restrict_to_root {
     return if $place->{bind} && !is_mapped($place, @{ $seen->{stat} }[4, 5]);
     set_owner_and_mode($place, $relative, $seen, root_uid_on_node($place), S_ISDIR($mode) ? oct 700 : oct 600);
     return ($inode, $uid, S_IMODE($mode));
+}
+
+# A plain file keeps its owner, and the owner's part of its mode. The chown drops its capabilities. Anything else goes to
+# root, since a folder may hold a setuid program or somebody else's old secrets.
+sub restrict_to_owner {
+    my ($place, $relative) = @_;
+    my $seen = current_entry($place, $relative) or return;
+    my (undef, undef, $mode, $links, $uid, $gid) = @{ $seen->{stat} };
+    return restrict_to_root($place, $relative) if !S_ISREG($mode) || $links > 1 || $place->{bind} && !is_mapped($place, $uid, $gid);
+    return restrict_to_root($place, $relative) if !chown $uid, -1, '/proc/self/fd/' . fileno $seen->{handle};
+    return set_owner_and_mode($place, $relative, $seen, $uid, $mode & oct 700);
 }
 
 # This goes through the open handle, so no link is followed. Even a chown to the same owner would drop capabilities.

@@ -19,7 +19,7 @@ use Bascule::Files::Binds qw(must_be_open_to_root must_keep_owners);
 use Bascule::Files::Disks qw(bytes_free_in is_full must_fit_storage);
 use Bascule::Files::Entries qw(must_open_entry open_entry);
 use Bascule::Files::Moves qw(
-    $BESIDE current_entry exists_if_known must_hold_no_mount restrict_to_root run_moves with_access
+    $BESIDE current_entry exists_if_known must_hold_no_mount restrict_to_owner restrict_to_root run_moves with_access
 );
 use Bascule::Files::Owners qw(id_inside id_map);
 use Bascule::Files::Paths qw(a_path a_path64 a_source shown_path snapshot_name);
@@ -256,10 +256,11 @@ sub verify_and_finish_restore {
     return finish_restore($args, $place, $names, $new, $record);
 }
 
-# Restricts the version beside the target to root, and records what an undo must know.
+# Restricts the version beside the target to root or its owner, and records what an undo must know.
 sub finish_restore {
     my ($args, $place, $names, $new, $record) = @_;
-    restrict_to_root($place, $new) if !$args->{overwrite};
+    my $restrict = $args->{keepOwner} ? \&restrict_to_owner : \&restrict_to_root;
+    $restrict->($place, $new) if !$args->{overwrite};
     @{$record}{qw(kept_ino kept_uid kept_mode)} = restrict_to_root($place, $names->{kept}) if $record->{kept};
     my $seen = current_entry($place, $new) or fault('in-doubt', 'nothing was restored', shown_path($place, $new) . ' is not there', 'check it inside the container');
     @{$record}{qw(state at ino ctime)} = ('done', time, $seen->{stat}[1], change_time($seen->{stat}));
@@ -282,7 +283,8 @@ sub restore_answer {
 }
 
 $VERB{'file.restore'} = {
-    args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1], path => [\&a_path, 0], pathBase64 => [\&a_path64, 0], from => [\&a_source, 1], guid => [\&a_guid, 0], overwrite => [\&a_flag, 1], stamp => [\&a_stamp, 1] },
+    args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1], path => [\&a_path, 0], pathBase64 => [\&a_path64, 0], from => [\&a_source, 1], guid => [\&a_guid, 0], overwrite => [\&a_flag, 1], stamp => [\&a_stamp, 1],
+        keepOwner => [\&a_flag, 0] },
     changes => 'vmid', run => \&file_restore, probe => \&file_restore_probe,
 };
 

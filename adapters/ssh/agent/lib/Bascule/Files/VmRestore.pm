@@ -209,7 +209,8 @@ sub vm_file_unpack {
     return dry_run_vm_moves($place, $old ? [qw(target kept)] : (), [qw(temporary new)]) if $DRY_RUN;
 
     $file->{sha256} = Digest::SHA::sha256_hex($file->{content});
-    @{$file}{qw(uid mode)} = (0, '0600') if !$args->{overwrite};
+    my @of_copy = $args->{keepOwner} ? ($file->{uid}, sprintf '%04o', oct($file->{mode}) & oct 700) : (0, '0600');
+    @{$file}{qw(uid mode)} = @of_copy if !$args->{overwrite};
     my %record = (%{$args}{qw(vmid run from overwrite stamp)}, %{$file}{qw(sha256 uid gid mode)},
         state => 'begun', at => time, dataset => 'vm', volume => 'vm', point => '', kept => $old ? 1 : 0,
         target => MIME::Base64::encode_base64($place->{relative}, ''));
