@@ -41,6 +41,44 @@ permit (principal in Role::"admin", action == Action::"node.log", resource);
 @id("common.operator.changes")
 permit (principal in Role::"operator", action in [Action::"routine", Action::"disruptive"], resource);
 
+// Requesters ask for everyday work, and an operator or admin approves it. Alone, they only end their own access and prove their first link.
+// `asRequester` is false when they name somebody else, and where the site has defined its own role of this name.
+// The approval is a condition here and not a forbid, which would take away what a site permits the same people.
+@id("common.requester.asks")
+permit (
+  principal in Role::"requester",
+  action in [
+    Action::"ct.create",
+    Action::"ct.reboot",
+    Action::"ct.resize",
+    Action::"ct.shutdown",
+    Action::"ct.start",
+    Action::"file.restore",
+    Action::"file.undo",
+    Action::"person.add",
+    Action::"proxy.add",
+    Action::"service.restart",
+    Action::"snapshot.create",
+    Action::"ssh.extend",
+    Action::"ssh.grant",
+    Action::"ssh.revoke",
+    Action::"ssh.sync",
+    Action::"vm.create",
+    Action::"vm.reboot",
+    Action::"vm.resize",
+    Action::"vm.shutdown",
+    Action::"vm.start"
+  ],
+  resource
+)
+when { context.asRequester }
+when
+{
+  context.approvals.operator >= 1 ||
+  (action == Action::"ssh.revoke" && !context.riskCodes.contains("others-access")) ||
+  (action == Action::"person.add" && context.proven && !context.riskCodes.contains("relink"))
+};
+
 // Only admins ask for what destroys data.
 @id("common.admin.destroys")
 permit (principal in Role::"admin", action in Action::"destructive", resource);

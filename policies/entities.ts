@@ -1,6 +1,8 @@
 // Translates a question into Cedar's entities and context.
 import type { Context, EntityJson, EntityUid } from '@cedar-policy/cedar-wasm/nodejs';
 import type { PolicyCircumstances, PolicyQuestion, PolicyResource } from '../src/core/people/policy.ts';
+import { isRequester } from '../src/core/people/roles.ts';
+import type { LoadedPolicies } from './read.ts';
 
 /**
  * Cedar gets only the entities that one question needs, because its cost grows with what it is given (235 µs against
@@ -110,8 +112,14 @@ export function approvalsFrom({ approvals }: PolicyCircumstances, role: string):
   return Object.hasOwn(approvals, role) ? approvals[role]! : 0;
 }
 
+/** Whether the built-in role `requester` covers the question. Policies read this as `context.asRequester`. */
+export function asksAsRequester({ person, context }: PolicyQuestion, loaded: LoadedPolicies): boolean {
+  const held = person.roles.flatMap((role) => loaded.roles.get(role) ?? []);
+  return !context.namesOthers && isRequester(held, loaded.siteRoles ?? {});
+}
+
 /** Cedar's context has a count of approvals for every role, which is 0 where nobody voted. */
-export function contextFor(circumstances: PolicyCircumstances, roles: Iterable<string>): Context {
+export function contextFor(circumstances: PolicyCircumstances, roles: Iterable<string>, asRequester = false): Context {
   const approvals = [...roles].map((role) => [role, approvalsFrom(circumstances, role)] as const);
   return {
     platform: circumstances.platform,
@@ -134,6 +142,7 @@ export function contextFor(circumstances: PolicyCircumstances, roles: Iterable<s
     reason: circumstances.reason,
     noOtherApprover: circumstances.noOtherApprover ?? false,
     keepsLostChanges: circumstances.keepsLostChanges ?? false,
+    asRequester,
     readonly: circumstances.readonly,
     early: circumstances.early,
   };

@@ -1,9 +1,10 @@
 import type { Log } from '../src/core/log.ts';
 import type { PolicyJudge } from '../src/core/people/policy.ts';
+import type { RoleConfig } from '../src/core/people/roles.ts';
 import { CedarJudge } from './judge.ts';
 import { lint, type PolicyRemark } from './lint.ts';
 import { type LoadedPolicies, readPolicies, shippedPolicyFiles, sitePolicyFiles } from './read.ts';
-import { expandRoles, type RoleConfig } from './roles.ts';
+import { expandRoles } from './roles.ts';
 import { allPolicyActions, buildPolicySchema, type PolicyAction } from './schema.ts';
 import { readPreparsedPolicies } from './shipped.ts';
 import { type ConfiguredNames, remarksOnUnknownNames } from './unknown-names.ts';
@@ -14,7 +15,7 @@ export type { ConfiguredNames } from './unknown-names.ts';
 
 export interface PolicyOptions {
   readonly preset: 'team' | 'strict' | 'solo';
-  /** The configured roles; viewer, operator and admin are there in any case. */
+  /** The configured roles; the built-in ones are there in any case. */
   readonly roles: RoleConfig;
   readonly actions: readonly PolicyAction[];
   /** The folder with the site's own `*.cedar` files. */
@@ -49,5 +50,6 @@ function load(options: PolicyOptions): LoadedPolicies {
   const shipped = shippedPolicyFiles(options.preset);
   const alreadyParsed = site.length === 0 ? readPreparsedPolicies(shipped) : undefined;
   const policies = alreadyParsed ?? readPolicies(shipped, site, schema);
-  return { policies, roles, actions, schema, siteFiles: site, isSolo: options.preset === 'solo' };
+  const isSolo = options.preset === 'solo';
+  return { policies, roles, siteRoles: options.roles, actions, schema, siteFiles: site, isSolo };
 }

@@ -15,7 +15,7 @@ import {
 import type { Answer, Ask } from './answer.ts';
 import { AnswerCache } from './answer-cache.ts';
 import { authorizer } from './authorize.ts';
-import { actionUid, contextFor, entitiesFor, principalUid, resourceUid } from './entities.ts';
+import { actionUid, asksAsRequester, contextFor, entitiesFor, principalUid, resourceUid } from './entities.ts';
 import { GuestEquivalence } from './guest-equivalence.ts';
 import { appliesToAction, attributesRead, mayReadTime, mentionsOf, turningMinutesOf } from './inspect.ts';
 import { policiesEscaped, policiesReadingLabels, readsLabelChange } from './label-readers.ts';
@@ -226,7 +226,7 @@ export class CedarJudge implements PolicyJudge {
   #prepare(question: PolicyQuestion, isPermitted = false): Ask {
     const variants = this.#equivalence
       .variantsToAsk(question.resource)
-      .map((resource) => this.#prepareVariant({ ...question, resource }));
+      .map((resource) => this.#prepareWithinOperators({ ...question, resource }));
     const passes = ({ allowed, errors, policies }: Answer) =>
       allowed || (isPermitted && policies.length === 0 && errors.length === 0);
     return (circumstances) => {
@@ -250,8 +250,24 @@ export class CedarJudge implements PolicyJudge {
     });
   }
 
+  /** A requester may not ask for more than an operator, so a forbid that is addressed to operators binds them too. */
+  #prepareWithinOperators(question: PolicyQuestion): Ask {
+    const asRequester = asksAsRequester(question, this.#loaded);
+    const ask = this.#prepareVariant(question, asRequester);
+    if (!asRequester || ['read', 'control'].includes(this.riskOf(question.action) ?? '')) return ask;
+    const person = { ...question.person, roles: [...question.person.roles, 'operator'] };
+    const askAsOperator = this.#prepareVariant({ ...question, person }, true);
+    return (circumstances) => {
+      const answer = ask(circumstances);
+      // A refusal stands, and so does what the site's own policies permit this person.
+      if (answer.errors.length > 0 || answer.policies.some((id) => id !== 'common.requester.asks')) return answer;
+      const ofOperator = askAsOperator(circumstances);
+      return ofOperator.allowed ? answer : ofOperator;
+    };
+  }
+
   /** The question is turned into Cedar's entities once, however often it is asked. */
-  #prepareVariant(question: PolicyQuestion): Ask {
+  #prepareVariant(question: PolicyQuestion, asRequester: boolean): Ask {
     const { action } = question;
     // A site may take a script out of its config while a request for it waits. Cedar refuses that too, in its own words.
     if (action.startsWith('script.') && !this.#preparsed.hasAction(action))
@@ -270,7 +286,7 @@ export class CedarJudge implements PolicyJudge {
     });
     return (circumstances) => {
       try {
-        const context = contextFor({ ...circumstances, ...this.#fixedTime }, this.#roles.keys());
+        const context = contextFor({ ...circumstances, ...this.#fixedTime }, this.#roles.keys(), asRequester);
         const answer = readAnswer(authorize(context));
         if (answer.allowed && this.#isAccidentalOverride(question, answer))
           return { allowed: false, policies: [], errors: [] };

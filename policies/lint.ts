@@ -1,7 +1,7 @@
 import type { PolicyJson } from '@cedar-policy/cedar-wasm/nodejs';
 import type { PolicyCircumstances, PolicyQuestion } from '../src/core/people/policy.ts';
 import { cedar } from './cedar.ts';
-import { actionUid, contextFor, entitiesFor, principalUid, resourceUid } from './entities.ts';
+import { actionUid, asksAsRequester, contextFor, entitiesFor, principalUid, resourceUid } from './entities.ts';
 import { appliesToAction, constrainsOnlyType } from './inspect.ts';
 import { MAX_VOTES, withEverythingGiven } from './needs.ts';
 import { preparseSchema } from './preparsed.ts';
@@ -56,7 +56,8 @@ export function lint(loaded: LoadedPolicies, configuredNames: ConfiguredNames): 
 }
 
 /** With every policy turned into a permit, one answer of Cedar names all that apply. */
-function prepareFindApplying({ policies, roles, schema }: LoadedPolicies): FindApplying {
+function prepareFindApplying(loaded: LoadedPolicies): FindApplying {
+  const { policies, roles, schema } = loaded;
   const preparsedSchemaName = preparseSchema(schema);
   const preparsedPolicySetId = `${preparsedSchemaName}/lint`;
   const asPermits = policies.map(({ id, json }): [string, PolicyJson] => [id, { ...json, effect: 'permit' }]);
@@ -68,7 +69,7 @@ function prepareFindApplying({ policies, roles, schema }: LoadedPolicies): FindA
       action: actionUid(question.action),
       resource: resourceUid(question.resource),
       entities: entitiesFor(question, roles),
-      context: contextFor(question.context, roles.keys()),
+      context: contextFor(question.context, roles.keys(), asksAsRequester(question, loaded)),
       preparsedSchemaName,
       preparsedPolicySetId,
     });

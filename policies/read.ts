@@ -1,9 +1,11 @@
 // Reads policy files, and has Cedar parse and validate them.
+
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DetailedError, PolicyJson, SchemaJson } from '@cedar-policy/cedar-wasm/nodejs';
 import { fail } from '../src/core/failure.ts';
+import type { RoleConfig } from '../src/core/people/roles.ts';
 import { describeFileError } from '../src/core/text/file-problem.ts';
 import { cedar } from './cedar.ts';
 import { countedRoles } from './inspect.ts';
@@ -28,6 +30,7 @@ export interface LoadedPolicies {
   readonly policies: readonly Policy[];
   /** Every role, with all roles that it includes. */
   readonly roles: ReadonlyMap<string, readonly string[]>;
+  readonly siteRoles?: RoleConfig;
   readonly actions: readonly SchemaAction[];
   readonly schema: SchemaJson<string>;
   readonly siteFiles: readonly string[];

@@ -1,25 +1,13 @@
 import { fail } from '../src/core/failure.ts';
-
-/** The roles of the config by name. `includes` lists the roles that a holder also has. */
-export type RoleConfig = Readonly<Record<string, { readonly includes?: readonly string[] }>>;
-
-/** These roles always exist, and each includes the one before it. */
-const BUILT_IN_ROLES: RoleConfig = {
-  viewer: {},
-  operator: { includes: ['viewer'] },
-  admin: { includes: ['operator'] },
-};
+import { type RoleConfig, roleTable } from '../src/core/people/roles.ts';
 
 /**
- * Lists for every role all roles that it includes, itself first. The three built-in roles are added, and what a config says about
- * them only adds: an admin is always an operator, an operator always a viewer.
+ * Lists for every role all roles that it includes, itself first. The built-in roles are added.
  * Throws Failed bad-input when a role includes one that does not exist. A circle makes its roles equal.
  */
 export function expandRoles(config: RoleConfig): ReadonlyMap<string, readonly string[]> {
-  const directIncludes = new Map<string, Set<string>>();
-  for (const [role, { includes }] of [...Object.entries(BUILT_IN_ROLES), ...Object.entries(config)]) {
-    directIncludes.set(role, new Set([...(directIncludes.get(role) ?? []), ...(includes ?? [])]));
-  }
+  const table = Object.entries(roleTable({ roles: config }));
+  const directIncludes = new Map(table.map(([role, { includes }]) => [role, new Set(includes)]));
   for (const [role, includes] of directIncludes) {
     const unknown = [...includes].find((name) => !directIncludes.has(name));
     if (unknown !== undefined) {

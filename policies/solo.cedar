@@ -1,16 +1,17 @@
 // The preset `solo` is for one admin with nobody to ask. Typing the target's name stands in for the second pair of eyes.
 // What destroys data needs it in every preset: common.destroys-typed.
+// People with the role `requester` neither confirm nor type: the approval that they need replaces both.
 
 // For routine work, the requester reads the plan and confirms it.
 @id("solo.routine")
 forbid (principal is Person, action in Action::"routine", resource)
-unless { context.confirmed };
+unless { context.confirmed || (context.asRequester && context.approvals.operator >= 1) };
 
 // Writing over a file takes more than a click.
 @id("solo.overwrites")
 forbid (principal is Person, action == Action::"file.restore", resource)
 when { context.riskCodes.contains("overwrites") }
-unless { context.typed };
+unless { context.typed || (context.asRequester && context.approvals.operator >= 1) };
 
 // Ending somebody else's access takes more than a click.
 @id("solo.others-access")
@@ -27,6 +28,7 @@ forbid (principal is Person, action in Action::"disruptive", resource)
 unless
 {
   context.typed ||
+  (context.asRequester && context.approvals.operator >= 1) ||
   (context.confirmed && [Action::"ct.create", Action::"vm.create"].contains(action)) ||
   (context.confirmed && action == Action::"ssh.grant" && context.effects.contains("adds-size")) ||
   (action == Action::"person.add" && context.proven && !context.riskCodes.contains("relink"))

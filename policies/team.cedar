@@ -1,11 +1,12 @@
 // The preset `team` is for several people who trust each other and want a second pair of eyes on what can hurt.
 
-// For routine work, the requester reads the plan and confirms it.
+// For routine work, the requester reads the plan and confirms it. With the role `requester`, an approval replaces that.
 @id("team.routine")
 forbid (principal is Person, action in Action::"routine", resource)
 unless
 {
   context.confirmed ||
+  (context.asRequester && context.approvals.operator >= 1) ||
   (action == Action::"file.restore" && context.riskCodes.contains("overwrites")) ||
   (action == Action::"ssh.revoke" && context.riskCodes.contains("others-access"))
 };

@@ -14,7 +14,6 @@ import { sharedOptions } from '../handlers/options/index.ts';
 import { translateShellHabit } from '../handlers/shell-habits.ts';
 import { vocabulary } from '../handlers/vocabulary/index.ts';
 import { type ConfiguredNames, loadPolicies, type PolicyOptions } from '../policies/index.ts';
-import { roleTable } from './access/people.ts';
 import { Bot, type BotParts } from './bot.ts';
 import type { BasicParts } from './config/basic-parts.ts';
 import { readCaCertificate } from './config/file-permissions.ts';
@@ -68,7 +67,7 @@ export function loadJudge(config: PolicySettings, log?: Log): PolicyJudge {
 export function policyOptions(config: PolicySettings): PolicyOptions {
   return {
     preset: config.policy.preset,
-    roles: roleTable(config as Config),
+    roles: config.roles,
     actions: commandsForPolicies(config).map(({ action, risk }) => ({ action, risk })),
     siteDir: config.policy.directory || undefined,
   };

@@ -1,9 +1,11 @@
 // Writes `policies/parsed.jsonl`: the shipped policies as Cedar has parsed them, once they have passed its validator.
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { commands } from '../../handlers/index.ts';
 import { readPolicies, shippedPolicyFiles } from '../../policies/read.ts';
 import { allPolicyActions, buildPolicySchema } from '../../policies/schema.ts';
 import { hashPolicyFile, PARSED_POLICIES_FILE } from '../../policies/shipped.ts';
+import { BUILT_IN_ROLES } from '../../src/core/people/roles.ts';
 
 /** Cedar's whole numbers are larger than JavaScript's, and a rounded one would change a policy. */
 function refuseRoundedNumber(_key: string, value: unknown): unknown {
@@ -11,7 +13,7 @@ function refuseRoundedNumber(_key: string, value: unknown): unknown {
   return value;
 }
 
-const schema = buildPolicySchema(['viewer', 'operator', 'admin'], allPolicyActions(commands));
+const schema = buildPolicySchema([...BUILT_IN_ROLES.keys()], allPolicyActions(commands));
 const files = new Set(['solo', 'strict', 'team'].flatMap(shippedPolicyFiles));
 
 const lines = [...files].map((file) => {

@@ -4,7 +4,7 @@ import type { Platform } from '../core/chat/chat.ts';
 import type { FindPerson } from '../core/commands/command.ts';
 import { unlessFailed } from '../core/failure.ts';
 import type { Json } from '../core/plans/plan.ts';
-import { OPEN_REQUEST_STATES } from '../core/plans/request.ts';
+import { OPEN_REQUEST_STATES, type RequestRecord } from '../core/plans/request.ts';
 import type { KeptRecord, KeptRecords, RequestedAccess } from '../core/store/kept-records.ts';
 import {
   GITHUB_LINK_RECORDS,
@@ -14,6 +14,7 @@ import {
 } from '../core/store/kept-records.ts';
 import type { Store } from '../core/store/store.ts';
 import type { FoundPerson, People } from './people.ts';
+import type { PolicyScene } from './policy-questions.ts';
 
 /** The keys of these kinds of records are the ids of people. */
 const BY_PERSON: ReadonlySet<string> = new Set([GITHUB_LINK_RECORDS, IGNORED_KEY_CHANGE_RECORDS]);
@@ -68,12 +69,22 @@ function updatePersonIds(value: Json, people: Pick<People, 'currentId'>): Json {
  */
 export function personFinder(people: People, kept: KeptRecords, platform: Platform, askerId: string): FindPerson {
   return async (text) => {
-    let found = people.find(text, platform);
-    if (!found && /^@?(me|myself)$/i.test(text.trim())) found = people.find(askerId, platform);
+    const found = findNamed(text, people, platform, askerId);
     if (!found) return undefined;
     await people.learnName(found.id);
     return withGithubLogin({ ...found, name: people.nameOf(found.id) }, kept);
   };
+}
+
+function findNamed(text: string, people: People, platform: Platform, askerId: string): FoundPerson | undefined {
+  const found = people.find(text, platform);
+  return !found && /^@?(me|myself)$/i.test(text.trim()) ? people.find(askerId, platform) : found;
+}
+
+/** Whether `person:` is anything but the one who asks. A list or an unknown name counts as somebody else. */
+export function namesOthers(options: RequestRecord['options'], { person, place }: PolicyScene, people: People) {
+  const named = options['person'];
+  return named !== undefined && findNamed(named, people, place.platform, person.id)?.id !== person.id;
 }
 
 async function withGithubLogin(found: FoundPerson, kept: KeptRecords): ReturnType<FindPerson> {

@@ -7,23 +7,12 @@ import { CHAT_SERVICES, isChatService, PLATFORM_IDS, PLATFORMS } from '../core/c
 import { Failed } from '../core/failure.ts';
 import type { Person, RoleSource } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
+import { BUILT_IN_ROLES, isRequester, roleTable } from '../core/people/roles.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { RemovedPeople } from './removed-people.ts';
 import { SeenNames } from './seen-names.ts';
 
-/** Each built-in role includes these others, whether the config says so or not. */
-const BUILT_IN: Readonly<Record<string, readonly string[]>> = { viewer: [], operator: ['viewer'], admin: ['operator'] };
-
-/** Lists all roles and what each includes, the built-in ones first. */
-export function roleTable(
-  config: Pick<Config, 'roles'>,
-): Readonly<Record<string, { readonly includes: readonly string[] }>> {
-  const table: Record<string, { includes: readonly string[] }> = {};
-  for (const [name, includes] of Object.entries(BUILT_IN)) table[name] = { includes };
-  for (const [name, role] of Object.entries(config.roles))
-    table[name] = { includes: [...new Set([...(BUILT_IN[name] ?? []), ...role.includes])] };
-  return table;
-}
+export { roleTable };
 
 /** A message mentions those who could approve, but not the whole company. */
 const MAX_MENTIONS = 5;
@@ -116,8 +105,9 @@ export class People {
     const id = listedId ?? `${platform}:${actor.id}`;
     // Somebody who is looked up by id, or met in an event of Slack, comes with their id in place of a name.
     if (!entry && actor.name !== actor.id && actor.name !== id) this.#names.learn(id, actor.name);
-    const person = { id, name: this.nameOf(id), roles, accounts };
+    let person: Person = { id, name: this.nameOf(id), roles, accounts };
     if (this.removed.has(id)) return { person: { ...person, roles: [] } };
+    if (isRequester(roles, this.#config.roles)) person = { ...person, isRequester: true };
     const doubt = describeDoubt(groups, roles);
     return doubt === undefined ? { person } : { person, doubt };
   }
@@ -259,7 +249,7 @@ export class People {
   describeRoleHolders(role: string, except: readonly string[] = []): string {
     const names = this.namesWithRole(role, except);
     const article = /^[aeiou]/.test(role) ? 'an' : 'a';
-    const holder = Object.hasOwn(BUILT_IN, role) ? `${article} ${role}` : `somebody with role ${role}`;
+    const holder = BUILT_IN_ROLES.has(role) ? `${article} ${role}` : `somebody with role ${role}`;
     if (names.length === 0) return holder;
     return `${holder} (${joinWithOr(names)})`;
   }

@@ -1,4 +1,5 @@
 import { CHAT_SERVICES, PLATFORM_IDS } from '../core/chat/platforms.ts';
+import { roleTable } from '../core/people/roles.ts';
 import { checkCalendarEvent } from '../core/pve/calendar-event.ts';
 import { cronPatternProblem } from './cron.ts';
 import { readScript } from './load-site-files.ts';
@@ -27,7 +28,7 @@ export function crossCheckConfig(config: Config): string[] {
 
 function findUnknownRoles(config: Config): string[] {
   const problems: string[] = [];
-  const roles = new Set(['viewer', 'operator', 'admin', ...Object.keys(config.roles)]);
+  const roles = new Set(Object.keys(roleTable(config)));
   for (const [id, { roles: held }] of Object.entries(config.people))
     for (const name of held) if (!roles.has(name)) problems.push(`people.${id}.roles: there is no role ${name}`);
   for (const [id, { includes }] of Object.entries(config.roles))

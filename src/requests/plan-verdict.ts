@@ -35,6 +35,7 @@ interface Judging {
   readonly scene: PolicyScene;
   readonly label: (guest: ChangedGuest) => string;
   readonly noOtherApprover?: boolean;
+  readonly namesOthers?: boolean;
 }
 
 /** No policy may ask for more approvals (policies/needs.ts). */
@@ -62,6 +63,7 @@ export function judgePlan(request: JudgedRequest, votes: readonly Vote[], judgin
       ...asked.context,
       ...tally,
       noOtherApprover: judging.noOtherApprover,
+      namesOthers: judging.namesOthers,
       keepsLostChanges: keepsLostChanges(request),
       confirmed: tally.confirmed || (isPartOfRiskier && tally.approvers > 0),
       ...grantedByOverride(counted, request.fingerprint, config),

@@ -1,10 +1,14 @@
+import { namesOthers } from '../../access/github-links.ts';
 import { policyQuestion } from '../../access/policy-questions.ts';
 import { offerAt } from '../../commands/set-time.ts';
+import type { CardText } from '../../core/chat/card.ts';
 import type { Command } from '../../core/commands/command.ts';
 import type { PolicyVerdict } from '../../core/people/policy.ts';
+import { BUILT_IN_ROLES } from '../../core/people/roles.ts';
 import type { SetTime } from '../../core/plans/plan.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
 import { offerForOthers } from '../../core/plans/some-guests.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { NOT_ALLOWED } from '../../core/text/common-words.ts';
 import { failureCard, notAllowedFailure, verdictDetails } from '../../requests/refusal-cards.ts';
 import { keepingSetTime, storeRefusalButtons, withActions } from '../buttons/offer-buttons.ts';
@@ -23,7 +27,8 @@ export function earlyDenial(
   const scene = planning.scene(asked.person, asked.ask.place, asked.cluster ?? '', asked.at, named?.id);
   const resource = clusterOrBot(command.needsCluster === false ? undefined : asked.cluster);
   const early = command.risk !== 'read' || command.judgesItsTarget === true;
-  const mayRun = policyQuestion(scene, command.action, command.risk, resource, { early });
+  const known = { early, namesOthers: namesOthers(asked.parsed.options, scene, people) };
+  const mayRun = policyQuestion(scene, command.action, command.risk, resource, known);
   // `allows` is cheaper than `decide`, and a yes needs no reasons.
   if (judge.allows(mayRun)) return undefined;
   const verdict = judge.decide(mayRun);
@@ -44,6 +49,23 @@ export async function refuseByPolicy(
 /** Every preset keeps these for admins, like all that is destructive. */
 const ADMIN_ACTIONS = ['audit.show', 'node.log', 'readonly.off'];
 
+/** Says whom to ask. Somebody who cannot ask for changes also learns the least role that would do, and who gives it. */
+function adviceAfterRefusal(asked: CommandInvocation, verdict: PolicyVerdict, parts: ChatParts): CardText {
+  const { parsed, person } = asked;
+  const { command } = parsed;
+  const isForAdmins = command.risk === 'destructive' || ADMIN_ACTIONS.includes(command.action);
+  const ask = parts.people.whomToAsk(person, verdict, isForAdmins);
+  const isAboutRole = verdict.unpermitted && !asked.doubt && command.risk !== 'control';
+  if (!isAboutRole || person.roles.includes('operator') || !earlyDenial(command, asked, parts)) return ask;
+  if (person.isRequester && !earlyDenial(command, { ...asked, parsed: { ...parsed, options: {} } }, parts))
+    return cardText`a requester can ask only for themselves. Write ${asCode('person:me')}, or ${ask}`;
+  const needed = [...BUILT_IN_ROLES.keys()].find(
+    (role) => !earlyDenial(command, { ...asked, person: { ...person, roles: [...person.roles, role] } }, parts),
+  );
+  if (needed === undefined || needed === 'admin') return ask;
+  return cardText`${ask}. For this you need the role ${needed}, which ${parts.people.describeRoleHolders('admin')} can give you`;
+}
+
 /** Replies `ct stop NOT ALLOWED: 110`, with whom to ask, or with a button for the time at which it is allowed. */
 export async function replyNotAllowed(
   asked: CommandInvocation,
@@ -59,7 +81,7 @@ export async function replyNotAllowed(
   if (at) what += `, ${formatSetTime(at)}`;
   const next = windowStart
     ? `request it for ${formatSetTime(windowStart)}, when the policies allow it`
-    : parts.people.whomToAsk(person, verdict, command.risk === 'destructive' || ADMIN_ACTIONS.includes(command.action));
+    : adviceAfterRefusal(asked, verdict, parts);
   const card = failureCard(notAllowedFailure(what, verdict, person, next, doubt), verdictDetails(verdict));
   const later = windowStart ? [offerAt(parsed, windowStart)] : [];
   const forOthers = offerForOthers(verdict.part?.others ?? [], options);

@@ -13,6 +13,8 @@ export interface Person {
   readonly id: string;
   readonly name: string;
   readonly roles: readonly string[];
+  /** They hold the built-in role `requester`, and are no operator. A site's own role of that name does not count. */
+  readonly isRequester?: true;
   /** The stable ids of their linked accounts, such as `{ slack: 'U1', discord: '123', github: 'alice' }`. */
   readonly accounts: Readonly<Record<string, string>>;
   /**

@@ -76,6 +76,8 @@ export interface PolicyCircumstances {
   readonly noOtherApprover?: boolean;
   /** The whole request only keeps the changes on a failed node from being overwritten. */
   readonly keepsLostChanges?: boolean;
+  /** The command's `person:` is not the one who asks, so the role `requester` does not cover it. */
+  readonly namesOthers?: boolean;
   /** Read-only mode is on. */
   readonly readonly: boolean;
   /** It is true for the first question, before there is a plan. Only refusals that no approval can lift count then. */

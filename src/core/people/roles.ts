@@ -1,0 +1,31 @@
+/** The roles of the config by name. `includes` lists the roles that a holder also has. */
+export type RoleConfig = Readonly<Record<string, { readonly includes?: readonly string[] }>>;
+
+/** Each built-in role includes these others. An operator is no requester, so rules for requesters do not bind them. */
+export const BUILT_IN_ROLES: ReadonlyMap<string, readonly string[]> = new Map([
+  ['viewer', []],
+  ['requester', ['viewer']],
+  ['operator', ['viewer']],
+  ['admin', ['operator']],
+]);
+
+/**
+ * Sites could use this name before the role was built in, so any entry for it is the site's own role, even one that only
+ * names groups. A group gives the built-in role through another that includes it, which no older config can contain.
+ */
+export const hasOwnRequester = (roles: RoleConfig): boolean => Object.hasOwn(roles, 'requester');
+
+/** Whether somebody asks for changes by virtue of the built-in role `requester`. `held` has their included roles too. */
+export const isRequester = (held: readonly string[], roles: RoleConfig): boolean =>
+  held.includes('requester') && !held.includes('operator') && !hasOwnRequester(roles);
+
+/** Lists all roles and what each includes, the built-in ones first. To viewer, operator and admin, a config only adds. */
+export function roleTable({ roles }: { readonly roles: RoleConfig }) {
+  const table: Record<string, { readonly includes: readonly string[] }> = {};
+  for (const [name, includes] of BUILT_IN_ROLES) table[name] = { includes };
+  for (const [name, { includes = [] }] of Object.entries(roles)) {
+    const builtIn = name === 'requester' ? [] : (BUILT_IN_ROLES.get(name) ?? []);
+    table[name] = { includes: [...new Set([...builtIn, ...includes])] };
+  }
+  return table;
+}
