@@ -2,11 +2,19 @@ import { readFileSync } from 'node:fs';
 import { afterwards, until } from './asking.ts';
 import { machine } from './machine.ts';
 
+/** The arguments of `pvesm`. Proxmox has used the first two, and the third stands for its next change. */
+const FORMS = {
+  'volume first': (disk: string, options: string) => `import ${disk} ${options}`,
+  'volume last': (disk: string, options: string) => `import ${options} -- ${disk}`,
+  unknown: (disk: string, options: string) => `import ${options.replace('-snapshot ', '-up-to ')} -- ${disk}`,
+};
+export type Form = keyof typeof FORMS;
+
 /**
  * Leaves a receiver on a volume of `local-zfs` that has got half a stream. The volume must have the snapshot `base`, and
  * the script `change` writes what was being sent. Returns what happens when TCP gives up.
  */
-export async function cutSend(vmid: number, volume: string, base: string, change: string) {
+export async function cutSend(vmid: number, volume: string, base: string, change: string, form: Form = 'volume last') {
   const dataset = `rpool/data/${volume}`;
   const next = `__replicate_${vmid}-0_1798227600__`;
   const files = `/run/cut-${vmid}`;
@@ -21,7 +29,7 @@ export async function cutSend(vmid: number, volume: string, base: string, change
     mkfifo ${files}.pipe
     systemd-run --collect --unit sender-${vmid} sh -c 'exec > ${files}.pipe; head -c 1M ${files}.stream; exec sleep 1d'
     systemd-run --collect --unit receiver-${vmid} -p KillMode=process sh -c 'exec < ${files}.pipe /root/pvesm \\
-      import local-zfs:${volume} zfs - -with-snapshots 1 -snapshot ${next} -allow-rename 0 -base ${base}'
+      ${FORMS[form](`local-zfs:${volume} zfs -`, `-with-snapshots 1 -snapshot ${next} -allow-rename 0 -base ${base}`)}'
     ${until(`zfs list ${dataset}/%recv`)}`);
   return () => machine.sh(giveUp);
 }

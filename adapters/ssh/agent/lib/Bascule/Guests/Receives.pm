@@ -2,7 +2,7 @@ package Bascule::Guests::Receives;
 
 # receive.end and the question receives: a replication whose sender has died.
 #
-# Its pvesm import waits on this node until TCP gives up, by default for two hours. It then rolls the disk back, even
+# Its pvesm import waits on this node until TCP gives up or the sender returns. It then rolls the disk back, even
 # under a running guest (seen on PVE 9.2 with OpenZFS 2.3).
 
 use strict;
@@ -12,13 +12,16 @@ use utf8;
 use Errno ();
 use Time::HiRes ();
 
-use Bascule::Answers qw(false fault true);
-use Bascule::Commands qw($DRY_RUN record_dry_run);
+use Bascule::Answers qw(false fault true unreadable);
+use Bascule::Commands qw($DRY_RUN command failure_reason record_dry_run);
 use Bascule::Fields qw(a_vmid);
-use Bascule::Guests::Recover qw(config_of must_be_away membership);
+use Bascule::Guests::Recover qw(config_of must_be_away membership settings_in);
 use Bascule::Node::Processes qw(process_file processes);
 use Bascule::Registry qw(%QUESTION %VERB);
-use Bascule::Settings qw($NODE $OWNER);
+use Bascule::Settings qw($NODE $OWNER $QUESTION_WAIT);
+use Bascule::Storage::Config qw(known_storages);
+use Bascule::Storage::Volumes qw(is_zfs_here named_disks);
+use Bascule::Workers qw(run_in_workers);
 
 my $EXIT_WAIT = 20;
 my $NO_RECEIVE = 'there is no unfinished receive';
@@ -35,9 +38,10 @@ sub receiver_of {
     my ($pid) = @_;
     return if !is_of_node_root($pid);
     my $line = process_file($pid, 'cmdline');
-    my ($volume) = $line =~ m{/pvesm\0import\0([\w.:/-]{1,200})\0zfs\0}ax or return;
-    my ($vmid) = $line =~ /\0-snapshot\0__replicate_([0-9]{3,9})-/x or return;
-    return { pid => $pid, vmid => $vmid + 0, volume => $volume };
+    my ($vmid) = $line =~ m{/pvesm\0import(?:\0.*)?\0--?snapshot[\0=]__replicate_([0-9]{3,9})-}sx or return;
+    # The sender's version decides whether the volume comes before or after the options. It is only needed for the text.
+    my ($volume) = $line =~ m{\0([\w.-]{1,60}:[\w.:/-]{1,139})\0zfs\0}ax;
+    return { pid => $pid, vmid => $vmid + 0, volume => $volume // 'a disk' };
 }
 
 # Names are compared first, because reading the arguments of a process that hangs can hang too.
@@ -50,13 +54,37 @@ sub has_guest {
     return scalar grep { -f config_of($node, $_, $vmid) } qw(lxc qemu);
 }
 
+# Returns {vmid, volume} of each disk of this node's guests that ZFS is receiving, whatever the process is called.
+sub disks_being_received {
+    my $storages = known_storages();
+    my %disk;
+    for my $path (map { glob config_of($NODE, $_, q{*}) } qw(lxc qemu)) {
+        my ($vmid) = $path =~ m{/([0-9]{3,9})[.]conf\z}x or next;
+        for my $named (named_disks({ now => settings_in($path, $vmid) })) {
+            my ($storage, $volume) = ($storages->{ $named->{storage} }, $named->{volume});
+            next if !is_zfs_here($storage) || !$named->{replicated};
+            $disk{"$storage->{pool}/$volume/%recv"} = { vmid => $vmid + 0, volume => "$storage->{id}:$volume" };
+        }
+    }
+    return [] if !%disk;
+    # ZFS lists this hidden clone only when asked for it by name.
+    my $said = command('zfs', [qw(list -H -o name), sort keys %disk], { wait => $QUESTION_WAIT / 2 });
+    unreadable(failure_reason($said)) if !defined $said->{code} || grep { !/does[ ]not[ ]exist/x } split /\n/x, $said->{err};
+    return [map { $disk{$_} // () } split /\n/x, $said->{out}];
+}
+
 # Replication never sends to the node that has the guest. Each is read again, since a migration may just have ended.
 sub receives_of_own_guests {
     my @all = receivers();
+    # A pool that hangs must not hide the processes.
+    my $in_zfs = run_in_workers({ 'receives-in-zfs' => \&disks_being_received }, $QUESTION_WAIT / 4)->{'receives-in-zfs'}{facts};
     # This fails while /etc/pve is away, when no guest would seem to be here.
     membership() if @all;
     my @found = grep { has_guest($NODE, $_->{vmid}) && receiver_of($_->{pid}) } @all;
-    return { receives => [map { +{ %{$_}{qw(vmid volume)} } } @found] };
+    my %answer = (receives => [map { +{ %{$_}{qw(vmid volume)} } } @found]);
+    my %has_process = map { $_->{vmid} => 1 } @all;
+    $answer{unrecognised} = [grep { !$has_process{ $_->{vmid} } && has_guest($NODE, $_->{vmid}) } @{$in_zfs}] if $in_zfs;
+    return \%answer;
 }
 
 sub must_have_no_sender {

@@ -17,8 +17,8 @@ use Bascule::Storage::Config qw(
 );
 
 our @EXPORT_OK = qw(
-    bytes_number datasets is_zfs_here mounted_root must_be_listed must_be_where_proxmox_looks pool_of require_storage
-    require_volume unknown_line zfs_datasets
+    bytes_number datasets is_zfs_here mounted_root must_be_listed must_be_where_proxmox_looks named_disks pool_of
+    require_storage require_volume unknown_line zfs_datasets
 );
 
 my $DATASET_NAME = qr{[A-Za-z][A-Za-z0-9_.:/% -]*}x;
