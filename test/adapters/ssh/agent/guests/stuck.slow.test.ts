@@ -96,6 +96,22 @@ test('a config is given away only if a disk is known to be missing, and HA has l
   expect(await rehome()).toBe(false);
 });
 
+test.each([
+  ['DEGRADED', 'conflict'],
+  ['SUSPENDED', true],
+  ['not imported', true],
+])('a stopped guest outside HA is given away only if its pool has failed: %s', async (state, expected) => {
+  const kernel = 'machine/proc/spl/kstat/zfs';
+  mkdirSync(join(node.folder, kernel, 'rpool'), { recursive: true });
+  node.write(`${kernel}/arcstats`, 'hits 4 1\n');
+  if (state !== 'not imported') node.write(`${kernel}/rpool/state`, `${state}\n`);
+  const nodelist = { ovh1: { id: 1, online: 1 }, ovh2: { id: 2, online: 1 } };
+  node.write('members', JSON.stringify({ nodename: 'ovh1', cluster: { quorate: 1 }, nodelist }));
+  node.write(CONFIG, 'scsi0: local-zfs:vm-150-disk-0,size=8G\n');
+  node.write('disks', '[{"volid":"local-zfs:vm-150-disk-0"}]');
+  expect(await outcome('guest.rehome', { ...VM, to: 'ovh2' })).toBe(expected);
+});
+
 describe('guards', () => {
   eachTestHasNode(GUEST_IN_CLUSTER);
 

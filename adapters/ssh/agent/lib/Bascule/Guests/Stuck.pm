@@ -18,10 +18,11 @@ use Bascule::Guests::Recover qw(
     %GUEST config_of guest_return_probe is_member membership move_config must_be_quorate must_be_stopped settings_in
 );
 use Bascule::Guests::Unlock qw(read_pve_file task_lives upid_parts);
+use Bascule::Node::Files qw(file_text);
 use Bascule::Registry qw(%VERB);
 use Bascule::Settings qw($HA_STATUS $NODE $NODES);
 use Bascule::Storage::Config qw(disk_settings known_storages);
-use Bascule::Storage::Volumes qw(require_storage);
+use Bascule::Storage::Volumes qw(pool_of require_storage);
 
 # A hibernated VM and a mounted container keep their lock without a task, so those two are not among these.
 my $TASK_LOCK = join '|',
@@ -117,7 +118,15 @@ sub task_stop {
     return { changed => true(), evidence => 'the task was told to stop' };
 }
 
-# A storage that cannot be listed ends the call, so that its disks do not count as missing.
+# The kernel knows this without touching a disk. It has no entry for a pool that is not imported.
+sub is_on_failed_pool {
+    my ($storage) = @_;
+    return 0 if $storage->{type} ne 'zfspool' || !defined $storage->{pool} || !defined file_text('/proc/spl/kstat/zfs/arcstats');
+    my $state = file_text('/proc/spl/kstat/zfs/' . pool_of($storage->{pool}) . '/state');
+    return !defined $state || $state =~ /\A(?:SUSPENDED|FAULTED|UNAVAIL)$/x;
+}
+
+# Any other storage that cannot be listed ends the call, so that its disks do not count as missing.
 sub lacks_a_disk {
     my ($vmid, $now) = @_;
     my $storages = known_storages();
@@ -125,7 +134,8 @@ sub lacks_a_disk {
         my $disk = disk_settings($now->{$key});
         next if ($disk->{media} // '') eq 'cdrom';
         my ($id, $name) = $disk->{volume} =~ m{\A([A-Za-z][A-Za-z0-9_.-]*):(?:.*/)?([^/]+)\z}x or next;
-        return 1 if !require_storage("guest $vmid was not moved", $storages, $id)->{here};
+        my $storage = require_storage("guest $vmid was not moved", $storages, $id);
+        return 1 if !$storage->{here} || is_on_failed_pool($storage);
         my @question = ('get', "/nodes/$NODE/storage/$id/content", qw(--output-format json));
         my $rows = json_output_of('pvesh', \@question, { wait => 30 });
         unreadable('pvesh printed no list of disks') if ref $rows ne 'ARRAY' || grep { ref ne 'HASH' } @{$rows};
@@ -138,7 +148,9 @@ sub lacks_a_disk {
 sub must_rest_in_ha {
     my ($what, $id) = @_;
     my $status = eval { JSON::PP->new->utf8->decode(read_pve_file($HA_STATUS))->{service_status}{$id}{state} };
-    return if (ha_entries('resources')->{$id}{state} // '') eq 'disabled' && ($status // '') eq 'stopped';
+    my $resource = ha_entries('resources')->{$id};
+    return if !$resource && !defined $status;
+    return if ($resource->{state} // '') eq 'disabled' && ($status // '') eq 'stopped';
     return fault('conflict', $what, 'HA does not report it as disabled and stopped', 'on the node: ha-manager status');
 }
 
