@@ -1,6 +1,7 @@
 import type { CardText } from '../src/core/chat/card.ts';
 import { type CommandAlias, shownCommandName } from '../src/core/commands/command.ts';
 import { asCode, cardText } from '../src/core/text/card-text.ts';
+import { quoteWord } from '../src/core/text/quote-word.ts';
 import { translateCloneLine, translateSetLine } from './guest/settings/shell-line.ts';
 import { commands } from './index.ts';
 
@@ -8,12 +9,16 @@ import { commands } from './index.ts';
  * This file turns what an admin types out of habit into a command of the bot, or into a hint. Commands declare their own
  * aliases; here are only tools and verbs that no command stands for. Only what means exactly the same is translated.
  */
-export type AliasTranslation = { readonly text: string; readonly ignored?: string } | { readonly hint: CardText };
+export type AliasTranslation =
+  | { readonly text: string; readonly ignored?: string; readonly defaults?: Readonly<Record<string, string>> }
+  | { readonly hint: CardText };
 
 export function translateShellHabit(words: readonly string[]): AliasTranslation | undefined {
   const typed = normalizeWords(words);
   const [first = '', second = '', ...rest] = typed;
   if (first === '') return undefined;
+  if (first === 'file' && second.toLowerCase() === 'diff')
+    return { text: ['file show', ...rest.map(quoteWord)].join(' '), defaults: { from: 'older 1' } };
   const exact = translateExactly(typed) ?? translateSetLine(typed) ?? translateCloneLine(typed);
   if (exact) return exact;
   const tool = TOOL_OF[first];

@@ -45,7 +45,6 @@ export const fileShow = defineCommand({
   },
   positional: ['vmid', 'path', 'from'],
   takeWords: takeTimeWords,
-  aliases: [{ typed: 'file diff {vmid} "{path}"', sets: { from: 'older 1' } }, 'file diff {vmid} "{path}" "{from}"'],
   action: 'file.show',
   privileges: SEE_BACKUPS_PRIVILEGES,
   risk: 'read',

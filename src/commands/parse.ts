@@ -34,7 +34,10 @@ export interface ParsedCommand {
 /** Translates what an admin types out of habit into our command, or into a hint. handlers/shell-habits.ts has the list. */
 export type AliasResolver = (
   words: readonly string[],
-) => { readonly text: string; readonly ignored?: string } | { readonly hint: CardText } | undefined;
+) =>
+  | { readonly text: string; readonly ignored?: string; readonly defaults?: ParsedCommand['options'] }
+  | { readonly hint: CardText }
+  | undefined;
 
 /** Reads `noun verb name:value …`. It never guesses: what it cannot read throws Failed, and is left to `resolver/`. */
 export function parseCommandText(
@@ -80,7 +83,11 @@ export function parseCommandText(
   if (!alias) return failUnknownCommand(bareWords, registry, root);
   if ('text' in alias) {
     const parsed = parseCommandText([before, alias.text, after].join(' '), registry, () => undefined, root);
-    return alias.ignored ? { ...parsed, ignored: alias.ignored } : parsed;
+    return {
+      ...parsed,
+      options: { ...alias.defaults, ...parsed.options },
+      ...(alias.ignored && { ignored: alias.ignored }),
+    };
   }
   return fail('bad-input', {
     what: `Not run: ${words.join(' ')}`,

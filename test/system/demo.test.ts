@@ -186,7 +186,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await shows(page, 'older 2');
     await choose('Restore one');
     await press(page, RUN_IT, RUN_IT);
-    await shows(page, 'Copy saved, /etc/nginx/nginx.conf unchanged');
+    await shows(page, 'Copy saved beside /etc/nginx/nginx.conf');
     await choose('Lock container');
     await shows(page, `${BACKUP_FAILED}: 117 wiki`);
     // An alert shows a button until its check has answered. That first Retry could go away under the click that presses it.

@@ -390,7 +390,7 @@ describe('on each kind of storage, from snapshots, vzdump files and a Backup Ser
     expect(await answerTo(world, `file versions ${vmid} ${CONF}`)).toContain(from);
     expect(await answerTo(world, `file show ${vmid} ${CONF} from:${from}`)).toMatch(/\+ ?broken/);
     const { id } = await carriesOut(world, () => world.oscar.clicks('Replace', `on-${type}, ${from}`));
-    await world.oscar.reads(`Replaced: ${CONF} in CT ${vmid} on-${type}, from ${from}`);
+    await world.oscar.reads(`Replaced: ${CONF} in CT ${vmid} on-${type}`, `Restored from ${from}`);
     expect(textOf(vmid)).toContain('http {');
     await carriesOut(world, `file undo ${id}`, 'file undo');
     expect(textOf(vmid)).toBe('broken\n');
@@ -400,7 +400,7 @@ describe('on each kind of storage, from snapshots, vzdump files and a Backup Ser
     writeFileSync(place(131), 'broken\n');
     expect(await answerTo(world, `file versions 131 ${CONF}`)).toMatch(/snapshot 1.* · not opened · before/);
     await carriesOut(world, () => world.oscar.clicks('Save a copy of snapshot 1'));
-    await world.oscar.reads(`Copy saved, ${CONF} unchanged`, 'overwrite:yes');
+    await world.oscar.reads(`Copy saved beside ${CONF}`, 'Replace instead');
     expect(textOf(131)).toBe('broken\n');
     expect(readdirSync(place(131, '/etc/nginx')).filter((name) => name.includes('.restored-'))).toHaveLength(1);
   });

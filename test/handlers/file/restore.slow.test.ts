@@ -43,7 +43,7 @@ test('a stopped container’s file comes back on its node', async () => {
   world.guest(103)!.running = false;
   const run = await restores();
   expect([run.state, beside(BESIDE).length]).toEqual(['done', 1]);
-  await world.oscar.reads('Copy saved, ');
+  await world.oscar.reads('Copy saved beside ');
 });
 
 describe('a connection that is lost in the middle', () => {
@@ -54,7 +54,7 @@ describe('a connection that is lost in the middle', () => {
     expect([run.state, beside(BESIDE).length, beside(/^\.restore-/)]).toEqual(['done', 1, []]);
     expect(world.simulator.effects.all.filter(({ kind }) => kind === 'file.restore')).toHaveLength(1);
     await world.oscar.reads(
-      'Copy saved, ',
+      'Copy saved beside ',
       `The restored version is at ${dirname(CONF)}/${beside(BESIDE)[0]}`,
       `file undo id:${run.id}`,
     );

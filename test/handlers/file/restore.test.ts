@@ -271,6 +271,10 @@ describe('file restore', () => {
   });
 });
 
+const REPLACE_INSTEAD = {
+  command: 'file restore',
+  options: { vmid: '103', path: PATH, from: 'old', overwrite: 'yes' },
+};
 const STAMP = '20261115T130211Z';
 
 describe('a restore from a snapshot', () => {
@@ -279,6 +283,13 @@ describe('a restore from a snapshot', () => {
     intent: { rootOnly: false, keeps: has('Owner, mode') },
     preview: { details: expect.not.arrayContaining([has('Only root')]) },
   };
+  const hers = (then: object = {}, now: object = {}) => ({
+    versions: [{ ...LIVE, uid: 1001, ...now }, old({ uid: 1001, ...then })],
+  });
+  const goesToRoot = (why: string) => ({
+    call: { args: without('keepOwner') },
+    preview: { lines: among(has(why)), offers: [REPLACE_INSTEAD] },
+  });
   const checksRecordOnly = { step: { restore: { byHand: [has('/restores/')] } } };
   test.each<Row>([
     [
@@ -292,29 +303,41 @@ describe('a restore from a snapshot', () => {
         call: { verb: 'file.restore', node: 'ovh1' },
         step: { restore: { byHand: [has('/restores/'), expect.stringMatching(/pct exec 103 -- ls -la \/srv\/app$/)] } },
         observations: [
-          { label: 'Version', value: has('09:02 CET, 5 h old') },
+          { label: 'Version', value: 'changed Mon 2026-11-09 14:02 CET' },
+          { label: 'Saved', value: has('09:02 CET, 5 h old') },
           { label: 'Type', value: has('file, 5') },
           { label: 'Owner', value: 'uid 0, gid 0, mode 0644' },
           { value: has('file, 3') },
           { label: 'Container', value: 'running' },
         ],
         preview: {
-          lines: [has('saved beside'), has('overwrite:yes'), has('Version')],
+          lines: [has('saved beside'), has('Only root can read the copy'), has('Version')],
+          offers: [REPLACE_INSTEAD],
           details: [has('give it mode 0644'), has('24 hours'), has('content and time')],
           dangers: undefined,
         },
         result: {
           title: has('Copy saved'),
           tone: 'good',
-          offers: [{ label: 'Undo', command: 'file undo', options: { id: 'r-2' } }],
-          lines: [
-            has(`${PATH}.restored-${STAMP}`),
-            has('Only root'),
-            expect.stringMatching(/2026-11-16 13:02 UTC.*id:r-2/),
-            has('overwrite:yes'),
-          ],
+          offers: [REPLACE_INSTEAD, { label: 'Undo', command: 'file undo', options: { id: 'r-2' } }],
+          lines: [has(`${PATH}.restored-${STAMP}`), has('Only root'), 'Version: changed Mon 2026-11-09 14:02 CET.'],
+          details: among(expect.stringMatching(/2026-11-16 13:02 UTC.*id:r-2/)),
         },
       },
+    ],
+    [
+      'leaves the copy of a person’s file to its owner',
+      hers(),
+      { call: { args: { keepOwner: true } }, preview: { lines: among(has('uid 1001')) } },
+    ],
+    ['but not that of a service', hers({ uid: 999 }, { uid: 999 }), goesToRoot('system account')],
+    ['nor of a file that was taken from her', hers({}, { uid: 0 }), goesToRoot('another owner')],
+    ['nor of a setgid program', hers({ mode: '2755' }), goesToRoot('setgid')],
+    ['nor of a folder', hers(FOLDER, FOLDER), goesToRoot('not a single file')],
+    [
+      'nor under an older program',
+      { ...hers(), nodes: { leavesCopiesToOwners: async () => false } },
+      goesToRoot('node update'),
     ],
     [
       'replaces with overwrite:yes, and keeps the current version as .before-restore',
@@ -336,7 +359,8 @@ describe('a restore from a snapshot', () => {
         },
         result: {
           title: has('Replaced'),
-          lines: [lacks('.restored'), has(`.before-restore-${STAMP}`), has('Only root'), has('undo'), has('Restart')],
+          lines: [has('Restart'), has('Version')],
+          details: [has('from old'), has(`.before-restore-${STAMP}`), has('Only root'), has('undo')],
         },
       },
     ],
@@ -347,7 +371,7 @@ describe('a restore from a snapshot', () => {
         title: has('Restore '),
         guards: among('target-free'),
         fact: { 'Current version': 'none' },
-        result: { title: has('Restored'), lines: [has(PATH), has('undo')] },
+        result: { title: has('Restored'), details: [has('from old'), has('undo')] },
       },
     ],
     [
@@ -408,13 +432,13 @@ describe('a restore from a snapshot', () => {
     [
       'offers no undo for a run that has not ended',
       { run: { endedAt: undefined } },
-      { result: { offers: [], lines: [has('overwrite:yes')] } },
+      { result: { offers: [], lines: [has('Version')] } },
     ],
     ['nor for one that was not approved', { run: { approvedAt: undefined } }, { result: { offers: [] } }],
     [
       'gives the end of the undo in the zone of the cluster',
       { run: { zone: 'Asia/Tokyo' } },
-      { result: { lines: among(has('2026-11-16 22:02')) } },
+      { result: { details: among(has('2026-11-16 22:02')) } },
     ],
     ['needs a version', { typed: { from: undefined } }, refused('bad-input', 'No version')],
     ...['current', 'live', 'NOW'].map(

@@ -18,7 +18,7 @@ const FOUR_NODES: Outcomes = [
   [`Replicate off-query, then press ${RUN_IT}`, '102 off-query'],
   ['See how many nodes may fail', QUORUM_OK],
   ['Find its older versions', 'older 1'],
-  [`Restore one, then press ${RUN_IT}`, 'Copy saved, /etc/nginx/nginx.conf unchanged'],
+  [`Restore one, then press ${RUN_IT}`, 'Copy saved beside /etc/nginx/nginx.conf'],
   ['Turn off ovh2'],
   ['Wait until HA has started 103 elsewhere'],
   [`Press Keep lost changes, then ${RUN_IT}`, 'ovh2 may be started or reconnected now'],

@@ -57,7 +57,8 @@ test('a file that only a replica has is sent from its node, and taken back as an
   await world.oscar.reads(
     `save a copy of ${CONF}`,
     `from ovh3:${GONE}`,
-    'Only root can read the copy. Before it is used, give it mode 0644',
+    'Only root can read the copy',
+    'Before the copy is used, give it mode 0644',
   );
   await world.oscar.runsIt('restore');
   const run = await endOf(world, 'file restore');

@@ -81,7 +81,7 @@ describe('a restore from a replica', () => {
       'fetches changes that a failover left behind',
       lost,
       {
-        fact: { Version: expect.stringMatching(/^as it is on ovh3, changed /) },
+        fact: { Saved: 'as it is on ovh3' },
         call: {
           node: 'ovh1',
           verb: 'file.unpack',

@@ -1,5 +1,6 @@
-import { linkSync, lstatSync, mkdirSync } from 'node:fs';
+import { linkSync, lstatSync, mkdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { assignOwner } from '../../../../adapters/simulator/disks/owners.ts';
 import { installReleased } from '../../../compatibility/node-programs/install.ts';
 import { hasHistory } from '../../../compatibility/node-programs/programs.ts';
 import { openRestoreRequests, put } from '../files-world.ts';
@@ -56,3 +57,39 @@ test.runIf(hasHistory)(
     expect((await restore('/opt/notes')).card).toContain('the bot cannot list all of /opt/notes');
   },
 );
+
+test('the copy of a person’s file is hers alone, unless a web server might send it', async () => {
+  const { world, live, saved, beside, ends, restore } = await openRestoreRequests();
+  const [hers, served] = ['/home/dana/app.py', '/home/dana/public_html/settings.ini'];
+  for (const place of [hers, served].flatMap((path) => [saved(path), live(path)])) {
+    put(place);
+    assignOwner(place, { uid: 1001, gid: 1001 });
+  }
+  const { id } = await restore(hers);
+  await world.oscar.runsIt('private to the file’s owner');
+  await ends(id);
+  await world.oscar.says(`file show 103 /home/dana/${beside(hers, 'restored').split('/').at(-1)}`);
+  await world.oscar.reads('uid 1001, gid 1001', '0600');
+  await world.oscar.says(`file diff 103 ${hers}`);
+  await world.oscar.reads('1 line added');
+
+  await restore(served);
+  await world.oscar.clicks('Replace instead', 'a web server might send it');
+  await world.oscar.seesRequest(`This replaces the current ${served}`);
+});
+
+test('a file that was edited while the request waited is replaced only after a second approval', async () => {
+  const { world, live, saved, restore } = await openRestoreRequests();
+  const path = '/srv/notes.txt';
+  for (const place of [saved(path), live(path)]) put(place);
+  await restore(path, 'overwrite:yes');
+  put(live(path), 'a night’s work');
+  await world.nina.clicks('Approve', path);
+  await world.oscar.seesRequest('has changed since this was requested');
+  expect(readFileSync(live(path), 'utf8')).toBe('a night’s work');
+
+  put(live(path), 'a program keeps writing');
+  await world.nina.clicks('Approve', 'has changed since this was requested');
+  await world.becomes('done');
+  expect(readFileSync(live(path), 'utf8')).toBe(saved(path));
+});

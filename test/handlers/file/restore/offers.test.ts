@@ -55,6 +55,7 @@ test('the two newest older versions have Compare, Replace and Save a copy, for t
     'Replace with older 2',
     'Save a copy of older 2',
   ]);
+  expect((await offers())?.filter(({ isInDetails }) => !isInDetails)).toEqual((await offers())?.slice(0, 3));
   expect((await offers())?.[4]).toMatchObject({
     command: 'file restore',
     options: { vmid: '103', path: CONF, from: 'ovh3:gone', overwrite: 'yes' },

@@ -97,7 +97,7 @@ test('where two file systems have the path and the VM cannot tell them apart, th
   await world.oscar.clicks('Open virtio1.part.1', path);
   await world.oscar.clicks('Save a copy', 'from the old disk');
   await world.oscar.runsIt(path);
-  await world.oscar.reads(`Copy saved, ${path} unchanged`);
+  await world.oscar.reads(`Copy saved beside ${path}`);
   expect(readdirSync(now('/twice')).map((name) => text(`/twice/${name}`))).toEqual(['broken\n', 'from the old disk\n']);
 });
 
@@ -193,6 +193,6 @@ test('an agent that stops while the file is written fails the restore; one that 
   await world.oscar.runsIt(path);
   await expect.poll(() => vm().isAgentSilent).toBe(true);
   vm().isAgentSilent = false;
-  await world.oscar.reads(`Copy saved, ${path} unchanged`);
+  await world.oscar.reads(`Copy saved beside ${path}`);
   expect(readdirSync(now('/stops'))).toHaveLength(2);
 });
