@@ -11,6 +11,7 @@ import { asCode, cardText, commandText } from '../src/core/text/card-text.ts';
 import { guestTarget } from './cards/change-cards.ts';
 import { planAddress } from './guest/set/address.ts';
 import { listChangedSettings, setPreview, setResult } from './guest/set/cards.ts';
+import { planDocker } from './guest/set/docker.ts';
 import { requireNetworkCard } from './guest/set/network-card.ts';
 import { planNotes } from './guest/set/notes.ts';
 import type { SetIntent, SetPart, SetScene } from './guest/set/part.ts';
@@ -22,7 +23,7 @@ import { refuseOtherSetting } from './guest/settings/other-settings.ts';
 import { rowOfSetting } from './guest/settings/table.ts';
 import { namedSettings } from './guest/settings/wanted.ts';
 import { requireGuestReachable } from './operations/preconditions.ts';
-import { guestOption, notesEditOption, optional, poolOption, tagEditOption } from './options/index.ts';
+import { guestOption, notesEditOption, optional, poolOption, tagEditOption, yesNoOption } from './options/index.ts';
 import { address6Option, addressOption, gateway6Option, gatewayOption } from './options/networks.ts';
 
 const options = {
@@ -36,6 +37,7 @@ const options = {
   gateway6: optional(gateway6Option, 'IPv6 gateway, or none; default: the one that it has'),
   card: optional(networkCardOption),
   ...settingOptions(),
+  docker: optional(yesNoOption('docker', 'Allow Docker in a container (nesting and keyctl); needs SSH')),
 };
 
 type SetOptions = ParsedOptions<typeof options>;
@@ -117,7 +119,9 @@ const namesAddress = ({ address, gateway, address6, gateway6 }: SetOptions): boo
   [address, gateway, address6, gateway6].some((value) => value !== undefined);
 
 const namesMoreThanTags = (wanted: SetOptions): boolean =>
-  wanted.notes !== undefined || wanted.pool !== undefined || namesAddress(wanted) || namedSettings(wanted).size > 0;
+  [wanted.notes, wanted.pool, wanted.docker].some((value) => value !== undefined) ||
+  namesAddress(wanted) ||
+  namedSettings(wanted).size > 0;
 
 function refuseUnchanged(rows: readonly string[], { guest: { type, vmid }, settings, what }: SetScene): never {
   if (!rows.some((name) => settings.get(name)?.next !== undefined))
@@ -131,7 +135,7 @@ function refuseUnchanged(rows: readonly string[], { guest: { type, vmid }, setti
   return fail('conflict', { what, why, next: commandText(`${GUEST_NOUN[type]} reboot`, { vmid }), needless: true });
 }
 
-/** The pool comes last, since the token may have its rights on the guest through the old one. */
+/** The pool comes late, since the token may have its rights on the guest through the old one. */
 async function planParts(wanted: SetOptions, lines: GuestConfig, scene: SetScene): Promise<readonly SetPart[]> {
   const { tags, notes, pool } = wanted;
   const parts: (SetPart | undefined)[] = [];
@@ -143,5 +147,7 @@ async function planParts(wanted: SetOptions, lines: GuestConfig, scene: SetScene
   const { [scene.card]: _card, ...withoutCard } = lines;
   parts.push(...(await planSettingLines(address && scene.guest.type === 'lxc' ? withoutCard : lines, scene)), address);
   if (pool !== undefined) parts.push(await planPool(pool, scene));
+  // This has no undo, and needs no right of the token.
+  if (wanted.docker !== undefined) parts.push(await planDocker(wanted.docker, scene));
   return parts.filter((part) => part !== undefined);
 }

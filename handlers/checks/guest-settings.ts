@@ -11,11 +11,11 @@ import { dangersOfSettings, settingChangesOf } from '../guest/settings/changes.t
 import { rowOfLine, rowOfSetting } from '../guest/settings/table.ts';
 import { type ResizedGuest, resizedGuests } from './changes/resizes.ts';
 
-/** `set` needs an approval if a setting's row names a danger. CPU and memory also obey a site's rules for `resize`. */
+/** `set` needs an approval for features, or if a row names a danger. CPU and memory also obey a site's rules for `resize`. */
 export const guestSettingsCheck = defineCheck({
   name: 'guest-settings',
   kinds: ['configure'],
-  concerns: ({ values }) => Object.entries(values).some(([key, line]) => rowOfLine(key, line)),
+  concerns: ({ values }) => 'features' in values || Object.entries(values).some(([key, line]) => rowOfLine(key, line)),
   async inspect(changes, context) {
     const isNew = (vmid: number) => context.changes.some((change) => change.kind === 'create' && change.vmid === vmid);
     const existing = resizedGuests(changes, context).filter(({ guest }) => !isNew(guest.vmid));
@@ -32,7 +32,7 @@ async function inspectGuest({ guest, values }: ResizedGuest, context: CheckConte
   const replugged = changes.find(({ name }) => name === 'bridge' || name === 'vlan');
   if (replugged) found.push(...(await linkDangers(guest, values[replugged.key] ?? '', context)));
   const { risks } = mergeVerdicts([{ against: [], risks: found }]);
-  const actions = risks.length > 0 ? [disruptive('guest.set')] : [];
+  const actions = risks.length > 0 || 'features' in values ? [disruptive('guest.set')] : [];
   if (changes.some((change) => ['VM.Config.CPU', 'VM.Config.Memory'].includes(rowOfSetting(change).privilege)))
     actions.push(routine(`${GUEST_NOUN[guest.type]}.resize`));
   return {

@@ -1,5 +1,6 @@
 import { hasMarker } from '../../../src/core/pve/guest-config.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
+import { setGuestSetting } from '../cluster/pending-settings.ts';
 import { refuse } from './answer.ts';
 import type { ProgramCall, ProgramVerbs } from './call.ts';
 import { beginClusterChange, localConfig, mustNotBeLocked, requireLocalConfig } from './guest.ts';
@@ -43,7 +44,7 @@ export const configVerbs = {
         refuse('refused', 'it is a privileged container, where nesting and keyctl would open the node');
       if (toChange === 0) return { vmid, restart: false, changed: false, features: config.now['features'] ?? '' };
       beginClusterChange(call, 'ct.features', vmid);
-      config.guest.config.features = features;
+      setGuestSetting(config.guest, 'features', features);
       return { vmid, restart: config.guest.running, changed: true, features };
     },
     probe(args, call) {

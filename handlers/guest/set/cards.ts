@@ -36,9 +36,14 @@ function changedRows({ onboot, settings = [] }: SetIntent): readonly SettingChan
 export function listChangedSettings(intent: SetIntent): string {
   const { tags, notes, pool, addresses } = intent;
   const rows = new Set(changedRows(intent).map(nameOfSetting));
-  const names = [tags && 'tags', notes && 'notes', ...rows, addresses && 'address', pool && 'pool'].filter(
-    (name) => name !== undefined,
-  );
+  const names = [
+    tags && 'tags',
+    notes && 'notes',
+    ...rows,
+    addresses && 'address',
+    pool && 'pool',
+    intent.docker && 'features',
+  ].filter((name) => name !== undefined);
   return names.length > MOST_NAMES ? `${names.length} settings` : joinNames(names);
 }
 
@@ -55,6 +60,12 @@ function changeLines(intent: SetIntent): CardText[] {
   if (addresses)
     lines.push(`${intent.address === undefined ? 'IPv6 address' : 'Address'}: ${addresses.from} → ${addresses.to}`);
   if (pool) lines.push(`Pool: ${pool.from || 'none'} → ${pool.to || 'none'}`);
+  if (intent.docker)
+    lines.push(
+      intent.docker.isAllowed
+        ? 'The container may run Docker (nesting and keyctl).'
+        : 'keyctl, which Docker needs, is switched off. Nesting stays as it is.',
+    );
   return lines;
 }
 
@@ -65,7 +76,8 @@ export function setPreview(plan: Plan<SetIntent>): PlanPreview {
     details.push(cardText`Notes: ${quoted(visibleLine(maskSecrets(notes.text)))}`);
   const remarks = notesOfSettings(settings);
   const waiting = settings.filter(({ waits }) => waits);
-  if (waiting.length > 0) remarks.unshift(restartLine(waiting));
+  remarks.unshift(...restartLines(waiting, plan.intent));
+  if (plan.intent.docker?.isAllowed) remarks.push('This gives the container more access to its node’s kernel.');
   if (pool) remarks.push('Anyone with rights on a pool in Proxmox has the same rights on its guests.');
   const lines = changeLines(plan.intent);
   // Among several changes, none may seem to be the only one.
@@ -73,8 +85,10 @@ export function setPreview(plan: Plan<SetIntent>): PlanPreview {
   return previewCard(plan, remarks, { summary: lines[0], details });
 }
 
-const restartLine = (waiting: readonly SettingChange[]): string =>
-  `Pending until Proxmox restarts the guest: ${joinNames(waiting.map(nameOfSetting))}.`;
+function restartLines(waiting: readonly SettingChange[], { docker }: SetIntent): readonly string[] {
+  const names = [...waiting.map(nameOfSetting), ...(docker?.waits ? ['features'] : [])];
+  return names.length > 0 ? [`Pending until Proxmox restarts the guest: ${joinNames(names)}.`] : [];
+}
 
 export function setResult(plan: Plan<SetIntent>, run: RunRecord): CardWithOffers {
   const { intent, risks, target } = plan;
@@ -83,7 +97,7 @@ export function setResult(plan: Plan<SetIntent>, run: RunRecord): CardWithOffers
   const waiting = settings.filter(({ key, waits }) => pending?.includes(key) ?? waits);
   // A change that waits for a restart is only half done, which a green title would hide.
   const unfinished = risks.filter(({ code }) => code === 'needs-reboot').map(({ says }) => says);
-  if (waiting.length > 0) unfinished.push(restartLine(waiting));
+  unfinished.push(...restartLines(waiting, intent));
   const lines = [...changeLines(intent), ...unfinished, ...notesOfSettings(settings)];
   if (risks.some(({ code }) => code === 'changes-network'))
     lines.push('Bascule has not checked whether the guest can be reached in its new network.');

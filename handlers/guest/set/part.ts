@@ -17,6 +17,7 @@ export type SetIntent = {
   readonly onboot?: boolean;
   /** With `waits`, the running guest is expected to get it only at its next start. */
   readonly settings?: readonly (SettingChange & { readonly waits: boolean })[];
+  readonly docker?: { readonly isAllowed: boolean; readonly waits: boolean };
   readonly pool?: { readonly from: string; readonly to: string };
   /** These have the keys of `ct create`, by which the checks of addresses find what was approved. */
   readonly address?: string;

@@ -12,7 +12,8 @@ export const NEVER_SET = {
   'cicustom hookscript args ivshmem parallel#': BY_TOOL,
   'hostpci# usb# serial# virtiofs# rng# audio#': 'the VM → Hardware',
   'dev# mp#': 'the container → Resources',
-  'features unprivileged cmode entrypoint env': 'the container → Options',
+  'features nesting keyctl': cardText`the container → Options. To allow Docker: ${asCode('{root}set GUEST docker:yes')}`,
+  'unprivileged cmode entrypoint env': 'the container → Options',
 };
 
 const IN_PROXMOX = {

@@ -116,7 +116,7 @@ export const GUEST_VERBS = {
       return { says, result: { features, restart }, ...alreadyUnless(changed) };
     },
     probe: repeatable,
-    undo: { none: 'it is only for a guest that the run has made, and goes with that' },
+    undo: { none: 'it is the last step of its plan, or goes with the guest that the run has made' },
     changes: (call) => [configureChange({ ...guestOf(call), values: { features: 'nesting=1,keyctl=1' } })],
   }),
   'ct.mount': defineChangingVerb({

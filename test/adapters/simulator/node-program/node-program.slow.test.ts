@@ -276,9 +276,10 @@ describe('both agree on a container’s config', () => {
   test('and its features', async () => {
     simulator.world.guest(103)!.config.features = 'fuse=1,mount=nfs;cifs';
     real.guest(103, `features: fuse=1,mount=nfs;cifs\n${conf()}`);
+    // The stand-in for pct knows no pending changes.
+    stopped();
     await modes('ct.features', docker, 'probe', 'dry-run', 'run', 'probe', 'run');
     await both('ct.features', { ...docker, keyctl: false }, 'probe');
-    stopped();
     await both('ct.features', { ...docker, keyctl: false });
     await both('ct.features', ids);
     locked('backup');
