@@ -15,7 +15,9 @@ const TOKEN = /"(?:[^"\\]|\\[\s\S])*"|\/\/[^\n]*|;|[^"/;]+|[\s\S]/g;
  * `policy1` … and the names people see in answers and in the audit would be lost. In Cedar a semicolon outside of
  * texts and comments always ends a policy. Text that is no policy comes back too, for the parser to refuse.
  */
-export function splitPolicies(file: string, source: string): readonly PolicyText[] {
+export function splitPolicies(file: string, text: string): readonly PolicyText[] {
+  // A lone CR ends a comment too, or the first comment would swallow every rule.
+  const source = text.replaceAll(/\r(?!\n)/g, '\n');
   const policies: PolicyText[] = [];
   let start = 0;
   for (const token of source.matchAll(TOKEN)) {

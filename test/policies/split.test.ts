@@ -13,3 +13,8 @@ test.each([
 ])('the file %j has the policies %j', (source, policies) => {
   expect(splitPolicies('f', source).map(({ line, text }) => [line, text])).toEqual(policies);
 });
+
+test('a file with CR line ends keeps the rules after its comment', () => {
+  const rule = 'forbid (principal, action, resource);';
+  expect(splitPolicies('site.cedar', `// Ours\r${rule}\r`)).toEqual([{ file: 'site.cedar', line: 2, text: rule }]);
+});
