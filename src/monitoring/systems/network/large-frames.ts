@@ -19,6 +19,7 @@ type Member = NetworkFact<'addresses'> & { readonly node: string };
 type Path = NetworkFact<'pings'> & { readonly node: string; readonly at: number; readonly to: string };
 
 const MAX_PINGS = 20;
+const MOST_NODES_FOR_ALL_PAIRS = 5;
 
 const keyOf = (network: string) => `network/frames/${network}`;
 
@@ -46,19 +47,27 @@ export function circularNeighbours<T>(ring: readonly T[], index: number): T[] {
 
 /**
  * Lists by node what it pings: its storage servers, and its two neighbours in a ring of the nodes. The ring tries every
- * port in both directions, with two pings a node however large the cluster is.
+ * port in both directions, with two pings a node however large the cluster is. A small cluster tries the other pairs
+ * too, as far as the limit leaves room.
  */
 export function largeFrameTargets(memory: NetworkMemory, context: SystemContext): Map<string, PingTarget[]> {
   const { nodes } = context.world;
   const targets = new Map<string, PingTarget[]>();
-  for (const [, members] of storageNetworks(memory, context)) {
-    const ring = members.filter(({ node }) => nodes[node]?.online);
-    for (const [position, { node, address: from, mtu, servers }] of ring.entries()) {
-      const to = new Set([...circularNeighbours(ring, position).map(({ address }) => address), ...servers.slice(0, 4)]);
-      const more = [...to].map((address) => ({ address, from, mtu: Math.min(Math.max(mtu, 1000), 65_535) }));
-      targets.set(node, [...(targets.get(node) ?? []), ...more].slice(0, MAX_PINGS));
-    }
-  }
+  const rings = storageNetworks(memory, context).map(([, members]) =>
+    members.filter(({ node }) => nodes[node]?.online),
+  );
+  const add = ({ node, address: from, mtu }: Member, peers: readonly Member[], servers: readonly string[] = []) => {
+    const known = targets.get(node) ?? [];
+    const more = [...new Set([...peers.map(({ address }) => address), ...servers])]
+      .filter((address) => !known.some((target) => target.from === from && target.address === address))
+      .map((address) => ({ address, from, mtu: Math.min(Math.max(mtu, 1000), 65_535) }));
+    targets.set(node, [...known, ...more].slice(0, MAX_PINGS));
+  };
+  for (const ring of rings)
+    for (const [position, member] of ring.entries())
+      add(member, circularNeighbours(ring, position), member.servers.slice(0, 4));
+  for (const ring of rings.filter(({ length }) => length <= MOST_NODES_FOR_ALL_PAIRS))
+    for (const [position, member] of ring.entries()) add(member, ring.toSpliced(position, 1));
   return targets;
 }
 

@@ -51,11 +51,15 @@ test('a storage address is cut only if it once answered and its node lives', () 
   expect(cluster.lives(4, storage(atThird('silent')))).toEqual(['Storage network CUT: fd00::/64']);
 });
 
-test('each of 500 nodes pings two, and is pinged by the same two', () => {
+test.each([
+  [5, 4],
+  [6, 2],
+  [500, 2],
+])('each of %d nodes pings %d, and is pinged by the same', (length, peers) => {
   const paths = new Set<string>();
   const noted: Result = (node, { address }) => paths.add(`${node.slice(1)} ${address.slice(6)}`) && 'ok';
-  new NetworkDriver(Array.from({ length: 500 }, (_, n) => `n${n + 1}`)).lives(2, storage(noted));
-  expect(paths.size).toBe(1000);
+  new NetworkDriver(Array.from({ length }, (_, n) => `n${n + 1}`)).lives(2, storage(noted));
+  expect(paths.size).toBe(length * peers);
   expect([...paths].filter((path) => !paths.has(path.split(' ').reverse().join(' ')))).toEqual([]);
 });
 
