@@ -1,11 +1,13 @@
 import { MINUTE } from '../../src/core/basics/time-units.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
+import { fail } from '../../src/core/failure.ts';
 import { MIGRATE_GUEST } from '../../src/core/operations/guest/migrate.ts';
 import { POWER_GUEST } from '../../src/core/operations/guest/power.ts';
 import { anyGuestPrivilegeOf } from '../../src/core/operations/privileges.ts';
 import { guestLock, nodeLock, nodeMaintenanceLock } from '../../src/core/plans/lock-names.ts';
 import { reasonsQuorumNeedsNode } from '../../src/core/pve/node-needed.ts';
 import { DRAIN_RECORDS } from '../../src/core/store/kept-records.ts';
+import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { readVotes, uncheckedVoteFacts } from '../cluster/quorum/read-votes.ts';
 import { afterMoves } from '../cluster/quorum/votes.ts';
 import { estimateMovingSeconds } from '../guest/migration/downtime.ts';
@@ -46,6 +48,10 @@ export const nodeDrain = defineCommand({
     down: optional(guestsDownOption),
   },
   positional: ['node'],
+  refuseOption(name, what) {
+    const next = cardText`to choose the node, move guests first: ${asCode('{root}migrate GUEST NODE')}`;
+    if (['target', 'to'].includes(name)) fail('conflict', { what, why: 'A drain chooses a node for each guest', next });
+  },
   action: 'node.drain',
   byHand: maintenanceByHand('enable'),
   privileges: anyGuestPrivilegeOf(...MIGRATE_GUEST.privileges, ...POWER_GUEST.privileges),

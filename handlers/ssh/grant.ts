@@ -1,9 +1,10 @@
 import type { CardText, CardTime } from '../../src/core/chat/card.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
+import { fail } from '../../src/core/failure.ts';
 import { type Plan, parseStamp } from '../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../src/core/plans/request.ts';
 import { formatSetTime } from '../../src/core/plans/set-time.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { capitalize, countOf, formatWholeDuration } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { fullDateMoment, fullDateOfStamp } from '../cards/full-date.ts';
@@ -52,6 +53,11 @@ export const sshGrant = defineCommand({
     jump: optional(yesNoOption('jump', 'Access via the jump host; default: yes')),
   },
   positional: ['person', 'vmid'],
+  refuseOption(name, what) {
+    const why = 'A person has the same account name in every guest';
+    const next = cardText`to choose it: ${asCode('{root}person add person:… github:… name:…')}. To say who gets access, use person:`;
+    if (['user', 'username', 'account'].includes(name)) fail('conflict', { what, why, next });
+  },
   action: 'ssh.grant',
   risk: 'disruptive',
   needsSsh: { verbs: ['ct.keys.set'] },
