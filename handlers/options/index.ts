@@ -7,6 +7,7 @@ export * from './files.ts';
 export * from './guest-settings.ts';
 export * from './guests.ts';
 export * from './ha.ts';
+export * from './job-comment.ts';
 export * from './new-container.ts';
 export * from './people.ts';
 export * from './sizes.ts';

@@ -36,9 +36,12 @@ export const snapshotNotesOption = defineOption<string>({
   example: 'notes:"before v2"',
   formerly: 'description',
   takes: 'line',
-  read: (text) => {
-    if (text.length > 200) return { problem: `the text has ${text.length} characters, 200 are allowed` };
-    if (/bascule:/i.test(text)) return { problem: 'the text contains "bascule:", the mark of what the bot created' };
-    return { value: text };
-  },
+  read: readRemark,
 });
+
+/** Reads a text that is stored beside the marker of a run. */
+export function readRemark(text: string): { value: string } | { problem: string } {
+  if (text.length > 200) return { problem: `the text has ${text.length} characters, 200 are allowed` };
+  if (/bascule:/i.test(text)) return { problem: 'the text contains "bascule:", the mark of what the bot created' };
+  return { value: text };
+}

@@ -3,8 +3,9 @@ import { defineCommand, type PlanContext } from '../../src/core/commands/command
 import { ADD_REPLICATION } from '../../src/core/operations/replication.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
-import { guestOption, optional, rateOption, scheduleOption, targetOption } from '../options/index.ts';
+import { guestOption, jobCommentOption, optional, rateOption, scheduleOption, targetOption } from '../options/index.ts';
 import { missingDiskLines } from './jobs/existing-job.ts';
 import { type NewReplicationIntent, planReplicationJob } from './jobs/plan-add.ts';
 
@@ -18,6 +19,7 @@ export const replicationAdd = defineCommand({
     target: { ...targetOption, alsoNamed: 'node' },
     schedule: optional(scheduleOption, 'How often; default: as the config says, or as the job has it'),
     rate: optional(rateOption),
+    comment: optional(jobCommentOption),
   },
   positional: ['vmid', 'target'],
   action: 'replication.add',
@@ -33,7 +35,7 @@ export const replicationAdd = defineCommand({
   plan: (wanted, context: PlanContext<NewReplicationIntent>) => planReplicationJob(wanted, context),
   preview: (plan) =>
     plan.intent.before
-      ? previewCard(plan, changeLines(plan.intent.before), {
+      ? previewCard(plan, changeLines(plan.intent.before, plan.intent), {
           summary: `Job ${plan.intent.job} will be set to run ${describeRuns(plan.intent)}.`,
         })
       : previewCard(plan, missingDiskLines(plan.intent), {
@@ -44,7 +46,7 @@ export const replicationAdd = defineCommand({
     plan.intent.before
       ? resultCard(`Replication changed: ${plan.target.id} ${plan.target.name} to ${plan.intent.target}`, run, [
           `Job ${plan.intent.job} is set to run ${describeRuns(plan.intent)}.`,
-          ...changeLines(plan.intent.before),
+          ...changeLines(plan.intent.before, plan.intent),
         ])
       : addedCard(plan, run),
 });
@@ -56,8 +58,10 @@ function addedCard({ target, intent }: Plan<NewReplicationIntent>, run: Paramete
   return intent.missingDisk ? { ...card, tone: 'warning' } : card;
 }
 
-function changeLines(before: NonNullable<NewReplicationIntent['before']>): string[] {
-  return [`Before: ${describeRuns(before)}.`, ...(before.disabled ? ['The job stays disabled.'] : [])];
+function changeLines(before: NonNullable<NewReplicationIntent['before']>, after: NewReplicationIntent): string[] {
+  const lines = describeRuns(before) === describeRuns(after) ? [] : [`Before: ${describeRuns(before)}.`];
+  if (after.comment !== undefined) lines.push(`Comment: ${maskSecrets(after.comment) || 'none'}`);
+  return before.disabled ? [...lines, 'The job stays disabled.'] : lines;
 }
 
 function describeRuns({ schedule, rate }: Pick<NewReplicationIntent, 'schedule' | 'rate'>): string {

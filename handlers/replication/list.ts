@@ -4,8 +4,11 @@ import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Guest, ReplicationState } from '../../src/core/cluster/cluster.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
+import { splitJobComment } from '../../src/core/pve/replication-jobs.ts';
 import { commandText } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge } from '../../src/core/text/format.ts';
+import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
+import { truncate, visibleLine } from '../../src/core/text/untrusted.ts';
 import { asOptional } from '../../src/core/waiting/bystanders.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
@@ -66,12 +69,17 @@ export const replicationList = defineCommand({
     const total = countOf(jobs.length, 'replication job');
     const okCount = disabled + expected > 0 ? `${jobs.length - disabled - expected} of ` : '';
     const summary = badCount === 0 ? `${okCount}${total} OK` : `${badCount} of ${total} NOT OK`;
+    const comments = jobs.flatMap(({ id, comment }) => {
+      const { text } = splitJobComment(comment);
+      return text ? `Comment of ${id}: ${truncate(visibleLine(maskSecrets(text)), 200)}` : [];
+    });
     const calm = disabled > 0 ? 'plain' : 'good';
     return {
       title: `${summary}${expected > 0 ? `, ${expected} with an accepted problem` : ''}${disabled > 0 ? `, ${disabled} disabled` : ''}: cluster ${reader.name}`,
       tone: badCount === 0 ? calm : 'warning',
       nodes: badCount === 0 ? undefined : 'any',
       ...(bindMountLines.length > 0 ? { lines: bindMountLines } : {}),
+      ...(comments.length > 0 ? { details: comments } : {}),
       table: {
         columns: ['Guest', 'State', 'Copy', 'Nodes', 'Schedule', 'Job'],
         detailColumns: ['Schedule', 'Job'],

@@ -4,6 +4,7 @@ import { inProxmox } from '../../src/core/operations/by-hand.ts';
 import { REPLICATION_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { addReplicationStep, deleteReplicaStep } from '../../src/core/operations/replication.ts';
 import { readReplicationError } from '../../src/core/pve/replication-cause.ts';
+import { splitJobComment } from '../../src/core/pve/replication-jobs.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { replicationJobOption } from '../options/index.ts';
@@ -49,7 +50,8 @@ export const replicationRenew = defineCommand({
       risks: await replicaDeletionDangers(found, context),
       observations,
     });
-    const addAgain = addReplicationStep(id, target, schedule, `Adding replication job ${id} to ${target} again`, rate);
+    const says = `Adding replication job ${id} to ${target} again`;
+    const addAgain = addReplicationStep(id, target, schedule, says, rate, splitJobComment(found.job.comment).text);
     return { ...deletion, steps: [...deletion.steps, addAgain] };
   },
   preview: (plan) =>

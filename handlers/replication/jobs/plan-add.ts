@@ -11,6 +11,7 @@ import {
 } from '../../../src/core/operations/replication-settings.ts';
 import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { guestLabel, volumeLabel } from '../../../src/core/pve/guest-label.ts';
+import { splitJobComment } from '../../../src/core/pve/replication-jobs.ts';
 import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
@@ -36,6 +37,7 @@ export type NewReplicationIntent = {
   readonly target: string;
   readonly schedule: string;
   readonly rate?: number;
+  readonly comment?: string;
   readonly storages: readonly string[];
   /** The job leaves out this system disk. */
   readonly missingDisk?: string;
@@ -53,7 +55,7 @@ function howToFixStorage(disks: readonly Volume[]): CardText {
   return 'move the disk to a ZFS storage that both nodes have';
 }
 
-/** Adds a job, or changes the `schedule:` or `rate:` of the guest's job to that node. What is left out stays as it is. */
+/** Adds a job, or changes the settings of the guest's job to that node. What is left out stays as it is. */
 export async function planReplicationJob(
   wanted: NewReplicationRequest,
   context: PlanContext,
@@ -75,15 +77,24 @@ export async function planReplicationJob(
     checkReplicationRight(context, guest, what),
   ]);
   const before = { schedule: job.schedule, rate: job.rate ?? 0, disabled: job.disabled };
-  const { schedule = before.schedule, rate = before.rate } = wanted;
+  const { schedule = before.schedule, rate = before.rate, comment } = wanted;
   return {
     refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
     title: `Change the replication of ${guestLabel(guest)} to ${node}`,
-    intent: { job: job.id, source: guest.node, target: node, schedule, rate, storages: [], before },
+    intent: {
+      job: job.id,
+      source: guest.node,
+      target: node,
+      schedule,
+      rate,
+      storages: [],
+      before,
+      ...(comment !== undefined && { comment }),
+    },
     guards: [`replication-has:${job.id}/${before.schedule}/${before.rate}/${before.disabled}`],
     observations: unknownRights ? [{ label: 'Token rights', value: `not checked: ${unknownRights}` }] : [],
-    steps: [changeReplicationStep(job.id, wanted)],
+    steps: [changeReplicationStep(job.id, wanted, splitJobComment(job.comment).mark)],
   };
 }
 
@@ -144,7 +155,14 @@ export async function planNewReplicationJob(
     ],
     observations,
     steps: [
-      addReplicationStep(id, destination.name, schedule, `Adding replication job ${id} to ${destination.name}`, rate),
+      addReplicationStep(
+        id,
+        destination.name,
+        schedule,
+        `Adding replication job ${id} to ${destination.name}`,
+        rate,
+        wanted.comment,
+      ),
     ],
     reserves: [`replication/${reader.name}/${id}`],
   };

@@ -1,11 +1,13 @@
+import { asLiteralText } from '../plans/placeholders.ts';
 import type { ApiCall, PlannedStep } from '../plans/plan.ts';
 import { apiPath } from '../pve/api-path.ts';
+import { splitJobComment } from '../pve/replication-jobs.ts';
 import { probeAnswer } from './lookups.ts';
 import type { Operation } from './operation.ts';
 import { ADD_REPLICATION, fetchReplicationJob, replicationChange } from './replication.ts';
 
 /** What is left out stays as it is. The rate is in MB/s, and 0 lifts the limit. */
-export type ReplicationSettings = { readonly schedule?: string; readonly rate?: number };
+export type ReplicationSettings = { readonly schedule?: string; readonly rate?: number; readonly comment?: string };
 
 declare module '../plans/probe.ts' {
   interface Probes {
@@ -13,17 +15,39 @@ declare module '../plans/probe.ts' {
   }
 }
 
-export const hasReplicationSettings = (job: ReplicationSettings, { schedule, rate }: ReplicationSettings): boolean =>
-  (schedule === undefined || schedule === job.schedule) && (rate === undefined || rate === (job.rate ?? 0));
+export const hasReplicationSettings = (
+  job: ReplicationSettings,
+  { schedule, rate, comment }: ReplicationSettings,
+): boolean =>
+  (comment === undefined || comment === splitJobComment(job.comment).text) &&
+  (schedule === undefined || schedule === job.schedule) &&
+  (rate === undefined || rate === (job.rate ?? 0));
 
-/** The values are absolute, so a repeat changes nothing. */
-export function changeReplicationStep(id: string, { schedule, rate }: ReplicationSettings): PlannedStep<ApiCall> {
-  const params = { ...(schedule && { schedule }), ...(rate && { rate }), ...(rate === 0 && { delete: 'rate' }) };
+/** The values are absolute, so a repeat changes nothing. A new comment keeps the job's `mark`. */
+export function changeReplicationStep(
+  id: string,
+  { schedule, rate, comment }: ReplicationSettings,
+  mark = '',
+): PlannedStep<ApiCall> {
+  const marked = comment === undefined ? undefined : asLiteralText(`${comment} ${mark}`.trim());
+  const lifted = [rate === 0 && 'rate', marked === '' && 'comment'].filter(Boolean).join();
+  const params = {
+    ...(schedule && { schedule }),
+    ...(rate && { rate }),
+    ...(marked && { comment: marked }),
+    ...(lifted && { delete: lifted }),
+  };
   return {
     name: 'change',
     says: `Changing replication job ${id}`,
     call: { method: 'PUT', path: apiPath('cluster', 'replication', id), params },
-    probe: { kind: 'replication-settings', id, ...(schedule && { schedule }), ...(rate !== undefined && { rate }) },
+    probe: {
+      kind: 'replication-settings',
+      id,
+      ...(schedule && { schedule }),
+      ...(rate !== undefined && { rate }),
+      ...(comment !== undefined && { comment: asLiteralText(comment) }),
+    },
     repeat: 'refused',
   };
 }

@@ -20,6 +20,7 @@ export interface PlaceholderValues {
  * - `{stamp}` is the time of the approval, as `20261121T003152Z`.
  * - `{until:28800}` is that many seconds after the approval, in the same form.
  * - `{expiry:28800}` is the same without the T, as sshd's `expiry-time` wants it.
+ * - `{brace}` is an opening brace, which `asLiteralText` writes.
  *
  * So people approve a length of time, and the times of day that follow from it are not in the fingerprint.
  */
@@ -52,8 +53,13 @@ function fillText(text: string, { run, approvedAt = Number.NaN }: PlaceholderVal
     .replaceAll(/\{(until|expiry):(\d{1,10})\}/g, (_all, kind: string, seconds: string) => {
       const end = formatStamp(approvedAt + toMs(Number(seconds)));
       return kind === 'until' ? end : end.replace('T', '');
-    });
+    })
+    .replaceAll('{brace}', '{');
 }
+
+/** Prepares people's text for a call or probe, so that it arrives as it was typed. */
+export const asLiteralText = (text: string): string =>
+  text.replaceAll(/\{(?=(?:run|stamp|brace|(?:until|expiry):\d+)\})/g, '{brace}');
 
 /** Writes epoch milliseconds as `20261121T003152Z`. */
 export function formatStamp(at: number): string {

@@ -35,3 +35,9 @@ export function replicationStateFrom(row: ReplicationStateRow): ReplicationState
     running: row.pid !== undefined,
   };
 }
+
+/** The comment of a job that the bot has made ends with the run's marker and signature. */
+export function splitJobComment(comment = ''): { readonly text: string; readonly mark: string } {
+  const at = comment.search(/(?<![\w-])bascule:[\w-]+/);
+  return at < 0 ? { text: comment.trim(), mark: '' } : { text: comment.slice(0, at).trim(), mark: comment.slice(at) };
+}
