@@ -86,9 +86,9 @@ describe('cards on the web page', () => {
     expect(view.progress).toEqual({ done: shownDone, total: shownTotal, says: 's' });
   });
 
-  test('prompts and the private mark do not travel with the card', () => {
+  test('the private mark does not travel with the card', () => {
     const json = JSON.stringify(render({ ...cards.prompt, private: true }));
-    expect(json).not.toContain('Type the vmid again');
+    expect(json).toContain(cards.prompt.title);
     expect(json).not.toContain('private');
   });
 

@@ -10,5 +10,10 @@ test.each<Row>([
   ['a day more is refused', { typed: { for: '31d' } }, tooLong],
   ['for:never is refused by default', { typed: { for: 'never' } }, refused('bad-input', 'no access without an end')],
   ['longest: never allows for:never', { typed: { for: 'never' }, config: NO_LIMIT }, { risks: ['no-expiry'] }],
+  [
+    'a date beyond the longest time is refused',
+    { typed: { until: '2027-03-01' } },
+    refused('bad-input', 'longer than the config allows'),
+  ],
   ['a year is refused', { typed: { for: '1y' } }, tooLong],
 ])('%s', (_name, ...row) => expectSshPlan('ssh grant', ...row));

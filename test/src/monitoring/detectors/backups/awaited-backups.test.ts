@@ -4,6 +4,7 @@ import { HOUR } from '../../../../../src/core/basics/time-units.ts';
 import {
   giveUpOnRemovedGuests,
   giveUpOnRemovedJobs,
+  settleAwaitedBackups,
 } from '../../../../../src/monitoring/detectors/backups/awaited-backups.ts';
 import { assignBackupNewsToAlerts } from '../../../../../src/monitoring/detectors/backups/open-and-end.ts';
 import { DetectorDriver, gistOf } from '../../detector-driver.ts';
@@ -60,6 +61,25 @@ describe('a backup of 103 to nas', () => {
   const world = { guests: { 103: { vmid: 103, node: 'ovh1' } } } as unknown as DetectorWorld;
   const FAILED = { kind: 'backup-failed', severity: 'error' };
   const CANCELLED = { kind: 'backup-aborted', severity: 'warning' };
+
+  test.each([
+    ['nightly', ['backup/nightly']],
+    ['weekly', []],
+  ])('that failed in the nightly job is followed by a run of %s to another storage', (jobId, settled) => {
+    const waiting = { 'backup/nightly': [{ node: 'ovh1', vmid: 103, storage: 'nas', since: NOW }] };
+    const run = {
+      key: `backup/${jobId}`,
+      jobId,
+      node: 'ovh1',
+      start: NOW + HOUR,
+      end: NOW + HOUR,
+      storage: 'far',
+      command: undefined,
+      good: [103],
+      isClean: true,
+    };
+    expect(settleAwaitedBackups({ jobs: [], waiting, lost: {}, good: {} }, run, world)).toEqual(settled);
+  });
 
   test.each<[string, object, boolean, number, boolean]>([
     ['that a person started and cancelled', CANCELLED, true, 0, false],
