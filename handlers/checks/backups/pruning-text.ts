@@ -1,9 +1,18 @@
-import { toMs } from '../../../src/core/basics/time-units.ts';
+import { isOwnBackup, notesMention } from '../../../src/core/backups/backup-owner.ts';
+import { DAY, toMs } from '../../../src/core/basics/time-units.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
 import { describeBackupRetention } from '../../../src/core/pve/retention.ts';
-import { countOf, formatBytes, formatDateWithYear, formatTimeOfDay } from '../../../src/core/text/format.ts';
+import {
+  countOf,
+  formatBytes,
+  formatDateWithYear,
+  formatTimeOfDay,
+  listFirstNames,
+} from '../../../src/core/text/format.ts';
+import { maskSecrets } from '../../../src/core/text/mask-secrets.ts';
+import { truncate } from '../../../src/core/text/untrusted.ts';
 import { backupsLostBy, type PruneRule, type Pruning } from '../../backup/losses/lost-backups.ts';
 import { restoresOwnVmid } from '../../guest/used-vmids.ts';
 
@@ -48,7 +57,7 @@ export function describePrunedBackups(
   return {
     says:
       `Backup ${jobs} ${deletes} ${countOf(all.length, 'backup')} of ${whose}, ${atOnce || 'none'} of them with ${firstRun(context)}. ` +
-      `The oldest is from ${oldest}.${describeOtherOwners(all)} ${HOW_TO_KEEP}`,
+      `The oldest is from ${oldest}.${describeOtherOwners(all)}${describeOtherNotes(losses, context)} ${HOW_TO_KEEP}`,
     facts: losses.flatMap((loss) =>
       prunedBackupFacts(`Deleted of ${describeBackupOwner(loss.guest, context)}`, loss, context),
     ),
@@ -59,8 +68,9 @@ export function describePrunedBackups(
 export function summarizePruning(loss: Pruning, context: CheckContext): string {
   const backups = `${countOf(backupsLostBy(loss).length, 'backup')} of ${describeBackupOwner(loss.guest, context)} on ${loss.storage}`;
   const jobs = `Backup ${[...loss.rules, ...loss.ofServer].map(describePruneRule).join(' with ')}`;
-  if (loss.onlyRotates) return `${jobs} will eventually delete ${backups}, as it does its own.`;
-  return `${jobs} will delete ${backups}.${describeOtherOwners(backupsLostBy(loss))}`;
+  const notes = describeOtherNotes([loss], context);
+  if (loss.onlyRotates) return `${jobs} will eventually delete ${backups}, as it does its own.${notes}`;
+  return `${jobs} will delete ${backups}.${describeOtherOwners(backupsLostBy(loss))}${notes}`;
 }
 
 /** A job prunes by the number alone, so it takes the backups of another cluster's guest too. */
@@ -72,6 +82,17 @@ function describeOtherOwners(lost: readonly Backup[]): string {
     text += ` Of these, ${foreign} ${foreign === 1 ? 'belongs' : 'belong'} to a guest of another cluster.`;
   if (unknown > 0) text += ` Of these, ${unknown} may belong to a guest of another cluster.`;
   return text;
+}
+
+/** Only the note tells of an earlier guest or an unknown host. The guests of the bot's other clusters are never named. */
+function describeOtherNotes(losses: readonly Pruning[], { sees }: CheckContext): string {
+  const notes = losses.flatMap((loss) => {
+    const own = sees(loss.guest.vmid) ? backupsLostBy(loss).filter(isOwnBackup) : [];
+    return own.flatMap(({ notes }) => (notes?.trim() && !notesMention(notes, loss.guest.name) ? notes : []));
+  });
+  if (notes.length === 0) return '';
+  const quotes = [...new Set(notes)].map((note) => `“${truncate(maskSecrets(note).replace(/\s+/g, ' ').trim(), 40)}”`);
+  return ` Going by the notes, ${notes.length} may belong to another guest: ${listFirstNames(quotes, 3)}.`;
 }
 
 /** Says when they go, and then which. */
@@ -104,9 +125,11 @@ export function prunedBackupFacts(label: string, loss: Pruning, context: CheckCo
 /** A stretch ends at each backup that is not in the list, so that “all” is exact. */
 function listEntries(backups: readonly Backup[], all: readonly Backup[], zone: string): readonly string[] {
   const day = ({ at }: Backup) => formatDateWithYear(toMs(at), zone);
-  const describeOne = (backup: Backup) => `${day(backup)} (${formatBytes(backup.size)})`;
-  if (backups.length <= LONGEST_LIST) return backups.map(describeOne);
   const dayAndMinute = (backup: Backup) => `${day(backup)} ${formatTimeOfDay(toMs(backup.at), zone).slice(0, 5)}`;
+  const sharesDay = (one: Backup) =>
+    all.some((other) => other.volid !== one.volid && Math.abs(other.at - one.at) < DAY && day(other) === day(one));
+  const describeOne = (one: Backup) => `${sharesDay(one) ? dayAndMinute(one) : day(one)} (${formatBytes(one.size)})`;
+  if (backups.length <= LONGEST_LIST) return backups.map(describeOne);
   const stretches = Map.groupBy(backups, (backup, index) => all.indexOf(backup) - index);
   return [...stretches.values()].flatMap((group) => {
     const [first, last] = [group[0], group.at(-1)];
