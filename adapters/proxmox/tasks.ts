@@ -1,3 +1,4 @@
+import { ARCHIVE_DAMAGED } from '../../src/core/backups/unpack-failures.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { TaskResult } from '../../src/core/cluster/cluster.ts';
@@ -142,7 +143,8 @@ class LogReader {
   async finish(exit: string): Promise<TaskResult> {
     const unread = await this.#readToEnd();
     const ok = taskSucceeded(exit);
-    const result = this.#migration?.result();
+    const isFailedRestore = !ok && /^(vz|qm)restore$/.test(requireUpid(this.#upid).type);
+    const result = isFailedRestore && this.#findings.blamesArchive(exit) ? ARCHIVE_DAMAGED : this.#migration?.result();
     return {
       ok,
       warnings: Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0) + Number(this.#findings.hasSkippedFiles),

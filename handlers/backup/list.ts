@@ -1,10 +1,12 @@
 import {
   describeExempt,
+  describeLoggedBackups,
   describePromisedAge,
   lastListingLines,
   summarizeOutcomes,
 } from '../../src/core/alerts/outcome-text.ts';
 import { notesMention, UNKNOWN_OWNER_LINE } from '../../src/core/backups/backup-owner.ts';
+import { AFTER_FAILED_UNPACKING } from '../../src/core/backups/unpack-failures.ts';
 import {
   backupClaim,
   backupClaims,
@@ -174,7 +176,10 @@ function overviewLines(
   const checked = rows.filter(({ accepted }) => accepted.length === 0).length;
   if (toneOf(rows, inventory) === 'good' && checked > 0) {
     const oldest = rows.reduce((most, { promisedAge }) => Math.max(most, promisedAge), 0);
-    lines.push(`All ${checked < rows.length ? 'others ' : ''}have a usable backup ${describePromisedAge(oldest)}.`);
+    const logged = rows.filter(({ isFromLog }) => isFromLog).length;
+    if (logged > 0) lines.push(`${describeLoggedBackups(logged, oldest)}.`);
+    const others = checked - logged < rows.length ? 'others ' : '';
+    if (checked > logged) lines.push(`All ${others}have a usable backup ${describePromisedAge(oldest)}.`);
   }
   const unknown = rows.filter(({ isUnknown }) => isUnknown);
   name('Unknown if there is a recent backup', unknown);
@@ -245,7 +250,7 @@ function overviewTitle(rows: readonly GuestBackupState[], { tokenCannotSee, unre
   if (unread.length > 0) return `Backups OK, but ${countOf(unread.length, 'storage')} could not be read`;
   const excused = rows.filter(({ excuse }) => excuse).length;
   if (excused > 0) return `No backup is overdue, ${excused} ${ofAll} ${excused === 1 ? 'waits' : 'wait'} for one`;
-  return `Backups OK, ${countOf(rows.length, 'guest')}`;
+  return `Backups ${rows.some(({ isFromLog }) => isFromLog) ? 'made' : 'OK'}, ${countOf(rows.length, 'guest')}`;
 }
 
 const backupsOf = ({ vmid }: Guest, { backups }: BackupInventory): readonly Backup[] =>
@@ -282,6 +287,7 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
     ...excuseLines(rows, context),
     ...sharedNumberLines(rows, inventory),
   ];
+  if (row.isFromLog) lines.push('The task logs say that backups were made. The files were not seen.');
   if (detail) lines.push(...bindMountWarning(detail, 'backup'));
   if (row.missingDisk) lines.push(describeMissingSystemDisk('backup', row.missingDisk));
   if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
@@ -345,6 +351,7 @@ function backupsTable(backups: readonly Backup[], { clock, zone }: ReadContext):
 }
 
 function backupAdvice(row: GuestBackupState, inventory: BackupInventory, { mayRun }: ReadContext): CardText {
+  if (backupsOf(row.guest, inventory)[0]?.failedToUnpack) return `Next: ${AFTER_FAILED_UNPACKING}`;
   // A new backup would take over the lost chunks.
   if (lostChunksLines([row], inventory).length > 0)
     return `Next: ${row.flaw === 'damaged' ? REPAIR_ORDER : 'verify the backups on the Backup Server, without skipping verified ones.'}`;

@@ -41,7 +41,7 @@ interface Guest extends GuestRoutingFacts {
   readonly lastGood?: number;
   readonly agentQuestion?: ReturnType<MonitoringFacts['agentQuestion']>;
   readonly template?: true;
-  readonly good?: readonly Pick<Outcome, 'question' | 'subject' | 'promisedAge'>[];
+  readonly good?: readonly Pick<Outcome, 'question' | 'subject' | 'promisedAge' | 'isFromLog'>[];
   /** The rest of what commands show of it while its cluster is silent. */
   readonly state?: Pick<LastSeenGuest, 'type' | 'node' | 'status' | 'hastate'>;
 }
@@ -70,7 +70,9 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
       lastGood: facts.lastGood(cluster, vmid),
       template,
       agentQuestion: facts.agentQuestion(cluster, vmid),
-      good: byGuest.get(vmid)?.map(({ question, subject, promisedAge }) => ({ question, subject, promisedAge })),
+      good: byGuest
+        .get(vmid)
+        ?.map(({ question, subject, promisedAge, isFromLog }) => ({ question, subject, promisedAge, isFromLog })),
       state: states.get(vmid),
     };
   });

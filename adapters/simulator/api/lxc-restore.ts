@@ -128,7 +128,7 @@ async function restoreFromArchive(
     const storage = call.state.storages.get(backup.storage);
     run.log(`extracting archive '${storage?.path ?? ''}/dump/${archive.split('/').at(-1)}'`);
     await run.pass(0.6, 'unpacking');
-    requireAllChunks(backup);
+    requireAllChunks(backup, run);
   } catch (error) {
     for (const { volid, node } of allocated) world.dropVolume(volid, node);
     throw error;

@@ -145,7 +145,7 @@ async function restoreFromArchive(
     }
     run.log(`restore vma archive: vma extract -v -r /var/tmp/vzdumptmp1.fifo ${archive}`);
     await run.pass(0.7, 'unpacking');
-    requireAllChunks(backup);
+    requireAllChunks(backup, run);
     const [root] = allocated;
     if (root) root.used = Math.min(root.size, backup.used * 2.5);
     call.world.reports.beforeChange(guest);

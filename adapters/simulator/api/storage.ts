@@ -1,6 +1,6 @@
 import { genericContentType } from '../../../src/core/pve/content-types.ts';
 import type { SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
-import { runsPve93 } from '../cluster/versions.ts';
+import { hasNewestRules, runsPve93 } from '../cluster/versions.ts';
 import { digestOf } from '../cluster/world.ts';
 import { datasetOf } from '../cluster/zfs.ts';
 import {
@@ -218,7 +218,10 @@ export const storageRoutes: ApiRoute[] = [
     method: 'GET',
     path: '/nodes/{node}/storage/{storage}/prunebackups',
     run: previewPruning,
-    checkRights: requireStorageAudit,
+    checkRights: (call) =>
+      hasNewestRules(call.world, call.node)
+        ? requirePrivileges(call, `/storage/${call.params.storage ?? ''}`, 'Datastore.Allocate')
+        : requireStorageAudit(call),
     rules: { ...ids, 'prune-backups': optionalParam(formatParam('prune-backups')) },
   },
   {

@@ -31,6 +31,10 @@ export const missingManifestError = ({ volid }: SimulatedVolume): string =>
   `open file "${volid.replace(/^.*:backup/, '/mnt/datastore/main')}/index.json.blob" failed - not found`;
 
 /** A restore meets a bad chunk only while it unpacks, when the guest's old disks are already gone. */
-export function requireAllChunks(backup: SimulatedVolume): void {
-  if (backup.damage) throw new Error(`restore failed: unable to load chunk '${missingChunkOf(backup)}'`);
+export function requireAllChunks(backup: SimulatedVolume, run: { log(line: string): void }): void {
+  if (!backup.damage) return;
+  if (backup.format.startsWith('pbs'))
+    throw new Error(`restore failed: unable to load chunk '${missingChunkOf(backup)}'`);
+  run.log(`${backup.volid.slice(-17)} : Decoding error (36) : Restored data doesn't match checksum`);
+  throw new Error("command 'set -o pipefail && zstd -q -d -c' failed: exit code 1");
 }

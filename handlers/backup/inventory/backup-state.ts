@@ -29,6 +29,8 @@ export interface GuestBackupState {
   readonly guest: Guest;
   /** Its last successful backup on any storage. */
   readonly last: Backup | undefined;
+  /** Only task logs show its recent backups. */
+  readonly isFromLog: boolean;
   /** Its jobs, in words. */
   readonly job: string;
   readonly promisedAge: number;
@@ -133,6 +135,9 @@ function stateOf(
   return {
     guest,
     last,
+    isFromLog:
+      accepted.length === 0 &&
+      judged.every(({ storage = last?.storage ?? '', lastAt }) => lastAt && inventory.onlyLogged.has(storage)),
     job: inventory.jobs ? describeJobs(ownJobs) : 'unknown',
     promisedAge: Math.min(...judged.map(({ promisedAge }) => promisedAge)),
     overdue,

@@ -66,6 +66,8 @@ export const describeUnknownOwner = ({ storage }: Backup): string =>
 
 export function damagedBackupDangers(backup: Backup): readonly PlanDanger[] {
   if (isIntactBackup(backup)) return [];
+  if (backup.failedToUnpack)
+    return [{ code: 'damaged-backup', says: 'This backup is damaged: a test or restore failed to unpack it.' }];
   if (backup.isUnproven)
     return [{ code: 'damaged-backup', says: `This backup may be damaged. ${describeLostChunks(backup.storage)}` }];
   return [{ code: 'damaged-backup', says: 'The backup server found this backup damaged: data may be missing.' }];

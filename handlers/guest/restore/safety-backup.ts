@@ -5,6 +5,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { safetyBackupStep } from '../../../src/core/operations/backups.ts';
 import type { PlanGuard, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import {
   assertNoBackupRuns,
   assertRoomForBackup,
@@ -36,6 +37,12 @@ export async function planSafetyBackup(
   // Proxmox deletes no path of the node. A check says that the guest would lose it.
   const volumes = detail.volumes.filter(({ volid }) => !volid.startsWith('/'));
   if (volumes.length === 0) return { guards: [], steps: [] };
+  if (source.failedToUnpack)
+    fail('conflict', {
+      what,
+      why: 'The backup is damaged: a test or restore failed to unpack it. Proxmox deletes the guest’s disks before it reads the backup',
+      next: cardText`choose another backup, or test this one again: ${commandText('backup test', { vmid: detail.vmid, from: source.volid })}`,
+    });
   if (source.at > 0 && !isIntactBackup(source))
     fail('conflict', {
       what,

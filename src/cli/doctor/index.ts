@@ -31,7 +31,7 @@ import { copyHostChecks, nodeChecks } from './nodes.ts';
 import { otherTokenFindings, replacedSecretsCheck } from './old-secrets.ts';
 import { ownNodeFindings } from './own-node.ts';
 import { networkChecks } from './proxy-and-cas.ts';
-import { readingTokenFindings } from './reading-token.ts';
+import { backupFileFindings, readingTokenFindings } from './reading-token.ts';
 import {
   briefReport,
   type DoctorCheck,
@@ -164,6 +164,7 @@ const clusterCheck = (name: string, entry: ClusterConfig, config: Config): Docto
   look: () =>
     withCluster({ ...config, clusters: { [name]: entry } }, async (connection) => [
       ...(await clusterFindings(name, entry, config, connection.reader())),
+      ...(await backupFileFindings(connection, entry.shell !== undefined)),
       ...ifExpiring(await examineClusterToken(connection, entry.token)),
       ...otherTokenFindings(`${name}: other tokens`, 'pve', entry.token, await connection.observe(USER_LISTS.pve)),
       ...(await leftoverRightsFindings(`${name}: old rights`, connection.reader())),

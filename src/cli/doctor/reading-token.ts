@@ -5,9 +5,11 @@ import {
   privilegesBeyondLooking,
   takeBackupRightsLines,
 } from '../../../adapters/proxmox/reading-token.ts';
-import type { TokenPrivileges } from '../../core/pve/token-privileges.ts';
+import type { ClusterConnection } from '../../core/cluster/cluster.ts';
+import { mayListBackups, type TokenPrivileges } from '../../core/pve/token-privileges.ts';
 import { hasReadingTokenName } from '../../core/pve/token-series.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
+import { prunePreviewPath } from '../../monitoring/known-backups/sources.ts';
 
 /** Says whether a token that is meant to read can do more. In earlier releases, the one from `init` could delete backups. */
 export function readingTokenFindings(
@@ -44,4 +46,28 @@ function describeReach(privileges: readonly string[]): string {
   if (privileges.length > 1) return 'can make and DELETE backups';
   if (privileges.includes('VM.Backup')) return 'could make and DELETE backups, once it may write to a storage';
   return 'can fill storages';
+}
+
+/** Every right that would list backups can also delete them, so only SSH is recommended. */
+export async function backupFileFindings(connection: ClusterConnection, hasSsh: boolean): Promise<DoctorFinding[]> {
+  const reader = connection.reader();
+  const [rights, storages] = await Promise.all([reader.permissions(), reader.backupStorages()]);
+  const ids = storages.filter(({ id, type }) => type !== 'pbs' && !mayListBackups(rights, id)).map(({ id }) => id);
+  // One answer shows the rule, and `local` wakes no NAS.
+  const asked = ids.includes('local') ? 'local' : ids[0];
+  if (asked === undefined) return [];
+  const { status } = await connection.observe(prunePreviewPath((await reader.membership()).asked, asked));
+  if (status !== 403) return [];
+  const about = `${connection.name}: backup files`;
+  const hidden = `Proxmox hides those on ${ids.join(', ')} from this token`;
+  if (hasSsh) return [{ about, state: 'ok', says: `${hidden}, so the bot asks for them over SSH` }];
+  const says = `${hidden}. Task logs show that backups were made, but not that they still exist`;
+  return [
+    {
+      about,
+      state: 'ok',
+      says,
+      remedy: 'to see the files, run bascule init --ssh. A watching bot gets a read-only key',
+    },
+  ];
 }

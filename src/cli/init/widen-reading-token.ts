@@ -29,7 +29,7 @@ export async function findUnlistedStorages(connection: ClusterConnection): Promi
   return { tokenId: reader.tokenId ?? 'bascule@pve!watch', storages };
 }
 
-/** The question is asked only where a Backup Server is: on other storages, the wider rights add nothing but sizes. */
+/** The question is asked only where a Backup Server is: on other storages, a read-only SSH key shows as much. */
 export async function offerBackupRights(
   prompter: Prompter,
   { tokenId, storages }: UnlistedStorages,

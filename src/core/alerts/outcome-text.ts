@@ -20,6 +20,8 @@ export interface OutcomeSummary {
 interface GoodCounts {
   readonly running: number;
   readonly backedUp: number;
+  /** These further guests have backups that only task logs show. */
+  readonly logged: number;
   /** The guests that run are the very ones that should have a backup, and each has one. */
   readonly areAllBackedUp: boolean;
   /** No good backup is older than these seconds. */
@@ -186,10 +188,12 @@ function countGood(outcomes: readonly Outcome[]) {
   const vmidsOf = (some: readonly Outcome[]) => new Set(some.flatMap(({ guest }) => guest?.vmid ?? []));
   const running = vmidsOf(about('guest-runs', true));
   // A guest with two jobs counts only if both keep their promise.
-  const backedUp = vmidsOf(about('backup', true)).difference(vmidsOf(about('backup', false)));
+  const made = vmidsOf(about('backup', true)).difference(vmidsOf(about('backup', false)));
+  const backedUp = made.intersection(vmidsOf(about('backup', true).filter(({ isFromLog }) => !isFromLog)));
   return {
     running: running.size,
     backedUp: backedUp.size,
+    logged: made.size - backedUp.size,
     areAllBackedUp: backedUp.symmetricDifference(running).size === 0 && about('backup', false).length === 0,
     backupAge: about('backup', true).reduce((most, { promisedAge = 0 }) => Math.max(most, promisedAge), 0),
     replicas: about('replica', true).length,
@@ -202,27 +206,33 @@ function countGood(outcomes: readonly Outcome[]) {
  * 26 hours, and 6 replicas are current.`
  */
 export function checkedLines(clusters: readonly GoodCounts[]): CardText[] {
-  const total = (field: 'running' | 'backedUp' | 'replicas' | 'jobs') =>
+  const total = (field: 'running' | 'backedUp' | 'logged' | 'replicas' | 'jobs') =>
     clusters.reduce((sum, counts) => sum + counts[field], 0);
   const say = (count: number, noun: string, one: string, several: string) =>
     count === 0 ? '' : `${countOf(count, noun)} ${count === 1 ? one : several}`;
-  const backup = describeBackup(Math.max(0, ...clusters.map(({ backupAge }) => backupAge)));
-  const areAll = total('backedUp') > 1 && clusters.every(({ areAllBackedUp }) => areAllBackedUp);
+  const age = Math.max(0, ...clusters.map(({ backupAge }) => backupAge));
+  const backup = describeBackup(age);
+  const logged = total('logged');
+  const areAll = total('backedUp') > 1 && !logged && clusters.every(({ areAllBackedUp }) => areAllBackedUp);
   const copies = [
     areAll ? `all have ${backup}` : say(total('backedUp'), 'guest', `has ${backup}`, `have ${backup}`),
     say(total('replicas'), 'replica', 'is current', 'are current'),
   ];
   const exempt = describeExempt(clusters.flatMap(({ exempt }) => exempt));
-  if (exempt) copies[0] = `${copies[0] || 'no backup is confirmed'}${exempt}`;
+  if (exempt && !logged) copies[0] = `${copies[0] || 'no backup is confirmed'}${exempt}`;
   const sentences = [
     say(total('running'), 'guest', 'runs', 'run'),
     capitalize(copies.filter(Boolean).join(exempt ? '. ' : ', and ')),
+    logged > 0 && `${describeLoggedBackups(logged, age)}${exempt}`,
     say(total('jobs'), 'Backup Server job', 'is on schedule', 'are on schedule'),
   ].filter(Boolean);
   const expected = clusters.flatMap((counts) => counts.expected);
   const notes = [...expected, ...clusters.flatMap((counts) => counts.uncompared)];
   return [...(sentences.length > 0 ? [`${sentences.join('. ')}.`] : []), ...linesAtMost(notes, MAX_LINES)];
 }
+
+export const describeLoggedBackups = (guests: number, age: number): string =>
+  `Task logs show ${describeBackup(age)} for ${countOf(guests, 'guest')}, but the files were not seen`;
 
 const describeBackup = (age: number): string =>
   age === 0 ? 'a current backup' : `a backup ${describePromisedAge(age)}`;

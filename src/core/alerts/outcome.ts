@@ -35,6 +35,8 @@ export type Outcome = Verdict & {
   /** Where the job of a Backup Server runs. A garbage collection has no `job`. */
   readonly backupServer?: { readonly server: string; readonly datastore?: string; readonly job?: string };
   readonly lastSuccessAt?: number;
+  /** Only a task log says that the backup was made, so it may be gone. */
+  readonly isFromLog?: boolean;
   /** Of a sync: how many backup groups had their newest backup at both ends, or why these were not compared. */
   readonly copy?: CopiedGroups | { readonly whyNot: string; readonly isOnMount?: true };
   /** Proxmox lists the VM as running, but its guest agent has stopped answering. */

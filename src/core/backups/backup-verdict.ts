@@ -38,7 +38,7 @@ export function flawOfNewestBackup(backups: readonly Backup[]): BackupFlaw | und
   const newer = backups.filter((backup) => backup.at > usableAt && isOwnBackup(backup) && !isIntactBackup(backup));
   const [newest] = newer.sort((a, b) => b.at - a.at);
   if (!newest) return undefined;
-  return newest.isUnproven ? 'unproven' : 'damaged';
+  return newest.isUnproven && !newest.failedToUnpack ? 'unproven' : 'damaged';
 }
 
 export interface BackupStanding {

@@ -20,6 +20,8 @@ export interface Backup {
   readonly isUnproven?: true;
   /** The Backup Server has reported lost data, as after a garbage collection. Its last verification may still say `ok`. */
   readonly lacksChunks?: true;
+  /** A test or a restore found the archive corrupt, and none has unpacked it since. */
+  readonly failedToUnpack?: true;
   /** Its log names these as unreadable, mostly without their folder. The rest of it can be restored. */
   readonly skipped?: readonly string[];
   /** It lacks this system disk, so only its other disks can be restored. */

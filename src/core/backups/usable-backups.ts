@@ -8,18 +8,21 @@ import type { Backup, LostChunks } from './backups.ts';
  */
 
 /** Says why a backup may not restore. The result is undefined if nothing speaks against it. */
-export function describeBackupDamage({ verified, lacksChunks }: Backup): string | undefined {
+export function describeBackupDamage({ verified, lacksChunks, failedToUnpack }: Backup): string | undefined {
+  if (failedToUnpack) return 'a test or restore failed to unpack it';
   if (verified === 'failed') return 'its verification failed';
   if (verified === 'unknown') return 'its verification has a result that Bascule does not know';
   return lacksChunks ? 'the Backup Server has lost some of its data' : undefined;
 }
 
 /** An intact backup may still be another guest's. One without a time cannot be ranked among the others. */
-export const isIntactBackup = (backup: Backup): boolean => mayBeIntactBackup(backup) && !backup.isUnproven;
+export const isIntactBackup = (backup: Backup): boolean =>
+  mayBeIntactBackup(backup) && !backup.isUnproven && !backup.failedToUnpack;
 
-/** It is worth a try where a failure costs nothing, as for a copy. */
+/** It is worth a try where a failure costs nothing, as for a copy. Unpacking may have failed on a node's bad memory. */
 export const mayBeIntactBackup = (backup: Backup): boolean =>
-  describeBackupDamage(backup) === undefined && backup.at > 0;
+  describeBackupDamage(backup.failedToUnpack ? { ...backup, failedToUnpack: undefined } : backup) === undefined &&
+  backup.at > 0;
 
 export const describeLostChunks = (storage: string): string =>
   `The datastore of ${storage} has damaged or lost chunks. A backup that may need them counts only after it passes a new verification.`;

@@ -1,3 +1,4 @@
+import { blamesArchive } from '../backups/unpack-failures.ts';
 import { firstErrorLines } from './error-lines.ts';
 import { explainIdMapError } from './id-map.ts';
 import { describeSkippedFiles, skippedFileIn } from './skipped-files.ts';
@@ -60,6 +61,10 @@ export class TaskFindings {
   /** Proxmox does not count this among the warnings of the task. */
   get hasSkippedFiles(): boolean {
     return this.#skipped.length > 0;
+  }
+
+  blamesArchive(exit: string): boolean {
+    return blamesArchive([...this.#lines, exit]);
   }
 
   /** The cause is what the log adds to the exit status. */

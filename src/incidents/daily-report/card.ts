@@ -78,6 +78,7 @@ export function reportSections(scene: DailyReportFacts) {
   return {
     open,
     outcomes: summarizeOutcomes(outcomes, scene, (alert) => listed.some(({ id }) => id === alert)),
+    failedTests: scene.tests?.filter(({ passed }) => !passed).length ?? 0,
     unproven: endedLines(ended.filter(leavesDoubt), 'ended without proof', scene),
     backups: backupSummary(
       notes,
@@ -102,7 +103,7 @@ export function reportSections(scene: DailyReportFacts) {
 
 export function dailyReportCard(scene: DailyReportFacts): Card {
   const { cluster, isUnchecked, now, zone, notes } = scene;
-  const { open, outcomes, unproven, backups, remarks, history } = reportSections(scene);
+  const { open, outcomes, unproven, failedTests, backups, remarks, history } = reportSections(scene);
   const lines = [
     ...(scene.keepOff ?? []).map((order) => keepOffText(order)),
     ...openLines(open, scene),
@@ -115,10 +116,12 @@ export function dailyReportCard(scene: DailyReportFacts): Card {
   if (isWeeklyReportDay(now, zone)) lines.push(...Object.values(notes.updates), ...adviceLines(scene));
   if (open.length > 0) lines.push(cardText`Next: ${asCode('{root}alert list')}`);
 
-  const state = (open.length === 0 && outcomes.headline) || openProblems(open.length);
+  const headline = outcomes.headline ?? (failedTests > 0 && `${countOf(failedTests, 'backup test')} FAILED`);
+  const state = (open.length === 0 && headline) || openProblems(open.length);
   return {
     title: `Daily report, cluster ${cluster}: ${isUnchecked ? 'state UNKNOWN' : state}`,
-    tone: open.length + unproven.length === 0 && !isUnchecked && outcomes.tone === 'good' ? 'good' : 'plain',
+    tone:
+      open.length + unproven.length + failedTests === 0 && !isUnchecked && outcomes.tone === 'good' ? 'good' : 'plain',
     lines,
     details: [...history, ...oldestCopyLines(scene)],
     picture: scene.backups,

@@ -1,6 +1,7 @@
 import { type Wording, worded } from '../../core/alerts/advice.ts';
 import { type DetectorWorld, type ListedGuest, NO_LONGER_SEEN, PROVEN_WELL } from '../../core/alerts/news.ts';
 import { UNKNOWN_OWNER_LINE } from '../../core/backups/backup-owner.ts';
+import { AFTER_FAILED_UNPACKING } from '../../core/backups/unpack-failures.ts';
 import { describeLostChunks, REPAIR_ORDER } from '../../core/backups/usable-backups.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
@@ -169,7 +170,10 @@ function describeOldBackups(
       id: 'check-backup-task',
       says: 'read the log of that task in Proxmox, and stop it if it hangs.',
     };
-  if (bad.some(({ flaw }) => flaw === 'damaged')) advice = { ...advice, id: 'verify-backups', says: REPAIR_ORDER };
+  const damaged = bad.filter(({ flaw }) => flaw === 'damaged');
+  if (damaged.some(({ subject, guest }) => memory.corrupt?.[subject]?.includes(guest.vmid)))
+    advice = { ...advice, id: 'test-new-backup', says: AFTER_FAILED_UNPACKING };
+  else if (damaged.length > 0) advice = { ...advice, id: 'verify-backups', says: REPAIR_ORDER };
   else if (unprovenOn.length > 0)
     advice = {
       ...advice,
@@ -181,7 +185,8 @@ function describeOldBackups(
 
 /** Says how far the lists of the storages can be trusted. */
 function sourceLines(memory: BackupAgeMemory, bad: readonly BackupOutcome[]): string[] {
-  const lines: string[] = [];
+  const removed = storagesOf(bad).filter((id) => memory.removed?.includes(id));
+  const lines = removed.map((id) => `Storage ${id} was removed from Proxmox, but a backup job still uses it.`);
   const isEmpty = (storage: string) =>
     memory.empty?.[storage] && Object.keys(newestBackupsOnStorage(memory, storage)).length === 0;
   const empty = storagesOf(bad.filter(({ flaw }) => !flaw)).filter(isEmpty);

@@ -176,7 +176,9 @@ function judgeStorage(
     const isHeldBack = names.some((name) => memory.heldBack?.includes(name));
     const verdict = judgeBackup(isUnread || isHeldBack || world.isSilent ? unlisted : standing, at);
     const known = { guest, node, subject: storage, lastSuccessAt: lastAt, promisedAge, flaw, isListWhole };
-    const outcome = { question: 'backup', alertKey: BACKUP_AGE_KEY, ...known, ...verdict } as const;
+    const source = memory.logged?.[storage] && { isFromLog: true };
+    const outcome = { question: 'backup', alertKey: BACKUP_AGE_KEY, ...known, ...source, ...verdict } as const;
+    if (memory.removed?.includes(storage)) return [{ ...outcome, state: 'bad', why: 'its storage was removed' }];
     if (verdict.state === 'good' || !Number.isFinite(listedAt)) return [outcome];
 
     const swappedAt = flaw ? 0 : (memory.swappedOut?.[storage]?.[vmid] ?? 0);

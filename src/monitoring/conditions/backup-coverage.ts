@@ -15,7 +15,12 @@ import { readUpid } from '../../core/pve/upid.ts';
 import { cardText, commandText } from '../../core/text/card-text.ts';
 import { countOf, linesAtMost } from '../../core/text/format.ts';
 import { guestPart, guestsPart } from '../../core/text/parts.ts';
-import { forgetArchives, rememberArchives, rememberLoggedBackups } from '../detectors/backups/archives.ts';
+import {
+  forgetArchives,
+  forgetRemovedStorages,
+  rememberArchives,
+  rememberLoggedBackups,
+} from '../detectors/backups/archives.ts';
 import { type MonitoredBackupJob, readMonitoredBackupJobs } from '../detectors/backups/jobs.ts';
 import { guestList } from '../detectors/guest-names.ts';
 import { pathWithoutQuery, readableRows, strictName } from '../detectors/read-answers.ts';
@@ -50,6 +55,7 @@ const KEY = 'backup-coverage';
 const NEW_GUEST_GRACE = DAY;
 const MAX_GUESTS_IN_TITLE = 4;
 
+const StorageIds = z.array(z.object({ storage: z.string() }).transform(({ storage }) => storage)).min(1);
 const NotBackedUpRow = z.object({ vmid: num, name: maybe(strictName) });
 
 export const backupCoverageDetector = defineCondition<BackupCoverageMemory, ToldGuests>({
@@ -61,7 +67,7 @@ export const backupCoverageDetector = defineCondition<BackupCoverageMemory, Told
   readsEndpoint(endpoint) {
     const path = pathWithoutQuery(endpoint);
     if (CONTENT_PATH.test(path)) return /[?&]content=backup(&|$)/.test(endpoint);
-    return [NOT_BACKED_UP_PATH, '/cluster/backup', '/cluster/resources', '/cluster/tasks'].includes(path);
+    return [NOT_BACKED_UP_PATH, '/cluster/backup', '/cluster/resources', '/cluster/tasks', '/storage'].includes(path);
   },
   readAnswer(memory, observation, { world }) {
     rememberHeldBack(memory, observation, world);
@@ -130,8 +136,12 @@ function rememberAnswer(memory: BackupCoverageMemory, observation: Observation, 
     const [, askedVmid] = /[?&]vmid=(\d+)/.exec(endpoint) ?? [];
     const vmid = askedVmid === undefined ? undefined : Number(askedVmid);
     const listing = { ...observation, node, storage: decodeURIComponent(storage), data, vmid };
+    memory.removed &&= memory.removed.filter((id) => id !== listing.storage);
     if (fromLogs) rememberLoggedBackups(memory, listing, fromLogs === 'all');
     else rememberArchives(memory, listing, world);
+  } else if (path === '/storage') {
+    const configured = StorageIds.safeParse(data).data;
+    if (configured) forgetRemovedStorages(memory, configured, world);
   } else if (path === '/cluster/backup') {
     const jobs = readMonitoredBackupJobs(data);
     rememberBackupJobTimes(memory, jobs, at);

@@ -1,6 +1,7 @@
 import type { Observation } from '../../core/alerts/news.ts';
 import type { Backup, LostChunks } from '../../core/backups/backups.ts';
 import { isServerOf } from '../../core/backups/pbs.ts';
+import { withUnpackFailures } from '../../core/backups/unpack-failures.ts';
 import { withSharedDamage } from '../../core/backups/usable-backups.ts';
 import type { ClusterConnection, ClusterReader } from '../../core/cluster/cluster.ts';
 import { unlessFailed } from '../../core/failure.ts';
@@ -29,16 +30,18 @@ interface DamageSources {
   readonly servers: Readonly<Record<string, Omit<ConfiguredBackupServer, 'connection'>>>;
   readonly serverDamage: (fact: keyof typeof SERVER_DAMAGE_IN) => Promise<readonly LostBackup[]>;
   readonly incompleteBackups: (cluster: string) => Promise<IncompleteBackups>;
+  readonly unpackFailures: (cluster: string) => Promise<readonly string[]>;
 }
 
 /**
  * Only the log of a garbage collection says that a datastore has lost chunks: its backups stay verified. This
  * connection adds what monitoring has read there to every list, for commands and for monitoring alike. Commands also
- * get the files that a backup's own log names as skipped. All get the failed verifications that monitoring remembers.
+ * get the files that a backup's own log names as skipped. All get the failed verifications that monitoring remembers,
+ * and the archives that could not be unpacked.
  */
 export function withKnownDamage(
   connection: ClusterConnection,
-  { servers, serverDamage, incompleteBackups }: DamageSources,
+  { servers, serverDamage, incompleteBackups, unpackFailures }: DamageSources,
 ): ClusterConnection {
   /** The result is by storage. All namespaces of a datastore share its chunks. */
   async function locateDamage(reader: ClusterReader, fact: keyof typeof SERVER_DAMAGE_IN = 'lostBackups') {
@@ -71,14 +74,16 @@ export function withKnownDamage(
       byStorage.get(storage),
       damaged.get(storage),
     ];
-    return lostChunks || failedAt ? { ...answer, lostChunks, damagedVolids, failedAt } : answer;
+    const marked = { ...answer, unpackFailures: await unpackFailures(connection.name) };
+    return lostChunks || failedAt ? { ...marked, lostChunks, damagedVolids, failedAt } : marked;
   }
 
   function markingReader(reader: ClusterReader): ClusterReader {
     const mark = async (list: readonly Backup[]) => {
       const incomplete = await incompleteBackups(connection.name);
       const [lost, failed] = await Promise.all([locateDamage(reader), locateDamage(reader, 'damagedBackups')]);
-      const byGuest = Map.groupBy(list, ({ storage, vmid }) => `${storage} ${vmid}`);
+      const tested = withUnpackFailures(list, await unpackFailures(connection.name));
+      const byGuest = Map.groupBy(tested, ({ storage, vmid }) => `${storage} ${vmid}`);
       const judged = [...byGuest.values()].flatMap((own) => {
         const { storage, vmid } = own[0]!;
         return withSharedDamage(own, lost.get(storage), failed.get(storage)?.byVmid[vmid]);

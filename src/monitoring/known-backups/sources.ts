@@ -59,15 +59,19 @@ export async function listFromBestSource(asking: Asking, storageId: string): Pro
   return { source: 'logs', ...(await logs.backupsOn(reader, storage, node)) };
 }
 
+export const prunePreviewPath = (node: string, storage: string): string =>
+  `/nodes/${node}/storage/${storage}/prunebackups?prune-backups=keep-all%3D1`;
+
 const PreviewRow = StorageContentRow.extend({ mark: z.string() });
 
 /**
- * The preview of pruning is a GET that changes nothing, needs only Datastore.Audit, and names every backup. Without a
+ * The preview of pruning is a GET that changes nothing and names every backup. Datastore.Audit was enough for it, but an
+ * updated Proxmox VE 9 refuses it without Datastore.Allocate, and then the next source is asked. Without a
  * rule it fails on a storage that has none. It is not asked of a PBS storage: there it starts a client for each guest,
  * and needs the right to prune.
  */
 async function listByPrunePreview({ connection, node }: Asking, { id }: BackupStorage) {
-  const { data } = await connection.observe(`/nodes/${node}/storage/${id}/prunebackups?prune-backups=keep-all%3D1`);
+  const { data } = await connection.observe(prunePreviewPath(node, id));
   const rows = await readEveryRow(PreviewRow, data);
   return rows?.map(({ mark, ...row }) => ({ ...row, protected: mark === 'protected' }));
 }

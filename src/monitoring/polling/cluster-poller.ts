@@ -1,5 +1,6 @@
 import type { MonitoringRules } from '../../config/schema.ts';
 import type { Observation } from '../../core/alerts/news.ts';
+import { readUnpackFailures } from '../../core/backups/unpack-failures.ts';
 import { DAY, MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
 import { hasElapsed } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
@@ -68,7 +69,7 @@ export class ClusterPoller {
   readonly #late = new LateAnswers((work) => void this.#publishAfter(work));
   /** HA's status as it was when its manager was last asked. */
   #haAtManagerPoll: KnownCluster['ha'];
-  /** What the backup servers had lost when the backups were last listed. */
+  /** What was known to be damaged when the backups were last listed. */
   #lostAtListing = '[]';
   #allAskedAboutQdeviceAt = 0;
   #ended = false;
@@ -213,7 +214,8 @@ export class ClusterPoller {
   }
 
   async #pollDueQuestions(): Promise<void> {
-    const lost = JSON.stringify([lostBackupsIn(this.#memory.loaded), damagedBackupsIn(this.#memory.loaded)]);
+    const corrupt = await readUnpackFailures(this.#parts.store, this.cluster);
+    const lost = JSON.stringify([lostBackupsIn(this.#memory.loaded), damagedBackupsIn(this.#memory.loaded), corrupt]);
     if (lost !== this.#lostAtListing) this.#schedule.makeDue((endpoint) => endpoint.includes('/content?'));
     this.#lostAtListing = lost;
     const due = this.#takeDueQuestions();

@@ -1,5 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { containerServicesOf } from '../../../adapters/simulator/systems/services.ts';
+import { openMembers } from '../../../src/core/alerts/members.ts';
+import { runWithAlerts } from '../../src/monitoring/monitored-world.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backup, backupJob, fourNodes, GIB, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
@@ -191,4 +193,35 @@ describe('backup test', () => {
     const blind = await planOf('backup test', { vmid: '103' }, view);
     expect(blind.steps.map(({ name }) => name)).not.toContain('check');
   });
+});
+
+test('an archive that failed to unpack is damaged in lists, plans and alerts, until it passes a test', async () => {
+  const world = await openTestWorld({ watch: true, automations: [] });
+  const { alice, simulator } = world;
+  for (const { volid } of simulator.backups.of(117)) simulator.world.dropVolume(volid, 'ovh1');
+  simulator.backups.addRunOfEachJob();
+  const archive = simulator.backups.of(117)[0]!;
+  simulator.backups.damage(archive.volid);
+  async function ageAlert() {
+    await runWithAlerts(world, 120, 60);
+    const open = (await world.store.incidents({ states: ['open'] })).flatMap(openMembers);
+    return open.find(({ kind }) => kind === 'backup-too-old')?.text;
+  }
+  expect(await ageAlert()).toBeUndefined();
+
+  await alice.says('backup test 117');
+  await alice.runsIt('CT 117');
+  await world.becomes('failed', 'backup test');
+  expect(await ageAlert()).toMatch(/No USABLE backup: 117.*make a new backup, and test it/s);
+  await alice.says('backup list 117');
+  await alice.reads('NO usable one', 'failed to unpack');
+  world.guest(117)!.running = false;
+  await alice.says('restore 117 overwrite:yes');
+  await alice.reads('The backup is damaged', 'test this one again');
+
+  delete archive.damage;
+  await alice.says('backup test 117');
+  await alice.runsIt('This backup is damaged');
+  await alice.reads('Backup test PASSED');
+  expect(await ageAlert()).toBeUndefined();
 });

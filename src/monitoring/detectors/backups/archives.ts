@@ -6,11 +6,12 @@ import {
   possibleTwins,
 } from '../../../core/backups/backup-owner.ts';
 import { flawOfNewestBackup } from '../../../core/backups/backup-verdict.ts';
+import { withUnpackFailures } from '../../../core/backups/unpack-failures.ts';
 import { isIntactBackup, newestUsableBackup, withSharedDamage } from '../../../core/backups/usable-backups.ts';
 import { cachePerObject } from '../../../core/basics/cache-per-object.ts';
 import { backupsFrom, StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
 import { oncePerAnswerInSteps, readableRowsInSteps } from '../read-answers.ts';
-import { wouldBackupsBeListed } from '../rights/sight.ts';
+import { isStorageOutOfSight, wouldBackupsBeListed } from '../rights/sight.ts';
 
 /** Remembers the newest good archive of each guest on each backup storage. Times are epoch seconds. */
 
@@ -39,9 +40,13 @@ export interface ArchiveMemory {
   damaged?: Record<string, number[]>;
   /** The same for a newest backup that was not verified since damage was found. */
   unproven?: Record<string, number[]>;
+  /** The same for one that could not be unpacked. */
+  corrupt?: Record<string, number[]>;
+  /** These storages were listed once, and are no longer configured. */
+  removed?: string[];
 }
 
-const MARKS = ['unknownOwner', 'damaged', 'unproven'] as const;
+const MARKS = ['unknownOwner', 'damaged', 'unproven', 'corrupt'] as const;
 type Mark = (typeof MARKS)[number];
 
 type Archive = StorageContentRow & { ctime: number };
@@ -54,7 +59,7 @@ export const archiveRows = oncePerAnswerInSteps(function* (data) {
 type BackupSigns = Pick<
   Observation,
   'cluster' | 'foreignGuests' | 'hasUnseenNeighbour' | 'hasNamelessNotes' | 'lostChunks' | 'damagedVolids' | 'failedAt'
-> & { readonly storage: string };
+> & { readonly storage: string; readonly unpackFailures?: readonly string[] };
 
 interface Listing extends BackupSigns {
   readonly node: string;
@@ -69,13 +74,10 @@ type Guests = Readonly<Record<number, BackupCandidate>>;
 const groupByVmid = cachePerObject((guests: readonly ForeignGuest[]) => Map.groupBy(guests, ({ vmid }) => vmid));
 
 /** Judges the archives of one vmid as commands do. `unconfirmed` would be the last backup, were every cluster known. */
-export function judgeArchives(
-  archives: readonly Archive[],
-  vmid: number,
-  { cluster, foreignGuests, hasUnseenNeighbour, hasNamelessNotes, storage, lostChunks, failedAt }: BackupSigns,
-  guests: Guests,
-) {
-  const backups = withSharedDamage(backupsFrom(storage, archives), lostChunks, failedAt?.[vmid]);
+export function judgeArchives(archives: readonly Archive[], vmid: number, signs: BackupSigns, guests: Guests) {
+  const { cluster, foreignGuests, hasUnseenNeighbour, hasNamelessNotes, storage, lostChunks, failedAt } = signs;
+  const listed = withUnpackFailures(backupsFrom(storage, archives), signs.unpackFailures);
+  const backups = withSharedDamage(listed, lostChunks, failedAt?.[vmid]);
   const ours = guests[vmid] && { name: guests[vmid].name, cluster, hasNamelessNotes };
   const twins = (foreignGuests && groupByVmid(foreignGuests).get(vmid)) ?? [];
   const amongKnown = judgeBackupOwners(backups, ours, twins);
@@ -113,6 +115,7 @@ export function rememberArchives(memory: ArchiveMemory, listing: Listing, world:
     unknownOwner: ofOthers('unknownOwner'),
     damaged: ofOthers('damaged'),
     unproven: ofOthers('unproven'),
+    corrupt: ofOthers('corrupt'),
   };
   const unconfirmedAt = isWholeList ? {} : { ...memory.unconfirmed?.[storage] };
   const remembered = timesPerNode(memory, storage);
@@ -129,6 +132,7 @@ export function rememberArchives(memory: ArchiveMemory, listing: Listing, world:
       marked.unknownOwner.push(vmid);
     const flaw = flawOfNewestBackup(backups);
     if (flaw) marked[flaw].push(vmid);
+    if (backups.some((one) => one.failedToUnpack && one.at > (last?.at ?? 0))) marked.corrupt.push(vmid);
     // A backup that turns out deleted, damaged, unfinished or another cluster's is forgotten.
     const possible = new Set(mayBeOurs.filter(isIntactBackup).map((backup) => backup.at));
     const refuted = archives.filter(({ ctime }) => !possible.has(ctime));
@@ -199,7 +203,7 @@ function forgetVanishedArchives(
  */
 export function rememberLoggedBackups(memory: ArchiveMemory, listing: Listing, isWhole: boolean) {
   const { node, storage, data, at, lostChunks, failedAt = {} } = listing;
-  const damaged = new Set(listing.damagedVolids);
+  const damaged = new Set([...(listing.damagedVolids ?? []), ...(listing.unpackFailures ?? [])]);
   for (const { vmid, ctime, volid } of archiveRows(data)) {
     if (vmid === undefined || (!damaged.has(volid) && ctime > (failedAt[vmid] ?? 0))) continue;
     for (const times of timesPerNode(memory, storage)) if (times[vmid] === ctime) delete times[vmid];
@@ -236,6 +240,17 @@ export function newestBackupsOnStorage(memory: ArchiveMemory, storage: string): 
     for (const [vmid, at] of Object.entries(times)) newest[vmid] = Math.max(at, newest[vmid] ?? at);
   }
   return newest;
+}
+
+/** Nothing can be restored from a storage that was removed. One that is only disabled or offline is still `configured`. */
+export function forgetRemovedStorages(memory: ArchiveMemory, configured: readonly string[], world: ListingWorld): void {
+  const known = Object.keys({ ...memory.listed, ...memory.empty, ...memory.logged });
+  memory.removed = known.filter((id) => !configured.includes(id) && !isStorageOutOfSight(world, id));
+  for (const times of memory.removed.flatMap((id) => timesPerNode(memory, id))) {
+    const vmids = Object.keys(times).map(Number);
+    for (const vmid of vmids) delete times[vmid];
+    refreshNewestTimes(memory, vmids);
+  }
 }
 
 /** A new guest does not inherit the backups of an earlier one with the same vmid. */

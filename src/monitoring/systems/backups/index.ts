@@ -57,7 +57,7 @@ export function remoteStoragesOf(
 }
 
 function queries(memory: OtherBackupsMemory, context: SystemContext): SystemQuery[] {
-  const { nodes, limits } = context.world;
+  const { nodes, limits, storages } = context.world;
   const { pace, systems } = limits;
   const node = Object.entries(nodes).find(([, { online }]) => online)?.[0];
   if (node === undefined) return [];
@@ -67,7 +67,9 @@ function queries(memory: OtherBackupsMemory, context: SystemContext): SystemQuer
     const wasRead = last?.good && !last.failed;
     due.push({ endpoint, every: wasRead ? BACKUPS_PACE_SECONDS : pace.health });
   };
-  add(BACKUP_STORAGES_ENDPOINT, memory.storages);
+  // Only the configuration tells whether a storage that the cluster no longer lists was removed or disabled.
+  const isOneGone = memory.storages?.good?.facts.some(({ id, takesBackups }) => takesBackups && !storages[id]);
+  add(BACKUP_STORAGES_ENDPOINT, isOneGone ? undefined : memory.storages);
   if (hasCeph(context)) add(`/nodes/${node}/ceph/pool`, memory.pools);
   if (systems.hasPbs) add(HOST_BACKUPS_ENDPOINT, hostBackupReadErrors(memory).length > 0 ? undefined : memory.hosts);
   if (systems.hasStore) add(STORE_BACKUP_ENDPOINT);

@@ -53,6 +53,7 @@ const SOURCES = {
       id: row.storage,
       pools: cephPoolsOf(row),
       isEncrypted: Boolean(row['encryption-key']),
+      ...(row.content?.includes('backup') && !row.disable && { takesBackups: true }),
       ...(row.server && { remote: asRemoteStorage(row) }),
     })),
   ),

@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import { connectProxmox } from '../../../../adapters/proxmox/index.ts';
 import { readRecoveryState } from '../../../../handlers/recovery/forecast/cluster-state.ts';
+import { backupFileFindings } from '../../../../src/cli/doctor/reading-token.ts';
 import { HOUR, MINUTE, toMs } from '../../../../src/core/basics/time-units.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
+import { MONITORING_VERBS } from '../../../../src/core/verbs/index.ts';
 import { withKnownBackups } from '../../../../src/monitoring/known-backups/index.ts';
 import { installReleased } from '../../../compatibility/node-programs/install.ts';
 import { hasHistory } from '../../../compatibility/node-programs/programs.ts';
@@ -20,7 +22,7 @@ async function open(storage: 'backups' | 'pbs', options: WorldOptions = {}): Pro
     token: WATCH,
     watch: true,
     ...options,
-    simulator: { speed: 0, pbs: storage === 'pbs' },
+    simulator: { speed: 0, pbs: storage === 'pbs', asRecorded: true, ...options.simulator },
   });
   const cluster = world.simulator.world;
   cluster.state.backupJobs.get('backup-nightly')!.storage = storage;
@@ -187,4 +189,42 @@ test('a container that was created a minute ago is not overdue, and is no reason
   world.simulator.world.reports.catchUp();
   await answerTo('backup list 130', 'No backup due yet');
   expect(await answerTo('cluster status', '130-0 is new, and waits for its first run')).not.toMatch(/^⚠️/);
+});
+
+test('an updated Proxmox hides the files, so cards and doctor say that only logs speak, without an alert', async () => {
+  await open('backups', { simulator: { asRecorded: false } });
+  world.simulator.world.state.backupJobs.get('backup-nightly')!.vmid = [
+    ...world.simulator.world.state.guests.keys(),
+  ].join();
+  await backUp('backups', [...world.simulator.world.state.guests.keys()]);
+  await passes(2 * HOUR);
+  expect(await answerTo('status', 'Task logs show a backup', 'files were not seen')).not.toContain('have a backup');
+  expect(await answerTo('backup list', 'Backups made', 'files were not seen')).not.toContain('usable');
+  expect(ageAlerts()).toEqual([]);
+
+  const connection = connect(WATCH);
+  const updated = await backupFileFindings(connection, false);
+  world.simulator.world.asRecorded = true;
+  expect(await backupFileFindings(connection, false).finally(() => connection.close())).toEqual([]);
+  expect(updated).toMatchObject([{ state: 'ok', remedy: expect.stringContaining('init --ssh') }]);
+});
+
+test('with a read-only SSH key, the bot notices a deleted file there, and then a removed storage', async () => {
+  await open('backups', { ssh: true, simulator: { asRecorded: false } });
+  const { simulator } = world;
+  for (const node of simulator.nodes) simulator.nodeProgram(node).config!.verbs = [...MONITORING_VERBS];
+  await backUp('backups', IN_JOB);
+  await passes(HOUR);
+  simulator.world.dropVolume(simulator.backups.of(102)[0]!.volid, 'ovh1');
+  await passes(HOUR);
+  await answerTo('status', 'No backup FOUND: 102', '4 guests have a backup');
+
+  simulator.world.state.storages.delete('backups');
+  await passes(20 * MINUTE);
+  await passes(MINUTE);
+  const news = (await world.store.incidents({ states: ['open'] })).flatMap((alert) => alert.news);
+  expect(news.findLast(({ kind }) => kind === 'backup-too-old')).toMatchObject({
+    text: expect.stringContaining('Storage backups was removed'),
+    facts: { count: 5 },
+  });
 });
