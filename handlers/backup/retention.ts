@@ -8,11 +8,12 @@ import { backupJobLock } from '../../src/core/plans/lock-names.ts';
 import { isNodeCall, type Plan } from '../../src/core/plans/plan.ts';
 import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { type BackupRetention, describeBackupRetention, retentionParameter } from '../../src/core/pve/retention.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf } from '../../src/core/text/format.ts';
-import { previewCard, resultCard } from '../cards/change-cards.ts';
+import { dangersOf, previewCard, resultCard } from '../cards/change-cards.ts';
+import { answerOf } from '../cluster/reading/attempt.ts';
 import { backupJobOption, retentionOption } from '../options/index.ts';
-import { serverPruningLines } from './inventory/server-pruning.ts';
+import { differingPruneJobs, readServerPruning, serverPruningLines } from './inventory/server-pruning.ts';
 import { assertSeesGuestsOfJob, byTokenOrNode, findBackupJob, type ThroughNodeIntent } from './job-changes/steps.ts';
 import { guestJobsAfterEdit, predictLostBackups } from './losses/lost-backups.ts';
 
@@ -23,7 +24,10 @@ type RetentionIntent = ThroughNodeIntent & {
   readonly before: string;
   readonly after: string;
   readonly schedule: string;
+  readonly serverJobs?: ReturnType<typeof differingPruneJobs>;
 };
+
+const ON_THE_SERVER = 'if all of those should follow this rule, run as root on the Backup Server:';
 
 export const backupRetention = defineCommand({
   name: 'backup retention',
@@ -41,14 +45,16 @@ export const backupRetention = defineCommand({
   preview(plan) {
     const before = `The job currently keeps ${plan.intent.before} of each guest.`;
     const details = ['Protected backups always stay.'];
-    if (!deletesBackups(plan)) return previewCard(plan, [before, 'No backup is deleted by this change.'], { details });
+    const dangers = dangersOf('caution', plan.intent.serverJobs?.map(({ says }) => says) ?? []);
+    if (!deletesBackups(plan))
+      return previewCard(plan, [before, 'No backup is deleted by this change.'], { dangers, details });
     return previewCard(plan, [before, 'Backups are deleted after the next backup of each guest.'], {
-      dangers: [{ code: 'no-undo', says: 'Deleted backups cannot be brought back.' }],
+      dangers: [{ code: 'no-undo', says: 'Deleted backups cannot be brought back.' }, ...dangers],
       details,
     });
   },
   result(plan, run) {
-    const { job, after, schedule, was } = plan.intent;
+    const { job, after, schedule, was, serverJobs } = plan.intent;
     const lines: CardText[] = plan.risks
       .filter(({ code }) => code.startsWith('other-job-prunes:'))
       .map(({ says }) => says);
@@ -59,7 +65,10 @@ export const backupRetention = defineCommand({
         cardText`If that is a mistake, change it back before then: ${commandText('backup retention', { job, keep: was })}`,
       );
     }
-    return resultCard(`Backup job ${job} now keeps ${after} of each guest`, run, lines);
+    if (!serverJobs) return resultCard(`Backup job ${job} now keeps ${after} of each guest`, run, lines);
+    lines.push(...serverJobs.map(({ says }) => says), `Next: ${ON_THE_SERVER}`);
+    const title = `Backup job ${job} is set to keep ${after}, but the Backup Server has ANOTHER rule`;
+    return { ...resultCard(title, run, lines), tone: 'warning', code: serverJobs.map(({ line }) => line) };
   },
 });
 
@@ -76,11 +85,14 @@ async function plan(
   await assertSeesGuestsOfJob(job, context, what);
   const before = job.keep ?? (await readStorageRule(job, context));
   const was = retentionParameter(before);
+  const pruning = await readServerPruning(everything, job.storage ?? 'local');
+  const serverJobs = differingPruneJobs((pruning && answerOf(pruning)) ?? [], keep);
+  const [other] = serverJobs;
   if (job.keep !== undefined && was === retentionParameter(keep))
     fail('conflict', {
       what,
-      why: `The job already keeps ${describeBackupRetention(keep)} of each guest`,
-      next: 'nothing to do',
+      why: `The job already keeps ${describeBackupRetention(keep)} of each guest${other ? `. ${other.says}` : ''}`,
+      next: other ? cardText`${ON_THE_SERVER} ${asCode(other.line)}` : 'nothing to do',
     });
   const args = { job: job.id, keep: retentionParameter(keep), ...(job.keep && { was }) };
   const [{ known }, step] = await Promise.all([
@@ -99,6 +111,7 @@ async function plan(
       before: describeBackupRetention(before),
       after: describeBackupRetention(keep),
       schedule: describeSchedule(job.schedule),
+      ...(other && { serverJobs }),
       through: isNodeCall(step.call) ? step.call.node : null,
     },
     guards: [`backup-job:${job.id}`],

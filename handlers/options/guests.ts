@@ -162,7 +162,7 @@ export const replicationJobsOption = defineOption<string>({
   },
 });
 
-const readBackupJob = patternReader(/^[a-z0-9][a-z0-9_.:-]{0,49}$/i, 'a backup job');
+const readBackupJob = patternReader(/^[\p{L}\d][\p{L}\d_.: -]{0,49}$/u, 'a backup job');
 
 export const backupJobOption = defineOption<string>({
   summary: 'Name of the backup job',

@@ -2,7 +2,14 @@ import type { ServerPruneJob } from '../../../src/core/backups/backups.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
-import { describeBackupRetention } from '../../../src/core/pve/retention.ts';
+import {
+  type BackupRetention,
+  describeBackupRetention,
+  mayKeepMore,
+  RETENTION_KINDS,
+  retentionParameter,
+} from '../../../src/core/pve/retention.ts';
+import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { type Attempt, attempt } from '../../cluster/reading/attempt.ts';
 
 /** A Backup Server deletes backups by its own prune jobs, whatever a job of Proxmox VE is told to keep. */
@@ -58,3 +65,21 @@ export async function readPruneRightFacts(reader: ClusterReader, storages: reado
 /** Gives a result card what its plan found out about the Backup Server. */
 export const serverPruningLines = (observations: readonly Fact[]): readonly string[] =>
   observations.filter(({ isInResult }) => isInResult).map(({ value }) => value);
+
+/** For each prune job with another rule, says whom it affects, and gives root's line that sets `wanted`. */
+export function differingPruneJobs(jobs: readonly ServerPruneJob[], wanted: BackupRetention) {
+  return jobs.filter(deletesOnStorage).flatMap(({ id, keep, namespace, depth }) => {
+    if (keep === 'all' || retentionParameter(keep) === retentionParameter(wanted)) return [];
+    const top = namespace ? `namespace ${namespace}` : 'the root namespace';
+    const below = depth === undefined ? ' and all below it' : ` and those below it to depth ${depth}`;
+    const loss = mayKeepMore(keep, wanted) ? ' With the new rule, it may delete backups that it keeps today.' : '';
+    const says = `The Backup Server’s prune job ${id} keeps ${describeBackupRetention(keep)}. It applies to ${top}${depth === 0 ? '' : below}, including any backups of other jobs and clusters.${loss}`;
+    const options =
+      wanted === 'all'
+        ? ['--disable true']
+        : RETENTION_KINDS.filter((kind) => wanted[kind] || keep[kind]).map((kind) =>
+            wanted[kind] ? `--keep-${kind} ${wanted[kind]}` : `--delete keep-${kind}`,
+          );
+    return { says, line: `proxmox-backup-manager prune-job update ${quoteForShell(id)} ${options.join(' ')}` };
+  });
+}

@@ -6,7 +6,7 @@ import { doneByNode } from '../../../src/core/operations/node-verb.ts';
 import type { NodeCall, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
-import { findByName } from '../../../src/core/text/find-by-name.ts';
+import { bareSpelling, findByName } from '../../../src/core/text/find-by-name.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import type { ChangingVerbName, VerbArgs } from '../../../src/core/verbs/index.ts';
 import { asOptional } from '../../../src/core/waiting/bystanders.ts';
@@ -20,9 +20,13 @@ import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 export function findBackupJob(jobs: readonly BackupJob[], wanted: string, what: string): BackupJob {
   const found = findByName(jobs, wanted, ({ id }) => id);
   if (found) return found;
+  // Proxmox makes up the id of a job, so people know it by its comment.
+  const commented = jobs.filter(({ comment }) => comment && bareSpelling(comment) === bareSpelling(wanted));
+  if (commented.length === 1) return commented[0]!;
   let next = cardText`create one: ${commandText('backup add')}`;
   if (jobs.length > 0) next = `choose one of ${jobs.map(({ id }) => `job:${id}`).join(', ')}`;
-  return fail('not-found', { what, why: `There is no backup job ${wanted}`, next });
+  const why = commented.length > 1 ? `Several jobs have the comment ${wanted}` : `There is no backup job ${wanted}`;
+  return fail('not-found', { what, why, next });
 }
 
 /** Whoever changes a job changes the backups of all its guests, templates included. */

@@ -32,14 +32,19 @@ function splitPairs(rule: string): [string, unknown][] {
 }
 
 /**
- * Reads what somebody typed: `7 daily, 4 weekly`, `last 3`, `all`, or Proxmox's own form. The result is undefined if the
- * text is unclear, or if nothing would be kept.
+ * Reads what somebody typed: `7 daily, 4 weekly`, `7d/4w`, `last 3`, `all`, or Proxmox's own form. The result is undefined
+ * if the text is unclear, or if nothing would be kept.
  */
 export function readTypedRetention(text: string): BackupRetention | undefined {
-  const typed = text.toLowerCase().trim();
+  const spellOut = (_: string, count: string, letter: string) =>
+    `${count} ${RETENTION_KINDS.find((kind) => kind.startsWith(letter)) ?? letter}`;
+  const typed = text
+    .toLowerCase()
+    .trim()
+    .replace(/\b(\d+) ?([hdwmy])\b/g, spellOut);
   if (/^(?:keep-)?all(?:=1)?$/.test(typed)) return 'all';
   const keep: Partial<Record<RetentionKind, number>> = {};
-  for (const part of typed.split(/\s*,\s*|\s+and\s+|(?<=\d\s+[a-z]+)\s+(?=\d)/)) {
+  for (const part of typed.split(/\s*[,/]\s*|\s+and\s+|(?<=\d\s+[a-z]+)\s+(?=\d)/)) {
     const [, before, word = '', after] =
       /^(?:the )?(?:(\d{1,4}) )?(?:keep-)?([a-z]+)(?:[= ](\d{1,4}))?$/.exec(part) ?? [];
     const kind = RETENTION_KINDS.find((candidate) => candidate === word);

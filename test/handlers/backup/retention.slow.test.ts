@@ -29,6 +29,17 @@ describe('backup retention', () => {
     await expect(text).toMatchFileSnapshot(file);
   });
 
+  test('finds a job by its comment, unless two have it', async () => {
+    const four = nights(1);
+    const wanted = { job: 'every night', keep: '720h/60d/30w/12m/2y' };
+    four.backupJobs = [backupJob('backup-1', [103], { comment: 'Every night' })];
+    expect((await planOf('backup retention', wanted, four)).title).toBe(
+      'Keep 720 hourly, 60 daily, 30 weekly, 12 monthly, 2 yearly in job backup-1',
+    );
+    four.backupJobs = [...four.backupJobs, backupJob('backup-2', [117], { comment: 'Every night' })];
+    expect((await refusalOf('backup retention', wanted, four)).why).toContain('Several jobs');
+  });
+
   test('is refused where only damaged backups of a guest would stay', async () => {
     const four = nights(6);
     four.backups = four.backups.map((one, night) => ({

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ServerPruneJob } from '../../../../src/core/backups/backups.ts';
-import { answerOf, planOf } from '../../../support/commands/call-command.ts';
+import { answerOf, goldenPlan, planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { backupJob } from '../../../support/commands/fake-cluster-reader.ts';
 import { actionsOf, cluster, said } from '../job-plans.ts';
 
@@ -25,6 +25,26 @@ describe('a Backup Server that prunes by itself', () => {
     expect(said(await planOf('backup retention', wanted, onServer([])))).toContain('needs Datastore.Prune');
     const onFiles = { ...onServer([]), serverPruneJobs: undefined };
     expect(said(await planOf('backup retention', wanted, onFiles))).not.toContain('Datastore.Prune');
+  });
+
+  test('with another rule, backup retention is not green, and gives the scope and root’s line', async () => {
+    const cardsFor = async (job: ServerPruneJob) =>
+      JSON.parse(
+        goldenPlan(
+          'backup retention',
+          await planOf('backup retention', { job: 'nightly', keep: '720h/60d' }, onServer([job])),
+        ).text,
+      );
+    const { preview, result } = await cardsFor(trim);
+    expect(JSON.stringify(preview.dangers)).toContain('applies to namespace prod, including');
+    expect(result).toMatchObject({
+      tone: 'warning',
+      code: ['proxmox-backup-manager prune-job update trim --delete keep-last --keep-hourly 720 --keep-daily 60'],
+    });
+    for (const other of [{ keep: { hourly: 720, daily: 60 } }, { enabled: false }, { reachesStorage: false }])
+      expect((await cardsFor({ ...trim, ...other })).result.tone).toBe('good');
+    const { next } = await refusalOf('backup retention', { job: 'nightly', keep: 'all' }, onServer([trim]));
+    expect(next).toContain('prune-job update trim --disable true');
   });
 
   test('is shown with the backup jobs, disabled ones included', async () => {
