@@ -22,6 +22,7 @@ import { hasPrivilegeOnPath, type TokenPrivileges } from '../../src/core/pve/tok
 import { formatBytes } from '../../src/core/text/format.ts';
 import { stated } from '../../src/core/text/stated.ts';
 import { dangersOf, guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
+import { fuseCaution } from '../cards/fuse.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { backupJobsIfPermitted, disksNotBackedUp } from '../guest/backups.ts';
 import { productionTagDangers, readHaService } from '../guest/ha-and-tags.ts';
@@ -188,6 +189,9 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
       ...physical.map((value) => ({ label: 'Also copies', value, stands: 'in-summary' as const })),
       ...(!prunes(step) && typeof job?.keep === 'object' && !job.neverPrunes ? [NOT_PRUNED] : []),
       { label: 'Free', value: free },
+      ...(found.status === 'running' && mode !== 'stop'
+        ? fuseCaution(detail, 'the backup; mode:stop avoids that')
+        : []),
       { label: 'Job', value: describeJobs(jobs, allJobs !== undefined) },
       ...(await readServerPruningFacts(everything, [chosen.id])),
     ],

@@ -1,4 +1,4 @@
-import { BACKUP_CHECK_SCRIPT, failedUnitsIn } from '../../src/core/backups/backup-test-script.ts';
+import { BACKUP_CHECK_SCRIPT, failedUnitsIn, wereUnitsListed } from '../../src/core/backups/backup-test-script.ts';
 import { MIB } from '../../src/core/basics/byte-units.ts';
 import { MINUTE, toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Card, Fact } from '../../src/core/chat/card.ts';
@@ -170,14 +170,15 @@ function preview(plan: Plan<TestIntent>): PlanPreview {
 }
 
 function result(plan: Plan<TestIntent>, run: RunRecord): Card {
-  const { backup, guest, made, ports = [], rawLines = [], services } = plan.intent;
+  const { backup, guest, made, ports = [], rawLines = [] } = plan.intent;
   const lines: string[] = [];
-  const units = failedUnitsIn(run.steps.find(({ name }) => name === 'check')?.result);
+  const checked = run.steps.find(({ name }) => name === 'check')?.result;
+  const units = failedUnitsIn(checked);
   if (units.length > 0)
     lines.push(
       `The copy started. The only services that failed have also failed in the original: ${units.join(', ')}.`,
     );
-  else if (services) lines.push('The copy started, and no service or database in it failed.');
+  else if (wereUnitsListed(checked)) lines.push('The copy started, and no service or database in it failed.');
   else lines.push(`The copy started. Its services were not checked: ${whyServicesUnchecked(plan)}.`);
   if (ports.length > 0) lines.push(`The copy listens on the same ports as the original: ${ports.join(', ')}.`);
   lines.push(...missingFromCopyLines(plan));
@@ -193,7 +194,8 @@ function result(plan: Plan<TestIntent>, run: RunRecord): Card {
 }
 
 function whyServicesUnchecked(plan: Plan<TestIntent>): string {
-  const { hasSsh, node } = plan.intent;
+  const { hasSsh, node, services } = plan.intent;
+  if (services) return 'the bot could not list them, which needs systemd in the container';
   if (restoredGuestType(plan) === 'qemu') return IN_A_VM;
   if (hasSsh === false) return `the bot has no SSH access to ${node}`;
   return `the program on ${node} could not look into it`;

@@ -8,6 +8,7 @@ import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { guestTarget, POWER_UNCHANGED_LINE, previewCard, resultCard } from '../cards/change-cards.ts';
+import { fuseCaution } from '../cards/fuse.ts';
 import { volumesNotBackedUp } from '../guest/backups.ts';
 import {
   describeEnabledJobs,
@@ -101,6 +102,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
     { label: 'State', value: found.status },
     { label: 'Existing snapshots', value: summarizeSnapshots(list, context) },
     { label: 'Free', value: storage.free },
+    ...(found.status === 'running' ? fuseCaution(detail, 'the snapshot') : []),
   ];
   if (storage.zfs !== false && snapshotRetentionOf(found, context.defaults.snapshots))
     observations.push({

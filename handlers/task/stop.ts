@@ -10,6 +10,7 @@ import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { HALF_DONE, taskExplainsLock } from '../../src/core/pve/locks.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
+import { readUpid } from '../../src/core/pve/upid.ts';
 import { asCode, aside, commandText } from '../../src/core/text/card-text.ts';
 import { formatDuration } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
@@ -21,6 +22,9 @@ import { describeTaskType } from './reading/words.ts';
 type StopIntent = { readonly upid: string; readonly task: string; readonly noun: string };
 
 const what = 'The task was not stopped';
+
+/** Stopped at a container, vzdump unlocks it and goes on, and is killed at the next guest (PVE 9.2). */
+const LOCKS_NEXT_GUEST = 'The next guest of the run may stay locked. If so, an alert names it after about ten minutes.';
 
 export const taskStop = defineCommand({
   name: 'task stop',
@@ -42,7 +46,9 @@ export const taskStop = defineCommand({
   result: ({ intent, target }, run) =>
     resultCard(`Task ended: ${intent.task}`, run, [
       'The task’s work may be half done.',
-      aside`If the guest stays locked: ${commandText(`${intent.noun} unlock`, { vmid: target.id })}`,
+      readUpid(intent.upid)?.id === ''
+        ? LOCKS_NEXT_GUEST
+        : aside`If the guest stays locked: ${commandText(`${intent.noun} unlock`, { vmid: target.id })}`,
     ]),
 });
 
@@ -95,7 +101,10 @@ function dangersFor({ type, id }: ProxmoxTask, { lock = '' }: Guest): readonly P
   if (describeTaskType(type) === type)
     risks.push({ code: 'half-written', says: 'Bascule does not know this kind of task, or what it leaves half done.' });
   if (id === '')
-    risks.push({ code: 'ends-whole-backup', says: 'This stops the backup of all remaining guests on its node.' });
+    risks.push({
+      code: 'ends-whole-backup',
+      says: 'This stops the backup of all remaining guests on its node. The next one may stay locked.',
+    });
   const halfDone = HALF_DONE[lock];
   if (halfDone) risks.push({ code: 'half-done', says: halfDone });
   return risks;

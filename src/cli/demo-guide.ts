@@ -98,7 +98,7 @@ function failedBackupSteps(
     },
     {
       title: 'Unlock it',
-      about: `In chat: unlock ${vmid}. The card offers Retry some seconds later.`,
+      about: `In chat, the alert’s Unlock ${vmid} does this. The card offers Retry some seconds later.`,
       flip: { id: 'guest-lock', on: true },
       happened: () => world.guest(vmid)?.lock === undefined,
     },

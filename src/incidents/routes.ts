@@ -34,6 +34,7 @@ export interface GuestRoutingFacts {
   readonly pool?: string;
   readonly node?: string;
   readonly type?: GuestType;
+  readonly lock?: string;
 }
 
 type RouteFilters = Pick<AlertRoute, 'severity' | 'kinds' | 'tags' | 'pools'>;

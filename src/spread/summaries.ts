@@ -58,7 +58,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
   );
   const outcomes = facts.outcomes(cluster);
   const byGuest = Map.groupBy(outcomes?.all ?? [], ({ state, guest }) => (state === 'good' ? guest?.vmid : undefined));
-  const guests = Object.values(memory.world.guests).map(({ vmid, name, node, type, tags, pool }): Guest => {
+  const guests = Object.values(memory.world.guests).map(({ vmid, name, node, type, tags, pool, lock }): Guest => {
     const template = nonTemplates.has(vmid) ? undefined : true;
     return {
       vmid,
@@ -67,6 +67,7 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
       type,
       tags,
       pool,
+      lock,
       lastGood: facts.lastGood(cluster, vmid),
       template,
       agentQuestion: facts.agentQuestion(cluster, vmid),

@@ -67,7 +67,7 @@ export function startBackup(call: RouteCall, listed: readonly number[], jobId?: 
       sendNotification(call, { rows, command, seconds: secondsSince(call, startedAt), jobId, error });
     try {
       if (!target || complaint !== undefined) throw new Error(complaint);
-      for (const row of rows) await backUpGuest(call, row, target, run);
+      for (const [index, row] of rows.entries()) await backUpGuest(call, row, target, run, rows[index + 1]?.vmid);
     } catch (error) {
       const { message } = error as Error;
       notify(message === 'received interrupt' ? 'interrupted by signal' : message);
@@ -150,6 +150,7 @@ async function backUpGuest(
   row: GuestBackupResult,
   storage: SimulatedStorage,
   task: TaskRun,
+  nextVmid = 0,
 ): Promise<void> {
   const { vmid } = row;
   const startedAt = call.world.clock.now();
@@ -187,6 +188,14 @@ async function backUpGuest(
     run.log(`ERROR: Backup of VM ${vmid} failed - ${message}`);
     run.log(`INFO: Failed at ${nodeLogTime(call.world)}`);
     if (message === 'received interrupt') {
+      const next = call.state.guests.get(nextVmid);
+      // Stopped at a container, vzdump goes on, and is killed five seconds later (PVE 9.2).
+      if (kind === 'lxc' && next) {
+        task.log(`INFO: Starting Backup of VM ${next.vmid} (${next.kind})`);
+        next.lock ??= 'backup';
+        call.tasks.kill(task.upid);
+        return new Promise(() => {});
+      }
       run.log('ERROR: Backup job failed - interrupted by signal');
       throw error;
     }

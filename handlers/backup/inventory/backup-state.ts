@@ -116,7 +116,8 @@ function stateOf(
     if (createdAt !== undefined && seen?.state !== 'bad') {
       const days = Math.ceil(promisedAge / DAY);
       const runs = jobs.flatMap(({ schedule }) => scheduledRunsWithin(schedule, createdAt, days, zone));
-      excuses.push(excuseUntilFirstRun(createdAt, runs, promisedAge));
+      const excuse = excuseUntilFirstRun(createdAt, runs, promisedAge);
+      excuses.push(jobs.length === 0 && inventory.jobs ? { ...excuse, by: 'a backup job' } : excuse);
     }
     const isOwnerUnknown = now - (findNewerOfUnknownOwner(backups)?.at ?? 0) <= promisedAge;
     const doubt =

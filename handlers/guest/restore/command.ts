@@ -12,6 +12,7 @@ import type { GuestType } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import * as options from '../../options/index.ts';
 import { findGuestOrDestroyed } from '../list-and-show.ts';
+import { withMissingJob, withMissingJobLine } from './backup-jobs.ts';
 import { restoredCopyPreview, restoredCopyResult } from './copy-cards.ts';
 import { restoreInPlacePreview, restoreInPlaceResult } from './in-place-cards.ts';
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
@@ -75,16 +76,17 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
           why: `confirm:${confirm} is not its number`,
           next: `type its number again: confirm:${guest.vmid}`,
         });
-      if (overwrite) return planRestoreInPlace(guest, { ...wanted, gone }, context);
-      return planRestoreAsCopy(guest, { ...wanted, gone }, context);
+      const planRestore = overwrite ? planRestoreInPlace : planRestoreAsCopy;
+      return withMissingJob(await planRestore(guest, { ...wanted, gone }, context), context);
     },
     preview: ({ intent, ...plan }) => {
       if (isCopyIntent(intent)) return restoredCopyPreview({ ...plan, intent });
       return restoreInPlacePreview({ ...plan, intent });
     },
     result: ({ intent, ...plan }, run) => {
-      if (isCopyIntent(intent)) return restoredCopyResult({ ...plan, intent }, run);
-      return restoreInPlaceResult({ ...plan, intent }, run);
+      if (isCopyIntent(intent))
+        return withMissingJobLine(restoredCopyResult({ ...plan, intent }, run), plan, intent.vmid);
+      return withMissingJobLine(restoreInPlaceResult({ ...plan, intent }, run), plan, intent.vmid);
     },
     explainsWarning: ({ intent }, warning) => intent.rawLines !== undefined && SKIPPED_LINES.test(warning),
   });

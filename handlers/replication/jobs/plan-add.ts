@@ -16,6 +16,7 @@ import { SITE_NEEDS } from '../../../src/core/site/site-needs.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { findByName } from '../../../src/core/text/find-by-name.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
+import { fuseCaution } from '../../cards/fuse.ts';
 import { type FailoverFacts, readGuestWithFailoverFacts } from '../../failover/ha-forecast.ts';
 import { arrivingRestarted } from '../../guest/placement/arrival.ts';
 import { checkCanRunOn } from '../../guest/placement/can-run.ts';
@@ -132,6 +133,7 @@ export async function planNewReplicationJob(
   const intent = { job: id, source: guest.node, target: destination.name, schedule, storages };
   const observations = [
     { label: 'Disks on', value: storages.join(' ') },
+    ...fuseCaution(detail, 'each replication'),
     { label: 'Other jobs', value: ownJobs.map((job) => `${job.id} to ${job.target}`).join(', ') || 'none' },
   ];
   if (unknownRights) observations.push({ label: 'Token rights', value: `not checked: ${unknownRights}` });

@@ -55,3 +55,6 @@ export const failedUnitsIn = (stepResult: unknown): readonly string[] =>
 /** The copy of a test is gone when people read of its failure. */
 export const howToInspectBackup = (vmid: number): string =>
   `to look inside, restore a copy that stays: {root}ct restore vmid:${vmid} start:yes`;
+
+/** It is false for a copy without systemd, and for a result that was only recovered after a lost answer. */
+export const wereUnitsListed = (stepResult: unknown): boolean => resultSchema.safeParse(stepResult).success;

@@ -1,8 +1,9 @@
-import { type Wording, worded } from '../../core/alerts/advice.ts';
+import { adviceOf, type Wording, worded } from '../../core/alerts/advice.ts';
 import { guestsWithProblem } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { asText } from '../../core/basics/json.ts';
 import type { CardText, CommandOffer } from '../../core/chat/card.ts';
+import { HALF_DONE } from '../../core/pve/locks.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { BACKUP_FAILED } from '../../core/text/common-words.ts';
 import { linesAtMost } from '../../core/text/format.ts';
@@ -10,6 +11,7 @@ import { quoted, vmidsIn } from '../../core/text/parts.ts';
 import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
 import { distinctOffers } from '../cards/distinct-offers.ts';
 import { isFailedBackup } from '../kinds.ts';
+import type { AlertCardContext } from '../subjects/subject.ts';
 
 /** Returns the members without those guests whose backup failed but who have been backed up since. */
 export function withoutBackedUpGuests(members: readonly News[], history: readonly News[]): readonly News[] {
@@ -60,6 +62,49 @@ export function failedJobLines(open: readonly News[]): readonly CardText[] {
 
 const MAX_BUTTONS = 3;
 
+type Locks = Pick<AlertCardContext, 'mayHaveLock'>;
+
+/** Returns the guests that still have the lock on which their backup failed. */
+function lockedGuests(news: News, { mayHaveLock = () => true }: Locks) {
+  return (isFailedBackup(news.kind) ? guestsWithProblem(news) : []).flatMap(({ vmid, error = '' }) => {
+    const [, type, lock = ''] = /\b(CT|VM) is locked \(([\w-]+)\)/.exec(error) ?? [];
+    return type && mayHaveLock(vmid, lock) ? { vmid, lock, command: `${type.toLowerCase()} unlock` } : [];
+  });
+}
+
+export function unlockOffers(open: readonly News[], scene: Locks): readonly CommandOffer[] {
+  const offers = open
+    .flatMap((news) => lockedGuests(news, scene))
+    .filter(({ lock }) => lock in HALF_DONE)
+    .map(
+      ({ vmid, command }): CommandOffer => ({
+        label: `Unlock ${vmid}`,
+        style: 'primary',
+        command,
+        options: { vmid: String(vmid) },
+      }),
+    );
+  return distinctOffers(offers).slice(0, MAX_BUTTONS);
+}
+
+export function withRetryOnceUnlocked(news: News, scene: Locks): News {
+  if (!isFailedBackup(news.kind) || news.advice?.id !== 'unlock' || lockedGuests(news, scene).length > 0) return news;
+  return {
+    ...news,
+    advice: { ...news.advice, id: 'retry-backup', says: 'retry the backup, since that lock is gone.' },
+  };
+}
+
+/** The line for root is needed only where the set-up or a check has taken the button away. */
+export function withoutAdviceToUnlock(lines: readonly CardText[] | undefined, offers: readonly CommandOffer[]) {
+  const offered = offers.flatMap(({ command, options }) =>
+    command.endsWith(' unlock') ? Number(options['vmid']) : [],
+  );
+  return lines?.filter(
+    (line) => adviceOf(line)?.id !== 'unlock' || !vmidsIn(line).some((vmid) => offered.includes(vmid)),
+  );
+}
+
 /** A retry on a storage that is still full would fail as well, so the first button shows what fills it. */
 export function failedBackupOffers(open: readonly News[]): readonly CommandOffer[] {
   const fullStorages = open.filter(({ kind }) => kind === 'storage-full');
@@ -91,7 +136,7 @@ function showSpaceOffer({ facts, node }: News): CommandOffer {
   return { label: `Show what fills ${storage || 'it'}`, style: 'primary', command: 'storage space', options };
 }
 
-/** Retry backs the guest up to the same storage and in the same mode. `backup run` prunes nothing. */
+/** Retry backs the guest up to the same storage and in the same mode. */
 function retryOffer(vmid: number, storage: string | undefined, mode: string | undefined): CommandOffer {
   const options = { vmid: String(vmid), ...(storage && { storage }), ...(mode && { mode }) };
   return { label: `Retry ${vmid}`, style: 'primary', command: 'backup run', options };

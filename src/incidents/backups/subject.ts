@@ -7,7 +7,7 @@ import { stated } from '../../core/text/stated.ts';
 import { followsFromFailedBackups } from '../grouping/causes.ts';
 import { isFailedBackup } from '../kinds.ts';
 import type { AlertCardContext, AlertSubject } from '../subjects/subject.ts';
-import { failedJobLines, withoutBackedUpGuests } from './failed-backups.ts';
+import { failedJobLines, withoutBackedUpGuests, withRetryOnceUnlocked } from './failed-backups.ts';
 
 export const BACKUP_ALERTS: AlertSubject = {
   findCause(known, news) {
@@ -16,10 +16,12 @@ export const BACKUP_ALERTS: AlertSubject = {
       .filter(({ state, heldFor }) => state === 'open' && heldFor === undefined)
       .find((incident) => followsFromFailedBackups(news, openMembers(incident)));
   },
-  shownMembers(members, { news }) {
+  shownMembers(members, { news }, scene) {
     // An old backup is no side effect of another guest's missing job.
     const lacksJob = news.some(({ kind }) => kind === 'backup-not-covered');
-    return withoutBackedUpGuests(lacksJob ? newestPerMember(news) : members, news);
+    return withoutBackedUpGuests(lacksJob ? newestPerMember(news) : members, news).map((one) =>
+      withRetryOnceUnlocked(one, scene),
+    );
   },
   linesBeforeAdvice: (incident, scene) =>
     incident.state === 'open' ? [...failedJobLines(openMembers(incident)), ...lastBackupLines(incident, scene)] : [],

@@ -15,7 +15,7 @@ import {
   returnOffers,
 } from '../../monitoring/detectors/ha/lost-changes-advice.ts';
 import { logBeforeBootOffer } from '../../monitoring/systems/hosts/crashes.ts';
-import { failedBackupOffers, withoutBackedUpGuests } from '../backups/failed-backups.ts';
+import { failedBackupOffers, unlockOffers, withoutBackedUpGuests } from '../backups/failed-backups.ts';
 import { copiesOfAlert, MOVE_HOME_OFFERED_MS } from '../failover/alert-copies.ts';
 import { reachDisksOffers } from '../failover/card.ts';
 import { recoverGuestOffers } from '../failover/recovered-card.ts';
@@ -33,7 +33,7 @@ const MAX_BUTTONS = 3;
 /** Returns the commands that help, followed by those that answer the alert. Commands that this bot lacks are left out. */
 export function incidentOffers(
   incident: Incident,
-  scene: Pick<AlertCardContext, 'now' | 'nodeOfGuest' | 'siteOffers' | 'orders' | 'requests'>,
+  scene: Pick<AlertCardContext, 'now' | 'nodeOfGuest' | 'mayHaveLock' | 'siteOffers' | 'orders' | 'requests'>,
   hasCommand: (command: string) => boolean,
   judge?: JudgeOffer,
   escalation?: Escalation,
@@ -56,7 +56,10 @@ export function incidentOffers(
   const restoresAgain = ({ command, options }: CommandOffer) =>
     command.endsWith(' restore') && orders.restored?.some(({ vmid }) => String(vmid) === options['vmid']);
   const offers = [
-    ...offersFromDetectors(open),
+    ...distinctOffers([
+      ...unlockOffers(withoutBackedUpGuests(open, incident.news), scene),
+      ...offersFromDetectors(open),
+    ]),
     ...(scene.siteOffers?.(open) ?? []),
     ...systemOffers(open),
     ...offersToFix(incident, judge, scene.requests).filter((offer) => !restoresAgain(offer)),

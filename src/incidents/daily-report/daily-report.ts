@@ -2,8 +2,8 @@ import { DateTime } from 'luxon';
 import { isProblem } from '../../core/alerts/accepted.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { backupCalendarPicture, lastBackupNights } from '../../core/backups/backup-calendar.ts';
+import { wereUnitsListed } from '../../core/backups/backup-test-script.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
-import { changesOfPlan } from '../../core/changes/step-changes.ts';
 import type { Card } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import type { BackupCalendar } from '../../core/chat/picture.ts';
@@ -193,12 +193,13 @@ export class DailyReport {
   async #backupTests(cluster: string, since: number): Promise<readonly BackupTestResult[]> {
     const tests = { cluster, since, commands: ['backup test'], limit: 1000 };
     const ended = await this.#parts.store.requests({ ...tests, states: ['done', 'failed'] });
-    return ended.map(({ createdAt, endedAt = createdAt, plan, state }) => ({
+    const results = ended.map(async ({ id, createdAt, endedAt = createdAt, plan, state }) => ({
       guest: `${plan.target.id} ${plan.target.name}`,
       passed: state === 'done',
-      checked: changesOfPlan(plan).some(({ kind }) => kind === 'run-script'),
+      checked: (await this.#parts.store.steps(id)).some(({ result }) => wereUnitsListed(result)),
       at: endedAt,
     }));
+    return Promise.all(results);
   }
 
   async #post([first, ...others]: readonly ReportPart[]): Promise<void> {

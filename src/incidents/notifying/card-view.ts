@@ -6,6 +6,7 @@ import { alertCardKey, incidentKeyPrefix, reminderKey } from '../../messages/key
 import { storedOffer } from '../../messages/notices.ts';
 import { withoutRefusedOffers } from '../../messages/offer-checks.ts';
 import { withClusterLabels } from '../across-clusters/shared-card.ts';
+import { withoutAdviceToUnlock } from '../backups/failed-backups.ts';
 import { findHandlingRequest, incidentOffers } from '../cards/buttons.ts';
 import { withCureFirst } from '../cards/cure-first.ts';
 import { offersFromConfig } from '../cards/script-and-restart-buttons.ts';
@@ -34,6 +35,7 @@ export function sceneOf(parts: IncidentMessagesParts, incident: Incident, known:
     now: clock.now(),
     checkedForReceives: parts.checkedForReceives?.(cluster),
     nodeOfGuest: (vmid) => parts.marks?.(cluster, vmid)?.node,
+    mayHaveLock: (vmid, lock) => (parts.marks?.(cluster, vmid) ?? { lock }).lock === lock,
     lastBackupAt: (vmid) => lastGood?.(cluster, vmid),
     siteOffers: (open) => offersFromConfig(open, cluster, parts.config),
   };
@@ -70,7 +72,7 @@ export async function withOffers(
     actions.push({ ref: stored.ref, label: offer.label, style: offer.style, isInDetails: offer.isInDetails });
   }
   if (actions.length === 0) return { card, offers };
-  return { card: { ...card, actions }, offers };
+  return { card: { ...card, lines: withoutAdviceToUnlock(card.lines, possible), actions }, offers };
 }
 
 export async function isOfferOnAlert(

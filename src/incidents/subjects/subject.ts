@@ -19,6 +19,8 @@ export interface AlertCardContext {
   /** Returns the time of a guest's last successful backup in epoch seconds, or undefined if that is unknown. */
   readonly lastBackupAt?: (vmid: number) => number | undefined;
   readonly checkedForReceives?: readonly string[];
+  /** It is false once monitoring has seen the guest without that lock. */
+  readonly mayHaveLock?: (vmid: number, lock: string) => boolean;
   readonly nodeOfGuest?: (vmid: number) => string | undefined;
   /** Returns the buttons that the site's config gives these open problems. */
   readonly siteOffers?: (open: readonly News[]) => readonly CommandOffer[];
@@ -38,7 +40,7 @@ export interface AlertSubject {
 
   /** Takes the place of the general body. */
   ownBody?(incident: Incident, scene: AlertCardContext): AlertBody | undefined;
-  shownMembers?(members: readonly News[], incident: Incident): readonly News[];
+  shownMembers?(members: readonly News[], incident: Incident, scene: AlertCardContext): readonly News[];
   /** Adapts the body of an alert with a single problem. */
   wrapBody?(usual: BodyOfProblem, incident: Incident, scene: AlertCardContext): BodyOfProblem;
   linesBeforeAdvice?(incident: Incident, scene: AlertCardContext): readonly CardText[];

@@ -19,9 +19,14 @@ export async function compareUnitsWithOriginal(
   answer: CallResult,
   original: Original,
   nodes: NodeReader,
+  copy: Original,
 ): Promise<CallResult> {
   const inCopy = failedUnitsIn(answer.result);
-  if (inCopy.length === 0) return answer;
+  if (inCopy.length === 0) {
+    // The script also passes where it can list no units, so this asks whether systemd answers in the copy.
+    const { failed } = await readFailedUnits(['systemd-journald.service'], copy, nodes);
+    return failed ? { ...answer, result: Object.assign({ failedUnits: [] }, answer.result) } : answer;
+  }
   const { failed = [], unknown } = await readFailedUnits(inCopy, original, nodes);
   const onlyInCopy = inCopy.filter((unit) => !failed.includes(unit));
   if (onlyInCopy.length === 0) return { ...answer, says: 'only units failed that have failed in the original too' };

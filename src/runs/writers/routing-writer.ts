@@ -35,9 +35,9 @@ export function routingWriter(
       if (isApiCall(effect)) return writer.send(effect, onLog);
       if (!isNodeCall(effect)) return writeRecord(effect, run, parts);
       const answer = await nodeWriterFor(effect).send(effect, run, onLog, openArchive(effect));
-      if (!effect.original) return answer;
+      if (!effect.original || effect.verb !== 'ct.script') return answer;
       const nodes = parts.ssh.get(effect.cluster)?.reader ?? nodesWithoutSsh(effect.cluster);
-      return compareUnitsWithOriginal(answer, effect.original, nodes);
+      return compareUnitsWithOriginal(answer, effect.original, nodes, { node: effect.node, vmid: effect.args.vmid });
     },
     async probe(probe, trace) {
       const { probeInRun } = definitionOf(probe);

@@ -51,6 +51,19 @@ describe('backup test', () => {
     expect([guests(), copies()]).toEqual([before, []]);
   });
 
+  test.each([
+    [true, 'no service or database in it failed'],
+    [false, 'could not list them'],
+  ])('speaks of services only if systemd answers in the copy: %s', async (hasSystemd, says) => {
+    await asks({ ssh: true }, ({ simulator }) => {
+      simulator.nodeProgram('ovh3').script = () => {
+        containerServicesOf(simulator.world.guest(100)!).hasSystemd = hasSystemd;
+        return { exit: 0, stdout: '', stderr: '' };
+      };
+    });
+    await world.oscar.reads('Backup test PASSED', says);
+  });
+
   test('whose restore lost its answer goes on with the one copy there is', async () => {
     await asks({}, ({ simulator }) => simulator.loseAnswer({ method: 'POST', path: '/nodes/ovh3/lxc' }));
     await world.oscar.reads('Backup test PASSED: CT 110 metabase');
@@ -216,6 +229,7 @@ test('an archive that failed to unpack is damaged in lists, plans and alerts, un
   await alice.says('backup list 117');
   await alice.reads('NO usable one', 'failed to unpack');
   world.guest(117)!.running = false;
+  delete world.guest(117)!.config['protection'];
   await alice.says('restore 117 overwrite:yes');
   await alice.reads('The backup is damaged', 'test this one again');
 

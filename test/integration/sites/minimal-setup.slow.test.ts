@@ -154,16 +154,22 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
     await expect.poll(() => world.simulator.tasks.of('ovh1').every(({ status }) => status !== 'running')).toBe(true);
     trouble('container-disk').begin(world.simulator);
     await goesOn(360, 60);
+    const locked = await world.oscar.reads(BACKUP_FAILED, 'is locked', 'Acknowledge');
+    expect(labelsOn(locked)[0]).toBe(setup === 'ssh' ? 'Unlock 117' : 'Acknowledge');
+    expect(locked.includes('pct unlock 117')).toBe(setup !== 'ssh');
+    expectWayToAllow(locked, only({ watch: BOTH_STEPS, changes: 'bascule init --ssh' }));
     trouble('guest-lock').end(world.simulator);
     await goesOn(360, 120);
     if (setup !== 'watch') await world.oscar.reads(BACKUP_FAILED, 'Retry 117');
     if (setup === 'ssh')
       await expect.poll(() => world.oscar.sees().join()).not.toMatch(/\[Unlock|type \/pve ct unlock/);
-    const backup = await world.oscar.reads(BACKUP_FAILED, 'pct unlock 117', 'Acknowledge');
+    const backup = await world.oscar.reads(BACKUP_FAILED, 'that lock is gone', 'Acknowledge');
+    expect(backup).not.toMatch(/unlock/i);
     expect(labelsOn(backup).includes('Retry 117')).toBe(setup !== 'watch');
-    const vzdump = 'as root on ovh1:\nvzdump 117 --storage backups --mode snapshot --compress zstd --remove 0';
+    const vzdump =
+      'as root on ovh1:\nvzdump 117 --storage backups --mode snapshot --compress zstd --prune-backups keep-all=1';
     expect(backup.includes(vzdump)).toBe(setup === 'watch');
-    expectWayToAllow(backup, only({ watch: BOTH_STEPS, changes: 'bascule init --ssh' }));
+    expectWayToAllow(backup, only({ watch: 'bascule init --changes' }));
 
     const disk = await world.oscar.reads('Disk FULL', '102 off-query', 'Acknowledge');
     expect(labelsOn(disk).includes('Add 16 GiB to 102')).toBe(setup !== 'watch');

@@ -33,6 +33,8 @@ export interface BackupRunResult {
   readonly unfinished?: StepAfterArchive;
 }
 
+const INTERRUPTED = /interrupted by signal|received interrupt/;
+
 type LogSummary = Pick<VzdumpLog, 'guests' | 'warnings' | 'errors' | 'printed'>;
 
 /** Only where the log was read to its end (`isLogWhole`) does one without guests prove that all were missed. */
@@ -47,12 +49,15 @@ export function classifyBackupRun(log: LogSummary, exit: string, isLogWhole = tr
     return { kind: 'backup-failed', severity: 'error', reason: lockError, allGuestsMissed: true };
   }
   if (taskWasKilled(exit)) {
-    const reason = 'the node went down, or the task was killed';
+    const wasStopped = log.guests.some(({ error = '', fullError = error }) => INTERRUPTED.test(fullError));
+    const reason = wasStopped
+      ? 'the task was stopped and then killed, which can leave a guest locked'
+      : 'the node went down, or the task was killed';
     const killed: BackupRunResult = { kind: 'backup-aborted', severity: 'error', reason, nodeDied: true };
     // A power cut leaves an empty log.
     return hasNoGuests && isLogWhole ? { ...killed, allGuestsMissed: true } : killed;
   }
-  if (/interrupted by signal|received interrupt/.test(exit)) {
+  if (INTERRUPTED.test(exit)) {
     return { kind: 'backup-aborted', severity: 'warning', reason: 'interrupted by signal' };
   }
 

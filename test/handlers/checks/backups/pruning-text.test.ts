@@ -31,7 +31,12 @@ const loss = (parts: Partial<Pruning> = {}): Pruning => ({
 });
 
 const contextOf = (changes: PlanChange[] = [], name = '') =>
-  ({ changes, zone: 'UTC', label: ({ vmid }: Guest) => `CT ${vmid}${name}` }) as unknown as CheckContext;
+  ({
+    changes,
+    zone: 'UTC',
+    sees: () => true,
+    label: ({ vmid }: Guest) => `CT ${vmid}${name}`,
+  }) as unknown as CheckContext;
 const context = contextOf();
 const listOf = (parts: Partial<Pruning>, label = '') =>
   prunedBackupFacts(label, loss(parts), context).map(({ value }) => value);
@@ -114,4 +119,23 @@ test.each([
   ['stands beside a new one', [create({ vmid: 151 })], 'CT 150'],
 ])('the owner of the backups is named rightly where the guest with their number %s', (_, changes, owner) => {
   expect(describeBackupOwner(guest(150), contextOf(changes))).toBe(owner);
+});
+
+test('notes without the guest’s name are quoted, except those of another of the bot’s clusters', () => {
+  const first = [
+    { notes: 'mailserver' },
+    { notes: 'tools, by hand' },
+    {},
+    { notes: 'payroll', owner: 'another-cluster' },
+  ].map((more) => ({ ...MONTH[0], ...more }) as Backup);
+  const lost = loss({ guest: { vmid: 103, name: 'tools' } as Guest, first });
+  for (const name of ['', 'x'.repeat(600)])
+    expect(describePrunedBackups([lost], contextOf([], name)).says).toContain(
+      '1 may belong to another guest: “mailserver”.',
+    );
+});
+
+test('a backup that shares its day is named with its time', () => {
+  const noon = { ...MONTH[0]!, volid: 'noon', at: Date.UTC(2024, 0, 1, 12) / 1000 };
+  expect(listOf({ all: [...MONTH, noon] })).toEqual(['With its next run: Mon 1 Jan 2024 02:30 (1 GiB).']);
 });

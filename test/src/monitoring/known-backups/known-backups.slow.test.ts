@@ -200,7 +200,8 @@ test('an updated Proxmox hides the files, so cards and doctor say that only logs
   await passes(2 * HOUR);
   expect(await answerTo('status', 'Task logs show a backup', 'files were not seen')).not.toContain('have a backup');
   expect(await answerTo('backup list', 'Backups made', 'files were not seen')).not.toContain('usable');
-  expect(ageAlerts()).toEqual([]);
+  const alerts = await world.store.incidents({ states: ['open'] });
+  expect(alerts.filter(({ kind }) => kind.startsWith('backup'))).toEqual([]);
 
   const connection = connect(WATCH);
   const updated = await backupFileFindings(connection, false);
@@ -217,7 +218,7 @@ test('with a read-only SSH key, the bot notices a deleted file there, and then a
   await passes(HOUR);
   simulator.world.dropVolume(simulator.backups.of(102)[0]!.volid, 'ovh1');
   await passes(HOUR);
-  await answerTo('status', 'No backup FOUND: 102', '4 guests have a backup');
+  await answerTo('status', '102 off-query', '4 guests have a backup');
 
   simulator.world.state.storages.delete('backups');
   await passes(20 * MINUTE);

@@ -12,7 +12,7 @@ describe('units have failed in the copy out of a backup', () => {
 
   // biome-ignore format: this is a table
   test.each<[string, string[], object | Error | undefined, RegExp]>([
-    ['none has', [], undefined, /^checked$/],
+    ['none has', [], units({}), /^checked$/],
     ['both have in the original too', both, units({ 'a.service': 'failed', 'b.service': 'failed' }), /^only units failed/],
     ['one has', both, units({ 'a.service': 'failed', 'b.service': 'active' }), /^refused.*copy: b.service\nFailed in the original too: a.service$/],
     ['neither has', both, units({}), /^refused.*a.service, b.service$/],
@@ -27,7 +27,7 @@ describe('units have failed in the copy out of a backup', () => {
     ['the answer has another shape', both, original({ facts: 1 }), /^refused.*cannot be read$/s],
   ])('%s', async (_, failedUnits, facts, outcome) => {
     const nodes = { systemFacts: inTurn(facts ? [facts] : []) };
-    const said = await compareUnitsWithOriginal({ says: 'checked', result: { failedUnits } }, CT, nodes as never).then(
+    const said = await compareUnitsWithOriginal({ says: 'checked', result: { failedUnits } }, CT, nodes as never, CT).then(
       ({ says }) => says,
       ({ failure }) => `${failure.sent}: ${plainFailure(failure).why}`,
     );
@@ -38,7 +38,7 @@ describe('units have failed in the copy out of a backup', () => {
     const names = Array.from({ length: MAX_UNITS_PER_CONTAINER + 1 }, (_, n) => `u${n}.service`);
     const systemFacts = vi.fn().mockRejectedValue(new TypeError('bug'));
     const answer = { result: { failedUnits: ['a b', ...names] } };
-    await expect(compareUnitsWithOriginal(answer, CT, { systemFacts } as never)).rejects.toThrow('bug');
+    await expect(compareUnitsWithOriginal(answer, CT, { systemFacts } as never, CT)).rejects.toThrow('bug');
     const containers = [{ vmid: 103, units: names.slice(0, -1) }];
     expect(systemFacts.mock.calls).toEqual([['ovh1', { ctunits: { containers } }]]);
   });
