@@ -10,6 +10,7 @@ import type { ApiResponse } from './http.ts';
 import {
   type FailedPermissionCheck,
   grantPrivilegeLine,
+  isNarrowPrivilege,
   type PrivilegesByPath,
   parsePermissionError,
   tokenIdOf,
@@ -215,10 +216,14 @@ function badParametersFailure(
   return failure(kind, { ...base, why: list.join(' · '), next, parameters });
 }
 
-function grantHint(right: FailedPermissionCheck, { token, held }: ApiAttempt): CardText {
-  if (right.path === undefined || right.privileges.length === 0)
-    return 'give the token this right on the guest, or name a pool where it has it';
-  return cardText`on a node, as root: ${asCode(grantPrivilegeLine(right.path, right.privileges, token, held))}`;
+export function grantHint({ path, privileges }: FailedPermissionCheck, { token, held }: ApiAttempt): CardText {
+  if (path === undefined)
+    return cardText`the bot’s token lacks a right that Proxmox does not name. Check its rights: ${asCode('bascule doctor')}`;
+  const narrow = privileges.filter((privilege) => isNarrowPrivilege(privilege, path));
+  if (narrow.length === 0)
+    return `the bot’s token lacks ${privileges.join(' or ')} on ${path}. That right allows much more than this, so do it in Proxmox instead`;
+  const line = grantPrivilegeLine(path, narrow, token, held);
+  return cardText`the bot’s token lacks ${narrow.join(' or ')}. Add it on a node, as root: ${asCode(line)}`;
 }
 
 /** Where rights are missing, Proxmox answers some lists with 200 and no rows instead of 403. */

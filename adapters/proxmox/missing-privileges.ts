@@ -17,6 +17,16 @@ export function parsePermissionError(message: string): FailedPermissionCheck | u
   return { path, privileges: privileges.split('|') };
 }
 
+/** The monitor and the guest agent are left out, since they are root in every VM. */
+const NARROW_PRIVILEGE =
+  /^(VM\.(?!Monitor|GuestAgent).+|Datastore\.Allocate(Space|Template)|SDN\.Use|Pool\.Allocate|Sys\.(AccessNetwork|PowerMgmt|Syslog))$/;
+
+/** Whether the bot may suggest a right that Proxmox has asked for. One that manages nodes, storages or users is too wide. */
+export const isNarrowPrivilege = (privilege: string, path: string): boolean =>
+  privilege.endsWith('.Audit') ||
+  (privilege === 'Mapping.Use' && path.startsWith('/mapping/cpu/')) ||
+  (path !== '/' && NARROW_PRIVILEGE.test(privilege));
+
 /** The id of `bot@pve!chatops=secret` is `bot@pve!chatops`. */
 export const tokenIdOf = (token: string): string => token.replace(/=.*/s, '');
 

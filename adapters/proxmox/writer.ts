@@ -1,16 +1,18 @@
 import { asText } from '../../src/core/basics/json.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import type { CallResult, ClusterWriter, ProbeAnswer, StepTrace, TaskResult } from '../../src/core/cluster/cluster.ts';
-import { Failed, fail, failure } from '../../src/core/failure.ts';
+import { Failed, fail, failure, unlessFailed } from '../../src/core/failure.ts';
 import { type ApiCall, type Effect, isApiCall, type Probe } from '../../src/core/plans/plan.ts';
-import { BackupConfigAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import { BackupConfigAnswer, PermissionsAnswer } from '../../src/core/pve/answers/for-commands.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { parseArchivedConfig, withArchivedNotes } from '../../src/core/pve/archived-guest.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
-import { asCode, cardText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString } from '../../src/core/text/card-text.ts';
 import { changeBackupJobMembers } from './backup-job-members.ts';
 import type { ProxmoxClient } from './client.ts';
+import { grantHint } from './errors.ts';
 import { fetchAnswer } from './fetch-answer.ts';
+import { parsePermissionError, privilegesByPathFrom } from './missing-privileges.ts';
 import { probeCluster } from './probe.ts';
 import { replaceGuestSetting } from './replace-settings.ts';
 import { followTask, type TaskPolling } from './tasks.ts';
@@ -64,8 +66,15 @@ export class ProxmoxWriter implements ClusterWriter {
     return { ...call, params: { ...call.params, description } };
   }
 
-  followTask(upid: string, onLog?: (line: string, isFromBot?: boolean) => void): Promise<TaskResult> {
-    return followTask(this.#client, this.#clock, this.#patience, upid, onLog);
+  async followTask(upid: string, onLog?: (line: string, isFromBot?: boolean) => void): Promise<TaskResult> {
+    const end = await followTask(this.#client, this.#clock, this.#patience, upid, onLog);
+    // Some rights are checked only in the task, such as those for the bridges that a backup names.
+    const right = parsePermissionError(end.exit);
+    if (right?.path === undefined) return end;
+    const read = apiReads.permissions();
+    const rights = await unlessFailed(() => fetchAnswer(this.#client, read, PermissionsAnswer));
+    const next = grantHint(right, { ...this.#client.attempt(read), held: rights && privilegesByPathFrom(rights) });
+    return { ...end, cause: [...(end.cause ?? []), `Next: ${cardTextAsString(next)}`] };
   }
 
   probe(wanted: Probe, trace: StepTrace): Promise<ProbeAnswer> {

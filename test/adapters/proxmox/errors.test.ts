@@ -145,22 +145,13 @@ describe('every recorded refusal of Proxmox', () => {
     expect(failure.why).toContain('cores: value must have a maximum value of 8192');
   });
 
-  test.for([
-    [
-      '8.4',
-      'repl_noperm',
-      "pveum role add Bascule-DatastoreAllocate --privs 'Datastore.Allocate,Datastore.Audit' && " +
-        "pveum acl modify /storage --roles Bascule-DatastoreAllocate --users 'bot@pve' --tokens 'bot@pve!chatops'",
-    ],
-    [
-      '9.2',
-      'repl_create_perm9',
-      "pveum role add Bascule-VMReplicate --privs 'VM.Audit,VM.Replicate' && pveum acl modify /vms --roles Bascule-VMReplicate --users 'bot@pve' --tokens 'bot@pve!chatops'",
-    ],
-  ] as const)('for a missing right prints the line that grants it (%s %s)', async ([version, name, line]) => {
-    const { failure } = await replayed(recording(version, name));
-    expect(failure.next).toBe(`on a node, as root: ${line}`);
-    expect(failure.why).toBe(recording(version, name).response.reason);
+  test('for a missing right prints the line that grants it', async () => {
+    const { failure } = await replayed(recording('9.2', 'repl_create_perm9'));
+    expect(failure.next).toBe(
+      "the bot’s token lacks VM.Replicate. Add it on a node, as root: pveum role add Bascule-VMReplicate --privs 'VM.Audit,VM.Replicate' && " +
+        "pveum acl modify /vms --roles Bascule-VMReplicate --users 'bot@pve' --tokens 'bot@pve!chatops'",
+    );
+    expect(failure.why).toBe(recording('9.2', 'repl_create_perm9').response.reason);
   });
 
   test('of a token names the token and never its secret', async () => {
@@ -222,6 +213,27 @@ test('a right missing inside a 500 is a missing right', async () => {
     refusal(500, 'update pools failed: 403 Permission check failed (/vms/150, Permissions.Modify|VM.Allocate)'),
   );
   expect((await failureOf(connect([server], pinned(server)).send(write))).kind).toBe('no-privilege');
+});
+
+test.for([
+  ['/', 'Sys.Modify'],
+  ['/', 'VM.Allocate'],
+  ['/nodes/ovh1', 'Sys.Console'],
+  ['/storage/nas', 'Datastore.Allocate'],
+  ['/vms/200', 'VM.Monitor'],
+  ['/vms/200', 'VM.GuestAgent.Unrestricted'],
+  ['/mapping/pci/gpu', 'Mapping.Use'],
+])('a wide right on %s, %s, is only named', async ([path, privilege]) => {
+  const server = await replay(() => refusal(403, `Permission check failed (${path}, ${privilege})`));
+  const { next } = await failureOf(connect([server], pinned(server)).send(write));
+  expect(next).toContain(`the bot’s token lacks ${privilege} on ${path}`);
+  expect(next).not.toContain('pveum');
+});
+
+test('where either of two rights would do, the wide one is not granted', async () => {
+  const server = await replay(() => refusal(403, 'Permission check failed (/vms/150, Permissions.Modify|VM.Allocate)'));
+  const { next } = await failureOf(connect([server], pinned(server)).send(write));
+  expect(next).toContain("--privs 'VM.Allocate,VM.Audit' ");
 });
 
 test('what only root may do is told as such', async () => {

@@ -138,6 +138,10 @@ describe('bad input', () => {
     world.simulator.failNext({ method: 'POST', path: /status.start$/ }, refusal);
     await world.oscar.runsIt();
     await world.oscar.reads('FAILED: start CT 115 matomo on ovh3', 'VM.PowerMgmt', 'There is nothing to clean up');
+    await world.oscar.reads(
+      'the bot’s token lacks VM.PowerMgmt',
+      "pveum acl modify /vms --roles Bascule-VMPowerMgmt --users 'bascule@pve' --tokens 'bascule@pve!operate'",
+    );
     expect(world.guest(115)!.running).toBe(false);
     expect(world.simulator.effects.all).toEqual([]);
   });

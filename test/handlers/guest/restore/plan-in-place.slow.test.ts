@@ -82,6 +82,7 @@ describe('restore in place', () => {
     await world.becomes('failed', 'vm restore');
     const card = await world.alice.reads('FAILED', 'VM 200 was not touched', fail);
     expect(card).not.toContain('not completely restored');
+    expect(card).toMatch(/token lacks SDN.Use.*pveum acl modify \/sdn\/zones\/z1\/vnet1 .*'bascule@pve!operate'/);
   });
 
   test('a guest on a vnet that the token may not use is refused before any approval, with the line that grants it', async () => {
