@@ -88,7 +88,8 @@ export interface SimulatorOptions {
   clock?: SimulatorClock;
   /**
    * HA's and the replication scheduler's time constants are divided by this. Default 10: a round every 6 s, a dead
-   * node's guests back after about 15 s. 0 stops both; then only haRound() and replicationRound() move them.
+   * node's guests back after about 15 s. 0 stops both; then only haRound() and replicationRound() move them,
+   * with the constants of 10. Monitoring may take so fast a failover for a planned move, so test it with 1.
    * The lag of the list of guests is divided too, and lasts at most as long as ten tasks.
    */
   speed?: number;

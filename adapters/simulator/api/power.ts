@@ -5,6 +5,7 @@ import { assertGuestCanStart } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { warnWithoutNesting } from '../cluster/template-system.ts';
+import { hasNewestRules } from '../cluster/versions.ts';
 import { haltGuest, haSidOf, type World } from '../cluster/world.ts';
 import {
   type ApiRoute,
@@ -65,7 +66,11 @@ function checkDisks(world: World, guest: SimulatedGuest): void {
     const exists = world.volumes.some(
       (each) => each.volid === volid && (each.node === undefined || each.node === guest.node),
     );
-    if (!exists) throw new Error(`zfs error: cannot open 'rpool/data/${volid.split(':')[1]}': dataset does not exist`);
+    if (exists) continue;
+    const [storage = '', name = ''] = volid.split(':');
+    if (hasNewestRules(world, world.node(guest.node)))
+      throw new Error(`volume ${name} does not exist on storage ${storage}`);
+    throw new Error(`zfs error: cannot open 'rpool/data/${name}': dataset does not exist`);
   }
 }
 

@@ -59,7 +59,7 @@ const CAUSES: readonly (readonly [RegExp, (run: FailedRun, captured: string) => 
     (_, subject) => ({ code: 'encrypted', subject, says: `${subject} is encrypted` }),
   ],
   [
-    /^[^·]*\/(vm-\d+-state-[\w-]+)': dataset does not exist/,
+    /^[^·]*[/ ](vm-\d+-state-[\w-]+)(?:': dataset)? does not exist/,
     (_, subject) => ({ code: 'no-memory', subject, says: `saved memory ${subject} is missing` }),
   ],
   [
@@ -68,7 +68,7 @@ const CAUSES: readonly (readonly [RegExp, (run: FailedRun, captured: string) => 
   ],
   // Behind another error, this only says that the failed copy has left nothing.
   [
-    /^[^·]*(?:dataset does not exist|no such (?:volume|storage)|storage '[^']*' does not exist)/i,
+    /^[^·]*(?:(?:dataset|volume \S+|storage '[^']*') does not exist|no such (?:volume|storage))/i,
     ({ target }) => ({ code: 'missing', says: `volume or storage missing (source or ${target})` }),
   ],
   [/no quorum|cluster not ready/i, () => ({ code: 'no-quorum', says: 'no quorum' })],

@@ -31,7 +31,7 @@ export type MissingDisks = z.output<typeof missingDisksFact>;
 
 /** ZFS, LVM and Proxmox say this of a volume that is not on the node, in a start task or a replication. */
 const MISSING_VOLUME_ERROR =
-  /dataset does not exist|volume '[^']*' does not exist|no such (logical )?volume|no zvol device link|unable to find volume/i;
+  /dataset does not exist|volume (?:'[^']*'|\S+) does not exist|no such (logical )?volume|no zvol device link|unable to find volume/i;
 
 /** Proxmox names a disk after its guest, or keeps it in the guest's folder. Cloud-init drives and saved memory hold no data. */
 const GUEST_DISK = /\b(?:vm|subvol|base|basevol)-\d+-(?!cloudinit|state-|fleece-)|:\d+\/(?!vm-)/;
@@ -39,7 +39,7 @@ const GUEST_DISK = /\b(?:vm|subvol|base|basevol)-\d+-(?!cloudinit|state-|fleece-
 /** An image, a snippet or a volume on shared storage may be missing too, but no other node has the guest's data for that. */
 export function namesMissingDisk(error: string, { storages }: Pick<DetectorWorld, 'storages'>): boolean {
   if (!MISSING_VOLUME_ERROR.test(error) || !GUEST_DISK.test(error) || /:(?:iso|snippets)\//.test(error)) return false;
-  const [, storage = ''] = /'([\w.-]+):[^']*'/.exec(error) ?? [];
+  const [, storage = ''] = /'([\w.-]+):[^']*'/.exec(error) ?? /on storage '?([\w.-]+)/.exec(error) ?? [];
   return storages[storage]?.shared !== true;
 }
 

@@ -190,7 +190,7 @@ describe('high availability', () => {
     await rounds(clock, () => client.simulator.world.state.ha.manager.services['ct:103']?.state === 'error');
     expect(client.simulator.world.state.ha.manager.services['ct:103']?.state).toBe('error');
     expect(client.simulator.tasks.of('ovh3')[0]?.exitstatus).toBe(
-      "zfs error: cannot open 'rpool/data/subvol-103-disk-0': dataset does not exist",
+      'volume subvol-103-disk-0 does not exist on storage local-zfs',
     );
   });
 

@@ -85,6 +85,10 @@ test.each([
     "zfs error: cannot open 'rpool/data/vm-105-state-before-update': dataset does not exist",
     'snapshot delete vmid:105 snapshot:before-update',
   ],
+  [
+    'volume vm-105-state-before-update does not exist on storage tank',
+    'snapshot delete vmid:105 snapshot:before-update',
+  ],
 ])('after "%s" the advice has "%s"', (error, words) => {
   const { says } = replicationAdvice(findReplicationCause([], { target: 'ovh3', error }));
   expect(cardTextAsString(says)).toContain(words);
@@ -99,4 +103,9 @@ test('a job that an unfinished receive blocks gets the line that ends it', () =>
   ];
   const { says } = replicationAdvice(findReplicationCause(log, { target: 'pve1' }), 'pve1');
   expect(cardTextAsString(says)).toContain(`on pve1: ${endReceiveLine([101])}`);
+});
+
+test('a missing disk is recognised in the words of an updated node', () => {
+  const error = 'volume subvol-103-disk-1 does not exist on storage local-zfs';
+  expect(findReplicationCause([], { target: 'ovh3', error })).toMatchObject({ code: 'missing' });
 });

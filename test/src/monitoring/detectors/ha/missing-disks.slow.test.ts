@@ -2,6 +2,9 @@ import { expect, test } from 'vitest';
 import { cardTextAsString } from '../../../../../src/core/text/card-text.ts';
 import { incidentOffers } from '../../../../../src/incidents/cards/buttons.ts';
 import { incidentCard } from '../../../../../src/incidents/cards/card.ts';
+import { namesMissingDisk } from '../../../../../src/monitoring/detectors/ha/missing-disks.ts';
+import { letTimePass } from '../../../../support/fakes/small-site.ts';
+import { openTestWorld } from '../../../../support/fakes/test-world.ts';
 import { cardContext, of } from '../../../incidents/failover/failover-samples.ts';
 import { lose, recover } from '../../node-timelines.ts';
 import { Timeline } from '../../timeline.ts';
@@ -59,4 +62,22 @@ test.each([
   const { text } = lastOf(inError(line.until(at)).until(200), 'ha/ct:103')!;
   expect(text).toContain('no disks on ovh3. ovh1 has a copy (103-0), and ovh2 has the disks themselves.');
   expect(text).toContain('Next: give it back to ovh2, which is up: {root}ct recover vmid:103 target:ovh2');
+});
+
+test('no other node is said to have a disk that an updated node misses on a shared storage', () => {
+  const error = 'volume vm-200-disk-0 does not exist on storage san';
+  expect([true, false].map((shared) => namesMissingDisk(error, { storages: { san: { shared } } }))).toEqual([
+    false,
+    true,
+  ]);
+});
+
+test('a start that an updated node refuses at once gets a failover card that says where the disk is', async () => {
+  // At any other speed, the simulator fences faster than Proxmox can, and the move does not count as a failover.
+  const world = await openTestWorld({ watch: true, automations: [], simulator: { speed: 1 } });
+  world.guest(103)!.config['mp0'] = 'local-zfs:subvol-103-disk-1,mp=/data,replicate=0,size=50G';
+  await letTimePass(world, 2);
+  await world.simulator.unplug('ovh2');
+  await letTimePass(world, 5, 0.25);
+  await world.oscar.reads('Failover', 'does not exist on storage local-zfs', 'lacks some of its disks (mp0) on ovh3');
 });
