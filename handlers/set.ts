@@ -3,7 +3,7 @@ import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } fr
 import { fail } from '../src/core/failure.ts';
 import { inProxmox } from '../src/core/operations/by-hand.ts';
 import { CHANGE_POOL } from '../src/core/operations/guest/pool.ts';
-import { guestPrivileges, NETWORK_PRIVILEGE } from '../src/core/operations/privileges.ts';
+import { CLOUD_INIT_PRIVILEGE, guestPrivileges, NETWORK_PRIVILEGE } from '../src/core/operations/privileges.ts';
 import type { GuestConfig } from '../src/core/pve/guest-config.ts';
 import { guestLabel } from '../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../src/core/pve/type-words.ts';
@@ -63,6 +63,7 @@ export const guestSet = defineCommand({
   privileges: [
     guestPrivileges('VM.Config.Options', 'VM.Config.Network', 'VM.Config.CPU', 'VM.Config.Memory'),
     { ...guestPrivileges('VM.Config.CDROM'), without: 'cannot empty a CD drive' },
+    CLOUD_INIT_PRIVILEGE,
     NETWORK_PRIVILEGE,
     ...CHANGE_POOL.privileges,
   ],

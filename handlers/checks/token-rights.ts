@@ -1,8 +1,15 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { changesOfStep } from '../../src/core/changes/step-changes.ts';
 import { type ApiCall, isApiCall } from '../../src/core/plans/plan.ts';
+import { naturalOrder } from '../../src/core/text/order.ts';
+import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { rowOfLine } from '../guest/settings/table.ts';
-import { checkReplicationRight, type NeededRight, requireRights } from '../operations/token-rights.ts';
+import {
+  checkReplicationRight,
+  type NeededRight,
+  requireRights,
+  tokenHasPrivilege,
+} from '../operations/token-rights.ts';
 
 /**
  * Names the privileges that Proxmox would miss in the calls of a plan (8.4 and 9.2, source). Those for networks,
@@ -16,7 +23,11 @@ export const tokenRightsCheck = defineCheck({
     const steps = context.plan.steps.filter((step) => changesOfStep(step).some(({ kind }) => kinds.has(kind)));
     const calls = steps.map(({ call }) => call).filter(isApiCall);
     const poolOfNewGuest = calls.find(({ params }) => params['pool'])?.params['pool']?.toString();
-    const needs = calls.flatMap((call) => rightsOfCall(call, poolOfNewGuest, context));
+    const needs = await Promise.all(
+      calls.flatMap((call) =>
+        rightsOfCall(call, poolOfNewGuest, context).map((need) => onItsNode(need, call, context)),
+      ),
+    );
     const forCpus = await Promise.all(calls.map((call) => cpuTypeRights(call, context)));
     await requireRights(context, [...needs, ...forCpus.flat()], context.what);
     // The other steps of a plan that keeps lost changes are worth running, even if pausing a job fails.
@@ -47,7 +58,8 @@ const BY_SETTING = {
   'VM.Config.CPU': /^cores$/,
   'VM.Config.Memory': /^(memory|swap)$/,
   'VM.Config.Disk': /^(rootfs|boot|(mp|scsi|virtio|sata|unused)\d+)$/,
-  'VM.Config.Network': /^(hostname|(net|ipconfig)\d+)$/,
+  'VM.Config.Network': /^(hostname|net\d+)$/,
+  'VM.Config.Cloudinit': /^(ci(custom|password|type|upgrade|user)|sshkeys|ipconfig\d+)$/,
   'VM.Config.Options': /^(name|description|tags|protection)$/,
 };
 
@@ -76,6 +88,18 @@ function rightsOfCall({ path, params }: ApiCall, newPool: string | undefined, co
     ...(verb === 'clone' ? [onGuest('VM.Allocate', Number(params['newid']))] : []),
     ...storages.flatMap((name) => (name ? [{ privilege: 'Datastore.AllocateSpace', path: `/storage/${name}` }] : [])),
   ];
+}
+
+/**
+ * Before qemu-server 9.2.11, VM.Config.Network also covers cloud-init, and older tokens rely on that. If the node does
+ * not tell its version, Proxmox has the last word.
+ */
+async function onItsNode(need: NeededRight, call: ApiCall, context: CheckContext): Promise<NeededRight> {
+  const { privilege, path, pool } = need;
+  if (privilege !== 'VM.Config.Cloudinit' || (await tokenHasPrivilege(context, privilege, path, pool))) return need;
+  const [, , node = ''] = call.path.split('/');
+  const version = answerOf(await attempt(() => context.everything.packageVersion(node, 'qemu-server')));
+  return version && naturalOrder(version, '9.2.11') >= 0 ? need : { ...need, privilege: 'VM.Config.Network' };
 }
 
 /** Since Proxmox VE 9.2 it takes a right to set a custom CPU type or to clone a VM that has one, but not to restore it. */

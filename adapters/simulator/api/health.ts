@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto';
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
+import { hasNewestRules } from '../cluster/versions.ts';
 import { drivesOf, readSmartData } from '../systems/drives.ts';
 import { packagesOf } from '../systems/packages.ts';
 import { disksOfNode, poolScanLine } from '../systems/pools.ts';
@@ -124,8 +125,12 @@ const MANAGER_VERSIONS = {
   '9.3': { installed: '9.3.1', updated: '9.3.2' },
 };
 
-function versionsOf(name: string, { node }: RouteCall): { installed: string; updated: string } {
+function versionsOf(name: string, { node, world }: RouteCall): { installed: string; updated: string } {
   if (name === 'pve-manager') return MANAGER_VERSIONS[node.pve];
+  if (name === 'qemu-server') {
+    const patch = hasNewestRules(world, node) ? 24 : 6;
+    return { installed: `${world.pve}.${patch}`, updated: `${world.pve}.${patch + 1}` };
+  }
   return { installed: '1.0-1', updated: '1.0-2' };
 }
 
@@ -152,6 +157,7 @@ const IMPORTANT_PACKAGES = [
   'lxcfs',
   'pve-cluster',
   'pve-container',
+  'qemu-server',
 ];
 
 /** `OldVersion` is the installed one, `Version` the one that apt would install. */

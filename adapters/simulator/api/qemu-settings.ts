@@ -1,3 +1,4 @@
+import { hasNewestRules } from '../cluster/versions.ts';
 import { type RouteCall, requirePrivileges } from './call.ts';
 import { randomMacAddress, storedConfigValue } from './lxc-create.ts';
 import { requireBridgeUse } from './networks.ts';
@@ -68,14 +69,16 @@ const PRIVILEGE_BY_KEY: readonly (readonly [RegExp, string])[] = [
   [/^(balloon|memory)$/, 'VM.Config.Memory'],
   [/^(hotplug|scsihw|serial\d)$/, 'VM.Config.HWType'],
   [/^boot$/, 'VM.Config.Disk'],
-  [/^(net\d+|ipconfig\d+|ci\w+|sshkeys|nameserver|searchdomain)$/, 'VM.Config.Network'],
+  [/^(ipconfig\d+|ci\w+|sshkeys)$/, 'VM.Config.Cloudinit'],
+  [/^(net\d+|nameserver|searchdomain)$/, 'VM.Config.Network'],
   [/^(agent|description|name|onboot|ostype|protection|startup|tags)$/, 'VM.Config.Options'],
 ];
 
 /** Setting a key and deleting it take the same rights. */
 export function requireVmSettingRights(call: RouteCall, key: string, requireOnVm: (privilege: string) => void): void {
   const privilege = PRIVILEGE_BY_KEY.find(([keys]) => keys.test(key))?.[1];
-  if (privilege) requireOnVm(privilege);
+  const isCoveredByNetwork = privilege === 'VM.Config.Cloudinit' && !hasNewestRules(call.world, call.node);
+  if (privilege) requireOnVm(isCoveredByNetwork ? 'VM.Config.Network' : privilege);
   if (call.params[key] === 'none,media=cdrom') requireOnVm('VM.Config.CDROM');
   if (key === 'cpu') requireCpuTypeUse(call, call.params.cpu ?? '');
   if (key === 'startup') requirePrivileges(call, '/', 'Sys.Modify');

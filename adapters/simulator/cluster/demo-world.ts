@@ -12,7 +12,7 @@ const GUEST_PRIVILEGES = [
   'VM.PowerMgmt',
   'VM.Snapshot',
   'VM.Migrate',
-  ...['CDROM', 'CPU', 'Disk', 'Memory', 'Network', 'Options'].map((key) => `VM.Config.${key}`),
+  ...['CDROM', 'CPU', 'Cloudinit', 'Disk', 'Memory', 'Network', 'Options'].map((key) => `VM.Config.${key}`),
 ];
 
 /** What Bascule's own tokens hold; 8.4 has no VM.Replicate and wants Datastore.Allocate on /storage instead. */

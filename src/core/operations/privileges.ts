@@ -36,7 +36,13 @@ export function withoutReplicationPrivileges<T extends { readonly privileges?: r
 /** Proxmox shows backups only to a user who may also make some, which takes both rights (PVE 8.4 and 9.2, source). */
 export const SEE_BACKUPS_PRIVILEGES = [guestPrivileges('VM.Backup'), DISK_SPACE_PRIVILEGE];
 
-/** A token that may create containers has these. Cloud-init's settings are covered by VM.Config.Network. */
+/** Until qemu-server 9.2.11, VM.Config.Network was enough. Every version grants it, since any node may be updated. */
+export const CLOUD_INIT_PRIVILEGE: RequiredPrivileges = {
+  ...guestPrivileges('VM.Config.Cloudinit'),
+  without: 'cannot write the cloud-init settings of a VM on an updated Proxmox VE 9',
+};
+
+/** A token that may create containers has these. */
 export const CREATE_GUEST_PRIVILEGES: readonly RequiredPrivileges[] = [
   guestPrivileges(
     'VM.Allocate',

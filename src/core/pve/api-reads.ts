@@ -30,6 +30,7 @@ export const apiReads = {
   version: () => read('the version', ['version']),
   /** Every token may ask this, and the node answers it without touching a storage. */
   nodeVersion: (node: string) => read(`the version of ${node}`, ['nodes', node, 'version']),
+  packages: (node: string) => read(`the packages of ${node}`, ['nodes', node, 'apt', 'versions']),
   permissions: () => read('our own rights', ['access', 'permissions']),
   clusterStatus: () => read('the cluster status', ['cluster', 'status']),
   clusterNodes: () => read('the vote list', ['cluster', 'config', 'nodes']),

@@ -57,6 +57,7 @@ const upid = 'UPID:ovh1:000007F1:0005131F:6B00E5FD:vzcreate:110:bot@pve!chatops:
 /** Arguments that are ordinary or as odd as Proxmox allows; every question has its entry or this does not compile. */
 const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typeof apiReads)[K]>[] } = {
   version: [[]],
+  packages: [['ovh1']],
   nodeVersion: [['ovh1']],
   permissions: [[]],
   clusterStatus: [[]],

@@ -22,7 +22,13 @@ let world: World;
 const TEMPLATES = ['debian-13', 'ubuntu-24.04', 'rockylinux-9', 'alpine'];
 const WHY_NO_REPLICATION = { 'no second node': /only one node/, 'needs ZFS': /ZFS/, 'not needed': /shared/ };
 
-async function openSite({ storage, replication }: SiteKind, pve: '8.4' | '9.2'): Promise<void> {
+const RULES = [
+  { rules: 'the newest rules', pve: '9.3', asRecorded: false },
+  { rules: 'the rules of 8.4', pve: '8.4', asRecorded: true },
+  { rules: 'the rules of 9.2 in August 2026', pve: '9.2', asRecorded: true },
+] as const;
+
+async function openSite({ storage, replication, pve, asRecorded }: SiteKind & (typeof RULES)[number]): Promise<void> {
   const { nodes, storages, guests = [], users, roles, tokens, acl } = withVmSources(demoWorld(pve));
   const template = guests.find((guest) => guest.template)!;
   const config = { ...template.config, ide2: 'guests:vm-9000-cloudinit,media=cdrom' };
@@ -30,6 +36,7 @@ async function openSite({ storage, replication }: SiteKind, pve: '8.4' | '9.2'):
     pve,
     ssh: true,
     simulator: {
+      asRecorded,
       pbs: true,
       world: {
         ...{ users, roles, tokens, acl },
@@ -83,13 +90,24 @@ async function save(vmid: number, source: FileSource): Promise<string> {
   return world.simulator.world.volumes.findLast(({ content }) => content === 'backup')!.volid;
 }
 
-/** Only one kind of site replicates, so every sample has it. */
-const SITES = SITE_KINDS.filter((site) => site.replication === 'yes' || everyNth(3, SITE_KINDS).includes(site));
+/** Only one kind of site can do all five jobs, so it always meets every set of rules. The others take turns. */
+const SITES = [
+  ...SITE_KINDS.filter(({ replication }) => replication === 'yes').flatMap((site) =>
+    RULES.map((rules) => ({ ...site, ...rules })),
+  ),
+  ...everyNth(
+    3,
+    SITE_KINDS.filter(({ replication }) => replication !== 'yes').map((site, index) => ({
+      ...site,
+      ...RULES[index % 2]!,
+    })),
+  ),
+];
 
 // The tests of a guest build on each other, so a second try of one of them would prove nothing.
-describe.each(SITES)('$name', { retry: 0 }, (site) => {
-  const index = SITE_KINDS.indexOf(site);
-  beforeAll(() => openSite(site, index % 2 === 0 ? '9.2' : '8.4'));
+describe.each(SITES)('$name, by $rules', { retry: 0 }, (site) => {
+  const index = SITES.indexOf(site);
+  beforeAll(() => openSite(site));
   afterAll(() => world.close());
 
   test('quorum says how many nodes may fail', async () => {

@@ -407,6 +407,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
         ...(world.processors?.[found.name] ? { cpuModel: world.processors[found.name]! } : {}),
       };
     },
+    packageVersion: async () => undefined,
     maxWorkers: async () => 4,
     tagRules: async () => ({ isCaseSensitive: false, registered: [], ...world.tagRules }),
     pools: async () => world.pools ?? ['data', 'web'],

@@ -7,7 +7,7 @@ import type { GuestConfig } from '../../pve/guest-config.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { inProxmox } from '../by-hand.ts';
 import type { Operation } from '../operation.ts';
-import { DISK_SPACE_PRIVILEGE, guestPrivileges, NETWORK_PRIVILEGE } from '../privileges.ts';
+import { CLOUD_INIT_PRIVILEGE, DISK_SPACE_PRIVILEGE, guestPrivileges, NETWORK_PRIVILEGE } from '../privileges.ts';
 import { creationCleanupLines, probeClone, removeCreatedGuest } from './creation.ts';
 
 declare module '../../plans/probe.ts' {
@@ -44,6 +44,7 @@ export const CLONE_GUEST = {
   privileges: [
     guestPrivileges('VM.Clone', 'VM.Allocate', 'VM.Config.Network', 'VM.Config.Options'),
     DISK_SPACE_PRIVILEGE,
+    CLOUD_INIT_PRIVILEGE,
     NETWORK_PRIVILEGE,
   ],
   byHand: inProxmox('clone it', 'under More, Clone of the guest'),

@@ -8,7 +8,7 @@ import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
 import { inProxmox } from '../by-hand.ts';
 import { probeAnswer } from '../lookups.ts';
 import type { Condition, Operation, ProbedRun } from '../operation.ts';
-import { CREATE_GUEST_PRIVILEGES } from '../privileges.ts';
+import { CLOUD_INIT_PRIVILEGE, CREATE_GUEST_PRIVILEGES } from '../privileges.ts';
 import { creationCleanupLines, probeClone, probeCreation, removeCreatedGuest } from './creation.ts';
 
 /** The facts here are from the source of qemu-server 8.4 and 9.2. */
@@ -87,6 +87,7 @@ export const CREATE_VM = {
   undo: ['guest-config', 'guest-gone', 'node-verb'],
   privileges: [
     ...CREATE_GUEST_PRIVILEGES,
+    CLOUD_INIT_PRIVILEGE,
     { path: '/vms', privileges: ['VM.Config.HWType'], ifConfigured: 'images' },
     { path: '/vms', privileges: ['VM.Clone'], ifConfigured: 'templates' },
   ],

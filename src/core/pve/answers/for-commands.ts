@@ -75,6 +75,9 @@ export type ResourceRow = z.output<typeof ResourcesAnswer>[number];
 
 export const VersionAnswer = z.object({ version: name });
 
+/** `OldVersion` is the installed one. */
+export const PackagesAnswer = z.array(z.object({ Package: name, OldVersion: name.nullish() }));
+
 /** Load averages arrive as text. */
 export const NodeStatusAnswer = z.object({
   uptime: maybe(num),

@@ -37,3 +37,23 @@ test('vm create refuses what cannot work before anything is sent', async () => {
   await world.oscar.reads('from template 9000', 'cicustom');
   expect(world.writes()).toEqual([]);
 });
+
+test('a token without the right to cloud-init works until the node is updated, and is then refused with the remedy', async () => {
+  const world = await openWithVmSources();
+  const cluster = world.simulator.world;
+  const role = cluster.state.roles.get('BasculeOperate')!;
+  role.privs = role.privs.filter((privilege) => privilege !== 'VM.Config.Cloudinit');
+  cluster.asRecorded = true;
+  expect((await create(world, 'vm create builder image:docker start:no replicate:no')).state).toBe('done');
+
+  cluster.asRecorded = false;
+  for (const [line, title] of [
+    ['vm create second image:docker', 'second'],
+    ['clone 9000 third', 'docker-template'],
+    ['set 202 address:10.1.0.77', 'builder'],
+  ] as const) {
+    await world.oscar.says(line);
+    await world.oscar.reads(title, 'token lacks VM.Config.Cloudinit', 'pveum acl modify /vms ');
+  }
+  expect(await world.store.requests({ limit: 10 })).toHaveLength(1);
+});
