@@ -104,6 +104,9 @@ export function createDiscordApi(apiUrl: string, botToken: string, log: DiscordL
       asBot<unknown>(rest.post(Routes.threads(checkSnowflake(channel), checkSnowflake(message)), { body: { name } })),
     unarchiveThread: (thread: string) =>
       asBot<unknown>(rest.patch(Routes.channel(checkSnowflake(thread)), { body: { archived: false } })),
+    /** Asked again, Discord answers with the same channel. */
+    openDirectChannel: (user: string) =>
+      asBot<APIChannel>(rest.post(Routes.userChannels(), { body: { recipient_id: checkSnowflake(user) } })),
     botUser: () => asBot<APIUser>(rest.get(Routes.user('@me'))),
     user: (id: string) => asBot<APIUser>(rest.get(Routes.user(checkSnowflake(id)))),
     member: (guild: string, user: string) =>

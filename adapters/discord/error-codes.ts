@@ -67,6 +67,7 @@ const REFUSALS: ReadonlyMap<number, DiscordRefusal> = new Map([
   [MISSING_PERMISSIONS, refused('the bot lacks a permission in the channel', GIVE_PERMISSIONS)],
   [40058, refused('the channel is a forum, where only threads can be posted', 'name a text channel in the config')],
   [40067, refused('the channel is a forum, where only threads can be posted', 'name a text channel in the config')],
+  [50007, refused('the person takes no direct messages', 'they allow them in their privacy settings for the server')],
   [50008, NOT_A_TEXT_CHANNEL],
   [50024, NOT_A_TEXT_CHANNEL],
   [50009, refused('the verification level of the server keeps the bot out', 'Server Settings, Safety Setup: lower it')],

@@ -118,8 +118,19 @@ export function createDiscordPoster(api: DiscordApi, clock: Pick<Clock, 'now'>):
     }
   }
 
+  /** The channel is `@` and the id of an account. Clicks count only on the server, so the buttons are left out. */
+  async function postDirectly(place: ChatPlace, card: Card, key: string, mayBePosted: boolean): Promise<PostedMessage> {
+    try {
+      const { id } = await api.openDirectChannel(place.channel.slice(1));
+      return await postOnce({ ...place, channel: id }, { ...card, actions: [] }, key, mayBePosted);
+    } catch (error) {
+      throw failedFromDiscordError(error, NOT_POSTED);
+    }
+  }
+
   return async (place, card, key, mayBePosted) => {
     if (card.private) return fail('internal', PRIVATE_CARD_IN_CHANNEL);
+    if (place.channel.startsWith('@')) return postDirectly(place, card, key, mayBePosted);
     const { thread, ...channel } = place;
     const successor = thread && threadSuccessors.get(thread);
     const target = successor ? { ...place, thread: successor } : place;

@@ -129,6 +129,13 @@ export const ctCreate = defineCommand({
   plan,
   preview: ctCreatePreview,
   result: ctCreateResult,
+  grantees({ intent: { access, ...intent }, ...plan }) {
+    if (!access) return [];
+    return access.people.map((one) => ({
+      person: one.id,
+      plan: { ...plan, intent: { ...intent, access: { ...access, people: [one] } } },
+    }));
+  },
 });
 
 /** Fills in from the config what was not asked for, and refuses the plan if anything is taken or impossible. */

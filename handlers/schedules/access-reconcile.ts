@@ -32,6 +32,7 @@ import {
   intactGrantsSchema,
   perhapsRevokedLines,
 } from '../ssh/grants/perhaps-revoked.ts';
+import { readHeldAccess } from '../ssh/grants/plan-revoke.ts';
 import { queuedAccessSchema } from '../ssh/grants/queue.ts';
 import { expiryInKeyOptions, jumpKeyLines, jumpMarker, toPlannedGrant } from '../ssh/grants/steps.ts';
 
@@ -251,11 +252,16 @@ function endOf(grant: Grant, keys: readonly JumpKey[]): string | undefined {
 /** sshd already refuses the keys of access that has ended. The rest is removed, except the account, in which somebody may work. */
 async function revokeEnded(
   findings: readonly AccessFinding[],
-  { requestCommand, clock }: ScheduleContext,
+  { requestCommand, clock, kept }: ScheduleContext,
 ): Promise<ReadonlySet<string>> {
   const cleared = new Set<string>();
   for (const { id, grant, kind } of findings) {
     if (!grant || kind === 'unseen' || isGrantActive(grant, clock.now())) continue;
+    // An extension that was asked for in time needs the grant. If it is not approved, a later night removes that.
+    if ((await readHeldAccess(kept, grant)).requested.some(({ request }) => request.action === 'ssh.extend')) {
+      if (kind === 'ended') cleared.add(id);
+      continue;
+    }
     const { request } = await requestCommand('ssh revoke', {
       person: grant.person,
       vmid: String(grant.vmid),

@@ -15,6 +15,7 @@ import { describePeriod, endFromNow, failWithoutPeriod, type Period, type Period
 import { readGuestAccounts } from './accounts/guest-accounts.ts';
 import { assertRunsForAccountChange } from './accounts/preconditions.ts';
 import { findKeyChanges, keyDiffLines, lookUpGrantedKeys } from './github/key-changes.ts';
+import { type GrantOptions, termsOf } from './grants/first-access.ts';
 import { containerOrVm, isGrantedGuest } from './grants/granted-guest.ts';
 import { findMisledGrants, leasedJumpAddressDanger } from './grants/jump-address.ts';
 import { isPerhapsRevoked, PERHAPS_REVOKED } from './grants/perhaps-revoked.ts';
@@ -164,7 +165,12 @@ function assertExtensible(
   // An imported grant has no end, and gets one here.
   if (grant.until === undefined && grant.adopted && Number.isFinite(timeLimit.seconds)) return;
   const end = grant.until === undefined ? Number.POSITIVE_INFINITY : parseStamp(grant.until);
-  if (end <= now) refuseAndSuggestGrant(what, `The access ended ${fullDateText(end, zone)}`, wanted);
+  // An earlier plan shows that it was asked for in time, however late the approval is.
+  if (end <= now && !context.previous)
+    refuseAndSuggestGrant(what, `The access ended ${fullDateText(end, zone)}`, {
+      ...wanted,
+      sudo: grant.sudo || undefined,
+    });
   if (end >= endFromNow(timeLimit, now)) {
     fail('conflict', {
       what,
@@ -174,8 +180,9 @@ function assertExtensible(
   }
 }
 
-function refuseAndSuggestGrant(what: string, why: string, wanted: ExtendOptions): never {
-  return fail('conflict', { what, why, next: commandText('ssh grant', { person: wanted.person, vmid: wanted.vmid }) });
+function refuseAndSuggestGrant(what: string, why: string, wanted: GrantOptions): never {
+  const next = commandText('ssh grant', { person: wanted.person, vmid: wanted.vmid, ...termsOf(wanted) });
+  return fail('conflict', { what, why, next });
 }
 
 /** The keys stay what they were, so people should know when GitHub has others by now. */

@@ -69,6 +69,7 @@ export const sshGrant = defineCommand({
   },
   preview,
   result,
+  grantees: (plan) => (plan.intent.moot || plan.intent.waits ? [] : [{ person: plan.intent.person, plan }]),
 });
 
 /** The guest's own rules may give sudo that was not asked for. The danger then says where it comes from. */

@@ -31,5 +31,6 @@ export const vmCreate = defineCommand({
   version: 1,
   plan: planVmCreate,
   preview: vmCreatePreview,
+  grantees: (plan) => [{ person: plan.intent.owner.id, plan }],
   result: vmCreateResult,
 });

@@ -7,7 +7,7 @@ import type { Log } from '../core/log.ts';
 import type { OutboxMessage, Store } from '../core/store/store.ts';
 import { within } from '../core/waiting/within.ts';
 import { DeliveryFailures } from './delivery-failures.ts';
-import type { Fallback, FindFallback } from './pick-other-channel.ts';
+import { type Fallback, type FindFallback, postInFirstOpenPlace } from './pick-other-channel.ts';
 
 /** While the chat is down, a message is tried again after these pauses, and from then on after the longest. */
 const FIRST_PAUSES_MS = [1, 2, 5, 15, MINUTE].map(toMs);
@@ -340,12 +340,12 @@ export class Outbox {
     await this.#store.markSending(key);
     let posted = await reply?.(card, key);
     try {
-      posted ??= await chat.post(place, card, key, message.perhaps || reply !== undefined);
+      posted ??= await postInFirstOpenPlace(chat, message, message.perhaps || reply !== undefined);
     } catch (error) {
       await this.#dropIfThreadIsGone(message, error);
       return;
     }
-    if (!reply && place.thread === undefined) this.failures.notePostAt(place);
+    if (!reply && place.thread === undefined && !card.otherPlaces) this.failures.notePostAt(place);
     await this.#noteDelivered(message, posted);
   }
 

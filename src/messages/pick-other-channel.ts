@@ -1,6 +1,7 @@
 import type { Config } from '../config/schema.ts';
-import type { ChatPlace } from '../core/chat/chat.ts';
-import type { Store } from '../core/store/store.ts';
+import type { Chat, ChatPlace } from '../core/chat/chat.ts';
+import { Failed, isLastingRefusal } from '../core/failure.ts';
+import type { OutboxMessage, Store } from '../core/store/store.ts';
 import { isAlertMessageKey, isNoticeMessageKey, isReminderKey, requestOfOutcomeKey } from './keys.ts';
 import { alertPlaces, coversAllGuests, escalationPlaces, placeKey, placeOfSetting } from './places.ts';
 
@@ -49,8 +50,8 @@ export function createFallbackFinder(config: Pick<Config, 'clusters'>): FindFall
 }
 
 /**
- * Commands also work in channels where the bot can only answer, and only for some minutes. The end of a request with a set
- * time then goes where that request would be escalated, on the platform that knows the requester's account.
+ * Commands also work in channels where the bot can only answer, and only for some minutes. The end of a request that nothing
+ * else takes goes where that request would be escalated, on the platform that knows the requester's account.
  */
 export async function findOutcomeFallback(
   key: string,
@@ -70,4 +71,18 @@ export function waitsForChannel(config: Config, key: string, place: ChatPlace): 
   if (!(isAlertMessageKey(key) || isNoticeMessageKey(key)) || isReminderKey(key) || place.thread !== undefined)
     return false;
   return Object.keys(config.clusters).some((name) => alertPlaces(config, name).map(placeKey).includes(placeKey(place)));
+}
+
+/** Only a certain refusal leads to the next place, so the message is never posted in two. */
+export async function postInFirstOpenPlace(chat: Chat, { card, key, place }: OutboxMessage, mayBePosted: boolean) {
+  let refusal: Failed | undefined;
+  for (const candidate of [place, ...(card.otherPlaces ?? [])]) {
+    try {
+      return await chat.post(candidate, card, key, mayBePosted);
+    } catch (error) {
+      if (!(error instanceof Failed) || !isLastingRefusal(error.failure)) throw error;
+      refusal ??= error;
+    }
+  }
+  throw refusal;
 }

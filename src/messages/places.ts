@@ -1,5 +1,5 @@
 import type { Config } from '../config/schema.ts';
-import type { ChatPlace, Platform } from '../core/chat/chat.ts';
+import type { ChatPlace, Platform, PostedMessage } from '../core/chat/chat.ts';
 import { type ChatService, PLATFORM_IDS, PLATFORMS, platformOfChannel } from '../core/chat/platforms.ts';
 import { type GuestVisibility, SEES_ALL } from '../core/people/guest-visibility.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
@@ -138,3 +138,9 @@ export function sightAt(parts: SightParts, cluster: string, place: ChatPlace): G
   const filters = alerts.filter((rule) => placeKey(placeOfSetting(rule)) === placeKey(place));
   return sightOf(parts, cluster, filters);
 }
+
+export const threadOf = ({ platform, channel, message, thread }: PostedMessage): ChatPlace => ({
+  platform,
+  channel,
+  thread: thread ?? message,
+});

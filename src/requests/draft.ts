@@ -106,6 +106,7 @@ export function submissionAuditEntries(
     ...clusterAndVmid(plan),
     actor: { ...actor },
     place: { ...place },
+    notifiesOfEnd: true,
   };
   if (replaces) asked['replaces'] = replaces.id;
   // Scripts that read the audit's export know each guard as an object.

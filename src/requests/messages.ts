@@ -2,10 +2,9 @@ import type { CommandRegistry } from '../commands/registry.ts';
 import type { BasicParts } from '../config/basic-parts.ts';
 import type { NodeOrders } from '../core/alerts/keep-off.ts';
 import { DAY, toMs } from '../core/basics/time-units.ts';
-import type { Card, CardDecision, CommandOffer } from '../core/chat/card.ts';
-import type { ChatPlace, PostedMessage, Reply } from '../core/chat/chat.ts';
+import type { Card, CommandOffer } from '../core/chat/card.ts';
+import type { ChatPlace, Reply } from '../core/chat/chat.ts';
 import type { CardWithOffers } from '../core/commands/command.ts';
-import { redactHiddenGuestsInJson, visibilityOfRequester } from '../core/people/guest-visibility.ts';
 import { titleForApprovers } from '../core/plans/plan-title.ts';
 import { awaitedBoots } from '../core/plans/power-results.ts';
 import {
@@ -14,7 +13,6 @@ import {
   OPEN_REQUEST_STATES,
   type RequestRecord,
   type RequestState,
-  RUNNING_STATES,
   type StepRecord,
 } from '../core/plans/request.ts';
 import { stopLacksSecondPerson } from '../core/plans/script-stop.ts';
@@ -25,10 +23,18 @@ import type { ClusterSetups } from '../messages/cluster-setups.ts';
 import { escalatedCardKey, mirroredCardKey, outcomeCardKey, requestCardKey } from '../messages/keys.ts';
 import { ANSWER_NOTICE_PREFIX, storedOffer, withButtons } from '../messages/notices.ts';
 import type { Outbox } from '../messages/outbox.ts';
-import { announcementPlaces, approvalPlaces, escalationPlaces, isDirectMessage, placeKey } from '../messages/places.ts';
+import {
+  announcementPlaces,
+  approvalPlaces,
+  escalationPlaces,
+  isDirectMessage,
+  placeKey,
+  threadOf,
+} from '../messages/places.ts';
 import { ALLOW_CHANGES } from '../runs/change-hold.ts';
 import { describeRivalRun, describeSetRival, isRecovery, requestsSharingLocks } from '../runs/queue.ts';
 import { type CountingParts, describeApprovers, lacksApprovers, lacksOtherAdmin } from './approvers.ts';
+import { asReply, decisionOf, withoutHiddenGuests } from './cards/as-posted.ts';
 import { requestCard } from './cards/cards.ts';
 import { denialCard, isFreshDenial } from './cards/denial-notice.ts';
 import {
@@ -43,6 +49,7 @@ import { buttonsRefusedToAll } from './cards/refused-buttons.ts';
 import { stepCard } from './cards/step-card.ts';
 import { REVOKING_ACTIONS } from './changed-plans/as-approved.ts';
 import type { EmergencyOverride } from './emergency-override.ts';
+import { granteeNotices, hasWaitedForOthers, notifiesOfEnd, placeOfCard, placesOfRequester } from './end-notices.ts';
 import { commandPrefixAt, type Planning } from './planning.ts';
 import { internalErrorCard } from './refusal-cards.ts';
 
@@ -156,23 +163,30 @@ export class RequestMessages {
   }
 
   /**
-   * By its set time the card of a request is far up in the channel, and an edit notifies nobody. The new message also shows
-   * a cancellation to an older store, if the edit of the card was lost. `isWanted` posts it for any other request too.
+   * Posts the end as a new message for those who have waited for it. After a set time, it also shows a cancellation to an
+   * older store, if the edit of the card was lost. `isWanted` posts it for any other request too.
    */
   async showOutcome(request: RequestRecord, steps: readonly StepRecord[], isWanted = false): Promise<void> {
-    const { actor, endedAt, id, plan, posted, requester, state } = request;
+    const { config, outbox, people, store } = this.#parts;
+    const { actor, endedAt, id, plan, requester, state } = request;
     if (endedAt === undefined || (state === 'done' && !isWanted && awaitedBoots(plan, steps).length > 0)) return;
-    const isAwaited = plan.at && (request.approvedAt !== undefined || state === 'expired');
-    if (!isWanted && !isAwaited && !(await this.#parts.store.message(outcomeCardKey(id, endedAt)))) return;
-    // A card that its channel has refused may have gone to the requester's direct messages.
-    const hasMoved = posted && posted.channel !== request.place.channel;
-    const place = hasMoved ? { platform: posted.platform, channel: posted.channel } : request.place;
-    const scene = await this.#readScene(request, steps);
+    const [audit, scene] = [await store.auditOf(id), await this.#readScene(request, steps)];
+    const root = commandPrefixAt(request.place, config);
+    const draw = (own: RequestRecord, ownScene: SharedScene) => this.#cardOrErrorCard(own, ownScene, request.place);
+    for (const one of notifiesOfEnd(audit) ? granteeNotices(request, { ...scene, root }, this.#parts, draw) : [])
+      await outbox.show(`${requestCardKey(id)}/access/${one.person}`, one.place, one.card);
+
+    const isOwnDoing = audit.some(({ kind, who }) => kind === 'outcome' && who === requester);
+    const isAtSetTime = plan.at && (request.approvedAt !== undefined || state === 'expired');
+    const hasWaited =
+      !isAtSetTime && !isOwnDoing && hasWaitedForOthers(request, audit) && !people.removed.has(requester);
+    if (!isWanted && !isAtSetTime && !hasWaited && !(await store.message(outcomeCardKey(id, endedAt)))) return;
+    const [place = placeOfCard(request), ...otherPlaces] = hasWaited ? placesOfRequester(request) : [];
     const card = await this.#cardWithButtons(request, scene, place);
-    const isOwnDoing = scene.audit?.some(({ kind, who }) => kind === 'outcome' && who === requester);
-    const isRemoved = this.#parts.people.removed.has(requester);
-    const mentions = isOwnDoing || isRemoved || (state === 'done' && card.tone === 'good') ? [] : [actor.id];
-    await this.#parts.outbox.show(outcomeCardKey(id, endedAt), place, { ...card, mentions });
+    const isQuiet =
+      isOwnDoing || people.removed.has(requester) || (!hasWaited && state === 'done' && card.tone === 'good');
+    const shown = hasWaited ? { ...asReply(card, request), otherPlaces } : card;
+    await outbox.show(outcomeCardKey(id, endedAt), place, { ...shown, mentions: isQuiet ? [] : [actor.id] });
   }
 
   /** Posts the denial below the requester's own card, and mentions them. */
@@ -181,7 +195,8 @@ export class RequestMessages {
     const posted = (await store.message(requestCardKey(request.id)))?.posted;
     if (!posted) return;
     const place = threadOf(posted);
-    await outbox.show(`denied/${request.id}`, place, asReply(denialCard(request, nameOf, place), request));
+    const card = { ...denialCard(request, nameOf, place), otherPlaces: placesOfRequester(request) };
+    await outbox.show(`denied/${request.id}`, place, asReply(card, request));
   }
 
   /** The card also stands on other platforms and, once nobody has answered, where alerts go. Every copy is kept up to date. */
@@ -228,7 +243,7 @@ export class RequestMessages {
   }
 
   /** Posts below every message that shows the request by now. Resolves false while one is still on its way. */
-  postBelow(request: RequestRecord, name: string, card: (place: ChatPlace) => Card): Promise<boolean> {
+  postBelow(request: RequestRecord, name: string, cardIn: (place: ChatPlace) => Card | undefined): Promise<boolean> {
     const { config, outbox, store } = this.#parts;
     const copies = approvalPlaces(config, request).map((place) => mirroredCardKey(request.id, place));
     return this.#drawing.run(request.id, async () => {
@@ -237,7 +252,8 @@ export class RequestMessages {
       for (const { posted } of messages) {
         if (!posted) continue;
         const place = threadOf(posted);
-        await outbox.show(`${name}/${request.id}/${placeKey(place)}`, place, asReply(card(place), request));
+        const card = cardIn(place);
+        if (card) await outbox.show(`${name}/${request.id}/${placeKey(place)}`, place, asReply(card, request));
       }
       return messages.length > 0 && messages.every(({ posted }) => posted);
     });
@@ -356,25 +372,6 @@ export class RequestMessages {
   }
 }
 
-function decisionOf({ actor, cluster, id, state, votes }: RequestRecord, card: Card, place: ChatPlace): CardDecision {
-  const common = { id, cluster, account: actor.platform === place.platform ? actor.id : undefined };
-  if (state === 'waiting') return { ...common, stage: state, count: votes.length };
-  if (RUNNING_STATES.includes(state)) return { ...common, stage: 'running', count: card.progress?.done };
-  return { ...common, stage: state === 'approved' ? state : 'ended' };
-}
-
-/** A drain moves guests that the requester may not see. People who may see them find them in `approval show` and `run show`. */
-function withoutHiddenGuests(card: Card, { plan }: RequestRecord): Card {
-  const { actions: _buttons, ...words } = card;
-  return { ...card, ...redactHiddenGuestsInJson(words, visibilityOfRequester(plan)) };
-}
-
-/** Any reply may be the first one, which starts the thread. The title of the plan stays true whatever becomes of it. */
-const asReply = (card: Card, request: RequestRecord): Card => ({
-  ...card,
-  threadName: withoutHiddenGuests({ title: request.plan.title, tone: 'plain' }, request).title,
-});
-
 /** The part of a card's context that is the same in every place. */
 type SharedScene = Omit<RequestCardContext, 'root' | 'refusedButtons'>;
 
@@ -383,9 +380,3 @@ interface CardCopy {
   readonly place: ChatPlace;
   readonly mentioning?: Pick<Card, 'mentions'>;
 }
-
-const threadOf = ({ platform, channel, message, thread }: PostedMessage): ChatPlace => ({
-  platform,
-  channel,
-  thread: thread ?? message,
-});

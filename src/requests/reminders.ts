@@ -1,10 +1,14 @@
+import { DateTime } from 'luxon';
 import { DAY, toSeconds } from '../core/basics/time-units.ts';
 import type { Card } from '../core/chat/card.ts';
 import type { ChatPlace } from '../core/chat/chat.ts';
 import type { PolicyNeed } from '../core/people/policy.ts';
 import { titleForApprovers } from '../core/plans/plan-title.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
-import { isDirectMessage, mentionsOnPlatform } from '../messages/places.ts';
+import { asCode, cardText } from '../core/text/card-text.ts';
+import { countOf, linesAtMost } from '../core/text/format.ts';
+import type { Outbox } from '../messages/outbox.ts';
+import { approvalPlaces, escalationPlaces, isDirectMessage, mentionsOnPlatform, placeKey } from '../messages/places.ts';
 import {
   type CountingParts,
   describeApprovers,
@@ -12,6 +16,7 @@ import {
   lacksOtherAdmin,
   peopleNotToMention,
 } from './approvers.ts';
+import { hoursWaited } from './cards/waiting-card.ts';
 import { statusLine } from './missing-votes.ts';
 import { personLosingAccess } from './removal-rules.ts';
 import type { RequestsParts } from './requests.ts';
@@ -20,33 +25,82 @@ export type RemindersParts = Pick<
   RequestsParts,
   'config' | 'store' | 'clock' | 'people' | 'planning' | 'messages' | 'isUnchecked'
 > &
-  CountingParts;
+  CountingParts & { readonly outbox: Pick<Outbox, 'show'> };
 
 type Stage = 'reminder' | 'escalate' | `reminder-${number}`;
+type Overnight = { readonly request: RequestRecord; readonly day: string; readonly role: string };
+
+/** Hours in the cluster's zone. */
+const DAYTIME = { from: 8, to: 20 };
+const MAX_LISTED = 10;
 
 /**
  * A request that nobody answers gets one reminder below its card, and is later posted again in the alerts channel. The stored
  * request says when each is due, and the stored message that it was posted, so a restart neither forgets nor repeats one.
+ *
+ * The requests of the role `requester` wait for days. Each is announced once, and then they share one reminder each morning.
  */
 export class Reminders {
   readonly #parts: RemindersParts;
-  /** The stage that each request has reached, so that a tick need not ask the store again. */
-  #reached = new Map<string, Stage>();
+  /** What has been dealt with for each request, so that a tick need not ask the store again. */
+  #reached = new Map<string, { stage?: Stage; day?: string; hours: number }>();
 
   constructor(parts: RemindersParts) {
     this.#parts = parts;
   }
 
   async tick(): Promise<void> {
-    const waiting = await this.#parts.store.requests({ states: ['waiting'] });
-    const reached = new Map<string, Stage>();
-    for (const request of waiting) {
-      let stage = this.#reached.get(request.id);
+    const { clock, messages, store } = this.#parts;
+    const waiting = await store.requests({ states: ['waiting'] });
+    const known = waiting.map((request) => ({ request, reached: this.#reached.get(request.id) ?? { hours: 0 } }));
+    this.#reached = new Map(known.map(({ request, reached }) => [request.id, reached]));
+    const overnight: Overnight[] = [];
+    for (const { request, reached } of known) {
       const due = this.#dueStage(request);
-      if (due !== undefined && due !== stage && (await this.#post(request, due))) stage = due;
-      if (stage) reached.set(request.id, stage);
+      if (due !== undefined && due !== reached.stage && (await this.#post(request, due))) reached.stage = due;
+      // Its card shows the age of the plan.
+      const hours = hoursWaited(request, clock.now());
+      if (hours > reached.hours) await messages.draw(request.id);
+      reached.hours = hours;
+
+      const morning = this.#thisMorning(request);
+      const day = morning?.toISODate();
+      if (!morning || !day || day === reached.day || request.createdAt >= morning.toMillis()) continue;
+      const wait = await this.#readWait(request);
+      if (wait) reached.day = day;
+      if (wait?.isPatient && wait.role) overnight.push({ request, day, role: wait.role });
     }
-    this.#reached = reached;
+    await this.#postDaily(overnight);
+  }
+
+  /** When the day began at the cluster. It is undefined at night. */
+  #thisMorning({ cluster }: RequestRecord): DateTime | undefined {
+    const { clock, config } = this.#parts;
+    const now = DateTime.fromMillis(clock.now(), { zone: config.clusters[cluster]?.zone ?? 'UTC' });
+    return now.hour >= DAYTIME.from && now.hour < DAYTIME.to
+      ? now.startOf('day').set({ hour: DAYTIME.from })
+      : undefined;
+  }
+
+  async #postDaily(overnight: readonly Overnight[]): Promise<void> {
+    const { config, outbox, people, store } = this.#parts;
+    const rows = overnight.flatMap((one) => escalationPlaces(config, one.request).map((place) => ({ ...one, place })));
+    for (const [key, here] of Map.groupBy(rows, ({ day, place }) => `reminder/${day}/${placeKey(place)}`)) {
+      if (!here[0] || (await store.message(key))) continue;
+      const lines = here.toReversed().map(({ request: { id, plan, requester } }) => {
+        const link = { says: titleForApprovers(plan), to: { request: id } };
+        return cardText`${people.nameOf(requester)}: ${link} · ${id}`;
+      });
+      await outbox.show(key, here[0].place, {
+        title: `Still waiting for approval: ${countOf(here.length, 'request')}`,
+        tone: 'warning',
+        lines: linesAtMost(lines, MAX_LISTED),
+        hints: [cardText`${asCode('{root}approval list')} shows what is open now`],
+        mentions: [
+          ...new Set(here.flatMap(({ place, request, role }) => this.#accountsToMention(request, role, place))),
+        ],
+      });
+    }
   }
 
   #dueStage({ cluster, createdAt, plan }: RequestRecord): Stage | undefined {
@@ -62,16 +116,30 @@ export class Reminders {
     return day === 0 ? 'reminder' : `reminder-${day}`;
   }
 
+  /** Says for what the request waits. It resolves undefined while that is unknown, or nobody could answer. */
+  async #readWait(request: RequestRecord) {
+    const { people, planning } = this.#parts;
+    if (await this.#parts.isUnchecked?.(request.id)) return undefined;
+    if (planning.isReadOnly(request.cluster, personLosingAccess(request), request.action)) return undefined;
+    const { person, doubt } = await people.identify(request.actor);
+    if (doubt) return undefined;
+    const { needs } = planning.judge(request, request.votes, person, request.place);
+    // Where the site lets it expire within a day, it may not live to see the daily reminder.
+    const isPatient = person.isRequester && toSeconds(request.expiresAt - request.createdAt) >= DAY;
+    return { needs, role: needs.find((need) => need.kind === 'approvals')?.role, isPatient };
+  }
+
   /** Resolves false if the stage cannot be dealt with now, so that a later tick tries again. */
   async #post(request: RequestRecord, stage: Stage): Promise<boolean> {
-    const { config, people, planning, messages } = this.#parts;
-    if (await this.#parts.isUnchecked?.(request.id)) return false;
-    // Nobody could answer while the cluster is read-only.
-    if (planning.isReadOnly(request.cluster, personLosingAccess(request), request.action)) return false;
-    const { person, doubt } = await people.identify(request.actor);
-    if (doubt) return false;
-    const { needs } = planning.judge(request, request.votes, person, request.place);
-    const role = needs.find((need) => need.kind === 'approvals')?.role;
+    const { config, people, messages } = this.#parts;
+    const wait = await this.#readWait(request);
+    if (!wait) return false;
+    const { isPatient, needs, role } = wait;
+    const rules = config.clusters[request.cluster]?.approvals;
+    if (isPatient && this.#wouldRepeat(request, stage)) return true;
+    // With `remind: 0min`, the first message announces the request, at any hour.
+    const isQuiet = isPatient && !this.#thisMorning(request) && (stage === 'escalate' || rules?.remind !== 0);
+    if (isQuiet && stage !== 'escalate') return true;
     // A plan that only its requester has to confirm is nobody else's business.
     if (role === undefined && !request.votes.some(({ kind }) => kind === 'approve')) return true;
     // There is nobody to remind, and the card says so.
@@ -80,14 +148,28 @@ export class Reminders {
       return messages.draw(request.id).then(() => true);
     const mentionsIn = (place: ChatPlace) => this.#accountsToMention(request, role, place);
     if (stage !== 'escalate')
-      return messages.postBelow(request, stage, (place) => this.#reminderCard(request, needs, mentionsIn(place)));
+      return messages.postBelow(request, stage, (place) =>
+        // Only the requester reads a direct message, and cannot decide.
+        role && isDirectMessage(place) ? undefined : this.#reminderCard(request, needs, mentionsIn(place)),
+      );
     if (role === undefined) return true;
-    const escalateTo = config.clusters[request.cluster]?.approvals.escalateTo ?? [];
+    const escalateTo = rules?.escalateTo ?? [];
     await messages.escalate(request, (place) => {
+      if (isQuiet) return [];
       const onThisPlatform = people.withoutDeparted(mentionsOnPlatform(escalateTo, place.platform), place.platform);
       return onThisPlatform.length > 0 ? onThisPlatform : mentionsIn(place);
     });
     return true;
+  }
+
+  /** Whether the stage would only call the same people to the same channel again. */
+  #wouldRepeat(request: RequestRecord, stage: Stage): boolean {
+    const { config } = this.#parts;
+    const rules = config.clusters[request.cluster]?.approvals;
+    if (stage !== 'escalate' || !rules) return stage !== 'reminder';
+    const shown = [request.place, ...approvalPlaces(config, request)].map(placeKey);
+    const isShown = escalationPlaces(config, request).every((place) => shown.includes(placeKey(place)));
+    return isShown && rules.escalateTo.length === 0 && rules.remind < rules.escalate;
   }
 
   /** Lists the accounts of those who could approve there, or the requester's own once no approval is missing. */

@@ -142,6 +142,9 @@ export class CrashSweep {
     await until(`${left.told}: its card tells the end`, () =>
       cards().some((text) => !new RegExp(`Approve|${RUN_IT}`).test(text)),
     );
-    expect(cards(), `${left.told}: cards that tell of it`).toHaveLength(1);
+    // Whoever has waited for an approval is notified as well, which may still be on its way.
+    const notices = cards().filter((text) => text.includes(`@${request.actor.id}`));
+    expect(cards().length - notices.length, `${left.told}: cards that tell of it`).toBe(1);
+    expect(notices.length, `${left.told}: notifications`).toBeLessThanOrEqual(1);
   }
 }

@@ -254,7 +254,8 @@ async function createdOnce(cluster: string, id: string): Promise<void> {
   await done(id);
   expect(spreadBots.simulator(cluster).effects.count('create')).toBe(1);
   await until('its card tells the end', () => told(`${id} · `).some((text) => /created/i.test(text.split('\n')[0]!)));
-  expect(told(`${id} · `)).toHaveLength(1);
+  await until('its requester is notified', () => told(`${id} · `).length > 1);
+  expect(told(`${id} · `)).toHaveLength(2);
   expect((await store.auditOf(id)).filter(({ kind }) => kind === 'outcome')).toHaveLength(1);
   expect(await store.brokenLink()).toBeUndefined();
 }

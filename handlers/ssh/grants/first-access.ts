@@ -53,7 +53,7 @@ export async function findGrantee(wanted: GrantOptions, context: PlanContext, wh
 }
 
 /** The options that a corrected line must repeat, so that it asks for the same access. */
-function termsOf({ for: seconds, until, sudo, stopped, jump }: GrantOptions): Record<string, string> {
+export function termsOf({ for: seconds, until, sudo, stopped, jump }: GrantOptions): Record<string, string> {
   const terms: Record<string, string> = {};
   if (seconds !== undefined)
     terms['for'] = Number.isFinite(seconds) ? formatWholeDuration(seconds).replaceAll(' ', '') : 'never';

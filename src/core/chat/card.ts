@@ -1,4 +1,5 @@
 import type { DangerCode } from '../plans/danger-codes.ts';
+import type { ChatPlace } from './chat.ts';
 import type { Claim } from './claims.ts';
 import type { PeoplePicker } from './form-inputs.ts';
 import type { Picture } from './picture.ts';
@@ -38,6 +39,8 @@ export interface Card {
    * id, or `role:` and a role id.
    */
   readonly mentions?: readonly string[];
+  /** If its place refuses it for good, the outbox posts it in the first of these that takes it. */
+  readonly otherPlaces?: readonly ChatPlace[];
   /** Attachments of the message. An empty list removes those that it had. A private card never has any. */
   readonly files?: readonly CardFile[];
   /** On a reply, it names the request or alert above it. Where threads have names, a new one gets this. */

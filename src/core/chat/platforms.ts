@@ -23,6 +23,8 @@ interface PlatformTraits {
   readonly mentionId: RegExp;
   /** Whether the channel is a conversation with the bot, which only one person sees. */
   isDirectChannel(channel: string): boolean;
+  /** What stands for the channel in a post to the direct messages of an account. */
+  directChannelOf?(account: string): string;
   /** Whether a link to one of its messages can be opened from another platform. */
   readonly hasPublicLinks: boolean;
 }
@@ -49,6 +51,7 @@ const SERVICES = {
     accountId: /[UW][A-Z0-9]+/,
     mentionId: SLACK_MENTION,
     isDirectChannel: (channel) => /^[DUW]/.test(channel),
+    directChannelOf: (account) => account,
     hasPublicLinks: true,
     channelId: /^[CDG][A-Z0-9]+$/,
     exampleChannel: 'C0123456789',
@@ -63,8 +66,9 @@ const SERVICES = {
     accountId: /\d+/,
     needsOptionNames: true,
     mentionId: /^(role:)?\d{17,20}$/,
-    // The commands are registered on a server, so they come from its channels alone.
-    isDirectChannel: () => false,
+    // The commands are registered on a server, so only the bot writes there.
+    isDirectChannel: (channel) => channel.startsWith('@'),
+    directChannelOf: (account) => `@${account}`,
     hasPublicLinks: true,
     channelId: /^\d{17,20}$/,
     exampleChannel: "'123456789012345678'",

@@ -1,3 +1,4 @@
+import { HOUR, toMs } from '../../core/basics/time-units.ts';
 import type { Card, CardButton, CardText } from '../../core/chat/card.ts';
 import type { PolicyNeed } from '../../core/people/policy.ts';
 import { titleForApprovers } from '../../core/plans/plan-title.ts';
@@ -6,7 +7,7 @@ import { formatSetTime } from '../../core/plans/set-time.ts';
 import type { ButtonVerb } from '../../core/store/store.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST, RUN_IT } from '../../core/text/common-words.ts';
-import { capitalize } from '../../core/text/format.ts';
+import { capitalize, countOf } from '../../core/text/format.ts';
 import { isRecovery } from '../../runs/queue.ts';
 import { REVOKING_ACTIONS } from '../changed-plans/as-approved.ts';
 import { statusLine } from '../missing-votes.ts';
@@ -34,6 +35,8 @@ export function waitingRequestCard(request: RequestRecord, scene: RequestCardCon
   const condition = REVOKING_ACTIONS.includes(request.action) ? '' : ', if the plan is still the same then';
   if (why) lines.push(`This cannot run ${at ? 'then' : 'now'}: ${why}`);
   else if (at) lines.push(cardText`Runs ${{ at: at.epochMs, text: formatSetTime(at) }}${condition}.`);
+  const hours = hoursWaited(request, scene.now);
+  if (hours > 0) lines.push(`This plan is over ${countOf(hours, 'hour')} old. Check that it is still needed.`);
   lines.push(statusLine(request, scene));
   return {
     ...card,
@@ -44,6 +47,9 @@ export function waitingRequestCard(request: RequestRecord, scene: RequestCardCon
     footer: requestFooter(request, scene),
   };
 }
+
+export const hoursWaited = ({ createdAt }: RequestRecord, now: number): number =>
+  Math.floor((now - createdAt) / toMs(HOUR));
 
 function tooFewApproversLines(request: RequestRecord, scene: RequestCardContext): CardText[] {
   const approvals = scene.verdict.needs.filter((need) => need.kind === 'approvals');

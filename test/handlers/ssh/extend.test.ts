@@ -63,6 +63,11 @@ test.each<Row>([
   ['needs a running guest', { guest: { status: 'stopped' } }, refused('conflict', 'is stopped')],
   ['works in the last second', { grants: [{ until: stampIn(1) }] }, done],
   ['does not work at the end', { grants: [{ until: stampIn(0), adopted: true }] }, needsGrant('The access ended')],
+  [
+    'then suggests the same access again',
+    { grants: [{ until: stampIn(0), sudo: true }] },
+    refused('conflict', 'ended', 'for:8h sudo:yes'),
+  ],
   ['may add one second', { grants: [{ until: stampIn(28_799) }] }, done],
   ['must add something', { grants: [{ until: stampIn(28_800) }] }, lastsLonger],
   ['does not shorten access that has no end', { grants: [{ until: undefined }] }, lastsLonger],

@@ -18,7 +18,11 @@ test.each([
   const buttons = verbs.map((verb) => ({ verb, request: record.id, fingerprint: record.fingerprint }));
   expect(desk.created).toMatchObject([{ record, buttons, replaces: undefined }]);
   expect(briefly(desk.audit)).toEqual([
-    ['request', 'alice', { ...asked, version: 1, vmid: 103, actor: actorOf('alice'), place: PLACE }],
+    [
+      'request',
+      'alice',
+      { ...asked, notifiesOfEnd: true, version: 1, vmid: 103, actor: actorOf('alice'), place: PLACE },
+    ],
     ['plan', 'bot', { fingerprint: record.fingerprint, plan: PLAN }],
     ['verdict', 'bot', { answer, needs: desk.verdict.needs, policies: ['base'] }],
   ]);

@@ -50,7 +50,12 @@ function deskOf({
     config: { clusters: { off: { zone: 'Asia/Tokyo', alerts, approvals: {}, ...cluster } } },
     registry: { commands: new Map(Object.entries(commands ?? {})) },
     planning: { currentNeeds: () => seen.verdict, mayDecide: () => ({ answer: 'allowed' }) },
-    people: { nameOf: (id: string) => id, namesWithRole: () => ['Ben'], possibleClickers: [{ id: 'ben', roles: [] }] },
+    people: {
+      removed: new Set(),
+      nameOf: (id: string) => id,
+      namesWithRole: () => ['Ben'],
+      possibleClickers: [{ id: 'ben', roles: [] }],
+    },
     override: { refusalWithoutAlertChannel: () => ({}) },
     setups: {
       fit: (_: string, card: Card) => ({ ...card, footer: 'fitted' }),
@@ -85,6 +90,8 @@ async function drawn(scenario: Scenario) {
 const schedule = (state: RequestState) =>
   ({ request: { state, actor: { platform: 'bot', id: 'n', name: 'n' } } }) as const;
 const denied = { state: 'denied', endedAt: START, votes: [vote('nina', 'deny')] } as const;
+const approved = { state: 'done', endedAt: START, votes: [vote('nina')] } as const;
+const marked = { auditOf: () => [{ body: { notifiesOfEnd: true } }] };
 const ofNode = (command: string, more: Partial<RequestRecord>) => ({ command, startedAt: START, ...more });
 const drains = { 'node drain': { plan() {}, endedBy: 'node return', result: () => ({ title: 'Empty' }) } };
 
@@ -98,6 +105,9 @@ test.each<[string, Scenario, string[]]>([
   ['was denied just now', { request: denied, stored: { [CARD]: posted } }, [CARD, 'denied/r1']],
   ['was denied before its card arrived', { request: denied }, [CARD]],
   ['was denied long ago', { request: { ...denied, endedAt: 0 }, stored: { [CARD]: posted } }, [CARD]],
+  ['somebody else has approved', { request: approved, store: marked }, [`${CARD}/ended/${START}`, CARD]],
+  ['is from before the upgrade', { request: approved }, [CARD]],
+  ['only its requester has confirmed', { request: { ...approved, votes: [vote('alice', 'confirm')] }, store: marked }, [CARD]],
   ['is of a schedule and runs', schedule('running'), []],
   ['is of a schedule and is done', schedule('done'), []],
   ['is of a schedule and waits', schedule('waiting'), [CARD]],

@@ -38,7 +38,7 @@ test('if nobody answers, approvers are mentioned after 10 minutes and the reques
   expect(messages('stop CT 120')).toHaveLength(3);
 
   await nina.clicks('Approve');
-  await world.slack.waitFor(() => messages('CT 120 staging is stopped', 'approved by nina').length === 2, 'both cards');
+  await world.slack.waitFor(() => messages('CT 120 staging is stopped', 'approved by nina').length === 3, 'the end');
   await world.settled();
   expect(world.simulator.effects.count('stop', 120)).toBe(1);
 });
@@ -62,8 +62,8 @@ test('where a role comes from a group of the platform, reminders and the emergen
   await world.nina.reads('EMERGENCY OVERRIDE', 'nobody is there');
   const groups = ['@S0000OPS', '@S00ADMINS'];
   expect([...called('nobody answered'), ...called('nobody is there')]).toEqual([groups, groups]);
-  await world.slack.waitFor(() => messages('is stopped').length === 2, 'both cards');
-  expect(called('is stopped')).toEqual([[], groups]);
+  await world.slack.waitFor(() => messages('is stopped').length === 3, 'both cards, and the notification');
+  expect(called('is stopped')).toEqual([[], groups, ['@U000OSCAR']]);
 });
 
 describe('what is asked in a direct message with the bot', () => {
@@ -137,4 +137,26 @@ test('a plan that only its requester has to confirm is nobody else’s business'
   await world.restart();
   await world.settled();
   expect(messages()).toHaveLength(1);
+});
+
+test('what a requester asks at night calls nobody, and then shares one reminder a day, despite a restart', async () => {
+  const people = { alice: PEOPLE.alice, vera: { ...PEOPLE.vera, roles: ['requester'] } };
+  world = await openTestWorld({ watch: true, automations: [], config: { people } });
+  world.clock.passes(13 * 60 * MINUTES);
+  for (const vmid of [117, 120]) {
+    await world.vera.says(`ct reboot ${vmid}`);
+    await world.alice.seesRequest(`reboot CT ${vmid}`);
+  }
+  const callsAfter = async (hours: number, age: string) => {
+    world.clock.passes(hours * 60 * MINUTES);
+    await world.slack.waitFor(() => messages(`over ${age} old`).length === 2, 'the age of both plans');
+    await world.restart();
+    await world.settled();
+    return called().flat().length;
+  };
+  expect(await callsAfter(8, '8 hours')).toBe(0);
+  expect(await callsAfter(1, '9 hours')).toBe(1);
+  expect(await callsAfter(5, '14 hours')).toBe(1);
+  expect(await callsAfter(19, '33 hours')).toBe(2);
+  expect(called('2 requests', 'CT 117', 'CT 120')).toEqual([['@U000ALICE'], ['@U000ALICE']]);
 });

@@ -34,7 +34,7 @@ const CASES: [string, Scenario, number[], string[]][] = [
   ['the config says whom to mention', { rules: { escalateTo: ['U000NINA'] } }, [200], ['escalated U000NINA']],
   ['it names only people on Discord', { rules: { escalateTo: ['1'.repeat(18)] } }, [200], ['escalated oscar']],
   ['it names only somebody who has left', { rules: { escalateTo: ['U0000LEFT'] } }, [200], ['escalated oscar']],
-  ['the card stands in a direct message', { request: { place: { ...PLACE, channel: 'D1' } } }, [100], ['reminder Still waiting ']],
+  ['the card stands in a direct message', { request: { place: { ...PLACE, channel: 'D1' } } }, [100], []],
   ['the cluster has left the config', { request: { cluster: 'gone' } }, [200], []],
   ['the cluster is read-only', { isReadOnly: [true] }, [100], []],
   ['it was for a while', { isReadOnly: [true, false] }, [100, 110], [REMINDS]],
@@ -65,15 +65,18 @@ test.each(CASES)('the reminders of a request that nobody answers: %s', async (_,
     people: {
       withoutDeparted: (accounts: string[]) => accounts.filter((account) => account !== 'U0000LEFT'),
       ...{
-        identify: async () => ({ doubt: await doubts() }),
+        identify: async () => ({ person: {}, doubt: await doubts() }),
         nameOf: (id: string) => id,
         possibleClickers: [{ id: 'alice', roles: ['admin'] }],
       },
       ...{ mentionsForRole: () => ['oscar'], namesWithRole: () => ['Oscar'] },
     },
     messages: {
-      postBelow(_request: unknown, name: string, cardIn: (place: unknown) => Card) {
-        const { title, mentions, tone, lines } = cardIn(scenario.request?.place ?? PLACE);
+      draw() {},
+      postBelow(_request: unknown, name: string, cardIn: (place: unknown) => Card | undefined) {
+        const card = cardIn(scenario.request?.place ?? PLACE);
+        if (!card) return true;
+        const { title, mentions, tone, lines } = card;
         expect([tone, lines?.length]).toEqual(['warning', 2]);
         posted.push(`${name} ${title.split(/[,:]/)[0]} ${mentions}`);
         return isPosted();
