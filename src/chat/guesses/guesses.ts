@@ -148,13 +148,16 @@ function notUnderstoodCard(refusal: Failure, typed: readonly TypedWord[], lexico
   return { ...card, lines: [cardText`Bascule did not understand “${text}”.`, ...(card.lines ?? [])] };
 }
 
-/** Every reply to a guess shows the exact line. */
+/** Every reply to a guess shows the exact line. A plan says the same itself, unless words were left out. */
 export function asIfTyped(reading: ParsedCommand, ask: IncomingCommand): IncomingCommand {
   const note = cardText`Understood as ${describe(reading)}`;
   return {
     ...ask,
     input: { command: shownCommandName(reading.command), options: reading.options },
-    reply: (card, key) => ask.reply({ ...card, lines: [note, ...(card.lines ?? [])] }, key),
+    reply(card, key) {
+      const where = card.decision?.stage === 'waiting' && omissionsOf(reading).length === 0 ? 'details' : 'lines';
+      return ask.reply({ ...card, [where]: [note, ...(card[where] ?? [])] }, key);
+    },
   };
 }
 
@@ -180,12 +183,13 @@ function withVisibleGaps({ command, options }: ParsedCommand): ParsedCommand {
 }
 
 function describe(reading: ParsedCommand & Partial<Reading>): CardText {
-  const { about, command, ignored = '', lackingFilters = [], unused = [] } = reading;
-  const line = commandText(shownCommandName(command), { ...withVisibleGaps(reading).options });
+  const line = commandText(shownCommandName(reading.command), { ...withVisibleGaps(reading).options });
+  const remarks = [reading.about, ...omissionsOf(reading)].filter(Boolean);
+  return remarks.length > 0 ? cardText`${line} (${remarks.join('; ')})` : line;
+}
+
+function omissionsOf({ ignored = '', lackingFilters = [], unused = [] }: ParsedCommand & Partial<Reading>) {
   const leftOut = truncate(unused.map(({ typed }) => typed).join(' '), MAX_UNUSED_LENGTH);
   const filter = truncate(maskSecrets(ignored) || lackingFilters.map(({ text }) => text).join(' '), MAX_UNUSED_LENGTH);
-  const notes = [about, leftOut && `this leaves out “${leftOut}”`, filter && `not filtered by “${filter}”`].filter(
-    Boolean,
-  );
-  return notes.length > 0 ? cardText`${line} (${notes.join('; ')})` : line;
+  return [leftOut && `this leaves out “${leftOut}”`, filter && `not filtered by “${filter}”`].filter(Boolean);
 }

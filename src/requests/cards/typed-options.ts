@@ -33,10 +33,17 @@ export function typedOptionLines(
     const value = isPerson ? withNames(typed) : typed;
     const isSubject = name === 'vmid' || command?.positional?.includes(name);
     if (isSubject && asWords(plan.title).includes(asWords(value))) return [];
+    if (statesAmount(plan.title, name, value)) return [];
     return [`${name}:${quoteWord(maskSecrets(value))}`];
   });
   // Masked as one line, an option with a name like `token` would hide all that follow it.
   return shown.length > 0 ? [['Options: ', { says: shown.join(' '), isQuoted: true }]] : [];
+}
+
+/** A title has `memory:4G` as `memory 4 GiB`, and `cores:4` as `4 cores`. */
+function statesAmount(title: string, name: string, typed: string): boolean {
+  const [, number, unit] = /^([\d.]+) ?(?:([MGT])(?:i?B)?)?$/i.exec(typed) ?? [];
+  return !!number && asWords(title).includes(asWords(unit ? `${name} ${number} ${unit}iB` : `${number} ${name}`));
 }
 
 /** With a blank at each end, `ovh1` is not found in `ovh10`. */

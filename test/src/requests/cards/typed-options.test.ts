@@ -14,3 +14,12 @@ test.each<[string, Record<string, string>, string | undefined]>([
   const { above } = draw({ ...planFor('ct create'), title: 'Create CT 100 web on ovh10' }, { options });
   expect(/^Options: (.*)/m.exec(above)?.[1]).toEqual(shown);
 });
+
+test.each<[Record<string, string>, string | undefined]>([
+  [{ memory: '4G', cores: '2' }, undefined],
+  [{ memory: '4 gb', swap: '4G' }, 'swap:4G'],
+  [{ memory: '4M', cores: '4' }, 'memory:4M cores:4'],
+])('of the sizes %j, those that the title states are not repeated', (options, shown) => {
+  const { above } = draw({ ...planFor('ct resize'), title: 'Resize CT 117 wiki: 2 cores, memory 4 GiB' }, { options });
+  expect(/^Options: (.*)/m.exec(above)?.[1]).toEqual(shown);
+});
