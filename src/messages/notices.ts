@@ -64,9 +64,8 @@ export class Notices {
   }
 }
 
-function buttonFor({ label, style }: CommandOffer, { ref }: StoredOffer): CardButton {
-  if (style) return { ref, label, style };
-  return { ref, label };
+function buttonFor({ isInDetails, label, style }: CommandOffer, { ref }: StoredOffer): CardButton {
+  return { ref, label, ...(style && { style }), ...(isInDetails && { isInDetails }) };
 }
 
 /** `labels` has the label of each stored offer, in the same order. */

@@ -1,4 +1,6 @@
-import type { CommandOffer } from '../../core/chat/card.ts';
+import { adviceOf } from '../../core/alerts/advice.ts';
+import type { CardText, CommandOffer } from '../../core/chat/card.ts';
+import { cardTextParts, isCommandPart } from '../../core/text/card-text.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 
 type Parts = Pick<IncidentMessagesParts, 'isChange'>;
@@ -18,4 +20,9 @@ export function withCureFirst<Offer extends CommandOffer>(offers: readonly Offer
   if (cures.length === 0) return offers;
   const others = offers.filter((offer) => !cures.includes(offer));
   return [...cures, ...others.map((offer) => (mutes(offer) ? { ...offer, isInDetails: true } : offer))];
+}
+
+export function onlyNames(line: CardText, { command }: CommandOffer): boolean {
+  const parts = cardTextParts(adviceOf(line)?.says ?? []).filter((part) => part !== '');
+  return parts.length > 0 && parts.every((part) => isCommandPart(part) && part.command === command);
 }

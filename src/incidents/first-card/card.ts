@@ -86,14 +86,9 @@ function ownNodeLines({ nodeOfBot, hasHeartbeat }: FirstLook): CardText[] {
 function cardBeforeOrders(look: FirstLook): Card {
   const { cluster, existing, accepted, hasGap, hasNewAlerts, outcomes, size, orders } = look;
   const problems = existing.flatMap(problemsOf);
-  const intro = [
-    ...outcomes.doubts,
-    ...(size ? [sizeLine(size)] : []),
-    ...checkedLines([outcomes.counts]),
-    ...acceptedLines(accepted),
-    ...ownNodeLines(look),
-    ONLY_CHANGES,
-  ];
+  const seen = [...outcomes.doubts, ...(size ? [sizeLine(size)] : [])];
+  const scope = [...checkedLines([outcomes.counts]), ...acceptedLines(accepted)];
+  const intro = [...seen, ...scope, ...ownNodeLines(look), ONLY_CHANGES];
   const [first] = problems;
   if (!first && hasGap)
     return { title: `${MONITORING_STARTED}: state of cluster ${cluster} UNKNOWN`, tone: 'warning', lines: intro };
@@ -104,11 +99,13 @@ function cardBeforeOrders(look: FirstLook): Card {
 
   const title = `${MONITORING_STARTED}: ${countOf(problems.length, 'existing problem')} on cluster ${cluster}`;
   const nodes = nodesOfNews(problems);
+  const context = [...seen, ...ownNodeLines(look)];
+  const details = [...scope, ONLY_CHANGES];
   // A single problem is shown whole, with its own next step.
   if (problems.length === 1) {
     const whole = applyOrdersToNews(first, orders);
-    const lines = [whole.title, ...bodyOf(whole), ...intro, commandsToTry(size)];
-    return { title, tone: 'warning', nodes, lines, code: shellBlock([whole]) };
+    const lines = [whole.title, ...bodyOf(whole), ...context, commandsToTry(size)];
+    return { title, tone: 'warning', nodes, lines, details, code: shellBlock([whole]) };
   }
   const rows = problems.slice(0, MAX_ROWS).map((problem) => [problem.id, problem.severity, titleOf(problem)]);
   if (problems.length > MAX_ROWS) rows.push([`… ${problems.length - MAX_ROWS} more`, '', '']);
@@ -116,7 +113,8 @@ function cardBeforeOrders(look: FirstLook): Card {
     title,
     tone: 'warning',
     nodes,
-    lines: [...intro, cardText`Next: ${asCode(`{root}alert show id:${first.id}`)}`, commandsToTry(size)],
+    details,
+    lines: [...context, cardText`Next: ${asCode(`{root}alert show id:${first.id}`)}`, commandsToTry(size)],
     table: { columns: ['Id', 'Severity', 'Problem'], rows },
   };
 }

@@ -15,6 +15,9 @@ import type { StoredOffer } from '../../core/store/store.ts';
 import { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { storedOffer, withButtons } from '../../messages/notices.ts';
 import { placeKey, sightAt } from '../../messages/places.ts';
+import { incidentOffers } from '../cards/buttons.ts';
+import { isCure, onlyNames, withCureFirst } from '../cards/cure-first.ts';
+import { distinctOffers } from '../cards/distinct-offers.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { type MonitoringStart, predatesMonitoring } from '../kinds.ts';
 import { readExceptions } from '../muting/exception-sources.ts';
@@ -38,6 +41,7 @@ export type StartUpPhase = z.infer<typeof baselineSchema> & MonitoringStart;
 const START_UP_MS = toMs(150);
 /** A problem that was there at the first look may take this long to be confirmed, and still goes on the first card. */
 const LATE_FINDINGS_MS = toMs(30 * MINUTE);
+const MAX_CURES = 3;
 
 /** An alert that existed when monitoring started is held until it gets worse, changes, or affects another guest. */
 export function isExisting(incident: Incident, before: Incident | undefined, phase: StartUpPhase, at: number): boolean {
@@ -162,12 +166,28 @@ export class MonitoringStarted {
     const card = (await setups?.fit(cluster, written)) ?? written;
     const key = await this.#cardKey(place, cluster, together);
     const existing = known('alert silence') ? together.flatMap((look) => look.existing) : [];
-    const offers = offersForEach(existing, (alert, label) =>
+    const mutes = offersForEach(existing, (alert, label) =>
       expectedOffers(alert, label).map((offer) => ({ ...offer, cluster: alert.cluster })),
     );
+    const cures = (await Promise.all(together.map((look) => this.#curesOf(look, others.length > 0)))).flat();
+    const offers = withCureFirst([...cures.slice(0, MAX_CURES), ...mutes], this.#parts);
+    // A step that only names the command of a button says it a second time.
+    const lines = card.lines?.filter((line) => !cures.some((cure) => onlyNames(line, cure)));
     const stored = offers.map((offer) => ({ ...storedOffer(offer.cluster, key, offer), at: clock.now() }));
     if (stored.length > 0) await store.saveOffers(stored);
-    await outbox.show(key, place, withButtons(card, stored, offers));
+    await outbox.show(key, place, withButtons({ ...card, lines }, stored, offers));
+  }
+
+  /** These alerts have no card of their own, so the first cure of each is offered here. */
+  async #curesOf({ cluster, existing, orders }: FirstLook, namesCluster: boolean) {
+    const { clock, known, setups } = this.#parts;
+    const offers = existing.flatMap(
+      (alert) =>
+        incidentOffers(alert, { now: clock.now(), orders }, known).find((one) => isCure(one, this.#parts)) ?? [],
+    );
+    const fitted = await setups?.fit(cluster, { title: '', tone: 'plain', offers });
+    const prefix = namesCluster ? `${cluster}: ` : '';
+    return distinctOffers(fitted?.offers ?? offers).map((one) => ({ ...one, cluster, label: prefix + one.label }));
   }
 
   /** The buttons of a first card are stored under the key of its message. */
