@@ -38,9 +38,10 @@ test('a standby takes over a run in progress when the leader is killed, and fini
   );
   expect(made('takeover-1')).toHaveLength(1);
   expect(creates() - before).toBe(1);
-  expect(
-    crashWorld.seen().filter((text) => text.includes('takeover-1') && text.includes('approved by alice')),
-  ).toHaveLength(1);
+  const results = () =>
+    crashWorld.seen().filter((text) => text.includes('takeover-1') && text.includes('approved by alice'));
+  await until('the card and the notification', () => (results().length > 1 ? true : undefined));
+  expect(results()).toHaveLength(2);
   await crashWorld.says('oscar', 'whoami');
   await heir.kill();
 });

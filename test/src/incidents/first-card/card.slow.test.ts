@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { MONITORING_STARTED } from '../../../../src/core/text/common-words.ts';
-import { OPS } from '../../../support/fakes/bot-world.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { visibleText } from '../../../support/platforms/slack-text.ts';
 import { open, openNewsWorld } from '../news-world.ts';
 
@@ -10,7 +10,7 @@ test('the first look is one card, and nothing on it is told again', async () => 
   expect(cards()).toEqual([]);
 });
 
-test('the first message of the bot says what it sees and what to try, offers the cure, and is edited once it knows', async () => {
+test('the first message of the bot says what it sees and what to try, and is edited once it knows', async () => {
   const { world, tick } = await openNewsWorld();
   await world.bot.poller.poll('off');
   await tick();
@@ -22,10 +22,21 @@ test('the first message of the bot says what it sees and what to try, offers the
     'Try: /pve quorum, /pve backup list, /pve help',
   );
   expect(oscar.sees().filter((text) => text.includes(MONITORING_STARTED))).toHaveLength(1);
+});
 
-  const drawn = visibleText(await world.slack.shows(OPS, '1 existing problem'));
-  expect(drawn).toContain('[Add all 5 to a backup job] [Details]');
-  expect(drawn).not.toContain('Next:');
-  await oscar.clicks('Add all 5 to a backup job');
+test.each([
+  [true, '[Add all 5 to a backup job] [Details]'],
+  [false, '[This is expected…] [Details]'],
+])('the cure of an existing problem is its first button if the bot can do it: %s', async (ssh, buttons) => {
+  const world = await openTestWorld({ ssh, watch: true, automations: [] });
+  world.simulator.backups.addRunOfEachJob();
+  await world.polls();
+  await world.bot.incidents.tick();
+  await world.oscar.reads('1 existing problem');
+  const drawn = visibleText(world.oscar.screen('1 existing problem'));
+  expect(drawn).toContain(buttons);
+  expect(drawn.includes('Next:')).toBe(!ssh);
+  if (!ssh) return;
+  await world.oscar.clicks('Add all 5 to a backup job');
   await world.becomes('waiting', 'backup cover');
 });

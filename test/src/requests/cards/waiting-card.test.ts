@@ -16,7 +16,7 @@ describe.each(planned)('$title', ({ command, options, plan }) => {
   test('shows every option that was typed', () => {
     const { above } = draw(plan, { options });
     for (const value of Object.values(options))
-      expect(above.toLowerCase()).toContain(value.replace(/^@/, '').toLowerCase());
+      expect(above.toLowerCase().replaceAll(' gib', 'g')).toContain(value.replace(/^@/, '').toLowerCase());
     const all = Object.fromEntries(Object.keys(command.options).map((name) => [name, `my-${name}!`]));
     const withAll = draw(plan, { options: all }).above;
     for (const value of Object.values(all)) expect(withAll).toContain(value);
