@@ -37,7 +37,10 @@ const options = {
   gateway6: optional(gateway6Option, 'IPv6 gateway, or none; default: the one that it has'),
   card: optional(networkCardOption),
   ...settingOptions(),
-  docker: optional(yesNoOption('docker', 'Allow Docker in a container (nesting and keyctl); needs SSH')),
+  docker: {
+    ...optional(yesNoOption('docker', 'Allow Docker in a container (nesting and keyctl); needs SSH')),
+    mayLackField: true,
+  },
 };
 
 type SetOptions = ParsedOptions<typeof options>;

@@ -10,7 +10,6 @@ import { runsSiteScript } from '../../core/plans/script-stop.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
 import { REMOVAL_RECORDS } from '../../core/store/kept-records.ts';
 import type { ButtonVerb } from '../../core/store/store.ts';
-import { mapCardTextWords } from '../../core/text/card-text.ts';
 import { formatDateAndTime } from '../../core/text/format.ts';
 import { type AccessMark, decisionFooter } from '../../messages/decision-footer.ts';
 import { joinContents } from '../several-guests/joint-content.ts';
@@ -88,9 +87,14 @@ export function planCard(
   }
   const { labelChanges } = scene.verdict;
   const { tone, lines, details } = layOutPlan(request, content, { labelChanges, rivals: scene.rivals });
-  // A preview may name a command about this very request, whose id it does not know.
+  // A preview may name a command about this very request, whose id it does not know. People's words stay as typed.
   const withRunId = (text: string) => text.replaceAll('{run}', request.id);
-  const fill = (line: CardText) => mapCardTextWords(line, withRunId);
+  const fill = (line: CardText) =>
+    typeof line === 'string'
+      ? line
+      : line.map((part) =>
+          typeof part === 'object' && 'isCode' in part ? { ...part, says: withRunId(part.says) } : part,
+        );
   // A script and its arguments are shown as they run, and a `{run}` in them is their own.
   const showsScript = blocks?.some((block) => block.startsWith('#!'));
   const code = showsScript ? blocks : blocks?.map(withRunId);

@@ -83,6 +83,8 @@ describe('file versions', () => {
         "pbs:2026-11-14T01:00:01Z older 1?, saved 2026-11-14 01:55:31, backup",
         "ovh3:gone older 2, saved 2026-10-25 18:02:11, snapshot, SHA-256 74696d65",
         "Not found in 1 snapshot or backup",
+        "Unchanged in 2 snapshots. Different in 3 snapshots. Probably different in 1 backup.",
+        "1 backup matched by size and time only; the content may differ.",
       ]
     `);
     expect(card).toMatchObject({ private: true, tone: 'plain' });

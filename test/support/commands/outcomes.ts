@@ -32,8 +32,17 @@ export function describePlan(plan: Plan, command: ChangeCommand, run: Partial<Ru
     risks: plan.risks.map(({ code }) => code),
     warns: plan.risks.map(({ says }) => says),
     fact: Object.fromEntries(plan.observations.map(({ label, value }) => [label, value])),
-    preview: { lines: asStrings(preview.lines), details: asStrings(preview.details), dangers: preview.dangers },
-    result: { ...result, lines: asStrings(result.lines) },
+    preview: {
+      lines: asStrings(preview.lines),
+      details: asStrings(preview.details),
+      dangers: preview.dangers,
+      offers: preview.offers,
+    },
+    result: {
+      ...result,
+      lines: asStrings(result.lines),
+      ...(result.details && { details: asStrings(result.details) }),
+    },
   };
 }
 

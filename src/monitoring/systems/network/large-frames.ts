@@ -59,7 +59,9 @@ export function largeFrameTargets(memory: NetworkMemory, context: SystemContext)
   const add = ({ node, address: from, mtu }: Member, peers: readonly Member[], servers: readonly string[] = []) => {
     const known = targets.get(node) ?? [];
     const more = [...new Set([...peers.map(({ address }) => address), ...servers])]
-      .filter((address) => !known.some((target) => target.from === from && target.address === address))
+      .filter(
+        (address) => !known.some((target) => 'from' in target && target.from === from && target.address === address),
+      )
       .map((address) => ({ address, from, mtu: Math.min(Math.max(mtu, 1000), 65_535) }));
     targets.set(node, [...known, ...more].slice(0, MAX_PINGS));
   };
