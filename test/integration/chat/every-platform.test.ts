@@ -41,10 +41,13 @@ describe.each(Object.keys(PLATFORMS))('over %s', (name) => {
     expect(more).toEqual([]);
     expect(request).toMatchObject({ state: 'done', requester: 'bob', votes: [{ person: 'alice', kind: 'approve' }] });
     expect(request!.place).toEqual(driver.place);
-    // One message for the request from the first plan to the result; its thread has the steps.
-    for (const who of ['alice', 'bob'] as const)
-      expect(driver.seen(who).filter((text) => text.includes(`${request!.id} · off · asked by Bob`))).toHaveLength(1);
-    expect(driver.live()).toEqual([]);
+    // One message for the request from the first plan to the result; its thread notifies Bob of the end.
+    // Discord's driver reads no threads, and the page has no mentions.
+    for (const who of ['alice', 'bob'] as const) {
+      const cards = () => driver.seen(who).filter((text) => text.includes(`${request!.id} · off · asked by Bob`));
+      await expect.poll(cards).toHaveLength(name === 'Discord' ? 1 : 2);
+    }
+    expect([...new Set(driver.live())]).toEqual(name.includes('Slack') ? [`@${request!.actor.id}`] : []);
     expect(await store.brokenLink()).toBeUndefined();
     const told = (await store.auditOf(request!.id)).map((entry) => entry.kind);
     for (const kind of ['request', 'plan', 'verdict', 'vote', 'approved', 'intent', 'result', 'outcome'])

@@ -85,7 +85,9 @@ export class Team implements Routine {
     this.#readPages();
     for (const message of this.world.channel.messages.filter((one) => !this.#read.has(one))) {
       const isReport = message.key.startsWith('digest/');
-      const isNoise = message.hasMentioned || (message.key.startsWith('incident/') && isAlarming(message));
+      // The end of a request notifies the person who asked for it.
+      const isCall = message.hasMentioned && !message.key.startsWith('card/');
+      const isNoise = isCall || (message.key.startsWith('incident/') && isAlarming(message));
       // A notice stays unread, since an edit may turn it into a warning.
       if (isReport || isNoise) this.#read.add(message);
       if (isReport) await this.#readReport(message);
