@@ -10,7 +10,10 @@ test.each<[string, Record<string, string>, string, boolean]>([
   ['backup run', {}, 'fuse=0,nesting=1', false],
 ])('%s %o with the features %s cautions of FUSE: %s', async (command, options, features, cautions) => {
   const world = fourNodes();
-  ofGuest(103, { features })(world);
+  ofGuest(
+    world.guests.findIndex(({ vmid }) => vmid === 103),
+    { features },
+  )(world);
   const { observations } = await planOf(command, { vmid: '103', ...options }, world);
   expect(observations.some(({ label, stands }) => label.includes('FUSE') && stands === 'among-dangers')).toBe(cautions);
 });
