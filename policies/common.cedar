@@ -202,6 +202,14 @@ permit (
 )
 when { context.early || context.riskCodes.contains("ended") };
 
+// After a failover, this schedule ends a replication whose sender has died, before it rolls back the guest's disk.
+@id("common.automation.unfinished-receives")
+permit (
+  principal == Automation::"unfinished-receives",
+  action == Action::"replication.abort",
+  resource
+);
+
 // ---- what nobody may do ----
 
 // What destroys data runs only after the requester has read the plan and typed the target's name or number, whoever approves it.

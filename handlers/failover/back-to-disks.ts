@@ -30,7 +30,7 @@ import {
   type RecoverIntent,
   type RecoveryRequest,
 } from './plan.ts';
-import { planReceiveEnd } from './receive.ts';
+import { mayMissReceive, planReceiveEnd } from './receive.ts';
 import { type GuestReplica, readReplicaOn } from './replicas.ts';
 
 /**
@@ -112,6 +112,7 @@ export async function planBackToDisks(
       replication,
       holds: held.holds.length > 0 ? held.holds : undefined,
       lock: null,
+      mayMissReceive: chosen.isReplica ? await mayMissReceive(to, context) : undefined,
     },
     guards,
     observations: [

@@ -1,5 +1,5 @@
 import { nextStep } from '../../src/core/alerts/advice.ts';
-import { doNotRejoinText } from '../../src/core/alerts/keep-off.ts';
+import { doNotRejoinText, removedNodeText } from '../../src/core/alerts/keep-off.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
 import type { CardWithOffers } from '../../src/core/commands/command.ts';
 import { isCopyKept, type JudgedCopy, mayHoldChanges } from '../../src/core/ha/endangered-copy.ts';
@@ -39,6 +39,7 @@ function rejoinOf({ copies, areOthersAtRisk, areOthersUnknown }: OldCopiesReport
 
 function rejoinLines(report: OldCopiesReport): readonly CardText[] {
   const { node, copies, areOthersAtRisk } = report;
+  if (report.isRemoved) return [removedNodeText(node)];
   const rejoin = rejoinOf(report);
   switch (rejoin?.is) {
     case 'forbidden': {
@@ -108,7 +109,8 @@ function nextSteps(reports: readonly OldCopiesReport[], { jobs, holds }: Safegua
     if (hold) return advise('hold-in-proxmox', `${hold}.`);
   }
   const [job] = jobs;
-  if (job === undefined || reports.some((report) => (rejoinOf(report)?.is ?? 'safe') !== 'safe')) return [];
+  if (job === undefined || reports.some((report) => report.isRemoved || (rejoinOf(report)?.is ?? 'safe') !== 'safe'))
+    return [];
   const enable = commandText('replication enable', { job });
   const holders = reports.filter(({ copies }) => copies.some(mayHoldChanges));
   const [first] = holders;
@@ -130,6 +132,8 @@ interface KeepResult extends Safeguards {
   readonly lines?: readonly CardText[];
   /** The run has switched off all that the bot can for its guests. */
   readonly hasTriedAll?: boolean;
+  /** The title says that all is kept, so how that was done goes into the details. */
+  readonly isBrief?: boolean;
   /** It takes the place of the advice about the old disks. */
   readonly next?: CardText;
 }
@@ -142,12 +146,16 @@ export function resultWithOldCopies(title: string, run: RunRecord, result: KeepR
   const { lines = [], holds, hasTriedAll = false, next } = result;
   const reports = oldCopiesAfter(run);
   const typed = linesToType(holds);
-  const details = switchBackLines(result);
-  const card = resultCard(title, run, [
+  const findings = [
     ...lines,
     ...switchedOffLines(holds, 'The bot has switched off'),
     ...leftToPersonLines(holds),
-    ...(reports?.flatMap((report) => [...foundCopyLines(report.copies), ...rejoinLines(report)]) ?? [NOT_CHECKED]),
+    ...(reports?.flatMap(({ copies }) => foundCopyLines(copies)) ?? [NOT_CHECKED]),
+  ];
+  const details = [...(result.isBrief ? findings : []), ...switchBackLines(result)];
+  const card = resultCard(title, run, [
+    ...(result.isBrief ? [] : findings),
+    ...(reports ?? []).flatMap(rejoinLines),
     ...(next ? [next] : nextSteps(reports ?? [], reports ? result : { jobs: [], holds }, hasTriedAll)),
   ]);
   return {

@@ -18,18 +18,22 @@ export function endReceiveStep(guest: Guest, node: string, { reader }: PlanConte
 
 /**
  * The node looks when the step runs, so no approval depends on whether a receive waits. A node that cannot do this
- * gets no step: the guest is down, and there are two hours to type the line.
+ * gets no step: the guest is down, and the cards give the line.
  */
 export async function planReceiveEnd(guest: Guest, node: string, context: PlanContext): Promise<PlannedStep[]> {
   return (await unlessFailed(() => context.nodes.endsReceives(node))) ? [endReceiveStep(guest, node, context)] : [];
 }
 
-type Recovery = Plan<{ readonly to: string; readonly copy: number | null }>;
+/** An older program still gets the step, since it finds the receives of an older Proxmox. */
+export const mayMissReceive = async (node: string, { nodes }: PlanContext): Promise<true | undefined> =>
+  (await unlessFailed(() => nodes.findsEveryReceive(node))) ? undefined : true;
 
-/** Returns the guest if it starts from a replica without that step, as in the plans of earlier releases. */
-export function uncheckedMoves({ intent: { to, copy }, target, steps }: Recovery) {
+type Recovery = Plan<{ readonly to: string; readonly copy: number | null; readonly mayMissReceive?: true }>;
+
+/** Returns the guest if it starts from a replica without that step, or with one that proves nothing. */
+export function uncheckedMoves({ intent: { to, copy, mayMissReceive }, target, steps }: Recovery) {
   const isEnded = steps.some(({ call }) => isNodeCall(call) && call.verb === 'receive.end');
-  return copy === null || isEnded ? [] : [{ vmid: Number(target.id), to }];
+  return copy === null || (isEnded && !mayMissReceive) ? [] : [{ vmid: Number(target.id), to }];
 }
 
 export function withReceiveWarning(result: Card, done: readonly { readonly plan: Recovery }[]): Card {

@@ -13,7 +13,7 @@ import { guestOption } from '../options/index.ts';
 
 type AbortIntent = { readonly node: string; readonly label: string };
 
-/** This is the button of the alert `unfinished-receive`. It is routine, because it only keeps data and cannot wait. */
+/** The alert `unfinished-receive` and its schedule ask for this. It is routine: it only keeps data, and cannot wait. */
 export const replicationAbort = defineCommand({
   name: 'replication abort',
   summary: 'End the unfinished replication from a failed node, before it rolls back the disk of a guest',
@@ -39,8 +39,8 @@ export const replicationAbort = defineCommand({
     if (hasNothingToDo(await rehearseOnNode(call, what, byHand, context)))
       fail('conflict', {
         what,
-        why: `No unfinished replication of this guest waits on ${node}`,
-        next: cardText`if there was one, see on ${node} whether it has rolled the disk back: ${asCode(SHOW_ROLLBACKS)}`,
+        why: `The node program on ${node} recognises no unfinished replication of this guest`,
+        next: cardText`to be sure, as root ${byHand}. To see whether one has rolled the disk back: ${asCode(SHOW_ROLLBACKS)}`,
       });
     return {
       refusal: what,

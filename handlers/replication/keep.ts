@@ -88,7 +88,7 @@ export const replicationKeep = defineCommand({
     let title = areKept ? `Lost changes kept on ${node}` : `Lost changes on ${node} are NOT all safe`;
     if (!areKept && copies?.every(isOutOfDanger)) title = `Old disks on ${node} protected, their state is UNKNOWN`;
     const lines = jobs.length > 0 ? [`Replication ${listFirstNames(jobs, MAX_NAMED)} is disabled.`] : [];
-    const card = resultWithOldCopies(title, run, { lines, jobs, holds, hasTriedAll: true });
+    const card = resultWithOldCopies(title, run, { lines, jobs, holds, hasTriedAll: true, isBrief: areKept });
     return { ...card, tone: areKept ? 'good' : 'warning' };
   },
 });

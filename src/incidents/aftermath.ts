@@ -6,6 +6,7 @@ import type { Store } from '../core/store/store.ts';
 import { withSwitchOff } from '../monitoring/detectors/ha/lost-changes-advice.ts';
 import { copiesOfAlert, MOVE_HOME_OFFERED_MS, newestPerJob } from './failover/alert-copies.ts';
 import { failoversAndRecoveries } from './failover/card.ts';
+import { openReceives } from './failover/ended-receive.ts';
 
 /** An outage counts for as long as something is left to do after it, and then for as long as its card offers the way home. */
 export async function readOutageAftermath(store: Store, cluster: string, node: string, now: number) {
@@ -29,5 +30,8 @@ export async function readOutageAftermath(store: Store, cluster: string, node: s
   const hasRun = (id: string) => copies.some(({ job, state }) => job === id && state === 'overwritten');
   const jobChanges = changes.filter((change) => change.kind === 'replication').filter(({ job }) => !hasRun(job));
   const pausedJobs = [...withSwitchOff(copies, 'replication'), ...jobChanges].map(({ job }) => job);
-  return { vmids: [...moved, ...recovered, ...copies].map(({ vmid }) => vmid), copies, pausedJobs };
+  const doubtfulDisks = openReceives(open)
+    .filter(({ alert, state }) => state !== 'vanished' || !alert.acknowledged)
+    .map(({ alert, news }) => ({ vmid: news.guest?.vmid, alert: alert.id }));
+  return { vmids: [...moved, ...recovered, ...copies].map(({ vmid }) => vmid), copies, pausedJobs, doubtfulDisks };
 }

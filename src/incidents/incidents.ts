@@ -24,10 +24,10 @@ import { BackupNightRecorder } from './backup-nights.ts';
 import { withThreadAdvice } from './cards/thread-cards.ts';
 import { DailyReport } from './daily-report/daily-report.ts';
 import { isNoteOnCopies, loadAlertsOfNotes } from './failover/alert-copies.ts';
-import { withProofOfEndedReceive } from './failover/ended-receive.ts';
+import { dueReceiveNews, withVerdictOnReceive } from './failover/ended-receive.ts';
 import { isExisting, MonitoringStarted } from './first-card/monitoring-started.ts';
 import { FLAP_WINDOW_MS, groupNewsInSteps } from './grouping/grouping.ts';
-import { KeepOffOrders } from './keep-off-orders.ts';
+import { bearsOnResults, KeepOffOrders } from './keep-off-orders.ts';
 import { readAbsences, readExceptions } from './muting/exception-sources.ts';
 import { withRepeats } from './muting/mutes.ts';
 import { overdueRebootNews, readPlannedDowntimes } from './muting/planned-downtime.ts';
@@ -117,7 +117,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const ofDay = await store.incidents({ cluster, states: ['resolved'], since: at - toMs(DAY) });
     const resolved = ofDay.filter(({ changedAt }) => at - changedAt <= FLAP_WINDOW_MS);
     const known = [...open, ...resolved, ...(await loadAlertsOfNotes(store, cluster, news, resolved))];
-    const withProof = await Promise.all(news.map((one) => withProofOfEndedReceive(one, known, store)));
+    const withProof = await Promise.all(news.map((one) => withVerdictOnReceive(one, open, store)));
     const { changed, newsById, notes } = await runGivingWay(groupNewsInSteps(known, withProof, at));
 
     const { exceptions } = await this.#readExceptions(cluster, changed.length > 0 ? [...open, ...changed] : [], at);
@@ -149,8 +149,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
       await this.#messages.show(incident);
       await this.#messages.postInThread(incident, newsById.get(id) ?? []);
     }
-    // The result of a recovery may still say that the node can be started.
-    if (changed.some(({ kind }) => kind === 'guest-beside-copy')) await this.#parts.redrawRequests?.(cluster);
+    if (changed.some(bearsOnResults)) await this.#parts.redrawRequests?.(cluster);
     const stops = notes.filter(({ kind, phase }) => kind === 'guest-down' && phase === 'note');
     if (stops.length > 0) await postStoppedGuests(this.#parts, this.#messages, stops, await this.exceptions(cluster));
     for (const note of notes.filter(({ kind }) => kind === 'host-back'))
@@ -187,6 +186,7 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     await this.#messages.readActivity(cluster, open);
     const { exceptions, downtimes } = await this.#readExceptions(cluster, open, at);
     const due = [...overdueRebootNews(cluster, open, downtimes, at), ...newsOfClosings(open, exceptions, this.#parts)];
+    due.push(...(await dueReceiveNews(open, store, at)));
     const outage = findOpenOutage(open);
     const others = open.filter(({ key }) => !due.some(({ incident }) => incident === key));
     const away = others.length > 0 ? await readAbsences(this.#parts, cluster) : [];

@@ -1,9 +1,10 @@
 import type { Incident } from '../core/alerts/incident.ts';
 import { type KeepOffOrder, NO_ORDERS, type NodeOrders } from '../core/alerts/keep-off.ts';
-import { hasTrait } from '../core/alerts/news-kinds.ts';
+import { hasTrait, isKind } from '../core/alerts/news-kinds.ts';
 import { judgeRejoin } from '../core/ha/rejoin.ts';
 import type { Store } from '../core/store/store.ts';
 import { copiesOfAlert, nodeUpSince } from './failover/alert-copies.ts';
+import { openReceives } from './failover/ended-receive.ts';
 import { nodeOfAlertKey } from './kinds.ts';
 
 /** This file reads from a cluster's open alerts which nodes must not rejoin it. */
@@ -54,15 +55,19 @@ export function ordersOfAlerts(open: readonly Incident[]): NodeOrders {
   const cleanups = open.filter(({ kind }) => kind === 'failover-cleanup');
   const keepOff: KeepOffOrder[] = [];
   const away: string[] = [];
-  for (const incident of open.filter(isOfAbsentNode).toSorted((a, b) => a.key.localeCompare(b.key, 'en'))) {
+  const absent = open.filter(isOfAbsentNode);
+  const waiting = openReceives(open).filter(({ state }) => state !== 'vanished');
+  for (const incident of absent.toSorted((a, b) => a.key.localeCompare(b.key, 'en'))) {
     const node = nodeOfAlertKey(incident.key) ?? incident.key;
+    const receive = waiting.find(({ news }) => hasSent(incident, news) || !absent.some((one) => hasSent(one, news)));
+    if (receive) keepOff.push({ node, alert: receive.alert.id, isSoon: false, isForReceive: true });
     const forbidding = [incident, ...cleanups].find(
       (alert) => judgeRejoin(copiesOfAlert(alert).filter((copy) => copy.node === node))?.is === 'forbidden',
     );
     if (forbidding) keepOff.push({ node, alert: forbidding.id, isSoon: false });
     // Without quorum HA takes no guest, and every node that comes back helps.
     else if (isAboutToLoseChanges(incident) && !hasNoQuorum) keepOff.push({ node, alert: incident.id, isSoon: true });
-    else away.push(node);
+    else if (!receive) away.push(node);
   }
   const restored = open
     .filter(({ kind }) => kind === 'guest-beside-copy')
@@ -78,6 +83,14 @@ export function ordersOfAlerts(open: readonly Incident[]): NodeOrders {
     ...(restored.length > 0 && { restored }),
   };
 }
+
+/** If the sender of an unfinished receive is not known, it may be any absent node. */
+const hasSent = (outage: Incident, { guest }: Incident['news'][number]): boolean =>
+  copiesOfAlert(outage).some(({ vmid }) => vmid === guest?.vmid);
+
+/** Whether the alert can change what the result of a request says about a failed node. */
+export const bearsOnResults = ({ key, kind }: Incident): boolean =>
+  nodeOfAlertKey(key) !== undefined || isKind(kind, 'guest-beside-copy', 'unfinished-receive');
 
 const hasGuestsElsewhere = ({ news }: Incident): boolean =>
   news.some(({ kind, facts }) => hasTrait(kind, 'failover') || facts?.rescue || facts?.recovered);

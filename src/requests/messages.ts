@@ -1,10 +1,10 @@
 import type { CommandRegistry } from '../commands/registry.ts';
 import type { BasicParts } from '../config/basic-parts.ts';
-import type { NodeOrders } from '../core/alerts/keep-off.ts';
 import { DAY, toMs } from '../core/basics/time-units.ts';
 import type { Card, CommandOffer } from '../core/chat/card.ts';
 import type { ChatPlace, Reply } from '../core/chat/chat.ts';
 import type { CardWithOffers } from '../core/commands/command.ts';
+import { nodesWithOldCopies } from '../core/operations/old-copies.ts';
 import { titleForApprovers } from '../core/plans/plan-title.ts';
 import { awaitedBoots } from '../core/plans/power-results.ts';
 import {
@@ -37,13 +37,7 @@ import { type CountingParts, describeApprovers, lacksApprovers, lacksOtherAdmin 
 import { asReply, decisionOf, withoutHiddenGuests } from './cards/as-posted.ts';
 import { requestCard } from './cards/cards.ts';
 import { denialCard, isFreshDenial } from './cards/denial-notice.ts';
-import {
-  cardStillOffers,
-  hasResultEnded,
-  lapseOfResult,
-  resultsEndedBy,
-  withRestoredCopyWarning,
-} from './cards/ended-results.ts';
+import { cardStillOffers, hasResultEnded, lapseOfResult, resultsEndedBy } from './cards/ended-results.ts';
 import type { RequestCardContext } from './cards/plan-card.ts';
 import { buttonsRefusedToAll } from './cards/refused-buttons.ts';
 import { stepCard } from './cards/step-card.ts';
@@ -66,7 +60,7 @@ export interface RequestMessagesParts extends Pick<BasicParts, 'store' | 'clock'
   readonly override: Pick<EmergencyOverride, 'refusalWithoutAlertChannel'>;
   readonly outbox: Outbox;
   readonly setups: Pick<ClusterSetups, 'fit' | 'nameCluster'>;
-  readonly orders: (cluster: string) => Promise<NodeOrders>;
+  readonly withOutage: (card: CardWithOffers, request: RequestRecord) => Promise<CardWithOffers>;
   /** Such a card is left as it is, since the chat may know more than the store. */
   readonly mayCardBeNewer?: (request: RequestRecord) => Promise<boolean>;
   readonly whyHeld?: (plan: RequestRecord['plan']) => string | undefined;
@@ -318,8 +312,9 @@ export class RequestMessages {
     const written = this.#callingAdminsIfHeld(this.#cardOrErrorCard(request, scene, place), request, place);
     // Only what has ended names next steps that the set-up may not allow.
     const isOpen = OPEN_REQUEST_STATES.includes(request.state);
-    const { offers = [], ...fitted } = isOpen ? written : await this.#parts.setups.fit(request.cluster, written);
-    const whole = await withRestoredCopyWarning(fitted, () => this.#parts.orders(request.cluster));
+    const isOfOutage = request.startedAt && request.state !== 'running' && nodesWithOldCopies(request.plan).length > 0;
+    const current = isOfOutage ? await this.#parts.withOutage(written, request) : written;
+    const { offers = [], ...whole } = isOpen ? current : await this.#parts.setups.fit(request.cluster, current);
     const root = commandPrefixAt(place, this.#parts.config);
     const named = this.#parts.setups.nameCluster(request.cluster, withoutHiddenGuests(whole, request), root);
     const card: Card = { ...named, isUntyped: true, decision: decisionOf(request, named, place) };

@@ -18,6 +18,7 @@ export function nodesWithoutSsh(cluster: string): NodeReader {
     users: refusing('seeing who can log in to a container'),
     accounts: refusing('seeing who can log in to a container'),
     accessSupport: refusing('giving SSH access'),
+    findsEveryReceive: async () => false,
     endsReceives: async () => false,
     jumpKeys: refusing('seeing the keys of the jump account'),
     quorumFacts: refusing('seeing the votes as a node counts them'),

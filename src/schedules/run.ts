@@ -60,10 +60,13 @@ export async function runSchedule(
   const mayWait = (schedule.budget === 0 || schedule.isCheck) && parts.config.clusters[cluster]?.watch.enabled;
   if (mayWait && (await parts.store.incidents({ cluster, states: ['open'] })).some(isAboutSilentCluster))
     return 'postponed';
+  const open = schedule.onAlert && (await parts.store.incidents({ cluster, states: ['open'] }));
+  const alerts = open?.filter(({ kind }) => kind === schedule.onAlert);
+  if (alerts && (alerts.length === 0 || parts.changeHold.older?.held.includes(cluster))) return 'ran';
   const run = new ScheduleRun(schedule, cluster, parts);
   let outcome: unknown;
   try {
-    outcome = await schedule.run({ ...run.context(), storeDoubt: await readStoreDoubt(parts.store) });
+    outcome = await schedule.run({ ...run.context(), alerts, storeDoubt: await readStoreDoubt(parts.store) });
   } catch (error) {
     if (error instanceof LostLead) throw error;
     // Monitoring takes some minutes to call a cluster silent.

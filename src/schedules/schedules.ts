@@ -1,12 +1,14 @@
 import type { BasicParts } from '../config/basic-parts.ts';
 import { nextCronTime } from '../config/cron.ts';
 import type { Config } from '../config/schema.ts';
+import type { News } from '../core/alerts/news.ts';
 import { HOUR, MINUTE, toMs } from '../core/basics/time-units.ts';
 import type { Schedule } from '../core/commands/schedule.ts';
 import { fail } from '../core/failure.ts';
 import { readStoreDoubt } from '../core/store/store-doubt.ts';
 import { findClosestMatch } from '../core/text/closest-match.ts';
 import { giveWay } from '../core/waiting/give-way.ts';
+import { KeyedQueue } from '../core/waiting/keyed-queue.ts';
 import type { Outbox } from '../messages/outbox.ts';
 import { noticePlaces } from '../messages/places.ts';
 import { Roundups } from './roundups.ts';
@@ -34,6 +36,8 @@ export class Schedules {
   readonly #parts: SchedulesParts & ScheduleRunParts;
   #stopped = false;
   #running: Promise<void> | undefined;
+  /** An alert starts its schedule beside the others, but never beside itself. */
+  readonly #runs = new KeyedQueue();
   /** These schedules run before they are due. Each entry is `cluster/name`. */
   readonly #triggered = new Set<string>();
   /** For each row, this says between which times it is known not to be due, so that most ticks need not ask the store. */
@@ -73,6 +77,19 @@ export class Schedules {
     for (const { name, after } of schedules) if (after?.some((one) => commands.includes(one))) this.#trigger(name);
   }
 
+  /** Starts the schedules that wait for these alerts. In an outage, the others may hang on the failed node. */
+  alerted(cluster: string, news: readonly News[]): void {
+    const { schedules, clock, config, onBroken } = this.#parts;
+    if (this.#stopped || noticePlaces(config, cluster).length === 0) return;
+    for (const schedule of schedules)
+      if (this.#isEnabled(schedule) && news.some(({ kind, phase }) => kind === schedule.onAlert && phase === 'opens'))
+        this.#runOnce(schedule, cluster, clock.now()).catch(onBroken);
+  }
+
+  #isEnabled({ name, optIn }: Schedule): boolean {
+    return this.#parts.config.automations[name]?.enabled ?? !optIn;
+  }
+
   /** The schedule runs on every cluster at the next tick. */
   #trigger(name: string): void {
     for (const cluster of this.#parts.clusters.keys()) this.#triggered.add(`${cluster}/${name}`);
@@ -81,12 +98,13 @@ export class Schedules {
   /** Resolves when no schedule is running. */
   async settled(): Promise<void> {
     await this.#running;
+    await this.#runs.settled();
   }
 
   /** The running schedule finishes, and no other begins. */
   async stop(): Promise<void> {
     this.#stopped = true;
-    await this.#running;
+    await this.settled();
   }
 
   /** Runs a schedule now, whether it is due or not. */
@@ -114,8 +132,7 @@ export class Schedules {
     // Scheduled tasks run only for clusters that have a channel, and `automations` turns each on or off.
     const heard = [...clusters.keys()].filter((cluster) => noticePlaces(config, cluster).length > 0);
     for (const schedule of schedules) {
-      const isEnabled = config.automations[schedule.name]?.enabled ?? !schedule.optIn;
-      if (!isEnabled) continue;
+      if (!this.#isEnabled(schedule)) continue;
       const now = clock.now();
       for (const cluster of heard) {
         if (this.#stopped) return;
@@ -129,7 +146,8 @@ export class Schedules {
   }
 
   async #runOnce(schedule: Schedule, cluster: string, now: number): Promise<void> {
-    if ((await runSchedule(schedule, cluster, this.#parts)) === 'postponed')
+    const run = () => runSchedule(schedule, cluster, this.#parts);
+    if ((await this.#runs.run(`${cluster}/${schedule.name}`, run)) === 'postponed')
       await this.#postpone(schedule, cluster, now);
   }
 

@@ -258,6 +258,7 @@ export class World {
       if (!node.powered || this.quorate(node.name)) node.frozen = undefined;
       else node.frozen ??= structuredClone(this.state);
     }
+    this.receives.timeOut();
     for (const listener of this.onReachability) listener();
   }
 }

@@ -1,4 +1,6 @@
 import { isVersionBefore } from '../../../src/core/old-programs/version.ts';
+import type { WaitingReceive } from '../cluster/receives.ts';
+import { hasNewestRules } from '../cluster/versions.ts';
 import type { FactsQuestions } from '../systems/question.ts';
 import { badInput, refuse } from './answer.ts';
 import type { ProgramConfig, ProgramState, ProgramVerbs } from './call.ts';
@@ -12,8 +14,14 @@ export function allowedVerbs(program: ProgramState, { verbs }: ProgramConfig): r
   return verbs.includes('guest.adopt') ? [...new Set([...verbs, 'receive.end'])] : verbs;
 }
 
-const receiveOf = ({ world, node }: ProgramState, vmid: number) =>
-  world.receives.waiting.find((one) => one.node === node && one.vmid === vmid);
+/** An updated sender puts the arguments in an order that 1.17 does not know. */
+const recognises = ({ version, world }: ProgramState, { isUnrecognised, node, sender = node }: WaitingReceive) =>
+  !isUnrecognised && !(isVersionBefore(version, '1.18') && hasNewestRules(world, world.node(sender)));
+
+const receiveOf = (program: ProgramState, vmid: number) =>
+  program.world.receives.waiting.find(
+    (one) => one.node === program.node && one.vmid === vmid && recognises(program, one),
+  );
 
 const NONE = 'there is no unfinished receive';
 
@@ -45,7 +53,10 @@ export const receiveQuestions: FactsQuestions = {
         badInput('there is no question receives', { reason: 'unknown-question', about: 'receives' });
       const { world, node } = program;
       const own = world.receives.waiting.filter((one) => one.node === node && world.guest(one.vmid)?.node === node);
-      return { state: 'ok', facts: { receives: own.map(({ vmid, volid }) => ({ vmid, volume: volid })) } };
+      const list = (isKnown: boolean) =>
+        own.flatMap((one) => (recognises(program, one) === isKnown ? { vmid: one.vmid, volume: one.volid } : []));
+      const asksZfs = !isVersionBefore(program.version, '1.18');
+      return { state: 'ok', facts: { receives: list(true), ...(asksZfs && { unrecognised: list(false) }) } };
     },
   },
 };

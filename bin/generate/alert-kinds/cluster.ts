@@ -127,7 +127,11 @@ export const GUESTS = {
     ],
   ],
   'unfinished-receive': [
-    ['After a failover, an unfinished replication will roll back a disk.', 'critical', 'Its process is gone.'],
+    [
+      'After a failover, an unfinished replication will roll back a disk.',
+      'critical',
+      'The bot has ended it, or it is gone and acknowledged.',
+    ],
   ],
   'guest-beside-copy': [
     [

@@ -233,7 +233,7 @@ function haBlocks({ byHa }: OutageForecast, state: RecoveryState): readonly Docu
 function endReceiveBlocks(byHa: OutageForecast['byHa']): readonly DocumentBlock[] {
   const vmids = byHa.filter(({ member }) => member.copies.size > 0).map(({ member }) => member.detail.vmid);
   const title =
-    'An unfinished replication would roll a disk back about 2 hours after the failure. End any at once, on each node that takes one of them:';
+    'An unfinished replication can roll a disk back at any moment, especially when the failed node returns. End any at once, on each node that takes one of them:';
   return vmids.length > 0 ? [{ title, lines: [endReceiveLine(vmids)] }] : [];
 }
 

@@ -16,6 +16,8 @@ export interface KeepOffOrder {
   readonly alert: string;
   /** HA has not taken over the node's guests yet, but will have done so before the node could be up. */
   readonly isSoon: boolean;
+  /** The node's return would make an unfinished receive give up, and roll a disk back. */
+  readonly isForReceive?: true;
 }
 
 /** Which nodes of a cluster must stay off, and which may be started. */
@@ -116,6 +118,9 @@ export function restoredCopyWarning(node: string | undefined, { restored }: Node
   return cardText`A guest of ${node} may start beside its restored copy. Prevent that before ${node} returns: see ${link}.`;
 }
 
+export const removedNodeText = (node: string): string =>
+  `${node} was removed from the cluster. Do not connect it to the cluster’s network again, which can break the cluster.`;
+
 export const doNotRejoinText = (node: string, beginsSentence = false): CardText =>
   stated.rejoin({ kind: 'rejoin', node, isSafe: false }, beginsSentence);
 
@@ -124,9 +129,10 @@ export const SOON_AT_RISK =
   'If HA starts the guests from their replicas, the node’s return will delete their newest changes';
 
 /** Words the order, with a link to its alert. */
-export function keepOffText({ node, alert, isSoon }: KeepOffOrder, followsLabel = false): CardText {
+export function keepOffText({ node, alert, isSoon, isForReceive }: KeepOffOrder, followsLabel = false): CardText {
   const order = doNotRejoinText(node, !followsLabel);
   const link = { says: `alert ${alert}`, to: { alert } };
+  if (isForReceive) return cardText`${order} yet: an unfinished replication would roll back a disk (${link}).`;
   if (isSoon) return cardText`${order} yet. ${SOON_AT_RISK} (${link}).`;
   return cardText`${order}. When it rejoins the cluster, the lost changes that only it has can be deleted (${link}).`;
 }

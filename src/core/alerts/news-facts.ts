@@ -149,6 +149,8 @@ type CommonFacts = {
   closedFor?: ClosedFor;
   /** Monitoring can no longer tell whether the problem lasts, so a person closes it. */
   readonly isUncheckable?: true;
+  /** An unfinished receive that the bot cannot end, that a run is ending, or that is gone without a known reason. */
+  readonly receive?: 'unrecognised' | 'ending' | 'vanished';
   /** The problem was already there when monitoring first looked at the cluster. */
   isFromBefore?: boolean;
   /** The ids of the bad outcomes that it tells, because no detector's alert did. */

@@ -118,6 +118,8 @@ export interface OutageAftermath {
   /** The guests that HA or a person started elsewhere. */
   readonly vmids: readonly number[];
   readonly copies: readonly EndangeredCopy[];
+  /** An unfinished receive may have rolled back the disks of these guests, or still can. */
+  readonly doubtfulDisks?: readonly { readonly vmid: number | undefined; readonly alert: string }[];
 }
 
 export interface PlanContext<I extends Intent = AnyIntent>

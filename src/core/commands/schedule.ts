@@ -1,3 +1,4 @@
+import type { Incident } from '../alerts/incident.ts';
 import type { Card, CommandOffer } from '../chat/card.ts';
 import type { Clock } from '../clock.ts';
 import type { VisibleCluster } from '../cluster/cluster.ts';
@@ -32,6 +33,11 @@ export interface Schedule {
    * outdated.
    */
   readonly after?: readonly string[];
+  /**
+   * It runs only while an alert of this kind is open, and at once when one opens, without waiting for other schedules.
+   * It changes nothing while changes are held after an older store.
+   */
+  readonly onAlert?: Incident['kind'];
   /** It also runs at once when the store may have lost records. */
   readonly runsAfterGap?: true;
   /** It soon runs again if one of its requests ends before it has begun. */
@@ -62,6 +68,8 @@ export interface ScheduleContext
   ): Promise<{ readonly request?: RequestRecord; readonly refused?: string }>;
   /** The last time of which the store may have lost records. */
   readonly storeDoubt?: StoreDoubt;
+  /** The open alerts of the kind `onAlert`. */
+  readonly alerts?: readonly Incident[];
   readonly heldBack?: WhyHeldBack;
   /**
    * What this schedule last stored for this cluster with {@link remember}, if anything. An older version may have

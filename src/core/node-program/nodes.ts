@@ -153,6 +153,8 @@ export interface NodeReader extends NodeUpdateReader {
   accessSupport(node: string): Promise<AccessSupport>;
   /** Whether the node knows and allows `receive.end`. */
   endsReceives(node: string): Promise<boolean>;
+  /** Whether it also finds a receive that an updated Proxmox has started. */
+  findsEveryReceive(node: string): Promise<boolean>;
   jumpKeys(node: string, account: string): Promise<readonly JumpKey[]>;
   quorumFacts(node: string): Promise<QuorumFacts>;
   /** The TCP ports on which a running container of that node listens, without those that change at each start. */

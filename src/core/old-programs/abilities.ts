@@ -15,6 +15,7 @@ export function programAbilities(versions: Pick<ProgramVersions, 'isAtLeast'>) {
       opensAnyStorage: since('1.9'),
       switchesRebalancing: since('1.12'),
       leavesCopiesToOwners: since('1.18'),
+      findsEveryReceive: since('1.18'),
     } satisfies Partial<NodeReader>,
     hashesEveryVersion: since('1.5'),
     checksUpgradeSafely: since('1.8'),

@@ -19,6 +19,7 @@ declare module '../plans/probe.ts' {
 export type OldCopiesReport = {
   readonly node: string;
   readonly isAway: boolean;
+  readonly isRemoved?: true;
   readonly copies: readonly JudgedCopy[];
   /** Guests that the run is not about may have lost changes on the node that something would delete. */
   readonly areOthersAtRisk: boolean;
@@ -40,6 +41,7 @@ export const OLD_COPIES = {
       return {
         node,
         isAway: !members.some(({ name, online }) => name === node && online),
+        ...(!members.some(({ name }) => name === node) && { isRemoved: true }),
         copies: all.filter(isNamed).map(({ judged }) => judged),
         // While a guest's own node is away as well, an ordinary replica cannot be told from lost changes.
         areOthersAtRisk: others.some(({ judged, isHostAway }) => isCopyAtRisk(judged) && !isHostAway),
@@ -64,6 +66,10 @@ export function thenCheckOldCopies(
 
 export const checksOldCopies = ({ steps }: Pick<Plan, 'steps'>): boolean =>
   steps.at(-1)?.observes?.kind === 'old-copies';
+
+export const nodesWithOldCopies = ({ steps }: Pick<Plan, 'steps'>): readonly string[] => [
+  ...new Set(steps.flatMap(({ observes }) => (observes?.kind === 'old-copies' ? observes.nodes : []))),
+];
 
 /** Returns undefined if the check got no answer, or the plan is from a release that made none. */
 export function oldCopiesAfter({ steps }: RunRecord): readonly OldCopiesReport[] | undefined {

@@ -3,13 +3,17 @@ import type { CardText } from '../chat/card.ts';
 import { asCode, cardText } from '../text/card-text.ts';
 
 /**
- * If a node dies while it replicates a disk, `pvesm import` keeps waiting on the target. When TCP gives up, by default
- * after two hours, it rolls that disk back, even under a running guest (seen on PVE 9.2 with OpenZFS 2.3).
+ * If a node dies while it replicates a disk, `pvesm import` keeps waiting on the target. When TCP gives up, or the node
+ * returns, it rolls that disk back, even under a running guest (seen on PVE 9.2 with OpenZFS 2.3).
  */
+
+const Receives = z.array(z.object({ vmid: z.number().int(), volume: z.string().max(200) }));
 
 /** The answer to the question `receives`. It has only those of guests that are on the node itself. */
 export const ReceivesAnswer = z.object({
-  receives: z.array(z.object({ vmid: z.number().int(), volume: z.string().max(200) })),
+  receives: Receives,
+  /** Only ZFS shows these. Without this list, as from 1.17, an empty `receives` proves nothing. */
+  unrecognised: Receives.optional(),
 });
 
 /**
@@ -22,11 +26,11 @@ export const endReceiveLine = (vmids: readonly number[]): string =>
 export const SHOW_ROLLBACKS = 'zpool history | grep rollback';
 
 export const describeUncheckedReceive = (node: string): string =>
-  `Not checked: an unfinished replication on ${node} would roll a disk back within about 2 hours.`;
+  `Not checked: an unfinished replication on ${node} can roll a disk back at any moment, especially when the failed node returns.`;
 
 /** Returns a line for each node that these guests were moved to. */
 export const uncheckedReceiveLines = (moved: readonly Readonly<{ vmid: number; to: string }>[]): CardText[] =>
   [...Map.groupBy(moved, ({ to }) => to)].map(([node, guests]) => {
     const line = endReceiveLine(guests.map(({ vmid }) => vmid));
-    return cardText`${describeUncheckedReceive(node)} To end any, as root there: ${asCode(line)}`;
+    return cardText`${describeUncheckedReceive(node)} First end any, as root there: ${asCode(line)}`;
   });

@@ -6,6 +6,7 @@ import { HOUR, toMs } from '../../core/basics/time-units.ts';
 import { uncheckedReceiveLines } from '../../core/pve/unfinished-receive.ts';
 import { vmidsIn } from '../../core/text/parts.ts';
 import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
+import { isOfAbsentNode } from '../keep-off-orders.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
 import type { AlertBody, AlertCardContext, AlertSubject, BodyOfProblem } from '../subjects/subject.ts';
 import { copiesOfAlert, fileNoteOnCopies, isNoteOnCopies } from './alert-copies.ts';
@@ -32,7 +33,7 @@ export const FAILOVER_ALERTS: AlertSubject = {
     const hasFailover = failoversOf(incident).length > 0;
     if (!hasFailover && recoveredGuestsOf(incident).length === 0) return undefined;
     const body = hasFailover ? failoverCard(incident, zone, scene) : recoveredGuestsCard(incident, zone, scene);
-    const lines = [...(body.lines ?? []), ...receiveWarnings(incident, scene)];
+    const lines = [...receiveWarnings(incident, scene), ...(body.lines ?? [])];
     return { ...body, lines, picture: failoverPicture(incident, zone) };
   },
   wrapBody: (usual, incident, scene) => (news) =>
@@ -42,24 +43,31 @@ export const FAILOVER_ALERTS: AlertSubject = {
   hasWorkLeft: (incident) => nodeOfAlertKey(incident.key) !== undefined && workLeftOfAlert(incident) !== undefined,
 };
 
-/** By then TCP has given up, with its default settings. The return of the old node ends no receive. */
+/** The return of its sender does not always end a receive, so the warning outlasts a short outage. */
 const RECEIVE_LASTS_MS = toMs(3 * HOUR);
 
+const receiveWarnings = (incident: Incident, scene: AlertCardContext) =>
+  uncheckedReceiveLines(uncheckedMovesOf(incident, scene));
+
 /** Where monitoring can look, an unfinished receive has an alert of its own. */
-function receiveWarnings(incident: Incident, { checkedForReceives, nodeOfGuest, now }: AlertCardContext) {
-  if (!checkedForReceives || now - incident.openedAt > RECEIVE_LASTS_MS) return [];
+export function uncheckedMovesOf(
+  incident: Incident,
+  { checkedForReceives, nodeOfGuest, now }: Pick<AlertCardContext, 'checkedForReceives' | 'nodeOfGuest' | 'now'>,
+) {
+  const isAway = incident.state === 'open' && isOfAbsentNode(incident);
+  if (!checkedForReceives || (!isAway && now - incident.openedAt > RECEIVE_LASTS_MS)) return [];
   const copies = copiesOfAlert(incident);
   // An outage that the bot has missed has no other card than “Left to do”.
-  const isMissed = incident.kind === 'failover-cleanup' && incident.news.some(({ facts }) => facts?.isFoundLate);
+  const isLate = incident.kind === 'failover-cleanup' && incident.news.some(({ facts }) => facts?.isFoundLate);
+  const isMissed = isLate || (isAway && failoversAndRecoveries(incident).length === 0);
   const moves = isMissed
     ? copies.map(({ vmid, node }) => ({ guest: { vmid }, from: node, to: nodeOfGuest?.(vmid), dataLoss: undefined }))
     : failoversAndRecoveries(incident);
-  const unchecked = moves.flatMap(({ guest: { vmid }, from, to, dataLoss }) => {
+  return moves.flatMap(({ guest: { vmid }, from, to, dataLoss }) => {
     const isOnReplica = copies.some((copy) => copy.vmid === vmid) || dataLoss?.lastSync !== undefined;
     const isHome = (isMissed || incident.state !== 'open') && nodeOfGuest?.(vmid) === from;
     return to && isOnReplica && !isHome && !checkedForReceives.includes(to) ? { vmid, to } : [];
   });
-  return uncheckedReceiveLines(unchecked);
 }
 
 /** A node may hold lost changes although no failover was seen. Their state then decides the next step. */
@@ -73,7 +81,7 @@ function bodyOfOutage(usual: BodyOfProblem, incident: Incident, news: News, scen
   return {
     ...body,
     title: workLeft ? `${describeEndedOutage(incident, node)}, ${workLeft}` : body.title,
-    lines: [...(body.lines ?? []), ...lines],
+    lines: [...receiveWarnings(incident, scene), ...(body.lines ?? []), ...lines],
     details: [...details, ...(body.details ?? [])],
   };
 }

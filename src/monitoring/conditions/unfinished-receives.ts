@@ -1,8 +1,8 @@
 import type { z } from 'zod';
 import { worded } from '../../core/alerts/advice.ts';
 import { type DetectorWorld, type GuestName, NO_LONGER_SEEN } from '../../core/alerts/news.ts';
-import { endReceiveLine, ReceivesAnswer, SHOW_ROLLBACKS } from '../../core/pve/unfinished-receive.ts';
-import { asCode, cardText } from '../../core/text/card-text.ts';
+import { endReceiveLine, ReceivesAnswer } from '../../core/pve/unfinished-receive.ts';
+import { cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
 import { completeReplicationJobs } from '../detectors/replication/job.ts';
 import {
@@ -15,7 +15,7 @@ import {
   recordNodeReading,
 } from '../systems/readings.ts';
 import type { SystemQuery } from '../systems/system.ts';
-import type { Trouble, TroubleEnd } from '../systems/tracking.ts';
+import type { OpenTroubles, TroubleEnd } from '../systems/tracking.ts';
 import { defineCondition } from './condition.ts';
 
 /**
@@ -24,6 +24,7 @@ import { defineCondition } from './condition.ts';
  */
 
 type Receives = z.infer<typeof ReceivesAnswer>;
+type Receive = Receives['receives'][number];
 
 interface Memory {
   /** By vmid of each guest that is or was replicated, the node that was last asked while it had the guest. */
@@ -31,7 +32,7 @@ interface Memory {
   readonly readings: ReadingsByNode<Receives>;
 }
 
-type Told = { readonly node: string; readonly guest: GuestName };
+type Told = { readonly node: string; readonly guest: GuestName; readonly isUnrecognised?: true };
 
 const JOBS_PATH = '/cluster/replication';
 /** A node that has got a guest is asked in the next poll. */
@@ -56,45 +57,57 @@ export const unfinishedReceivesDetector = defineCondition<Memory, Told>({
     }
     const found = recordNodeReading(readings, ReceivesAnswer, observation);
     if (!found) return undefined;
+    // Other tools leave resumable receives behind, which roll nothing back.
+    const unrecognised = (found.unrecognised ?? []).filter(({ vmid }) => vmid in askedOn);
+    const isGone = (told: Told) => told.node === node && (found.unrecognised || !told.isUnrecognised);
     return {
-      troubles: found.receives.map((receive) => troubleOf(receive, node, world)),
-      endOf: (told) => (told.node === node ? endOf(told, world) : undefined),
+      troubles: [
+        ...found.receives.map((receive) => troubleOf(receive, node, world)),
+        ...unrecognised.map((receive) => troubleOf(receive, node, world, true)),
+      ],
+      endOf: (told) => (isGone(told) ? endOf(told, world) : undefined),
     };
   },
 });
 
-function troubleOf({ vmid, volume }: Receives['receives'][number], node: string, world: DetectorWorld): Trouble<Told> {
+const UNRECOGNISED =
+  'ZFS shows it, but Bascule does not recognise its process and cannot end it. If the line below does not either, find its zfs recv with ps axf, and kill -9 first the parent and then zfs recv.';
+
+function troubleOf({ vmid, volume }: Receive, node: string, world: DetectorWorld, isUnrecognised?: true) {
   const guest = { vmid, type: world.guests[vmid]?.type, name: world.guests[vmid]?.name };
-  const options = { vmid: String(vmid) };
+  const button = { label: 'End the replication', style: 'primary', command: 'replication abort' } as const;
   const words = worded(
     cardText`Disk will be ROLLED BACK: ${guestPart(guest)} on ${node}`,
     [
-      cardText`An unfinished replication of ${guestPart(guest, volume)} still waits for its sender. When it gives up, usually about 2 hours after the sender failed, Proxmox discards all that the guest has written to that disk since.`,
+      cardText`An unfinished replication of ${guestPart(guest, volume)} still waits for its sender. It can give up at any moment, especially when the failed node returns. Proxmox then discards all that the guest has written to that disk since.`,
+      ...(isUnrecognised ? [UNRECOGNISED] : []),
     ],
     {
       id: 'end-receive',
       says: 'end that replication now. This does not interrupt the guest.',
       needs: [],
-      command: { label: 'End the replication', style: 'primary', command: 'replication abort', options },
-      further: [`By hand, use only the line below, as root on ${node}. Other ways can cause the rollback.`],
+      command: isUnrecognised ? undefined : { ...button, options: { vmid: String(vmid) } },
+      further: [`By hand, use the line below, as root on ${node}. Other ways can cause the rollback.`],
       shell: [[guestPart(guest, endReceiveLine([vmid]))]],
     },
   );
-  return { key: `receive/${node}/${vmid}`, told: { node, guest }, severity: 'critical', node, guest, ...words };
+  const facts = isUnrecognised && ({ receive: 'unrecognised' } as const);
+  const told: Told = { node, guest, isUnrecognised };
+  return { key: `receive/${node}/${vmid}`, told, severity: 'critical' as const, node, guest, facts, ...words };
 }
 
-/** A receive that has timed out is gone just like one that was ended, so this never says that the data is safe. */
+/** A receive that has timed out is gone just like one that was ended. incidents/failover/ended-receive.ts decides. */
 function endOf({ node, guest }: Told, world: DetectorWorld): TroubleEnd {
-  const lines = [
-    cardText`If nobody ended it, the disk may have been rolled back. To check, on ${node}: ${asCode(SHOW_ROLLBACKS)}`,
-  ];
-  if (world.guests[guest.vmid]?.node !== node) lines.unshift(cardText`The guest has left ${node}.`);
+  const lines = world.guests[guest.vmid]?.node === node ? [] : [`The guest has left ${node}.`];
   const title = cardText`the unfinished replication of ${guestPart(guest)} on ${node}`;
   return { ...NO_LONGER_SEEN, node, guest, ...worded(title, lines) };
 }
 
 /** Every node is asked now and then, since a guest may have left and returned unseen. */
-export function receiveQueries({ askedOn, readings }: Memory, { guests, nodes, limits }: DetectorWorld): SystemQuery[] {
+export function receiveQueries(
+  { askedOn, readings, open }: Memory & { open: OpenTroubles<Told> },
+  { guests, nodes, limits }: DetectorWorld,
+): SystemQuery[] {
   const replicated = Object.keys(askedOn).flatMap((vmid) => guests[Number(vmid)] ?? []);
   if (replicated.length === 0) return [];
   const withArrival = new Set(replicated.filter(({ vmid, node }) => askedOn[vmid] !== node).map(({ node }) => node));
@@ -102,11 +115,13 @@ export function receiveQueries({ askedOn, readings }: Memory, { guests, nodes, l
     .filter((node) => nodes[node]?.online)
     .map((node) => {
       const reading = readings[node];
-      const isOpen = reading?.failed ? !isReadingRefused(reading) : reading?.good?.facts.receives.length;
+      const isOpen = reading?.failed
+        ? !isReadingRefused(reading)
+        : Object.values(open).some(({ told }) => told?.node === node);
       const every = isOpen ? limits.pace.systems : limits.pace.health;
       return { endpoint: nodeQuestionEndpoint(node, 'receives'), every: withArrival.has(node) ? AT_ONCE : every };
     });
 }
 
 export const nodesCheckedForReceives = ({ readings }: Memory): string[] =>
-  Object.entries(readings).flatMap(([node, { good, failed }]) => (good && !failed ? node : []));
+  Object.entries(readings).flatMap(([node, { good, failed }]) => (good?.facts.unrecognised && !failed ? node : []));

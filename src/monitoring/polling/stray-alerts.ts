@@ -34,6 +34,7 @@ export function noteStrayAlerts(memory: DetectorMemory, alerts: readonly Inciden
     for (const [key, history] of Map.groupBy(news, ({ incident }) => incident)) {
       const problem = history.findLast(({ phase }) => phase === 'opens' || phase === 'goes-on');
       if (!problem || !isFromMonitoring(problem) || problem.facts?.outcomes || problem.facts?.isUncheckable) continue;
+      if (problem.facts?.receive === 'vanished') continue;
       if (hasTrait(problem.kind, 'oneOff') && !problem.facts?.stillDown) continue;
       const last = history.findLast(({ phase }) => phase !== 'note');
       const isForgotten = raisedBy?.[key] ? !parts[raisedBy[key]] : Object.keys(parts).length === 0;

@@ -1,7 +1,7 @@
 import type { CommandRegistry } from '../../commands/registry.ts';
-import { type NodeOrders, nodeInvitedBy, restoredCopyWarning } from '../../core/alerts/keep-off.ts';
 import type { Card } from '../../core/chat/card.ts';
 import type { ChangeCommand, ResultLapse } from '../../core/commands/command.ts';
+import { checksOldCopies } from '../../core/operations/old-copies.ts';
 import { NOT_STARTED_STATES, type RequestRecord } from '../../core/plans/request.ts';
 import type { Store, StoredOffer } from '../../core/store/store.ts';
 import { outcomeCardKey, requestCardKey } from '../../messages/keys.ts';
@@ -102,15 +102,6 @@ export async function lapseOfResult(request: RequestRecord, parts: Parts): Promi
   return stored && stored.at >= (request.endedAt ?? 0) ? stored.lapse : undefined;
 }
 
-/** A run has checked only the disks of a failed node. Monitoring knows of restored copies, also of later ones. */
-export async function withRestoredCopyWarning(card: Card, readOrders: () => Promise<NodeOrders>): Promise<Card> {
-  if (!card.lines?.some(nodeInvitedBy)) return card;
-  const orders = await readOrders();
-  const warnings = card.lines.map((line) => restoredCopyWarning(nodeInvitedBy(line), orders));
-  const tone = card.tone === 'good' && warnings.some(Boolean) ? 'warning' : card.tone;
-  return { ...card, tone, lines: card.lines.map((line, index) => warnings[index] ?? line) };
-}
-
 export async function cardStillOffers({ notice, ref }: StoredOffer, parts: Parts): Promise<boolean> {
   if (!notice.startsWith(ANSWER_NOTICE_PREFIX)) return false;
   const [id = '', step] = notice.slice(ANSWER_NOTICE_PREFIX.length).split('/');
@@ -123,7 +114,8 @@ export async function cardStillOffers({ notice, ref }: StoredOffer, parts: Parts
   const outcomeKey = plan.at && endedAt !== undefined ? outcomeCardKey(id, endedAt) : undefined;
   const isUnfinished =
     NOT_STARTED_STATES.includes(request.state) || (plan.members !== undefined && request.state !== 'done');
-  if (!outcomeKey && !isUnfinished && endingCommandOf(request.command, parts) === undefined) return false;
+  const isKeptUpToDate = checksOldCopies(plan) || endingCommandOf(request.command, parts) !== undefined;
+  if (!outcomeKey && !isUnfinished && !isKeptUpToDate) return false;
   const card: Card | undefined = (await parts.store.message(outcomeKey ?? requestCardKey(id)))?.card;
   return card?.actions?.some((action) => action.ref === ref) ?? false;
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
-import { badMomentScenarioOf, describeScenario } from './scenario.ts';
+import { badMomentScenarioOf, describeScenario, nightScenarioOf } from './scenario.ts';
 import { playOutage } from './story.ts';
 
 /** The first has two nodes, and in the second HA starts the guest whose send was cut. */
@@ -11,6 +11,12 @@ const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 20 : 0)) },
 
 for (const scenario of [...(askedFor === undefined ? SAMPLE : []), ...fresh].map(badMomentScenarioOf)) {
   test(`every guest ends at home, with its data and a working replication, with ${describeScenario(scenario)}`, async () => {
+    expect((await playOutage(scenario)).violations).toEqual([]);
+  });
+}
+
+for (const scenario of [...(askedFor === undefined ? [1] : []), ...fresh].map(nightScenarioOf)) {
+  test(`no disk is rolled back while nobody answers, with ${describeScenario(scenario)}`, async () => {
     expect((await playOutage(scenario)).violations).toEqual([]);
   });
 }

@@ -1,8 +1,10 @@
 import { simulatedPrograms } from '../../../adapters/simulator/shell/programs.ts';
 import { MIB } from '../../../src/core/basics/byte-units.ts';
+import { HOUR, MINUTE } from '../../../src/core/basics/time-units.ts';
+import { IS_FULL_RUN } from '../../support/setup/extent.ts';
 import { textOf } from './channel.ts';
 import type { Person } from './person.ts';
-import { type BadMoment, FURTHER_VMS } from './scenario.ts';
+import { type BadMoment, FURTHER_VMS, type Night } from './scenario.ts';
 import type { OutageWorld } from './world.ts';
 
 /** Replication sends neither an ISO image nor a cloud-init drive. */
@@ -39,4 +41,18 @@ export async function cutPowerAtBadMoment(world: OutageWorld, person: Person, mo
   const isRecovered = moment.snapshots.some(({ vmid }) => !world.scenario.managed.includes(vmid));
   if (isRecovered && !world.channel.messages.some(({ card }) => /only in the configuration: late/.test(textOf(card))))
     person.complaints.push('no card names the snapshots that were not replicated');
+}
+
+/** Nobody reads the chat for hours. The node boots by itself, at the earliest half a minute after HA's failover. */
+export async function cutPowerAtNight(world: OutageWorld, { sending, bootsAfter }: Night): Promise<void> {
+  const { simulator, scenario } = world;
+  const { receives } = simulator.world;
+  receives.cut(`${sending}-0`);
+  await simulator.unplug(scenario.home);
+  const hasMoved = () => simulator.world.guest(sending)!.node !== scenario.home;
+  if (receives.waiting.length === 0 || !(await world.passesUntil(hasMoved, 10 * MINUTE)))
+    throw new Error('HA took over no guest whose send was cut');
+  await world.passes(bootsAfter);
+  await simulator.plug(scenario.home);
+  await world.passes(IS_FULL_RUN ? 3 * HOUR : 5 * MINUTE);
 }

@@ -55,6 +55,12 @@ export interface BadMoment {
   readonly snapshots: readonly { readonly vmid: number; readonly hasRam: boolean }[];
 }
 
+/** A power cut during a send that nobody answers. */
+export interface Night extends Pick<BadMoment, 'sending'> {
+  /** The node is up again this many seconds after HA has taken the guest. */
+  readonly bootsAfter: number;
+}
+
 export type Scenario = ReturnType<typeof scenarioOf>;
 
 /** The lengths of the three lists share no factor. So 7 seeds in a row have every entry, and 210 every combination. */
@@ -88,6 +94,7 @@ export function scenarioOf(seed: number) {
     managed: [GUESTS.notes, GUESTS.shop] as readonly number[],
     upset: undefined as Upset | undefined,
     badMoment: undefined as BadMoment | undefined,
+    night: undefined as Night | undefined,
   };
 }
 
@@ -120,7 +127,24 @@ export function badMomentScenarioOf(seed: number): Scenario {
   return { ...usual, upset: undefined, schedule: '*/30', badMoment: { sending, snapshots } };
 }
 
-export function describeScenario({ badMoment, seed, outage, pve, ha, habit, nodes, upset }: Scenario): string {
+export function nightScenarioOf(seed: number): Scenario {
+  const usual = scenarioOf(seed);
+  const random = new SeededRandom(seed * 41 + 13);
+  const night = { sending: random.pick(usual.managed), bootsAfter: random.pick([30, 60, 300, 1200]) };
+  const setup = usual.ha === 'disarmed' && SETUPS[0];
+  return {
+    ...usual,
+    ...setup,
+    outage: 'power cut',
+    habit: 'absent',
+    isRuleLoose: false,
+    schedule: '*/2',
+    night,
+  } as Scenario;
+}
+
+export function describeScenario({ night, badMoment, seed, outage, pve, ha, habit, nodes, upset }: Scenario): string {
+  if (night) return `seed ${seed}: a node on ${pve} that boots ${night.bootsAfter} s after the failover`;
   if (badMoment) return `seed ${seed}: a cut send of ${badMoment.sending}, on ${nodes.length} nodes with ${pve}`;
   if (upset) return `seed ${seed}: ${upset.event} during ${upset.during}, on ${nodes.length} nodes with ${pve}`;
   return `seed ${seed}: ${outage} on ${pve}, ${ha}, ${habit} person`;

@@ -5,6 +5,7 @@ import type { ManualClock, Simulator } from '../../../adapters/simulator/index.t
 import { notificationBody } from '../../../adapters/simulator/notifications/index.ts';
 import { connectNodes } from '../../../adapters/ssh/cluster.ts';
 import { openStore, type SqlStore } from '../../../adapters/store/index.ts';
+import { unfinishedReceives } from '../../../handlers/schedules/unfinished-receives.ts';
 import { assembleBot, connectBackupServers, connectClusters } from '../../../src/app.ts';
 import type { Bot } from '../../../src/bot.ts';
 import { openClusterSsh } from '../../../src/cli/connect-ssh.ts';
@@ -109,7 +110,7 @@ export abstract class StoryWorld {
       ),
       ssh: ssh ? [connectNodes('off', ssh, clock)] : [],
       pbs: connectBackupServers(config, clock),
-      schedules: [],
+      schedules: [unfinishedReceives],
       clock,
       polls: 'by hand',
       log,

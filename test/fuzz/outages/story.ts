@@ -1,6 +1,6 @@
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
 import { SeededRandom } from '../requests/seeded-random.ts';
-import { cutPowerAtBadMoment, insertMedia } from './bad-moment.ts';
+import { cutPowerAtBadMoment, cutPowerAtNight, insertMedia } from './bad-moment.ts';
 import { OUTAGE_EVENTS } from './events.ts';
 import { checkOutage, type OracleReport } from './oracle.ts';
 import { Person } from './person.ts';
@@ -21,6 +21,7 @@ export async function playOutage(scenario: Scenario): Promise<OracleReport> {
     await world.startBot();
     await world.passes(70 + random.below(MINUTE));
     if (scenario.badMoment) await cutPowerAtBadMoment(world, person, scenario.badMoment);
+    else if (scenario.night) await cutPowerAtNight(world, scenario.night);
     else if (scenario.upset) {
       await world.simulator.unplug(scenario.home);
       await person.startsGuestsElsewhere(scenario.home);

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { unfinishedReceives } from '../../../handlers/schedules/unfinished-receives.ts';
 import { endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
 import { read } from '../../integration/manual/pages.ts';
 import { refusalOf } from '../../support/commands/call-command.ts';
@@ -6,11 +7,14 @@ import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { nodesAllowing } from '../../support/commands/fake-nodes.ts';
 import { OPS, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { openTempFolder } from '../../support/temp-folder.ts';
 import { approveRecovery } from '../failover/replicated-guests.ts';
 
 /** ovh2 dies during a send. HA takes 103 nutrition to ovh3, and 104 mongodb has its replica on ovh1. */
 
 const ALERT = 'Disk will be ROLLED BACK';
+const VANISHED = 'Disk may have been ROLLED BACK';
+const INVITED = 'ovh2 may be started';
 const NOT_CHECKED = 'Not checked: an unfinished replication';
 
 const open = (options: WorldOptions = {}) =>
@@ -21,6 +25,7 @@ async function passMinutes(world: World, minutes: number): Promise<void> {
     for (const clock of [world.tasks, world.clock]) clock.passes(60_000);
     world.simulator.haRound();
     await world.bot.poller.poll('off');
+    await world.settled();
     await world.bot.incidents.tick();
     await world.bot.outbox.settled();
   }
@@ -66,8 +71,93 @@ test('recover ends the receive before the start, and after HA’s failover one p
   expect(rollbacksAtTimeout(world)).toEqual([]);
 });
 
+async function failOverDuringSend(options: WorldOptions = {}, isUnrecognised = false): Promise<World> {
+  const world = await open({ automations: [unfinishedReceives], ...options });
+  await passMinutes(world, 3);
+  world.simulator.world.receives.cut('103-0', isUnrecognised);
+  await world.simulator.unplug('ovh2');
+  await passMinutes(world, 6);
+  return world;
+}
+
+async function keepLostChanges(world: World): Promise<string> {
+  await world.oscar.says('replication keep ovh2');
+  await world.oscar.runsIt('keep the lost changes');
+  return world.oscar.reads('Lost changes kept on ovh2');
+}
+
+test('the bot ends the receive while everybody sleeps, and the cards lead on until the node is removed', async () => {
+  const world = await failOverDuringSend();
+  const { id, requester } = await world.becomes('done', 'replication abort');
+  expect(requester).toBe('automation:unfinished-receives');
+  await passMinutes(world, 1);
+  await world.oscar.reads('Resolved: the unfinished replication of 103', `Bascule itself (request ${id})`);
+  expect(rollbacksAtTimeout(world)).toEqual([]);
+
+  const result = await keepLostChanges(world);
+  for (const words of ['104 mongodb is down', 'Start 104 elsewhere', INVITED]) expect(result).toContain(words);
+  expect(result).not.toContain(NOT_CHECKED);
+
+  const { nodes, state } = world.simulator.world;
+  for (const { vmid, node } of state.guests.values()) if (node === 'ovh2') state.guests.delete(vmid);
+  state.jobs.clear();
+  nodes.delete('ovh2');
+  delete state.ha.manager.nodeStatus['ovh2'];
+  world.simulator.world.recount();
+  await passMinutes(world, 3);
+  await world.oscar.reads('Lost changes kept', 'ovh2 was removed from the cluster');
+  expect(world.oscar.sees().join()).not.toContain(INVITED);
+});
+
+test('where a policy forbids that, no card invites the node, and a rollback spares the old copy until acknowledged', async () => {
+  const policies = '@id("site.manual") forbid (principal is Automation, action in Action::"changes", resource);';
+  const { folder: directory, put } = openTempFolder();
+  put('site.cedar', policies);
+  const world = await failOverDuringSend({ config: { policy: { directory } } });
+  expect(await keepLostChanges(world)).toContain('an unfinished replication would roll back a disk');
+  await world.oscar.clicks('Acknowledge', ALERT);
+  await passMinutes(world, 2);
+  expect(world.oscar.sees().join()).not.toContain(INVITED);
+
+  await world.simulator.plug('ovh2');
+  expect(world.simulator.world.harms.take()).toMatchObject([{ kind: 'rollback' }]);
+  await passMinutes(world, 4);
+  const findAlert = async () => (await world.store.incidents({})).find(({ kind }) => kind === 'unfinished-receive')!;
+  expect(await findAlert()).toMatchObject({ state: 'open', escalations: [{ severity: 'critical' }] });
+  await world.oscar.says('node return ovh2');
+  await world.oscar.reads('Nothing was changed', 'its disk may be rolled back');
+
+  await world.oscar.clicks('Acknowledge', VANISHED);
+  await passMinutes(world, 1);
+  await world.oscar.reads(`Closed: ${VANISHED}`, 'stop the guest at once');
+  await world.oscar.says('node return ovh2');
+  await world.oscar.reads('Deletes the lost changes of 103');
+});
+
+test('a receive that only ZFS shows gets the line for root, and no button', async () => {
+  const world = await failOverDuringSend({}, true);
+  const alert = await world.oscar.reads(ALERT, 'does not recognise its process', endReceiveLine([103]));
+  expect(alert).not.toContain('End the replication');
+  expect(await world.store.requests({})).toEqual([]);
+});
+
+test('where the bot cannot look, the line for root stands before each invitation', async () => {
+  const world = await open();
+  world.simulator.nodeProgram('ovh3').version = '1.17.0';
+  await passMinutes(world, 3);
+  await cutPowerDuring(world, '103-0');
+  await passMinutes(world, 6);
+  const result = await keepLostChanges(world);
+  await passMinutes(world, 2);
+  for (const card of [result, await world.oscar.reads('Failover from ovh2', INVITED)])
+    expect(card).toMatch(/kill -9.*ovh2 may be started/s);
+});
+
 test('a read-only bot that first starts after a recovery by hand gives the line, and kills nothing', async () => {
-  const world = await open({ cluster: { readonly: true, alerts: [{ slack: OPS, kinds: ['ha-failover'] }] } });
+  const world = await open({
+    automations: [unfinishedReceives],
+    cluster: { readonly: true, alerts: [{ slack: OPS, kinds: ['ha-failover'] }] },
+  });
   await cutPowerDuring(world, '104-0');
   Object.assign(world.guest(104)!, { node: 'ovh1', running: true });
   await passMinutes(world, 2);
@@ -76,12 +166,12 @@ test('a read-only bot that first starts after a recovery by hand gives the line,
   expect(alert.match(/kill -9/g)).toHaveLength(1);
   expect(rollbacksAtTimeout(world)).toEqual([expect.stringContaining('under the running guest 104')]);
   await passMinutes(world, 1);
-  await world.oscar.reads('No longer seen: the unfinished replication of 104', 'may have been rolled back');
+  await world.oscar.reads(`${VANISHED}: 104`, 'stop the guest at once');
 });
 
-test('with an older node program, recover works, and the cards give the line', async () => {
+test.each(['1.16.0', '1.17.0'])('with node program %s, recover works, and the cards give the line', async (version) => {
   const world = await open();
-  world.simulator.nodeProgram('ovh1').version = '1.16.0';
+  world.simulator.nodeProgram('ovh1').version = version;
   await passMinutes(world, 3);
   await cutPowerDuring(world, '104-0');
   await passMinutes(world, 1);

@@ -34,6 +34,7 @@ export function fakeNodes(names: readonly string[], answers: Partial<Omit<NodeRe
       login: READY_FOR_LOGIN,
     }),
     accessSupport: async () => 'installs',
+    findsEveryReceive: async () => true,
     endsReceives: async (node) => names.includes(node),
     jumpKeys: missing('jumpKeys'),
     quorumFacts: missing('quorumFacts'),

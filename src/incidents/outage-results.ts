@@ -1,0 +1,77 @@
+import { adviceOf } from '../core/alerts/advice.ts';
+import { ALERT_KEYS } from '../core/alerts/alert-keys.ts';
+import type { Incident } from '../core/alerts/incident.ts';
+import { keepOffText, nodeInvitedBy, removedNodeText, restoredCopyWarning } from '../core/alerts/keep-off.ts';
+import { changesOfPlan } from '../core/changes/step-changes.ts';
+import type { CardText } from '../core/chat/card.ts';
+import type { CardWithOffers } from '../core/commands/command.ts';
+import { nodesWithOldCopies } from '../core/operations/old-copies.ts';
+import type { GuestVisibility } from '../core/people/guest-visibility.ts';
+import type { RequestRecord } from '../core/plans/request.ts';
+import { uncheckedReceiveLines } from '../core/pve/unfinished-receive.ts';
+import { unmanagedLines } from './failover/card.ts';
+import { wasNodeRemoved } from './failover/lost-changes.ts';
+import { recoverGuestOffers } from './failover/recovered-card.ts';
+import { uncheckedMovesOf } from './failover/subject.ts';
+import { ordersOfAlerts } from './keep-off-orders.ts';
+import type { IncidentMessagesParts } from './parts.ts';
+import { visibleIncident } from './visible-incident.ts';
+
+interface Parts extends Pick<IncidentMessagesParts, 'store' | 'clock' | 'offerChecks'> {
+  readonly checkedForReceives: readonly string[];
+  readonly sight: GuestVisibility;
+}
+
+/**
+ * A run has checked only the disks of a failed node, but its result is the newest card. This adds what monitoring knows:
+ * why the node must not return after all, and which of its guests are still down.
+ */
+export async function withStateOfOutage(result: CardWithOffers, request: RequestRecord, parts: Parts) {
+  const { cluster, createdAt, plan } = request;
+  const open = await parts.store.incidents({ cluster, states: ['open'] });
+  const ended = await parts.store.incidents({ cluster, states: ['resolved'], since: createdAt });
+  const orders = ordersOfAlerts(open);
+  let card = result;
+  for (const node of nodesWithOldCopies(plan)) {
+    const outages = [...open, ...ended].filter(({ key }) => key === ALERT_KEYS.node.of({ node }));
+    const isRemoved = outages.some(wasNodeRemoved);
+    const receive = orders.keepOff.find((order) => order.node === node && order.isForReceive);
+    const warning = receive ? keepOffText(receive) : restoredCopyWarning(node, orders);
+    const instead = isRemoved ? removedNodeText(node) : warning;
+    const isInvited = card.lines?.some((line) => nodeInvitedBy(line) === node);
+    const { unchecked, down, offers } = workLeft(node, outages, request, parts);
+    const first = [...(isInvited && !isRemoved ? uncheckedReceiveLines(unchecked) : []), ...down];
+    const mustWait = (line: CardText) => (isRemoved || receive || down[0]) && adviceOf(line)?.needs.includes(node);
+    const rest = (card.lines ?? []).filter((line) => !mustWait(line));
+    card = {
+      ...card,
+      tone: card.tone === 'good' && (first.length > 0 || (isInvited && warning)) ? 'warning' : card.tone,
+      lines: [...first, ...rest.map((line) => (instead && nodeInvitedBy(line) === node ? instead : line))],
+      offers: [...offers, ...(card.offers ?? [])],
+    };
+  }
+  return card;
+}
+
+function workLeft(node: string, outages: readonly Incident[], { cluster, plan }: RequestRecord, parts: Parts) {
+  const { checkedForReceives, clock, offerChecks, sight } = parts;
+  // Once the node has been back, a later outage is not the business of this result.
+  const [only, later] = outages;
+  const alert = only?.state === 'open' && !later ? visibleIncident(only, sight) : undefined;
+  const ofPlan = (only ? [] : (plan.guests ?? [])).flatMap(({ vmid, node: to }) =>
+    !to || to === node || sight.hides(vmid) || checkedForReceives.includes(to) ? [] : { vmid, to },
+  );
+  // A recovery warns of its own guests, and the alert would still call them down.
+  const recovered = changesOfPlan(plan).flatMap((change) => (change.kind === 'recover' ? change.vmid : []));
+  const moves = alert ? uncheckedMovesOf(alert, { checkedForReceives, now: clock.now() }) : ofPlan;
+  const unchecked = moves.filter(({ vmid }) => !recovered.includes(vmid));
+  if (!alert || recovered.length > 0) return { unchecked, down: [], offers: [] };
+  // A result is seldom drawn again, so it cannot wait for the check of a button.
+  const check = offerChecks?.judgeFor(cluster, alert.id);
+  const judge: NonNullable<typeof check> = (use) => {
+    const verdict = check?.(use);
+    return typeof verdict === 'object' ? verdict : 'stands';
+  };
+  const offers = recoverGuestOffers(alert, judge).filter((offer) => judge(offer) === 'stands');
+  return { unchecked, down: unmanagedLines(alert, node, {}), offers };
+}
