@@ -1,6 +1,6 @@
 import { canStartFrom, isUsableBackup, REPAIR_ORDER } from '../../src/core/backups/usable-backups.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
-import type { Backup } from '../../src/core/cluster/cluster.ts';
+import type { Backup, GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { DELETE_BACKUP, deleteBackupStep } from '../../src/core/operations/backups.ts';
@@ -10,6 +10,7 @@ import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { whyDisksAreUnseen } from '../guest/missing-disks.ts';
 import { readArchivedGuest } from '../guest/restore/archive.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { backupVolumeOption, guestOption, nodeOption, optional } from '../options/index.ts';
@@ -105,7 +106,10 @@ async function plan(
       { label: 'Backup', value: `${backup.volid}, ${formatBytes(backup.size)}` },
       ...(backup.verified === 'failed' ? [MIND_THE_ORDER] : []),
     ],
-    risks: [...(archived.mac === undefined ? otherOwnerDangers(backup) : []), ...lossDangers(backup, backups)],
+    risks: [
+      ...(archived.mac === undefined ? otherOwnerDangers(backup) : []),
+      ...(await lossDangers(backup, backups, detail, context)),
+    ],
     steps: [deleteBackupStep(storageNode.name, backup)],
   };
 }
@@ -121,11 +125,20 @@ function suggestVolumes(backups: readonly Backup[]): string {
   return `name one, such as ${newest.map(({ volid }) => `volume:${volid}`).join(', ')}`;
 }
 
-function lossDangers(backup: Backup, backups: readonly Backup[]): readonly PlanDanger[] {
+async function lossDangers(
+  backup: Backup,
+  backups: readonly Backup[],
+  guest: GuestDetail,
+  context: PlanContext,
+): Promise<readonly PlanDanger[]> {
   const others = backups.filter(
     (other) => other.volid !== backup.volid && isUsableBackup(other) && canStartFrom(other),
   );
-  if (others.length === 0) return [{ code: 'last-backup', says: 'No other usable backup of this guest was found.' }];
+  if (others.length === 0) {
+    const doubt = await whyDisksAreUnseen(guest, context);
+    const onlyCopy = doubt ? ` ${doubt}, so this backup may be all that is left of it.` : '';
+    return [{ code: 'last-backup', says: `No other usable backup of this guest was found.${onlyCopy}` }];
+  }
   if (others.every(({ at }) => at < backup.at))
     return [{ code: 'newest-backup', says: 'This is the guest’s newest backup.' }];
   return [];

@@ -1,9 +1,16 @@
-import { defineCheck } from '../../src/core/changes/check.ts';
+import type { GuestChange } from '../../src/core/changes/change.ts';
+import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
+import { fail } from '../../src/core/failure.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
-import { assertDisksOnItsNode } from '../guest/missing-disks.ts';
+import {
+  assertDisksOnItsNode,
+  assertPoolsWork,
+  locateMissingDisks,
+  whyDisksAreUnseen,
+} from '../guest/missing-disks.ts';
 import { guestsNotRecovered, refusalTitleFor } from './changes/guests.ts';
 
-/** HA may have put a guest on a node without its disks. Its copies on other nodes are then all there is of it. */
+/** A guest's node lacks its disks if HA has put it there, or a pool has failed. Its copies are then all there is of it. */
 export const disksThereCheck = defineCheck({
   name: 'disks-there',
   kinds: [
@@ -30,11 +37,33 @@ export const disksThereCheck = defineCheck({
   async inspect(changes, context) {
     const discarding = changes.filter(({ kind }) => kind === 'destroy' || kind === 'replace');
     const givenUp = new Set(discarding.map(({ vmid }) => vmid));
+    const ofGuest = Map.groupBy(changes, ({ vmid }) => vmid);
     const readable = guestsNotRecovered(changes, context).filter(({ vmid }) => context.configured(vmid));
     await allInSlices(readable, async (guest) => {
       const detail = await context.everything.guestDetail(guest);
-      await assertDisksOnItsNode(detail, context, refusalTitleFor(guest, context), { orGone: givenUp.has(guest.vmid) });
+      const what = refusalTitleFor(guest, context);
+      await assertDisksOnItsNode(detail, context, what, { orGone: givenUp.has(guest.vmid) });
+      const own = ofGuest.get(guest.vmid) ?? [];
+      const deletes = await deletesReplica(own, context);
+      if (detail.status !== 'stopped' && own.some(({ kind }) => kind === 'move' || kind === 'replication'))
+        await assertPoolsWork(detail, context, what, !deletes);
+      // Disks that are known to be missing, and have passed above, have no copy that could be lost.
+      const doubt =
+        deletes && !(await locateMissingDisks(detail, context)) && (await whyDisksAreUnseen(detail, context));
+      if (doubt)
+        fail('unavailable', {
+          what,
+          why: `${doubt}. The replica may be the only copy of the guest, and this would delete it`,
+          next: `correct that on ${guest.node}, then ask again`,
+        });
     });
     return {};
   },
 });
+
+/** Proxmox deletes a replica before it looks at its source. After a restore, the next replication deletes it (PVE 9.2, source). */
+async function deletesReplica(changes: readonly GuestChange[], { everything }: CheckContext): Promise<boolean> {
+  if (changes.some((change) => change.kind === 'replication' && change.how === 'remove')) return true;
+  const replaced = changes.find(({ kind }) => kind === 'replace');
+  return !!replaced && (await everything.replicationJobs()).some((job) => job.guest === replaced.vmid && !job.disabled);
+}

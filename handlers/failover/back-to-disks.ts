@@ -16,15 +16,16 @@ import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget } from '../cards/change-cards.ts';
 import { readHaService } from '../guest/ha-and-tags.ts';
-import { locateMissingDisks, type MissingDisks } from '../guest/missing-disks.ts';
+import { assertPoolsWork, locateMissingDisks, type MissingDisks } from '../guest/missing-disks.ts';
 import { chooseHaChannel, dryRunFirstHaStep } from '../ha/settings/preconditions.ts';
 import { requireNode, requireUnlocked } from '../operations/preconditions.ts';
 import { rehearseOnNode } from '../operations/rehearse-on-node.ts';
-import { linesToKeep, linesToMoveInHa } from './by-hand.ts';
+import { linesToKeep, linesToMove, linesToMoveInHa } from './by-hand.ts';
 import { neededHaHolds, pauseStep, planHaHolds } from './keep-steps.ts';
 import {
   assertNoJobBeingRemoved,
   describeCopyAge,
+  leavingOutOfSeveral,
   lostChangesDangers,
   lostSnapshotFacts,
   type RecoverIntent,
@@ -34,8 +35,8 @@ import { mayMissReceive, planReceiveEnd } from './receive.ts';
 import { type GuestReplica, readReplicaOn } from './replicas.ts';
 
 /**
- * HA has put a guest on a node without its disks. `recover` disables it in HA, moves it to the running node with the
- * newest copy, and starts it there. The same plan keeps the lost changes.
+ * A stopped guest's node is up, but lacks its disks: HA has put it there, or the pool has failed or was replaced.
+ * `recover` moves it to the running node with the newest copy, and starts it there. The same plan keeps the lost changes.
  */
 
 type DiskHolder = Pick<GuestReplica, 'node' | 'taken' | 'uneven' | 'lostSnapshots'> & {
@@ -43,7 +44,7 @@ type DiskHolder = Pick<GuestReplica, 'node' | 'taken' | 'uneven' | 'lostSnapshot
   readonly isReplica: boolean;
 };
 
-/** Resolves undefined for a guest in any other state. HA has fenced its old node, so nobody need prove that it is off. */
+/** Resolves undefined for a guest in any other state. Its own node gives it away, so nobody need prove that a node is off. */
 export async function planBackToDisks(
   listed: Guest,
   { target }: RecoveryRequest,
@@ -52,22 +53,24 @@ export async function planBackToDisks(
   const { everything, reader } = context;
   const { node: on, type, vmid } = listed;
   const nodes = await everything.nodes();
-  if (!nodes.some(({ name, online }) => name === on && online) || !(await readHaService(context, listed)))
-    return undefined;
+  if (!nodes.some(({ name, online }) => name === on && online)) return undefined;
   const guest = await reader.guestDetail(listed);
+  const label = guestLabel(guest);
+  const what = `${label} was not started on another node`;
+  if (guest.status !== 'stopped') await assertPoolsWork(guest, context, what);
   const found = await locateMissingDisks(guest, context);
   if (!found) return undefined;
 
-  const label = guestLabel(guest);
-  const what = `${label} was not started on another node`;
+  const isManaged = (await readHaService(context, listed)) !== undefined;
   const jobs = (await everything.replicationJobs()).filter((job) => job.guest === vmid);
   const holders = await rankHolders(guest, found, jobs, context);
   const named = target === undefined ? undefined : requireNode(nodes, target, what, 'target').name;
-  const chosen = chooseHolder(guest, holders, named, found, what);
+  const chosen = await leavingOutOfSeveral(context, async () => chooseHolder(guest, holders, named, found, what));
   const to = chosen.node;
   const newer = holders.slice(0, holders.indexOf(chosen)).map(({ node }) => node);
-  const mayBeNewer = [...newer, ...found.unreachable];
-  const from = mayBeNewer.join(' or ') || 'its old node';
+  // A loose cable also makes a pool fail, and it then returns with the newest data.
+  const mayBeNewer = [...newer, ...found.unreachable, ...(found.failedStorage ? [on] : [])];
+  const from = mayBeNewer.join(' or ') || (isManaged ? 'its old node' : on);
   assertNoJobBeingRemoved(jobs, from, what);
   const guards = [requireUnlocked(guest, what), `copy:${to}`];
 
@@ -85,12 +88,13 @@ export async function planBackToDisks(
     setup,
   );
   const ending = chosen.isReplica ? [endReceiveLine([vmid])] : [];
-  const byHand = linesToMoveInHa(guest, to, [...keeping, ...ending]).join(' && ');
+  const byHand = (isManaged ? linesToMoveInHa : linesToMove)(guest, to, [...keeping, ...ending]).join(' && ');
   const move = nodeCall({ cluster: reader.name, node: on }, 'guest.rehome', { vmid, type, to });
-  await rehearseOnNode(move, what, cardText`on ${to}: ${asCode(byHand)}`, context);
+  const since = isManaged && !found.failedStorage ? undefined : '1.18';
+  await rehearseOnNode(move, what, cardText`on ${to}: ${asCode(byHand)}`, context, since);
   const held = await planHaHolds(needed, context);
   const steps = [
-    await disableStep(guest, what, byHand, context),
+    ...(isManaged ? [await disableStep(guest, what, byHand, context)] : []),
     ...paused.filter(({ disabled }) => !disabled).map((job) => pauseStep(job, from)),
     ...held.steps,
     nodeProgramStep(move, { name: 'move', says: `Moving the configuration of ${label} from ${on} to ${to}` }),
@@ -107,7 +111,7 @@ export async function planBackToDisks(
       from,
       to,
       noDisksOn: on,
-      proof: 'HA has moved it',
+      proof: since ? `it is stopped on ${on}` : 'HA has moved it',
       copy: copy ?? null,
       replication,
       holds: held.holds.length > 0 ? held.holds : undefined,
@@ -116,7 +120,11 @@ export async function planBackToDisks(
     },
     guards,
     observations: [
-      { label: `Disks on ${to}`, value: describeAge(chosen, mayBeNewer, context), stands: 'in-summary' },
+      {
+        label: `Disks on ${to}`,
+        value: describeAge(chosen, isManaged && mayBeNewer.length === 0, context),
+        stands: 'in-summary',
+      },
       ...lostSnapshotFacts(chosen),
     ],
     risks: [...lostChangesDangers({ ...chosen, taken: copy }, from, context), ...newerDataDangers(mayBeNewer)],
@@ -174,8 +182,8 @@ function chooseHolder(
   return best;
 }
 
-function describeAge(holder: DiskHolder, mayBeNewer: readonly string[], context: PlanContext): string {
-  if (!holder.isReplica && mayBeNewer.length === 0) return 'the disks themselves, not a replica';
+function describeAge(holder: DiskHolder, isLeftByHa: boolean, context: PlanContext): string {
+  if (!holder.isReplica && isLeftByHa) return 'the disks themselves, not a replica';
   if (holder.taken === undefined) return 'their age is unknown';
   return describeCopyAge(holder, context);
 }

@@ -73,6 +73,13 @@ export function linesToMoveInHa(
   return [...keeping, `${set} disabled`, 'sleep 30', moveConfigLine(type, vmid, '*', to), `${set} started`];
 }
 
+/** These lines do the same for a stopped guest outside HA. */
+export const linesToMove: typeof linesToMoveInHa = ({ type, vmid }, to, keeping) => [
+  ...keeping,
+  moveConfigLine(type, vmid, '*', to),
+  `${GUEST_TOOL[type]} start ${vmid}`,
+];
+
 export interface ManualRestore extends ManualRecovery {
   /** The storage of its backups. */
   readonly backups: string;

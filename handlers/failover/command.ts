@@ -28,7 +28,7 @@ import { uncheckedMoves, withReceiveWarning } from './receive.ts';
 
 /**
  * `ct recover` and `vm recover` differ in names only. plan.ts starts a guest from its replica while its node is off, and
- * back-to-disks.ts one that HA has put on a node without its disks.
+ * back-to-disks.ts one whose node is up but lacks its disks.
  */
 
 type RecoverOptions = {
@@ -79,7 +79,7 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
   const { from, to, lock, noDisksOn, obstacles, proof, replication: jobs, holds = [] } = plan.intent;
   const lines: string[] = [];
   const dangers: Danger[] = [];
-  if (noDisksOn) lines.push(`HA has put the guest on ${noDisksOn} without its disks. Only its configuration is moved.`);
+  if (noDisksOn) lines.push(`${noDisksOn} lacks the guest’s disks. Only its configuration is moved.`);
   else
     dangers.push({
       code: 'destroys-data',

@@ -1,14 +1,13 @@
-import type { CardText } from '../../src/core/chat/card.ts';
 import type { GuestDetail, Volume } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { mayHoldDisks } from '../../src/core/pve/content-types.ts';
+import { findFailedPools } from '../../src/core/pve/failed-pool.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { tokenHasPrivilege } from '../operations/token-rights.ts';
-import { readHaService } from './ha-and-tags.ts';
 
 /** This file finds out whether the disks of a guest are really on its node, and where else they are. */
 
@@ -16,6 +15,8 @@ type Context = Pick<PlanContext, 'everything'>;
 
 export interface MissingDisks {
   readonly missing: readonly Volume[];
+  /** The pool of this storage has failed. If it is repaired, the disks are back with their newest data. */
+  readonly failedStorage: string | undefined;
   /** These nodes have at least one of the disks. */
   readonly copies: readonly string[];
   /** These nodes have every disk of it that is not on shared storage. */
@@ -26,8 +27,8 @@ export interface MissingDisks {
 
 /**
  * HA moves only the configuration of a guest and does not look whether its disks are there (pve-ha-manager 5.2, source).
- * Until it has them again, its replication jobs and the copies on other nodes may be all there is of it, so whatever
- * could delete them is refused. With `orGone`, a guest whose disks are on no node at all passes: it may be destroyed.
+ * A pool can also fail under it. Until it has its disks again, the copies on other nodes may be all there is of it, so
+ * whatever could delete them is refused. With `orGone`, a guest whose disks are on no node at all passes: it may be destroyed.
  */
 export async function assertDisksOnItsNode(
   detail: GuestDetail,
@@ -37,16 +38,16 @@ export async function assertDisksOnItsNode(
 ): Promise<void> {
   const found = await locateMissingDisks(detail, context);
   if (!found) return;
-  const { missing, copies, unreachable } = found;
+  const { missing, copies, unreachable, failedStorage } = found;
   const volids = missing.map(({ volid }) => volid).join(', ');
   const [are, them] = missing.length === 1 ? ['is', 'it'] : ['are', 'them'];
-  const problem = `${volids} of ${guestLabel(detail)} ${are} not on ${detail.node}`;
-  const [nodeWithCopy] = copies;
-  if (nodeWithCopy !== undefined) {
+  const problem = `${volids} of ${guestLabel(detail)} ${are} ${failedStorage ? 'on a failed pool of' : 'not on'} ${detail.node}`;
+  const repair = failedStorage ? 'repair the pool, or ' : '';
+  if (copies.length > 0) {
     const have = copies.length === 1 ? 'has' : 'have';
-    let why = `${problem}, where only its configuration was moved. ${copies.join(' and ')} ${have} a copy`;
+    let why = `${problem}. ${copies.join(' and ')} ${have} a copy`;
     if (unreachable.length > 0) why += `, and ${unreachable.join(' and ')}, now unreachable, may have newer data`;
-    const next = await howToReturnToDisks(detail, nodeWithCopy, context);
+    const next = cardText`${repair}${recoverText(detail, copies.length === 1 ? { target: copies[0] } : {})}`;
     return fail('conflict', { what, why, next, nodes: unreachable });
   }
   if (unreachable.length > 0) {
@@ -54,7 +55,7 @@ export async function assertDisksOnItsNode(
     return fail('conflict', {
       what,
       why,
-      next: `bring ${unreachable.join(' and ')} back, and delete nothing there`,
+      next: `${repair}bring ${unreachable.join(' and ')} back, and delete nothing there`,
       needs: unreachable,
     });
   }
@@ -62,7 +63,7 @@ export async function assertDisksOnItsNode(
   return fail('conflict', {
     what,
     why: `${problem}, and on no other node`,
-    next: cardText`restore it from a backup in Proxmox: ${asCode(`{root}backup list vmid:${detail.vmid}`)}`,
+    next: cardText`${repair}restore it from a backup in Proxmox: ${asCode(`{root}backup list vmid:${detail.vmid}`)}`,
   });
 }
 
@@ -102,14 +103,47 @@ export async function describeMissingDisks(detail: GuestDetail, context: Context
   return found && `${found.missing.map(({ volid }) => volid).join(', ')} not on ${detail.node}`;
 }
 
-async function howToReturnToDisks(detail: GuestDetail, to: string, context: PlanContext): Promise<CardText> {
-  const { node, type, vmid } = detail;
-  const folder = type === 'lxc' ? 'lxc' : 'qemu-server';
-  const file = (onNode: string) => `/etc/pve/nodes/${onNode}/${folder}/${vmid}.conf`;
-  const move = `run on a node: mv ${file(node)} ${file(to)}`;
-  const managed = await attempt(() => readHaService(context, detail));
-  if ('value' in managed && managed.value === undefined) return `${move}, then start ${vmid}`;
-  return commandText(`${GUEST_NOUN[type]} recover`, { vmid, target: to });
+const recoverText = ({ type, vmid }: GuestDetail, options = {}) =>
+  commandText(`${GUEST_NOUN[type]} recover`, { vmid, ...options });
+
+/**
+ * A guest that still runs on a failed pool goes on as soon as the pool does, and mostly cannot be stopped before.
+ * With `onlyIfReported`, a storage that Proxmox reports as active is not asked.
+ */
+export async function assertPoolsWork(detail: GuestDetail, context: Context, what: string, onlyIfReported = false) {
+  const { node } = detail;
+  const { storages } = await readOwnDisks(detail, context);
+  const asked = storages.filter(({ active }) => !(active && onlyIfReported));
+  const [failed] = await findFailedPools(node, asked, context.everything);
+  if (failed === undefined) return;
+  fail('conflict', {
+    what,
+    why: `The storage ${failed} has failed on ${node}, and ${guestLabel(detail)} may still run there`,
+    next: cardText`repair the pool. Or switch ${node} off, then start its guests from their replicas: ${asCode(`{root}recover ${node}`)}`,
+  });
+}
+
+/**
+ * Says why a copy of the guest may be its last one. It returns undefined only if the guest's own node has just listed
+ * its disks: a guest still counts as running on a pool that has failed.
+ */
+export async function whyDisksAreUnseen(detail: GuestDetail, context: Context): Promise<string | undefined> {
+  const { everything } = context;
+  const { node } = detail;
+  const answer = await attempt(async () => {
+    const { local } = await readOwnDisks(detail, context);
+    const ids = storagesOf(local);
+    const silent = (await everything.storages(node, ids)).find(({ id, active }) => ids.includes(id) && !active);
+    if (silent) return `The storage ${silent.id} does not work on ${node}`;
+    const listed = await everything.disksOf(detail, ids);
+    const unseen = local.filter((disk) => !isAmong(disk, listed));
+    if (!unseen[0]) return undefined;
+    if (await maySeeDisks(detail, unseen, context)) return `${unseen[0].volid} is not on ${node}`;
+    // A running guest holds its disks open, and their storages have just answered.
+    if (detail.status === 'running') return undefined;
+    return `The bot’s token needs Datastore.Audit and VM.Config.Disk to see the disks on ${node}`;
+  });
+  return 'failed' in answer ? `The disks on ${node} could not be listed: ${answer.failed}` : answer.value;
 }
 
 /** Returns undefined when the guest's own node has all its disks, when the guest runs, and when nobody can tell. */
@@ -117,7 +151,7 @@ export async function locateMissingDisks(detail: GuestDetail, context: Context):
   if (detail.status !== 'stopped') return undefined;
   const here = await attempt(() => missingOnOwnNode(detail, context));
   if ('failed' in here || here.value.missing.length === 0) return undefined;
-  const { missing, local } = here.value;
+  const { missing, local, failedStorage } = here.value;
   const others = (await context.everything.nodes()).filter(({ name }) => name !== detail.node);
   const answers = await Promise.all(
     others.map(async ({ name, online }) => {
@@ -136,24 +170,31 @@ export async function locateMissingDisks(detail: GuestDetail, context: Context):
   if (copies.length === 0 && !(await maySeeDisks(detail, missing, context))) return undefined;
   const unreachable = answers.filter(({ hasCopy }) => hasCopy === undefined).map(({ name }) => name);
   const complete = answers.filter(({ hasAll }) => hasAll).map(({ name }) => name);
-  return { missing, copies, complete, unreachable };
+  return { missing, failedStorage, copies, complete, unreachable };
 }
 
-/** Returns the attached disks that the local storages of the guest's own node should have, and which they lack. */
-async function missingOnOwnNode(detail: GuestDetail, { everything }: Context) {
-  const storages = await everything.storages(detail.node);
-  const localStorages = storages.filter(
-    ({ active, disabled, shared, content }) => (active || disabled) && !shared && mayHoldDisks(content, detail.type),
-  );
-  const localIds = new Set(localStorages.map(({ id }) => id));
+/** Returns the attached disks that the guest's own node should have, and their storages. Shared ones are left out. */
+async function readOwnDisks(detail: GuestDetail, { everything }: Context) {
+  const all = await everything.storages(detail.node);
+  const unshared = all.filter(({ shared, content }) => !shared && mayHoldDisks(content, detail.type));
   // Proxmox makes a cloud-init drive anew, at a start as in a clone.
-  const localDisks = detail.volumes.filter(
+  const local = detail.volumes.filter(
     ({ key, storage, volid }) =>
-      storage !== undefined && localIds.has(storage) && !/^unused|:iso\/|-cloudinit\b/.test(`${key} ${volid}`),
+      unshared.some(({ id }) => id === storage) && !/^unused|:iso\/|-cloudinit\b/.test(`${key} ${volid}`),
   );
-  if (localDisks.length === 0) return { local: [], missing: [] };
-  const listed = await everything.disksOf(detail, storagesOf(localDisks));
-  return { local: localDisks, missing: localDisks.filter((disk) => !isAmong(disk, listed)) };
+  return { local, storages: unshared.filter(({ id }) => local.some(({ storage }) => storage === id)) };
+}
+
+/** A disk on a failed pool is missing. Of one on any other storage that is not active, nothing is known. */
+async function missingOnOwnNode(detail: GuestDetail, context: Context) {
+  const { local, storages } = await readOwnDisks(detail, context);
+  const failed = await findFailedPools(detail.node, storages, context.everything);
+  const readable = storages.flatMap(({ id, active, disabled }) =>
+    (active || disabled) && !failed.includes(id) ? id : [],
+  );
+  const listed = readable.length > 0 ? await context.everything.disksOf(detail, readable) : [];
+  const judged = local.filter(({ storage = '' }) => [...failed, ...readable].includes(storage));
+  return { local, missing: judged.filter((disk) => !isAmong(disk, listed)), failedStorage: failed[0] };
 }
 
 const storagesOf = (disks: readonly Volume[]): string[] => [...new Set(disks.flatMap(({ storage }) => storage ?? []))];

@@ -44,7 +44,8 @@ function clusterStatus(call: RouteCall): unknown[] {
 function storageRow(call: RouteCall, node: string, storage: SimulatedStorage): Record<string, unknown> {
   const { clock } = call.world;
   const isStale = storage.offlineSince !== undefined && clock.now() - storage.offlineSince > STATS_STALE_AFTER_MS;
-  const reachable = call.world.reaches(call.entry, node) && !isStale && !call.world.node(node).hasNoReports;
+  const { hasNoReports, exported } = call.world.node(node);
+  const reachable = call.world.reaches(call.entry, node) && !isStale && !hasNoReports && !exported?.has(storage.id);
   const row = {
     id: `storage/${node}/${storage.id}`,
     type: 'storage',

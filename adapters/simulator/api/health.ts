@@ -22,7 +22,9 @@ import { flagParam, nodeParam, textParam } from './param-rules.ts';
 
 /** Each zfspool storage is one pool. */
 function listPools(call: RouteCall) {
-  const storages = call.world.storagesOf(call.node.name, call.state).filter(({ type }) => type === 'zfspool');
+  const storages = call.world
+    .storagesOf(call.node.name, call.state)
+    .filter(({ type, id }) => type === 'zfspool' && !call.node.exported?.has(id));
   return storages.map((storage) => {
     const besides = call.node.besides?.get(storage.id) ?? 0;
     const alloc = call.world.used(call.node.name, storage) + besides;

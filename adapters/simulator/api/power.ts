@@ -63,6 +63,8 @@ function checkDisks(world: World, guest: SimulatedGuest): void {
     if (!/^(rootfs|mp\d+|scsi\d+|virtio\d+)$/.test(key) || String(value).startsWith('/')) continue;
     if (String(value).includes('media=cdrom')) continue;
     const volid = volidIn(value);
+    const poolError = world.poolError(guest.node, volid.split(':')[0]!);
+    if (poolError) throw new Error(poolError);
     const exists = world.volumes.some(
       (each) => each.volid === volid && (each.node === undefined || each.node === guest.node),
     );

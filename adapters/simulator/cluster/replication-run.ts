@@ -44,6 +44,8 @@ function commonSnapshot(
 }
 
 export function requireDataset(world: World, node: string, volid: string): SimulatedVolume {
+  const poolError = world.poolError(node, volid.split(':')[0]!);
+  if (poolError) throw new Error(poolError);
   const volume = world.volumeOn(node, volid);
   if (!volume) throw new Error(`zfs error: cannot open 'rpool/data/${volid.split(':')[1]}': dataset does not exist`);
   return volume;

@@ -195,6 +195,14 @@ export class World {
     return [...state.storages.values()].filter((storage) => !storage.nodes || storage.nodes.includes(name));
   }
 
+  /** Proxmox fails with this at every use of a storage whose pool is suspended or cannot be imported. */
+  poolError(node: string, id: string): string | undefined {
+    const { pools, exported } = this.node(node);
+    if (pools?.get(id) === 'SUSPENDED') return `zfs error: cannot open '${id}': pool I/O is currently suspended`;
+    if (!exported?.has(id)) return undefined;
+    return `could not activate storage '${id}', zfs error: cannot import '${id}': no such pool available`;
+  }
+
   volumeOn(node: string, volid: string): SimulatedVolume | undefined {
     return this.volumes.find((volume) => volume.volid === volid && (volume.node ?? node) === node);
   }

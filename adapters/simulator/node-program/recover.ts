@@ -23,7 +23,7 @@ const requireGuest = (call: ProgramCall, node: string, args: GuestArgs): Simulat
 
 /** Only these settings are reported, since others may hold secrets. */
 const REPORTED_SETTING =
-  /^(?:lock|onboot|hookscript|cicustom|hostname|name|memory|cores|sockets|rootfs|(?:lxc|net|mp|dev|hostpci|usb|virtiofs|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}|efidisk0)$/;
+  /^(?:lock|onboot|boot|bootdisk|hookscript|cicustom|hostname|name|memory|cores|sockets|rootfs|(?:lxc|net|mp|dev|hostpci|usb|virtiofs|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}|efidisk0)$/;
 
 function guestLost(args: VerbArgs<'guest.lost'>, call: ProgramCall) {
   const { node, world } = call.program;

@@ -34,9 +34,12 @@ export function diskSettings(value = ''): Readonly<Record<string, string>> & { r
 /** Ends the call if the storage's pool cannot be read, since nothing on it is then known to be absent. */
 function mustBeReadable({ program: { node, world } }: ProgramCall, id: string): void {
   const storage = world.state.storages.get(id);
-  if (!storage || world.node(node).pools?.get(id) !== 'SUSPENDED') return;
+  if (!storage || !world.poolError(node, id)) return;
   const pool = datasetOf(storage).replace(/\/.*/s, '');
-  refuse('unavailable', `the ZFS pool ${pool} is suspended, so what is on it is unknown`);
+  refuse(
+    'unavailable',
+    `the ZFS pool ${pool} is ${world.node(node).exported?.has(id) ? 'not imported' : 'suspended'}, so what is on it is unknown`,
+  );
 }
 
 /** Lists the volumes of a guest on this node, replicas included: all of them, or those of one storage. */

@@ -3,6 +3,7 @@ import type { ClusterReader, ReplicationState } from '../cluster/cluster.ts';
 import { unlessFailed } from '../failure.ts';
 import { asCode, cardText, commandText } from '../text/card-text.ts';
 import { firstErrorLines, joinErrorLines } from './error-lines.ts';
+import { FAILED_POOL_ERROR } from './failed-pool.ts';
 import { endReceiveLine } from './unfinished-receive.ts';
 
 /** Says why a replication job fails and what helps, for alerts and commands alike. */
@@ -144,5 +145,8 @@ export function replicationAdvice(cause: ReplicationCause | undefined, target = 
   }
   if (cause?.code === 'slow')
     return { id: 'check-pool', says: `look for a scrub or a failing disk, since ${cause.says}.`, needs: onSource };
-  return { id: 'read-log', says: 'read its log in Proxmox, under Replication.', needs: onSource };
+  const readLog = { id: 'read-log', says: 'read its log in Proxmox, under Replication.', needs: onSource };
+  if (!source || !(code === 'missing' || FAILED_POOL_ERROR.test(cause?.quote ?? ''))) return readLog;
+  const recover = cardText`If ${source} has lost the disks, keep the job, and start from the replica: ${asCode(`{root}recover ${source}`)}`;
+  return { ...readLog, further: [recover] };
 }

@@ -27,6 +27,7 @@ import {
   storageRows,
 } from '../detectors/resources.ts';
 import { isStorageOutOfSight } from '../detectors/rights/sight.ts';
+import { withWayToReplicas } from './replicas-of-node.ts';
 import { isPostedAsShare } from './shares/troubles.ts';
 import { storageSpaceKey } from './space/memory.ts';
 import { datastoreRows } from './space/record-storages.ts';
@@ -302,7 +303,7 @@ function checkAvailability(
         phase: postedNodes || isFull(memory, key, poll) ? 'goes-on' : 'opens',
         parts: nodes,
         startedAt: Math.min(...offline.map(([, { since }]) => since)),
-        ...describeOffline(row, nodes, everywhere),
+        ...describeOffline(row, nodes, everywhere, world),
         facts: { storage: row.storage, shared: row.shared, nodes, everywhere },
         incident: `storage/${key}`,
         ...nodeFieldOf(row),
@@ -333,13 +334,19 @@ function trackAbsence(memory: StorageAvailabilityMemory, key: string, witnesses:
   return away;
 }
 
-function describeOffline(row: StorageRow, nodes: readonly string[], everywhere: boolean): Wording {
+function describeOffline(
+  row: StorageRow,
+  nodes: readonly string[],
+  everywhere: boolean,
+  world: DetectorWorld,
+): Wording {
   let title = `Storage NOT AVAILABLE: ${storageName(row)}`;
   if (row.shared) title += everywhere ? ' on every node' : ` on ${nodes.join(', ')}`;
   const next = row.shared
     ? { id: 'check-server', says: 'check its server and the network to it.', needs: [] }
     : { id: 'check-disks', says: `check its disks on ${row.node}.`, needs: [row.node] };
-  return worded(title, ['Guests and backups on it cannot be used there.'], next);
+  const words = worded(title, ['Guests and backups on it cannot be used there.'], next);
+  return row.plugintype === 'zfspool' ? withWayToReplicas(words, row.node, world) : words;
 }
 
 /** `dropped` are the nodes that missed the storage and no longer list it, which is no proof that it works. */

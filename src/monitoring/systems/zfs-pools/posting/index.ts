@@ -3,8 +3,10 @@ import { DAY, MINUTE } from '../../../../core/basics/time-units.ts';
 import { isWebhookEndpoint, readNotification } from '../../../detectors/notification-text.ts';
 import { pathWithoutQuery } from '../../../detectors/read-answers.ts';
 import { askedNodeOf, hasLeftCluster } from '../../readings.ts';
+import { withWayToReplicas } from '../../replicas-of-node.ts';
 import { readZedMail } from '../../zed-mail.ts';
 import { isDiskOut } from '../disks.ts';
+import { isPoolUsable } from '../findings.ts';
 import { isKernelPoolsEndpoint } from '../kernel.ts';
 import { nodeOfDiskList, recordDiskLabels } from '../serial-and-bay.ts';
 import { hasNoZfs, ZFS_POOL_LIST_PATH, ZFS_POOL_PATH } from '../status.ts';
@@ -24,8 +26,12 @@ export const zfsDetector: Detector<ZfsMemory> = {
     ZFS_POOL_PATH.test(pathWithoutQuery(endpoint)) ||
     isKernelPoolsEndpoint(endpoint) ||
     nodeOfDiskList(endpoint) !== undefined,
-  readAnswer: (memory, observation) =>
-    readObservation(memory, observation).map((news) => ({ ...news, at: observation.at })),
+  readAnswer: (memory, observation, world) =>
+    readObservation(memory, observation).map((news) => {
+      const health = memory.unwell[`${news.node}/${news.facts?.pool}`]?.health;
+      const hasFailed = health !== undefined && !isPoolUsable(health);
+      return { ...(hasFailed && news.node ? withWayToReplicas(news, news.node, world) : news), at: observation.at };
+    }),
   passTime: (memory, at, world) => checkDeadlines(memory, at, world).map((news) => ({ ...news, at })),
 };
 

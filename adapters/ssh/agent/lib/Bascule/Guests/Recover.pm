@@ -65,7 +65,7 @@ sub settings_in {
 }
 
 # Only these settings are reported. None may hold a secret, as the password for cloud-init does.
-my $TOLD = qr/\A(?:lock|onboot|hookscript|cicustom|hostname|name|memory|cores|sockets|rootfs|(?:net|mp|dev|hostpci|usb|virtiofs|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}|efidisk0)\z/x;
+my $TOLD = qr/\A(?:lock|onboot|boot|bootdisk|hookscript|cicustom|hostname|name|memory|cores|sockets|rootfs|(?:net|mp|dev|hostpci|usb|virtiofs|scsi|virtio|sata|ide|efidisk|tpmstate)[0-9]{1,3}|efidisk0)\z/x;
 
 # Returns the raw LXC lines that use something of the node, as lxc0, lxc1 and so on, without the password of a share. Other
 # raw lines may hold secrets.
