@@ -33,7 +33,7 @@ export const recoverByHand =
       return {
         does: `move ${guest.vmid} to its disks on ${target}`,
         on: target,
-        caution: `Only if HA has put it on ${guest.node} without its disks.${newer}`,
+        caution: `Only if it is stopped, and ${guest.node} lacks its disks. Outside HA, skip ha-manager and start it yourself.${newer}`,
         lines: [linesToMoveInHa({ vmid, type }, target, [...keeping, ...ending]).join(' &&\n')],
       };
     }

@@ -17,7 +17,7 @@ const withoutDisksRow = (command: string, options = {}): RefusalRow => [
   { vmid: '110', ...options },
   withoutDisks,
   'conflict',
-  /disk-0 of CT 110 metabase is not on ovh1, where only its configuration was moved\. ovh3 has a copy$/,
+  /disk-0 of CT 110 metabase is not on ovh1\. ovh3 has a copy$/,
 ];
 
 test.each<RefusalRow>([

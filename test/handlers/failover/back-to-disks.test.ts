@@ -5,15 +5,17 @@ import { anywhere, type FakeWorld, job, withNodesOff } from '../../support/comma
 import { nodesAllowing, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
 import { api } from '../ha/managed-guests.ts';
 
-function recover(more: Partial<FakeWorld> = {}) {
+function recover(more: Partial<FakeWorld> = {}, versionWithoutHa?: string) {
   const world = { ...api(), disksOn: { 110: ['ovh3'] }, ...more };
   world.permissions['/']!.push('VM.Config.Disk', 'VM.PowerMgmt', 'VM.Replicate', 'Datastore.Allocate');
-  world.services = [{ sid: 'ct:110', node: 'ovh1', crmState: 'error', state: 'error' }];
+  world.services = versionWithoutHa ? [] : [{ sid: 'ct:110', node: 'ovh1', crmState: 'error', state: 'error' }];
   const config = { rootfs: 'local-zfs:subvol-110-disk-0,size=8G' };
   const zfsSnapshots = async (node: string) =>
     zfsOf([zfsSnapshot('__replicate_110-0_1__', node === 'ovh4' ? 1 : 2, { volume: 'subvol-110-disk-0' })], 110);
   const lostGuest = async () => ({ quorate: true, member: true, config });
-  const nodes = { ...nodesAllowing('guest.rehome'), lostGuest, zfsSnapshots };
+  const program = nodesAllowing('guest.rehome');
+  const hello = async (node: string) => ({ ...(await program.hello(node)), version: versionWithoutHa ?? '1.17.0' });
+  const nodes = { ...program, hello, lostGuest, zfsSnapshots };
   return planOf('ct recover', { vmid: '110' }, world, { nodes });
 }
 
@@ -63,4 +65,15 @@ test('the lines for root end an unfinished receive before the start, on the node
     on: 'ovh3',
     lines: [expect.stringMatching(/pvesm import.*--state started/s)],
   });
+});
+
+test.each([
+  ['1.18.0', 'move,start'],
+  ['1.17.0', 'too old'],
+])('outside HA, recover with node program %s gives: %s', async (version, expected) => {
+  const outcome = await recover({}, version).then(
+    ({ steps }) => steps.map(({ name }) => name).join(),
+    (error) => error.why,
+  );
+  expect(outcome).toContain(expected);
 });

@@ -17,10 +17,8 @@ describe('a container whose disks are not on its node', () => {
   test('keeps the replication job whose copy is all there is, and the way back to it is named', async () => {
     const refusal = await removing(moved(['ovh3']));
     expect(refusal.what).toBe('Replication job 110-0 was not removed');
-    expect(refusal.why).toContain('is not on ovh1, where only its configuration was moved. ovh3 has a copy');
-    expect(refusal.next).toBe(
-      'run on a node: mv /etc/pve/nodes/ovh1/lxc/110.conf /etc/pve/nodes/ovh3/lxc/110.conf, then start 110',
-    );
+    expect(refusal.why).toContain('is not on ovh1. ovh3 has a copy');
+    expect(refusal.next).toBe('{root}ct recover vmid:110 target:ovh3');
   });
 
   test('is brought back by recover, where HA manages it', async () => {

@@ -6,5 +6,5 @@ export const danger: Danger = {
     changeGuest(world, guest.vmid, { status: 'stopped' });
     world.disksOn = { [guest.vmid]: ['ovh4'] };
   },
-  said: /where only its configuration was moved/,
+  said: /not on \w+\. .* a copy/,
 };

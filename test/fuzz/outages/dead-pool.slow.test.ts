@@ -1,0 +1,97 @@
+import { expect, test } from 'vitest';
+import { ManualClock, startSimulator } from '../../../adapters/simulator/index.ts';
+import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
+import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
+import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
+import { SeededRandom } from '../requests/seeded-random.ts';
+import { textOf } from './channel.ts';
+import { ChatUser } from './chat-user.ts';
+import type { GroundTruth } from './ground-truth.ts';
+import { clusterOf, GUESTS, guestsAtHome, type Scenario, upsetScenarioOf } from './scenario.ts';
+import { BEGINNING, StoryWorld } from './story-world.ts';
+
+const FAILURES = ['cannot be imported', 'is suspended', 'comes back empty'] as const;
+const STORAGE = 'local-zfs';
+
+/** No times are compared here, so the clock takes long steps. */
+class PoolWorld extends StoryWorld {
+  readonly interventions: GroundTruth['interventions'] = [];
+
+  static async open(scenario: Scenario): Promise<PoolWorld> {
+    const clock = new ManualClock(BEGINNING);
+    const ssh = { programSha256: nodeProgramSha256() };
+    const simulator = await startSimulator({ pve: scenario.pve, world: clusterOf(scenario), clock, speed: 1, ssh });
+    return new PoolWorld(simulator, clock, scenario);
+  }
+
+  protected async tick(): Promise<void> {
+    await this.clock.advance(toMs(20));
+    await this.runTriggers();
+    await this.poll();
+  }
+
+  minutesPass = (minutes: number) => this.passesUntil(() => false, minutes * MINUTE);
+}
+
+async function losePool({ simulator }: PoolWorld, name: string, failure: (typeof FAILURES)[number]) {
+  const { world } = simulator;
+  if (failure === 'is suspended') {
+    world.node(name).pools = new Map([[STORAGE, 'SUSPENDED']]);
+    return;
+  }
+  await simulator.unplug(name);
+  if (failure === 'cannot be imported') world.node(name).exported = new Set([STORAGE]);
+  else for (const { volid } of world.volumes.filter(({ node }) => node === name)) world.dropVolume(volid, name);
+  await simulator.plug(name);
+}
+
+const askedFor = process.env['BASCULE_OUTAGES'];
+const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 18 : 0)) }, (_, index) => SEED + index);
+
+for (const seed of [...(askedFor === undefined ? [0, 1, 5] : []), ...fresh]) {
+  const scenario: Scenario = { ...upsetScenarioOf(seed), guests: GUESTS, schedule: '*/1', upset: undefined };
+  const { home, spare, nodes } = scenario;
+  const failure = FAILURES[seed % FAILURES.length]!;
+
+  test(`seed ${seed}: a pool on one of ${nodes.length} nodes ${failure}; no replica is deleted, and the cards lead to it`, async () => {
+    const world = await PoolWorld.open(scenario);
+    const { simulator } = world;
+    const [user, random, guests] = [new ChatUser(world), new SeededRandom(seed), guestsAtHome(scenario)];
+    const disksOnSpare = () => simulator.world.volumes.filter(({ node }) => node === spare).map(({ volid }) => volid);
+    try {
+      await world.startBot();
+      await world.minutesPass(1);
+      const before = disksOnSpare();
+      await losePool(world, home, failure);
+      // The first of these comes before any alert.
+      for (const command of ['replication renew', 'replication remove', 'destroy']) {
+        await user.types(`${command} ${random.pick(guests)}`);
+        await world.minutesPass(1.5);
+        expect(disksOnSpare(), command).toEqual(before);
+      }
+      const isAdvised = () =>
+        world.channel.messages.some(({ isAlert, card }) => isAlert && textOf(card).includes(`recover ${home}`));
+      await world.passesUntil(isAdvised, 20 * MINUTE);
+      expect(isAdvised()).toBe(true);
+      const { card } = await user.types(`recover ${home}`);
+      if (failure === 'is suspended') {
+        expect(textOf(card)).toContain(`switch ${home} off`);
+        await simulator.unplug(home);
+        if (!simulator.world.quorate(spare)) simulator.world.expect(1);
+        await world.minutesPass(4);
+        await user.types(`recover ${home} seen:"switched off"`);
+      }
+      await world.minutesPass(1);
+      for (const vmid of guests) {
+        // HA may take a guest back to a new pool, together with its disks.
+        const node = failure === 'comes back empty' ? expect.any(String) : spare;
+        expect(simulator.world.guest(vmid)).toMatchObject({ vmid, node, running: true });
+      }
+      expect(disksOnSpare()).toEqual(before);
+      expect(simulator.world.state.jobs.get(`${GUESTS.plain}-0`)?.disable).toBe(true);
+    } finally {
+      if (process.env['BASCULE_STORY']) console.log([JSON.stringify(scenario), ...world.transcript].join('\n'));
+      await world.close();
+    }
+  });
+}

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { refusalOf } from '../../support/commands/call-command.ts';
+import { withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
+import { nodesAllowing, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
+import { api } from '../ha/managed-guests.ts';
+
+test.each([
+  ['order=scsi0', true],
+  ['order=scsi1', false],
+  [undefined, false],
+])('with the boot order %s, setting the missing scsi1 aside is offered: %s', async (boot, isOffered) => {
+  const world = api();
+  const vm = world.guests.find(({ type }) => type === 'qemu')!;
+  const disk = `vm-${vm.vmid}-disk`;
+  const config = { scsi0: `local-zfs:${disk}-0`, scsi1: `local-zfs:${disk}-1`, ...(boot && { boot }) };
+  const nodes = {
+    ...nodesAllowing('guest.adopt'),
+    lostGuest: async () => ({ quorate: true, member: false, config }),
+    zfsSnapshots: async () => zfsOf([zfsSnapshot('__replicate_1-0_1__', 1, { volume: `${disk}-0` })], vm.vmid),
+  };
+  const refusal = await refusalOf('vm recover', { vmid: `${vm.vmid}` }, withNodesOff(world, vm.node), {
+    nodes: { ...nodes, has: (name: string) => name !== vm.node },
+  });
+  expect(refusal.why).toContain('lacks scsi1');
+  expect(String(refusal.next).includes('sed -i')).toBe(isOffered);
+});
