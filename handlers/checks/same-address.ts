@@ -7,6 +7,7 @@ import type { Guest, NetworkCard } from '../../src/core/cluster/cluster.ts';
 import { haIsStarting, haServiceFor } from '../../src/core/ha/ha.ts';
 import { describeAddressClash } from '../../src/core/network/address-clash.ts';
 import { addressesOfCard, areOnSameNetwork, connectedCards } from '../../src/core/network/network-cards.ts';
+import { lineageOf } from '../../src/core/pve/copy-notes.ts';
 import { capitalize, countOf } from '../../src/core/text/format.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
@@ -143,8 +144,13 @@ async function clashLines(
   context: CheckContext,
 ): Promise<readonly string[]> {
   const sentences = [...others, ...startingGuests].map(async (other) => {
-    if (other === starting) return [];
-    const shared = describeAddressClash(starting, other);
+    if (other === starting || !describeAddressClash(starting, other)) return [];
+    const detail =
+      !startingGuests.includes(other) && answerOf(await attempt(() => context.everything.guestDetail(other.guest)));
+    const shared = describeAddressClash(
+      starting,
+      detail ? { ...other, lineage: lineageOf(detail.name, detail) } : other,
+    );
     if (!shared) return [];
     const state = startingGuests.includes(other) ? 'is part of this plan too' : await whyItRuns(other, context);
     if (!state) return [];
@@ -180,8 +186,9 @@ function unreadOriginalLines(
 ): readonly string[] {
   const original = unreadable.find(({ vmid }) => vmid === starting.copyOf);
   if (!original) return [];
+  const isSame = !original.name || starting.lineage?.names.includes(original.name);
   return [
-    `${capitalize(label(starting.guest))} may have the same address as its original, ${label(original)}, which cannot be read.`,
+    `${capitalize(label(starting.guest))} may have the same address as ${isSame ? 'its original, ' : ''}${label(original)}, which cannot be read.`,
   ];
 }
 

@@ -3,17 +3,18 @@ import type { GuestChange } from '../../../src/core/changes/change.ts';
 import type { CheckContext } from '../../../src/core/changes/check.ts';
 import { type Guest, type GuestSetup, type NetworkCard, setupAtNextStart } from '../../../src/core/cluster/guests.ts';
 import { haIsStarting, haServiceFor } from '../../../src/core/ha/ha.ts';
-import { originalOfRestoredCopy } from '../../../src/core/pve/copy-notes.ts';
+import { type Lineage, lineageOf, originalOfRestoredCopy } from '../../../src/core/pve/copy-notes.ts';
 import { type GuestConfig, parseGuestSetup, parsePropertyString } from '../../../src/core/pve/guest-config.ts';
 import { makesHaStart } from '../changes/ha-state.ts';
 
-type NetworkSetup = Pick<GuestSetup, 'networks' | 'description' | 'onboot'>;
+type NetworkSetup = Pick<GuestSetup, 'networks' | 'description' | 'onboot' | 'createdAt'>;
 
 /** A guest that runs after a plan, or starts by itself from then on, with the settings that it then has. */
 export interface StartingGuest extends Omit<NetworkSetup, 'description'> {
   readonly guest: Guest;
   /** The vmid of its original, if it is a restored copy. */
   readonly copyOf: number | undefined;
+  readonly lineage?: Lineage | undefined;
 }
 
 /** Returns the guest if these changes, all of one guest, bring it up. Throws Failed where its settings cannot be read. */
@@ -37,8 +38,10 @@ export async function readStartingGuest(
   // A guest that is only started again brings no address that is not in use already.
   const runsWithSameNetworks = now !== undefined && canonicalJson(now.networks) === canonicalJson(setup.networks);
   const isReplugged = now !== undefined && canonicalJson(next.networks) !== canonicalJson(setup.networks);
+  // The node program reports too little of a guest that is recovered.
+  const lineage = changes.some(({ kind }) => kind === 'recover') ? undefined : lineageOf(guest.name, setup);
   if (isReplugged || (isStarted && !runsWithSameNetworks) || (isRenewed && startsByItself))
-    return { ...setup, guest, copyOf: originalOfRestoredCopy(setup.description) };
+    return { ...setup, guest, lineage, copyOf: originalOfRestoredCopy(setup.description) };
   return undefined;
 }
 
@@ -100,5 +103,6 @@ function withValues(setup: NetworkSetup, values: GuestConfig): NetworkSetup {
     networks: [...kept, ...replaced].map(withCloudInit),
     description: 'description' in values ? given.description : setup.description,
     onboot: 'onboot' in values ? given.onboot : setup.onboot,
+    createdAt: setup.createdAt,
   };
 }

@@ -77,6 +77,8 @@ export interface GuestSetup {
   readonly mac?: string;
   /** What a VM's firmware reports as its serial number. */
   readonly uuid?: string;
+  /** When a VM was created, in epoch seconds. Its restored copies and clones have the same time. */
+  readonly createdAt?: number;
   readonly pveIdentity?: PveIdentity;
   readonly networks: readonly NetworkCard[];
   readonly volumes: readonly Volume[];

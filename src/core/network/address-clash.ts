@@ -1,4 +1,5 @@
 import type { Guest, NetworkCard } from '../cluster/guests.ts';
+import { judgeKinship, type Lineage } from '../pve/copy-notes.ts';
 import { addressesOfCard, areOnSameNetwork, connectedCards } from './network-cards.ts';
 
 interface ComparedGuest {
@@ -6,6 +7,8 @@ interface ComparedGuest {
   readonly networks: readonly NetworkCard[];
   /** The vmid of its original, if it is a restored copy. */
   readonly copyOf: number | undefined;
+  /** Where it is not known of both guests, the vmid decides. */
+  readonly lineage?: Lineage | undefined;
 }
 
 /** Says what two guests have in common on one network, as the words between their names: `shares the address 10.1.0.102 with`. */
@@ -21,8 +24,10 @@ export function describeAddressClash(first: ComparedGuest, second: ComparedGuest
     if (card.mac !== undefined && card.mac === otherCard.mac) return `shares the MAC address ${card.mac} with`;
   }
   const isInside = pairs.some(([card, otherCard]) => keepsAddressInside(first.guest, card, otherCard));
-  if (isInside && areCopies(first, second)) return `has the same address inside as ${describeKinship(first, second)},`;
-  return undefined;
+  if (!isInside || !areCopies(first, second)) return undefined;
+  const kinship = first.lineage && second.lineage && judgeKinship(first.lineage, second.lineage);
+  if (kinship === 'unsure') return 'may have the same address inside as';
+  return kinship === 'unrelated' ? undefined : `has the same address inside as ${describeKinship(first, second)},`;
 }
 
 /** Says what the second guest is to the first. */

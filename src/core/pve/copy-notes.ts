@@ -1,8 +1,8 @@
-import type { Guest } from '../cluster/guests.ts';
+import type { Guest, GuestSetup } from '../cluster/guests.ts';
 
 export type OriginalOfCopy = Pick<Guest, 'type' | 'vmid' | 'name'>;
 
-/** A restored copy is short-lived, and likely has its original's address inside. A clone stays, and gets its own. */
+/** A restored copy likely has its original's address inside. A clone gets its own. */
 export const originalOfRestoredCopy = (description = ''): number | undefined =>
   /, restored for .+ by Bascule/.test(description) ? readOriginalOfCopy(description)?.vmid : undefined;
 
@@ -12,4 +12,23 @@ export function readOriginalOfCopy(description = ''): OriginalOfCopy | undefined
   if (!found) return undefined;
   const [, noun, vmid, name = ''] = found;
   return { type: noun === 'CT' ? 'lxc' : 'qemu', vmid: Number(vmid), name };
+}
+
+/** `names` are a guest's own and, for a copy, the one that its original had. */
+export type Lineage = { readonly names: readonly string[]; readonly createdAt?: number | undefined };
+
+export function lineageOf(name: string, setup: Pick<GuestSetup, 'description' | 'createdAt'>): Lineage {
+  const original = originalOfRestoredCopy(setup.description) && readOriginalOfCopy(setup.description);
+  return { names: original ? [name, original.name] : [name], createdAt: setup.createdAt };
+}
+
+/**
+ * Proxmox proposes the number of a destroyed original for the next guest, so the number in the notes proves nothing.
+ * The same creation time under another name is a renamed original, or only another clone of its template.
+ */
+export function judgeKinship(one: Lineage, other: Lineage): 'related' | 'unsure' | 'unrelated' {
+  if (one.createdAt !== other.createdAt) return 'unrelated';
+  const isNameUnknown = [...one.names, ...other.names].includes('');
+  if (isNameUnknown || one.names.some((name) => other.names.includes(name))) return 'related';
+  return one.createdAt === undefined ? 'unrelated' : 'unsure';
 }

@@ -5,7 +5,7 @@ import type { CardText } from '../../core/chat/card.ts';
 import type { NetworkCard } from '../../core/cluster/guests.ts';
 import { describeAddressClash } from '../../core/network/address-clash.ts';
 import { connectedCards } from '../../core/network/network-cards.ts';
-import { originalOfRestoredCopy } from '../../core/pve/copy-notes.ts';
+import { judgeKinship, type Lineage, lineageOf, originalOfRestoredCopy } from '../../core/pve/copy-notes.ts';
 import { guestConfigFolder } from '../../core/pve/guest-config.ts';
 import { asCode, cardText, commandText } from '../../core/text/card-text.ts';
 import { guestPart, nodePart } from '../../core/text/parts.ts';
@@ -22,8 +22,10 @@ interface Memory {
   restores: Record<number, { endedAt: number; isUnread: boolean }>;
   /** By the vmid of a copy, the original that its notes name. */
   originals: Record<number, number>;
-  /** A config cannot be read once its node is away. `networks` is kept only for copies and originals. */
-  configs: Record<number, { onboot: boolean; networks?: readonly NetworkCard[] | undefined }>;
+  /** A config cannot be read once its node is away. `networks` and `lineage` are kept only for copies and originals. */
+  configs: Record<number, { onboot: boolean; networks?: readonly NetworkCard[] | undefined; lineage?: Lineage }>;
+  /** The copies whose original's number was seen free. */
+  outlived?: number[];
 }
 
 type Told = { readonly copy: number; readonly original: number; readonly state: 'away' | 'stopped' | 'runs' };
@@ -35,9 +37,9 @@ export const restoredCopiesDetector = defineCondition<Memory, Told>({
   hasNoDuration: true,
   initialMemory: { restores: {}, originals: {}, configs: {} },
   readsEndpoint: (endpoint) => endpoint === '/cluster/tasks' || GUEST_CONFIG_PATH.test(endpoint),
-  readAnswer(memory, answer) {
+  readAnswer(memory, answer, { world }) {
     if (answer.status !== 200) return undefined;
-    if (answer.endpoint !== '/cluster/tasks') return void seeConfig(memory, answer);
+    if (answer.endpoint !== '/cluster/tasks') return void seeConfig(memory, answer, world);
     for (const { type, id, endtime = 0 } of tasksWithUpid(answer.data)) {
       const isNew =
         (type === 'vzrestore' || type === 'qmrestore') && endtime > (memory.restores[Number(id)]?.endedAt ?? 0);
@@ -49,6 +51,9 @@ export const restoredCopiesDetector = defineCondition<Memory, Told>({
     const { guests } = context.world;
     for (const table of [memory.restores, memory.originals, memory.configs])
       for (const vmid of Object.keys(table).map(Number)) if (!guests[vmid]) delete table[vmid];
+    const copies = Object.keys(memory.originals).map(Number);
+    if (copies.length > 0 || memory.outlived)
+      memory.outlived = copies.filter((copy) => !guests[memory.originals[copy]!] || memory.outlived?.includes(copy));
     return {
       troubles: runningPairs(memory, context.world).flatMap((pair) => troubleOf(memory, pair, context)),
       endOf({ copy, original }) {
@@ -67,7 +72,7 @@ export const restoredCopiesDetector = defineCondition<Memory, Told>({
   },
 });
 
-function seeConfig({ configs, originals, restores }: Memory, answer: Observation): void {
+function seeConfig({ configs, originals, restores }: Memory, answer: Observation, { guests }: DetectorWorld): void {
   const { vmid, setup } = readGuestConfig(answer);
   if (!setup) return;
   const original = originalOfRestoredCopy(setup.description);
@@ -75,6 +80,7 @@ function seeConfig({ configs, originals, restores }: Memory, answer: Observation
   else originals[vmid] = original;
   const isOfPair = vmid in originals || Object.values(originals).includes(vmid);
   configs[vmid] = { onboot: setup.onboot, networks: isOfPair ? connectedCards(setup) : undefined };
+  if (isOfPair) configs[vmid].lineage = lineageOf(guests[vmid]?.name ?? '', setup);
   if (restores[vmid]) restores[vmid].isUnread = false;
 }
 
@@ -89,21 +95,25 @@ const runningPairs = ({ originals }: Memory, { guests }: DetectorWorld): Pair[] 
 const keepOff = ({ vmid }: { readonly vmid: number }) => commandText('set', { vmid, onboot: 'no' });
 
 function troubleOf(
-  { configs }: Memory,
+  { configs, outlived }: Memory,
   [copy, original]: Pair,
   { open, world }: ConditionContext<Told>,
 ): Trouble<Told>[] {
   const key = `guest/${copy.vmid}/original`;
   const { node, type, vmid, status } = original;
-  const { onboot = true, networks } = configs[vmid] ?? {};
-  const own = { guest: copy, copyOf: vmid, networks: configs[copy.vmid]?.networks ?? [] };
+  const { onboot = true, networks, lineage } = configs[vmid] ?? {};
+  const ofCopy = configs[copy.vmid]?.lineage;
+  const kinship = ofCopy && lineage && judgeKinship(ofCopy, lineage);
+  const isOriginal = outlived?.includes(copy.vmid) ? kinship === 'related' : kinship !== 'unrelated';
+  const own = { guest: copy, copyOf: isOriginal ? vmid : undefined, networks: configs[copy.vmid]?.networks ?? [] };
   const isAway = world.nodes[node]?.online === false;
   const mayClash = networks
     ? describeAddressClash(own, { guest: original, copyOf: undefined, networks })
-    : isAway && own.networks.length > 0;
+    : isOriginal && isAway && own.networks.length > 0;
   if (!mayClash) return [];
   const guests = [original, copy].map((guest) => ({ vmid: guest.vmid, type: guest.type, name: guest.name }));
-  const [first, second] = [guestPart(guests[0]!), guestPart(guests[1]!)];
+  const first = guestPart(guests[0]!);
+  const second = cardText`${isOriginal && kinship !== 'unsure' ? 'its' : 'the'} restored copy ${guestPart(guests[1]!)}`;
   const lines = [
     'With the same address, they take each other’s traffic, and their data diverges.',
     'If the copy has its own address, remove the line “… restored for … by Bascule” from its notes.',
@@ -114,8 +124,8 @@ function troubleOf(
     return [{ key, told, severity: state === 'runs' ? 'error' : 'warning', guests, from: node, ...words }];
   };
   if (!isAway && status === 'running') {
-    const says = cardText`shut one of them down. For the original: ${commandText('shutdown', { vmid })}`;
-    return trouble('runs', cardText`BOTH run: ${first} and its restored copy ${second}`, says);
+    const says = cardText`shut one of them down. For ${isOriginal ? 'the original' : first}: ${commandText('shutdown', { vmid })}`;
+    return trouble('runs', cardText`BOTH run: ${first} and ${second}`, says);
   }
   const isStartedByHa = world.haRequest?.(vmid) === 'started';
   // A node starts its guests some time after it has rejoined, so the warning outlasts the outage.
@@ -126,11 +136,7 @@ function troubleOf(
     ? cardText`before ${nodePart(node)} returns, set ${asCode('onboot: 0')} in ${file} as root on ${copy.node}, or shut the copy down.`
     : keepOff(original);
   if (isStartedByHa) says = commandText('ha set', { vmid, state: 'disabled' });
-  return trouble(
-    isAway ? 'away' : 'stopped',
-    cardText`${first} may START on ${node} beside its restored copy ${second}`,
-    says,
-  );
+  return trouble(isAway ? 'away' : 'stopped', cardText`${first} may START on ${node} beside ${second}`, says);
 }
 
 /** A restored guest is read once it runs. A copy that runs is read regularly with its original, and often while that is away. */

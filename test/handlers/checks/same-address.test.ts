@@ -170,6 +170,7 @@ test.each<Row>([
   ['goes by the snapshot for a rollback', rollback(), clash(103), world({ snapshotSetups: { 103: { networks: taken } } })],
   ['goes by what the target knows for a recovery', [recover(), start()], clash(103), lostWith({ net0: takenCard })],
   ['warns a copy that sets its address inside', start110, clash(110, 'as its original'), copyOf(110, 117), manual],
+  ['passes a guest that only has the number of an original', start110, NOTHING, copyOf(117, 110), guest(117, { description: 'CT 110 shop as of today, restored for Alice by Bascule' }), wired(110, { ip: 'manual' })],
   ['warns its original', start110, clash(110, 'as its copy'), copyOf(117, 110), wired(110, { ip: 'manual' })],
   ['warns another copy', start110, clash(110, 'another copy'), copyOf(110, 150), copyOf(117, 150)],
   ['does not warn strangers that do so', start110, NOTHING, copyOf(110, 150), manual],

@@ -41,6 +41,10 @@ test('an original that would start beside its copy is named before its node retu
   world.guest(102)!.running = false;
   expect(await alertsAfter(2)).toEqual([]);
   await world.alice.reads('Resolved', '102 office still starts at boot');
+  Object.assign(world.guest(102)!.config, { name: 'accounting', meta: 'creation-qemu=10.1.2,ctime=1900000000' });
+  await alertsAfter(11);
+  world.guest(102)!.running = true;
+  expect(await alertsAfter(2), 'a new VM with that number is no original').toEqual([]);
 });
 
 test('the warning about a container ends if it no longer starts at boot', async () => {
