@@ -13,7 +13,7 @@ import {
 } from '../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
-import { asCode, cardText } from '../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { type ArrivingGuest, arrivingRestarted, mappedDeviceLookup } from '../guest/placement/arrival.ts';
@@ -188,6 +188,11 @@ export function describePreference({ nodes, strict, avoids, unknown }: NodePrefe
   const steps = [...ranks].sort(([a], [b]) => b - a).map(([, same]) => same.map(({ name }) => name).join(' or '));
   const otherNodes = strict ? 'nowhere else' : 'then any other';
   return `${steps.join(', then ')}, ${otherNodes}`;
+}
+
+export function adviceToRestrictNodes(vmid: number, nodes: readonly string[], onlyInProxmox: boolean): CardText {
+  if (onlyInProxmox) return `in Proxmox, Datacenter → HA, allow it only on ${nodes.join(' and ')}`;
+  return commandText('ha set', { vmid, nodes: nodes.join(','), strict: 'yes' });
 }
 
 /** Says why `ha set` cannot change the nodes of this guest. It writes only plain lists of preferred nodes. */

@@ -7,6 +7,7 @@ import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { guestOption, jobCommentOption, optional, rateOption, scheduleOption, targetOption } from '../options/index.ts';
 import { missingDiskLines } from './jobs/existing-job.ts';
+import { haGapLines } from './jobs/ha-gap.ts';
 import { type NewReplicationIntent, planReplicationJob } from './jobs/plan-add.ts';
 
 /** `jobs/plan-add.ts` plans the new or changed job, and `jobs/obstacle.ts` checks its target and storages. */
@@ -38,7 +39,7 @@ export const replicationAdd = defineCommand({
       ? previewCard(plan, changeLines(plan.intent.before, plan.intent), {
           summary: `Job ${plan.intent.job} will be set to run ${describeRuns(plan.intent)}.`,
         })
-      : previewCard(plan, missingDiskLines(plan.intent), {
+      : previewCard(plan, [...missingDiskLines(plan.intent), ...haGapLines(plan.intent.haGap).slice(0, 1)], {
           summary: `${plan.intent.missingDisk ? 'Only some of the' : 'The'} guest’s disks will be copied to ${plan.intent.target} ${describeRuns(plan.intent)} (job ${plan.intent.job}).`,
           details: ['The first run copies everything, later ones only the changes.'],
         }),
@@ -54,8 +55,11 @@ export const replicationAdd = defineCommand({
 function addedCard({ target, intent }: Plan<NewReplicationIntent>, run: Parameters<typeof resultCard>[1]): Card {
   const title = `Replication added: ${target.id} ${target.name} to ${intent.target}, first copy follows`;
   const [copies = 'The first run copies everything.'] = missingDiskLines(intent);
-  const card = resultCard(title, run, [`Job ${intent.job} runs ${describeRuns(intent)}. ${copies}`]);
-  return intent.missingDisk ? { ...card, tone: 'warning' } : card;
+  const card = resultCard(title, run, [
+    `Job ${intent.job} runs ${describeRuns(intent)}. ${copies}`,
+    ...haGapLines(intent.haGap),
+  ]);
+  return intent.missingDisk || intent.haGap ? { ...card, tone: 'warning' } : card;
 }
 
 function changeLines(before: NonNullable<NewReplicationIntent['before']>, after: NewReplicationIntent): string[] {

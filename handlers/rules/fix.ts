@@ -5,6 +5,7 @@ import type { Plan } from '../../src/core/plans/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { choiceOption, guestOption, optional } from '../options/index.ts';
+import { haGapLines } from '../replication/jobs/ha-gap.ts';
 import { planRuleFixes, type RuleFixIntent } from './fixes/plan.ts';
 
 const rule = choiceOption(['onboot', 'protection', 'swap', 'replication', 'backup'], {
@@ -33,7 +34,8 @@ export const rulesFix = defineCommand({
     ...changesTable(plan),
   }),
   result: (plan, run) => ({
-    ...resultCard(`House rules applied: ${nameChangedGuests(plan)}`, run),
+    ...resultCard(`House rules applied: ${nameChangedGuests(plan)}`, run, plan.intent.haGaps?.flatMap(haGapLines)),
+    ...(plan.intent.haGaps && { tone: 'warning' }),
     ...changesTable(plan),
   }),
 });

@@ -25,6 +25,7 @@ import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { checkReplicationRight } from '../../operations/token-rights.ts';
 import { readVolumesWithSnapshots } from '../safeguards/first-copy.ts';
 import { adviceToEnableJob } from '../status/job-states.ts';
+import { findHaGap, type HaGap } from './ha-gap.ts';
 import { requireReplicableStorage, requireReplicationTarget, storagesToReplicate } from './obstacle.ts';
 
 export interface NewReplicationRequest extends ReplicationSettings {
@@ -42,6 +43,7 @@ export type NewReplicationIntent = {
   readonly storages: readonly string[];
   /** The job leaves out this system disk. */
   readonly missingDisk?: string;
+  readonly haGap?: HaGap;
   /** The job exists, and is only changed. */
   readonly before?: { readonly schedule: string; readonly rate: number; readonly disabled: boolean };
 };
@@ -131,6 +133,8 @@ export async function planNewReplicationJob(
   const { rate } = wanted;
   const id = freeReplicationJobId(guest.vmid, ownJobs, context.reserved, reader.name);
   const intent = { job: id, source: guest.node, target: destination.name, schedule, storages };
+  const failover = await readGuestWithFailoverFacts(guest, everything);
+  const haGap = findHaGap(...failover, destination.name);
   const observations = [
     { label: 'Disks on', value: storages.join(' ') },
     ...fuseCaution(detail, 'each replication'),
@@ -141,8 +145,8 @@ export async function planNewReplicationJob(
     refusal: what,
     target: guestTarget(guest, { identity: detail.mac, protected: detail.protection }),
     title: `Replicate ${guestLabel(guest)} from ${guest.node} to ${destination.name}`,
-    intent: { ...intent, ...(rate && { rate }), ...(missingDisk && { missingDisk }) },
-    risks: startDangers(await readGuestWithFailoverFacts(guest, everything), destination.name, leftOut),
+    intent: { ...intent, ...(rate && { rate }), ...(missingDisk && { missingDisk }), ...(haGap && { haGap }) },
+    risks: startDangers(failover, destination.name, leftOut),
     guards: [
       destination.guard,
       ...storages.map((storage) =>

@@ -18,6 +18,7 @@ import { guestTarget } from '../../cards/change-cards.ts';
 import { defaultReplicationTarget } from '../../ct/create/replication.ts';
 import { assertDisksOnItsNode } from '../../guest/missing-disks.ts';
 import { requireGuestReachable, requireUnlocked } from '../../operations/preconditions.ts';
+import type { HaGap } from '../../replication/jobs/ha-gap.ts';
 import { planNewReplicationJob } from '../../replication/jobs/plan-add.ts';
 import { checkFirstCopy, readDisksToReplicate } from '../../replication/safeguards/first-copy.ts';
 import { assertNoOldDisks } from '../../replication/safeguards/newer-data.ts';
@@ -34,7 +35,10 @@ export interface WantedFix {
 }
 
 /** `changes` are the rows of its table: a guest, and what it gets. */
-export type RuleFixIntent = BackupJobChoice & { readonly changes: readonly (readonly string[])[] };
+export type RuleFixIntent = BackupJobChoice & {
+  readonly changes: readonly (readonly string[])[];
+  readonly haGaps?: readonly HaGap[];
+};
 
 /** Nobody would read a longer plan. The guests that are left are fixed by the next one. */
 const MAX_GUESTS = 20;
@@ -44,6 +48,7 @@ type Part = Pick<Required<PlanBody>, 'guards' | 'risks' | 'steps' | 'reserves' |
   /** The change in words, for each guest. */
   readonly says: readonly { readonly vmid: number; readonly text: string }[];
   readonly intent?: BackupJobChoice;
+  readonly haGap?: HaGap;
 };
 
 export async function planRuleFixes(
@@ -91,6 +96,7 @@ export async function planRuleFixes(
     target = guestTarget(only, { identity: only.mac, protected: only.protection });
     who = guestLabel(only);
   }
+  const haGaps = parts.flatMap(({ haGap }) => haGap ?? []);
   const rules = wanted.rule ? `house rule ${wanted.rule}` : 'the house rules';
   return {
     target,
@@ -98,6 +104,7 @@ export async function planRuleFixes(
     title: `Apply ${rules} to ${who}`,
     intent: {
       ...parts.find(({ intent }) => intent)?.intent,
+      ...(haGaps.length > 0 && { haGaps }),
       changes: changes.flatMap(({ guest, texts }) => texts.map((text) => [`${guest.vmid} ${guest.name}`, text])),
     },
     guards: [...new Set(parts.flatMap(({ guards }) => guards))],
@@ -270,6 +277,7 @@ async function replicationPart({ guest }: CheckedGuest, context: PlanContext): P
     ...body,
     steps: body.steps.map((step) => ({ ...step, name: `${step.name}-${guest.vmid}` })),
     says: [{ vmid: guest.vmid, text }],
+    haGap: intent.haGap,
   };
 }
 

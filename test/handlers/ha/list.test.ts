@@ -13,6 +13,12 @@ describe('ha list', () => {
     expect(card.facts).toContainEqual({ label: 'Ready', value: 'ovh2, ovh3, ovh4' });
   });
 
+  test('HA that has never had a master protects nothing', async () => {
+    const card = await list({ ...withHa(), manager: { nodes: [] } });
+    expect(card).toMatchObject({ title: 'HA: 1 of 1 guest NOT protected: cluster off', tone: 'warning' });
+    expect(card.table?.rows[0]?.[1]).toBe('stays down: HA has not begun');
+  });
+
   test('a guest whose disks are only on its node is not protected, and stands first', async () => {
     const world = withHa(({ services }) => services.push(started('ct:117', 'ovh2')));
     const card = await list(world);
