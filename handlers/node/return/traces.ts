@@ -34,7 +34,7 @@ export async function readTracesOfOutage(node: string, { guests, up }: WayHome, 
       everything,
     );
     if (last && last.node !== node) continue;
-    if (!last && jobs.some((other) => other !== job && other.guest === guest.vmid)) unclear.push(guest);
+    if (!last && (await everything.nodes()).length > 2) unclear.push(guest);
     else {
       vmids.add(guest.vmid);
       pausedJobs.add(job.id);

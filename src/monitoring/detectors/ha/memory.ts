@@ -5,7 +5,7 @@ import { vmidOfService } from '../../../core/ha/ha-moves.ts';
 import type { HaGroupRow, HaResourceRow, HaRuleRow, HaSchedulerOptions } from '../../../core/pve/answers/ha-config.ts';
 import type { FailedTask } from '../failed-task.ts';
 import type { FailoverDisk } from './failover-disks.ts';
-import type { CatchUp } from './past-moves.ts';
+import type { CatchUp, UnexplainedJob } from './past-moves.ts';
 
 /**
  * What monitoring stores about nodes and HA services. It is plain JSON. Times are epoch seconds, by the bot's
@@ -296,7 +296,7 @@ export interface HaMemory {
   /** When the list of all jobs was last asked for. */
   jobsAskedAt?: number;
   /** These jobs are disabled and have no last run, by id. Only disks on their target tell an outage from a new job. */
-  unexplainedJobs?: Record<string, { vmid: number; host: string; target: string; hasNoOldDisks?: true }>;
+  unexplainedJobs?: Record<string, UnexplainedJob>;
   diskLists?: Record<string, { storage: string; askedAt?: number; vmids?: number[] }>;
   /** Its keys are nodes. */
   aftermath?: Record<string, FailoverAftermath>;

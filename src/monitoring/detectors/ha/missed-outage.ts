@@ -1,8 +1,10 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import { toBotClock } from '../nodes/evidence.ts';
 import type { PolledReplicationJob } from '../replication/job.ts';
+import { isGuestStart, type StartedTask } from '../task-rows.ts';
 import { type HaContext, type HaMemory, sidOfVmid } from './memory.ts';
 import { showsOldDisks } from './old-disks.ts';
+import { isMigration } from './past-moves.ts';
 
 /**
  * Finds lost changes on a node that is up, after an outage that the bot has missed or forgotten. A migration to the
@@ -37,9 +39,16 @@ export function findMissedOutage(context: HaContext, host: string, vmid: number,
     if (replica?.target === target && replica.source !== host) return;
     if (Object.values(memory.jobs).filter(({ guest }) => guest === vmid).length > 1) return;
     const hasOldDisks = earlier?.hasNoOldDisks ? false : showsOldDisks(memory, target, vmid, host);
-    if (!hasOldDisks) {
+    const isGuess = Object.keys(world.nodes).length > 2 && !earlier?.wasTaken;
+    if (!hasOldDisks || isGuess) {
       memory.unexplainedJobs ??= {};
-      memory.unexplainedJobs[id] = { vmid, host, target, hasNoOldDisks: hasOldDisks === false || undefined };
+      memory.unexplainedJobs[id] = {
+        ...earlier,
+        vmid,
+        host,
+        target,
+        hasNoOldDisks: hasOldDisks === false || undefined,
+      };
       return;
     }
   }
@@ -47,6 +56,26 @@ export function findMissedOutage(context: HaContext, host: string, vmid: number,
   memory.aftermath ??= {};
   memory.aftermath[target] ??= { jobs: {} };
   memory.aftermath[target].jobs[id] = { vmid, since: at, lostAt, backAt: at, isFoundLate: true };
+}
+
+/**
+ * Moving a container between two other nodes also costs a paused job its last run. So with more than two nodes, the
+ * disks on its target are only a replica, unless the tasks show that the guest was taken from there.
+ */
+export function explainJobsByTasks({ memory, world }: HaContext, tasks: readonly StartedTask[]): void {
+  if (Object.keys(world.nodes).length <= 2) return;
+  for (const job of Object.values(memory.unexplainedJobs ?? {})) {
+    if (job.wasTaken || job.hasNoOldDisks) continue;
+    const inOrder = tasks.toSorted((a, b) => a.starttime - b.starttime);
+    const own = inOrder.filter((task) => Number(task.id) === job.vmid && (isGuestStart(task) || isMigration(task)));
+    const elsewhere = own.findLast(({ node }) => node !== job.host);
+    // Its start on the target may be too old to be listed. Then the target must have been off when it started here.
+    const next = inOrder.find(
+      ({ node, starttime }) => node === job.target && starttime > (own[0]?.starttime ?? Infinity),
+    );
+    const wasTaken = elsewhere ? elsewhere.node === job.target && isGuestStart(elsewhere) : next?.type === 'startall';
+    job[wasTaken ? 'wasTaken' : 'hasNoOldDisks'] = true;
+  }
 }
 
 /** A new job may get the id of a removed one, and lead the other way. */

@@ -19,6 +19,9 @@ export interface CatchUp {
   booted?: readonly string[];
 }
 
+/** `wasTaken` means that the tasks show the guest leaving `target` without a migration. */
+export type UnexplainedJob = { vmid: number; host: string; target: string; hasNoOldDisks?: true; wasTaken?: true };
+
 export interface PastMove {
   readonly from: string;
   readonly to: string;
@@ -31,7 +34,7 @@ export interface PastMove {
 }
 
 /** `hamigrate` only asks for a migration, and the node may fail before that begins. */
-const isMigration = ({ type }: StartedTask): boolean => /^(vz|q)migrate$/.test(type);
+export const isMigration = ({ type }: StartedTask): boolean => /^(vz|q)migrate$/.test(type);
 
 /** Lists the moves of a guest that was on `firstNode` before these tasks, the oldest first. */
 export function findPastMoves(guestTasks: readonly StartedTask[], firstNode: string): PastMove[] {

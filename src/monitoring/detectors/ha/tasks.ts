@@ -5,6 +5,7 @@ import { seeShutdowns } from '../nodes/shutdowns.ts';
 import { isGuestStart, readStartedTasks, type StartedTask, taskSucceededAt } from '../task-rows.ts';
 import { seeFailedHaTasks } from './failed-tasks.ts';
 import { type HaContext, type HaMemory, type HaMove, servicesWithMove } from './memory.ts';
+import { explainJobsByTasks } from './missed-outage.ts';
 import { reportHaMove } from './move-news.ts';
 import { findPastMoves } from './past-moves.ts';
 import { recordFailover } from './services.ts';
@@ -21,6 +22,7 @@ export function seeClusterTasks(context: HaContext, data: unknown): StartedTask[
   const tasks = readStartedTasks(data).map((task) => withBotClock(memory, task));
   seeShutdowns(context, tasks);
   seeBoots(memory, data);
+  explainJobsByTasks(context, tasks);
 
   seeFailedHaTasks(context, tasks);
   const starts = tasks.filter(isGuestStart).sort((a, b) => a.starttime - b.starttime);
