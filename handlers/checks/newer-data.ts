@@ -24,8 +24,10 @@ export const newerDataCheck = defineCheck({
   async inspect(all, context) {
     const changes = await withoutPlainStarts(all, context);
     const byGuest = Map.groupBy(changes, ({ vmid }) => vmid);
+    const members = (await context.everything.nodes()).map(({ name }) => name);
     const found = await allInSlices(guestsNotRecovered(changes, context), async (guest) => {
-      const newer = await findNewerData(guest, context.everything);
+      // Nothing reaches the disks of a node that has left the cluster.
+      const newer = (await findNewerData(guest, context.everything)).filter(({ node }) => members.includes(node));
       const ofGuest = byGuest.get(guest.vmid) ?? [];
       // A plan that replicates first names the loss there. Its run checks the move by itself, once that is over.
       const afterJobs = newer.filter(({ job }) => !runsJob(ofGuest, job.id));

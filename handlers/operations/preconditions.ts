@@ -47,9 +47,13 @@ export async function requireGuestReachable(
 ): Promise<PlanGuard> {
   const node = (await everything.nodes()).find((candidate) => candidate.name === guest.node);
   if (node?.online) return `node-online:${node.name}`;
+  if (!node) {
+    const next = cardText`start the guest from a replica with ${commandText('recover', { vmid: guest.vmid })}, or restore a backup`;
+    fail('unavailable', { what, why: `${guest.node} is no longer a member of the cluster`, next });
+  }
   return fail('unavailable', {
     what,
-    why: `Node ${guest.node} is offline, so the state of the guest is unknown`,
+    why: `Node ${guest.node} is offline or cut off, so the state of the guest is unknown`,
     next: howToReachGuest(guest, await unlessFailed(() => readHaView(everything))),
     nodes: [guest.node],
   });

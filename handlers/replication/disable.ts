@@ -31,7 +31,7 @@ export const replicationDisable = defineCommand({
   risk: 'routine',
   version: 1,
   async plan({ job }, context: PlanContext<DisableIntent>) {
-    const found = await requireReplicationJob(job, context, 'disabled');
+    const found = await requireReplicationJob(job, context, 'disabled', { evenIfTargetLeft: true });
     if (found.job.disabled) {
       fail('conflict', {
         what: `Replication job ${found.job.id} was not disabled`,

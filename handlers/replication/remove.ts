@@ -1,5 +1,6 @@
 import { defineCommand, type PlanContext } from '../../src/core/commands/command.ts';
-import { REMOVE_REPLICATION, removeReplicationStep } from '../../src/core/operations/replication.ts';
+import { forceRemovalStep, REMOVE_REPLICATION, removeReplicationStep } from '../../src/core/operations/replication.ts';
+import type { Plan } from '../../src/core/plans/plan.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { replicationJobOption } from '../options/index.ts';
 import {
@@ -11,6 +12,9 @@ import {
 } from './jobs/existing-job.ts';
 import { describeReplicaLeft, planCheckedRemoval, replicaLeftBy } from './jobs/removal.ts';
 import { assertReplicaSourceOnline, replicaDeletionDangers } from './safeguards/delete-replica.ts';
+
+const isForced = ({ steps }: Pick<Plan, 'steps'>) =>
+  steps.some(({ probe }) => probe.kind === 'replication-gone' && probe.isForced);
 
 export const replicationRemove = defineCommand({
   name: 'replication remove',
@@ -25,8 +29,14 @@ export const replicationRemove = defineCommand({
   risk: 'disruptive',
   version: 1,
   async plan({ job }, context: PlanContext<ReplicationJobIntent>) {
-    const found = await requireReplicationJob(job, context, 'removed');
+    const found = await requireReplicationJob(job, context, 'removed', { evenIfTargetLeft: true });
     await assertReplicaSourceOnline(found, context);
+    if (found.hasTargetLeft)
+      return replicationJobPlan('Remove', found, context, {
+        step: forceRemovalStep(found.job.id),
+        risks: [],
+        observations: [],
+      });
     const state = await readStateOfJob(found.job, found.guest, context);
     return replicationJobPlan('Remove', found, context, {
       step: await planCheckedRemoval(removeReplicationStep(found.job.id), found, context),
@@ -35,12 +45,19 @@ export const replicationRemove = defineCommand({
     });
   },
   preview: (plan) =>
-    previewCard(plan, [], {
-      dangers: [
-        { code: 'no-undo', says: `The copy on ${plan.intent.target} will be deleted, if this job has made it.` },
-      ],
-    }),
-  result({ intent: { job, target, guest } }, run) {
+    isForced(plan)
+      ? previewCard(plan, [`${plan.intent.target} has left the cluster, so only the job is removed.`])
+      : previewCard(plan, [], {
+          dangers: [
+            { code: 'no-undo', says: `The copy on ${plan.intent.target} will be deleted, if this job has made it.` },
+          ],
+        }),
+  result(plan, run) {
+    const { job, target, guest } = plan.intent;
+    if (isForced(plan))
+      return resultCard(`Replication job ${job} is removed`, run, [
+        `Its last snapshot, __replicate_${job}_…, stays on the guest’s disks and takes up space.`,
+      ]);
     const left = replicaLeftBy(run);
     const lines = [...describeReplicaLeft(left, target, guest)];
     let title = `Replication job ${job} is ${left.isJobGone ? 'removed' : 'being removed'}`;

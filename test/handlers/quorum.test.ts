@@ -33,7 +33,7 @@ describe('quorum', () => {
       title: 'Quorum OK, can lose NO more nodes: cluster off',
       tone: 'warning',
       lines: [
-        '3 of 4 votes, 3 needed. Unreachable: ovh2. No QDevice.',
+        '3 of 4 votes, 3 needed. Offline or cut off: ovh2. No QDevice.',
         'Corosync links are not checked: that needs SSH access to a node.',
         'If the link Roubaix–Strasbourg fails, both sides lose quorum, and nodes with active HA guests reset within 60 s.',
         'Next: bring ovh2 back',
@@ -53,7 +53,7 @@ describe('quorum', () => {
     expect(card.tone).toBe('bad');
     expect(card.title).toBe('NO quorum: cluster off');
     expect(card.lines).toEqual([
-      '2 of 4 votes, 3 needed. Unreachable: ovh3, ovh4. No QDevice.',
+      '2 of 4 votes, 3 needed. Offline or cut off: ovh3, ovh4. No QDevice.',
       'Nothing can be changed. No guest can start, even after a boot. Any that still run stay up, but nodes with active HA guests reset within 60 s.',
       'Only ovh1 says so: no node with quorum answered.',
       'Next: check the network between the nodes',
@@ -180,7 +180,7 @@ test.each<Row>([
   ['reckons with the loss of the heaviest node', { title: /can lose NO more nodes/, summary: /^6 of 6 votes, 4 needed \(ovh1 has 3\)\./ }, votes([3, 1, 1, 1])],
   ['names heavy nodes', { summary: /\(ovh2 has 2\)/ }, votes([1, 2, 1, 1])],
   ['is OK on a single host', { tone: 'good', title: /Quorum OK, this host is alone/, summary: /needed\.$/, lines: [] }, votes([1]), noSsh, inSites('12 34')],
-  ['warns of a node that is down, even with one to spare', { tone: 'warning', summary: /Unreachable: ovh5\./, advice: { id: 'start-node', needs: ['ovh5'] } }, votes([1, 1, 1, 1, -1])],
+  ['warns of a node that is down, even with one to spare', { tone: 'warning', summary: /Offline or cut off: ovh5\./, advice: { id: 'start-node', needs: ['ovh5'] } }, votes([1, 1, 1, 1, -1])],
   ['warns of a node that is cut off', { tone: 'warning', lines: ['Cut off: ovh4. A node without quorum still answers, but with outdated data.', NEXT], advice: { id: 'check-network', needs: ['ovh4'] } }, votes(FOUR, { cutOff: ['ovh4'] })],
   ['says when votes are assumed', { lines: ['The list of votes cannot be read: one vote per node is assumed.'] }, votes(FOUR, { votesKnown: false })],
   ['speaks only for a node that is isolated', { title: /^ovh1 has NO/ }, votes([1, -1]), noSsh],

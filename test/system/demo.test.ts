@@ -149,13 +149,13 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await page.locator('[data-switch=ovh2][aria-checked=false]').waitFor();
     await say(page, 'quorum');
     const cut = await shows(page, '3 of 4 votes');
-    expect(cut).toMatch(/Unreachable: ovh2\./);
+    expect(cut).toMatch(/Offline or cut off: ovh2\./);
     expect(cut).toMatch(/can lose NO more nodes/);
 
     await page.getByRole('switch', { name: /^ovh3/ }).click();
     await page.locator('[data-switch=ovh3][aria-checked=false]').waitFor();
     await say(page, 'quorum');
-    expect(await shows(page, 'NO quorum')).toMatch(/Unreachable: ovh2, ovh3\./);
+    expect(await shows(page, 'NO quorum')).toMatch(/Offline or cut off: ovh2, ovh3\./);
     await say(page, 'ct start 115');
     await shows(page, 'CT 115', 'was not started');
   });
@@ -261,6 +261,6 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     expect(await sideways(page)).toBe(0);
     await page.locator('#panel-close').click();
     await say(page, 'quorum');
-    await shows(page, '3 of 4 votes', 'Unreachable: ovh4');
+    await shows(page, '3 of 4 votes', 'Offline or cut off: ovh4');
   });
 });

@@ -7,7 +7,7 @@ import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import type { Plan, PlanDanger, PlanGuard, PlannedStep, PlanTarget } from '../../../src/core/plans/plan.ts';
 import { describeMissingSystemDisk } from '../../../src/core/pve/copied-disks.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
-import { asCode, cardText } from '../../../src/core/text/card-text.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
 
 /** The commands that change an existing replication job share this file, since they differ mainly in their step. */
@@ -26,6 +26,8 @@ export interface FoundReplicationJob {
   readonly job: ReplicationJob;
   readonly guest: Guest;
   readonly guards: readonly PlanGuard[];
+  /** Its target was removed from the cluster. */
+  readonly hasTargetLeft?: boolean;
   /** How a refusal begins. */
   readonly what: string;
 }
@@ -35,6 +37,7 @@ export async function requireReplicationJob(
   wanted: string,
   context: PlanContext,
   participle: string,
+  { evenIfTargetLeft = false } = {},
 ): Promise<FoundReplicationJob> {
   const { reader, root } = context;
   const what = `Replication job ${wanted} was not ${participle}`;
@@ -58,7 +61,8 @@ export async function requireReplicationJob(
       next: `name one: ${matches.map((match) => `job:${match.id}`).join(', ')}`,
     });
   }
-  if (job.removing) {
+  const members = (await reader.nodes()).map(({ name }) => name);
+  if (job.removing && [job.target, job.source ?? job.target].every((name) => members.includes(name))) {
     return fail('conflict', {
       what,
       why: 'The job is already being removed',
@@ -67,10 +71,16 @@ export async function requireReplicationJob(
   }
   const guest = await reader.findGuest(String(job.guest));
   const target = otherNodeOfJob(job, guest);
+  const hasTargetLeft = !members.includes(target);
+  if (hasTargetLeft && !evenIfTargetLeft) {
+    const next = cardText`remove the job: ${commandText('replication remove', { job: job.id })}`;
+    fail('conflict', { what, why: `${target} is no longer a member of the cluster`, next });
+  }
   return {
     job: { ...job, target },
     guest,
     what,
+    hasTargetLeft,
     guards: [`replication:${job.id}`],
   };
 }

@@ -2,6 +2,7 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { readHaService } from '../../guest/ha-and-tags.ts';
 import type { FoundReplicationJob } from '../jobs/existing-job.ts';
 
@@ -17,8 +18,10 @@ export async function assertReplicaSourceOnline(
   if (!node?.online)
     fail('unavailable', {
       what,
-      why: `${guest.node} is unreachable, so the copy on ${job.target} may be all that is left of ${guestLabel(guest)}`,
-      next: `wait until ${guest.node} is back`,
+      why: `${guest.node} ${node ? 'is unreachable' : 'has left the cluster'}, so the copy on ${job.target} may be all that is left of ${guestLabel(guest)}`,
+      next: node
+        ? `wait until ${guest.node} is back`
+        : cardText`recover the guest first. To remove only the job, on a node: ${asCode(`pvesr delete ${job.id} --force 1`)}`,
       nodes: [guest.node],
     });
 }

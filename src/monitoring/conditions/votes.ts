@@ -57,6 +57,8 @@ function seeConfiguredVotes(memory: VotesMemory, data: unknown, ageOfAlert: numb
   const baseline = memory.lowered === undefined && ageOfAlert >= ACCEPT_CHANGE_AFTER ? now : memory.expected;
   memory.expected = Object.fromEntries(Object.entries(now).map(([node, votes]) => [node, baseline[node] ?? votes]));
   memory.now = now;
+  // After a node was removed, the lowered number may be all there is. A node by itself is no longer asked for it.
+  if (memory.lowered !== undefined && memory.lowered >= totalVotes(memory)) delete memory.lowered;
 }
 
 /** Takes in what the nodes count with. The highest number counts, since a node may lag behind a change of the config. */

@@ -64,6 +64,7 @@ export interface RestartedGuestsMemory {
 
 /** An outage of fewer seconds resets no node, and its guests were seen all the time. */
 const SHORTEST_OUTAGE = 45;
+const SAME_POLL = 2;
 /** After an outage its guests are waited for, so that one message reports them all. */
 const MIN_WAIT_FOR_GUESTS = 45;
 const MAX_WAIT_FOR_GUESTS = 5 * MINUTE;
@@ -132,7 +133,8 @@ function seeQuorumAnswer(memory: RestartedGuestsMemory, observation: Observation
     else if (ongoing) ongoing.backAt = at;
     return;
   }
-  const isSignOfOutage = status === 0 || quorate === false;
+  // A node that says so just after another had quorum is cut off, however long the next poll takes.
+  const isSignOfOutage = status === 0 || (quorate === false && at - (memory.quorateAt ?? 0) > SAME_POLL);
   if (memory.quorateAt === undefined || !isSignOfOutage) return;
   memory.outage = ongoing ?? { since: at, down: {}, up: {}, reset: [], ordered: [] };
   if (memory.outage.silentAt === undefined && at - askedAt > SHORTEST_OUTAGE)

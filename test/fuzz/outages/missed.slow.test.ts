@@ -159,3 +159,35 @@ for (const seed of [...(askedFor === undefined ? SAMPLE : []), ...fresh]) {
     expect(await namedAfter(scenario, gap, forgotten)).toEqual(await namedAfter(scenario, undefined, forgotten));
   });
 }
+
+test('a paused job whose container has visited a third node is no outage, and a node that boots alone is cut off', async () => {
+  const scenario: Scenario = { ...upsetScenarioOf(0), managed: [], upset: undefined };
+  const { home, spare, others } = scenario;
+  const world = await MissedWorld.open(scenario);
+  const { simulator } = world;
+  const titles = () => world.channel.messages.map(({ card }) => card.title).join('\n');
+  try {
+    await world.startBot();
+    await world.minutesPass(1);
+    const user = new ChatUser(world);
+    for (const node of [others[0], spare]) {
+      await user.types(`migrate ${GUESTS.neighbour} ${node}`);
+      expect(simulator.world.guest(GUESTS.neighbour)?.node).toBe(node);
+      await world.minutesPass(2);
+    }
+    await world.minutesPass(5);
+    expect(titles()).not.toContain('Left to do');
+    await user.types(`node return ${home}`);
+    expect(world.disabledJobs()).toEqual(PAUSED_JOBS);
+
+    await world.finishes(simulator.shutDown(home, 'restart'));
+    await world.minutesPass(2);
+    simulator.partition([spare, ...others], [home]);
+    await simulator.plug(home);
+    await world.minutesPass(16);
+    expect(titles()).toContain(`Node CUT OFF: ${home}`);
+    expect(titles()).not.toContain('NOT BACK');
+  } finally {
+    await world.close();
+  }
+});

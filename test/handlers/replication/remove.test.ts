@@ -1,7 +1,30 @@
 import { expect, test } from 'vitest';
+import { planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
+import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { guest, itsJob, off, underHa, world } from '../../support/commands/scenario.ts';
 import { conflict, gone, LAST_COPY, needs, otherJob, theJob } from './job-scenario.ts';
+
+test.each([false, true])('a job to a removed node is removed by force (already marked: %s)', async (removing) => {
+  const cluster = fourNodes();
+  cluster.nodes = cluster.nodes.filter(({ name }) => name !== 'ovh3');
+  cluster.jobs = [{ ...job('103-0', 'ovh1', 'ovh3'), removing }];
+  const { steps } = await planOf('replication remove', { job: '103-0' }, cluster);
+  expect(steps).toMatchObject([{ call: { method: 'DELETE', params: { force: 1 } } }]);
+  expect((await refusalOf('replication renew', { job: '103-0' }, cluster)).why).toContain('no longer a member');
+});
+
+test.each(['remove', 'renew'])(
+  'replication %s keeps the copy of a running guest whose disks are not listed',
+  async (verb) => {
+    const refusal = await refusalOf(
+      `replication ${verb}`,
+      { job: '103-0' },
+      { ...fourNodes(), disksOn: { 103: ['ovh3'] } },
+    );
+    expect(refusal.why).toContain('is not on ovh1. The replica may be the only copy');
+  },
+);
 
 for (const [verb, title, refusal] of [
   ['remove', /^Remove/, /removed$/],

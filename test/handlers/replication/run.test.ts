@@ -26,7 +26,7 @@ test.each<Row>([
   ['refuses to wait behind one that has run for five minutes', conflict(/^Job 110-0 .* on ovh1 for 5 min/), otherJob('110-0', {}, { running: true, lastTry: ago(300) })],
   ['does not name that job if its guest is hidden', conflict(/^Another job/), otherJob('110-0', {}, { running: true, lastTry: ago(300) }), hidden(110)],
   ['needs its target online', { ...needs('ovh3'), why: /target ovh3 is offline/ }, off('ovh3')],
-  ['needs its target in the cluster', needs('ovh3'), gone('ovh3')],
+  ['needs its target in the cluster', conflict(/no longer a member/), gone('ovh3')],
   ['advises renewing a copy without a common snapshot', { refused: 'conflict', next: /renew job:103-0/ }, state({ error: 'No common base snapshot on volume' })],
   ['waits for the scheduler and two minutes', waits(90 + 120)],
   ['waits five times as long as a slow job took', waits(90 + 500), state({ duration: 100 })],

@@ -25,7 +25,7 @@ describe.each(['8.4', '9.2'] as const)('quorum on PVE %s', (pve) => {
     const { vera } = await open({ pve });
     await world.simulator.unplug('ovh2');
     await vera.says('quorum');
-    await vera.reads('can lose NO more nodes', '3 of 4 votes, 3 needed', 'Unreachable: ovh2');
+    await vera.reads('can lose NO more nodes', '3 of 4 votes, 3 needed', 'Offline or cut off: ovh2');
   });
 
   test('the first node asked is cut off: the answer is the quorate side’s, and names who is cut off', async () => {
@@ -35,7 +35,7 @@ describe.each(['8.4', '9.2'] as const)('quorum on PVE %s', (pve) => {
     const card = await vera.reads(
       '3 of 4 votes',
       'Cut off: ovh1. A node without quorum still answers',
-      'Unreachable: ovh1',
+      'Offline or cut off: ovh1',
     );
     expect(card).not.toContain('Asked ovh1');
   });

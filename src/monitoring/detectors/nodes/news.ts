@@ -16,6 +16,8 @@ import { isQuorumMissed, summarizeHaOutlook, willHaveToStayOff } from './ha-outl
 
 /** Fencing that takes more seconds than these is stuck: 50 to 70 s are normal (pve-ha-manager 5.2). */
 const FENCING_STUCK_AFTER = 150;
+/** A healthy node may answer without quorum for some seconds of its boot. */
+const JOINS_WITHIN = 60;
 
 /** Reports the outage as it stands, unless that was reported already. */
 export function reportNodeOutage(context: HaContext, name: string, node: NodeMemory, outage: NodeOutageMemory): void {
@@ -116,6 +118,11 @@ function defaultCause(node: NodeMemory): string {
 }
 
 function outageState(node: NodeMemory, outage: NodeOutageMemory, at: number): string {
+  // The node's last answer counts however old it is, since a poll asks the other nodes first.
+  const { answeredAt = at, cutSince = at } = node;
+  const isLate = outage.isOverdue || answeredAt - cutSince >= JOINS_WITHIN;
+  const hasBootedAlone = outage.wasAway && isLate && isCutOff(node, answeredAt);
+  if (hasBootedAlone && (outage.kind === 'node-reboot' || outage.kind === 'node-shutdown')) return 'cut off';
   if (outage.kind !== 'node-lost') return outage.wasAway ? 'away' : 'begins';
   if (outage.up) return 'up';
   if (outage.fencedAt !== undefined) return 'fenced';

@@ -18,8 +18,9 @@ import {
   replicationDeadline,
   replicationDueAt,
 } from '../../../core/pve/replication-health.ts';
-import { cardText } from '../../../core/text/card-text.ts';
+import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { guestPart, quoted, timePart, vmidAndName } from '../../../core/text/parts.ts';
+import { hasLeftCluster } from '../../systems/readings.ts';
 import {
   guestOfReplicationJob,
   isReplicationNodeAway,
@@ -103,7 +104,11 @@ function reportFailure(finding: Finding): DetectedNews[] {
   const lines: CardText[] = cause ? [[quoted(cause.quote)]] : [];
   lines.push(describeCopy(finding), ...holderLines(finding));
   if (isExcused) lines.push('Proxmox will try again by itself.');
-  const advice = holder ? adviceOnLongRun(holder, row.source) : replicationAdvice(cause, row.target, row.source);
+  let advice = holder ? adviceOnLongRun(holder, row.source) : replicationAdvice(cause, row.target, row.source);
+  if (hasLeftCluster(row.target, world)) {
+    const says = cardText`remove the job, since ${row.target} has left the cluster: ${commandText('replication remove', { job: row.id })}`;
+    advice = { id: 'remove-job', says, needs: [] };
+  }
   const title = `Replication FAILED: ${vmidAndName(common.guest)} to ${row.target}`;
   return [
     {

@@ -36,6 +36,13 @@ describe('votes', () => {
     expect(see(watch, { ovh1: 2, ovh2: 1, ovh3: 1 }, NOW + 400 + 86_400)).toEqual([]);
   });
 
+  test('are no longer lowered once the missing node has been removed', () => {
+    const watch = new DetectorDriver();
+    see(watch, { ovh1: 1, ovh2: 1 }, NOW);
+    expect(counted(watch, NOW + 10, 1)).toEqual(['votes-unexpected warning opens']);
+    expect(see(watch, { ovh1: 1 }, NOW + 60)).toEqual(['votes-expected info ends']);
+  });
+
   test('that corosync was told to do without are dangerous, for as long as it does', () => {
     const watch = new DetectorDriver();
     expect(counted(watch, NOW, 1)).toEqual([]);
