@@ -1,6 +1,7 @@
 import type { BackupJob, ClusterReader } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail, plainFailure } from '../../../src/core/failure.ts';
+import { isAmongGuests } from '../../../src/core/node-program/node-allowances.ts';
 import { addToJobStep, type BackupJobStep } from '../../../src/core/operations/backup-jobs.ts';
 import { doneByNode } from '../../../src/core/operations/node-verb.ts';
 import type { NodeCall, PlannedStep } from '../../../src/core/plans/plan.ts';
@@ -53,6 +54,13 @@ export const tokenMayChangeJob = async (
   (await tokenHasPrivilege(context, 'Sys.Modify', '/')) &&
   (await tokenHasPrivilege(context, 'Datastore.Allocate', `/storage/${storage}`));
 
+/** A dry run of `backup.cover` costs the node two seconds of `pvesh`, only to read a job that the plan has already. */
+async function allowsCover(call: NodeCall, nodes: PlanContext['nodes']): Promise<boolean> {
+  if (call.verb !== 'backup.cover') return false;
+  const { verbs, vmids } = await nodes.hello(call.node);
+  return verbs.includes(call.verb) && call.args.vmids.every((vmid) => isAmongGuests(vmids, vmid));
+}
+
 /**
  * Finds a node that accepts the call in a dry run; that of the approved plan is tried first. If none does, the refusal
  * says what to type by hand.
@@ -71,7 +79,7 @@ export async function findNodeForCall<V extends ChangingVerbName>(
     try {
       // Plans keep the order of keys that they were released with.
       const call = Object.assign({ verb, args, node }, nodeCall({ cluster: reader.name, node }, verb, args));
-      const tryOut = () => nodes.dryRun(call);
+      const tryOut = async () => (await allowsCover(call as NodeCall, nodes)) || nodes.dryRun(call);
       await (node === names.at(-1) ? tryOut() : asOptional(tryOut));
       return call;
     } catch (error) {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { isApiCall, isNodeCall } from '../../../src/core/plans/plan.ts';
 import { goldenPlan, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backupJob, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { fakeNodes, nodesAllowing } from '../../support/commands/fake-nodes.ts';
 import type { World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
@@ -63,7 +63,7 @@ describe('backup cover', () => {
   });
 
   test('asks another node when the first one refuses, and keeps to the one that was approved', async () => {
-    const nodes = fakeNodes(['ovh2', 'ovh3'], { dryRun: async () => ({ would: [] }) });
+    const nodes = fakeNodes(['ovh2', 'ovh3'], { hello: nodesAllowing('backup.cover').hello });
     const plan = await planOf('backup cover', { vmid: '110' }, fourNodes(), { nodes });
     expect(plan.steps[0] && isNodeCall(plan.steps[0].call) && plan.steps[0].call.node).toBe('ovh2');
     const previous = { ...plan, intent: { ...plan.intent, through: 'ovh3' } };

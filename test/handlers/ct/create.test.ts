@@ -6,7 +6,7 @@ import { fillPlaceholders, type Json, planFingerprint } from '../../../src/core/
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
 import { type Around, commandNamed, defaults, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { card, type FakeWorld, fourNodes, GIB, NOW } from '../../support/commands/fake-cluster-reader.ts';
-import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { fakeNodes, helloWithoutVms } from '../../support/commands/fake-nodes.ts';
 import {
   asIs,
   expectRefusedWithAdvice,
@@ -80,7 +80,7 @@ describe('ct create with people, Docker and a script', () => {
       ? fail('not-found', { what: 'not looked at', why: 'it is not on this node', next: 'ask the node it is on' })
       : { would: [] };
   const around: Around = {
-    nodes: fakeNodes(['ovh1'], { dryRun: gone }),
+    nodes: fakeNodes(['ovh1'], { dryRun: gone, hello: helloWithoutVms }),
     github: { keys: async (login) => keysOf(login) },
     findPerson: async (text) => {
       const id = text.replace('@', '');
@@ -175,7 +175,7 @@ describe('ct create with people, Docker and a script', () => {
   });
 
   test('without a node it goes where the bot has hands, and a named one without them is refused with what it needs', async () => {
-    const nodes = fakeNodes(['ovh3'], { dryRun: gone });
+    const nodes = fakeNodes(['ovh3'], { dryRun: gone, hello: helloWithoutVms });
     const at = { ...defaults, ssh: { ...defaults.ssh, jump: undefined } } as typeof defaults;
     expect((await create({ docker: 'yes' }, { nodes, defaults: at })).target.node).toBe('ovh3');
     const { kind, why, next } = await refused({ docker: 'yes', setup: 'base', node: 'ovh2' }, { nodes, defaults: at });

@@ -66,7 +66,7 @@ test.for<[line: string, first: string[], second: string[]]>([
   ],
   [
     'ct create shop ovh2 person:alice,oscar',
-    ['ovh2 hello', 'ovh1 backup.cover'],
+    ['ovh2 hello', 'ovh1 hello'],
     [
       ...on('ovh2', 'ct.ssh.prepare', 'ct.user.ensure', 'ct.keys.set', 'ct.keys.set'),
       ...on('ovh1', 'jump.keys.set', 'jump.keys.set'),
