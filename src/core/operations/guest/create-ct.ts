@@ -1,10 +1,11 @@
 import { toMs } from '../../basics/time-units.ts';
 import { createChange } from '../../changes/common-changes.ts';
 import { reachableAddresses } from '../../cluster/networks.ts';
-import { Failed } from '../../failure.ts';
+import { Failed, unlessFailed } from '../../failure.ts';
 import type { ApiCall, PlannedStep } from '../../plans/plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { inProxmox } from '../by-hand.ts';
+import { fetchGuestStatus } from '../lookups.ts';
 import type { Condition, Operation, ProbedCluster } from '../operation.ts';
 import { CREATE_GUEST_PRIVILEGES } from '../privileges.ts';
 import { probeCreation, removeCreatedGuest } from './creation.ts';
@@ -14,8 +15,8 @@ declare module '../../plans/probe.ts' {
   interface Probes {
     'ct-created': { readonly node: string; readonly vmid: number };
     /**
-     * The container runs, and its card has an address of each of `families`, or `seconds` have passed since the step
-     * began. The result has the addresses.
+     * The container runs, and its card has an address of each of `families`, or it has run for `seconds`.
+     * The result has the addresses.
      */
     'ct-addressed': {
       readonly node: string;
@@ -84,7 +85,12 @@ export const CT_ADDRESSED = {
     if (running.state !== 'done' && running.state !== 'already') return running;
     const result = await readAddresses(cluster, node, vmid, card);
     const has = (family: number) => result.addresses?.some((cidr) => cidr.includes(':') === (family === 6));
-    if (families.every(has) || trace.now >= trace.intentAt + toMs(seconds)) return { ...running, result };
+    if (families.every(has)) return { ...running, result };
+    // A slow start task may have used up the time before the container could ask for an address.
+    if (trace.now >= trace.intentAt + toMs(seconds)) {
+      const status = await unlessFailed(() => fetchGuestStatus(cluster, { node, type: 'lxc', vmid }));
+      if ((status?.uptime ?? seconds) >= seconds) return { ...running, result };
+    }
     return { state: 'absent', evidence: `${running.evidence}, and waits for its address`, underWay: true };
   },
 } satisfies Condition<'ct-addressed'>;

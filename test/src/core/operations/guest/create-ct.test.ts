@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { createCtStep } from '../../../../../src/core/operations/guest/create-ct.ts';
 import { failure, guest } from '../../../../support/commands/scenario.ts';
 import {
+  api,
   apiFails,
   byTask,
   config,
@@ -38,6 +39,7 @@ test.each<Row>([
   ['is done with an address of each family', addressed, byTask('done', '', found(V4, V6)), task('vzstart', OK), leased(V4, V6)],
   ['needs only the families that are asked for', { ...addressed, families: [4] }, is('already', '', found(V4)), leased(V4)],
   ['waits for the second until its time is up', addressed, is('absent', '', underWay), leased(V4), waited(89_999)],
+  ['counts that time from the start of the container', addressed, is('absent', '', underWay), leased(V4), waited(90_000), api('/nodes/ovh1/lxc/103/status/current', { status: 'running', uptime: 2 })],
   ['then says what there is', addressed, is('already', '', found(V6)), leased(V6), waited(90_000)],
   ['then says that nothing was read', addressed, is('already', '', { result: { addresses: null, failed: 'timeout' } }), reads({ containerInterfaces: async () => failure() }), waited(90_000)],
   ['is absent while the container is off', addressed, is('absent'), stopped, waited(90_000)],
