@@ -71,7 +71,7 @@ permit (
   ],
   resource
 )
-when { context.asRequester }
+when { context.asRequester && context.risk != "destructive" }
 when
 {
   context.approvals.operator >= 1 ||

@@ -17,7 +17,7 @@ unless { context.typed || (context.asRequester && context.approvals.operator >= 
 @id("solo.others-access")
 forbid (principal is Person, action == Action::"ssh.revoke", resource)
 when { context.riskCodes.contains("others-access") }
-unless { context.typed };
+unless { context.typed || (context.asRequester && context.approvals.operator >= 1) };
 
 // For disruptive work, the requester types the target's name or number.
 // A new guest disrupts nothing, so a click confirms it, with the SSH access that it gets as it is created.

@@ -150,6 +150,12 @@ async function plan(wanted: RevokeOptions, context: PlanContext): Promise<PlanBo
     dequeueSteps.length + strays.length + facts.length > 0;
   assertScheduleMayRevoke(revocations, held, takesAccess, asker.schedule, what);
   const risks = askerDangers(asker, { id, name }, takesAccess);
+  // A requester acts alone here, so they must not remove a shared account or cancel somebody's new guest that way.
+  const cancelsMore = held.requested.some(
+    ({ request }) => request.requester !== id && !request.action.startsWith('ssh.'),
+  );
+  if (asker.isRequester && asker.id === id && (wanted.account === 'remove' || cancelsMore))
+    risks.push({ code: 'others-access', says: `This can affect others besides ${name}.` });
   risks.push(...revocations.filter(({ when }) => when === 'later').map(deferredRevocationDanger));
   risks.push(...revocations.flatMap((revocation) => revocation.risks), ...strayRemoval.risks);
   const unseen = unmanaged.unseen.filter(({ hadAccess }) => hadAccess).map(describeUnseenGuest);

@@ -66,6 +66,8 @@ function preview(plan: Plan<KeySyncIntent>): PlanPreview {
   const { diff, keys, left, places } = plan.intent;
   const says = 'No key is left: they cannot log in until GitHub shows one.';
   const dangers: Danger[] = keys === '0' ? [{ code: 'interrupts', says }] : [];
+  const check = `Check outside chat that ${plan.target.name} added the new keys.`;
+  if (plan.intent.isUnverified) dangers.push({ code: 'wrong-person', says: check });
   return previewCard(plan, [...diff, `Access to ${places}`, ...left], { dangers });
 }
 
@@ -110,6 +112,7 @@ async function plan({ person, vmid, only }: SyncOptions, context: PlanContext): 
       places: listGrantedPlaces(syncs.map(({ change }) => change.grant)),
       keys: String(Math.max(...syncs.map(({ keys }) => keys.lines.length))),
       left,
+      ...(context.asker.isRequester && applied.some(({ added }) => added.length > 0) && { isUnverified: true }),
     },
     guards: [`github:${seen.id}`, ...syncs.map(reachabilityGuard)],
     observations: [{ label: 'Keys on GitHub', value: String(seen.keys.length) }],

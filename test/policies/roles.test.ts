@@ -6,6 +6,7 @@ test('a custom role has the roles that it includes, and the config only adds to 
   expect(Object.fromEntries(roles)).toEqual({
     ...{
       viewer: ['viewer'],
+      requester: ['requester', 'viewer'],
       operator: ['operator', 'viewer', 'a', 'b'],
       admin: ['admin', 'operator', 'viewer', 'a', 'b'],
     },

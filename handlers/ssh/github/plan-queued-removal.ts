@@ -21,6 +21,8 @@ export type KeySyncIntent = {
   readonly keys?: string;
   /** What cannot be done now, for people to read. */
   readonly left: readonly string[];
+  /** A requester asks for new keys, and the approver may not have seen the alert about them. */
+  readonly isUnverified?: boolean;
   /** Why nothing of the queued removal is left to do. */
   readonly moot?: string;
 };

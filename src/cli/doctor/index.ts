@@ -7,6 +7,7 @@ import { systemClock } from '../../core/clock.ts';
 import type { ClusterReader, PveVersion } from '../../core/cluster/cluster.ts';
 import { describeVoteCount, isSingleNode } from '../../core/cluster/membership.ts';
 import { Failed, plainFailure } from '../../core/failure.ts';
+import { hasOwnRequester } from '../../core/people/roles.ts';
 import { hasPrivilegeOnPath } from '../../core/pve/token-privileges.ts';
 import { describeUntriedPve, UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
@@ -130,6 +131,13 @@ function policyFindings(config: Config): DoctorFinding[] {
       }),
     ),
   ];
+  if (hasOwnRequester(config.roles))
+    findings.push({
+      about: 'roles',
+      state: 'warning',
+      says: 'the config defines its own role requester, which keeps its meaning and has no rights of the built-in one',
+      remedy: 'to use the built-in role, rename yours. A chat group gets it through a role with includes: [requester]',
+    });
   if (isNobodyListed)
     findings.push({
       about: 'people',

@@ -60,7 +60,7 @@ export const initFlags = {
   approver: { value: 'NAME', says: 'Name in the chat of somebody else who may approve changes.' },
   alone: { says: 'You confirm your own changes, since nobody else is there to approve them.' },
   colleague: { value: 'NAME', says: 'Name in the chat of somebody who may use the bot too.' },
-  role: { value: 'viewer|operator|admin', says: 'What that colleague may do. Default: viewer.' },
+  role: { value: 'viewer|requester|operator|admin', says: 'What that colleague may do. Default: viewer.' },
   wake: { says: 'Sends alerts to a pager, a phone or another chat as well. Typed again, it adds one more.' },
   'pager-file': { value: 'FILE', says: 'File with the address or key of that service.' },
   'pager-service': { value: 'NAME', says: 'Which service that is, if its address does not show it.' },

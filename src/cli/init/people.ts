@@ -71,9 +71,10 @@ export const colleagueStep: InitStep = {
 };
 
 const ROLE_CHOICES = [
-  { value: 'viewer', label: 'viewer', hint: 'may look' },
-  { value: 'operator', label: 'operator', hint: 'may also ask for changes, and approve those of others' },
-  { value: 'admin', label: 'admin', hint: 'may also do what takes an admin' },
+  { value: 'viewer', label: 'viewer', hint: 'may look, but not ask for changes' },
+  { value: 'requester', label: 'requester', hint: 'may also ask for guests, SSH access and lost files, with approval' },
+  { value: 'operator', label: 'operator', hint: 'may also read any file in guests, make changes, and approve others' },
+  { value: 'admin', label: 'admin', hint: 'may also destroy guests, read the audit log, and override approvals' },
 ];
 
 /** Somebody who is listed already stays as they are, so that a script can be run again. */
@@ -85,10 +86,12 @@ export async function addColleague(prompter: Prompter, draft: ConfigDraft): Prom
   if (isListed(draft, person))
     return prompter.say(`${person.name} is listed already. Their roles stand under people: in the config.`);
   const asks = `What may ${person.name} do?`;
-  const role = await prompter.choose({ name: 'role', asks, from: ROLE_CHOICES, initial: 'viewer', confirmsPart: true });
+  const own = draft.get(['roles', 'requester']) !== undefined && { hint: 'the role that your config defines' };
+  const from = ROLE_CHOICES.map((choice) => ({ ...choice, ...(choice.value === 'requester' && own) }));
+  const role = await prompter.choose({ name: 'role', asks, from, initial: 'viewer', confirmsPart: true });
   addPerson(draft, person, role);
   prompter.say(`${person.name} may now use the bot as ${role}.`);
-  if (role === 'viewer' || draft.get(['policy', 'preset']) !== 'solo') return;
+  if (role === 'viewer' || role === 'requester' || draft.get(['policy', 'preset']) !== 'solo') return;
   const question = 'So far you confirm your own changes. Should it stay so, without approvals by each other?';
   if (await prompter.confirm({ name: 'alone', asks: question, initial: true })) return;
   draft.set(['policy', 'preset'], 'team');

@@ -1,0 +1,51 @@
+import { describe, expect, test } from 'vitest';
+import { commands } from '../../handlers/index.ts';
+import type { PolicyOptions } from '../../policies/index.ts';
+import { ask, judge, robotoff, site, votesOf } from '../support/fakes/policy-questions.ts';
+
+function answer(options: Partial<PolicyOptions>, action: string, given: object = {}, roles = ['requester']): string {
+  const question = { ...ask('dana', action, robotoff, given), person: { id: 'dana', roles } };
+  const verdict = judge({ actions: commands, ...options }).decide(question);
+  return verdict.needs.map(({ kind }) => kind).join(' and ') || verdict.answer;
+}
+
+const rule = (text: string) => ({ siteDir: site({ 'site.cedar': `@id("site.rule") ${text};` }) });
+
+describe.each(['team', 'strict', 'solo'] as const)('a requester under %s', (preset) => {
+  // biome-ignore format: this is a table
+  test.each([
+    ['needs only an approval for routine work', 'ct.start', {}, 'approvals'],
+    ['cannot type instead', 'ct.reboot', { confirmed: true, typed: true }, 'approvals'],
+    ['overwrites a file with one approval', 'file.restore', { riskCodes: ['overwrites'], ...votesOf(1) }, 'allowed'],
+    ['is not helped by another requester', 'ct.start', votesOf(1, 'requester'), 'approvals'],
+    ['ends her own access alone', 'ssh.revoke', {}, 'confirmation'],
+    ['unless that affects others', 'ssh.revoke', { riskCodes: ['others-access'] }, 'approvals'],
+    ['proves her first link', 'person.add', { proven: true }, 'allowed'],
+    ['but no second one', 'person.add', { proven: true, riskCodes: ['relink'] }, 'approvals'],
+    ['names nobody else', 'ssh.revoke', { namesOthers: true }, 'denied'],
+    ['gets nothing whose effects destroy data', 'ct.resize', { risk: 'destructive' }, 'denied'],
+  ])('%s', (_, action, given, expected) => expect(answer({ preset }, action, given)).toBe(expected));
+});
+
+test('what a site forbids its operators is forbidden to requesters', () => {
+  const options = rule('forbid (principal in Role::"operator", action == Action::"ct.reboot", resource)');
+  expect([answer(options, 'ct.reboot'), answer(options, 'ct.start')]).toEqual(['denied', 'approvals']);
+});
+
+test('the role takes nothing from somebody who has more', () => {
+  const options = {
+    roles: { dev: {} },
+    ...rule('permit (principal in Role::"dev", action == Action::"ct.start", resource)'),
+  };
+  for (const other of ['dev', 'operator'])
+    expect(answer(options, 'ct.start', {}, ['requester', other])).toBe('confirmation');
+});
+
+test('a site’s own role of that name keeps its meaning', () => {
+  const permit = rule('permit (principal in Role::"requester", action == Action::"ct.start", resource)');
+  const options = { roles: { requester: {} }, ...permit };
+  const answers = ['guest.see', 'ct.create', 'ct.start'].map((action) =>
+    answer(options, action, { ...votesOf(1), risk: 'read' }),
+  );
+  expect(answers).toEqual(['denied', 'denied', 'confirmation']);
+});
