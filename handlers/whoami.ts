@@ -2,19 +2,21 @@ import { defineCommand } from '../src/core/commands/command.ts';
 import { asCode, cardText } from '../src/core/text/card-text.ts';
 import { countOf } from '../src/core/text/format.ts';
 import { fullDateText } from './cards/full-date.ts';
+import { describeOwnAccess } from './ssh/grants/own-access.ts';
 
 export const whoami = defineCommand({
   name: 'whoami',
-  summary: 'How the bot knows you, your roles and what you may do',
+  summary: 'How the bot knows you, your roles, your SSH access and what you may do',
   examples: ['whoami'],
   options: {},
   action: 'whoami',
   risk: 'read',
   private: true,
   needsCluster: false,
-  async answer(_options, { asker, menu, clusters, factor, root, zone }) {
+  async answer(_options, context) {
+    const { asker, menu, clusters, factor, root, zone } = context;
     const enrolled = await factor(asker.id);
-    const entries = await menu();
+    const [entries, access] = await Promise.all([menu(), describeOwnAccess(context)]);
     const accounts = Object.entries(asker.accounts).map(([platform, id]) => `${platform} ${id}`);
     const changes = entries.filter(({ risk, shortFor }) => !shortFor && risk !== 'read' && risk !== 'control');
     const possible = changes.filter(({ obstacle }) => !obstacle);
@@ -27,11 +29,12 @@ export const whoami = defineCommand({
     else if (possible.length > 0)
       line = `You have read access, and can request changes (${countOf(possible.length, 'command')}).`;
     else if (asker.roles.length === 0)
-      line = 'You have no role. Next: ask an admin to add you under people: in the config';
+      line = `You have no role. Next: ask ${context.describeAdmins()} to add you under people: in the config`;
     return {
       title: `You are ${asker.name}`,
       tone: 'plain',
-      lines: [line],
+      ...access,
+      lines: [line, ...(access.lines ?? [])],
       facts: [
         { label: 'Roles', value: asker.roles.join(', ') || 'none' },
         { label: 'Clusters', value: clusters.join(', ') || 'none' },

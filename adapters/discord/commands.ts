@@ -163,8 +163,8 @@ function optionsWithoutField(entry: MenuEntry): readonly string[] {
   const options = withFormerNames(entry);
   const spare = options.filter(({ mayLackField }) => mayLackField).map(({ name }) => name);
   const surplus = options.length - COMMAND_OPTIONS_MAX;
-  // `ct create` has three options more than Discord takes, and four with several clusters.
-  if (spare.length === 0) return ['until', 'for', 'mount', 'gateway6'].slice(0, Math.max(0, surplus));
+  // `ct create` has four options more than Discord takes, and five with several clusters.
+  if (spare.length === 0) return ['until', 'for', 'mount', 'github', 'gateway6'].slice(0, Math.max(0, surplus));
   const picker = options.some(({ takesPerson }) => takesPerson) ? 1 : 0;
   return spare.toReversed().slice(0, Math.max(0, surplus + picker));
 }

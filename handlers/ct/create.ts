@@ -45,6 +45,8 @@ import {
   gatewayOption,
   vlanOption,
 } from '../options/networks.ts';
+import { githubLoginOption } from '../person/link/plan.ts';
+import { withLinkFirst } from '../ssh/grants/first-access.ts';
 import { initialAccessIntent, type PlannedContainer, resolveInitialAccess } from './create/access.ts';
 import { planInitialBackupJob } from './create/backup-job.ts';
 import { ctCreatePreview, ctCreateResult } from './create/cards.ts';
@@ -61,6 +63,7 @@ import {
   withAddressWait,
 } from './create/network.ts';
 import { findNetworkDangers } from './create/network-dangers.ts';
+import { planWithOwnAccess } from './create/own-container.ts';
 import { chooseContainerPlacement } from './create/placement.ts';
 import { missingReplicaFacts, planReplicationJob, whyNoReplicaIsNeeded } from './create/replication.ts';
 import {
@@ -86,6 +89,7 @@ const options = {
   replicate: optional(replicateOption),
   tags: optional(tagsOption),
   person: optional(peopleOption),
+  github: optional(githubLoginOption, 'GitHub login of that person, or yours, if it is not linked yet'),
   sudo: optional(yesNoOption('sudo', 'Whether these people may become root in it; default: no')),
   for: optional(accessExpiresOption, 'How long they have SSH access; default: as the config says'),
   until: optional(untilTimeOption, 'Or until when they have it: 18:00, monday'),
@@ -126,7 +130,8 @@ export const ctCreate = defineCommand({
   ],
   risk: 'disruptive',
   version: 2,
-  plan,
+  plan: (wanted, context: PlanContext<CtCreateIntent>) =>
+    planWithOwnAccess(wanted, context, (whole) => plan(whole, context)),
   preview: ctCreatePreview,
   result: ctCreateResult,
   grantees({ intent: { access, ...intent }, ...plan }) {
@@ -247,7 +252,7 @@ async function plan(wanted: CreateRequest, context: PlanContext<CtCreateIntent>)
   // Nobody gets access here while another run removes all of theirs.
   const personLocks = (access?.people ?? []).map(({ id }) => githubLinkLock(id));
   const intent = { ...createIntent(container, context), ...backup.intent };
-  return {
+  const body: PlanBody<CtCreateIntent> = {
     refusal: what,
     target: {
       kind: 'guest',
@@ -273,6 +278,7 @@ async function plan(wanted: CreateRequest, context: PlanContext<CtCreateIntent>)
     reserves,
     locks: [guestLock(reader.name, vmid), ...personLocks],
   };
+  return withLinkFirst(access?.link, body, reader.name);
 }
 
 function createIntent(container: ResolvedContainer, { defaults: { ct }, zone }: PlanContext): CtCreateIntent {

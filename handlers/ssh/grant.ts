@@ -85,21 +85,18 @@ function preview(plan: Plan<GrantIntent>) {
   const end = describePlannedEnd(plan);
   const titleSaysEnd = !intent.waits && intent.until === undefined;
   const { dangers, details = [] } = githubLinkWarnings(plan);
-  return previewCard(
-    plan,
-    [titleSaysEnd ? `${account}.` : `${account}, ${end}.`, ...jumpLines(intent), ...missingJumpLines(intent)],
-    {
-      dangers,
-      details: [
-        ...details,
-        `The access is given ${end}.`,
-        ...portLines(intent),
-        describeAccountSetup(intent),
-        // The fingerprints are whole, for people who compare them.
-        ...keys.map((key) => `+ ${key}`),
-      ],
-    },
-  );
+  return previewCard(plan, [titleSaysEnd ? `${account}.` : `${account}, ${end}.`, ...missingJumpLines(intent)], {
+    dangers,
+    details: [
+      ...details,
+      `The access is given ${end}.`,
+      ...jumpLines(intent),
+      ...portLines(intent),
+      describeAccountSetup(intent),
+      // The fingerprints are whole, for people who compare them.
+      ...keys.map((key) => `+ ${key}`),
+    ],
+  });
 }
 
 const portLines = ({ port }: GrantIntent): readonly string[] =>
@@ -135,7 +132,7 @@ function missingJumpLines({ jump, noJump = NO_JUMP_HOST_CONFIGURED }: GrantInten
 
 function result(plan: Plan<GrantIntent>, run: RunRecord) {
   const { intent } = plan;
-  const { name, guest } = intent;
+  const { name, guest, user, address, port, through } = intent;
   const end = describeApprovedEnd(plan, run);
   const noEnd = cardText`The access has no end. To remove it: ${commandText('ssh revoke', { person: intent.person, vmid: plan.target.id })}`;
   if (intent.moot)
@@ -162,8 +159,8 @@ function result(plan: Plan<GrantIntent>, run: RunRecord) {
   return {
     ...card,
     tone: doubts.length > 0 || intent.address === undefined ? ('warning' as const) : card.tone,
-    code: sshCommands(plan),
-    details: [`Account ${intent.user}${hasSudo(plan) ? ' with sudo' : ''}, ${keys}`],
+    code: address === undefined ? [] : [sshLoginLine(user, address, port, through)],
+    details: [`Account ${intent.user}${hasSudo(plan) ? ' with sudo' : ''}, ${keys}`, ...sshConfigLines(plan)],
   };
 }
 
@@ -173,14 +170,12 @@ function describeApprovedEnd({ intent }: Plan<GrantIntent>, run: RunRecord): str
   return describeEndOfAccess(lease, run, zone);
 }
 
-/** Gives the ssh command and, with a jump host, a block for ~/.ssh/config that makes it shorter. */
-function sshCommands({ intent, target }: Plan<GrantIntent>): readonly string[] {
+/** With a jump host, a block in ~/.ssh/config makes the ssh command shorter. */
+function sshConfigLines({ intent, target }: Plan<GrantIntent>): readonly string[] {
   const { user, address, port, through } = intent;
   const name = target.name || target.id;
-  if (address === undefined) return [];
-  const line = sshLoginLine(user, address, port, through);
-  if (through === undefined) return [line];
+  if (address === undefined || through === undefined) return [];
   const block = [`Host ${name}`, `  HostName ${address}`, `  User ${user}`, `  ProxyJump ${through}`];
   if (port !== undefined) block.push(`  Port ${port}`);
-  return [line, block.join('\n')];
+  return ['For ~/.ssh/config:', ...block];
 }

@@ -24,7 +24,7 @@ export const sshKeys = defineCommand({
   risk: 'read',
   private: true,
   needsCluster: false,
-  async answer(options, { asker, findPerson, github, root, zone }) {
+  async answer(options, { asker, findPerson, github, mayRun, root, zone }) {
     const who = await findPerson(options.person ?? asker.id);
     const what = 'No keys found';
     if (!who)
@@ -52,7 +52,11 @@ export const sshKeys = defineCommand({
       lines: found.stale ? [found.stale] : [],
       code: keys.length > 0 ? [keys.join('\n')] : undefined,
       footer: `GitHub ${formatIsoDateTimeWithZone(found.at, zone)}`,
-      hints: [asCode(`${root}whoami`)],
+      hints: [
+        mayRun('ssh sync') && who.id === asker.id
+          ? cardText`${commandText('ssh sync', { person: 'me' })} applies changed keys`
+          : asCode(`${root}whoami`),
+      ],
       private: true,
     };
   },

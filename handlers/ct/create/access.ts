@@ -11,8 +11,10 @@ import {
   describeGithubKey,
   fetchLinkedKeys,
   githubKeyDangers,
+  type LinkedPerson,
   requireLinkedPerson,
 } from '../../ssh/github/linked-people.ts';
+import { findGrantee, type Grantee } from '../../ssh/grants/first-access.ts';
 import {
   accessEndAfter,
   grantSteps,
@@ -27,6 +29,7 @@ import type { InitialAccessIntent } from './intent.ts';
 
 export interface InitialAccessRequest extends PeriodOptions {
   readonly person?: readonly string[] | undefined;
+  readonly github?: string | undefined;
   readonly sudo?: boolean | undefined;
 }
 
@@ -45,7 +48,7 @@ export interface InitialUser {
   readonly keys: readonly string[];
 }
 
-export interface InitialAccess {
+export interface InitialAccess extends Pick<Grantee, 'link'> {
   readonly people: readonly InitialUser[];
   readonly sudo: boolean;
   readonly timeLimit: Period;
@@ -79,10 +82,19 @@ export async function resolveInitialAccess(
       why: `People log in via the jump host ${jump.node}, and the bot has no SSH access to it`,
       next: cardText`an admin gives it access: ${asCode('bascule init --ssh')}`,
     });
+  const { github } = request;
+  const only = request.person.length === 1 ? request.person[0] : undefined;
+  if (github !== undefined && !only)
+    fail('bad-input', {
+      what,
+      why: 'github: is the login of one person, and several are named',
+      next: 'name only one',
+    });
+  const grantee = only ? await findGrantee({ person: only, github }, context, what) : undefined;
   const people: InitialUser[] = [];
   const risks: PlanDanger[] = [];
   for (const typed of request.person) {
-    const { newcomer, risks: dangersOfKeys } = await resolveInitialUser(typed, context, what);
+    const { newcomer, risks: dangersOfKeys } = await resolveInitialUser(grantee?.who ?? typed, context, what);
     const duplicate = people.find((other) => other.id === newcomer.id || other.user === newcomer.user);
     if (duplicate?.id === newcomer.id) continue;
     if (duplicate) {
@@ -102,15 +114,15 @@ export async function resolveInitialAccess(
     const says = `The jump host needs the container’s address, which is not known yet. Once it has one, give access via the jump host with ${context.root}ssh grant.`;
     risks.push({ code: JUMP_LATER, says });
   }
-  return { people, sudo, timeLimit, jump, oldGrants, risks };
+  return { people, sudo, timeLimit, jump, oldGrants, risks, link: grantee?.link };
 }
 
 export async function resolveInitialUser(
-  typed: string,
+  who: string | LinkedPerson,
   context: PlanContext,
   what: string,
 ): Promise<{ readonly newcomer: InitialUser; readonly risks: readonly PlanDanger[] }> {
-  const person = await requireLinkedPerson(typed, context, what);
+  const person = typeof who === 'string' ? await requireLinkedPerson(who, context, what) : who;
   const github = await fetchLinkedKeys(person, context.github, what);
   const { refused } = github;
   const newcomer: InitialUser = {
@@ -184,9 +196,10 @@ export function undoneWithContainer(step: PlannedStep): PlannedStep {
 }
 
 /** These go into the fingerprint: who gets access, with which keys, for how long, through which jump host. */
-export function initialAccessIntent({ people, sudo, timeLimit, jump }: InitialAccess): InitialAccessIntent {
+export function initialAccessIntent({ people, sudo, timeLimit, jump, link }: InitialAccess): InitialAccessIntent {
   return {
     people: people.map(({ id, login, githubId, user, keys }) => ({ id, login, githubId, user, keys })),
+    ...(link && { links: { id: link.target.id, name: link.target.name, login: link.intent.login } }),
     sudo,
     leaseSeconds: Number.isFinite(timeLimit.seconds) && !timeLimit.until ? timeLimit.seconds : null,
     ...(timeLimit.until && { until: timeLimit.until }),

@@ -8,7 +8,8 @@ import { countOf, formatMiB } from '../../../src/core/text/format.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { fullDateOfStamp } from '../../cards/full-date.ts';
 import { describePeriod } from '../../options/period.ts';
-import { sshLoginLine } from '../../ssh/grants/login-command.ts';
+import { wrongPersonDanger } from '../../person/link/wrong-person.ts';
+import { proxyJumpArgument, sshLoginLine } from '../../ssh/grants/login-command.ts';
 import { nameSshNeeds } from '../../ssh/grants/prepare-step.ts';
 import { LOGIN_IN_DOUBT } from '../../ssh/grants/readiness.ts';
 import { describeEndOfAccess } from '../../ssh/grants/time-limit.ts';
@@ -34,18 +35,13 @@ export function ctCreatePreview(plan: CreatePlan): PlanPreview {
   let summary = `${sizes}, ${describePlannedAddresses(intent)}`;
   if (!intent.start) summary += '. The container will not be started';
   const { lines, details } = describeAccess(plan);
+  const links = intent.access?.links;
   return previewCard(
     plan,
-    [
-      `The template is ${intent.templateName}.`,
-      redundancyLine(plan),
-      ...mountPlanLines(intent),
-      ...dockerLines(intent),
-      ...lines,
-      ...setupLines(plan),
-    ],
+    [redundancyLine(plan), ...mountPlanLines(intent), ...dockerLines(intent), ...lines, ...setupLines(plan)],
     {
       summary,
+      ...(links && { dangers: [wrongPersonDanger(links, links.login)] }),
       details: [...downloadLines(plan), ...details, ...mountDetailLines(intent), ...configurationLines(plan)],
     },
   );
@@ -99,10 +95,13 @@ function configurationLines({ intent, target }: CreatePlan): readonly string[] {
   ];
 }
 
+const noLoginLines = ({ intent }: CreatePlan): readonly string[] =>
+  intent.noLogin ? [`The container comes without SSH access. ${intent.noLogin}.`] : [];
+
 /** Everybody reads who gets in. The fingerprints of their keys go into the details, for those who compare them. */
 function describeAccess(plan: CreatePlan): { readonly lines: readonly string[]; readonly details: readonly string[] } {
   const access = plan.intent.access;
-  if (!access) return { lines: [], details: ['No root password: people log in with SSH keys'] };
+  if (!access) return { lines: noLoginLines(plan), details: ['No root password: people log in with SSH keys'] };
   const { people, sudo, leaseSeconds, until, jump } = access;
   const names = people.map(({ id, user }) => (id === user ? user : `${id} (as ${user})`)).join(', ');
   let terms = describePeriod({ seconds: leaseSeconds ?? Number.POSITIVE_INFINITY, until }, plan.intent.zone);
@@ -152,7 +151,7 @@ export function ctCreateResult(plan: CreatePlan, run: RunRecord): Card {
   if (!access || ip === undefined) return { ...card, details };
   return {
     ...card,
-    code: access.people.map(({ user }) => sshLoginLine(user, ip, sshPort, jumpHostOf(access))),
+    code: access.people.map(({ user }) => sshLoginLine(user, ip, sshPort, proxyJumpArgument(access.jump))),
     details,
   };
 }
@@ -171,7 +170,7 @@ function resultTitle(intent: CtCreateIntent, run: RunRecord): string {
 
 function resultLines(plan: CreatePlan, run: RunRecord): readonly CardText[] {
   const { access, backupJobs, bindMount, node, setup, vmid, zone } = plan.intent;
-  const lines: CardText[] = [];
+  const lines: CardText[] = [...noLoginLines(plan)];
   if (access) lines.push(accessLine(access, zone, run));
   if (setup)
     lines.push(`The script ${setup.name} ran in the container. To read its output, press Show output in the thread.`);
@@ -184,7 +183,12 @@ function resultLines(plan: CreatePlan, run: RunRecord): readonly CardText[] {
     lines.push(
       cardText`No backup job covers this guest${aside`: ${commandText('backup cover', { vmid })} adds it to one`}.`,
     );
-  if (!access)
+  // A requester has no shell on the node.
+  if (plan.intent.noLogin)
+    lines.push(
+      cardText`Next: ${aside`${commandText('ssh grant', { person: 'me', vmid })}, or `}ask an admin for a login`,
+    );
+  else if (!access)
     lines.push(
       cardText`Next: ${aside`${commandText('ssh grant', { person: '…', vmid })}, or `}on ${node}: ${asCode(`pct enter ${vmid}`)}`,
     );
@@ -202,10 +206,4 @@ function accessLine(
   if (!end)
     return cardText`${names} can log in with no end${withSudo}, until ${commandText('ssh revoke')} removes that.`;
   return cardText`${names} can log in until ${end}${withSudo}. Sessions that are open by then stay open.`;
-}
-
-function jumpHostOf({ jump }: InitialAccessIntent): string | undefined {
-  if (!jump) return undefined;
-  const port = jump.port === 22 ? '' : `:${jump.port}`;
-  return `${jump.account}@${jump.host}${port}`;
 }

@@ -34,6 +34,8 @@ export type CtCreateIntent = ThroughNodeIntent &
     readonly schedule: string | null;
     readonly mac: string | null;
     readonly access: InitialAccessIntent | null;
+    /** Why a requester's container comes without access. */
+    readonly noLogin?: string | undefined;
     /** What is installed for that access, if the template lacks it. */
     readonly installs?: readonly SshNeed[];
     /** The time zone in which the result shows the end of the access. */
@@ -68,6 +70,8 @@ export type InitialAccessIntent = {
     readonly user: string;
     readonly keys: readonly string[];
   }[];
+  /** The person whom the request also links to a GitHub login. */
+  readonly links?: { readonly id: string; readonly name: string; readonly login: string };
   readonly sudo: boolean;
   /** How long the access lasts, from the approval. It is null for no end. */
   readonly leaseSeconds: number | null;

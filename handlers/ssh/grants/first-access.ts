@@ -1,7 +1,7 @@
 import type { PlanBody, PlanContext, PlanPreview } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { type Plan, withPlanDefaults } from '../../../src/core/plans/plan.ts';
-import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { type Intent, type Plan, withPlanDefaults } from '../../../src/core/plans/plan.ts';
+import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { formatWholeDuration } from '../../../src/core/text/format.ts';
 import type { PeriodOptions } from '../../options/period.ts';
 import { type GithubLinkIntent, planGithubLink } from '../../person/link/plan.ts';
@@ -28,9 +28,14 @@ export interface GrantOptions extends PeriodOptions {
   readonly jump?: boolean | undefined;
 }
 
-export async function findGrantee(wanted: GrantOptions, context: PlanContext, what: string): Promise<Grantee> {
+/** Without `vmid`, the access is to a container that the same request creates. */
+export async function findGrantee(
+  wanted: Partial<GrantOptions> & Pick<GrantOptions, 'person'>,
+  context: PlanContext,
+  what: string,
+): Promise<Grantee> {
   const { github: linkedLogin, id, name } = await requirePerson(wanted.person, context, what);
-  const { github } = wanted;
+  const { github, vmid } = wanted;
   if (linkedLogin !== undefined) {
     if (github !== undefined && github.toLowerCase() !== linkedLogin.toLowerCase())
       fail('conflict', {
@@ -45,7 +50,7 @@ export async function findGrantee(wanted: GrantOptions, context: PlanContext, wh
     return fail('not-found', {
       what,
       why: `${name} is not linked to a GitHub login, whose keys they would use`,
-      next: cardText`add their GitHub login. One approval covers both the link and the access: ${commandText('ssh grant', { person: id, vmid: wanted.vmid, github: '…', ...termsOf(wanted) })}`,
+      next: cardText`add their GitHub login. One approval covers both the link and the access: ${vmid === undefined ? asCode('github:…') : commandText('ssh grant', { person: id, vmid, github: '…', ...termsOf(wanted) })}`,
       parameters: { github: `Type the GitHub login of ${name}: it is not known here yet` },
     });
   const link = await planGithubLink({ person: wanted.person, github }, context);
@@ -53,7 +58,7 @@ export async function findGrantee(wanted: GrantOptions, context: PlanContext, wh
 }
 
 /** The options that a corrected line must repeat, so that it asks for the same access. */
-export function termsOf({ for: seconds, until, sudo, stopped, jump }: GrantOptions): Record<string, string> {
+export function termsOf({ for: seconds, until, sudo, stopped, jump }: Partial<GrantOptions>): Record<string, string> {
   const terms: Record<string, string> = {};
   if (seconds !== undefined)
     terms['for'] = Number.isFinite(seconds) ? formatWholeDuration(seconds).replaceAll(' ', '') : 'never';
@@ -65,21 +70,18 @@ export function termsOf({ for: seconds, until, sudo, stopped, jump }: GrantOptio
 }
 
 /** Joins both plans, so that approvers read both. The link comes first, and is undone when the access fails. */
-export function withGithubLink(
-  linkDraft: PlanBody<GithubLinkIntent> | undefined,
-  grantDraft: PlanBody<GrantIntent>,
+export function withLinkFirst<I extends Intent>(
+  linkDraft: Grantee['link'],
+  grantDraft: PlanBody<I>,
   cluster: string,
-): PlanBody<GrantIntent> {
+): PlanBody<I> {
   if (!linkDraft) return grantDraft;
   const link = withPlanDefaults(linkDraft, cluster);
   const grant = withPlanDefaults(grantDraft, cluster);
-  const { login } = link.intent;
   const { id } = link.target;
   const grantDangerCodes = new Set(grant.risks.map(({ code }) => code));
   return {
     ...grant,
-    title: `${grant.title}, and link them to ${login} on GitHub`,
-    intent: { ...grant.intent, links: true },
     guards: [...link.guards, ...grant.guards],
     risks: [...link.risks.filter(({ code }) => !grantDangerCodes.has(code)), ...grant.risks],
     steps: [...link.steps, ...grant.steps],
@@ -87,6 +89,12 @@ export function withGithubLink(
     locks: [...new Set([...link.locks, ...grant.locks])],
     also: [{ action: 'person.add', risk: 'disruptive', person: id }],
   };
+}
+
+export function withGithubLink(link: Grantee['link'], grant: PlanBody<GrantIntent>, cluster: string) {
+  if (!link) return grant;
+  const title = `${grant.title}, and link them to ${link.intent.login} on GitHub`;
+  return withLinkFirst<GrantIntent>(link, { ...grant, title, intent: { ...grant.intent, links: true } }, cluster);
 }
 
 /** Those who approve have to know that the request also links the person. */

@@ -11,3 +11,9 @@ export function sshLoginLine(user: string, address: string, port = SSH_PORT, thr
   if (port !== SSH_PORT) words.push('-p', String(port));
   return [...words, `${user}@${address}`].join(' ');
 }
+
+/** Builds the argument of `-J` in the ssh command. */
+export function proxyJumpArgument(jump?: { account: string; host: string; port: number } | null): string | undefined {
+  if (!jump) return undefined;
+  return `${jump.account}@${jump.host}${jump.port === SSH_PORT ? '' : `:${jump.port}`}`;
+}

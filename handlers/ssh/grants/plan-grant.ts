@@ -38,6 +38,7 @@ import { grantIdentityField, grantTypeField, startGuestCommand } from './granted
 import type { GrantIntent, SshRouteIntent } from './intent.ts';
 import { leasedJumpAddressDanger } from './jump-address.ts';
 import { sshPortField, withSshPort } from './key-lines.ts';
+import { proxyJumpArgument } from './login-command.ts';
 import { type AccessReaders, canReachJumpHost } from './plan-revoke.ts';
 import { planEarlierKeysRemoval } from './plan-strays.ts';
 import { dequeueAccessStep, queueAccessStep, readQueuedAccess } from './queue.ts';
@@ -292,16 +293,9 @@ function grantIntent({ guest, who, seen, access, route }: GrantFacts, { zone, de
 
 export function sshRouteIntent(route: SshRoute, { ssh }: PlanContext['defaults']): SshRouteIntent {
   if ('jump' in route)
-    return { jump: route.jump.node, address: route.jump.address, through: proxyJumpArgument(ssh.jump) };
+    return { jump: route.jump.node, address: route.jump.address, through: proxyJumpArgument(ssh.jump) ?? '' };
   if (route.address) return { noJump: route.none, address: route.address };
   return { noJump: route.none };
-}
-
-/** Builds the argument of `-J` in the ssh command. */
-function proxyJumpArgument(jump: PlanContext['defaults']['ssh']['jump']): string {
-  if (!jump) return '';
-  const login = `${jump.account}@${jump.host}`;
-  return jump.port === 22 ? login : `${login}:${jump.port}`;
 }
 
 function grantDangers({ guest, seen, access, route, timeLimit }: GrantFacts): readonly PlanDanger[] {

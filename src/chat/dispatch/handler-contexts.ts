@@ -217,6 +217,8 @@ export class HandlerContexts {
         return clusterNames();
       },
       github: { keys: (login, options) => github.keys(login, options) },
+      inCluster: (name) => this.readContext(command, person, place, name),
+      describeAdmins: () => people.describeRoleHolders('admin'),
       factor: this.#parts.factor,
       kept,
       alerts: this.alerts(person, place),

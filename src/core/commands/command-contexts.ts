@@ -73,6 +73,10 @@ export interface ReadContext extends CommandContext {
   readonly records: RequestHistory;
   /** The names of the configured clusters that the asker may see. */
   readonly clusters: readonly string[];
+  /** Reads one of them, for a command that needs no cluster. */
+  inCluster(name: string): Pick<ReadContext, 'reader' | 'defaults' | 'zone'>;
+  /** Returns `an admin (Alice)`. */
+  describeAdmins(): string;
   readonly defaults: Defaults;
   readonly github: Pick<Github, 'keys'>;
   /** A person's second factor, if they have one. It holds nothing of the secret. */

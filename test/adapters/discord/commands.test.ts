@@ -101,10 +101,10 @@ test('the weight of a command is counted as Discord counts it', () => {
 });
 
 test.each([
-  [['a'], ['ct create for', 'ct create until', 'ct create mount']],
+  [['a'], ['ct create github', 'ct create for', 'ct create until', 'ct create mount']],
   [
     ['a', 'b'],
-    ['ct create for', 'ct create until', 'ct create gateway6', 'ct create mount'],
+    ['ct create github', 'ct create for', 'ct create until', 'ct create gateway6', 'ct create mount'],
   ],
 ])(
   'with the clusters %j, Discord has room for every option but the last settings of guests and %j',

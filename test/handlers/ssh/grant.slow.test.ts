@@ -39,10 +39,10 @@ describe('ssh grant', () => {
     );
     expect(dangerCodes(plan)).toEqual(['sudo']);
     const { details, lines: said } = previewOf(plan);
-    expect(said).toEqual([
-      'Alice will log in as alice-hub, with sudo, using 2 keys of Alice-Hub on GitHub.',
+    expect(said).toEqual(['Alice will log in as alice-hub, with sudo, using 2 keys of Alice-Hub on GitHub.']);
+    expect(details).toContain(
       'The login goes via jump host ovh1, which gives access only to 10.1.0.103:22, and for the same time.',
-    ]);
+    );
     expect(details).toContain(`+ ${keyOf('alice').fingerprint} ed25519`);
   });
 
@@ -161,10 +161,10 @@ describe('ssh grant', () => {
     const plan = await grant(access());
     const run = { id: 'r9', state: 'done', steps: [], left: [], approvedAt: NOW } as const;
     const card = (commandNamed('ssh grant') as ChangeCommand).result(plan, run);
-    expect(card.code).toEqual([
-      'ssh -J bascule-jump@jump.example.org alice-hub@10.1.0.103',
+    expect(card.code).toEqual(['ssh -J bascule-jump@jump.example.org alice-hub@10.1.0.103']);
+    expect(card.details?.join('\n')).toContain(
       'Host robotoff\n  HostName 10.1.0.103\n  User alice-hub\n  ProxyJump bascule-jump@jump.example.org',
-    ]);
+    );
     expect(cardTextAsString(card.lines![0]!)).toBe(
       'The access ends Sun 2026-11-15 22:02 CET. Sessions that are open by then stay open.',
     );

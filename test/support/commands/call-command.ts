@@ -289,6 +289,10 @@ export async function answerOf(
     verdictFor: async () => ({ answer: 'allowed', needs: [], policies: [], why: '' }),
     records: around.records ?? noRecords,
     readOnlyHolds: [],
+    inCluster() {
+      return this;
+    },
+    describeAdmins: () => 'an admin',
     clusters: [world.name],
     defaults: around.defaults ?? defaults,
   };

@@ -51,12 +51,12 @@ test.each<Row<Case>>([
   ['it has further disks, and says that nothing starts', { mounts: [{ path: '/srv', gib: 20 }], start: false }, { summary: text('20 GiB at /srv', 'not be started') }],
   ['IPv6 may stand alone', { address: 'none', address6: 'fd00::5/64' }, { details: [ANY, text('fd00::5/64', 'no gateway'), ANY, ANY] }],
   ['it names a download', { downloadFrom: 'mirror' }, { details: [text('from mirror to local: '), ANY, ANY, ANY, ANY] }],
-  ['it names the replica', REPLICA, { lines: [ANY, text('to ovh3 every 5 min')] }],
+  ['it names the replica', REPLICA, { lines: [text('to ovh3 every 5 min')] }],
   ['a missing replica stands among the dangers', {}, { facts: [having({}), having({}), having({ stands: 'among-dangers' })] }, config({ replicateTo: ['ovh3'] })],
-  ['or the shared storage', { needsNoReplica: 'shared-storage', backupJobs: [] }, { lines: [ANY, text('has no backup job', 'shared')] }],
-  ['a single node hears nothing of HA', { needsNoReplica: 'single-node' }, { lines: [ANY, text(/nightly\.$/)] }],
-  ['unknown jobs are not none', { backupJobs: undefined }, { lines: [ANY, text('not known')] }],
-  ['access is above the buttons', access(), { lines: [ANY, ANY, text('alice (as al)', /for 1 h\.$/)], details: [text('al: SHA256:a'), ANY, ANY, ANY] }],
+  ['or the shared storage', { needsNoReplica: 'shared-storage', backupJobs: [] }, { lines: [text('has no backup job', 'shared')] }],
+  ['a single node hears nothing of HA', { needsNoReplica: 'single-node' }, { lines: [text(/nightly\.$/)] }],
+  ['unknown jobs are not none', { backupJobs: undefined }, { lines: [text('not known')] }],
+  ['access is above the buttons', access(), { lines: [ANY, text('alice (as al)', /for 1 h\.$/)], details: [text('al: SHA256:a'), ANY, ANY, ANY] }],
 ])('the card that people approve: %s', (_name, input, expected, ...given) =>
   expectDecision(preview, input, expected, unreplicated, ...given),
 );
@@ -67,7 +67,7 @@ test('the card that people approve: it has sizes, address and settings', () =>
     {},
     {
       summary: text('2 cores', '2 GiB', /8 GiB disk, 10.1.0.100$/),
-      lines: [text('debian-13'), text('job nightly', /fail over by itself\.$/)],
+      lines: [text('job nightly', /fail over by itself\.$/)],
       details: [
         text('No root password'),
         text('10.1.0.100/24 on vmbr0, gateway 10.1.0.1'),
@@ -104,13 +104,7 @@ test('the card that people approve: Docker and a script are above the buttons', 
     preview,
     { docker: true, ...SCRIPT },
     {
-      lines: [
-        ANY,
-        ANY,
-        text('Docker'),
-        text('base', '20 min'),
-        [ANY, having({ isCode: true }), text('21 bytes', 'abcd')],
-      ],
+      lines: [ANY, text('Docker'), text('base', '20 min'), [ANY, having({ isCode: true }), text('21 bytes', 'abcd')]],
     },
     unreplicated,
   ));
@@ -119,7 +113,7 @@ test('the card that people approve: with all its terms', () =>
   expectDecision(
     preview,
     { ...access({ sudo: true, leaseSeconds: null, ...jump(22) }), installs: ['sudo'] },
-    { lines: [ANY, ANY, text('no end', 'sudo', 'ovh2')], details: [ANY, text('Installs sudo'), ANY, ANY, ANY] },
+    { lines: [ANY, text('no end', 'sudo', 'ovh2')], details: [ANY, text('Installs sudo'), ANY, ANY, ANY] },
     unreplicated,
   ));
 

@@ -45,7 +45,11 @@ describe('the way to the guest', () => {
       {
         ...recorded({ jump: { port: 2222 } }),
         preview: { details: among(has('port 2222')) },
-        result: { lines: [has('ends')], code: ['ssh -J hop@gate:2200 -p 2222 alice-hub@10.1.0.103', has('Port 2222')] },
+        result: {
+          lines: [has('ends')],
+          code: ['ssh -J hop@gate:2200 -p 2222 alice-hub@10.1.0.103'],
+          details: among(has('Port 2222')),
+        },
       },
     ],
     [
@@ -141,7 +145,7 @@ describe('an account that exists', () => {
     [
       'sudo that was not asked for is named on both cards',
       withAccount({ groups: ['sudo'] }),
-      { preview: { lines: among(has(', with sudo,')) }, result: { details: [has('with sudo')] } },
+      { preview: { lines: among(has(', with sudo,')) }, result: { details: among(has('with sudo')) } },
     ],
     [
       'with sudo:yes that is not said twice',

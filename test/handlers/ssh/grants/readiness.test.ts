@@ -85,7 +85,7 @@ test.each<Row>([
     { guest: ipv6, login: listening('0.0.0.0') },
     refused('conflict', 'not on fd00::103'),
   ],
-  ['sshd on :: is', { guest: ipv6 }, { preview: { lines: [has('Alice'), has('[fd00::103]:22')] } }],
+  ['sshd on :: is', { guest: ipv6 }, { preview: { details: among(has('[fd00::103]:22')) } }],
   ...['::1', '127.0.0.1'].map(
     (address): Row => [
       `sshd on ${address} is reached at no address`,

@@ -53,7 +53,6 @@ test('waiting for somebody else, who is named, with the time it ends', () => {
     [
       "Approval needed: create CT 100 newbie on ovh1",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
-      "The template is debian-13-standard_13.1-2_amd64.",
       "The guest has no backup job, and does not fail over by itself. Its data is replicated to ovh3 every 5 min.",
       "Requested by Alice. Oscar or Nina can approve until 21:02 CET.",
       "[Approve] [Deny] [Cancel request]",
@@ -72,7 +71,6 @@ test('asked again, with what is new, after one of two has approved', () => {
       "Approval needed: create CT 100 newbie on ovh1",
       "Asked again: new since the last plan: HA keeps the guest off",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
-      "The template is debian-13-standard_13.1-2_amd64.",
       "The guest has no backup job, and does not fail over by itself. Its data is replicated to ovh3 every 5 min.",
       "Requested by Alice. Oscar approved. This needs 1 more approval, which Nina can give until 21:02 CET. Alice must also confirm by typing 100.",
       "[Confirm…] [Approve] [Deny] [Cancel request]",
@@ -86,7 +84,6 @@ test('on hold while nothing may be changed: it can only be denied or cancelled',
     [
       "On hold: create CT 100 newbie on ovh1",
       "2 cores, 2 GiB memory, 8 GiB disk, 10.1.0.100",
-      "The template is debian-13-standard_13.1-2_amd64.",
       "The guest has no backup job, and does not fail over by itself. Its data is replicated to ovh3 every 5 min.",
       "This cannot run now: The bot is in read-only mode.",
       "Requested by Alice. The request stays open until 21:02 CET.",
