@@ -127,12 +127,12 @@ function newContainerSteps(audit: Audit): readonly GuideStep[] {
     {
       part: 'Create a container',
       title: 'Ask for a container',
-      about: 'You see the whole plan before anything happens.',
-      person: 'alice',
-      send: `${command} hello node:ovh1`,
+      about: 'Dana is a requester: she can ask, but not approve. The plan includes her login.',
+      person: 'dana',
+      send: `${command} hello node:ovh1 github:dana`,
       happened: () => audit.has('request', command),
     },
-    approvalStep(audit, command, 'Approve the container as Oscar', 'Nobody can approve their own request.'),
+    approvalStep(audit, command, 'Approve the container as Oscar', 'One approval is enough, and Dana is notified.'),
   ];
 }
 
@@ -142,9 +142,9 @@ function sshAccessSteps(audit: Audit): readonly GuideStep[] {
     {
       part: 'Give SSH access',
       title: 'Ask for access to wiki',
-      about: 'The keys come from the GitHub account of Alice.',
-      person: 'alice',
-      send: `${command} @alice wiki`,
+      about: 'The keys come from the GitHub account of Dana.',
+      person: 'dana',
+      send: `${command} me wiki github:dana`,
       happened: () => audit.has('request', command),
     },
     approvalStep(audit, command, 'Approve the access as Oscar', 'The result shows the ssh command to type.'),
@@ -176,17 +176,18 @@ function brokenFileSteps(audit: Audit): readonly GuideStep[] {
       part: 'Get a file back',
       title: 'Find its older versions',
       about: 'In snapshots, replicas and backups.',
-      person: 'alice',
+      person: 'dana',
       send: `file versions ${file}`,
       happened: () => audit.has('read', 'file versions'),
     },
     {
-      title: `Restore one, then press ${RUN_IT}`,
+      title: 'Ask for a copy of one',
       about: 'It is saved next to the current file.',
-      person: 'alice',
+      person: 'dana',
       send: `file restore ${file} from:"older 1"`,
-      happened: () => audit.has('done', 'file restore'),
+      happened: () => audit.has('request', 'file restore'),
     },
+    approvalStep(audit, 'file restore', 'Approve the copy as Oscar', 'The result says where it is.'),
   ];
 }
 

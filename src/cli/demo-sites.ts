@@ -9,19 +9,21 @@ import {
   type WorldSpec,
   withVmSources,
 } from '../../adapters/simulator/index.ts';
+import { newSshKey } from '../../adapters/simulator/ssh-server.ts';
 import { demoTroubles, oneHostTroubles, twoNodesTroubles } from '../../adapters/simulator/troubles.ts';
 import { GIB } from '../core/basics/byte-units.ts';
 import { GUEST_RULES, NODE_RULES } from '../core/site/house-rules.ts';
 import { type DemoTour, fourNodesTour, oneHostTour, twoNodesTour } from './demo-guide.ts';
 
 /**
- * The demo has up to four people, with ids of the web chat. Nina has keys on GitHub too, but her account is not
- * linked yet.
+ * The demo has up to five people, with ids of the web chat. Nina and Dana have keys on GitHub too, but their accounts
+ * are not linked yet.
  */
 const DEMO_PEOPLE = [
   { id: 'alice', name: 'Alice', roles: ['admin'], about: 'admin', github: 'alice' },
   { id: 'oscar', name: 'Oscar', roles: ['operator'], about: 'operator', github: 'oscar' },
   { id: 'nina', name: 'Nina', roles: ['operator'], about: 'operator' },
+  { id: 'dana', name: 'Dana', roles: ['requester'], about: 'requester, can only ask' },
   { id: 'vera', name: 'Vera', roles: ['viewer'], about: 'viewer, can only read' },
 ] as const;
 
@@ -49,7 +51,7 @@ function withSecondPool(world: WorldSpec): WorldSpec {
 }
 
 const fourNodes: DemoSite = {
-  about: 'Four nodes, four people',
+  about: 'Four nodes, five people',
   people: DEMO_PEOPLE,
   troubles: demoTroubles,
   shellOn: 'ovh3',
@@ -92,6 +94,7 @@ const fourNodes: DemoSite = {
     systems: true,
   }),
   prepare(simulator) {
+    simulator.github.setKeys('dana', [newSshKey().public]);
     simulator.allowVms('200-299');
     simulator.allowMount({
       name: 'photos',

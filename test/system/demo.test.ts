@@ -114,7 +114,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
 
   test('a newcomer creates a container, approves it as somebody else, pulls a plug and sees who is missing', async () => {
     const page = await open();
-    expect(await page.locator('#people label').allInnerTexts()).toHaveLength(4);
+    expect(await page.locator('#people label').allInnerTexts()).toHaveLength(5);
 
     await say(page, 'ct create hostname:hello node:ovh1');
     const plan = await shows(page, 'create CT 100 hello on ovh1', 'Approve');
@@ -172,7 +172,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
       await choose(approve);
       await isDone(approve);
     };
-    await expect.poll(() => steps.count()).toBe(22);
+    await expect.poll(() => steps.count()).toBe(23);
     await askAndApprove('Ask for a container', 'create CT 100', 'Approve the container');
     await shows(page, 'CT 100 hello runs on ovh1');
     await askAndApprove('Ask for access', '117 wiki', 'Approve the access');
@@ -184,8 +184,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await shows(page, QUORUM_OK);
     await choose('Find its older versions');
     await shows(page, 'older 2');
-    await choose('Restore one');
-    await press(page, RUN_IT, RUN_IT);
+    await askAndApprove('Ask for a copy', 'nginx.conf', 'Approve the copy');
     await shows(page, 'Copy saved beside /etc/nginx/nginx.conf');
     await choose('Lock container');
     await shows(page, `${BACKUP_FAILED}: 117 wiki`);
@@ -205,7 +204,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     // The parts work in any order. The failover is begun last here, because HA takes two minutes.
     await choose('Turn off ovh2');
     await page.locator('[data-switch=ovh2][aria-checked=false]').waitFor();
-    await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(17);
+    await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(18);
   }, 300_000);
 
   test('a bond leg, a Ceph disk, a tunnel and a share are each posted once with what it means, and resolved when fixed', async () => {

@@ -13,6 +13,8 @@ type Press = readonly [person: string, label: string, answers?: object];
 const APPROVE: Press = ['oscar', 'Approve'];
 const CONFIRM: Press = ['alice', RUN_IT];
 
+const DANAS_LINE = 'ct create sandbox github:dana';
+
 const README: readonly Story[] = [
   ['ct create notes', 'CT 100 notes runs on', APPROVE],
   ['ssh grant @alice notes github:alice', 'SSH access granted: Alice to CT 100 notes', APPROVE],
@@ -20,6 +22,7 @@ const README: readonly Story[] = [
   ['quorum', QUORUM_OK],
   ['file restore nutrition /etc/nginx/nginx.conf', 'Replaced: /etc/nginx/nginx.conf', ['alice', 'Replace'], APPROVE],
   ['reboot wiki reason:"kernel settings changed"', 'CT 117 wiki was rebooted', APPROVE],
+  [DANAS_LINE, 'ssh -J bascule-jump@ovh1.example.org dana@10.1.0.105', APPROVE],
   ['vm create builder', 'Created: VM 202 builder', APPROVE],
   ['snapshot create notes before', 'Snapshot created', CONFIRM],
   ['snapshot rollback notes before', 'is back at snapshot before', ['alice', 'Confirm', { typed: 'notes' }], APPROVE],
@@ -30,7 +33,7 @@ const README: readonly Story[] = [
   ['help', 'What you can do, Alice'],
 ];
 
-/** Types each line as Alice, presses its buttons, and waits until a new card shows the outcome. */
+/** Types each line as Alice or Dana, presses its buttons, and waits until a new card shows the outcome. */
 async function play(site: DemoSite, stories: readonly Story[]): Promise<void> {
   const demo = await startDemo({ site, taskMs: 20, speed: 60 });
   const page = await listen(demo.url, 'alice');
@@ -42,7 +45,11 @@ async function play(site: DemoSite, stories: readonly Story[]): Promise<void> {
       const earlier = new Set(page.messages.keys());
       const messages = () => [...page.messages.values()].filter(({ id, card }) => card && !earlier.has(id));
       const cards = () => messages().map(({ card }) => card!);
-      await deliver('/api/say', { person: 'alice', channel: 'ops', input: { text: line } });
+      await deliver('/api/say', {
+        person: line === DANAS_LINE ? 'dana' : 'alice',
+        channel: 'ops',
+        input: { text: line },
+      });
       for (const [person, label, answers] of presses) {
         const fits = (action: { label: string }) => action.label.startsWith(label);
         const find = () => messages().findLast(({ card }) => card!.actions.some(fits));

@@ -110,6 +110,26 @@ export const SECURITY_CLAIMS: readonly SecurityClaim[] = [
   },
   { claim: 'A lack of approvers does not let', file: 'test/attacks/alone.attack.test.ts', test: 'an emptied group' },
   {
+    claim: 'A requester changes nothing without',
+    file: 'test/attacks/requester.attack.test.ts',
+    test: 'changes nothing alone',
+  },
+  {
+    claim: 'They cannot approve, deny or cancel the requests of others',
+    file: 'test/attacks/requester.attack.test.ts',
+    test: 'decides nothing about',
+  },
+  {
+    claim: 'They can name only themselves',
+    file: 'test/attacks/requester.attack.test.ts',
+    test: 'names nobody else',
+  },
+  {
+    claim: 'What your policies forbid operators',
+    file: 'test/policies/roles.slow.test.ts',
+    test: 'what a site forbids its operators',
+  },
+  {
     claim: 'Task logs and the output of setup scripts are not posted',
     file: 'test/attacks/channels.attack.test.ts',
     test: 'planted secrets reach no channel',

@@ -25,8 +25,8 @@ export async function openSmallSite(
   const discord = platform === 'Discord' ? await startDiscord() : undefined;
   onTestFinished(() => discord?.stop());
   discord?.clock.freeze();
-  const accountOf = (id: keyof typeof PEOPLE) =>
-    discord ? { discord: discord.user(id).id } : { slack: PEOPLE[id].slack };
+  const accountOf = (id: string) =>
+    discord ? { discord: discord.user(id).id } : { slack: PEOPLE[id as keyof typeof PEOPLE].slack };
   const people = Object.fromEntries(site.people.map(({ id, roles }) => [id, { roles, ...accountOf(id) }]));
   const alerts = [discord ? { discord: discord.channel('ops') } : { slack: OPS }];
   const world = await openTestWorld({
