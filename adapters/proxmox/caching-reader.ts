@@ -13,9 +13,9 @@ import { parseProxmoxAnswerInSlices } from './fetch-answer.ts';
 import { nodesFrom } from './guests.ts';
 import { getPastHangingEntry } from './hanging-entry.ts';
 import { type Subject, subjectOfPath } from './hanging-nodes.ts';
+import { HeldBack } from './held-back.ts';
 import { holdsPrivilege, privilegesByPathFrom } from './missing-privileges.ts';
 import { respondentOf } from './respondents.ts';
-import { HeldBack } from './worker-gate.ts';
 
 /** A reader of a cluster asks each question at most once. Only one that failed may be asked again. */
 export class CachingReader {

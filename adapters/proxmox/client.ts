@@ -17,12 +17,14 @@ import {
   unreadableAnswerFailure,
 } from './errors.ts';
 import { HangingNodes } from './hanging-nodes.ts';
+import { HeldBack } from './held-back.ts';
 import type { ApiResponse } from './http.ts';
 import { type PrivilegesByPath, parsePermissionError, privilegesByPathFrom, tokenIdOf } from './missing-privileges.ts';
 import { ReadSlots } from './read-slots.ts';
 import { ProxmoxWire, type WireOptions } from './timed-calls.ts';
 import { NotConnected, PinMismatch } from './tls.ts';
-import { HeldBack, WorkerGate } from './worker-gate.ts';
+import { WorkerGate } from './worker-gate.ts';
+import type { LineTimer } from './worker-meter.ts';
 
 /** The connection reports these events for logs and metrics. They hold no secrets. */
 export type ProxmoxEvent =
@@ -38,6 +40,7 @@ export interface ProxmoxClientOptions extends WireOptions {
   /** The token reads `user@realm!id=secret`. */
   readonly token: string;
   readonly clock?: Clock;
+  readonly lineTimer?: LineTimer;
   readonly onEvent?: (event: ProxmoxEvent) => void;
 }
 
@@ -74,8 +77,12 @@ export class ProxmoxClient {
     this.#preferredUrl = this.#urls[0] ?? failOnBadAddress('', 'no address is given');
     assertTokenForm(options.token);
     this.#wire = new ProxmoxWire(options, this);
-    this.gate = new WorkerGate(options.name, options.clock ?? systemClock, ({ path, query }, timeoutMs) =>
-      this.#wire.readPastGate(this.#preferredUrl, this.attempt({ path, query: {}, says: path }), query, timeoutMs),
+    this.gate = new WorkerGate(
+      options.name,
+      options.clock ?? systemClock,
+      ({ path, query }, timeoutMs) =>
+        this.#wire.readPastGate(this.#preferredUrl, this.attempt({ path, query: {}, says: path }), query, timeoutMs),
+      options.lineTimer,
     );
     this.#agents = new AgentGuard(options.clock ?? systemClock);
   }

@@ -7,9 +7,9 @@ import { contentFilter } from '../../src/core/pve/content-types.ts';
 import { mayReserveMatter } from '../../src/core/pve/reserved-space.ts';
 import { asBystander, involve } from '../../src/core/waiting/bystanders.ts';
 import { CachingReader } from './caching-reader.ts';
+import { HeldBack } from './held-back.ts';
 import { blameStorage, failOnSilentNode } from './storage-failures.ts';
 import { isSameEverywhere, storagesOfNode } from './storages.ts';
-import { HeldBack } from './worker-gate.ts';
 
 /** After this long without its list, a Backup Server is asked whether it is alive. */
 const LATE_MS = 500;

@@ -3,26 +3,24 @@ import { z } from 'zod';
 import { MINUTE, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import {
-  describeSubject,
   type HungRead,
   heldWorkers,
   MAX_HELD_WORKERS,
+  QUIET_FOR,
   storageOfSubject,
   type WorkerGateControl,
   type WorkerGateParts,
 } from '../../src/core/cluster/hung-reads.ts';
-import { Failed, failure, unlessFailed } from '../../src/core/failure.ts';
-import { num } from '../../src/core/pve/answers/fields.ts';
-import { asCode, cardText } from '../../src/core/text/card-text.ts';
-import { capitalize } from '../../src/core/text/format.ts';
+import { unlessFailed } from '../../src/core/failure.ts';
 import { currentDeadline, outsideDeadline } from '../../src/core/waiting/bystanders.ts';
-import type { Awaited } from '../../src/core/waiting/deadline.ts';
 import { isTimeoutAnswer, isTimeoutError, wasConnectionCut } from './error-kinds.ts';
+import { HeldBack } from './held-back.ts';
 import type { ApiParams, ApiResponse } from './http.ts';
 import { HungReadRecords } from './hung-read-records.ts';
 import { NotConnected } from './tls.ts';
+import { type LineTimer, WorkerMeter } from './worker-meter.ts';
 import { NodeReports, REPORT_IS_FRESH_AFTER, type WorkerRead } from './worker-reads.ts';
-import { type Decision, decide, isBusy, LONGEST_SPELL, type Situation, signsOfLoad } from './worker-rules.ts';
+import { type Decision, decide, type Situation } from './worker-rules.ts';
 
 /** A read that takes this long is recorded until it answers, so that it counts even if the line or the bot dies first. */
 const OVERDUE_MS = 2_000;
@@ -33,7 +31,6 @@ const PING_MS = 3_000;
 const REVIEW_EVERY = MINUTE;
 
 const WorkersAnswer = z.object({ held: z.number() });
-const StatusBody = z.object({ data: z.object({ loadavg: z.array(num) }) });
 /** A large journal is only slow, so its second try asks for no line. */
 const EMPTY_LOG = { limit: 1, since: '2100-01-01' };
 
@@ -42,38 +39,13 @@ interface Read {
   readonly query: ApiParams;
 }
 
+type Send = (read: Read, timeoutMs?: number) => Promise<ApiResponse>;
+
 interface Running extends WorkerRead {
   readonly began: number;
   readonly ended: Promise<void>;
   /** Its worker is counted in the records. */
   isRecorded: boolean;
-}
-
-/** The gate has not sent a read. */
-export class HeldBack extends Failed {
-  readonly unread: Awaited;
-  /** What it asks about is not known to hang, but the node has no worker to spare. */
-  readonly isForAnother: boolean;
-
-  constructor(cluster: string, { node, subject }: WorkerRead, hung: HungRead, isForAnother: boolean) {
-    const [asked, culprit] = [describeSubject(subject), describeSubject(hung.subject)];
-    const recheck = asCode(`{root}alert recheck node:${node}`);
-    super(
-      failure('unavailable', {
-        what: `${capitalize(asked.name)} was not read on ${node}: cluster ${cluster}`,
-        why: `${capitalize(culprit.name)} does not answer on ${node}, and more questions could block logins there`,
-        next: cardText`on ${node}: ${asCode(culprit.check)}; then ${recheck}`,
-        sent: 'no',
-      }),
-    );
-    const isStorage = storageOfSubject(subject) !== undefined;
-    // A card goes on with ", which does not answer".
-    const blame = isForAnother ? ` because of ${culprit.name}` : '';
-    this.unread = isStorage
-      ? { cluster, name: `${asked.name}${blame}` }
-      : { cluster, node, name: `${asked.name} on ${node}${blame}` };
-    this.isForAnother = isForAnother;
-  }
 }
 
 /**
@@ -84,7 +56,8 @@ export class WorkerGate implements WorkerGateControl {
   readonly #cluster: string;
   readonly #clock: Pick<Clock, 'now'>;
   /** Sends a read past the gate. */
-  readonly #send: (read: Read, timeoutMs?: number) => Promise<ApiResponse>;
+  readonly #send: Send;
+  readonly #meter: WorkerMeter;
   readonly #records: HungReadRecords;
   readonly #reports = new NodeReports();
   readonly #running = new Set<Running>();
@@ -92,10 +65,11 @@ export class WorkerGate implements WorkerGateControl {
   readonly #reviews = new Map<string, Promise<void>>();
   readonly #reviewedAt = new Map<string, number>();
 
-  constructor(cluster: string, clock: Pick<Clock, 'now'>, send: (read: Read, ms?: number) => Promise<ApiResponse>) {
+  constructor(cluster: string, clock: Pick<Clock, 'now'>, send: Send, timer?: LineTimer) {
     this.#cluster = cluster;
     this.#clock = clock;
     this.#send = send;
+    this.#meter = new WorkerMeter((path) => send({ path, query: {} }), timer);
     this.#records = new HungReadRecords(cluster);
   }
 
@@ -134,6 +108,10 @@ export class WorkerGate implements WorkerGateControl {
       return answer;
     }
     await this.#records.load();
+    // A command does not wait for the next review of its storage, unless that is known to hang.
+    const own = currentDeadline() && storageOfSubject(work.subject) && this.#records.find(work);
+    if (own && !own.wasHeld && !own.wasAway && this.#now() - own.at >= REVIEW_EVERY / 2)
+      await this.#inTurn(work.node, () => this.#reviewNode(work.node, 'waits', own));
     // Monitoring can wait, so that it does not lose both places to one slow spell. Commands and runs cannot.
     const isPolled = read.path.includes('/disks/') || (read.query['content'] === 'backup' && !read.query['vmid']);
     const group = isPolled && !currentDeadline() ? work.group : undefined;
@@ -173,7 +151,7 @@ export class WorkerGate implements WorkerGateControl {
   #pauses({ path, query, since, at, workers, wasHeld, wasAway }: HungRead, group: WorkerRead['group']): boolean {
     const own = this.#reports.workerReadOf(path, query)?.group;
     if (!own || workers === 0 || wasHeld || wasAway) return false;
-    return this.#now() < (own === group ? at + LONGEST_SPELL : since + REPORT_IS_FRESH_AFTER);
+    return this.#now() < (own === group ? at + QUIET_FOR : since + REPORT_IS_FRESH_AFTER);
   }
 
   #runningOn(node: string): Running[] {
@@ -193,8 +171,8 @@ export class WorkerGate implements WorkerGateControl {
       if (running.isRecorded && before) return;
       running.isRecorded = true;
       const tried = { node, subject, path, query, at, uptime: this.#reports.node(node)?.uptime };
-      const { since = at, workers = 0 } = before ?? {};
-      this.#records.set(work, { ...tried, since, workers: workers + 1 });
+      const { since = at, workers = 0, isMeasured } = before ?? {};
+      this.#records.set(work, { ...tried, since, isMeasured, workers: workers + 1 });
     };
     const earlier = this.#records.find(work);
     const takeBack = () => {
@@ -207,10 +185,7 @@ export class WorkerGate implements WorkerGateControl {
     };
     const noteTimeout = async () => {
       record();
-      // A line that drops now does not explain an earlier try that timed out without that.
-      const hungBefore = earlier?.wasCutOff === false && earlier.workers > 0;
-      this.#amend(work, { wasCutOff: !hungBefore && !(await this.#answers(node)) });
-      if (isBusy({ waiting: await this.#readLoad(node) })) this.#amend(work, { wasBusy: true });
+      this.#amend(work, { wasCutOff: !(await this.#answers(node)) });
     };
     this.#running.add(running);
     if (isRetry) record();
@@ -283,40 +258,51 @@ export class WorkerGate implements WorkerGateControl {
     return done;
   }
 
-  async #reviewNode(node: string, person?: Situation['person']): Promise<void> {
+  async #reviewNode(node: string, person?: Situation['person'], only?: HungRead): Promise<void> {
     const isRipe = ({ at }: HungRead) => person !== undefined || Math.abs(this.#now() - at) >= REVIEW_EVERY;
     const isUnderWay = ({ subject }: HungRead) => this.#runningOn(node).some((other) => other.subject === subject);
-    const places = this.#records.all.filter((read) => read.node === node && isRipe(read) && !isUnderWay(read));
+    const wanted = this.#records.all.filter((read) => (only ? read === only : read.node === node));
+    const places = wanted.filter((read) => isRipe(read) && !isUnderWay(read));
     if (places.length === 0 || this.#reports.node(node)?.status === 'offline' || !(await this.#answers(node))) return;
-    await this.#readLoad(node);
-    let held: number | undefined;
+    let [seen, measured]: (number | undefined)[] = [];
     for (const place of places) {
       // Each try may take another worker, so the node is asked before each. Once all were free, none of these reads has one.
-      if (held !== 0) held = await this.#countHeldWorkers(node);
+      if (seen !== 0) seen = await this.#countHeldWorkers(node);
+      const { workers, isAway, kind } = this.#reports.situationOf(place, this.#now());
+      const isMeasured = seen === undefined && workers > 0 && !isAway && kind !== 'server' && person !== 'confirmed';
+      if (isMeasured) measured ??= await this.#measure(place, person === 'asked');
+      if (workers > 0) this.#amend(place, { isMeasured });
+      if (isMeasured && measured === 1) this.#amend(place, { workers: 1 });
       const read = this.#records.find(place);
       if (!read || isUnderWay(read)) continue;
-      const others = this.#records.all
-        .filter((other) => other.node === node && other !== read && other.workers > 0 && !isUnderWay(other))
-        .map((other) => this.#reports.situationOf(other, this.#now()));
+      const others = this.#records.all.filter(
+        (other) => other.node === node && other !== read && other.workers > 0 && !isUnderWay(other),
+      );
+      const held = isMeasured ? measured : seen;
       const decision = await this.#apply({ ...this.#reports.situationOf(read, this.#now()), others, person, held });
+      if (decision !== 'wait' && measured !== 0) measured = undefined;
       // A sign that has proved wrong is not believed for the next read.
       if (decision === 'insist' && this.#records.find(read)) return;
     }
   }
 
   async #apply(read: Situation): Promise<Decision> {
-    const { node, subject } = read;
+    const { node, subject, held } = read;
     const { decision, why } = decide(read);
-    this.#records.parts?.log.debug({ cluster: this.#cluster, node, subject, decision, why }, 'a hung read was checked');
+    this.#records.parts?.log.debug(
+      { cluster: this.#cluster, node, subject, held, decision, why },
+      'a hung read was checked',
+    );
     if (decision === 'release') {
       this.#amend(read, { workers: 0, wasHeld: false });
       return this.#apply({ ...read, workers: 0 });
     }
     // A read that has only just timed out may be the one whose worker waits.
     const recent = read.others.filter(({ at }) => this.#now() - at < REVIEW_EVERY).length;
-    if ((read.held ?? 0) > recent && read.workers > 0) this.#amend(read, { wasHeld: true });
+    // A measurement may be too cautious, so it does not prove a hang. But the line no longer explains the timeout.
+    if ((held ?? 0) > recent && read.workers > 0)
+      this.#amend(read, { wasCutOff: false, wasHeld: read.wasHeld || !read.isMeasured });
     if (read.isAway) this.#amend(read, { wasAway: true });
-    if (read.waiting !== undefined) this.#amend(read, signsOfLoad(read));
     if (decision === 'forget') this.#records.set(read);
     const hasRoom = () => this.#workersInUse(node) < MAX_HELD_WORKERS;
     const running = () => this.#runningOn(node).map(({ ended }) => ended);
@@ -326,14 +312,21 @@ export class WorkerGate implements WorkerGateControl {
     return decision;
   }
 
-  /** pveproxy looks at the root disk for this answer. So does pvestatd, whose report shows that this will not hang. */
-  async #readLoad(node: string): Promise<number | undefined> {
-    if (!this.#records.all.some((read) => read.node === node && this.#reports.isReported(read))) return undefined;
-    const load = await this.#send({ path: `/nodes/${node}/status`, query: {} }, PING_MS).then(
-      ({ body }) => StatusBody.safeParse(body).data?.data.loadavg[0],
-      () => undefined,
+  /** Returns how many workers wait at most, or undefined if the token may not measure that. */
+  async #measure(place: HungRead, isAsked: boolean): Promise<number | undefined> {
+    const { node } = place;
+    const newest = this.#records.all.reduce(
+      (one, read) => (read.node === node && read.at > one.at ? read : one),
+      place,
     );
-    return this.#reports.takeLoad(node, load, this.#now());
+    // The slow read starts programs, so it could lose the last worker to a root disk that hangs.
+    const isFull = heldWorkers(this.#records.all, node) >= MAX_HELD_WORKERS;
+    if (isFull && !this.#reports.doesRootDiskAnswer(newest)) return MAX_HELD_WORKERS;
+    const result = await this.#meter.measure(node, this.#now(), isAsked ? 0 : this.#now() - newest.at);
+    if (typeof result === 'number') return result;
+    if (result === 'hung') this.#amend(place, { workers: MAX_HELD_WORKERS });
+    if (result === 'hung' && !(await this.#answers(node))) this.#meter.forget(node);
+    return result === 'refused' ? undefined : MAX_HELD_WORKERS;
   }
 
   /** Only the very read that hung shows that it works again. */

@@ -1,7 +1,6 @@
 import { MINUTE } from '../../src/core/basics/time-units.ts';
 import { type HungRead, storageOfSubject } from '../../src/core/cluster/hung-reads.ts';
 import { NodeResource, StorageResource } from '../../src/core/pve/answers/resources.ts';
-import { TaskRow } from '../../src/core/pve/answers/tasks.ts';
 import type { ApiParams } from './http.ts';
 import type { Situation } from './worker-rules.ts';
 
@@ -26,40 +25,23 @@ const DISK_SUBJECTS: Readonly<Record<string, readonly [string, ...string[]]>> = 
   smart: ['smart'],
   list: ['disks', 'zfs', 'lvm'],
 };
-const KIND_OF_STORAGE: Readonly<Record<string, Situation['kind']>> = { nfs: 'share', cifs: 'share', pbs: 'server' };
+const KIND_OF_STORAGE: Readonly<Record<string, Situation['kind']>> = { nfs: 'other', cifs: 'other', pbs: 'server' };
 const SHARES = ['nfs', 'cifs', 'cephfs', 'glusterfs'];
 
 /** Proxmox shows the last report of pvestatd for five minutes, so only a later one is known to be fresh. */
 export const REPORT_IS_FRESH_AFTER = 6 * MINUTE;
-/** A shorter backup does not explain a slow storage. A storage may also stay busy for this long after one. */
-const LONG_BACKUP = 10 * MINUTE;
 
 /** What the cluster last reported. The rows are read only when a read needs them. */
 export class NodeReports {
   #rows = new Map<unknown, readonly unknown[]>();
   #at = 0;
-  #tasks: readonly unknown[] = [];
-  readonly #loads = new Map<string, { waiting: number; calmSince: number | undefined }>();
 
   /** Takes an answer that has passed the gate. */
   take(path: string, data: unknown, at: number): void {
-    if (!Array.isArray(data)) return;
-    if (path === '/cluster/tasks') this.#tasks = data.filter((row) => row?.type === 'vzdump');
-    if (path !== '/cluster/resources') return;
+    if (path !== '/cluster/resources' || !Array.isArray(data)) return;
     const rows = data.filter((row) => row?.type === 'storage' || row?.type === 'node');
     this.#rows = Map.groupBy(rows, (row) => row.node);
     this.#at = at;
-  }
-
-  /** Returns how many processes wait in the kernel: the load average counts these, and those that use the CPU. */
-  takeLoad(node: string, load: number | undefined, at: number): number | undefined {
-    const { cpu = 0, maxcpu = 0 } = this.node(node) ?? {};
-    const { calmSince = at } = this.#loads.get(node) ?? {};
-    this.#loads.delete(node);
-    if (load === undefined) return undefined;
-    const waiting = load - cpu * maxcpu;
-    this.#loads.set(node, { waiting, calmSince: waiting < 0.5 ? calmSince : undefined });
-    return waiting;
   }
 
   node(name: string): NodeResource | undefined {
@@ -112,17 +94,16 @@ export class NodeReports {
     return this.#storages(node).some((row) => row.status !== 'available' && touches.includes(`storage/${row.storage}`));
   }
 
-  isReported({ node, at }: HungRead): boolean {
+  #isReported({ node, at }: HungRead): boolean {
     return this.#at - at >= REPORT_IS_FRESH_AFTER && this.node(node)?.status === 'online';
   }
 
+  /** pvestatd has looked at the root disk since the last try. An uptime that has grown shows that sooner. */
+  doesRootDiskAnswer(read: HungRead): boolean {
+    return this.#isReported(read) || (this.node(read.node)?.uptime ?? 0) >= (read.uptime ?? Infinity) + 2 * MINUTE;
+  }
+
   situationOf(read: HungRead, now: number): Omit<Situation, 'others' | 'person' | 'held'> {
-    const isReported = this.isReported(read);
-    const { waiting, calmSince = now } = (isReported && this.#loads.get(read.node)) || {};
-    const backups = this.#tasks.flatMap((row) => TaskRow.safeParse(row).data ?? []);
-    const ends = backups.flatMap(({ starttime = now, endtime = now }) =>
-      starttime <= read.at && read.at <= endtime + LONG_BACKUP && endtime - starttime >= LONG_BACKUP ? endtime : [],
-    );
     return {
       ...read,
       kind: this.#kindOf(read),
@@ -130,17 +111,12 @@ export class NodeReports {
       hasRebooted: this.#hasRebooted(read),
       // Right after the bot's start, nothing is known to be back.
       isAway: this.#isAway(read) || (read.wasAway === true && this.#at <= read.at),
-      isReported,
-      waiting,
-      calmFor: now - Math.max(calmSince, read.at + REPORT_IS_FRESH_AFTER),
-      sinceBackup: ends.length > 0 ? now - Math.max(...ends) : undefined,
-      isBackupRunning: backups.some(({ node, endtime }) => node === read.node && endtime === undefined),
+      isReported: this.#isReported(read),
     };
   }
 
   #kindOf({ node, subject }: HungRead): Situation['kind'] {
-    if (subject === 'zfs' || subject === 'journal') return subject;
-    if (!subject.startsWith('storage')) return 'drives';
+    if (!subject.startsWith('storage')) return 'other';
     const storage = this.#storages(node).find((row) => row.storage === storageOfSubject(subject));
     return KIND_OF_STORAGE[storage?.plugintype ?? ''] ?? 'storage';
   }

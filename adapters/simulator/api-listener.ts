@@ -175,10 +175,8 @@ export class ApiListener {
     const node = nodeWhereReadMayHang(path);
     const isTimeout = fault.kind === 'hang' || (fault.kind === 'answer' && fault.status === 596);
     if (!isTimeout || !node || !world.nodes.has(node)) return;
-    const isOver = () => !faults.isArmed(fault);
     const freeAt = world.clock.now() + ((fault.kind === 'answer' ? fault.busyMs : undefined) ?? Infinity);
-    world.workers.hold(node, path, () => isOver() || world.clock.now() >= freeAt);
-    if (/\/(disks|storage\/local)\//.test(path)) world.workers.noteSlowDisks(node, isOver);
+    world.workers.hold(node, path, () => !faults.isArmed(fault) || world.clock.now() >= freeAt);
   }
 
   #sleep(ms: number): Promise<void> {

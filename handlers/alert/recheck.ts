@@ -35,7 +35,7 @@ export const alertRecheck = defineCommand({
       return { title: `${capitalize(namesOf(before))} on ${node}: no longer hanging`, tone: 'good', lines };
     }
     const names = namesOf(after);
-    if (heldWorkers(after, node) > MAX_HELD_WORKERS) {
+    if (force && heldWorkers(after, node) > MAX_HELD_WORKERS) {
       const lines = [
         `The last try ran out of time too, and may hold the last worker of pvedaemon. Then logins and changes on ${node} fail until the hang is over.`,
         `Next: log in to ${node} over SSH or at its console, read dmesg, and end the hang.`,
@@ -56,7 +56,7 @@ export const alertRecheck = defineCommand({
       tone: 'warning',
       lines: [
         `Each question that hangs keeps one of the three workers of pvedaemon. With none left, nobody can log in to ${node} or stop a guest there, so Bascule does not risk the last one.`,
-        ...(heldWorkers(after, node) < MAX_HELD_WORKERS ? ['It asks again by itself once the node is less busy.'] : []),
+        'It asks again by itself once it finds the workers free.',
         cardText`Next: end the hang, and confirm that on ${node} with ${asCode(checks)}. Only then: ${forced}`,
       ],
     };

@@ -3,7 +3,7 @@ import { nowInSeconds } from '../cluster/clock.ts';
 import { zoneOffsetMs } from '../cluster/time-zone.ts';
 import { PVE_VERSION_ROWS } from '../cluster/versions.ts';
 import { hostStateOf } from '../systems/hosts.ts';
-import { type ApiRoute, type ApiRow, privilegeCheck, type RouteCall, recordEffect } from './call.ts';
+import { type ApiRoute, type ApiRow, privilegeCheck, type RouteCall, recordEffect, requireSysAudit } from './call.ts';
 import { maySeeBridge, sdnRoutes, vnetRows } from './networks.ts';
 import { nodeRow, nodeStatusRow } from './node-rows.ts';
 import { enumParam, nodeParam, optionalParam, type ParamRule } from './param-rules.ts';
@@ -179,8 +179,15 @@ export const nodeRoutes = (fingerprint: () => string): ApiRoute[] => [
     method: 'GET',
     path: '/nodes/{node}/services',
     rules: { node: nodeParam },
-    run: listServices,
+    run: (call) => call.world.workers.serve(call.node.name, 'services').then(() => listServices(call)),
     checkRights: requireNodeAudit,
+  },
+  {
+    method: 'GET',
+    path: '/nodes/{node}/hosts',
+    rules: { node: nodeParam },
+    run: ({ world, node }) => world.workers.serve(node.name, 'hosts').then(() => ({ data: '127.0.0.1 localhost\n' })),
+    checkRights: requireSysAudit,
   },
   {
     method: 'GET',

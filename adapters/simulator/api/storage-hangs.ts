@@ -10,7 +10,7 @@ import { splitList } from './formats.ts';
 /** Besides all changes and logins, these reads are `protected`. pveproxy answers the others itself. */
 const PROTECTED_READS = [
   /^\/(cluster\/(status|config\/qdevice|backup-info\/|ceph\/)|access\/users)/,
-  /^\/nodes\/[^/]+\/(ceph|services|storage|disks|apt\/update|replication|rrddata|syslog|vzdump\/extractconfig|tasks\/)/,
+  /^\/nodes\/[^/]+\/(ceph|services|hosts|storage|disks|apt\/update|replication|rrddata|syslog|vzdump\/extractconfig|tasks\/)/,
   /^\/nodes\/[^/]+\/(lxc|qemu)($|\/\d+\/(status\/current|snapshot$|feature|migrate|rrddata|agent|interfaces))/,
 ];
 

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Harms } from './harms.ts';
 
 /** The programs that pvedaemon waits for without a time limit. */
@@ -5,6 +6,8 @@ export type HangingProgram = 'zpool' | 'lvm' | 'smartctl' | 'journalctl';
 
 /** The default of pvedaemon. */
 const WORKERS = 3;
+/** The list of services takes a worker for this long, but only for a client that times it beside `hosts`. */
+export const SERVICES_MS = 200;
 
 interface World {
   readonly harms: Harms;
@@ -26,8 +29,8 @@ export class DaemonWorkers {
   /** `ovh1/zpool` */
   readonly #hanging = new Set<string>();
   readonly #waiting = new Set<() => void>();
-  /** By node, whether its own disks are no longer slow. */
-  readonly #slowDisks = new Map<string, () => boolean>();
+  /** By node, the lists of services that are being made, and when `hosts` was last read. */
+  readonly #timed = new Map<string, { readonly busy: Set<Promise<void>>; at: number }>();
   #held: HeldWorker[] = [];
 
   constructor(world: World) {
@@ -50,14 +53,20 @@ export class DaemonWorkers {
     return this.#held.filter((held) => held.node === node).map(({ path }) => path);
   }
 
-  /** Disks that are slow have other work, such as a scrub, which waits for them also between two calls. */
-  noteSlowDisks(node: string, isOver: () => boolean): void {
-    this.#slowDisks.set(node, isOver);
+  /** Waits for a worker that is neither held nor busy. It counts real time, as the client that measures them does. */
+  async serve(node: string, read: 'services' | 'hosts'): Promise<void> {
+    const { busy = new Set<Promise<void>>(), at = -Infinity } = this.#timed.get(node) ?? {};
+    if (read === 'hosts') this.#timed.set(node, { busy, at: performance.now() });
+    while (busy.size > 0 && busy.size + this.heldOn(node).length >= WORKERS) await Promise.race(busy);
+    if (read === 'hosts' || performance.now() - at > 5 * SERVICES_MS) return;
+    const work: Promise<void> = sleep(SERVICES_MS).then(() => void busy.delete(work));
+    busy.add(work);
+    await work;
   }
 
   /** How many processes wait in the kernel. Each adds one to the load average. */
   waitingOn(node: string): number {
-    return this.heldOn(node).length + (this.#slowDisks.get(node)?.() === false ? 1 : 0);
+    return this.heldOn(node).length;
   }
 
   areAllHeld(node: string): boolean {

@@ -33,10 +33,8 @@ export const HungRead = z.object({
   wasHeld: z.boolean().optional(),
   /** pvestatd has stopped reporting its storage since. */
   wasAway: z.boolean().optional(),
-  /** The load showed a waiting process when it was first read after the last try. */
-  wasBusy: z.boolean().optional(),
-  /** The node is calm, or a long backup explains it. */
-  seemsSlow: z.boolean().optional(),
+  /** No node program could tell whether its worker waits, so that was measured. */
+  isMeasured: z.boolean().optional(),
 });
 export type HungRead = z.output<typeof HungRead>;
 

@@ -28,7 +28,7 @@ export const HUNG_READS_ENDPOINT = 'bot:hung-reads';
 
 /** The node shows that a worker still waits after this long, so it was not just one slow answer. */
 const STUCK_FOR = 3 * MINUTE;
-/** Without such a sign, a hang looks like a slow spell. So it is posted early, but mentions people only later. */
+/** A measurement can take a busy node for a hang. So that is posted early, but mentions people only later. */
 const UNREAD_FOR = 10 * MINUTE;
 /** What is only slow calls nobody until it has outlasted a night's backups or a scrub. */
 const SLOW_FOR = 7 * HOUR;
@@ -125,12 +125,15 @@ function troubleOf(
   };
 }
 
-function waitsOf({ since, at, workers, wasHeld, wasAway, wasCutOff, seemsSlow }: HungRead) {
-  if (workers >= MAX_HELD_WORKERS && wasCutOff === false) return { post: 0, mention: 0 };
+function waitsOf({ subject, since, at, workers, wasHeld, wasAway, wasCutOff, isMeasured }: HungRead) {
+  if (workers >= MAX_HELD_WORKERS && wasCutOff === false && !isMeasured) return { post: 0, mention: 0 };
   // Each try has its own time to show a hang.
   const after = (seconds: number) => (workers === 0 ? SLOW_FOR : Math.min(SLOW_FOR, at - since + seconds));
   const post = after(wasHeld ? STUCK_FOR : UNREAD_FOR);
-  return { post, mention: wasHeld || wasAway ? post : after(seemsSlow ? SLOW_FOR : QUIET_FOR) };
+  if (wasHeld || wasAway) return { post, mention: post };
+  // Without the node program, nothing else would show a failing disk that makes every answer slow.
+  const isOfDisks = isMeasured && !subject.startsWith('storage');
+  return { post: isOfDisks ? Math.min(post, QUIET_FOR) : post, mention: after(QUIET_FOR) };
 }
 
 /** Another alert names the cause, or the whole node answers nothing. */

@@ -15,7 +15,7 @@ const TIMEOUT = { kind: 'answer', status: 596, reason: 'Connection timed out' } 
 
 /** With `overlooks`, the node program sees no waiting worker. */
 async function openSite({ hasSsh = false, overlooks = false } = {}) {
-  const { sim, clock, connect } = await openCluster('9.2');
+  const { sim, clock, connect, measured } = await openCluster('9.2');
   const { workers } = sim.world;
   workers.proxyTimeoutMs = 0;
   sim.world.node('ovh1').bootedAt = 0;
@@ -38,6 +38,9 @@ async function openSite({ hasSsh = false, overlooks = false } = {}) {
   const site = {
     sim,
     held,
+    clock,
+    measured,
+    settings,
     bot: start(),
     zpool: (works: boolean) => workers.switchProgram('ovh1', 'zpool', works),
     reads: async (...endpoints: string[]) =>
@@ -58,19 +61,12 @@ async function openSite({ hasSsh = false, overlooks = false } = {}) {
       }
       return (await site.bot.gate!.review()).map(({ subject }) => subject);
     },
-    async backupRan(fromMinutesAgo: number, untilMinutesAgo?: number) {
-      const ago = (minutes: number) => Math.floor(clock.now() / 1000) - minutes * 60;
-      const times = { starttime: ago(fromMinutesAgo), endtime: untilMinutesAgo && ago(untilMinutesAgo) };
-      const body = { data: [{ type: 'vzdump', node: 'ovh1', ...times }] };
-      sim.onRequest({ path: '/cluster/tasks' }, { kind: 'answer', status: 200, reason: 'OK', body });
-      await site.bot.observe('/cluster/tasks');
-    },
   };
   await site.passes(0);
   return site;
 }
 
-test('a hung zpool costs two workers at most, however many ask, over restarts and presses of the button', async () => {
+test('a hung zpool costs one worker over restarts and presses of the button, and a second only by force', async () => {
   const site = await openSite();
   site.zpool(false);
   for (let round = 0; round < 3; round += 1) {
@@ -79,6 +75,8 @@ test('a hung zpool costs two workers at most, however many ask, over restarts an
     await site.bot.gate!.recheck('ovh1', false);
     await site.restarts();
   }
+  expect(site.held()).toBe(1);
+  await site.bot.gate!.recheck('ovh1', true);
   expect(site.held()).toBe(2);
   expect(await site.reads('/cluster/status', LOCAL, '/nodes/ovh2/disks/zfs')).toEqual([200, 0, 200]);
   const { missed } = await withDeadline(() => unlessFailed(() => site.bot.reader().storedBackups('ovh1', 'backups')));
@@ -103,7 +101,7 @@ test('one slow answer is followed by a second try, and so are two reads that a d
   const site = await openSite();
   site.sim.onRequest({ path: POOLS }, TIMEOUT);
   expect([...(await site.reads(POOLS)), ...(await site.reads(POOLS))]).toEqual([596, 0]);
-  expect(await site.passes(7, 24)).toEqual([]);
+  expect(await site.passes(1)).toEqual([]);
   site.sim.onRequest({ path: '/nodes/ovh1/', times: 4 }, TIMEOUT);
   expect(await site.reads(POOLS, NAS_OF_GUEST)).toEqual([596, 596]);
   expect(await site.passes(7)).toEqual([]);
@@ -124,26 +122,66 @@ test.each([
     expect(await site.passes(...steps)).toHaveLength(1);
     expect([site.held(), ...(await site.reads(row.other))]).toEqual([held, 200]);
     site.sim.faults.clear();
-    expect(await site.passes(20, 11)).toEqual([]);
+    expect(await site.passes(10)).toEqual([]);
   }
 });
 
-test.each([
-  { what: 'ZFS', path: /disks/, firstLoad: 0 },
-  { what: 'a NAS', path: /backups/, firstLoad: 0 },
-  { what: 'a NAS, while another load ends,', path: /backups/, firstLoad: 3 },
-  { what: 'ZFS and a NAS', path: /disks|backups/, firstLoad: 0 },
-])('a hang of $what leaves a worker although it does not show in the load', async ({ path, firstLoad }) => {
+test('workers are measured only after a timeout, and less often while the hang lasts', async () => {
   const site = await openSite();
-  site.hangs(path);
-  for (const load of [firstLoad, 0, firstLoad, 0]) {
-    site.sim.world.workers.waitingOn = () => load;
-    await site.reads(POOLS, NAS);
-    await site.passes(7);
-    await site.reads(POOLS, NAS);
-    await site.passes(11, 30, 400);
-  }
-  expect(site.held()).toBe(2);
+  await site.reads(POOLS, NAS);
+  await site.passes(60);
+  expect(site.measured).toEqual([]);
+  site.zpool(false);
+  await site.reads(POOLS);
+  await site.passes(1, 1, 1);
+  expect(site.measured.splice(0)).toHaveLength(3);
+  await site.passes(800, 3, 3, 3);
+  expect([site.measured.length, site.held()]).toEqual([1, 1]);
+});
+
+test('a command reads a storage as soon as its worker is free, and spends no try on a hang', async () => {
+  const site = await openSite();
+  const list = () => withDeadline(() => site.bot.reader().storedBackups('ovh1', 'backups'));
+  site.hangs(/backups/);
+  await site.reads(NAS);
+  site.clock.waited += 30_000;
+  await expect(list()).rejects.toThrow('does not answer');
+  expect(site.held()).toBe(1);
+  site.sim.faults.clear();
+  site.clock.waited += 20_000;
+  expect((await list()).missed).toEqual([]);
+});
+
+test('a measurement that hangs counts as a worker, and is not repeated for an hour', async () => {
+  const site = await openSite();
+  site.hangs(/disks|services/);
+  await site.reads(POOLS);
+  await site.passes(1, 7, 45);
+  expect([site.measured.length, ...(await site.reads(NAS_OF_GUEST))]).toEqual([1, 0]);
+  site.sim.faults.clear();
+  expect(await site.passes(10)).toEqual([]);
+});
+
+test.each([
+  { what: 'fails earns a hang no try', status: 500, held: 1 },
+  { what: 'is refused leaves one try', status: 403, held: 2 },
+])('a measurement that $what', async ({ status, held }) => {
+  const site = await openSite();
+  site.sim.onRequest({ path: /hosts/, times: Infinity }, { kind: 'answer', status, reason: 'no' });
+  site.zpool(false);
+  await site.reads(POOLS);
+  await site.passes(1, 30, 400);
+  expect(site.held()).toBe(held);
+});
+
+test('a node that 0.8.0 had given up is read again, once pvestatd shows that its root disk answers', async () => {
+  const site = await openSite();
+  const at = Math.floor(site.clock.now() / 1000);
+  const read = { node: 'ovh1', subject: 'zfs', path: POOLS, query: {}, since: at - 9000, at, workers: 2 };
+  site.settings.set('hung-reads/off', JSON.stringify([{ ...read, wasBusy: true, seemsSlow: false }]));
+  await site.restarts();
+  expect([await site.passes(1), site.measured.length]).toEqual([['zfs'], 0]);
+  expect(await site.passes(6)).toEqual([]);
 });
 
 test('two real hangs behind a dropped line get no further try', async () => {
@@ -153,15 +191,6 @@ test('two real hangs behind a dropped line get no further try', async () => {
   await site.reads(POOLS, NAS_OF_GUEST);
   await site.passes(2, 7, 400);
   expect(site.held()).toBe(2);
-});
-
-test('a node on which some process always waits is read again after half a day', async () => {
-  const site = await openSite();
-  site.sim.world.workers.waitingOn = () => 2;
-  site.sim.onRequest({ path: POOLS }, TIMEOUT);
-  await site.reads(POOLS);
-  expect(await site.passes(7, 600)).toEqual(['zfs']);
-  expect(await site.passes(120)).toEqual([]);
 });
 
 test('a line that drops during a slow spell of the NAS does not end the checks of the pools', async () => {
@@ -186,26 +215,20 @@ test('a slow NAS that a command has met in the list of storages does not take th
   expect(await site.passes(400)).toEqual([]);
 });
 
-test('a line that drops during the second try of a hang earns it no third', async () => {
+test('a dropped line does not explain a timeout whose worker goes on waiting', async () => {
   const site = await openSite();
-  site.sim.world.workers.waitingOn = () => 0;
   site.hangs(/disks/);
+  site.sim.onRequest({ path: '/nodes/ovh1/version' }, TIMEOUT);
   await site.reads(POOLS);
-  const pong = { kind: 'answer', status: 200, reason: 'OK', body: { data: {} } } as const;
-  for (const answer of [pong, TIMEOUT]) site.sim.onRequest({ path: '/nodes/ovh1/version' }, answer);
-  await site.passes(400, 7, 11);
-  expect(site.held()).toBe(2);
+  await site.passes(2);
+  expect(await site.bot.gate!.review()).toMatchObject([{ workers: 1, wasCutOff: false, wasHeld: false }]);
 });
 
 test.each(Array.from({ length: IS_FULL_RUN ? 300 : 3 }, (_, n) => SEED + n))(
-  'no mixture of hangs, slow spells, line drops, other load and restarts takes the last worker (seed %i)',
+  'no mixture of hangs, slow spells, line drops and restarts takes the last worker (seed %i)',
   async (seed) => {
     const random = new SeededRandom(seed);
     const site = await openSite({ hasSsh: random.chance(0.25) });
-    const { workers } = site.sim.world;
-    const waitingOn = workers.waitingOn.bind(workers);
-    let otherLoad = 0;
-    workers.waitingOn = (node) => waitingOn(node) + otherLoad;
     const place = () => random.pick([/disks/, /backups/, /disks|content/]);
     const events = [
       () => site.hangs(place()),
@@ -217,7 +240,6 @@ test.each(Array.from({ length: IS_FULL_RUN ? 300 : 3 }, (_, n) => SEED + n))(
     ];
     for (let step = 0; step < 12; step += 1) {
       for (const event of events) if (random.chance(0.25)) await event();
-      otherLoad = random.pick([0, 0, 3]);
       await site.reads(...[POOLS, NAS, NAS_OF_GUEST, LOCAL].filter(() => random.chance(0.6)));
       await site.passes(random.pick([2, 7]), random.pick([11, 30, 400]));
       expect(site.held()).toBeLessThan(3);
@@ -244,7 +266,7 @@ test('pools are read again after an overload that began with the NAS, and ended 
   await site.passes(7);
   expect(await site.reads(POOLS)).toEqual([596]);
   site.sim.faults.clear();
-  expect(await site.passes(7, 11)).toEqual(['storage/backups']);
+  expect(await site.passes(7)).toEqual([]);
 });
 
 test('with SSH, two slow reads are not blamed for each other’s tries', async () => {
@@ -263,26 +285,18 @@ test('with SSH, two slow reads are not blamed for each other’s tries', async (
   expect((await site.bot.gate!.review()).filter(({ wasHeld }) => wasHeld)).toEqual([]);
 });
 
-test('a storage that was slow during a long backup is tried half an hour after its end', async () => {
-  const site = await openSite();
-  site.sim.onRequest({ path: /backups/ }, TIMEOUT);
-  await site.reads(NAS);
-  await site.backupRan(5);
-  expect(await site.passes(60)).toHaveLength(1);
-  await site.backupRan(65, 1);
-  expect(await site.passes(20)).toHaveLength(1);
-  expect(await site.passes(10)).toEqual([]);
-});
-
-test('with SSH, one slow answer of ZFS is not blamed for the worker that a NAS holds', async () => {
-  const site = await openSite({ hasSsh: true });
-  site.hangs(/backups/);
-  await site.reads(NAS);
-  await site.passes(2);
-  site.sim.onRequest({ path: POOLS }, TIMEOUT);
-  await site.reads(POOLS);
-  expect([await site.passes(2), site.held()]).toEqual([['storage/backups'], 1]);
-});
+test.each([true, false])(
+  'one slow answer of ZFS is not blamed for the worker that a NAS holds (SSH: %s)',
+  async (hasSsh) => {
+    const site = await openSite({ hasSsh });
+    site.hangs(/backups/);
+    await site.reads(NAS);
+    await site.passes(hasSsh ? 2 : 7);
+    site.sim.onRequest({ path: POOLS }, TIMEOUT);
+    expect(await site.reads(POOLS)).toEqual([596]);
+    expect([await site.passes(hasSsh ? 2 : 7), site.held()]).toEqual([['storage/backups'], 1]);
+  },
+);
 
 test('a directory that pvestatd misses is left alone, although the node program overlooks its worker', async () => {
   const site = await openSite({ hasSsh: true, overlooks: true });
@@ -305,34 +319,6 @@ test('a storage is left alone while pvestatd misses it, and read again once that
   expect([site.held(), ...(await site.reads(LOCAL))]).toEqual([1, 200]);
   site.sim.switchStorage('backups', true);
   expect(await site.passes(2)).toEqual([]);
-});
-
-test.each([
-  { what: 'a scrub', path: /disks/, read: POOLS },
-  { what: 'a backup', path: /backups/, read: NAS },
-])('Check again during $what does not spend the last try', async ({ path, read }) => {
-  const site = await openSite();
-  site.slow(path);
-  await site.reads(read);
-  if (read === NAS) await site.backupRan(5);
-  await site.passes(15);
-  await site.bot.gate!.recheck('ovh1', false);
-  site.sim.faults.clear();
-  await site.backupRan(20, 1);
-  expect(await site.passes(20, 11)).toEqual([]);
-});
-
-test('a NAS still counts as only slow when ZFS times out hours later, unless that lasts', async () => {
-  const site = await openSite();
-  site.slow(/disks|backups/);
-  const nas = async () => (await site.bot.gate!.review()).find(({ subject }) => subject === 'storage/backups');
-  await site.reads(NAS);
-  await site.passes(7, 120);
-  await site.reads(POOLS);
-  await site.passes(7);
-  expect(await nas()).toMatchObject({ seemsSlow: true });
-  await site.passes(40);
-  expect(await nas()).toMatchObject({ seemsSlow: false });
 });
 
 test('a reboot frees the workers', async () => {

@@ -9,6 +9,7 @@ import { connectProxmox, type ProxmoxOptions } from '../../../adapters/proxmox/i
 import { DEFAULT_PROXMOX_TIMEOUTS } from '../../../adapters/proxmox/timed-calls.ts';
 import type { ApiOutcome, ApiReply } from '../../../adapters/simulator/api-listener.ts';
 import type { Simulator } from '../../../adapters/simulator/index.ts';
+import { lineTimerFor } from './timed-line.ts';
 
 type Watch = (read: Promise<void>) => unknown;
 
@@ -21,7 +22,12 @@ export function allowDirectReads(allowed: boolean): void {
 
 /** Returns `connectProxmox` for the bot of a world. `watch` is given each read until it is answered or on the wire. */
 export function connectorFor(simulators: readonly Simulator[], watch?: Watch): typeof connectProxmox {
-  return isAllowed ? (options) => connectDirectly(simulators, options, watch) : connectProxmox;
+  const isDirect = isAllowed;
+  return (given) => {
+    const simulator = simulators.find((one) => given.urls.some((url) => one.listenerAt(url)));
+    const options = { ...given, lineTimer: simulator && lineTimerFor(simulator, watch) };
+    return isDirect ? connectDirectly(simulators, options, watch) : connectProxmox(options);
+  };
 }
 
 export function connectDirectly(simulators: readonly Simulator[], options: ProxmoxOptions, watch?: Watch) {

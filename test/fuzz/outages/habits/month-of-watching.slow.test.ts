@@ -34,6 +34,7 @@ test.each(DAYS > 2 ? SITES : SITES.slice(0, 2))(
     const habits = DAYS > 2 ? [...declared, REBOOTS_IN_TURN] : declared;
     const site = { name, nodes, habits, setUp: (world: Team['world']) => setUpToWatch(world, hasSsh) };
     await withTeam(site, { ...scenarioOf(SEED), hasWebhooks: false }, async (team) => {
+      keepBusy(team);
       for (let day = 1; day <= DAYS; day++) {
         // The first two days have one of everything, and later ones are mostly quiet.
         const happens = (onDay: number, share: number) => (day <= 2 ? day === onDay : random.chance(share));
@@ -43,6 +44,7 @@ test.each(DAYS > 2 ? SITES : SITES.slice(0, 2))(
         for (const hour of [7.6, 8.1]) await team.livesUntil(momentOf(day, hour));
         if (happens(1, 0.15)) await hasSlowSpell(team, POOL, random.pick(SPELLS), hasSsh);
         else if (happens(2, 0.15)) await hangs(team, random.pick([NAS, POOL]));
+        if (happens(1, 0.2)) await nasSpinsDown(team);
         if (happens(2, 0.25)) await diskFails(team);
         expect(team.complaints).toEqual([]);
       }
@@ -75,16 +77,33 @@ async function isSlow(team: Team, path: RegExp, seconds: number): Promise<void> 
   for (const minutes of [0.25, 2, 9, 20, 130, Infinity])
     await team.livesUntil(began + Math.min(minutes * MINUTE, seconds));
   world.simulator.faults.clear();
-  await looks(team, 7, 11, 14, 2);
+  await looks(team, 7, 3, 2);
 }
 
-/** Without SSH, a slow spell gets a quiet card, and nothing tells a pool that is slow for long from one that hangs. */
+/** A slow spell calls nobody. Without SSH, a pool that is slow for long gets a quiet card. */
 async function hasSlowSpell(team: Team, what: typeof NAS, seconds: number, hasSsh: boolean): Promise<void> {
   const { alerts, mentions, pages } = await team.hears(what.alert, () => isSlow(team, what.path, seconds));
-  const calls = !hasSsh && what === POOL && seconds >= HOUR ? 1 : 0;
-  expect(alerts, 'a slow spell').toBeLessThanOrEqual(hasSsh ? 0 : team.world.simulator.nodes.length);
-  expect(mentions, 'a slow spell').toBeLessThanOrEqual(calls);
-  expect(pages, 'a slow spell').toBe(0);
+  expect(alerts, 'a slow spell').toBeLessThanOrEqual(!hasSsh && what === POOL && seconds >= HOUR ? 1 : 0);
+  expect([mentions, pages], 'a slow spell').toEqual([0, 0]);
+}
+
+/** Some processes always wait for the disks, which shows in the load average. */
+function keepBusy({ world }: Team): void {
+  const { workers } = world.simulator.world;
+  workers.waitingOn = (node) => workers.heldOn(node).length + 1.2;
+}
+
+/** The NAS has spun down before each of two lists, and wakes too late for it. Any alert is a complaint. */
+async function nasSpinsDown(team: Team): Promise<void> {
+  const { simulator } = team.world;
+  for (let nap = 0; nap < 2; nap++) {
+    const wakes = { ...TIMEOUT };
+    simulator.onRequest({ path: NAS.path }, wakes);
+    await looks(team, 60);
+    expect(simulator.faults.isArmed(wakes), 'the NAS still sleeps').toBe(false);
+    await looks(team, 2, 6);
+    expect(await tones(team), 'a NAS that has woken').toEqual(['good', 'good']);
+  }
 }
 
 async function hangs(team: Team, { path, alert }: typeof NAS): Promise<void> {
@@ -105,7 +124,9 @@ async function hangs(team: Team, { path, alert }: typeof NAS): Promise<void> {
 async function diskFails(team: Team): Promise<void> {
   const node = team.world.simulator.world.node('pve1');
   node.pools = new Map([['local-zfs', 'DEGRADED']]);
-  const { alerts } = await team.hears(/DEGRADED/, () => looks(team, 15, 1));
+  // The failing disk makes the first answer slow.
+  team.world.simulator.onRequest({ path: POOL.path }, { ...TIMEOUT });
+  const { alerts } = await team.hears(/DEGRADED/, () => looks(team, 15, 2, 4, 4));
   expect(alerts, 'a failed disk').toBe(1);
   node.pools.clear();
   await looks(team, 15, 30);
