@@ -1,3 +1,4 @@
+import { HOUR, toMs } from '../../src/core/basics/time-units.ts';
 import type { ClusterReader, Guest } from '../../src/core/cluster/cluster.ts';
 import { type Membership, withQdevice } from '../../src/core/cluster/membership.ts';
 import { reachableAddresses } from '../../src/core/cluster/networks.ts';
@@ -6,7 +7,7 @@ import { unlessFailed } from '../../src/core/failure.ts';
 import { canonicalIp } from '../../src/core/network/ip-addresses.ts';
 import { QdeviceStatus } from '../../src/core/pve/answers/cluster.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
-import { asOptional } from '../../src/core/waiting/bystanders.ts';
+import { asOptional, currentDeadline } from '../../src/core/waiting/bystanders.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { within } from '../../src/core/waiting/within.ts';
 import type { ReadOnlyClient } from './client.ts';
@@ -63,8 +64,15 @@ export async function withEachConnection(membership: Membership, client: ReadOnl
 const fetchNodeName = async (client: ReadOnlyClient, url: string) =>
   (await fetchClusterStatus(client, url)).find(({ local }) => local)?.name;
 
+/** For each cluster, the last search among its guests. `state` changes when the server or a node comes or goes. */
+const lastSearches = new WeakMap<ReadOnlyClient, { state: string; at: number; vmid?: number; hasGap: boolean }>();
+
 /** Looks for the QDevice's server among the nodes and running guests. Proxmox knows a VM's address only from cloud-init. */
-export async function withQdeviceHost(membership: Membership, reader: ClusterReader): Promise<Membership> {
+export async function withQdeviceHost(
+  membership: Membership,
+  reader: ClusterReader,
+  { client, now, mayRecall }: { client: ReadOnlyClient; now: number; mayRecall: boolean },
+): Promise<Membership> {
   const { members, qdevice } = membership;
   if (!qdevice?.host) return membership;
   const host = qdevice.host.replace(/:\d+$|[[\]]/g, '');
@@ -81,10 +89,19 @@ export async function withQdeviceHost(membership: Membership, reader: ClusterRea
   const online = members.filter((member) => member.online);
   const node = online.find((member) => isAddressOf(host, member.name, member.address))?.name;
   if (node) return { ...membership, qdevice: { ...qdevice, runsOn: { node } } };
+  const state = `${host} ${online.map(({ name }) => [name, qdevice.connections[name]]).sort()}`;
+  const last = lastSearches.get(client);
+  const known = mayRecall && last?.state === state && Math.abs(now - last.at) < toMs(HOUR) ? last : undefined;
+  if (known?.hasGap) currentDeadline()?.noteMissed({ cluster: client.name, name: 'a guest that may run the QDevice' });
+  if (known && known.vmid === undefined) return membership;
   const guests = (await reader.guests()).filter(
     (guest) => guest.status !== 'stopped' && online.some(({ name }) => name === guest.node),
   );
-  const found = await mapWithLimit(guests, (guest) => unlessFailed(() => asOptional(() => isServer(guest))));
-  const guest = guests[found.indexOf(true)];
+  let guest = guests.find(({ vmid }) => vmid === known?.vmid);
+  if (!guest) {
+    const found = await mapWithLimit(guests, (one) => unlessFailed(() => asOptional(() => isServer(one))));
+    guest = guests[found.indexOf(true)];
+    lastSearches.set(client, { state, at: now, vmid: guest?.vmid, hasGap: !guest && found.includes(undefined) });
+  }
   return { ...membership, qdevice: { ...qdevice, runsOn: guest && { node: guest.node, vmid: guest.vmid } } };
 }

@@ -19,8 +19,8 @@ export interface Cluster {
 }
 
 /** A simulated cluster in a process of its own. */
-export async function openCluster(thinksMs = 0): Promise<Cluster & { close(): Promise<void> }> {
-  const running = run('test/bench/cluster.ts', [String(thinksMs)]);
+export async function openCluster(thinksMs = 0, qdevice = ''): Promise<Cluster & { close(): Promise<void> }> {
+  const running = run('test/bench/cluster.ts', [String(thinksMs), qdevice]);
   const cluster = JSON.parse(await running.prints('"urls"')) as Cluster;
   return { ...cluster, close: () => running.end() };
 }

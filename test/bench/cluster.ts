@@ -1,11 +1,13 @@
-import { startSimulator } from '../../adapters/simulator/index.ts';
+import { demoWorld, startSimulator } from '../../adapters/simulator/index.ts';
 
 /**
  * A simulated cluster in a process of its own, with nothing going on in it. Prints its addresses as one line of JSON.
- * Argument: milliseconds each read takes, on top of the wire.
+ * Arguments: milliseconds each read takes, on top of the wire, and the address of a QDevice, if it has one.
  */
 const thinks = Number(process.argv[2] ?? 0);
-const simulator = await startSimulator({ pve: '9.2', speed: 0 });
+const host = process.argv[3];
+const world = host ? { ...demoWorld('9.2'), qdevice: { host } } : undefined;
+const simulator = await startSimulator({ pve: '9.2', speed: 0, world });
 if (thinks > 0) simulator.onRequest({ times: Number.POSITIVE_INFINITY }, { kind: 'delay', ms: thinks });
 const { urls, fingerprint } = simulator;
 process.stdout.write(`${JSON.stringify({ urls, fingerprint, token: simulator.token('bascule@pve!operate') })}\n`);

@@ -6,9 +6,10 @@ import { inProcess, rawCall } from './in-process.ts';
 /**
  * `quorum` from the moment the adapter hands it over until its card is ready to be sent, beside one bare
  * GET /cluster/status on a kept-alive connection with the same certificate check. In turns, both in this process.
+ * The cluster has a QDevice outside its guests.
  */
 export async function quorumAnswer(file: string, thinksMs: number, warmUp: number, count: number): Promise<Sides> {
-  const cluster = await openCluster(thinksMs);
+  const cluster = await openCluster(thinksMs, '192.0.2.9:5403');
   const bot = await inProcess(file, cluster);
   const call = rawCall(cluster, '/cluster/status');
   try {

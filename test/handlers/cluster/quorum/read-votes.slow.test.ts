@@ -89,3 +89,18 @@ test('a QDevice in a guest fails with its node, unless the plan moves it first',
   await simulator.unplug('pve2');
   expect(simulator.world.quorate('pve1')).toBe(false);
 });
+
+test('a second quorum reads no guest, but a plan searches them for the QDevice afresh', async () => {
+  const world = await openPair({ watch: false });
+  const { alice, simulator } = world;
+  await alice.says('quorum');
+  await alice.reads('Quorum OK');
+  const before = simulator.requests.length;
+  await alice.says('quorum');
+  await alice.reads('Quorum OK');
+  expect(simulator.requests.slice(before).filter(({ path }) => /lxc|qemu/.test(path))).toEqual([]);
+  expect(simulator.requests.length).toBeGreaterThan(before);
+  simulator.world.guest(105)!.config['net0'] = 'name=eth0,bridge=vmbr0,ip=192.168.1.9/24';
+  await alice.says('node shutdown pve1 down:yes');
+  await alice.reads('Without pve1 the cluster has no quorum', 'runs in a guest on pve1');
+});
