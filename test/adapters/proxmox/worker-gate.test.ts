@@ -342,3 +342,13 @@ test('three clients that know nothing of each other take all workers, which the 
   await expect(connect().writer.send(stop)).rejects.toThrow('596');
   expect(sim.world.harms.take()).toMatchObject([{ kind: 'workers' }]);
 });
+
+test('in the simulator, a quick read waits for a slow one only if no other worker is free', async () => {
+  const { workers } = (await openCluster('9.2')).sim.world;
+  const firstOn = async (node: string, held: number) => {
+    for (let n = 0; n < held; n += 1) workers.hold(node, POOLS, () => false);
+    await workers.serve(node, 'hosts');
+    return Promise.race((['services', 'hosts'] as const).map((read) => workers.serve(node, read).then(() => read)));
+  };
+  expect([await firstOn('ovh1', 1), await firstOn('ovh2', 2)]).toEqual(['hosts', 'services']);
+});
