@@ -1,3 +1,4 @@
+import { toSeconds } from '../../src/core/basics/time-units.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { Failed, fail } from '../../src/core/failure.ts';
@@ -25,7 +26,7 @@ export const runningTwiceCheck = defineCheck({
       await assertNoSecondCopy(guest, node, context);
       // Removing or changing a job must also work while its target is away.
       if (how === 'remove' || how === 'change') return [];
-      return [await requireSecondCopyDetectable(guest, node, context)];
+      return [await requireSecondCopyDetectable(guest, node, job.id, context)];
     });
     return { guards: (await Promise.all(guards)).flat() };
   },
@@ -44,7 +45,12 @@ async function assertNoSecondCopy(guest: Guest, node: string, context: CheckCont
 }
 
 /** Refuses where nobody can know whether a second copy runs. */
-async function requireSecondCopyDetectable(guest: Guest, node: string, context: CheckContext): Promise<PlanGuard> {
+async function requireSecondCopyDetectable(
+  guest: Guest,
+  node: string,
+  job: string,
+  context: CheckContext,
+): Promise<PlanGuard> {
   const { configured, label, what } = context;
   const unknown = `so it is unknown whether a second copy of ${label(guest)} runs there`;
   if (!(await isOnline(node, context))) {
@@ -52,7 +58,7 @@ async function requireSecondCopyDetectable(guest: Guest, node: string, context: 
     fail('unavailable', { what, why: `${node} is unreachable, ${unknown}`, next, nodes: [node] });
   }
   const { networks } = configured(guest.vmid) ?? (await context.everything.guestDetail(guest));
-  if (networks.length === 0 && !(await hasBootedSinceStart(node, guest, context))) {
+  if (networks.length === 0 && !(await isSecondCopyRuledOut(node, guest, job, context))) {
     const checkCommand = guest.type === 'lxc' ? `lxc-info -n ${guest.vmid}` : `cat /run/qemu-server/${guest.vmid}.pid`;
     fail('conflict', {
       what,
@@ -63,14 +69,21 @@ async function requireSecondCopyDetectable(guest: Guest, node: string, context: 
   return `no-second-copy:${node}`;
 }
 
-/** The node itself is asked, since the cluster's list shows an old uptime for a while after a node rejoins. */
-async function hasBootedSinceStart(
-  node: string,
-  { uptime = 0 }: Guest,
-  { everything }: CheckContext,
-): Promise<boolean> {
-  const nodeUptime = (await everything.node(node)).uptime ?? 0;
-  return nodeUptime > 0 && nodeUptime < uptime;
+/** No second copy survives a boot of its node. A job that already runs from here has nothing newer left to overwrite. */
+async function isSecondCopyRuledOut(node: string, guest: Guest, job: string, { everything, clock }: CheckContext) {
+  // The node itself is asked, since the cluster's list shows an old uptime for a while after a node rejoins.
+  const { uptime = 0 } = await everything.node(node);
+  if (uptime > 0 && uptime < (guest.uptime ?? 0)) return true;
+  if ((await everything.replicationState(guest.node)).some(({ id, lastSync }) => id === job && lastSync > 0))
+    return true;
+  // The guest may have been stopped or restarted since its failover.
+  const bootedAt = toSeconds(clock.now()) - uptime;
+  const startsOn = async (name: string) =>
+    (await everything.tasks(name, { since: 0, vmid: guest.vmid })).tasks.flatMap(({ type, start }) =>
+      /^(qm|vz)start$/.test(type) ? start : [],
+    );
+  const [here, there] = await Promise.all([startsOn(guest.node), startsOn(node)]);
+  return uptime > 0 && [...here, ...there].some((at) => at < bootedAt) && there.every((at) => at < bootedAt);
 }
 
 const isOnline = async (node: string, { everything }: CheckContext): Promise<boolean> =>

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { runningTwiceCheck } from '../../../handlers/checks/running-twice.ts';
-import { type FakeWorld, fakeView, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
+import { type FakeWorld, fakeView, fourNodes, job, NOW } from '../../support/commands/fake-cluster-reader.ts';
 import { expectRefusedWithAdvice, isOff, ofGuest, type RefusalRow } from '../../support/commands/refusal-cases.ts';
-import { guest, itsJob, node, off, unanswered, world } from '../../support/commands/scenario.ts';
+import { all, answering, guest, itsJob, node, off, unanswered, world } from '../../support/commands/scenario.ts';
 import { expectFindings, guard, NOTHING, type Row, refused } from './findings.ts';
 import { replication } from './sample-changes.ts';
 
@@ -26,6 +26,7 @@ const unseenCopyRow = (verb: string): RefusalRow => [
   (world) => {
     twice(verb)(world);
     delete world.copies;
+    world.states = world.states.map((state) => ({ ...state, lastSync: 0 }));
     ofGuest(0, { networks: [] })(world);
   },
   'conflict',
@@ -57,6 +58,19 @@ const run = replication();
 const remove = replication({ how: 'remove', does: ['deletes', 'ends-failover'] });
 const add = replication({ how: 'add', job: '103-1', target: 'ovh2' });
 const runsOn = (name: string, vmid = 103) => world({ copies: { [name]: [vmid] } });
+const noCard = (lastSync = 0) =>
+  all(
+    guest(103, { networks: [], uptime: 0 }),
+    node('ovh3', { uptime: 60 }),
+    answering({ replicationState: async () => [{ id: '103-0', lastSync }] as never }),
+  );
+/** By node, how many seconds ago the guest was started there. */
+const started = (ago: Record<string, number[]>) =>
+  answering({
+    tasks: async (name) => ({
+      tasks: (ago[name] ?? []).map((age) => ({ type: 'qmstart', start: NOW / 1000 - age })) as never,
+    }),
+  });
 const NO_COPY = [guard('no-second-copy:ovh3')];
 
 // biome-ignore format: this is a table
@@ -70,10 +84,13 @@ test.each<Row>([
   ['refuses while the target is off', run, refused('unavailable', 'ovh3 is unreachable', '"nodes":["ovh3"]'), off('ovh3')],
   ['lets a job be removed whose target is off', remove, NOTHING, off('ovh3')],
   ['refuses where the target does not answer', remove, refused('unavailable', /^Not done/, 'cannot be checked: timeout'), unanswered('vmidsWithInterfacesOn')],
-  ['refuses a container without a card', run, refused('conflict', 'no network card', 'lxc-info -n 103'), guest(103, { networks: [] })],
-  ['needs no card where the target has booted since the guest started here', run, NO_COPY, guest(103, { networks: [], uptime: 61 }), node('ovh3', { uptime: 60 })],
-  ['needs one where the target has been up as long', run, refused('conflict', 'no network card'), guest(103, { networks: [], uptime: 60 }), node('ovh3', { uptime: 60 })],
-  ['refuses a VM without a card', run, refused('conflict', 'qemu-server/103.pid'), guest(103, { networks: [], type: 'qemu' })],
+  ['refuses a container without a card', run, refused('conflict', 'no network card', 'lxc-info -n 103'), noCard()],
+  ['needs no card where the target has booted since the guest started here', run, NO_COPY, noCard(), guest(103, { uptime: 61 })],
+  ['needs one where the target has been up as long', run, refused('conflict', 'no network card'), noCard(), guest(103, { uptime: 60 })],
+  ['needs none for a job that has run from here', run, NO_COPY, noCard(1)],
+  ['needs none for a guest that was restarted here after that boot', run, NO_COPY, noCard(), started({ ovh1: [600, 10] })],
+  ['needs one if the target has started it since its boot', run, refused('conflict', 'no network card'), noCard(), started({ ovh1: [600, 10], ovh3: [30] })],
+  ['refuses a VM without a card', run, refused('conflict', 'qemu-server/103.pid'), noCard(), guest(103, { type: 'qemu' })],
   ['does not take unread cards for some', run, refused('unavailable', 'No route'), off('ovh1')],
   ['leaves a new job to the check of old disks', add, NOTHING, runsOn('ovh2')],
 ])('the check running-twice %s', (_name, ...row) => expectFindings(runningTwiceCheck, ...row));
