@@ -73,5 +73,5 @@ function workLeft(node: string, outages: readonly Incident[], { cluster, plan }:
     return typeof verdict === 'object' ? verdict : 'stands';
   };
   const offers = recoverGuestOffers(alert, judge).filter((offer) => judge(offer) === 'stands');
-  return { unchecked, down: unmanagedLines(alert, node, {}), offers };
+  return { unchecked, down: unmanagedLines(alert, node), offers };
 }

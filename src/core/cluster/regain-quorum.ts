@@ -23,12 +23,13 @@ export function adviceToGoOnAlone(
 ): Advice {
   const missing = others.filter(({ online }) => !online).map(({ name }) => name);
   const areOff = others.length === 1 ? `${others[0]!.name} is` : 'all the other nodes are';
-  const byHa = usesHa ? ' Any guests that HA manages may start there within 2 min.' : '';
+  const byHa = usesHa ? 'Any guests that HA manages may start there within 2 min.' : '';
   const check = `Make sure that ${areOff} really off. Otherwise the same guest could run twice and damage its data.`;
-  const force = cardText`Restore quorum as root on ${survivor}: ${asCode('pvecm expected 1')}.${byHa}`;
-  const start = cardText`Start the missing guests there with ${asCode(`{root}recover ${missing[0] ?? 'NODE'}`)}.`;
+  // A phone shows each of these commands on one line.
+  const force = cardText`Run as root on ${survivor}: ${asCode('pvecm expected 1')}${usesHa ? BREAK : ''}${byHa}`;
+  const start = cardText`Start the guests: ${asCode(`{root}recover ${missing[0] ?? 'NODE'}`)}`;
   const otherwise = cardText`To go on with ${survivor} alone:${BREAK}(1) ${check}${BREAK}(2) ${force}${BREAK}(3) ${start}${BREAK}${REBOOT_LOSES_QUORUM}.`;
-  const says = cardText`check power and network, and bring ${nodePart(missing)} back if you can. ${otherwise}`;
+  const says = cardText`check power and network, and bring ${nodePart(missing)} back if you can.${BREAK}${otherwise}`;
   return { id: 'regain-quorum', says, needs: missing, otherwise };
 }
 

@@ -26,3 +26,10 @@ export function onlyNames(line: CardText, { command }: CommandOffer): boolean {
   const parts = cardTextParts(adviceOf(line)?.says ?? []).filter((part) => part !== '');
   return parts.length > 0 && parts.every((part) => isCommandPart(part) && part.command === command);
 }
+
+/** The line with the command behind “Keep lost changes” is for pagers and threads, which lack that button. */
+export const repeatsKeepButton = (line: CardText, offers: readonly CommandOffer[]): boolean =>
+  !adviceOf(line) &&
+  [offers, cardTextParts(line).filter(isCommandPart)].every((all) =>
+    all.some((one) => one.command === 'replication keep'),
+  );

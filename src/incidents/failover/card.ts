@@ -101,10 +101,10 @@ export function failoverCard(incident: Incident, zone: string, present: PresentP
   const unmanaged = isOpen ? unmanagedGuestNames(incident) : [];
 
   const isKeptOff = copiesOfAlert(incident).some(forbidsRejoin);
-  const lostChanges = describeLostChanges(incident, zone, present.orders);
+  const lostChanges = describeLostChanges(incident, zone, present.orders, wasShutDown ? [] : unmanagedGuests(incident));
 
   const lines: CardText[] = [
-    ...(isOpen ? unmanagedLines(incident, node, present, wasShutDown) : []),
+    ...(isOpen ? unmanagedLines(incident, node, wasShutDown) : []),
     ...startErrorsOf(moves),
     ...moves.filter(isFailedFailover).flatMap((move) => failedStartLines(move, isOpen)),
     ...(isOpen ? moves.flatMap((move) => missingDiskLines(move, isKeptOff)) : []),
@@ -275,17 +275,14 @@ function unmanagedGuestNames(incident: Pick<Incident, 'news'>): readonly string[
   return guests.length === 0 ? [] : [listVmidsAndNames(guests)];
 }
 
-/** Says which guests are down that HA does not manage, and what starts them. Their node's return may not. */
-export function unmanagedLines(incident: Incident, node: string, present: PresentPlaces, wasShutDown = false) {
+/** Says which guests are down that HA does not manage. Their node's return may not start them. */
+export function unmanagedLines(incident: Incident, node: string, wasShutDown = false) {
   const guests = unmanagedGuests(incident);
   if (guests.length === 0) return [];
   const names = listVmidsAndNames(guests);
   if (nodeUpSince(incident) !== undefined) return [`${node} is back, but these guests are not running yet: ${names}.`];
   if (wasShutDown) return [`Down until ${node} is back: ${names}`];
-  const [is, it] = guests.length === 1 ? ['is', 'it'] : ['are', 'them'];
-  const areRestored = guests.every(({ vmid }) => present.orders?.restored?.some((guest) => guest.vmid === vmid));
-  const advice = present.handledBy || areRestored ? '' : ` Start ${it} elsewhere, or wait for ${node}.`;
-  return [`${names} ${is} down (no HA).${advice}`];
+  return [`${names} ${guests.length === 1 ? 'is' : 'are'} down (no HA).`];
 }
 
 /** Only a node that was fenced or shut down has certainly stopped its guests: an unreachable one may have run on. */

@@ -1,6 +1,7 @@
 import { adviceLines } from '../../core/alerts/advice.ts';
 import type { Incident } from '../../core/alerts/incident.ts';
 import { keepOffText, NO_ORDERS, type NodeOrders, restoredCopyWarning } from '../../core/alerts/keep-off.ts';
+import type { GuestName } from '../../core/alerts/news.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import { isCopyAtRisk } from '../../core/ha/endangered-copy.ts';
 import { judgeRejoin, returnSecondLines } from '../../core/ha/rejoin.ts';
@@ -15,6 +16,7 @@ import {
 import { nodeOfAlertKey } from '../kinds.ts';
 import { clockWithZone, linkToAlert } from '../news-text.ts';
 import { copiesOfAlert } from './alert-copies.ts';
+import { nameOrCount } from './title.ts';
 
 /** A failed node may still hold changes that no replica got. This file prints what monitoring has observed of them. */
 
@@ -34,9 +36,13 @@ export function describeEndedOutage(incident: Incident, node: string): string {
   return isAwayAgain ? `After an earlier outage of ${node}` : `${node} is back`;
 }
 
-export function observedCopyLines(incident: Incident, zone: string): readonly CardText[] {
+export function observedCopyLines(incident: Incident, zone: string) {
   const copies = copiesOfAlert(incident);
-  return [...copyStateLines(copies, { formatTime: (at) => clockWithZone(at, zone) }), ...switchedOffLines(copies)];
+  const states = copyStateLines(copies, { formatTime: (at) => clockWithZone(at, zone) });
+  const switches = switchedOffLines(copies);
+  // A switch that protects other changes is a warning, and is never folded away.
+  if (copies.some(({ protectsAnother }) => protectsAnother)) return { states: [...states, ...switches], switches: [] };
+  return { states, switches };
 }
 
 interface LostChangesText {
@@ -45,25 +51,34 @@ interface LostChangesText {
 }
 
 /** Says whether the node still has the lost changes, and what to do about them. */
-export function describeLostChanges(incident: Incident, zone: string, orders: NodeOrders = NO_ORDERS): LostChangesText {
+export function describeLostChanges(
+  incident: Incident,
+  zone: string,
+  orders = NO_ORDERS,
+  down: readonly GuestName[] = [],
+): LostChangesText {
   const copies = copiesOfAlert(incident);
   const advice = adviceForCopies(copies);
-  const lines = [...observedCopyLines(incident, zone), ...adviceLines(advice)];
+  const { states, switches } = observedCopyLines(incident, zone);
+  const lines = [...states, ...switches, ...adviceLines(advice)];
   const node = nodeOfAlertKey(incident.key);
   if (node === undefined) return { lines, details: [] };
   if (incident.state === 'open')
-    return { lines: advice ? lines : [...lines, ...rejoinLines(incident, node, orders)], details: [] };
+    return {
+      lines: [...states, ...(advice ? adviceLines(advice) : rejoinLines(incident, node, orders, down))],
+      details: switches,
+    };
 
   // The cleanup has a card of its own with the same sentences. Only what cannot wait stands on both.
   const cleanup = orders.cleanups?.[node];
   if (cleanup === undefined || !advice || copies.some(isCopyAtRisk)) return { lines, details: [] };
   return {
     lines: [cardText`What is left to do is in ${linkToAlert(cleanup)}.`],
-    details: observedCopyLines(incident, zone),
+    details: [...states, ...switches],
   };
 }
 
-function rejoinLines(incident: Incident, node: string, orders: NodeOrders): readonly CardText[] {
+function rejoinLines(incident: Incident, node: string, orders: NodeOrders, down: readonly GuestName[]) {
   // The node may hold more: from an earlier outage, of a guest that the reader may not see, or of one that HA is about to take.
   const order = orders.keepOff.find((one) => one.node === node);
   if (order) return [keepOffText(order)];
@@ -77,5 +92,7 @@ function rejoinLines(incident: Incident, node: string, orders: NodeOrders): read
     return [
       `The cluster has no quorum. If the node to which the guests moved is down too, bring it back before ${node}.`,
     ];
-  return adviceLines({ id: 'may-rejoin', says: stated.rejoin({ kind: 'rejoin', node, isSafe: true }), needs: [node] });
+  const invitation = stated.rejoin({ kind: 'rejoin', node, isSafe: true });
+  const start = down.length > 0 ? `start ${nameOrCount(down)} elsewhere, or bring the node back: ` : '';
+  return adviceLines({ id: 'may-rejoin', says: cardText`${start}${invitation}`, needs: [node] });
 }

@@ -40,7 +40,7 @@ export function recoveredGuestsCard(
   const locations = (name: (some: readonly GuestName[]) => string) =>
     [...Map.groupBy(started, ({ to }) => to)].map(([to, some]) => `${name(some)} on ${to}`).join(', ');
 
-  const lines: CardText[] = isOpen ? unmanagedLines(incident, node, present) : [];
+  const lines: CardText[] = isOpen ? unmanagedLines(incident, node) : [];
   if (down.length > MAX_GUEST_LINES) lines.push(`Moved, but not seen running: ${listVmidsAndNames(down)}.`);
   else lines.push(...down.map((guest) => describeRecovery(guest, zone)));
   if (started.length > MAX_GUEST_LINES) lines.push(`Started elsewhere: ${locations(listVmidsAndNames)}.`);
@@ -49,13 +49,18 @@ export function recoveredGuestsCard(
     const pronoun = guests.length === 1 ? 'it' : 'them';
     lines.push(`${node} does not start ${pronoun} again.`);
   }
-  const { lines: lostChanges, details } = describeLostChanges(incident, zone, present.orders);
+  const { lines: lostChanges, details } = describeLostChanges(
+    incident,
+    zone,
+    present.orders,
+    unmanagedGuests(incident),
+  );
   lines.push(...lostChanges);
 
   let title = `${NODE_UNREACHABLE}: ${node}`;
   if (down.length > 0) title += `, ${nameOrCount(down)} not started yet`;
   if (started.length > 0) title += `, started elsewhere: ${locations(nameOrCount)}`;
-  if (isOpen) return { title, lines };
+  if (isOpen) return { title, lines, details };
   return { title: resolvedTitle(incident, node), lines, details };
 }
 

@@ -3,6 +3,7 @@ import type { News } from '../../core/alerts/news.ts';
 import { hasTrait, isKind } from '../../core/alerts/news-kinds.ts';
 import { canonicalJson } from '../../core/basics/json.ts';
 import { HOUR, toMs } from '../../core/basics/time-units.ts';
+import type { CardText } from '../../core/chat/card.ts';
 import { uncheckedReceiveLines } from '../../core/pve/unfinished-receive.ts';
 import { vmidsIn } from '../../core/text/parts.ts';
 import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
@@ -89,7 +90,14 @@ function bodyOfOutage(usual: BodyOfProblem, incident: Incident, news: News, scen
 function withGuestsOfNode(usual: BodyOfProblem, incident: Incident, zone: string): BodyOfProblem {
   return (news) => {
     // Monitoring knows no time zone, so its own words do not say when a copy will be overwritten.
-    const { lines = [], ...body } = usual(news, news.facts?.oldCopies && observedCopyLines(incident, zone));
+    const copies = news.facts?.oldCopies && observedCopyLines(incident, zone);
+    // The title of “Left to do” already says what is switched off.
+    const folded = (incident.kind === 'failover-cleanup' && incident.state === 'open' && copies?.switches) || [];
+    const shown = usual(news, copies && [...copies.states, ...copies.switches.slice(folded.length)]);
+    const { lines = [], ...body } = { ...shown, details: [...folded, ...(shown.details ?? [])] };
+    // The guests of one of two nodes come after the steps, which a phone must show at once.
+    const rank = (line: CardText) => Math.sign(vmidsIn(line).length);
+    if (news.kind === 'quorum-lost') return { ...body, lines: lines.toSorted((a, b) => rank(a) - rank(b)) };
     if (incident.state === 'open') return { ...body, lines: [...unmanagedGuestLines(incident, news), ...lines] };
     return { ...body, lines: [...lines, ...unmanagedDowntimeLines(incident)] };
   };

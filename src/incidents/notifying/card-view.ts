@@ -8,7 +8,7 @@ import { withoutRefusedOffers } from '../../messages/offer-checks.ts';
 import { withClusterLabels } from '../across-clusters/shared-card.ts';
 import { withoutAdviceToUnlock } from '../backups/failed-backups.ts';
 import { findHandlingRequest, incidentOffers } from '../cards/buttons.ts';
-import { withCureFirst } from '../cards/cure-first.ts';
+import { repeatsKeepButton, withCureFirst } from '../cards/cure-first.ts';
 import { offersFromConfig } from '../cards/script-and-restart-buttons.ts';
 import type { IncidentMessagesParts } from '../parts.ts';
 import { type AlertRoute, clusterAlertRoutes } from '../routes.ts';
@@ -72,7 +72,8 @@ export async function withOffers(
     actions.push({ ref: stored.ref, label: offer.label, style: offer.style, isInDetails: offer.isInDetails });
   }
   if (actions.length === 0) return { card, offers };
-  return { card: { ...card, lines: withoutAdviceToUnlock(card.lines, possible), actions }, offers };
+  const lines = withoutAdviceToUnlock(card.lines, possible)?.filter((line) => !repeatsKeepButton(line, possible));
+  return { card: { ...card, lines, actions }, offers };
 }
 
 export async function isOfferOnAlert(

@@ -185,13 +185,12 @@ function strandedGuestLines(
 ): CardText[] {
   if (Object.keys(guests).length === 0) return [`It is unknown which guests are on ${node}.`];
   const own = Object.values(guests).filter((guest) => guest.node === node);
-  const stopped = own.filter(({ status, lastStatus = status }) => lastStatus === 'stopped');
-  const running = own.filter((guest) => !stopped.includes(guest));
+  const running = own.filter(({ status, lastStatus = status }) => lastStatus !== 'stopped');
   const replicas = Object.values(syncs).filter(({ target, at }) => target !== node && seenAt - at < JOB_LISTED_WITHIN);
   const lastSyncOf = ({ vmid }: { readonly vmid: number }) => replicas.find(({ guest }) => guest === vmid)?.lastSync;
   // A line for each guest would push the next step off a phone.
   const groups = Map.groupBy(running, (guest) => lastSyncOf(guest) === undefined);
-  const lines = [...groups.values()].map((some) => {
+  return [...groups.values()].map((some) => {
     const [was, has, replica] = some.length === 1 ? ['was', 'has', 'Its'] : ['were', 'have', 'Their oldest'];
     const where = cardText`${guestList(some)} ${was} on ${node}`;
     const times = some.flatMap((guest) => lastSyncOf(guest) ?? []);
@@ -202,8 +201,6 @@ function strandedGuestLines(
       return cardText`${where}. ${replica} replica was at most ${formatUpperBound(seconds)} old.`;
     return cardText`${where}. ${replica} replica was ${formatAge(seconds)} old, from ${timePart(at, limits.zone)}.`;
   });
-  if (stopped.length > 0) lines.push(cardText`Already stopped on ${node}: ${guestList(stopped)}`);
-  return lines;
 }
 
 function quorumLostTitle(withoutQuorum: readonly string[], isMajority: boolean, cluster: string): string {

@@ -52,7 +52,8 @@ test('the thread unfolds in one message, tells who moved where and what was lost
   const card = await vera.reads('Failover from ovh2', '103 nutrition was down', 'Next: do not start or reconnect ovh2');
   expect(card).toMatch(/103 nutrition was down at most \d min \d+ s/);
   expect(card).toMatch(/103 nutrition lost up to \d.* of changes/);
-  expect(card).toContain('104 mongodb is down (no HA). Start it elsewhere');
+  expect(card).toContain('104 mongodb is down (no HA).');
+  expect(card).not.toContain('replication keep');
   expect(card).toMatch(/Memory used after the failover: ovh3 .* of 64 GiB/);
   expect(card).toContain('HA will move 105 back to ovh2 when that node rejoins.');
   expect(card).toMatch(/lost changes of 103 nutrition.*replication or the HA failback will delete them/);
