@@ -32,6 +32,7 @@ import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { disksNotBackedUp, volumesNotBackedUp } from '../guest/backups.ts';
 import { findGuestOrDestroyed } from '../guest/list-and-show.ts';
 import { guestOption, optional } from '../options/index.ts';
+import { emptyClusterCard } from './empty-cluster.ts';
 import {
   type BackupInventory,
   backupSourceFacts,
@@ -120,7 +121,7 @@ async function overviewCard(inventory: BackupInventory, context: ReadContext): P
   const rows = await readBackupStates(guests, inventory, details, context);
   const leftOutDisks = new Map(details.map((detail) => [detail.vmid, volumesNotBackedUp(detail.volumes)]));
   rows.sort((a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0));
-  if (rows.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
+  if (rows.length === 0) return emptyClusterCard(context);
   return {
     title: `${overviewTitle(rows, inventory)}: cluster ${reader.name}`,
     tone: toneOf(rows, inventory),
@@ -260,12 +261,14 @@ const backupsOf = ({ vmid }: Guest, { backups }: BackupInventory): readonly Back
 function destroyedGuestCard(guest: Guest, inventory: BackupInventory, context: ReadContext): Card {
   const backups = backupsOf(guest, inventory);
   const noun = guest.type === 'lxc' ? 'ct' : 'vm';
+  const restore = (options = {}) => commandText(`${noun} restore`, { vmid: guest.vmid, ...options });
+  const inPlace = cardText`With its old number and network: ${restore({ overwrite: 'yes', start: 'yes' })}`;
   const isElsewhere = backups.some((backup) => isOfAnotherCluster(backup) && notesMention(backup.notes, guest.name));
   const count = isElsewhere ? backups.filter(isOfAnotherCluster).length : withoutOtherClusters(backups).length;
   return {
     title: `${countOf(count, 'backup')} of ${guestLabel(guest)}, which ${isElsewhere ? 'another cluster has' : 'this cluster no longer has'}`,
     tone: 'plain',
-    lines: [cardText`Next, to restore it: ${commandText(`${noun} restore`, { vmid: guest.vmid })}`],
+    lines: [cardText`Next, to restore it as a copy: ${restore()}`, ...(isElsewhere ? [] : [inPlace])],
     facts: sourceFacts(inventory),
     table: backupsTable(backups, context),
   };

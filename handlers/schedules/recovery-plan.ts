@@ -8,7 +8,7 @@ import { formatDate } from '../../src/core/text/format.ts';
 import { inSlices } from '../../src/core/waiting/slices.ts';
 import { readRecoveryState } from '../recovery/forecast/cluster-state.ts';
 import { recoveryPlanCard, recoveryPlanInShort } from '../recovery/page/card.ts';
-import { describeRecoveryChanges, recoveryEntries } from '../recovery/page/changes.ts';
+import { describeRecoveryChanges, recoveryEntries, vmidsOfEntries } from '../recovery/page/changes.ts';
 import { buildRecoveryPlan } from '../recovery/page/page.ts';
 import { systemRecoveryNotes } from '../recovery/page/systems-section.ts';
 
@@ -42,9 +42,13 @@ async function run(context: ScheduleContext): Promise<void> {
   const { clock, cluster, recall, reader, remember, postNotice, zone } = context;
   const memory = memorySchema.safeParse(await recall()).data;
   const now = clock.now();
-  // The plan says how to start guests on other nodes, and a single node has none.
-  if ((await reader.nodes()).length === 1) return;
   const ageMs = now - (memory?.at ?? 0);
+  if ((await reader.nodes()).length === 1) {
+    // A host that was installed anew knows neither its guests nor their backups. People need the plan from before.
+    const present = new Set((await reader.guests()).map(({ vmid }) => vmid));
+    const planned = memory && ageMs < TOO_OLD_MS ? vmidsOfEntries(memory.posted) : [];
+    if (present.size === 0 || planned.filter((vmid) => !present.has(vmid)).length > planned.length / 2) return;
+  }
   // While a node is away, people follow the plan from before, so it must stay.
   if (memory && ageMs < TOO_OLD_MS && (await reader.nodes()).some((node) => !haStartsGuestsOn(node))) return;
   const brief = await hashOverview(context);

@@ -16,20 +16,22 @@ const typeOf = ({ volid }: Backup): GuestType => guestTypeOfBackup(volid);
 /** A number means the guest that this cluster had, and that of another cluster only where there was none. */
 const otherClustersLast = ({ owner }: Backup): number => Number(owner === 'another-cluster');
 
-/** Finds destroyed guests by number or name. A name is searched in the notes of backups, and confirmed in the backup itself. */
+/** Finds destroyed guests: all, or by number or name. A name is searched in the notes of backups, and confirmed in the backup. */
 export async function findDestroyedGuests(
   reader: ClusterReader,
   nodes: readonly string[],
-  wanted: string,
+  wanted: string | undefined,
   type: GuestType | undefined,
 ): Promise<readonly Guest[]> {
-  const typed = wanted.trim().toLowerCase();
+  const typed = wanted?.trim().toLowerCase();
   const unreadable = new Set<string>();
   const existing = new Set((await reader.guests()).map(({ vmid }) => vmid));
   const fits = (backup: Backup) =>
     !existing.has(backup.vmid) &&
     (type === undefined || typeOf(backup) === type) &&
-    (String(backup.vmid) === typed || (typed !== '' && backup.notes?.toLowerCase().includes(typed)));
+    (typed === undefined ||
+      String(backup.vmid) === typed ||
+      (typed !== '' && backup.notes?.toLowerCase().includes(typed)));
   const newest = new Map<number, BackupOnNode>();
   const fitting = (await listBackups(reader, nodes, unreadable)).filter(fits);
   for (const backup of fitting.sort((a, b) => otherClustersLast(a) - otherClustersLast(b) || b.at - a.at)) {
@@ -38,12 +40,13 @@ export async function findDestroyedGuests(
   const found: Guest[] = [];
   for (const backup of newest.values()) {
     const guest = await readGuestFromBackup(reader, backup);
-    if (guest && (String(guest.vmid) === typed || guest.name.toLowerCase() === typed)) found.push(guest);
+    if (guest && [undefined, String(guest.vmid), guest.name.toLowerCase()].includes(typed)) found.push(guest);
   }
+  if (typed === undefined) return found.sort((a, b) => a.vmid - b.vmid);
   // The answer is the same for the number of a guest that this person may not see.
   if (found.length > 0 || unreadable.size === 0 || !/^\d+$/.test(typed)) return found;
   return fail('unavailable', {
-    what: `There is no guest ${wanted}`,
+    what: `There is no guest ${typed}`,
     why: `If it was destroyed, its backups may be on ${[...unreadable].sort().join(', ')}, which cannot be read now`,
     next: 'check the spelling, or ask again when that storage answers',
   });

@@ -2,6 +2,7 @@ import type { KeepOffOrder } from '../../../src/core/alerts/keep-off.ts';
 import { newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import { toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { BackupStorage, GuestDetail, Membership } from '../../../src/core/cluster/cluster.ts';
+import { isSingleNode } from '../../../src/core/cluster/membership.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { type HaSetup, isHaDisarmed, type NodePreference } from '../../../src/core/ha/ha.ts';
 import { haPlacementOf } from '../../../src/core/ha/ha-moves.ts';
@@ -73,7 +74,7 @@ export interface RecoveryState {
   readonly sites: RecoverySources['sites'];
   readonly bot: RecoverySources['bot'];
   readonly adminLogin?: string | undefined;
-  /** Guests that run, or start with their node. */
+  /** Guests that run, or start with their node. A single host has all, since it takes the stopped ones with it too. */
   readonly members: readonly RecoveryGuest[];
   /** So many guests are off and stay so. */
   readonly off: number;
@@ -114,7 +115,9 @@ export async function readRecoveryState(
     }),
   ]);
   const jobsOf = Map.groupBy(holdings.jobs, ({ guest }) => guest);
-  const toRecover = configured.filter(({ detail }) => detail.status !== 'stopped' || detail.onboot);
+  const toRecover = configured.filter(
+    ({ detail }) => isSingleNode(membership) || detail.status !== 'stopped' || detail.onboot,
+  );
   return {
     cluster: reader.name,
     at: now(),

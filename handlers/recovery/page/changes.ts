@@ -24,7 +24,10 @@ export async function recoveryEntries({ state, nodes }: RecoveryPlan): Promise<R
     ...(await inSlices(fates, (slice) =>
       slice.map(({ member, says, lines }) => [
         recoveryGuestLabel(member),
-        { says: `on ${member.detail.node}; if that fails, ${says}`, mark: hashLines(lines) },
+        {
+          says: `on ${member.detail.node}${nodes.length > 1 ? `; if that fails, ${says}` : ''}`,
+          mark: hashLines(lines),
+        },
       ]),
     )),
     ...state.membership.members.map(({ name, address = '' }) => [`Node ${name}`, { says: address, mark: '' }]),
@@ -38,6 +41,11 @@ export async function recoveryEntries({ state, nodes }: RecoveryPlan): Promise<R
     ]),
   ]);
 }
+
+export const vmidsOfEntries = (entries: RecoveryEntries): readonly number[] =>
+  Object.keys(entries)
+    .flatMap((key) => /^(?:CT|VM) (\d+) /.exec(key)?.[1] ?? [])
+    .map(Number);
 
 export function describeRecoveryChanges(before: RecoveryEntries, now: RecoveryEntries): readonly string[] {
   const names = [...new Set([...Object.keys(before), ...Object.keys(now)])].sort((a, b) => naturalOrder(a, b));

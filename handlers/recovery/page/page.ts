@@ -64,7 +64,8 @@ export async function recoveryPage(
   ];
   if (changes.length > 0) head.push({ heading: `Changed since ${since}`, level: 2 }, { items: changes });
   const tail = [...(await backupsSection(state)), ...botSection(state), ...systemsSection(state)];
-  if (isSingleNode(state.membership)) return [...head, { text: SINGLE_NODE_ADVICE }, ...tail];
+  if (isSingleNode(state.membership))
+    return [...head, { text: SINGLE_NODE_ADVICE }, { steps: NEW_HOST_STEPS }, ...tail];
   return [
     ...head,
     ...firstStepsSection(plan),
@@ -79,6 +80,12 @@ export async function recoveryPage(
 
 export const SINGLE_NODE_ADVICE =
   'There is one node. If it fails, its guests wait for it, or come back from their backups on a new Proxmox VE.';
+
+const NEW_HOST_STEPS = [
+  'If the host cannot be repaired, install Proxmox VE with the same name and address. Unplug disks with backups or guests first: the installer erases the disks that it uses.',
+  'Add the backup storage as described below. Under that storage, open Backups and restore each guest with its old number.',
+  'Create the backup job again, under Datacenter → Backup.',
+];
 
 export const offlineNodeNames = ({ membership }: RecoveryState): readonly string[] =>
   membership.members.filter(({ online }) => !online).map(({ name }) => name);

@@ -114,3 +114,17 @@ test('a system that breaks and heals leaves the plan alone; one that is built ot
   expect(second?.card.lines?.[0]).toContain('Ceph: its lines are different');
   expect(second?.card.files?.[1]?.text).toContain('5 monitors');
 });
+
+test('a single host gets a plan with its stopped guests too, which stays while the host is empty or mostly so', async () => {
+  const guests = world.guests.map((guest) => ({ ...guest, node: 'ovh1', status: 'stopped' as const, onboot: false }));
+  world = { ...world, nodes: world.nodes.slice(0, 1), guests, jobs: [], states: [], services: [] };
+  const [first] = await after(0);
+  expect(first?.card.files?.[1]?.text).toMatch(/Create the backup job again.*117 wiki/s);
+  world.guests = guests.slice(0, 1);
+  expect(await after(8 * DAY)).toEqual([]);
+  world.guests = [];
+  expect(await after(30 * DAY)).toEqual([]);
+  world.guests = guests.slice(1);
+  const [second] = await after(HOUR);
+  expect(second?.card.lines?.[0]).toContain('CT 103 robotoff is gone');
+});

@@ -129,9 +129,11 @@ test('one node with LVM-thin and DHCP', async () => {
     [
       "✅ <started>: no problems on cluster pve",
       "✅ Created: CT 106 hello runs on pve, 192.168.1.100",
+      "Recovery plan OUTDATED: cluster pve",
       "✅ CT 106 hello is shut down on pve",
       "✅ CT 106 hello runs on pve",
       "✅ Rebooted: pve is back",
+      "Recovery plan: cluster pve",
       "✅ Daily report, cluster pve: no open problems",
       "✅ Daily report, cluster pve: no open problems",
       "✅ Daily report, cluster pve: no open problems",

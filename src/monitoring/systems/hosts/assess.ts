@@ -71,7 +71,9 @@ export function assess(memory: HostsMemory, context: SystemContext): SystemAsses
       ),
     },
     recovery: [
-      'After a node has started, check in this order: quorum, network, storages, Ceph, guests. A reboot does not end maintenance mode.',
+      nodes.length === 1
+        ? 'After the host has started, check in this order: network, storages, guests.'
+        : 'After a node has started, check in this order: quorum, network, storages, Ceph, guests. A reboot does not end maintenance mode.',
     ],
   };
 }
