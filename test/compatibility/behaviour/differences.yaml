@@ -137,3 +137,16 @@
   what: asks much more
   reason: Released in 1b71ee9b. Before it asks a guest agent through the API, the bot checks that nothing is freezing the VM.
   changelog: Guest agents are [left alone around a freeze]
+
+- part: idle-calls
+  releases: [fa1f9fab, 79ee7c8d, 1b71ee9b, 8e9b72b6]
+  id:
+    - 'one host: API GET /cluster/ha/resources'
+    - 'one host: API GET /cluster/ha/rules'
+    - 'one host: API GET /cluster/options'
+    - 'one host: API GET /nodes/{node}/network'
+    - 'one host: API GET /nodes/{node}/replication'
+    - 'one host: API GET /version'
+  what: new kind of call
+  reason: The manual promised the plan, and the outage alert pointed to it. These are the reads of any cluster's plan, 98 a day.
+  changelog: A single host gets its weekly recovery plan
