@@ -44,7 +44,7 @@ describe('the questions of the linter', () => {
     ['action', 'true', ['help'], 'principal, action == Action::"gone", resource'],
     ['resource.type', 'true', ['Bot', 'Cluster', 'Guest', 'Node', 'Request']],
     ['person.id', 'principal == Person::"al"', ['al', 'somebody']],
-    ['person.roles', 'true', ['admin', 'operator', 'sre', 'viewer']],
+    ['person.roles', 'true', ['admin', 'operator', 'requester', 'sre', 'viewer']],
     ['person.schedule', 'true', [], 'principal is Person, action, resource'],
     ['person.schedule', 'principal == Automation::"nightly"', ['nightly']],
     ['context.riskCodes', 'context.riskCodes.contains("x")', ['own', 'x'], 'principal is Automation, action, resource'],
@@ -97,8 +97,8 @@ describe('the questions of the linter', () => {
   // biome-ignore format: this is a table
   test.each<[string, number, (question: PolicyQuestion) => unknown, string?, string?]>([
     ['come from somebody without a role', 2 / 3 / 6, (q) => q.person.roles.length === 0],
-    ['come from an admin', 1 / 3 + (2 / 3) * (5 / 6) / 4, (q) => q.person.roles[0] === 'admin'],
-    ['come from the role that the policy names', 1 / 6 + (2 / 3) * (5 / 6) * (2 / 5), (q) => q.person.roles[0] === 'sre', 'principal in Role::"sre"'],
+    ['come from an admin', 1 / 3 + (2 / 3) * (5 / 6) / 5, (q) => q.person.roles[0] === 'admin'],
+    ['come from the role that the policy names', 1 / 6 + (2 / 3) * (5 / 6) * (2 / 6), (q) => q.person.roles[0] === 'sre', 'principal in Role::"sre"'],
     ['are confirmed', 5 / 18 + 1 / 3, (q) => q.context.confirmed],
     ['are asked in read-only mode', 2 / 3 / 8, (q) => q.context.readonly],
     ['are early', 2 / 3 / 8, (q) => q.context.early],

@@ -10,7 +10,7 @@ import { openTempFolder } from '../support/temp-folder.ts';
 test.each(['team', 'strict', 'solo'])('the preset %s, which no start validates, passes the validator', (preset) => {
   const files = shippedPolicyFiles(preset);
   for (const more of [[], ['dba', 'on-call']]) {
-    const schema = buildPolicySchema(['viewer', 'operator', 'admin', ...more], allPolicyActions(commands));
+    const schema = buildPolicySchema(['viewer', 'requester', 'operator', 'admin', ...more], allPolicyActions(commands));
     const validated = readPolicies(files, [], schema);
     expect(readPreparsedPolicies(files), 'a changed file needs npm run generate').toEqual(
       validated.map((policy) => ({ ...policy, isJsonExact: true })),

@@ -129,6 +129,12 @@ test.each([
   expect((await examined(site())).complaints).toContainEqual(expect.stringMatching(line));
 });
 
+test('doctor says that a role requester of the site is not the built-in one', async () => {
+  const { site, examined } = await openSite();
+  const { complaints } = await examined({ ...site(), roles: { requester: { includes: ['viewer'] } } });
+  expect(complaints).toContainEqual(expect.stringContaining('its own role requester'));
+});
+
 test('doctor looks on after a failure, gives a remedy for each, and ends with 1', async () => {
   const { bascule, written } = await openOfflineSite();
   written();

@@ -25,7 +25,7 @@ test('the menu of init adds a cluster, and goes on to its containers and an appr
 });
 
 test.each([
-  ['colleague', ['people', 'alicia.jones', 'roles'], ['viewer']],
+  ['colleague', ['people', 'alicia.jones', 'roles'], ['requester']],
   ['channel', ['clusters', 'home', 'alerts'], [{ slack: 'C0PRIVATE', mentionAdmins: true }]],
   ['read-only', ['clusters', 'home', 'readonly'], true],
 ])(
@@ -35,7 +35,7 @@ test.each([
     await terminal.runs(chatStep, answers());
     slack.channel('C0PRIVATE');
     const menu = amendStep({ cluster: chatStep, backupServer: chatStep, secret: chatStep });
-    await terminal.runs(menu, { amend, colleague: 'alicia.jones', role: 'viewer', 'slack-channel': 'night-shift' });
+    await terminal.runs(menu, { amend, colleague: 'alicia.jones', role: 'requester', 'slack-channel': 'night-shift' });
     expect(terminal.draft().get(path)).toEqual(value);
   },
 );
