@@ -61,9 +61,8 @@ export class RawReader {
 
   observeAllNodes(endpoint: string): Promise<readonly Observation[]> {
     const read = parseEndpoint(endpoint);
-    return Promise.all(
-      this.#client.urls.map(async (url) => this.#toObservation(endpoint, await this.#askOnly(url, read))),
-    );
+    const ask = async (url: string) => this.#toObservation(endpoint, await this.#askOnly(url, read));
+    return Promise.all(this.#client.urls.map(async (url) => ({ ...(await ask(url)), url })));
   }
 
   async #toObservation(

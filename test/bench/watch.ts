@@ -42,7 +42,7 @@ interface Cost {
 const answer = calmCluster({ nodes: NODES, guests: GUESTS, type: 'lxc' });
 
 function config(clusters: number) {
-  const one = { urls: ['https://127.0.0.1:8006'], token: 'bench@pve!watch=x' };
+  const one = { urls: ['https://127.0.0.1:8006'], token: 'bench@pve!watch=x', systems: { ignore: ['setup'] } };
   const named = Array.from({ length: clusters }, (_, n) => [`c${n + 1}`, one] as const);
   return configSchema.parse({ clusters: Object.fromEntries(named), people: {} });
 }

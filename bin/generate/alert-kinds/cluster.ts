@@ -277,6 +277,7 @@ export const MONITORING = {
     ['No commands arrive from a chat for 5 min, although posts work.', 'error', 'They arrive.'],
     ['An API token or its user expires within 14 days.', ['warning', 'error'], 'It has a later date.'],
     ['Some addresses of a cluster have a certificate that is not trusted.', 'warning', 'All are trusted.'],
+    ['The bot lacks an address, account or right for a node failure.', 'warning', '`bascule init` adds it.'],
     ['A second copy of the bot seems to be connected to the chat.', 'error', 'It no longer shows.'],
     ['The disk of the bot’s store is almost full for 2 min.', ['warning', 'error'], 'It has room.'],
   ],

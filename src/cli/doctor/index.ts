@@ -3,8 +3,9 @@ import { lintPolicies } from '../../../policies/index.ts';
 import { connectBackupServers, namesKnownToPolicies, policyOptions } from '../../app.ts';
 import { type ConfigWithRemarks, readConfigWithRemarks } from '../../config/read.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
+import { isKeyIgnored } from '../../core/alerts/alert-keys.ts';
 import { systemClock } from '../../core/clock.ts';
-import type { ClusterReader, PveVersion } from '../../core/cluster/cluster.ts';
+import type { ClusterConnection, ClusterReader, PveVersion } from '../../core/cluster/cluster.ts';
 import { describeVoteCount, isSingleNode } from '../../core/cluster/membership.ts';
 import { Failed, plainFailure } from '../../core/failure.ts';
 import { hasOwnRequester } from '../../core/people/roles.ts';
@@ -12,6 +13,7 @@ import { hasPrivilegeOnPath } from '../../core/pve/token-privileges.ts';
 import { describeUntriedPve, UPGRADE_PVE, whyPveIsTooOld } from '../../core/pve/versions.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { findMonitoringGaps, rightsTableFrom } from '../../core/site/monitoring-rights.ts';
+import { findSetupGaps, SETUP_KEYS, surveyAddresses } from '../../core/site/setup-gaps.ts';
 import { examineClocks } from '../../health/clocks.ts';
 import { examineClusterToken, examinePbsToken, USER_LISTS } from '../../health/tokens-and-certificates.ts';
 import { assertSchedulesExist } from '../../schedules/schedules.ts';
@@ -173,6 +175,7 @@ const clusterCheck = (name: string, entry: ClusterConfig, config: Config): Docto
     withCluster({ ...config, clusters: { [name]: entry } }, async (connection) => [
       ...(await clusterFindings(name, entry, config, connection.reader())),
       ...(await backupFileFindings(connection, entry.shell !== undefined)),
+      ...(await setupFindings(connection, { ...entry, readonly: config.readonly || entry.readonly })),
       ...ifExpiring(await examineClusterToken(connection, entry.token)),
       ...otherTokenFindings(`${name}: other tokens`, 'pve', entry.token, await connection.observe(USER_LISTS.pve)),
       ...(await leftoverRightsFindings(`${name}: old rights`, connection.reader())),
@@ -182,6 +185,21 @@ const clusterCheck = (name: string, entry: ClusterConfig, config: Config): Docto
         : offCommandFindings(config, connection))),
     ]),
 });
+
+async function setupFindings(connection: ClusterConnection, entry: ClusterConfig): Promise<DoctorFinding[]> {
+  const survey = await surveyAddresses(connection);
+  const gaps = await findSetupGaps(connection, survey, entry);
+  const unasked = survey.withoutAddress.map(({ name }) => name).join(', ');
+  const notes = unasked && gaps.length === 0 ? [{ key: SETUP_KEYS.addresses, says: `no address for ${unasked}` }] : [];
+  const about = `${connection.name}: set-up`;
+  const isOutageGap = gaps.length > 0;
+  return [...gaps, ...notes].flatMap(({ key, says }) => {
+    const remedy = `run bascule init, or add ${key} to systems.ignore if this is intended`;
+    return isKeyIgnored(key, entry.systems.ignore)
+      ? []
+      : { about, state: isOutageGap ? 'warning' : 'ok', says, remedy, isOutageGap };
+  });
+}
 
 /** Most tokens never expire, and one with few rights cannot read its date. */
 const ifExpiring = (finding: DoctorFinding): DoctorFinding[] => (finding.alert ? [finding] : []);

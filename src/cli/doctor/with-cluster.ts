@@ -22,11 +22,11 @@ export async function withCluster(config: Config, examine: Examine<ClusterConnec
   }
 }
 
-export async function withNodes(
+export async function withNodes<T>(
   cluster: string,
   shell: NonNullable<ClusterConfig['shell']>,
-  examine: Examine<NodeReader>,
-): Promise<DoctorFinding[]> {
+  examine: (reader: NodeReader) => Promise<T>,
+): Promise<T> {
   const { reader, close } = connectNodes(cluster, openClusterSsh(shell, systemClock, makeLog('silent')), systemClock);
   try {
     return await examine(reader);

@@ -38,3 +38,7 @@ export const ALERT_KEYS = {
   kubernetesObject: keyShape('kubernetes/{kind}/{...name}'),
   any: keyShape('{topic}/{...subject}'),
 } as const;
+
+/** Whether an entry of `systems.ignore` names this key or its first parts. */
+export const isKeyIgnored = (key: string, ignored: readonly string[]): boolean =>
+  ignored.some((entry) => `${key}/`.toLowerCase().startsWith(`${entry}/`.toLowerCase()));

@@ -17,6 +17,8 @@ export interface DoctorFinding {
   readonly remedy?: CardText;
   /** The other side did not answer, so this says nothing about the setup. */
   readonly isOutage?: boolean;
+  /** The bot works today, but would lack this when a node fails. */
+  readonly isOutageGap?: boolean;
   /** No message can be posted with this token, or in this channel. */
   readonly blocksPosts?: boolean;
   /** The running bot posts the finding as this alert. */

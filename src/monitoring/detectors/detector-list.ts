@@ -8,6 +8,7 @@ import { haltedVmsDetector } from '../conditions/halted-vms.ts';
 import { hungReadsDetector } from '../conditions/hung-reads.ts';
 import { leftLocksDetector } from '../conditions/left-locks.ts';
 import { missingRightsDetector } from '../conditions/missing-rights.ts';
+import { outgrownSetupDetector } from '../conditions/outgrown-setup.ts';
 import { qdeviceDetector } from '../conditions/qdevice.ts';
 import { restoredCopiesDetector } from '../conditions/restored-copies.ts';
 import { runningTwiceDetector, secondCopiesToAsk } from '../conditions/running-twice.ts';
@@ -68,6 +69,7 @@ export const allDetectors: readonly Detector[] = [
   pbsDetector,
   datastoreMaintenanceDetector,
   missingRightsDetector,
+  outgrownSetupDetector,
   certificatesDetector,
   updatesDetector,
   ...systemDetectors.map(withImmediateCephAssessment).map(withCompatibleStorageNews),

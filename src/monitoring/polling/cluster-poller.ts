@@ -40,6 +40,7 @@ import {
 import type { PollCounts, PollerParts } from './poller-types.ts';
 import { RestingNodes } from './resting-nodes.ts';
 import { ClusterRightsReader } from './rights-reader.ts';
+import { createSetupPoller } from './setup-poller.ts';
 import { SystemPoller } from './system-poller.ts';
 
 /** An answer may call for a follow-up question, and its answer for another, up to this depth. */
@@ -66,6 +67,10 @@ export class ClusterPoller {
   readonly #linkPoller: CorosyncLinkPoller | undefined;
   readonly #missingNodes: MissingNodes;
   readonly #rights: ClusterRightsReader;
+  readonly #pollSetup: ReturnType<typeof createSetupPoller>;
+  readonly #seeUnlessEnded = async (answer: Observation) => {
+    if (!this.#ended) await this.#memory.see(answer);
+  };
   readonly #late = new LateAnswers((work) => void this.#publishAfter(work));
   /** HA's status as it was when its manager was last asked. */
   #haAtManagerPoll: KnownCluster['ha'];
@@ -85,9 +90,8 @@ export class ClusterPoller {
     this.#parts = parts;
     this.#memory = new ClusterMemory(cluster, parts, this.counts);
     this.systems = new SystemPoller(cluster, connection, parts, this.#memory);
-    this.#missingNodes = new MissingNodes(connection, parts.clock, async (answer) => {
-      if (!this.#ended) await this.#memory.see(answer);
-    });
+    this.#missingNodes = new MissingNodes(connection, parts.clock, this.#seeUnlessEnded);
+    this.#pollSetup = createSetupPoller(connection, parts, this.#seeUnlessEnded);
     this.#rights = new ClusterRightsReader(connection, parts.config.clusters[cluster]?.token ?? '');
     const nodes = parts.nodes?.get(cluster);
     this.#linkPoller = nodes && new CorosyncLinkPoller({ cluster, nodes, clock: parts.clock, log: parts.log });
@@ -128,6 +132,7 @@ export class ClusterPoller {
       this.missedPollsInARow = 0;
       this.counts.seenAt = clock.now();
       await this.#pollDueQuestions();
+      await this.#late.inOrder([['setup', () => this.#pollSetup(this.#known.nodes, this.#memory.loaded)]]);
     } else {
       this.missedPollsInARow += 1;
       this.counts.missed += 1;
@@ -349,12 +354,7 @@ export class ClusterPoller {
       .map(([name, { every }]) => ({ endpoint: name, every }));
     const due = this.#pbsSchedule.takeDue(serverQuestions, clock.now(), (name) => this.#late.isUnderWay(`pbs:${name}`));
     const servers = due.flatMap(({ endpoint }) => pbs.get(endpoint) ?? []);
-    const monitor = {
-      memory: () => this.#memory.loaded,
-      see: async (answer: Observation) => {
-        if (!this.#ended) await this.#memory.see(answer);
-      },
-    };
+    const monitor = { memory: () => this.#memory.loaded, see: this.#seeUnlessEnded };
     await this.#late.inOrder(
       servers.map((server) => [
         `pbs:${server.name}`,

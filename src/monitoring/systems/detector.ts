@@ -1,4 +1,5 @@
 import { type Wording, worded } from '../../core/alerts/advice.ts';
+import { isKeyIgnored } from '../../core/alerts/alert-keys.ts';
 import { type DetectedNews, type Detector, endsAs, type News } from '../../core/alerts/news.ts';
 import type { FactsToReport } from '../../core/alerts/news-kinds.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
@@ -56,10 +57,8 @@ export const detectorForSystem = (system: MonitoredSystem): SystemDetector => ({
   },
 });
 
-/** Whether `systems.ignore` in the config names this key or its first parts. */
 export function isIgnoredInConfig(key: string, { world }: SystemContext): boolean {
-  const path = `${key}/`.toLowerCase();
-  return world.limits.systems.ignore.some((ignored) => path.startsWith(`${ignored}/`.toLowerCase()));
+  return isKeyIgnored(key, world.limits.systems.ignore);
 }
 
 function assessSystem(system: MonitoredSystem, memory: SystemMemory, context: SystemContext): DetectedNews[] {

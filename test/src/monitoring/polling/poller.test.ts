@@ -39,6 +39,7 @@ async function runs(
         'off',
         {
           name: 'off',
+          observeAllNodes: async () => [],
           async observe(endpoint: string, { not }: { not?: readonly string[] } = {}) {
             if (endpoint === '/cluster/status') {
               if (under > 0) overlaps.push(endpoint);
