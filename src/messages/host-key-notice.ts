@@ -10,7 +10,7 @@ export function changedKeyNotice({ node, expected, seen }: ChangedHostKey): Noti
       tone: 'bad',
       lines: [
         'It was reinstalled, or somebody is between it and the bot. Nothing is sent to it until this is checked.',
-        `Next: run this on its console. If it shows ${seen}, an admin puts that key into the config (shell.nodes) and restarts the bot.`,
+        `Next: run this on its console. If it shows ${seen}, an admin puts that key into the config (shell.nodes) and restarts the bot. After a reinstallation, run bascule init --ssh instead.`,
       ],
       code: ['ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub'],
       details: [`Expected: ${expected.join(', ')}`],

@@ -8,10 +8,12 @@ import { countOf } from '../../core/text/format.ts';
 import { examineClocks } from '../../health/clocks.ts';
 import { endReadonly } from './changes.ts';
 import {
+  addAddress,
   type ClusterIdentity,
   type DiscoveredCluster,
   discoverCluster,
   readClusterIdentity,
+  verifyTypedAddress,
 } from './discover-cluster.ts';
 import { type ClusterInDraft, readDraftClusters, withDraftCluster } from './habits/index.ts';
 import {
@@ -43,6 +45,11 @@ export const clusterStep = (run: InitRun): InitStep => ({
     const configured = readDraftClusters(run.file, draft);
     const atAddress = configured.find((cluster) => hasOneOf(cluster, [url]));
     if (atAddress) return keepCluster(prompter, atAddress, run);
+    const moved = await findMovedCluster(configured, url, run);
+    if (moved) {
+      const trust = moved.entry.fingerprints ? await confirmCertificate(prompter, url, 'pve') : {};
+      return keepCluster(prompter, moved, run, { url, trust });
+    }
     const changes = await askHowMuchBotMayDo(prompter, run.flags);
     const made = await offerToMakeToken(prompter, { url, changes }, run);
     // A fingerprint that somebody has named must hold, whatever the node says.
@@ -54,7 +61,7 @@ export const clusterStep = (run: InitRun): InitStep => ({
     });
     if (!seen) throw new Error('a token was taken without a look at the nodes');
     const same = await findSameCluster(configured, seen);
-    if (same) return keepCluster(prompter, same, run);
+    if (same) return keepCluster(prompter, same, run, { url, trust });
     const name = await chooseName(prompter, draft, seen.found.name, run);
     Object.assign(run.meant, { name, isNew: true });
     writeCluster(prompter, draft, { name, token, changes, found: seen.found });
@@ -115,10 +122,29 @@ async function findSameCluster(configured: readonly ClusterInDraft[], { found, i
   return configured[matches.indexOf(true)];
 }
 
+/**
+ * A cluster that answers at none of its addresses needs no new token at its new one. It is recognised by its own CA. With
+ * fingerprints, `--cluster` must name it.
+ */
+async function findMovedCluster(configured: readonly ClusterInDraft[], url: string, { flags }: InitRun) {
+  for (const cluster of configured.filter(({ name }) => name === (flags.cluster?.toLowerCase() ?? name))) {
+    const isMeant = flags.cluster !== undefined || isClusterAuthority(cluster.entry.ca ?? '');
+    if (!isMeant || typeof (await verifyTypedAddress(url, cluster.entry)) === 'string') continue;
+    const answer = await unlessFailed(() => withDraftCluster(cluster, (connection) => connection.observe('/version')));
+    if (answer?.status === 0) return cluster;
+  }
+  return undefined;
+}
+
 const isClusterAuthority = (path: string): boolean => /pve-root-ca[^/\\]*$/.test(path);
 
 /** The other options are then for this cluster, so that a script can be run again. */
-async function keepCluster(prompter: Prompter, cluster: ClusterInDraft, run: InitRun): Promise<void> {
+async function keepCluster(
+  prompter: Prompter,
+  cluster: ClusterInDraft,
+  run: InitRun,
+  typed?: { url: string; trust: TlsTrust },
+) {
   const { name } = cluster;
   const { flags, usedFlags, meant } = run;
   if (flags.cluster !== undefined && flags.cluster.toLowerCase() !== name)
@@ -131,6 +157,9 @@ async function keepCluster(prompter: Prompter, cluster: ClusterInDraft, run: Ini
   // The token served only to recognise the cluster.
   usedFlags.delete('pve-token-file');
   prompter.say(`This is cluster ${name}, which the config has already. It is not added again.`);
+  const found = typed && (await verifyTypedAddress(typed.url, cluster.entry, typed.trust.fingerprints?.[0]));
+  if (typeof found === 'string') prompter.say(`The address was not added. ${found}`);
+  else if (found) addAddress(prompter, cluster, found);
   if (flags['backup-rights']) await offerBackupRights(prompter, await withDraftCluster(cluster, findUnlistedStorages));
 }
 

@@ -1,11 +1,13 @@
 import { X509Certificate } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { connectProxmox } from '../../../adapters/proxmox/index.ts';
 import { readCaCertificate } from '../../config/file-permissions.ts';
 import { readConfig } from '../../config/read.ts';
 import { systemClock } from '../../core/clock.ts';
-import { Failed } from '../../core/failure.ts';
-import { discoverCluster } from './discover-cluster.ts';
+import { Failed, unlessFailed } from '../../core/failure.ts';
+import { discoverCluster, readClusterIdentity } from './discover-cluster.ts';
+import { readDraftClusters, withDraftCluster } from './habits/index.ts';
 import { fetchServerCertificate, namesFingerprint, type ServerCertificate, sameFingerprint } from './probe-address.ts';
 import { explainInitError } from './proxmox-questions.ts';
 import type { ConfigDraft, InitStep, Prompter } from './types.ts';
@@ -40,6 +42,38 @@ export async function changedCertificatesStep(file: string): Promise<InitStep> {
     isDone: () => changed.length === 0,
     async run(prompter, draft) {
       for (const server of changed) await acceptCertificates(prompter, draft, server);
+    },
+  };
+}
+
+/**
+ * A reinstalled host refuses the old token, so its new CA cannot be read, and fingerprints stand in until there is a new
+ * token. The unused file of the old CA tells this case from fingerprints that somebody chose.
+ */
+export function newAuthorityStep(file: string): InitStep {
+  const found = new Map<string, string>();
+  return {
+    name: 'authority',
+    heading: 'New CA',
+    isDone: () => false,
+    async applies(draft) {
+      const clusters = readDraftClusters(file, draft);
+      const unused = readdirSync(dirname(file))
+        .flatMap((name) => (/^pve-root-ca.*\.pem$/.test(name) ? resolve(dirname(file), name) : []))
+        .flatMap((path) => (clusters.some(({ entry }) => entry.ca === path) ? [] : readFileSync(path, 'utf8').trim()));
+      for (const cluster of clusters.filter(({ entry }) => unused.length > 0 && entry.fingerprints && !entry.ca)) {
+        const ca = (await unlessFailed(() => withDraftCluster(cluster, readClusterIdentity)))?.authority;
+        if (ca === undefined || unused.includes(ca.trim())) continue;
+        const signed = (await fetchCertificates(cluster.entry, ca)).filter(({ isKnown }) => isKnown);
+        if (signed.length === cluster.entry.urls.length) found.set(cluster.name, ca);
+      }
+      return found.size > 0;
+    },
+    async run(prompter, draft) {
+      for (const [name, ca] of found) {
+        draft.set(['clusters', name], { ca: draft.file('pve-root-ca.pem', ca), fingerprints: undefined });
+        prompter.say(`The bot now knows ${name} by its CA ${fingerprintOf(ca)}, also after a renewal.`);
+      }
     },
   };
 }
@@ -82,7 +116,7 @@ async function compareCertificates(server: ConfiguredServer): Promise<ChangedSer
 }
 
 async function fetchCertificates(
-  { urls, viaProxy }: ConfiguredServer,
+  { urls, viaProxy }: Pick<ConfiguredServer, 'urls' | 'viaProxy'>,
   ca?: string,
 ): Promise<readonly ShownCertificate[]> {
   const results = await Promise.allSettled(

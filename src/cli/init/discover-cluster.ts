@@ -1,10 +1,14 @@
 import { X509Certificate } from 'node:crypto';
 import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
+import { readCaCertificate } from '../../config/file-permissions.ts';
+import type { ClusterConfig } from '../../config/schema.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
 import { naturalOrder } from '../../core/text/order.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
-import { fetchServerCertificate, isLoopbackUrl } from './probe-address.ts';
+import type { ClusterInDraft } from './habits/index.ts';
+import { fetchServerCertificate, isLoopbackUrl, sameFingerprint } from './probe-address.ts';
+import type { Prompter } from './types.ts';
 
 /** What the first node knows of the cluster. It is asked with the token, over a certificate that was compared. */
 export interface DiscoveredCluster {
@@ -68,6 +72,49 @@ export async function discoverCluster(
   };
 }
 
+interface VerifiedAddress {
+  readonly url: string;
+  readonly fingerprint: string;
+}
+
+/** A member must show the certificate that the cluster names for it. A text says why it has no such address. */
+export async function verifyMemberAddress(
+  connection: ClusterConnection,
+  row: Pick<ClusterStatusRow, 'name' | 'ip' | 'online'>,
+  base: string,
+  entry: ClusterConfig,
+) {
+  const first = new URL(base);
+  // Port 443 is that of a proxy in front of the nodes.
+  first.port ||= '8006';
+  const authority = entry.ca && readCaCertificate(entry.ca);
+  return trustedByConfig(await probeOtherNode(connection, row, first, authority, entry.viaProxy), entry);
+}
+
+/** `confirmed` is the fingerprint that a person has compared, if any. */
+export async function verifyTypedAddress(url: string, entry: ClusterConfig, confirmed?: string) {
+  const authority = entry.ca && readCaCertificate(entry.ca);
+  return trustedByConfig(await probeAddresses([url], url, authority, confirmed, entry.viaProxy), entry);
+}
+
+function trustedByConfig(
+  { node, known, signed, pinned, problem }: NodeAddresses,
+  entry: ClusterConfig,
+): VerifiedAddress | string {
+  const withoutAuthority = entry.fingerprints ? pinned?.url : known;
+  const url = entry.ca ? signed : withoutAuthority;
+  if (url && pinned) return { ...pinned, url };
+  return problem ?? `${node}: its certificate must be for its address, and from the same CA as the others.`;
+}
+
+export function addAddress(prompter: Prompter, { name, draft }: ClusterInDraft, { url, fingerprint }: VerifiedAddress) {
+  const { urls, fingerprints } = draft.get(['clusters', name]) as ClusterConfig;
+  if (!urls.includes(url)) draft.set(['clusters', name, 'urls'], [...urls, url]);
+  if (fingerprints?.every((pin) => !sameFingerprint(pin, fingerprint)))
+    draft.set(['clusters', name, 'fingerprints'], [...fingerprints, fingerprint]);
+  prompter.say(`Added ${url} to cluster ${name}. Its certificate is verified.`);
+}
+
 /** Names and addresses repeat from site to site, and a cloned host keeps its authority. So all three are compared. */
 export interface ClusterIdentity {
   readonly name: string | undefined;
@@ -121,9 +168,10 @@ function chooseTrust(reached: readonly NodeAddresses[], authority: string | unde
 
 async function probeOtherNode(
   connection: ClusterConnection,
-  { name = 'A node', ip, online }: ClusterStatusRow,
+  { name = 'A node', ip, online }: Pick<ClusterStatusRow, 'name' | 'ip' | 'online'>,
   first: URL,
   authority: string | undefined,
+  viaProxy = false,
 ): Promise<NodeAddresses> {
   const skipped = (problem: string): NodeAddresses => ({ node: name, problem });
   if (!ip) return skipped(`${name}: the cluster names no address.`);
@@ -141,6 +189,7 @@ async function probeOtherNode(
     name,
     authority,
     certificate.fingerprint,
+    viaProxy,
   );
 }
 
@@ -150,17 +199,18 @@ async function probeAddresses(
   node: string,
   authority: string | undefined,
   expected: string | undefined,
+  viaProxy = false,
 ): Promise<NodeAddresses> {
   let found: NodeAddresses = { node };
   let problem: string | undefined;
   for (const url of urls) {
     try {
-      const { fingerprint, isKnown } = await fetchServerCertificate(url);
+      const { fingerprint, isKnown } = await fetchServerCertificate(url, undefined, viaProxy);
       if (expected !== undefined && fingerprint !== expected) {
         problem ??= `${node}: ${url} shows another certificate than the node has.`;
         continue;
       }
-      const isSigned = authority !== undefined && (await fetchServerCertificate(url, authority)).isKnown;
+      const isSigned = authority !== undefined && (await fetchServerCertificate(url, authority, viaProxy)).isKnown;
       // The first address that shows the right certificate stays the pinned one.
       found = { pinned: { url, fingerprint }, ...found };
       if (isKnown) found = { ...found, known: url };

@@ -50,7 +50,8 @@ export interface InitEnding extends InitOutcome {
 /** Nothing starts unasked that `doctor` finds broken: what is wrong would only come back as a line of a log. */
 export async function checkAndStart(options: OptionValues, ending: InitEnding): Promise<number> {
   print(`\nEverything is written to ${basename(options.config)}. Now it is checked:\n`);
-  const isWell = (await checkBriefly(options.config)).length === 0;
+  const { failed, hasOutageGaps } = await checkBriefly(options.config);
+  const isWell = failed.length === 0;
   const isService = serviceWithConfig(options.config) !== undefined;
   const exitCode = isWell && !ending.hasMissedAim ? 0 : 1;
   if (ending.hasOldSecrets)
@@ -79,7 +80,7 @@ export async function checkAndStart(options: OptionValues, ending: InitEnding): 
   }
   if (ending.wantsService || isService) await startService(options);
   else if (options['no-start'])
-    print(`\n${ending.hasOldSecrets ? '' : 'All is well. '}To start the bot: ${startCommand}`);
+    print(`\n${ending.hasOldSecrets || hasOutageGaps ? '' : 'All is well. '}To start the bot: ${startCommand}`);
   else await startHere(options);
   if (!isWell) print('A line above begins with FAIL: do what stands behind its arrow.');
   return exitCode;
@@ -93,7 +94,7 @@ export async function runRestart(options: OptionValues): Promise<number> {
   if (!service) return refuse(`no systemd service has the config ${options.config}`, byHand);
   if (process.getuid?.() !== 0) refuse('only root can restart a service', howToRestartService());
   shareNewFiles(service);
-  const failed = await checkBriefly(options.config);
+  const { failed } = await checkBriefly(options.config);
   if (failed.includes('config') || failed.includes('policies'))
     refuse('it could not start with this config', 'fix the lines above that begin with FAIL, and type the same again');
   if (service.isWrittenByInit) refreshService(service, print);
@@ -102,11 +103,13 @@ export async function runRestart(options: OptionValues): Promise<number> {
 }
 
 /** It prints what `doctor` does, with one line for all commands that are off. Resolves with what has failed. */
-async function checkBriefly(file: string): Promise<readonly string[]> {
+async function checkBriefly(file: string) {
   const brief = briefReport();
   const off: string[] = [];
   const failed: string[] = [];
+  let hasOutageGaps = false;
   const report: DoctorReport = (line, finding) => {
+    if (finding.isOutageGap) hasOutageGaps = true;
     if (finding.state === 'wrong') failed.push(finding.about);
     if (finding.state === 'off') off.push(...(finding.commands ?? []));
     else brief.report(line, finding);
@@ -116,7 +119,7 @@ async function checkBriefly(file: string): Promise<readonly string[]> {
   const allOff = { about: 'commands', state: 'off', says: listAtMost([...new Set(off)], 12), remedy } as const;
   if (off.length > 0) brief.report(findingLine(allOff), allOff);
   brief.finish();
-  return failed;
+  return { failed, hasOutageGaps };
 }
 
 async function startService(options: OptionValues): Promise<void> {

@@ -46,6 +46,7 @@ export const initFlags = {
     value: 'LIST',
     says: 'VMs in which the nodes allow SSH access and files, such as 200-299. Default: none.',
   },
+  'ssh-longest': { value: 'TIME', says: 'Longest SSH access that people may ask for, or never. Default: 90d.' },
   'people-jump': { value: 'NODE', says: 'Node through which people log in to guests, if they cannot directly.' },
   'people-jump-address': { value: 'ADDRESS', says: 'Address of that node for people outside.' },
   chat: { value: CHAT_SERVICES.join('|'), says: 'Where people talk to the bot.' },

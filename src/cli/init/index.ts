@@ -9,13 +9,14 @@ import { backupServerStep } from './add-backup-server.ts';
 import { clusterStep } from './add-cluster.ts';
 import { amendStep, forbidChangesStep } from './amend.ts';
 import { AnswerTrail } from './answer-trail.ts';
-import { changedCertificatesStep } from './changed-certificates.ts';
+import { changedCertificatesStep, newAuthorityStep } from './changed-certificates.ts';
 import { allowChangesStep, missingTokensStep } from './changes.ts';
 import { chatStep } from './chat.ts';
 import { checkAndStart, type InitOutcome, serviceQuestionStep } from './finish.ts';
 import { firstHabitsStep } from './habits/index.ts';
 import { heartbeatStep } from './heartbeat.ts';
 import { otherSecretsStep } from './missing-secrets.ts';
+import { longestAccessStep } from './optional-features.ts';
 import { addPagerStep } from './pager.ts';
 import { approverStep, colleagueStep } from './people.ts';
 import { createPrompter } from './prompter.ts';
@@ -35,6 +36,7 @@ import { StoppedByUser } from './terminal-input.ts';
 import { separateTokenInEnvironment } from './token-in-environment.ts';
 import type { ConfigDraft, InitRun, InitStep } from './types.ts';
 import { refuseUnusedFlags } from './unused-flags.ts';
+import { updateSetupStep } from './update-setup.ts';
 import { wrapForTerminal } from './wrap-text.ts';
 import { openConfigDraft } from './write-config.ts';
 import { settingAt } from './yaml-text.ts';
@@ -115,6 +117,10 @@ export async function askQuestions(options: OptionValues): Promise<InitOutcome> 
   else if (options.ssh === undefined) steps.push(widenNodesStep(run, hasOnlyWatched), nodesStep);
   steps.push(saveLoginStep(run));
   const isAllDone = steps.every((step) => step.isDone(draft));
+  const configured = clustersInDraft(draft).map(({ name }) => name);
+  const update = updateSetupStep(run, (name) => configured.includes(name) && name !== stoppedAt);
+  const isUpToDate = isAllDone && (update.isDone(draft) || !(await update.applies?.(draft)));
+  steps.push(newAuthorityStep(file), ...(isUpToDate ? [] : [update]));
   if (terminal && !isAllDone)
     print(
       'Each answer is checked at once. Type back to change the one before. Ctrl-C stops; the same command goes on.',
@@ -123,7 +129,7 @@ export async function askQuestions(options: OptionValues): Promise<InitOutcome> 
   // The menu stays open meanwhile, because a node can be down for weeks.
   if (isAllDone && readReplacedSecrets(draft).length > 0)
     say('An old secret is not yet known to be revoked. This run goes on with that, also if you change nothing else.');
-  else if (isAllDone && !options.service)
+  else if (isUpToDate && !options.service)
     print(
       'Everything is set up. To let the bot change things: --changes. SSH to the nodes: --ssh. Another cluster: --pve-address. A new token or key: --replace.',
     );
@@ -182,6 +188,7 @@ async function planSteps(run: InitRun, habitsStep: InitStep): Promise<InitStep[]
   if (flags.changes) steps.push(allowChangesStep(file, run, meant));
   // Chat comes after the cluster, so that its channel can be set there.
   steps.push(missingTokensStep(file, run), chatStep, backupServerStep(run));
+  if (flags['ssh-longest'] !== undefined) steps.push(longestAccessStep(run));
   if (flags.wake) steps.push(addPagerStep(() => usedFlags.has('wake')));
   const isApproverNamed = flags.approver !== undefined;
   if (canAsk || isApproverNamed || flags.alone !== undefined) steps.push(approverStep(isApproverNamed));

@@ -1,15 +1,17 @@
 import { isVmidRange } from '../../../adapters/ssh/setup-vms.ts';
 import { commands } from '../../../handlers/index.ts';
 import { isCloudInitDrive } from '../../../handlers/vm/create/source.ts';
+import { durationOrNeverSetting } from '../../config/syntax/durations.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { unlessFailed } from '../../core/failure.ts';
 import { vmRangesOf } from '../../core/node-program/vm-allowance.ts';
 import { findRightOnRequest } from '../../messages/setup-obstacles.ts';
+import { chooseConfiguredCluster } from './changes.ts';
 import { splitTypedList } from './habits/evidence.ts';
 import { type ClusterInDraft, withDraftCluster } from './habits/index.ts';
 import { offerGrants } from './habits/rights.ts';
 import { freeName, typableName } from './proxmox-questions.ts';
-import type { InitRun, Prompter } from './types.ts';
+import type { InitRun, InitStep, Prompter } from './types.ts';
 
 /** People choose a command whose right is given on request by its last word. */
 const ON_REQUEST = commands.flatMap((command) => {
@@ -31,8 +33,11 @@ export async function askForOptionalFeatures(prompter: Prompter, cluster: Cluste
   if (sources) offers.set('create', `vm create, from your templates (${sources}). ${LASTING_KEYS}`);
   else if (!entry.house.vm) prompter.say(NO_TEMPLATE);
   if (vms.length > 0) offers.set('vms', `SSH access and files in your VMs (${vms.join(', ')}). ${ROOT_IN_VMS}`);
+  if (run.flags['ssh-longest'] === undefined && draft.get(longestAccessPath(name)) === undefined)
+    offers.set('permanent', 'SSH access without an end (for:never). Otherwise it lasts at most 90 days.');
 
   const words = await askWhich(prompter, offers);
+  if (words.includes('permanent')) draft.set(longestAccessPath(name), 'never');
   if (words.includes('create')) draft.set(['clusters', name, 'house', 'vm'], { templates, keysWithoutEnd: true });
   const findLines = async (connection: ClusterConnection) => {
     const token = { rights: await connection.reader().permissions(), tokenId: connection.reader().tokenId };
@@ -42,6 +47,25 @@ export async function askForOptionalFeatures(prompter: Prompter, cluster: Cluste
   await offerGrants(prompter, 'optional', () => withDraftCluster(cluster, findLines), entry, run.rootScripts);
   return [...(words.includes('vms') ? vms : []), ...words.filter(isVmidRange)];
 }
+
+const longestAccessPath = (cluster: string) => ['clusters', cluster, 'house', 'ssh', 'longest'];
+
+export const longestAccessStep = ({ file, meant }: InitRun): InitStep => ({
+  name: 'ssh-longest',
+  heading: 'Longest SSH access',
+  isDone: () => false,
+  async run(prompter, draft) {
+    const { name, entry } = await chooseConfiguredCluster(prompter, file, meant);
+    const check = async (text: string) => {
+      const seconds = durationOrNeverSetting('months', '').safeParse(text).data;
+      if (seconds === undefined) return 'Write a duration such as 180d, or never.';
+      return seconds < entry.house.ssh.lease ? 'That is shorter than the usual access, house.ssh.lease.' : undefined;
+    };
+    const longest = await prompter.text({ name: 'ssh-longest', asks: 'Longest SSH access', example: 'never', check });
+    draft.set(longestAccessPath(name), longest);
+    prompter.say(`People may now ask for SSH access on ${name} up to for:${longest}.`);
+  },
+});
 
 async function askWhich(prompter: Prompter, offers: ReadonlyMap<string, string>): Promise<readonly string[]> {
   function wordsOf(text: string): readonly string[] {

@@ -46,7 +46,7 @@ export async function setUpNodes(prompter: Prompter, setup: NodesToSetUp, rootSc
   let printed = offered?.printed ?? '';
   let isSkipped = offered?.answer === 'skip';
   if (!offered || offered.answer === 'no') ({ printed, isSkipped } = await askForHostKeys(prompter, setup, printed));
-  const nodes = readHostKeys(printed, addresses);
+  const nodes = readHostKeys(printed, setup);
   if (!isSkipped) return nodes;
   const problems = await findLoginProblems(nodes, setup);
   return Object.fromEntries(Object.entries(nodes).filter(([node]) => !problems.some((one) => one.node === node)));
@@ -58,7 +58,7 @@ const WITH_SUDO_PASSWORD =
 /** Each command prints one line, so people paste them one by one. A later line of a node replaces its earlier one. */
 async function askForHostKeys(prompter: Prompter, setup: NodesToSetUp, printedBefore: string) {
   const { addresses, jump, scriptFile } = setup;
-  const done = readHostKeys(printedBefore, addresses);
+  const done = readHostKeys(printedBefore, setup);
   const open = [...addresses].filter(([node]) => !done[node]);
   const asked = open.length > 0 ? open : [...addresses];
   const { login = 'root', via = jump && jumpDestination(jump) } = setup.entry.admin ?? {};
@@ -90,14 +90,15 @@ const isSkip = (typed: string): boolean => typed.toLowerCase() === 'skip';
  * Reads lines of the form `NODE … SHA256:…`. `HOST:PORT` stands between them where SSH has another address than
  * Proxmox.
  */
-function readHostKeys(text: string, addresses: ReadonlyMap<string, string>): Nodes {
+function readHostKeys(text: string, { addresses, entry }: NodesToSetUp): Nodes {
   const lines = text.split('\n').flatMap((line) => {
     const key = hostKeyIn(line);
     const firstWord = line.trim().split(/[\s.]/, 1)[0];
     const match = [...addresses].find(([name]) => name === firstWord);
     if (!key || !match) return [];
     const [node, address] = match;
-    const [, host = address, port = '22'] = /\s([\w.-]+|\[[0-9a-f:]+\]):(\d{2,5})\s/i.exec(line) ?? [];
+    const [, host = address, port = entry.shell?.nodes[node]?.port ?? 22] =
+      /\s([\w.-]+|\[[0-9a-f:]+\]):(\d{2,5})\s/i.exec(line) ?? [];
     const hostKeys: [string] = [key];
     return [[node, { host, port: Number(port), hostKeys }] as const];
   });
@@ -107,7 +108,7 @@ function readHostKeys(text: string, addresses: ReadonlyMap<string, string>): Nod
 /** Says in sentences what keeps the bot from working on all nodes, or resolves undefined if nothing does. */
 async function findProblem(printed: string, setup: NodesToSetUp): Promise<string | undefined> {
   const { addresses, jump } = setup;
-  const nodes = readHostKeys(printed, addresses);
+  const nodes = readHostKeys(printed, setup);
   const missing = [...addresses.keys()].filter((name) => !nodes[name]);
   if (missing.length === addresses.size) return 'There is no line such as "ovh1 256 SHA256:…" in this.';
   if (missing.length > 0) return `${missing.join(', ')}: no line yet. Run the script there too, and paste its line.`;

@@ -8,10 +8,13 @@ import { publicKeyOf } from '../../../adapters/ssh/setup-text.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { wantedScriptHashes } from '../../config/wanted-allowances.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
-import { fail } from '../../core/failure.ts';
+import { fail, unlessFailed } from '../../core/failure.ts';
+import type { NodeProgramInfo } from '../../core/node-program/nodes.ts';
 import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
+import { hostnameOf } from '../../core/site/setup-gaps.ts';
 import { MONITORING_VERBS } from '../../core/verbs/index.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
+import { withNodes } from '../doctor/with-cluster.ts';
 import { commandReadingBotFile, howToCall } from '../how-to-call.ts';
 import { chooseConfiguredCluster } from './changes.ts';
 import { nodeRowsByName } from './discover-cluster.ts';
@@ -25,7 +28,8 @@ import type { ConfigDraft, InitRun, InitStep } from './types.ts';
 
 /** `bascule init --ssh` sets up the bot's account on the nodes, for what the API of Proxmox cannot do. */
 
-export const sshStep = (run: InitRun, hasOnlyWatched = () => false): InitStep => ({
+/** With `newNodes`, the other nodes and the jump hosts are left as they are. */
+export const sshStep = (run: InitRun, hasOnlyWatched = () => false, newNodes?: readonly string[]): InitStep => ({
   name: 'ssh',
   heading: 'SSH access to the nodes',
   isDone: () => false,
@@ -34,22 +38,27 @@ export const sshStep = (run: InitRun, hasOnlyWatched = () => false): InitStep =>
     const { name, entry } = await chooseConfiguredCluster(prompter, file, meant);
     const folder = dirname(file);
     const keyFile = chooseKeyFile(draft, name);
-    const key = readOrCreateKey(join(folder, keyFile));
-    const addresses = await withDraftCluster({ name, entry, draft }, readNodeAddresses);
+    const ownKey = draft.reveal(draft.get(['clusters', name, 'shell', 'key']));
+    const key = ownKey ?? readOrCreateKey(join(folder, keyFile));
+    const members = await withDraftCluster({ name, entry, draft }, readNodeAddresses);
+    const working = await readWorkingNodes(name, entry.shell && { ...entry.shell, key, agent: undefined }, members);
+    const addresses = new Map([...members].filter(([node]) => newNodes?.includes(node) ?? true));
+    for (const { node, host } of working) if (addresses.has(node)) addresses.set(node, host);
     let jump = entry.shell?.jump;
-    if (flags['ssh-jump'] !== undefined || !reachesNodesDirectly(entry.urls, addresses))
+    if (flags['ssh-jump'] !== undefined || !(newNodes || reachesNodesDirectly(entry.urls, members)))
       jump = await askForJumpHost(prompter, key, flags['ssh-jump-key'] === undefined ? rootScripts : undefined);
-    const peopleJump = entry.house.ssh.jump ? undefined : await askForPeopleJumpNode(prompter, addresses);
+    const peopleJump = entry.house.ssh.jump || newNodes ? undefined : await askForPeopleJumpNode(prompter, addresses);
     const jumpAccount = entry.house.ssh.jump?.account ?? (peopleJump && JUMP_ACCOUNT);
     // Only a person is asked, and only when changes are first allowed: adding a node later must widen nothing.
     const isAsked = run.canAsk && flags['ssh-host-keys'] === undefined && (!entry.shell || hasOnlyWatched());
-    const vms = flags['ssh-vms']?.split(',') ?? [];
+    const shared = sharedLimits(working.length < members.size ? working : []);
+    const vms = [...new Set([...shared.vms, ...(flags['ssh-vms']?.split(',') ?? [])])];
     const watchesOnly = entry.readonly || draft.get(['readonly']) === true;
     if (isAsked && !watchesOnly) vms.push(...(await askForOptionalFeatures(prompter, { name, entry, draft }, run)));
     usedFlags.add('ssh-vms');
     const scripts = wantedScriptHashes({ clusters: { [name]: entry } }, name);
     const verbs = watchesOnly ? MONITORING_VERBS : nodeVerbs();
-    const written = writeScripts(folder, key, entry, { jump: jumpAccount, vms, scripts, verbs });
+    const written = writeScripts(folder, key, entry, { ...shared, jump: jumpAccount, vms, scripts, verbs });
     const setup = { cluster: name, addresses, entry, jump, key, ...written };
     const nodes = await setUpNodes(prompter, setup, flags['ssh-host-keys'] === undefined ? rootScripts : undefined);
     const skipped = [...addresses.keys()].filter((node) => !nodes[node]);
@@ -58,7 +67,7 @@ export const sshStep = (run: InitRun, hasOnlyWatched = () => false): InitStep =>
         `Skipped: ${skipped.join(', ')}. To set them up later: ${howToCall(`init --ssh --cluster ${name}`)}`,
       );
     if (skipped.length === addresses.size) return;
-    writeShell(draft, name, { keyFile, nodes, skipped, jump });
+    writeShell(draft, name, { keyFile: ownKey ? undefined : keyFile, nodes, jump });
     if (peopleJump) draft.set(['clusters', name, 'house', 'ssh', 'jump'], peopleJump);
     draft.save();
     prompter.say(`The bot can log in to ${Object.keys(nodes).sort().join(', ')}.`);
@@ -108,20 +117,38 @@ export const widenNodesStep = (run: InitRun, hasOnlyWatched: () => boolean): Ini
   },
 });
 
+/** Reads what the members allow on which the bot can log in already. A new or reinstalled one is not among them. */
+async function readWorkingNodes(cluster: string, shell: ClusterConfig['shell'], members: ReadonlyMap<string, string>) {
+  if (!shell) return [];
+  return withNodes(cluster, shell, async (reader) => {
+    const asked = Object.entries(shell.nodes).map(async ([node, { host }]) => {
+      const program = members.has(node) && (await unlessFailed(() => reader.hello(node)));
+      return program ? [{ ...program, node, host }] : [];
+    });
+    return (await Promise.all(asked)).flat();
+  });
+}
+
+/** Guests move, so a new node allows what all the others do. The same script then widens none of those. */
+function sharedLimits(nodes: readonly NodeProgramInfo[]) {
+  const shared = (list: 'vms' | 'privileged' | 'binds') =>
+    nodes[0]?.[list]?.filter((entry) => nodes.every((node) => node[list]?.includes(entry))) ?? [];
+  // The script sets `vmids` only on a node that has no config yet.
+  const vmids = nodes.length > 0 ? [...new Set(nodes.flatMap((node) => node.vmids))] : ALL_VMIDS;
+  return { vms: shared('vms'), privileged: shared('privileged'), binds: shared('binds'), vmids };
+}
+
 interface NewShell {
-  readonly keyFile: string;
+  readonly keyFile: string | undefined;
   readonly nodes: Nodes;
-  readonly skipped: readonly string[];
   readonly jump: JumpHost | undefined;
 }
 
 /** What the config says of the account, of copy hosts and of a skipped node stays. */
-function writeShell(draft: ConfigDraft, cluster: string, { keyFile, nodes, skipped, jump }: NewShell): void {
+function writeShell(draft: ConfigDraft, cluster: string, { keyFile, nodes, jump }: NewShell): void {
   const path = ['clusters', cluster, 'shell'];
-  const { agent: _agent, jump: _jump, ...before } = (draft.get(path) ?? {}) as Record<string, unknown>;
-  const kept = Object.entries(before['nodes'] ?? {}).filter(([node]) => skipped.includes(node));
   const written = Object.entries(nodes).map(([node, host]) => [node, withoutUsualPort(host)]);
-  const shell = { ...before, key: `\${file:${keyFile}}`, nodes: Object.fromEntries([...written, ...kept]) };
+  const shell = { ...(keyFile && { key: `\${file:${keyFile}}` }), nodes: Object.fromEntries(written) };
   draft.set(path, jump ? { ...shell, jump: withoutUsualPort(jump) } : shell);
 }
 
@@ -134,7 +161,7 @@ const JUMP_ACCOUNT = 'bascule-jump';
 /** The bot reaches Proxmox at an address of a node, and not through a tunnel or a proxy. */
 const reachesNodesDirectly = (urls: readonly string[], addresses: ReadonlyMap<string, string>): boolean =>
   urls.some((url) => {
-    const host = new URL(url).hostname.replace(/^\[|\]$/g, '');
+    const host = hostnameOf(url);
     return [...addresses].some(([node, address]) => [node, address].includes(host) || host.startsWith(`${node}.`));
   });
 
@@ -170,13 +197,13 @@ function writeScripts(
   folder: string,
   key: string,
   { house, shell }: ClusterConfig,
-  allowed: Pick<NodeSetupOptions, 'jump' | 'vms' | 'scripts' | 'verbs'>,
+  allowed: Pick<NodeSetupOptions, 'jump' | 'vms' | 'scripts' | 'verbs'> & Partial<NodeSetupOptions>,
 ) {
   const setup = nodeSetup({
     publicKey: publicKeyOf(key),
     account: shell?.user,
-    ...allowed,
     vmids: ALL_VMIDS,
+    ...allowed,
     sudo: house.ssh.sudo,
   });
   const script = `${setup.script}

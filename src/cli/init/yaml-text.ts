@@ -117,6 +117,7 @@ function removeSetting(text: string, path: readonly string[]): string | undefine
   const [start] = rangeOf(pair.key as Node);
   const end = endOf(pair);
   if (!map.flow) {
+    if (map.items.length === 1) return splice(text, start, end, '{}');
     const nextLine = text.indexOf('\n', end - 1) + 1;
     return splice(text, text.lastIndexOf('\n', start) + 1, nextLine === 0 ? text.length : nextLine, '');
   }
@@ -149,8 +150,8 @@ function replaceValue(text: string, node: unknown, value: unknown, isFlow: boole
   const { range } = (node ?? {}) as Node;
   if (!range) return undefined;
   if (isSeq(node) && Array.isArray(value) && node.items.length > 0) {
-    const grown = extendList(text, node, value);
-    if (grown !== undefined) return grown;
+    const edited = extendList(text, node, value) ?? withoutOneLine(text, node, value);
+    if (edited !== undefined) return edited;
   }
   const written = isFlow || typeof value === 'object' ? flowText(value) : scalarText(value);
   const [start, end] = range;
@@ -173,6 +174,15 @@ function extendList(text: string, list: YAMLSeq, value: readonly unknown[]): str
   if (!list.flow) return insertLines(text, last, ' '.repeat(columnOf(text, list)), more);
   const inside = endOf(list.items.at(-1));
   return splice(text, inside, inside, more.map((item) => `, ${flowText(item)}`).join(''));
+}
+
+/** Removes one entry of a list that has a line for each, so that the comments of the others stay. */
+function withoutOneLine(text: string, list: YAMLSeq, value: readonly unknown[]): string | undefined {
+  const old = list.toJSON() as unknown[];
+  const item = list.items.find((_, index) => isDeepStrictEqual(old.toSpliced(index, 1), value));
+  if (list.flow || value.length === 0 || !isScalar(item)) return undefined;
+  const [start, end] = rangeOf(item);
+  return splice(text, text.lastIndexOf('\n', start) + 1, text.indexOf('\n', end) + 1 || text.length, '');
 }
 
 /** Inserts the value as new lines after the line that holds `offset`. */

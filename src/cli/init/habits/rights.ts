@@ -1,10 +1,21 @@
-import { type CommandWithPrivileges, findLackingPrivileges } from '../../../../adapters/proxmox/command-privileges.ts';
+import {
+  type CommandWithPrivileges,
+  findLackingPrivileges,
+  hasPrivilegesOnRequest,
+} from '../../../../adapters/proxmox/command-privileges.ts';
 import { grantPrivilegeLine } from '../../../../adapters/proxmox/missing-privileges.ts';
+import { AGENTS_ROLE } from '../../../../adapters/proxmox/roles.ts';
 import { checkNetworkRights } from '../../../../handlers/guest/placement/network.ts';
 import { commands } from '../../../../handlers/index.ts';
 import type { ClusterConfig } from '../../../config/schema.ts';
-import type { ClusterConnection } from '../../../core/cluster/cluster.ts';
-import { PRIVILEGES_IF_REPLICATED, withoutReplicationPrivileges } from '../../../core/operations/privileges.ts';
+import type { ClusterConnection, ClusterReader } from '../../../core/cluster/cluster.ts';
+import {
+  PRIVILEGES_IF_REPLICATED,
+  withoutReplicationPrivileges,
+  withPrivilegesOfSite,
+} from '../../../core/operations/privileges.ts';
+import { hasPrivilegeOnPath } from '../../../core/pve/token-privileges.ts';
+import { listFirstNames } from '../../../core/text/format.ts';
 import { explainInitError } from '../proxmox-questions.ts';
 import { hostOfUrl } from '../root-scripts.ts';
 import type { Prompter, RootScripts } from '../types.ts';
@@ -46,6 +57,24 @@ export async function findMissingGrants(connection: ClusterConnection, { replica
     `# Allows connecting guests to ${vnet.name}.`,
     grantPrivilegeLine(pathOfVnet(vnet), ['SDN.Use'], token),
   ];
+}
+
+/** Returns the lines that give a token what a new one would get. One that is limited to some guests is left alone. */
+export async function findUsualGrants(reader: ClusterReader, { house }: ClusterConfig): Promise<readonly string[]> {
+  const [{ major }, rights, { members }] = await Promise.all([
+    reader.version(),
+    reader.permissions(),
+    reader.membership(),
+  ]);
+  if (!hasPrivilegeOnPath(rights, '/vms', 'VM.PowerMgmt')) return [];
+  const needs = commandNeedsOf({ isSingleNode: members.length === 1, replicates: true })
+    .filter((command) => !hasPrivilegesOnRequest(command))
+    .map((command) => withPrivilegesOfSite(command, house.vm));
+  needs.push({ name: 'disk space in VMs', privileges: [{ ...AGENTS_ROLE, path: '/vms', only: 9 }] });
+  return findLackingPrivileges(rights, needs, major).flatMap(({ path, privilege, commands: names }) => [
+    `# ${WHAT_A_RIGHT_ALLOWS[privilege] ?? `For ${listFirstNames(names, 4)}.`}`,
+    grantPrivilegeLine(path, [privilege], reader.tokenId ?? '', rights),
+  ]);
 }
 
 const WHAT_A_RIGHT_ALLOWS: Readonly<Record<string, string>> = {

@@ -39,10 +39,11 @@ test('--changes, --ct-… and --ssh on the same line are for the new cluster onl
 });
 
 test('init recognises a cluster that is already in the config, at another address or under another name', async () => {
-  const { first, put, files, address, init } = await openLaterInit();
-  const before = files();
+  const { first, put, config, files, address, init } = await openLaterInit();
   const line = `${address(first, 2)} --pve-token-file ${put('token', watch(first))}`;
   expect(await init(line)).toMatch(/This is cluster off[\s\S]*exit 0$/);
+  expect(Object.values(config().clusters).map(({ urls }) => urls.toSorted())).toEqual([first.urls]);
+  const before = files();
   expect(await init(`${line} --cluster again`)).toContain('--cluster again: this address leads to cluster off');
   expect(files()).toEqual(before);
 });

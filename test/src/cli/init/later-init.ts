@@ -57,7 +57,13 @@ people:
 
   /** Resolves with what a script sees, and `exit` with the code. The check at the end takes a second. */
   async function init(line: string, { env = {}, isChecked = false } = {}): Promise<string> {
-    const parsed = readArguments(['init', '--no-start', '--config', join(folder, 'bascule.yaml'), ...line.split(' ')]);
+    const parsed = readArguments([
+      'init',
+      '--no-start',
+      '--config',
+      join(folder, 'bascule.yaml'),
+      ...line.split(' ').filter(Boolean),
+    ]);
     if ('help' in parsed) throw new Error(parsed.help);
     let said = '';
     const output = vi.spyOn(process.stdout, 'write').mockImplementation((text) => {

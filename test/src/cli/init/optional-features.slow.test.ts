@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { withVmSources } from '../../../../adapters/simulator/cluster/cloud-images.ts';
 import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts';
 import { readConfig } from '../../../../src/config/read.ts';
+import { openLaterInit } from './later-init.ts';
 import { openSshConversation } from './ssh-conversation.ts';
 
 const ANSWERS = { 'ssh-jump': 'none', 'people-jump': 'none', 'ssh-host-keys': 'skip' };
@@ -46,6 +47,7 @@ test('init says what each optional feature allows, and all turns on each with th
   expect(allowedVms()).toEqual(['200-201', '205']);
   expect(vmSettings()).toMatchObject({ keysWithoutEnd: true });
   expect(vmSettings()?.templates).toEqual({ 'docker-template': 9000 });
+  expect(terminal.config()).toContain('longest: never');
 });
 
 test('init turns on only what is named, and asks again after a word that it does not know', async () => {
@@ -55,6 +57,7 @@ test('init turns on only what is named, and asks again after a word that it does
   expect(shown.match(/(?<=There is no )\S+/g)).toEqual(['all', '205-200', 'reboot']);
   expect(shown.match(/(?<=role add )\w+/g)).toEqual(['BasculeLog']);
   expect([allowedVms(), vmSettings()]).toEqual([['201', '300-399'], undefined]);
+  expect(terminal.config()).not.toContain('longest');
 });
 
 test('nothing is turned on by none, by a script, for a bot that only watches, or when a node is added later', async () => {
@@ -82,4 +85,12 @@ test('without a template, init says what vm create needs instead of offering it'
   const { terminal, stepWith } = await openSshConversation();
   const shown = await terminal.runs(stepWith({}), { ...ANSWERS, optional: ['create', 'none'] });
   expect(shown).toMatch(/vm create stays off.*There is no create here/s);
+});
+
+test('--ssh-longest changes the limit of a site that is set up, and refuses one that cannot work', async () => {
+  const { init, config } = await openLaterInit();
+  expect(await init('--ssh-longest soon')).toMatch(/such as 180d, or never.*exit 1$/s);
+  expect(await init('--ssh-longest 1h')).toMatch(/shorter than the usual access.*exit 1$/s);
+  expect(await init('--ssh-longest Never')).toMatch(/exit 0$/);
+  expect(config().clusters['off']!.house.ssh.longest).toBe(Number.POSITIVE_INFINITY);
 });
