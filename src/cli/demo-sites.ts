@@ -83,7 +83,7 @@ const fourNodes: DemoSite = {
         upstreams: ['10.1.0.0/24'],
         addresses: ['203.0.113.10'],
       },
-      ssh: { jump: { node: 'ovh1', host: 'ovh1.example.org' } },
+      ssh: { longest: 'never', jump: { node: 'ovh1', host: 'ovh1.example.org' } },
       snapshots: [{ tags: ['db'], keep: { hourly: '36h', daily: '5d' } }],
     },
   },

@@ -143,7 +143,7 @@ export async function startDemoCluster(options: DemoOptions): Promise<Simulator>
 }
 
 export function demoConfig(simulator: Simulator, hookSecret: string, others?: OtherChats, site = DEFAULT_SITE): Config {
-  const house = { vm: { images: DEMO_VM_SETTINGS.images, keysWithoutEnd: true }, ...site.cluster.house };
+  const house = { vm: { images: DEMO_VM_SETTINGS.images }, ssh: { longest: 'never' }, ...site.cluster.house };
   return configSchema.parse({
     ...others?.settings,
     hooks: { port: 0 },

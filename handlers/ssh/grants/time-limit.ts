@@ -5,6 +5,7 @@ import { fail } from '../../../src/core/failure.ts';
 import { type PlanDanger, type PlannedStep, parseStamp } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
+import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { formatWholeDuration } from '../../../src/core/text/format.ts';
 import { fullDateMoment, fullDateOfStamp } from '../../cards/full-date.ts';
 import { type Period, type PeriodOptions, readPeriod } from '../../options/period.ts';
@@ -23,7 +24,7 @@ export function requireTimeLimit(wanted: PeriodOptions, context: PlanContext, wh
     fail('bad-input', {
       what,
       why: `The config allows no access without an end, but at most ${formatWholeDuration(ssh.longest)} (house.ssh.longest)`,
-      next: `ask for at most for:${durationAsTyped(ssh.longest)}, or an admin writes longest: never there`,
+      next: cardText`ask for at most for:${durationAsTyped(ssh.longest)}, or an admin runs ${asCode('bascule init --ssh-longest never')}`,
     });
   }
   return fail('bad-input', {

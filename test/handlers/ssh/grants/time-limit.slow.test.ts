@@ -7,7 +7,7 @@ const guests = [container(100, 'ip=192.168.1.100/24')];
 
 test('access with no end is refused unless the config allows it, and a year is understood', async () => {
   const world = await openLab({ ssh: { longest: '1y' } }, { guests }, { ssh: true });
-  await answers(world, 'ssh grant alice 100 for:never', 'allows no access without an end', 'longest: never');
+  await answers(world, 'ssh grant alice 100 for:never', 'allows no access without an end', 'init --ssh-longest never');
   await plans(world, 'ssh grant alice 100 for:1y', 'alice to CT 100');
   await answers(world, 'ssh grant alice 100', 'is about the access of alice-hub to 100 too', 'wait until it has ended');
   await plans(world, 'ssh grant oscar 100', 'oscar to CT 100');
