@@ -12,7 +12,7 @@ export async function updateNodePrograms(names: readonly string[], options: Opti
   if (options.installer) return printScript(withoutProgram(nodeUpdateScript()));
   if (options.script) return printScript(nodeUpdateScript());
   const { cluster, logins, chosen } = chooseNodes(names, options);
-  print(`The script replaces ${NODE_PROGRAM_PATH}, and allows no new action.\n${describeKeyRights()}`);
+  print(`The script replaces ${NODE_PROGRAM_PATH}, and leaves the node's config as it is.\n${describeKeyRights()}`);
   const failed = await runOnNodes(cluster, chosen.size > 0 ? chosen : logins, nodeUpdateScript());
   if (failed.length > 0) return 1;
   print(`\nThe bot uses the new program without a restart. To check the nodes: ${howToCall('doctor')}`);
