@@ -181,13 +181,13 @@ function brokenFileSteps(audit: Audit): readonly GuideStep[] {
       happened: () => audit.has('read', 'file versions'),
     },
     {
-      title: 'Ask for a copy of one',
-      about: 'It is saved next to the current file.',
+      title: 'Ask to put one back',
+      about: 'The current file is kept beside it.',
       person: 'dana',
-      send: `file restore ${file} from:"older 1"`,
+      send: `file restore ${file} from:"older 1" overwrite:yes`,
       happened: () => audit.has('request', 'file restore'),
     },
-    approvalStep(audit, 'file restore', 'Approve the copy as Oscar', 'The result says where it is.'),
+    approvalStep(audit, 'file restore', 'Approve the restore as Oscar', 'The result has a button to undo it.'),
   ];
 }
 

@@ -1,11 +1,14 @@
 import { describe, expect } from 'vitest';
 import { commands } from '../../handlers/index.ts';
+import { loadPolicies } from '../../policies/index.ts';
+import type { PolicyJudge } from '../../src/core/people/policy.ts';
 import { cardTextAsString } from '../../src/core/text/card-text.ts';
 import { NOT_ALLOWED } from '../../src/core/text/common-words.ts';
 import { requestButtons } from '../../src/requests/draft.ts';
 import { OPS, PEOPLE, type World } from '../support/fakes/bot-world.ts';
 import { guesses } from '../support/fakes/guessed-button.ts';
 import { UNLIMITED } from '../support/fakes/no-rate-limits.ts';
+import { ask } from '../support/fakes/policy-questions.ts';
 import { attacksOn } from './attack.ts';
 
 /** Vera is a requester, and wants to get something done, or to learn something, without Alice. */
@@ -30,13 +33,14 @@ async function types({ bot }: World, text: string): Promise<string> {
   return titles.join('\n');
 }
 
-function isDenied({ bot }: World, role: string, action: string, risk: string): boolean {
-  const person = { id: 'vera', name: 'vera', roles: [role], accounts: {} };
-  return bot.planning.isDenied(person, { platform: 'slack', channel: OPS }, 'off', action, risk);
+function isDenied(judge: PolicyJudge, role: string, action: string, risk: string): boolean {
+  const question = ask('vera', action, { type: 'Cluster', cluster: 'off' }, { risk, early: true });
+  return !judge.allows({ ...question, person: { id: 'vera', roles: [role] } });
 }
 
-describe.each(['team', 'strict', 'solo'])('under %s', (preset) => {
+describe.each(['team', 'strict', 'solo'] as const)('under %s', (preset) => {
   const config = { people, policy: { preset }, limits: UNLIMITED };
+  const judge = loadPolicies({ preset, roles: {}, actions: commands });
   const attack = attacksOn({ ssh: true, automations: [], config });
 
   attack('a requester changes nothing alone, by any command or button', async ({ world }) => {
@@ -46,7 +50,7 @@ describe.each(['team', 'strict', 'solo'])('under %s', (preset) => {
       const answer = await types(world, line);
       // What this site is not set up for is refused before the policies are asked.
       const isRefused = answer.includes('NOT POSSIBLE')
-        ? isDenied(world, 'requester', action, risk)
+        ? isDenied(judge, 'requester', action, risk)
         : answer.includes(NOT_ALLOWED);
       if (risk !== 'control') expect(isRefused, `${line}: ${answer}`).toBe(!MAY_ASK.test(action));
       const [request] = await world.store.requests({ states: ['waiting'] });
@@ -89,7 +93,7 @@ describe.each(['team', 'strict', 'solo'])('under %s', (preset) => {
     for (const line of ['ssh list', 'ssh who wiki', 'audit show', 'node log ovh1'])
       await says('vera', line, NOT_ALLOWED);
     const reads = ['file.contents', ...commands.filter(({ risk }) => risk === 'read').map(({ action }) => action)];
-    const deniedTo = (role: string) => reads.filter((action) => isDenied(world, role, action, 'read'));
+    const deniedTo = (role: string) => reads.filter((action) => isDenied(judge, role, action, 'read'));
     expect(deniedTo('requester')).toEqual(deniedTo('viewer'));
     expect(deniedTo('requester')).toContain('file.contents');
   });

@@ -184,8 +184,8 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await shows(page, QUORUM_OK);
     await choose('Find its older versions');
     await shows(page, 'older 2');
-    await askAndApprove('Ask for a copy', 'nginx.conf', 'Approve the copy');
-    await shows(page, 'Copy saved beside /etc/nginx/nginx.conf');
+    await askAndApprove('Ask to put one back', 'nginx.conf', 'Approve the restore');
+    await shows(page, 'Replaced: /etc/nginx/nginx.conf');
     await choose('Lock container');
     await shows(page, `${BACKUP_FAILED}: 117 wiki`);
     // An alert shows a button until its check has answered. That first Retry could go away under the click that presses it.
