@@ -39,7 +39,7 @@ const options = {
   ...settingOptions(),
   docker: {
     ...optional(yesNoOption('docker', 'Allow Docker in a container (nesting and keyctl); needs SSH')),
-    mayLackField: true,
+    mayLackField: true as const,
   },
 };
 

@@ -237,12 +237,12 @@ describe('file versions', () => {
     expect(card.tone).toBe('warning');
   });
 
-  test('sums up the result in its details, such as Unchanged in 2 snapshots', async () => {
+  test('sums up the result in its details, or above a table of one row', async () => {
     expect((await versions()).details).toContain(
       'Unchanged in 2 snapshots. Different in 3 snapshots. Probably different in 1 backup.',
     );
     const deleted = await versions({ nodes: filesOn({ versions: { ovh1: [daily] } }) });
-    expect(deleted.details).toContain('Found in 1 snapshot and 1 backup.');
+    expect(deleted.lines?.[0]).toBe('Found in 1 snapshot and 1 backup.');
   });
 
   test('has an Open button for each row that is not opened, also behind two older contents', async () => {

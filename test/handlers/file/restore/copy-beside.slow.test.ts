@@ -61,7 +61,7 @@ test.runIf(hasHistory)(
 test('the copy of a person’s file is hers alone, unless a web server might send it', async () => {
   const { world, live, saved, beside, ends, restore } = await openRestoreRequests();
   const [hers, served] = ['/home/dana/app.py', '/home/dana/public_html/settings.ini'];
-  for (const place of [hers, served].flatMap((path) => [saved(path), live(path)])) {
+  for (const place of [saved(''), live('')].flatMap((root) => [root + hers, root + served])) {
     put(place);
     assignOwner(place, { uid: 1001, gid: 1001 });
   }
@@ -81,7 +81,8 @@ test('the copy of a person’s file is hers alone, unless a web server might sen
 test('a file that was edited while the request waited is replaced only after a second approval', async () => {
   const { world, live, saved, restore } = await openRestoreRequests();
   const path = '/srv/notes.txt';
-  for (const place of [saved(path), live(path)]) put(place);
+  put(saved(path), 'then');
+  put(live(path), 'now');
   await restore(path, 'overwrite:yes');
   put(live(path), 'a night’s work');
   await world.nina.clicks('Approve', path);
@@ -91,5 +92,5 @@ test('a file that was edited while the request waited is replaced only after a s
   put(live(path), 'a program keeps writing');
   await world.nina.clicks('Approve', 'has changed since this was requested');
   await world.becomes('done');
-  expect(readFileSync(live(path), 'utf8')).toBe(saved(path));
+  expect(readFileSync(live(path), 'utf8')).toBe('then');
 });

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { effectsOfPlan } from '../../../../src/access/plan-effects.ts';
 import type { PolicyNeed } from '../../../../src/core/people/policy.ts';
 import type { PlanDangerCode } from '../../../../src/core/plans/danger-codes.ts';
+import { asCode } from '../../../../src/core/text/card-text.ts';
 import { approvals, guest, vote } from '../samples.ts';
 import { approved, reads } from './card-as-read.ts';
 import { type Case, facts, previews, type Scenario, shows, votes } from './card-cases.ts';
@@ -130,7 +131,7 @@ const factsInEachPlace = previews({
     ...facts(1, 'in-summary')!,
     { label: 'Lost', value: 'all', stands: 'among-dangers' },
   ],
-  details: ['of {run}'],
+  details: [asCode('of {run}')],
 });
 const dangersOfEachRank = {
   ...previews({ summary: 'will', lines: ['fine'], dangers: [{ code: 'no-undo', says: 'undo' }] }),
@@ -163,7 +164,7 @@ describe('waiting', () => test.each<Case>([
   ...onlyAdminCases,
   ['where nobody may, and nobody needs to', { ...needs(click), refusedButtons: new Set(['approve']) }, { lines: [ASKS] }],
   ['again', { request: { note: 'it changed\nmore cores' } }, { lines: [/again: it changed$/, 'More cores', ASKS], files: [] }],
-  ['with dangers, notes, rivals and a reason', withEverything, { lines: ['⚠️ a', '⚠️ b', 'see r1', 'rival', /: why$/, ASKS], files: undefined }],
+  ['with dangers, notes, rivals and a reason', withEverything, { lines: ['⚠️ a', '⚠️ b', 'see {run}', 'rival', /: why$/, ASKS], files: undefined }],
   ['with a reason that a fact shows', { ...reasonAsFact, request: { options: { reason: 'why' } } }, { lines: ['For: why', ASKS], details: ['f0: v'] }],
   ['with facts', factsInEachPlace, { lines: ['⚠️ Lost: all', 'a', 'f0: v', ASKS], details: ['f0: v', 'f1: v', 'of r1'] }],
   ['with dangers of each rank', dangersOfEachRank, { tone: 'bad', lines: ['will', '⚠️ quorum', '⚠️ new-code', '⚠️ undo', '⚠️ prod-tag', 'fine', ASKS], details: ['queued'] }],
