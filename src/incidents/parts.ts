@@ -34,6 +34,7 @@ export interface IncidentMessagesParts {
   /** Returns the time of a guest's last successful backup, in epoch seconds. */
   readonly lastGood?: (cluster: string, vmid: number) => number | undefined;
   readonly hasAgentAnswered?: (cluster: string, vmid: number) => boolean | Promise<boolean>;
+  readonly lastSeen?: ClusterMemories['lastSeen'];
   /** Returns a guest's tags, pool and node as monitoring last saw them. */
   readonly marks?: (cluster: string, vmid: number) => GuestRoutingFacts | undefined;
   /** Returns the guests as monitoring last saw them, without templates. */

@@ -68,7 +68,7 @@ type Locks = Pick<AlertCardContext, 'mayHaveLock'>;
 function lockedGuests(news: News, { mayHaveLock = () => true }: Locks) {
   return (isFailedBackup(news.kind) ? guestsWithProblem(news) : []).flatMap(({ vmid, error = '' }) => {
     const [, type, lock = ''] = /\b(CT|VM) is locked \(([\w-]+)\)/.exec(error) ?? [];
-    return type && mayHaveLock(vmid, lock) ? { vmid, lock, command: `${type.toLowerCase()} unlock` } : [];
+    return type && mayHaveLock(vmid, lock, news.at ?? 0) ? { vmid, lock, command: `${type.toLowerCase()} unlock` } : [];
   });
 }
 

@@ -35,7 +35,9 @@ export function sceneOf(parts: IncidentMessagesParts, incident: Incident, known:
     now: clock.now(),
     checkedForReceives: parts.checkedForReceives?.(cluster),
     nodeOfGuest: (vmid) => parts.marks?.(cluster, vmid)?.node,
-    mayHaveLock: (vmid, lock) => (parts.marks?.(cluster, vmid) ?? { lock }).lock === lock,
+    // Proxmox's list of guests is up to ten seconds behind.
+    mayHaveLock: (vmid, lock, at) =>
+      parts.marks?.(cluster, vmid)?.lock === lock || (parts.lastSeen?.(cluster)?.at ?? 0) <= at + 10,
     lastBackupAt: (vmid) => lastGood?.(cluster, vmid),
     siteOffers: (open) => offersFromConfig(open, cluster, parts.config),
   };

@@ -19,8 +19,8 @@ export interface AlertCardContext {
   /** Returns the time of a guest's last successful backup in epoch seconds, or undefined if that is unknown. */
   readonly lastBackupAt?: (vmid: number) => number | undefined;
   readonly checkedForReceives?: readonly string[];
-  /** It is false once monitoring has seen the guest without that lock. */
-  readonly mayHaveLock?: (vmid: number, lock: string) => boolean;
+  /** It is false once monitoring has seen the guest without the lock that it had at that time, in epoch seconds. */
+  readonly mayHaveLock?: (vmid: number, lock: string, at: number) => boolean;
   readonly nodeOfGuest?: (vmid: number) => string | undefined;
   /** Returns the buttons that the site's config gives these open problems. */
   readonly siteOffers?: (open: readonly News[]) => readonly CommandOffer[];

@@ -156,7 +156,7 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
     await goesOn(360, 60);
     const locked = await world.oscar.reads(BACKUP_FAILED, 'is locked', 'Acknowledge');
     expect(labelsOn(locked)[0]).toBe(setup === 'ssh' ? 'Unlock 117' : 'Acknowledge');
-    expect(locked.includes('pct unlock 117')).toBe(setup !== 'ssh');
+    expect(/Next: .*pct unlock 117/.test(locked)).toBe(setup !== 'ssh');
     expectWayToAllow(locked, only({ watch: BOTH_STEPS, changes: 'bascule init --ssh' }));
     trouble('guest-lock').end(world.simulator);
     await goesOn(360, 120);

@@ -37,12 +37,12 @@ test.each([
   const alert = world.channel.messages.find(({ isAlert, card }) => isAlert && textOf(card).includes('No USABLE'))!;
 
   await HINDRANCE_EVENTS[hindrance](world);
-  expect.soft(await listLater()).not.toContain('Backups OK');
+  expect.soft(await listLater()).not.toMatch(/Backups (OK|made)/);
   expect(textOf(alert.card)).toContain('No USABLE');
   expect(textOf(alert.card)).not.toContain('Resolved');
 
   // A new backup may take over a bad chunk, so only a verification could make it count.
   await world.backsUp();
-  expect(await listLater()).not.toContain('Backups OK');
+  expect(await listLater()).not.toMatch(/Backups (OK|made)/);
   expect(textOf(alert.card)).not.toContain('Resolved');
 });

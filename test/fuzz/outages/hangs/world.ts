@@ -33,6 +33,8 @@ export class HangingWorld extends StoryWorld {
     // `init` finds the other nodes by their addresses.
     const access = isSetUpByInit ? { ssh: { programSha256: nodeProgramSha256() }, ownAddresses: true } : {};
     const simulator = await startSimulator({ ...access, pve, world: cluster, clock, speed: 0, taskMs: TASK_MS });
+    // These stories add and delete backup files, which an updated Proxmox hides from a watching bot without SSH.
+    simulator.world.asRecorded = true;
     const server = await startBackupServer({ clock, datastores: [DATASTORE] });
     return new HangingWorld(scenario, simulator, server, clock, pagerUrl);
   }
