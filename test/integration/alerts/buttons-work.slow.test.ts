@@ -250,6 +250,7 @@ test('a VM is unlocked only once root’s hanging backup has been stopped', asyn
   await world.oscar.says(stop);
   await world.oscar.reads('now at VM 200 docker-staging', 'stops the backup of all', 'and 120 staging');
   await approve('task stop');
+  await world.oscar.reads('Task ended', 'The next guest of the run may stay locked');
   expect(world.simulator.tasks.find(upid)?.status).toBe('stopped');
   await world.oscar.says('unlock 200');
   await approve('vm unlock');
@@ -265,4 +266,26 @@ test('what a card names is known to the command that it leads to: a hidden snaps
   demoTroubles.find(({ id }) => id === 'pool-space')!.begin(world.simulator);
   await world.oscar.says('storage space ovh2 local-zfs');
   await world.oscar.reads('ZFS pool 93', 'local-zfs/exports');
+});
+
+test('a backup run that is stopped at a container locks the next guest, whose failed backup offers to unlock it', async () => {
+  await open();
+  const { simulator } = world;
+  const job = { ...simulator.world.state.backupJobs.get('backup-nightly')!, vmid: '101,102' };
+  await goesOn(20);
+  simulator.onTask({ type: 'vzdump' }, { stage: 'writing', slowMs: 3_600_000 });
+  const stopped = simulator.backupJobs.run(job, 'ovh1');
+  await expect.poll(() => world.guest(101)?.lock).toBe('backup');
+  simulator.tasks.interrupt(stopped);
+  await expect.poll(() => world.guest(102)?.lock).toBe('backup');
+  await goesOn(120, 60);
+  await world.oscar.reads('ABORTED', 'stopped and then killed');
+
+  const next = simulator.backupJobs.run(job, 'ovh1');
+  await expect.poll(() => simulator.tasks.find(next)?.endtime).toBeDefined();
+  await goesOn(120, 60);
+  await world.oscar.clicks('Unlock 102');
+  await approve('ct unlock');
+  await goesOn(120, 60);
+  await world.oscar.reads('[Retry 102]');
 });
