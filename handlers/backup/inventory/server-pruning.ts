@@ -9,6 +9,7 @@ import {
   RETENTION_KINDS,
   retentionParameter,
 } from '../../../src/core/pve/retention.ts';
+import { countOf } from '../../../src/core/text/format.ts';
 import { quoteForShell } from '../../../src/core/text/shell-word.ts';
 import { type Attempt, attempt } from '../../cluster/reading/attempt.ts';
 
@@ -66,14 +67,17 @@ export async function readPruneRightFacts(reader: ClusterReader, storages: reado
 export const serverPruningLines = (observations: readonly Fact[]): readonly string[] =>
   observations.filter(({ isInResult }) => isInResult).map(({ value }) => value);
 
+export function describePruneScope({ namespace, depth }: Pick<ServerPruneJob, 'namespace' | 'depth'>): string {
+  const top = namespace === '' ? 'the root namespace' : `namespace ${namespace}`;
+  return depth === 0 ? `${top} only` : `${top} and ${depth === undefined ? 'all' : countOf(depth, 'level')} below`;
+}
+
 /** For each prune job with another rule, says whom it affects, and gives root's line that sets `wanted`. */
 export function differingPruneJobs(jobs: readonly ServerPruneJob[], wanted: BackupRetention) {
-  return jobs.filter(deletesOnStorage).flatMap(({ id, keep, namespace, depth }) => {
+  return jobs.filter(deletesOnStorage).flatMap(({ id, keep, ...scope }) => {
     if (keep === 'all' || retentionParameter(keep) === retentionParameter(wanted)) return [];
-    const top = namespace ? `namespace ${namespace}` : 'the root namespace';
-    const below = depth === undefined ? ' and all below it' : ` and those below it to depth ${depth}`;
     const loss = mayKeepMore(keep, wanted) ? ' With the new rule, it may delete backups that it keeps today.' : '';
-    const says = `The Backup Server’s prune job ${id} keeps ${describeBackupRetention(keep)}. It applies to ${top}${depth === 0 ? '' : below}, including any backups of other jobs and clusters.${loss}`;
+    const says = `The Backup Server’s prune job ${id} keeps ${describeBackupRetention(keep)}. It applies to ${describePruneScope(scope)}, including any backups of other jobs and clusters.${loss}`;
     const options =
       wanted === 'all'
         ? ['--disable true']

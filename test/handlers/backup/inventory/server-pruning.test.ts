@@ -36,7 +36,7 @@ describe('a Backup Server that prunes by itself', () => {
         ).text,
       );
     const { preview, result } = await cardsFor(trim);
-    expect(JSON.stringify(preview.dangers)).toContain('applies to namespace prod, including');
+    expect(JSON.stringify(preview.dangers)).toContain('applies to namespace prod only, including');
     expect(result).toMatchObject({
       tone: 'warning',
       code: ['proxmox-backup-manager prune-job update trim --delete keep-last --keep-hourly 720 --keep-daily 60'],
