@@ -131,7 +131,8 @@ export async function whyDisksAreUnseen(detail: GuestDetail, context: Context): 
   const { everything } = context;
   const { node } = detail;
   const answer = await attempt(async () => {
-    const { local } = await readOwnDisks(detail, context);
+    const { local, unknown } = await readOwnDisks(detail, context);
+    if (unknown) return `The bot does not see the storage of ${unknown.volid}`;
     const ids = storagesOf(local);
     const silent = (await everything.storages(node, ids)).find(({ id, active }) => ids.includes(id) && !active);
     if (silent) return `The storage ${silent.id} does not work on ${node}`;
@@ -178,11 +179,10 @@ async function readOwnDisks(detail: GuestDetail, { everything }: Context) {
   const all = await everything.storages(detail.node);
   const unshared = all.filter(({ shared, content }) => !shared && mayHoldDisks(content, detail.type));
   // Proxmox makes a cloud-init drive anew, at a start as in a clone.
-  const local = detail.volumes.filter(
-    ({ key, storage, volid }) =>
-      unshared.some(({ id }) => id === storage) && !/^unused|:iso\/|-cloudinit\b/.test(`${key} ${volid}`),
-  );
-  return { local, storages: unshared.filter(({ id }) => local.some(({ storage }) => storage === id)) };
+  const disks = detail.volumes.filter(({ key, volid }) => !/^unused|:iso\/|-cloudinit\b/.test(`${key} ${volid}`));
+  const local = disks.filter(({ storage }) => unshared.some(({ id }) => id === storage));
+  const unknown = disks.find(({ storage, replicate }) => storage && replicate && !all.some(({ id }) => id === storage));
+  return { local, unknown, storages: unshared.filter(({ id }) => local.some(({ storage }) => storage === id)) };
 }
 
 /** A disk on a failed pool is missing. Of one on any other storage that is not active, nothing is known. */

@@ -14,7 +14,7 @@ describe('ha list', () => {
   });
 
   test('HA that has never had a master protects nothing', async () => {
-    const card = await list({ ...withHa(), manager: { nodes: [] } });
+    const card = await list({ ...withHa(), manager: { nodes: [], arming: 'armed' } });
     expect(card).toMatchObject({ title: 'HA: 1 of 1 guest NOT protected: cluster off', tone: 'warning' });
     expect(card.table?.rows[0]?.[1]).toBe('stays down: HA has not begun');
   });

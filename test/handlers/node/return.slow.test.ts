@@ -4,6 +4,7 @@ import type { RequestRecord, RunRecord } from '../../../src/core/plans/request.t
 import { noRecords, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { anywhere, fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes } from '../../support/commands/fake-nodes.ts';
+import { createTask } from '../../support/commands/killed-create.ts';
 import { approve, openNodes, returnByButton } from './maintenance-world.ts';
 
 test('node return also brings back the guests that an earlier, failed drain moved', async () => {
@@ -46,6 +47,8 @@ test('a return is refused while HA would move a guest home over data that somebo
   expect(next).toContain('replication enable job:103-0');
   expect(next).toContain('ha set vmid:103 failback:no');
   world.homes = [{ ...world.homes[0]!, failback: false }];
+  expect((await planOf('node return', { node: 'ovh3' }, world, given)).risks, 'no outage is known').toEqual([]);
+  world.tasks = [{ ...createTask(103, 'vzstart'), node: 'ovh3', exit: 'OK' }];
   const { risks } = await planOf('node return', { node: 'ovh3' }, world, given);
   expect(risks).toContainEqual(expect.objectContaining({ code: 'overwrites-target', vmid: 103 }));
   world.homes = [{ ...world.homes[0]!, balancing: { whileRunning: true } }];

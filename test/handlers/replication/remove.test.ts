@@ -26,6 +26,13 @@ test.each(['remove', 'renew'])(
   },
 );
 
+test('the copy stays if the storage of the guest’s disk is no longer listed', async () => {
+  const cluster = fourNodes();
+  const volumes = [{ key: 'rootfs', storage: 'lost', volid: 'lost:subvol-103-disk-0', replicate: true }];
+  cluster.guests = cluster.guests.map((one) => (one.vmid === 103 ? { ...one, volumes } : one));
+  expect((await refusalOf('replication remove', { job: '103-0' }, cluster)).why).toContain('does not see the storage');
+});
+
 for (const [verb, title, refusal] of [
   ['remove', /^Remove/, /removed$/],
   ['renew', /^Renew/, /renewed$/],
