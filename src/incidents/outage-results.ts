@@ -47,7 +47,10 @@ export async function withStateOfOutage(result: CardWithOffers, request: Request
       ...card,
       tone: card.tone === 'good' && (first.length > 0 || (isInvited && warning)) ? 'warning' : card.tone,
       lines: [...first, ...rest.map((line) => (instead && nodeInvitedBy(line) === node ? instead : line))],
-      offers: [...offers, ...(card.offers ?? [])],
+      offers: [
+        ...offers.map((offer, n) => (n === 0 ? { ...offer, style: 'primary' as const } : offer)),
+        ...(card.offers ?? []),
+      ],
     };
   }
   return card;

@@ -113,7 +113,7 @@ test('a request that needs the node says the order, and so do the notices of a b
   const outbox = { show: async (_key: string, _place: unknown, card: Card) => void posted.push(card) };
   const { config, store, clock } = world;
   const follower = { config, store, clock, chats: [], clusters: [], ssh: [], commands: [], sharedOptions, judge: {} };
-  const { notices } = buildRequestPipeline(follower as never, outbox as never, { onApproved() {} });
+  const { notices } = buildRequestPipeline(follower as never, outbox as never, { onApproved() {} } as never);
   const card: Card = {
     title: 'Something hangs',
     tone: 'warning',
