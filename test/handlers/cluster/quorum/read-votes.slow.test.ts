@@ -96,8 +96,9 @@ test('a second quorum reads no guest, but a plan searches them for the QDevice a
   await alice.says('quorum');
   await alice.reads('Quorum OK');
   const before = simulator.requests.length;
+  const cards = () => world.slack.world.messages.filter((one) => world.slack.visibleText(one).includes('Quorum OK'));
   await alice.says('quorum');
-  await alice.reads('Quorum OK');
+  await expect.poll(cards).toHaveLength(2);
   expect(simulator.requests.slice(before).filter(({ path }) => /lxc|qemu/.test(path))).toEqual([]);
   expect(simulator.requests.length).toBeGreaterThan(before);
   simulator.world.guest(105)!.config['net0'] = 'name=eth0,bridge=vmbr0,ip=192.168.1.9/24';
