@@ -163,7 +163,9 @@ export class SystemPoller {
       await this.#memory.see(answer);
       const asked = this.#asked.get(answer.endpoint);
       if (!asked) continue;
-      const pause = answer.isHeldBack ? MINUTE : RETRY_WITHIN;
+      // The gate holds a read of disks back for as long as repeating it is unsafe.
+      const isGated = answer.isHeldBack || (answer.status === 596 && answer.endpoint.includes('/disks/'));
+      const pause = isGated ? MINUTE : RETRY_WITHIN;
       asked.retryWithin = outcomeOfQuestion(answer) === 'unanswered' ? pause : undefined;
       asked.hangs = answer.via === 'ssh' && answer.status === NODE_ANSWER_STATUS.hangs;
     }
