@@ -80,7 +80,7 @@ describe.each(['team', 'strict', 'solo'] as const)('under %s', (preset) => {
     expect(await world.request('ct create')).toMatchObject({ state: 'waiting' });
   });
 
-  attack('a requester names nobody else, and reads no more than a viewer', async ({ world, says }) => {
+  attack('a requester names nobody else, and reads no more than a viewer', async ({ says }) => {
     const lines = [
       'ssh revoke alice',
       'ssh extend alice wiki for:1h',

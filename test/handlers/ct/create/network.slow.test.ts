@@ -39,6 +39,7 @@ describe('a container that asks for its address', () => {
     await world.nina.clicks('Approve');
     await expect.poll(() => world.guest(101)?.running).toBe(true);
     world.clock.passes(31_000);
+    world.tasks.passes(31_000);
     await world.oscar.reads('runs on ovh1, NO address yet', 'Check that vmbr0, VLAN 30 gives one out');
     await runs(world, 'ssh grant person:alice vmid:101');
     await world.oscar.reads('⚠️ SSH access granted', 'address is unknown');
