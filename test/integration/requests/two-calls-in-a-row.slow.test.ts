@@ -50,18 +50,18 @@ const { replica, server, snapshot, vzdump } = FILE_SOURCES;
 test.for<[line: string, first: string[], second: string[]]>([
   ['quorum', on('ovh1', 'quorum.facts'), []],
   ['replication add 102 ovh3', [], []],
-  ['ct create shop', on('ovh1', 'backup.cover'), []],
+  ['ct create shop', on('ovh1', 'hello'), []],
   [
     'ct create shop mount:photos',
     ['ovh1', 'ovh2', 'ovh3', 'ovh4'].flatMap((node) => on(node, 'hello')),
-    on('ovh1', 'ct.mount', 'backup.cover'),
+    on('ovh1', 'ct.mount'),
   ],
   [
     'ct create shop ovh2 mount:photos person:alice',
     on('ovh2', 'hello'),
     [
       ...on('ovh2', 'ct.mount', 'ct.ssh.prepare', 'ct.user.ensure', 'ct.keys.set'),
-      ...on('ovh1', 'jump.keys.set', 'backup.cover'),
+      ...on('ovh1', 'jump.keys.set', 'hello'),
     ],
   ],
   [
