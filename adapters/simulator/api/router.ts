@@ -34,14 +34,13 @@ export class ApiRouter {
 
   constructor(sim: Simulation, routes: ApiRoute[]) {
     this.#sim = sim;
-    this.#routes = routes
-      .filter((route) => !route.only || route.only === sim.world.pve)
-      .map((route) => ({ route, parts: splitPath(route.path) }));
+    this.#routes = routes.map((route) => ({ route, parts: splitPath(route.path) }));
   }
 
   find(method: string, path: string): { route: ApiRoute; params: Record<string, string> } | undefined {
     const parts = splitPath(path);
     for (const { route, parts: pattern } of this.#routes) {
+      if (route.only && route.only !== this.#sim.world.pve) continue;
       if (route.method !== method || pattern.length !== parts.length) continue;
       const params: Record<string, string> = {};
       const fits = pattern.every((part, index) => {
