@@ -36,6 +36,7 @@ test('lines from the wikis lead to the right command', async () => {
     'pct set 120 --features keyctl=1,nesting=1': 'set GUEST docker:yes',
     'node drain ovh1 target:ovh4': 'migrate GUEST NODE',
     'ssh grant @alice 110 user:charles': 'person add person:… github:… name:…',
+    'vgs ovh1': 'system show system:san',
     failback: 'node return node:…',
   })) {
     await world.oscar.says(line);
