@@ -11,6 +11,7 @@ import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { formatIsoDateTime } from '../../src/core/text/format.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
+import { fullDateText } from '../cards/full-date.ts';
 import { requestStateText } from '../cards/requests.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
@@ -95,6 +96,7 @@ async function plan({ id: wanted }: { readonly id: string }, context: PlanContex
   const unchecked =
     restore.type === 'directory' && !(await withRefusalTitle(what, () => nodes.undoChecksFolders(guest.node)));
   const { identity, protected: isProtected } = guest;
+  const end = fullDateText(toMs(names.undoUntil), zone);
   return {
     refusal: what,
     target: guestTarget(guest, { identity, protected: isProtected }),
@@ -113,6 +115,10 @@ async function plan({ id: wanted }: { readonly id: string }, context: PlanContex
     observations: [
       { label: 'Restored', value: formatIsoDateTime(request.endedAt ?? request.createdAt, zone) },
       { label: 'From', value: restore.from },
+      // A requester's request stays open for longer than that.
+      ...(context.asker.isRequester
+        ? [{ label: 'Only possible until', value: end, stands: 'in-summary' as const }]
+        : []),
     ],
     steps: [
       nodeProgramStep(undo, {

@@ -214,8 +214,8 @@ class ContentGroups {
 }
 
 /**
- * Lists each content once, with the newest version that surely has it. It avoids snapshots of replication, which are
- * deleted within minutes. A version without a label is like no other.
+ * Lists each content once, with the newest version that surely has it. It avoids snapshots of replication and
+ * “frequent” ones, which may be deleted before anybody approves. A version without a label is like no other.
  */
 export function oneVersionPerContent(
   versions: readonly SourcedVersion[],
@@ -244,9 +244,10 @@ export function withLabels(
 function preference(version: SourcedVersion): number {
   const { source, kind } = version;
   if (!isReliableVersion(version)) return -1;
-  if (source === 'live') return 3;
+  if (source === 'live') return 4;
   if (kind === 'replication') return 1;
-  return source === 'backup' ? 0 : 2;
+  if (source === 'backup') return 0;
+  return version.from.includes('frequent') ? 2 : 3;
 }
 
 /** Folders are not compared, and nothing is known of a link in a backup. */

@@ -38,6 +38,13 @@ test('file undo takes back what that run did, by its id', async () => {
   expect(undo).toMatchObject({ risks: [], title: `Undo the restore of ${CONF} in CT 103 robotoff` });
 });
 
+test('a requester’s undo names its deadline, which comes before the request expires', async () => {
+  const asker = { id: 'vera', name: 'vera', roles: ['requester'], accounts: {}, isRequester: true as const };
+  const scene = { ...(await around({ undoUntil: NOW / 1000 + 3600 })), asker };
+  const { observations } = await planOf('file undo', { id: 'r-7' }, fourNodes(), scene);
+  expect(observations).toContainEqual({ label: 'Only possible until', value: has('15:02'), stands: 'in-summary' });
+});
+
 test('file undo is refused when it is too late, over, or not the container of then', async () => {
   const refused = async (more: Parameters<typeof restoredBefore>[1], world = fourNodes()) =>
     (await refusalOf('file undo', { id: 'r-7' }, world, await around(more))).why;

@@ -198,6 +198,13 @@ test('of versions with one content, the surest stands for all, and of equals the
   }
 });
 
+test('a content is taken from a snapshot that outlasts the night, if one has it', () => {
+  const versions = ['zfs-auto-snap_frequent-2026-11-15-1245', 'zfs-auto-snap_daily-2026-11-15-0625'].map((from) =>
+    saved(from, { from }),
+  );
+  expect(oneVersionPerContent(versions, ['same', 'same'])).toEqual([[versions[1], 'same']]);
+});
+
 test.each<[string, SourcedVersion[], string[]]>([
   [
     'a link is compared, but not taken for a file in a backup',
