@@ -10,7 +10,7 @@ import { asCode, cardText } from '../src/core/text/card-text.ts';
 import { countOf, linesAtMost, listAtMost } from '../src/core/text/format.ts';
 import { readOpenAlerts } from './alert/open/worst-first.ts';
 import { LOOK_ALIKES, TASKS } from './help/topics/command-groups.ts';
-import { GOALS } from './help/topics/goals.ts';
+import { GOALS, REQUESTER_GOALS } from './help/topics/goals.ts';
 import { namesOtherCommand, nearestSearchWord, searchHelp } from './help/topics/search.ts';
 import { defineOption, optional } from './options/index.ts';
 
@@ -76,7 +76,9 @@ async function goalsCard(
 ): Promise<CardWithOffers> {
   const { asker, root } = context;
   const names = new Set(commands.map(({ name }) => name));
-  const goals = GOALS.filter(({ command }) => names.has(command)).slice(0, MAX_GOALS);
+  const own = asker.isRequester && names.has('ssh grant') ? REQUESTER_GOALS : [];
+  const fitting = GOALS.map((goal) => own.find(({ command }) => command === goal.command) ?? goal);
+  const goals = fitting.filter(({ command }) => names.has(command)).slice(0, MAX_GOALS);
   const title = `What you can do, ${asker.name}`;
   if (goals.length === 0) {
     const lines = [

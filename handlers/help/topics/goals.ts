@@ -12,6 +12,12 @@ export interface Goal {
 
 const goal = (wants: string, line: string, command = line): Goal => ({ wants, line, command });
 
+/** A requester can name nobody else, and without `github:` would wait for a first container that has no login. */
+export const REQUESTER_GOALS = [
+  goal('Get a container with a login', 'ct create NAME github:LOGIN', 'ct create'),
+  goal('Get SSH access', 'ssh grant me GUEST', 'ssh grant'),
+];
+
 /**
  * A table of the command reference is written from this list. `help` shows the first ones that the person can do, so what is broken
  * comes first, then the five main jobs, and then the most wanted of the others.

@@ -22,6 +22,8 @@ async function open(options: WorldOptions) {
 test('one approval links a requester, creates her container and lets her in, as whoami then shows', async () => {
   const world = await open({ ssh: true });
   const { alice, vera } = world;
+  await vera.says('help');
+  await vera.reads('ct create NAME github:LOGIN', 'ssh grant me GUEST');
   await vera.says('ct create sandbox github:vera-hub');
   await alice.seesRequest('the GitHub account vera-hub is theirs', 'will have SSH access for 30 d');
   await alice.clicks('Approve');
@@ -64,6 +66,8 @@ test('her access stays within the limit of the site, and without a link the plan
 
 test('without SSH she can still ask for a container, and a viewer learns which role that takes', async () => {
   const { alice, nina, vera } = await open({});
+  await vera.says('help');
+  expect(await vera.reads('ct create NAME')).not.toContain('github:');
   await vera.says('ct create sandbox');
   await alice.seesRequest('comes without SSH access. The bot has no SSH access to the nodes');
   await nina.says('ct create other');
