@@ -29,6 +29,7 @@ terminal:
   - replay a.json recordings --json
   - config schema
   - init --ct-range 100-199
+  - init --ssh-longest never
 npm run: [start, bascule, simulator]
 
 # Cedar: the group of each action, and what it is asked about where that is not anything.
