@@ -78,6 +78,7 @@ async function runs(
       incidents: async () => [],
       saveMonitoring: async (_: string, stored: StoredMonitoring) => void kept.push(structuredClone(stored)),
       markNewsTaken: async () => undefined,
+      setting: async () => undefined,
     } as never,
     clock,
     log: { error: () => undefined } as never,
