@@ -1,8 +1,8 @@
 import type { DangerCode } from '../plans/danger-codes.ts';
-import type { ChatPlace } from './chat.ts';
 import type { Claim } from './claims.ts';
 import type { PeoplePicker } from './form-inputs.ts';
 import type { Picture } from './picture.ts';
+import type { ChatPlace } from './platforms.ts';
 
 /**
  * A message for people, as plain data. Every string is untrusted plain text and never markup: renderers escape it, make

@@ -4,11 +4,11 @@ import type { DoctorFinding } from '../site/doctor-finding.ts';
 import type { SetupObstacle } from '../site/init-steps.ts';
 import type { ButtonForm, Card, CardDecision } from './card.ts';
 import type { PeoplePicker } from './form-inputs.ts';
-import type { Platform } from './platforms.ts';
+import type { ChatPlace, Platform } from './platforms.ts';
 
 /** The contract between the bot and its chat adapters. */
 
-export type { Platform };
+export type { ChatPlace, Platform };
 
 /** The account that did something, by the platform's stable id. `name` is only shown, and decides nothing. */
 export interface Actor {
@@ -16,13 +16,6 @@ export interface Actor {
   readonly platform: Platform | 'bot';
   readonly id: string;
   readonly name: string;
-}
-
-/** A channel or thread of a chat, by the platform's ids. */
-export interface ChatPlace {
-  readonly platform: Platform;
-  readonly channel: string;
-  readonly thread?: string;
 }
 
 /** A message that was posted. It is stored as JSON, so that the message can be edited after a restart. */

@@ -8,6 +8,13 @@ export type Platform = 'slack' | 'discord' | 'web';
 /** A platform with a section in the config and an adapter that `bascule start` opens. `web` is the page of the demo. */
 export type ChatService = Exclude<Platform, 'web'>;
 
+/** A channel or thread of a chat, by the platform's ids. */
+export interface ChatPlace {
+  readonly platform: Platform;
+  readonly channel: string;
+  readonly thread?: string;
+}
+
 interface PlatformTraits {
   /** What people call it. */
   readonly name: string;
