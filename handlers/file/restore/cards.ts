@@ -52,7 +52,7 @@ export function fileRestoreResult(plan: Plan<FileRestoreIntent>, run: RunRecord)
   const version = plan.observations.find(({ label }) => label === VERSION_LABEL);
   if (version) lines.push(`${VERSION_LABEL}: ${version.value}.`);
   const details: CardText[] = [`Restored from ${intent.from}.`];
-  const offers = names ? replaceOffers(plan) : [];
+  const offers: CommandOffer[] = [];
   if (names) {
     const until = fullDateMoment(toMs(names.undoUntil), run.zone ?? 'UTC');
     if (names.kept) details.push(`The previous version is at ${names.kept}`);

@@ -400,7 +400,7 @@ describe('on each kind of storage, from snapshots, vzdump files and a Backup Ser
     writeFileSync(place(131), 'broken\n');
     expect(await answerTo(world, `file versions 131 ${CONF}`)).toMatch(/snapshot 1.* · not opened · before/);
     await carriesOut(world, () => world.oscar.clicks('Save a copy of snapshot 1'));
-    await world.oscar.reads(`Copy saved beside ${CONF}`, 'Replace instead');
+    await world.oscar.reads(`Copy saved beside ${CONF}`, 'Only root can read the copy');
     expect(textOf(131)).toBe('broken\n');
     expect(readdirSync(place(131, '/etc/nginx')).filter((name) => name.includes('.restored-'))).toHaveLength(1);
   });

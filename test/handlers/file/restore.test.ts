@@ -319,7 +319,7 @@ describe('a restore from a snapshot', () => {
         result: {
           title: has('Copy saved'),
           tone: 'good',
-          offers: [REPLACE_INSTEAD, { label: 'Undo', command: 'file undo', options: { id: 'r-2' } }],
+          offers: [{ label: 'Undo', command: 'file undo', options: { id: 'r-2' } }],
           lines: [has(`${PATH}.restored-${STAMP}`), has('Only root'), 'Version: changed Mon 2026-11-09 14:02 CET.'],
           details: among(expect.stringMatching(/2026-11-16 13:02 UTC.*id:r-2/)),
         },
