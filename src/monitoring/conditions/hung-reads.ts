@@ -127,13 +127,13 @@ function troubleOf(
 
 function waitsOf({ subject, since, at, workers, wasHeld, wasAway, wasCutOff, isMeasured }: HungRead) {
   if (workers >= MAX_HELD_WORKERS && wasCutOff === false && !isMeasured) return { post: 0, mention: 0 };
+  // Without the node program, nothing else would show a failing disk that makes every answer slow.
+  if (isMeasured && !wasHeld && !wasAway && !subject.startsWith('storage'))
+    return { post: UNREAD_FOR, mention: QUIET_FOR };
   // Each try has its own time to show a hang.
   const after = (seconds: number) => (workers === 0 ? SLOW_FOR : Math.min(SLOW_FOR, at - since + seconds));
   const post = after(wasHeld ? STUCK_FOR : UNREAD_FOR);
-  if (wasHeld || wasAway) return { post, mention: post };
-  // Without the node program, nothing else would show a failing disk that makes every answer slow.
-  const isOfDisks = isMeasured && !subject.startsWith('storage');
-  return { post: isOfDisks ? Math.min(post, QUIET_FOR) : post, mention: after(QUIET_FOR) };
+  return { post, mention: wasHeld || wasAway ? post : after(QUIET_FOR) };
 }
 
 /** Another alert names the cause, or the whole node answers nothing. */

@@ -80,11 +80,13 @@ async function isSlow(team: Team, path: RegExp, seconds: number): Promise<void> 
   await looks(team, 7, 3, 2);
 }
 
-/** A slow spell calls nobody. Without SSH, a pool that is slow for long gets a quiet card. */
+/** Only a slow pool without SSH gets a card, which calls people if it lasts. */
 async function hasSlowSpell(team: Team, what: typeof NAS, seconds: number, hasSsh: boolean): Promise<void> {
   const { alerts, mentions, pages } = await team.hears(what.alert, () => isSlow(team, what.path, seconds));
-  expect(alerts, 'a slow spell').toBeLessThanOrEqual(!hasSsh && what === POOL && seconds >= HOUR ? 1 : 0);
-  expect([mentions, pages], 'a slow spell').toEqual([0, 0]);
+  const onceAfter = (least: number) => Number(!hasSsh && what === POOL && seconds >= least);
+  expect(alerts, 'a slow spell').toBeLessThanOrEqual(onceAfter(10 * MINUTE));
+  expect(mentions, 'a slow spell').toBeLessThanOrEqual(onceAfter(HOUR));
+  expect(pages, 'a slow spell').toBe(0);
 }
 
 /** Some processes always wait for the disks, which shows in the load average. */

@@ -80,3 +80,37 @@ test('a share that hangs and is then reported as not available calls people once
   await world.passes(9, 3);
   expect(await world.store.incidents({ cluster: 's1', states: ['open'] })).toEqual([]);
 });
+
+test('without SSH, a pool that stays slow calls people after 45 minutes, and one slow answer hides nothing', async () => {
+  const world = await openFleetWorld({
+    at: '2027-01-12T09:00',
+    clusters: ['s1'],
+    isTidy: true,
+    automations: [],
+    nights: 1,
+    snapshots: 0,
+    cluster: () => ({ shell: undefined }),
+  });
+  onTestFinished(() => world.close());
+  const sim = world.fleet.cluster('s1');
+  sim.nodeProgram('s1a').config!.verbs = [];
+  sim.world.workers.proxyTimeoutMs = 0;
+  const timeout = { kind: 'answer', status: 596, reason: 'Connection timed out', busyMs: 45_000 } as const;
+  const postsIn = async (minutes: number, step: number) =>
+    (await world.hears(() => world.passes(minutes, step))).messages.map(({ title, calls }) => [title, calls]);
+  await world.startBot();
+  await world.passes(8, 4);
+
+  // Pools are read every 15 minutes.
+  sim.onRequest({ path: /disks\/zfs/, times: Infinity }, timeout);
+  expect(await postsIn(24, 4)).toEqual([[expect.stringContaining('ZFS does NOT ANSWER'), false]]);
+  expect(await postsIn(36, 6)).toEqual([[expect.stringContaining('ZFS does NOT ANSWER'), true]]);
+  sim.faults.clear();
+  await world.passes(9, 3);
+
+  sim.world.node('s1a').pools = new Map([['local-zfs', 'DEGRADED']]);
+  sim.onRequest({ path: /disks\/zfs/ }, timeout);
+  await world.passes(15, 15);
+  expect(sim.faults.isArmed(timeout)).toBe(false);
+  expect(await postsIn(6, 2)).toEqual([[expect.stringContaining('DEGRADED'), true]]);
+});
