@@ -98,8 +98,12 @@ test('without SSH, a pool that stays slow calls people after 45 minutes, and one
   const timeout = { kind: 'answer', status: 596, reason: 'Connection timed out', busyMs: 45_000 } as const;
   const postsIn = async (minutes: number, step: number) =>
     (await world.hears(() => world.passes(minutes, step))).messages.map(({ title, calls }) => [title, calls]);
+
+  // The drives are checked only once they have been listed.
+  sim.onRequest({ path: /disks\/list/ }, timeout);
   await world.startBot();
-  await world.passes(8, 4);
+  await world.passes(8, 2);
+  expect(sim.requests.map(({ path }) => path)).toContain('/nodes/s1a/disks/smart');
 
   // Pools are read every 15 minutes.
   sim.onRequest({ path: /disks\/zfs/, times: Infinity }, timeout);
