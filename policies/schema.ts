@@ -62,6 +62,7 @@ export const BUILT_IN_ACTIONS: readonly SchemaAction[] = [
   { action: 'backup.test', risk: 'routine', on: ANY_RESOURCE },
   { action: 'ceph.unset', risk: 'disruptive', on: ANY_RESOURCE },
   { action: 'ha.set', risk: 'disruptive', on: ANY_RESOURCE },
+  { action: 'replication.abort', risk: 'routine', on: ANY_RESOURCE },
   { action: 'replication.disable', risk: 'routine', on: ANY_RESOURCE },
   { action: 'person.add', risk: 'disruptive', on: ANY_RESOURCE },
   { action: 'person.prove', risk: 'control', on: ['Request'] },
