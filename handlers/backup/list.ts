@@ -32,7 +32,7 @@ import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { disksNotBackedUp, volumesNotBackedUp } from '../guest/backups.ts';
 import { findGuestOrDestroyed } from '../guest/list-and-show.ts';
 import { guestOption, optional } from '../options/index.ts';
-import { emptyClusterCard } from './empty-cluster.ts';
+import { emptyClusterCard } from './inventory/empty-cluster.ts';
 import {
   type BackupInventory,
   backupSourceFacts,

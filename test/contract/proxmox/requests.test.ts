@@ -39,6 +39,7 @@ import { nodePowerStep } from '../../../src/core/operations/node/power.ts';
 import {
   addReplicationStep,
   deleteReplicaStep,
+  forceRemovalStep,
   removeReplicationStep,
   runReplicationStep,
   switchReplicationStep,
@@ -248,6 +249,7 @@ const built: { readonly [name: string]: readonly PlannedStep[] } = {
   destroyStep: [destroyStep(ct, 'BC:24:11:00:00:01'), destroyStep(vm, 'BC:24:11:00:00:01')],
   addReplicationStep: [addReplicationStep('103-0', 'ovh2', '*/5', 'x')],
   removeReplicationStep: [removeReplicationStep('103-0')],
+  forceRemovalStep: [forceRemovalStep('103-0')],
   deleteReplicaStep: [
     deleteReplicaStep(
       { id: '103-0', target: 'ovh2', schedule: '*/5', comment: 'x', disabled: true, rate: 10, removing: false },

@@ -1,12 +1,12 @@
-import { newestUsableBackup } from '../../src/core/backups/usable-backups.ts';
-import { toSeconds } from '../../src/core/basics/time-units.ts';
-import type { Card } from '../../src/core/chat/card.ts';
-import type { ReadContext } from '../../src/core/commands/command.ts';
-import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
-import { cardText, commandText } from '../../src/core/text/card-text.ts';
-import { countOf, formatAge } from '../../src/core/text/format.ts';
-import { readBackupInventory } from './inventory/all-backups.ts';
+import { newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
+import { toSeconds } from '../../../src/core/basics/time-units.ts';
+import type { Card } from '../../../src/core/chat/card.ts';
+import type { ReadContext } from '../../../src/core/commands/command.ts';
+import { guestLabel } from '../../../src/core/pve/guest-label.ts';
+import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
+import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { countOf, formatAge } from '../../../src/core/text/format.ts';
+import { readBackupInventory } from './all-backups.ts';
 
 /** Answers `backup list` where no guest is to be seen. After a new installation, the backups are all that is left. */
 export async function emptyClusterCard(context: ReadContext): Promise<Card> {
@@ -18,7 +18,7 @@ export async function emptyClusterCard(context: ReadContext): Promise<Card> {
   const [first] = guests;
   if (!first) {
     const hint =
-      'If Proxmox VE was installed anew, add the backup storage that the recovery plan names. Proxmox then lists the backups under that storage, and so does this command if both you and the bot may restore them.';
+      'If Proxmox VE was installed anew, add the backup storage again. Proxmox then lists the backups under that storage, and so does this command if both you and the bot may restore them.';
     return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain', lines: [hint], facts };
   }
   const restore = commandText(`${GUEST_NOUN[first.type]} restore`, {
