@@ -32,7 +32,6 @@ import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { disksNotBackedUp, volumesNotBackedUp } from '../guest/backups.ts';
 import { findGuestOrDestroyed } from '../guest/list-and-show.ts';
 import { guestOption, optional } from '../options/index.ts';
-import { emptyClusterCard } from './inventory/empty-cluster.ts';
 import {
   type BackupInventory,
   backupSourceFacts,
@@ -40,6 +39,7 @@ import {
   readBackupInventory,
 } from './inventory/all-backups.ts';
 import { backupsByGuest, type GuestBackupState, readBackupStates } from './inventory/backup-state.ts';
+import { emptyClusterCard } from './inventory/empty-cluster.ts';
 import { formatBackupSize } from './inventory/known-backups.ts';
 import {
   confirmNewestOwners,
