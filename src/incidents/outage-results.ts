@@ -35,13 +35,14 @@ export async function withStateOfOutage(result: CardWithOffers, request: Request
   for (const node of nodesWithOldCopies(plan)) {
     const outages = [...open, ...ended].filter(({ key }) => key === ALERT_KEYS.node.of({ node }));
     const isRemoved = outages.some(wasNodeRemoved);
-    const receive = orders.keepOff.find((order) => order.node === node && order.isForReceive);
-    const warning = receive ? keepOffText(receive) : restoredCopyWarning(node, orders);
+    // The run has kept nothing of a later outage.
+    const order = orders.keepOff.find((one) => one.node === node && (one.isForReceive || outages.length > 1));
+    const warning = order ? keepOffText(order) : restoredCopyWarning(node, orders);
     const instead = isRemoved ? removedNodeText(node) : warning;
     const isInvited = card.lines?.some((line) => nodeInvitedBy(line) === node);
     const { unchecked, down, offers } = workLeft(node, outages, request, parts);
     const first = [...(isInvited && !isRemoved ? uncheckedReceiveLines(unchecked) : []), ...down];
-    const mustWait = (line: CardText) => (isRemoved || receive || down[0]) && adviceOf(line)?.needs.includes(node);
+    const mustWait = (line: CardText) => (isRemoved || order || down[0]) && adviceOf(line)?.needs.includes(node);
     const rest = (card.lines ?? []).filter((line) => !mustWait(line));
     card = {
       ...card,

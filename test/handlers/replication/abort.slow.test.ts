@@ -109,6 +109,17 @@ test('the bot ends the receive while everybody sleeps, and the cards lead on unt
   expect(world.oscar.sees().join()).not.toContain(INVITED);
 });
 
+test('the result from an earlier outage does not invite the node during the next one', async () => {
+  const world = await failOverDuringSend();
+  expect(await keepLostChanges(world)).toContain(INVITED);
+  await world.simulator.plug('ovh2');
+  await passMinutes(world, 3);
+  world.simulator.world.state.jobs.get('103-0')!.disable = false;
+  await world.simulator.unplug('ovh2');
+  await passMinutes(world, 3);
+  expect(await world.oscar.reads('Lost changes kept on ovh2')).not.toContain(INVITED);
+});
+
 test('where a policy forbids that, no card invites the node, and a rollback spares the old copy until acknowledged', async () => {
   const policies = '@id("site.manual") forbid (principal is Automation, action in Action::"changes", resource);';
   const { folder: directory, put } = openTempFolder();
