@@ -7,6 +7,7 @@ export function withWayToReplicas<T extends Wording>(news: T, node: string, { sy
   const { title, lines, advice } = news;
   if (!advice || !Object.values(syncs).some(({ guest }) => guests[guest]?.node === node)) return news;
   const further = [
+    ...(advice.further ?? []),
     cardText`If the pool stays down, ${asCode(`{root}recover ${node}`)} starts its guests from their replicas. Do not remove their replication jobs, since that deletes the replicas.`,
   ];
   return { ...news, ...worded(title, lines, { ...advice, further }) };

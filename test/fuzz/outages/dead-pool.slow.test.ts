@@ -73,6 +73,11 @@ for (const seed of [...(askedFor === undefined ? [0, 1, 5] : []), ...fresh]) {
         world.channel.messages.some(({ isAlert, card }) => isAlert && textOf(card).includes(`recover ${home}`));
       await world.passesUntil(isAdvised, 20 * MINUTE);
       expect(isAdvised()).toBe(true);
+      if (seed === 0) {
+        // Of all these alerts, only HA's mentions people.
+        const ofHa = world.channel.messages.find(({ isAlert, card }) => isAlert && textOf(card).includes('HA ERROR'));
+        expect(textOf(ofHa!.card)).toContain(`recover ${home}`);
+      }
       const { card } = await user.types(`recover ${home}`);
       if (failure === 'is suspended') {
         expect(textOf(card)).toContain(`switch ${home} off`);

@@ -3,9 +3,11 @@ import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import { endsAs } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { Advice, CardText } from '../../../core/chat/card.ts';
+import { FAILED_POOL_ERROR } from '../../../core/pve/failed-pool.ts';
 import { cardText } from '../../../core/text/card-text.ts';
 import { formatDuration } from '../../../core/text/format.ts';
 import { agePart, vmidAndName } from '../../../core/text/parts.ts';
+import { withWayToReplicas } from '../../systems/replicas-of-node.ts';
 import type { HaServiceRow } from './answers.ts';
 import { HA_ERROR_MANUAL_STEPS, reportFailover, takeMissingDisksToReport } from './failover.ts';
 import { guestOfSid, type HaContext, type HaServiceMemory, isConfirmedRunning } from './memory.ts';
@@ -65,6 +67,7 @@ export function reportHaError(
       further: ['If the guest still runs, setting it to disabled stops it, so choose a time when it may be down.'],
     };
   }
+  const words = worded(title, [...startErrorLines(guest, error), meaning], advice);
   context.report({
     kind: 'service-error',
     severity: 'critical',
@@ -74,7 +77,7 @@ export function reportHaError(
     node: service.node,
     at: since,
     startedAt: since,
-    ...worded(title, [...startErrorLines(guest, error), meaning], advice),
+    ...(!missing && FAILED_POOL_ERROR.test(error ?? '') ? withWayToReplicas(words, service.node, world) : words),
     facts: { needsManual: HA_ERROR_MANUAL_STEPS, missingDisks: missing, error },
   });
 }
