@@ -35,17 +35,17 @@ export const disksThereCheck = defineCheck({
     return change.kind !== 'ha' || change.how === 'add';
   },
   async inspect(changes, context) {
-    const discarding = changes.filter(({ kind }) => kind === 'destroy' || kind === 'replace');
-    const givenUp = new Set(discarding.map(({ vmid }) => vmid));
     const ofGuest = Map.groupBy(changes, ({ vmid }) => vmid);
     const readable = guestsNotRecovered(changes, context).filter(({ vmid }) => context.configured(vmid));
     await allInSlices(readable, async (guest) => {
       const detail = await context.everything.guestDetail(guest);
       const what = refusalTitleFor(guest, context);
-      await assertDisksOnItsNode(detail, context, what, { orGone: givenUp.has(guest.vmid) });
       const own = ofGuest.get(guest.vmid) ?? [];
+      const has = (...kinds: GuestChange['kind'][]) => own.some(({ kind }) => kinds.includes(kind));
+      // The backup before a restore would fail without the disks.
+      await assertDisksOnItsNode(detail, context, what, { orGone: has('destroy', 'replace') && !has('back-up') });
       const deletes = await deletesReplica(own, context);
-      if (detail.status !== 'stopped' && own.some(({ kind }) => kind === 'move' || kind === 'replication'))
+      if (detail.status !== 'stopped' && has('move', 'replication'))
         await assertPoolsWork(detail, context, what, !deletes);
       // Disks that are known to be missing, and have passed above, have no copy that could be lost.
       const doubt =

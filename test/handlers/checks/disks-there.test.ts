@@ -4,7 +4,7 @@ import { type FakeWorld, job } from '../../support/commands/fake-cluster-reader.
 import { expectRefusedWithAdvice, type RefusalRow } from '../../support/commands/refusal-cases.ts';
 import { off, world } from '../../support/commands/scenario.ts';
 import { expectFindings, NOTHING, type Row, refused } from './findings.ts';
-import { destroy, recover, replace, start } from './sample-changes.ts';
+import { backUp, destroy, recover, replace, start } from './sample-changes.ts';
 
 /** HA took 110 to ovh1; its replica is on ovh3. */
 const withoutDisks = (world: FakeWorld) => {
@@ -38,6 +38,7 @@ test.each<Row>([
   ['refuses to start a guest whose disks are gone', start110, refused('conflict', 'on no other node'), onlyOn()],
   ['lets such a guest be destroyed', destroy({ vmid: 110 }), NOTHING, onlyOn()],
   ['lets such a guest be restored in place', [replace(), start110], NOTHING, onlyOn()],
+  ['does not plan to back it up first', [backUp({ vmid: 110 }), replace()], refused('conflict', 'on no other node'), onlyOn()],
   ['does not start it because another guest is destroyed', [start110, destroy()], refused('conflict', 'on no other node'), onlyOn()],
   ['does not destroy it while a copy exists', destroy({ vmid: 110 }), refused('conflict', 'ovh4 has a copy'), onlyOn('ovh4')],
   ['does not destroy it while a node that may have them is off', destroy({ vmid: 110 }), refused('conflict', 'Only ovh4'), onlyOn(), off('ovh4')],
