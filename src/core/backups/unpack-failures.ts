@@ -17,7 +17,7 @@ const BAD_INPUT = [
 
 /** When one program of a pipe fails for such a reason, the next one sees its input cut short. */
 const OTHER_CAUSE =
-  /No space left|out of space|quota exceeded|(allocate|enough|much|out of) memory|interrupted by signal|received interrupt|\b(Killed|Terminated)\b|Input\/output error|Stale file handle|Host is down|Permission denied/;
+  /No space left|out of space|quota exceeded|(allocate|enough|much|out of) memory|(interrupted by|died with) signal|received interrupt|\b(Killed|Terminated)\b|Input\/output error|Stale file handle|Host is down|Permission denied/;
 
 /** Reads the log of a failed restore. */
 export const blamesArchive = (log: readonly string[]): boolean =>

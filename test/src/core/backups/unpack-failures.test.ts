@@ -18,6 +18,7 @@ test.each([
 test.each([
   ['the storage is full', ['tar: ./x: Cannot write: No space left on device', CUT_SHORT]],
   ['the task was stopped', [CUT_SHORT, "command 'tar xpf -' failed: interrupted by signal"]],
+  ['the unpacker was killed', [CUT_SHORT, 'tar: Child died with signal 9']],
   ['the NAS went away', ['gzip: stdin: Stale file handle', CUT_SHORT]],
   ['memory ran out', ['a.zst : Decoding error (36) : Allocation error : not enough memory']],
   ['the log names no cause', ["command 'tar xpf -' failed: exit code 2"]],
