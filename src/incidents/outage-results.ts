@@ -1,7 +1,13 @@
 import { adviceOf } from '../core/alerts/advice.ts';
 import { ALERT_KEYS } from '../core/alerts/alert-keys.ts';
 import type { Incident } from '../core/alerts/incident.ts';
-import { keepOffText, nodeInvitedBy, removedNodeText, restoredCopyWarning } from '../core/alerts/keep-off.ts';
+import {
+  keepOffText,
+  nodeInvitedBy,
+  rejoinClaimsOf,
+  removedNodeText,
+  restoredCopyWarning,
+} from '../core/alerts/keep-off.ts';
 import { changesOfPlan } from '../core/changes/step-changes.ts';
 import type { CardText } from '../core/chat/card.ts';
 import type { CardWithOffers } from '../core/commands/command.ts';
@@ -38,16 +44,16 @@ export async function withStateOfOutage(result: CardWithOffers, request: Request
     // The run has kept nothing of a later outage.
     const order = orders.keepOff.find((one) => one.node === node && (one.isForReceive || outages.length > 1));
     const warning = order ? keepOffText(order) : restoredCopyWarning(node, orders);
-    const instead = isRemoved ? removedNodeText(node) : warning;
     const isInvited = card.lines?.some((line) => nodeInvitedBy(line) === node);
     const { unchecked, down, offers } = workLeft(node, outages, request, parts);
     const first = [...(isInvited && !isRemoved ? uncheckedReceiveLines(unchecked) : []), ...down];
     const mustWait = (line: CardText) => (isRemoved || order || down[0]) && adviceOf(line)?.needs.includes(node);
     const rest = (card.lines ?? []).filter((line) => !mustWait(line));
+    const warned = rest.map((line) => (warning && nodeInvitedBy(line) === node ? warning : line));
     card = {
       ...card,
       tone: card.tone === 'good' && (first.length > 0 || (isInvited && warning)) ? 'warning' : card.tone,
-      lines: [...first, ...rest.map((line) => (instead && nodeInvitedBy(line) === node ? instead : line))],
+      lines: isRemoved ? afterRemoval(node, [...first, ...rest]) : [...first, ...warned],
       offers: [
         ...offers.map((offer, n) => (n === 0 ? { ...offer, style: 'primary' as const } : offer)),
         ...(card.offers ?? []),
@@ -55,6 +61,13 @@ export async function withStateOfOutage(result: CardWithOffers, request: Request
     };
   }
   return card;
+}
+
+/** Even “not yet” or “after the other node” would invite a removed node back. */
+function afterRemoval(node: string, lines: readonly CardText[]): CardText[] {
+  const isAboutReturn = (line: CardText) =>
+    rejoinClaimsOf(line).some((claim) => claim.node === node) || adviceOf(line)?.id === 'other-node-first';
+  return [...new Set([removedNodeText(node), ...lines.filter((line) => !isAboutReturn(line))])];
 }
 
 function workLeft(node: string, outages: readonly Incident[], { cluster, plan }: RequestRecord, parts: Parts) {

@@ -104,11 +104,13 @@ function applyOrdersToLine(line: CardText, orders: NodeOrders): CardText {
   return cardText`${parts.slice(0, labelAt)}${nextStep(allowed, cardTextAsString(parts.slice(labelAt, labelAt + 1)))}`;
 }
 
-/** Returns the node of which the line says that it may be started. */
-export const nodeInvitedBy = (line: CardText): string | undefined =>
+export const rejoinClaimsOf = (line: CardText) =>
   cardTextParts(line)
     .flatMap((part) => (typeof part === 'object' && 'claims' in part ? part.claims : []))
-    .flatMap((claim) => (claim.kind === 'rejoin' && claim.isSafe ? claim.node : []))[0];
+    .filter((claim) => claim.kind === 'rejoin');
+
+/** Returns the node of which the line says that it may be started. */
+export const nodeInvitedBy = (line: CardText) => rejoinClaimsOf(line).find(({ isSafe }) => isSafe)?.node;
 
 /** Alerts and results say this in place of “may be started”, although the node's disks are safe. */
 export function restoredCopyWarning(node: string | undefined, { restored }: NodeOrders): CardText | undefined {

@@ -155,7 +155,8 @@ test('a host grows into a cluster, is upgraded, dies and is replaced, and its ad
   delnode('pve1');
   await passes(10);
   await alice.reads('Left to do', 'remove these jobs and replicate to another node');
-  expect.soft(alice.sees().join('\n')).not.toContain('may be started or reconnected');
+  expect.soft(alice.sees().join('\n')).not.toMatch(/may be started or reconnected|reconnect pve1 yet/);
+  await alice.reads('100', 'pve1 was removed from the cluster. Do not connect it');
   await alice.says('replication remove 100');
   await oscar.clicks('Approve');
   await world.becomes('done', 'replication remove');
