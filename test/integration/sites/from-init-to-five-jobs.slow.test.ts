@@ -152,7 +152,9 @@ function watchChat(chat: Workplace, simulator: Simulator) {
   const screen = () => chat.seenBy('alice').map(({ text }) => text);
   const buttonFor = (who: Who, label: string) => chat.seenBy(who).findLast(({ text }) => text.includes(`[${label}]`));
   const green = () => chat.seenBy('alice').find(({ text }) => text.includes(QUORUM_OK))?.tone;
-  const results = () => chat.seenBy('alice').filter(({ tone }) => tone === green()).length;
+  const greenCards = () => chat.seenBy('alice').filter(({ tone }) => tone === green());
+  // A notification repeats its result, so requests are counted instead of cards.
+  const results = () => new Set(greenCards().flatMap(({ text }) => /\w{8}(?= · .* · asked by)/.exec(text) ?? [])).size;
   /** The colleague approves, unless the plan needs only a confirmation. */
   async function carryOut(ask: () => unknown) {
     const before = results();

@@ -19,6 +19,8 @@ import type { Schedule } from '../../../src/core/commands/schedule.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import type { AuditSealer } from '../../../src/core/store/audit-chain.ts';
+import { outcomeCardKey } from '../../../src/messages/keys.ts';
+import { hasWaitedForOthers } from '../../../src/requests/end-notices.ts';
 import { unreadableLines } from '../oracles/suggested-lines.ts';
 import type { FakeDiscord } from '../platforms/discord.ts';
 import { type GithubPlatform, githubPlatform } from '../platforms/github.ts';
@@ -241,6 +243,14 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
     await open.bot.runner.settled();
     await open.bot.outbox.settled();
   };
+  /** It would pass for the answer to the next command. None comes while the chat is down, so the wait is short. */
+  const letEndNoticeArrive = async (request: RequestRecord) => {
+    const { id, endedAt, state } = request;
+    if (!endedAt || state === 'withdrawn' || !hasWaitedForOthers(request, await open.store.auditOf(id))) return;
+    const until = performance.now() + 2000;
+    const isPosted = async () => (await open.store.message(outcomeCardKey(id, endedAt)))?.posted;
+    await slack.waitFor(async () => performance.now() > until || (await isPosted()), `the notice of ${id}`);
+  };
   const newest = async (command?: string) =>
     (await open.store.requests({ limit: command ? 50 : 1 })).find((one) => !command || one.command === command);
   const people = Object.fromEntries(
@@ -302,6 +312,7 @@ export async function openWorld(options: WorldOptions = {}): Promise<World> {
       // A card that is told off too late would take the next click for the next request.
       const old = () => slack.messages(OPS).some((one) => asks(one) && slack.visibleText(one).includes(found.id));
       if (state !== 'waiting') await slack.waitFor(() => !old(), `the card of ${found.id} to ask nobody any more`);
+      await letEndNoticeArrive(found);
       return found;
     },
     writes: () => simulator.requests.filter((one) => one.method !== 'GET').map((one) => `${one.method} ${one.path}`),
