@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { demoWorld } from '../../../adapters/simulator/index.ts';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
+import { MONITORING_STARTED } from '../../../src/core/text/common-words.ts';
 import { OPS, type World } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
@@ -43,9 +44,9 @@ async function approve(command: string, end: 'done' | 'failed' = 'done'): Promis
 }
 
 /** Presses each button that runs a command, and resolves their labels. Plans are cancelled again. */
-async function pressAllWithoutRefusal(): Promise<readonly string[]> {
+async function pressAllWithoutRefusal(messages = world.slack.messages(OPS)): Promise<readonly string[]> {
   const pressed: string[] = [];
-  for (const message of world.slack.messages(OPS)) {
+  for (const message of messages) {
     const buttons = message.blocks
       .filter(({ type }) => type === 'actions')
       .flatMap((block) => block.elements as { text: { text: string }; value: string }[]);
@@ -74,16 +75,20 @@ async function pressAllWithoutRefusal(): Promise<readonly string[]> {
 test('no button of the demo’s troubles is refused, with quorum or without', async () => {
   await open();
   await goesOn(20);
+  // Like an answer, the first card is not kept up to date, so its button is pressed before anything changes.
+  expect(await pressAllWithoutRefusal()).toEqual(['Add all 5 to a backup job']);
+  const laterCards = () =>
+    world.slack.messages(OPS).filter((message) => !world.slack.visibleText(message).includes(MONITORING_STARTED));
   for (const { group, begin } of demoTroubles) if (group !== 'Network') begin(world.simulator);
   await expect.poll(() => world.simulator.tasks.of('ovh1').some(({ status }) => status === 'running')).toBe(false);
   await goesOn(1200, 120);
-  const withQuorum = await pressAllWithoutRefusal();
+  const withQuorum = await pressAllWithoutRefusal(laterCards());
   expect(withQuorum.length).toBeGreaterThan(8);
   expect(withQuorum).not.toContain('Retry 117');
   for (const { group, begin } of demoTroubles) if (group === 'Network') begin(world.simulator);
   // The nodes reset within two minutes, and a button that has long been right is checked again within five more.
   await goesOn(600, 120);
-  expect(await pressAllWithoutRefusal()).toContain('Show quorum');
+  expect(await pressAllWithoutRefusal(laterCards())).toContain('Show quorum');
 }, 180_000);
 
 test('after the loss of a node, guests with a replica can be started elsewhere, and the others restored', async () => {

@@ -131,7 +131,9 @@ describe.each(['8.4', '9.2'] as const)('the rights that setup pve prints, on PVE
       expect(vera.sees().slice(before).join('\n'), line).not.toMatch(/cannot be read|lacks|not allowed|pveum/i);
     }
     const refused = simulator.requests.filter(({ status }) => (status ?? 0) >= 400);
-    expect(refused).toEqual([]);
+    // Only by asking does the bot learn that an updated node hides the backup files.
+    const kinds = new Set(refused.map(({ status, path }) => `${status} ${path.split('/').at(-1)}`));
+    expect([...kinds]).toEqual(pve === '9.2' ? ['403 prunebackups'] : []);
     await oscar.says('ct start 115');
     await oscar.reads('NOT POSSIBLE here', 'readonly: true', 'pct start 115');
     expect(simulator.effects.all).toEqual([]);
