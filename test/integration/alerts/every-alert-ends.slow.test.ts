@@ -97,7 +97,8 @@ test('what was found over SSH ends when that access is removed', async () => {
   await world.passes(9, 3);
   expect(await openKeys()).toEqual(['network/z5a/bond0']);
   const heard = await restartAfter(() => Reflect.deleteProperty(world.config.clusters['z5']!.shell!.nodes, 'z5a'));
-  expect([callsIn(heard), await openKeys()]).toEqual([[], []]);
+  // The bot could no longer recover guests on that node, which is an alert of its own.
+  expect([callsIn(heard), await openKeys()]).toEqual([['⚠️ Bascule is NOT READY for a node failure'], ['setup']]);
 });
 
 test.each([

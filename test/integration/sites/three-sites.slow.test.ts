@@ -54,6 +54,9 @@ async function liveForAWeek(reboot: () => Promise<void>) {
   return { created, guest };
 }
 
+/** It goes to the thread or to the channel, depending on how many rounds the change took on this machine. */
+const isEndNotice = (text: string) => /asked by alice.*\n@U000ALICE/i.test(text);
+
 /**
  * These are the titles of all that the channel got. Times are left out, and so are the logs and files in threads. The daily
  * reports stand last, since one may come before or after what is due in the same round.
@@ -61,7 +64,7 @@ async function liveForAWeek(reboot: () => Promise<void>) {
 const titles = (): string[] =>
   site.slack
     .messages(OPS)
-    .filter(({ threadTs }) => threadTs === undefined)
+    .filter((message) => message.threadTs === undefined && !isEndNotice(site.slack.visibleText(message)))
     .map((message) =>
       site.slack
         .visibleText(message)
@@ -125,6 +128,7 @@ test('one node with LVM-thin and DHCP', async () => {
   expect(guest?.config['net0']).toMatch(/bridge=vmbr0,.*ip=dhcp/);
   expect(guest?.config['rootfs']).toMatch(/^local-lvm:/);
   expect(created).toMatch(/192\.168\.1\.1\d\d/);
+  expect(site.alice.sees().filter((text) => isEndNotice(text) && text.includes('Rebooted'))).toHaveLength(1);
   expect(titles()).toMatchInlineSnapshot(`
     [
       "✅ <started>: no problems on cluster pve",
