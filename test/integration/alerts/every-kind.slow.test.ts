@@ -88,7 +88,12 @@ describe.each(alerts)('%s', (kind) => {
     expect([open?.news[0]?.incident, others]).toEqual(['thing/alpha', []]);
     await alerting.hears(end(kind, { unseen: true }));
     const card = await alerting.incidents.card(await alerting.incidents.get(open!.id));
-    expect(card).toMatchObject({ title: expect.stringMatching(/^No longer seen: .*alpha/), tone: 'plain' });
+    // A receive that vanishes may have done its harm, so that alert stays.
+    const [title, tone] =
+      kind === 'unfinished-receive'
+        ? [/^Disk may have been ROLLED BACK/, 'bad']
+        : [/^No longer seen: .*alpha/, 'plain'];
+    expect(card).toMatchObject({ title: expect.stringMatching(title), tone });
     expect(textOf(card)).not.toMatch(/resolved/i);
   });
 
