@@ -30,7 +30,7 @@ const MAX_OFFERED = 2;
 
 /**
  * The buttons compare and restore the newest older contents, and open each row that is not opened yet. Only
- * those of the likeliest version are shown at once.
+ * those of the likeliest version are shown at once, and the one that opens a backup which may hold a newer version.
  */
 export function versionOffers(
   rows: readonly Row[],
@@ -57,7 +57,8 @@ export function versionOffers(
     else if (mayReadContents && hasCurrent)
       ofRow.push({ label: label ? `Compare ${label}` : 'Show difference', command: 'file show', options });
     if (canRestore && offered.includes(row)) ofRow.push(...restoreOffers(options, isDeleted, label));
-    offers.push(...ofRow.map((offer): CommandOffer => (row === offered[0] ? offer : { ...offer, isInDetails: true })));
+    const isShown = ({ command }: CommandOffer) => row === offered[0] || (row === older[0] && command === 'file show');
+    offers.push(...ofRow.map((offer): CommandOffer => (isShown(offer) ? offer : { ...offer, isInDetails: true })));
   }
   return [...offers, ...(obstacle?.offers ?? []).filter(({ command }) => mayRun(command))];
 }
