@@ -98,6 +98,7 @@ export const PROJECTS = [
     ],
     // Where the CPU is emulated, two calls at once trip the program's own time limits.
     fileParallelism: false,
+    expect: pollTimeout,
     env: { BASCULE_TEST_WAIT: process.env['BASCULE_TEST_WAIT'] ?? String(4 * MINUTE) },
     testTimeout: 15 * MINUTE,
     hookTimeout: 15 * MINUTE,
