@@ -80,13 +80,13 @@ test('a node that does not allow the verb refuses before anybody approves, with 
   expect(jobs().size).toBe(0);
 });
 
-test('monitoring names the command for a cluster without any job', async () => {
+test('monitoring offers the cure for a cluster without any job', async () => {
   await openWithoutJobs({ ssh: true });
   for (let round = 0; round < 2; round += 1) {
     await world.polls();
     world.clock.passes(toMs(HOUR));
   }
-  await world.oscar.reads('10 guests have no backup job', 'Next: /pve backup add');
+  await world.oscar.reads('10 guests have no backup job', '[Create a backup job]');
 });
 
 test('when the last job is removed, the button of the alert creates one', async () => {
