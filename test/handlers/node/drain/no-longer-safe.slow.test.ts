@@ -17,7 +17,7 @@ test('when a drained node is no longer safe to switch off, its card and a new me
 
   await world.simulator.unplug('ovh4');
   await looksAgain(world, 'Must NOT go off: ovh2', 'ovh4 is unreachable');
-  await world.slack.waitFor(() => mustStayOn() === 2, 'the card and a new message to say it');
+  await world.slack.waitFor(() => mustStayOn() === 3, 'the card, its end notice and a new message to say it');
   expect(showing('Empty, safe to switch off')).toBe(0);
   await world.simulator.plug('ovh4');
   await looksAgain(world, 'Resolved: what kept ovh2 from going off');
