@@ -225,7 +225,9 @@ describe.each(['8.4', '9.2'] as const)('changes on a cluster of %s', (pve) => {
       world.connect({ token: 'bascule@pve!watch' }).writer.send(removeReplicationStep('117-0').call),
     );
     expect(failure).toMatchObject({ kind: 'no-privilege', sent: 'refused' });
-    expect(failure.next).toContain(pve === '8.4' ? "'Datastore.Allocate," : ",VM.Replicate'");
+    expect(failure.next).toContain(
+      pve === '8.4' ? 'lacks Datastore.Allocate on /storage. That right allows much more' : ",VM.Replicate'",
+    );
   });
 
   test('a node without quorum changes nothing and says so', async () => {
