@@ -89,7 +89,10 @@ export async function withQdeviceHost(
   const online = members.filter((member) => member.online);
   const node = online.find((member) => isAddressOf(host, member.name, member.address))?.name;
   if (node) return { ...membership, qdevice: { ...qdevice, runsOn: { node } } };
-  const state = `${host} ${online.map(({ name }) => [name, qdevice.connections[name]]).sort()}`;
+  const state = `${host} ${online
+    .map(({ name }) => [name, qdevice.connections[name]])
+    .sort()
+    .join()}`;
   const last = lastSearches.get(client);
   const known = mayRecall && last?.state === state && Math.abs(now - last.at) < toMs(HOUR) ? last : undefined;
   if (known?.hasGap) currentDeadline()?.noteMissed({ cluster: client.name, name: 'a guest that may run the QDevice' });

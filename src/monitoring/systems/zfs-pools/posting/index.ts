@@ -28,7 +28,7 @@ export const zfsDetector: Detector<ZfsMemory> = {
     nodeOfDiskList(endpoint) !== undefined,
   readAnswer: (memory, observation, world) =>
     readObservation(memory, observation).map((news) => {
-      const health = memory.unwell[`${news.node}/${news.facts?.pool}`]?.health;
+      const health = memory.unwell[`${news.node ?? ''}/${news.facts?.pool ?? ''}`]?.health;
       const hasFailed = health !== undefined && !isPoolUsable(health);
       return { ...(hasFailed && news.node ? withWayToReplicas(news, news.node, world) : news), at: observation.at };
     }),
