@@ -61,6 +61,8 @@ test.skipIf(reasonToSkip() || !CAN_INSTALL_SERVICE)(
       readonly: true,
       alerts: [{ slack: 'C000OPS' }],
       admin: { login: 'admin' },
+      // Only one node is real. Otherwise init would first offer to set up the other three.
+      systems: { ignore: ['setup/addresses', 'setup/ssh'] },
       shell: { key: '${file:bascule_ed25519}', nodes: { ovh1: node.address } },
     };
     const config = {
