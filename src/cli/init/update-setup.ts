@@ -67,7 +67,7 @@ async function findUpdates(cluster: ClusterInDraft, run: InitRun): Promise<reado
       const found = await withDraftCluster(cluster, (connection) =>
         verifyMemberAddress(connection, member, base, entry),
       );
-      if (typeof found === 'string') prompter.say(`No address was added. ${found}`);
+      if (typeof found === 'string') prompter.say(`No address was added for ${member.name}. ${found}`);
       else addAddress(prompter, cluster, found);
     });
 

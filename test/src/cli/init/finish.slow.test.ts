@@ -22,8 +22,8 @@ test('init --service ends by saying so if the bot may not have its new secret', 
 }, 120_000);
 
 test('init offers the service until it is installed, and with --no-start only says how to start the bot', async () => {
-  const { setUpAtTerminal, bascule, install } = await openMachine();
-  await (await setUpAtTerminal()).close();
+  const { simulator, setUpAtTerminal, bascule, install } = await openMachine();
+  await (await setUpAtTerminal({ urls: simulator.urls })).close();
   const isOffered = () => !serviceQuestionStep(vi.fn()).isDone(openConversation().draft());
   expect(isOffered()).toBe(true);
   expect((await bascule('init --no-start')).said).toMatch(/Now it is checked.*All is well. To start the bot/s);
