@@ -68,6 +68,8 @@ export async function openCrashWorld(taskMs = 60, strangers = 0, real?: RealNode
   for (const name of names) github.person(`${name}-hub`, ed25519(name));
   const slack = await startSlack();
   slack.clock.freeze();
+  // Without an account to write to, their `ssh` line would be posted in the channel.
+  for (const name of names) slack.user(`U000${name.toUpperCase()}`, { name });
   const folder = mkdtempSync(join(tmpdir(), 'bascule-stage-'));
   const program = await bundleProgram('test/system/bot-process.ts');
   const started: BotProcess[] = [];
