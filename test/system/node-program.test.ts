@@ -215,7 +215,8 @@ describe.skipIf(reasonToSkip() !== undefined)('the helper on a node', () => {
     try {
       expect((await ran('sh', [], nodeRemovalScript())).code).toBe(0);
       expect((await realNode.ssh(['bascule@127.0.0.1'], '{}')).stderr).toContain('Permission denied');
-      expect(readFileSync('/etc/passwd', 'utf8') + readFileSync('/etc/group', 'utf8')).not.toContain('bascule');
+      // The account bascule-bot belongs to a bot's service, which may run on the same machine.
+      expect(readFileSync('/etc/passwd', 'utf8') + readFileSync('/etc/group', 'utf8')).not.toMatch(/bascule(?!-bot)/);
       const left = sh('find', '/etc', '/usr/local/sbin', '/var/lib', '-maxdepth', '3', '-name', '*bascule*');
       expect(left.split('\n').filter((path) => path !== '' && !path.includes('bascule-test'))).toEqual([]);
       expect((await ran('sh', [], nodeRemovalScript())).stdout).toBe('nothing of Bascule is on this node\n');

@@ -38,7 +38,7 @@ test('init --service starts the bot with its store and keys; then backup finds i
   expect(changed.said).not.toContain('The bot starts now');
   expect(read('pid')).not.toBe(first);
   expect(read('etc/bascule/bascule.yaml')).toContain('\n  oscar: { name: Oscar, slack: U000OSCAR, roles: [viewer] }\n');
-}, 240_000);
+});
 
 test('without root, init --service says the line for sudo with the variables to keep', async () => {
   const { home, put, configText } = await openMachine();

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
-import { test as anyTest, onTestFinished, vi } from 'vitest';
+import { test as anyTest, expect, onTestFinished, vi } from 'vitest';
 import { stringify } from 'yaml';
 import { openStore } from '../../../../adapters/store/index.ts';
 import { auditSealer } from '../../../../src/app.ts';
@@ -11,7 +11,7 @@ import { chooseConfig } from '../../../../src/cli/systemd/prefer-installed-confi
 import { root as repository } from '../../../integration/manual/pages.ts';
 import { openSimulator, openSlackWithApp } from '../../../support/fakes/local-servers.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
-import { run } from '../../../system/clean-install.ts';
+import { endAll, run } from '../../../system/clean-install.ts';
 import { CAN_INSTALL_SERVICE, standInForSystemd } from './systemd-stand-ins.ts';
 
 /** A test that is skipped where no service can be installed. */
@@ -32,8 +32,11 @@ export async function openMachine() {
   for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
   vi.stubEnv('INVOCATION_ID', undefined);
   vi.spyOn(process.stderr, 'write').mockReturnValue(true);
+  // What outlives a timed-out test loses its stand-ins, and would find the machine's own useradd and systemctl.
+  const assertStandIns = () => expect(process.env['BASCULE_ROOT'], 'the test has ended').toBe(root);
   onTestFinished(() => {
     execFileSync(join(root, 'bin/systemctl'), ['stop']);
+    endAll();
     vi.unstubAllEnvs();
     vi.restoreAllMocks();
   });
@@ -66,12 +69,16 @@ export async function openMachine() {
   }
 
   async function bascule(args: string, cwd = home, more: Record<string, string> = {}) {
+    assertStandIns();
     const launcher = join(repository, 'bin/bascule.cjs');
     const typed = run([process.execPath, launcher, ...args.split(' ')], { cwd, env: { ...env, ...more } });
     return { code: await typed.ended, said: typed.out() };
   }
 
-  const install = () => installService(join(home, 'bascule.yaml'), () => undefined);
+  const install = () => {
+    assertStandIns();
+    return installService(join(home, 'bascule.yaml'), () => undefined);
+  };
   const markIn = async (file: string) => {
     const store = await openStore({ file: at(file) });
     return store.setting('mark').finally(() => store.close());

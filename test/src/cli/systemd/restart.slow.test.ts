@@ -19,7 +19,7 @@ test('init --service shows why a service does not start', async () => {
   await expect(restartService()).rejects.toThrow(
     /The service does not start.*other accounts of this machine may read it/s,
   );
-}, 120_000);
+});
 
 anyTest(
   'an upgrade fails if the restarted service reports the old version, and names the unit’s line to change',
@@ -59,4 +59,4 @@ test('restart installs no service, updates the unit and the files of one, and sp
     await expect(restartIn('etc/bascule')).rejects.toThrow('could not start with this config');
   }
   expect(read('pid')).toBe(running);
-}, 240_000);
+});
