@@ -93,7 +93,8 @@ function troubleOf(
   const { name, check } = describeSubject(subject);
   const id = storageOfSubject(subject);
   const isNodeFull = heldWorkers(all, node) >= MAX_HELD_WORKERS;
-  const { post, mention } = waitsOf(read);
+  const { movedAt, endedAt = 0 } = world.backupActivity(node);
+  const { post, mention } = waitsOf(read, movedAt !== undefined || endedAt > read.at);
   const told = open[keyOf(read)]?.told;
   const isQuiet = at - since < mention && (!told || told.isQuiet === true);
   const [, , pool] = ZFS_POOL_PATH.exec(read.path) ?? [];
@@ -125,15 +126,16 @@ function troubleOf(
   };
 }
 
-function waitsOf({ subject, since, at, workers, wasHeld, wasAway, wasCutOff, isMeasured }: HungRead) {
+function waitsOf(read: HungRead, isDuringBackup: boolean) {
+  const { subject, since, at, workers, wasHeld, wasAway, wasCutOff, isMeasured } = read;
   if (workers >= MAX_HELD_WORKERS && wasCutOff === false && !isMeasured) return { post: 0, mention: 0 };
-  // Without the node program, nothing else would show a failing disk that makes every answer slow.
-  if (isMeasured && !wasHeld && !wasAway && !subject.startsWith('storage'))
-    return { post: UNREAD_FOR, mention: QUIET_FOR };
   // Each try has its own time to show a hang.
   const after = (seconds: number) => (workers === 0 ? SLOW_FOR : Math.min(SLOW_FOR, at - since + seconds));
   const post = after(wasHeld ? STUCK_FOR : UNREAD_FOR);
-  return { post, mention: wasHeld || wasAway ? post : after(QUIET_FOR) };
+  if (wasHeld || wasAway) return { post, mention: post };
+  // Without the node program, nothing else would show a failing disk that makes every answer slow.
+  const mayBeFailing = isMeasured && !subject.startsWith('storage') && !isDuringBackup;
+  return { post: isMeasured ? UNREAD_FOR : post, mention: mayBeFailing ? QUIET_FOR : after(QUIET_FOR) };
 }
 
 /** Another alert names the cause, or the whole node answers nothing. */

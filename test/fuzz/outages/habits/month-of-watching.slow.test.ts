@@ -80,12 +80,12 @@ async function isSlow(team: Team, path: RegExp, seconds: number): Promise<void> 
   await looks(team, 7, 3, 2);
 }
 
-/** Only a slow pool without SSH gets a card, which calls people if it lasts. */
+/** Without SSH, a slow spell gets a quiet card. That of a pool calls people if it lasts. */
 async function hasSlowSpell(team: Team, what: typeof NAS, seconds: number, hasSsh: boolean): Promise<void> {
   const { alerts, mentions, pages } = await team.hears(what.alert, () => isSlow(team, what.path, seconds));
-  const onceAfter = (least: number) => Number(!hasSsh && what === POOL && seconds >= least);
-  expect(alerts, 'a slow spell').toBeLessThanOrEqual(onceAfter(10 * MINUTE));
-  expect(mentions, 'a slow spell').toBeLessThanOrEqual(onceAfter(HOUR));
+  const cards = what === POOL ? 1 : team.world.simulator.nodes.length;
+  expect(alerts, 'a slow spell').toBeLessThanOrEqual(!hasSsh && seconds >= 10 * MINUTE ? cards : 0);
+  expect(mentions, 'a slow spell').toBeLessThanOrEqual(Number(!hasSsh && what === POOL && seconds >= HOUR));
   expect(pages, 'a slow spell').toBe(0);
 }
 
