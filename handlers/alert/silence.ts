@@ -9,6 +9,7 @@ import { ALL_CLUSTERS, defineCommand, type PlanBody, type PlanContext } from '..
 import { fail } from '../../src/core/failure.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import { silenceLock } from '../../src/core/plans/lock-names.ts';
+import { asLiteralText } from '../../src/core/plans/placeholders.ts';
 import type { Json, Plan, RecordWrite } from '../../src/core/plans/plan.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, linesAtMost } from '../../src/core/text/format.ts';
@@ -145,7 +146,7 @@ async function plan(wanted: SilenceOptions, context: PlanContext<SilenceIntent>)
   const common = {
     id,
     ...(period && { until: recordedEnd(period) }),
-    reason: reason.replace(/[{}]/g, ''),
+    reason: asLiteralText(reason),
     by: asker.id,
   };
   const steps = records.map(({ key, cluster, scope }, index) => {

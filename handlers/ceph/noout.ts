@@ -5,6 +5,7 @@ import { fail } from '../../src/core/failure.ts';
 import { SET_NOOUT } from '../../src/core/operations/ceph-noout.ts';
 import { recordStep } from '../../src/core/operations/record.ts';
 import { cephLock } from '../../src/core/plans/lock-names.ts';
+import { asLiteralText } from '../../src/core/plans/placeholders.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { MAX_NOOUT_SECONDS } from '../../src/core/systems/ceph.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -88,7 +89,7 @@ async function plan(
   const record = await readNooutRecord(kept, cluster);
   // The step is worked out even if the flag is set already: the bot promises no end that it could not bring about.
   const { step, through } = await nooutStep(true, context, what);
-  const value = { cluster, until: recordedEnd(period), by: asker.id, reason: reason.replace(/[{}]/g, '') };
+  const value = { cluster, until: recordedEnd(period), by: asker.id, reason: asLiteralText(reason) };
 
   const observations: Fact[] = [];
   if (ceph.noout) {

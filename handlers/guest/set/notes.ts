@@ -1,6 +1,6 @@
 import { fail } from '../../../src/core/failure.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
-import { fillPlaceholders, type PlanDanger } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { LONGEST_NOTES } from '../../../src/core/pve/archived-guest.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 import { countOf } from '../../../src/core/text/format.ts';
@@ -27,13 +27,6 @@ export function planNotes({ text, appends }: NotesEdit, { guest, what }: SetScen
       what,
       why: `The notes would be longer than ${LONGEST_NOTES} characters`,
       next: 'shorten them',
-    });
-  // A text that looks like a placeholder of a plan would be filled in, also by the undo.
-  if ([before, after].some((notes) => fillPlaceholders(notes, { run: '', approvedAt: 0 }) !== notes))
-    fail('conflict', {
-      what,
-      why: 'The notes hold a word in braces that the bot would change',
-      next: 'write them without it, or change them in Proxmox',
     });
   const risks: PlanDanger[] = [];
   // Notes often hold passwords, so no card shows the old ones.

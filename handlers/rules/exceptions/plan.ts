@@ -1,7 +1,7 @@
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
-import { fillPlaceholders, type PlannedStep } from '../../../src/core/plans/plan.ts';
+import type { PlannedStep } from '../../../src/core/plans/plan.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_RULES, type GuestRule } from '../../../src/core/site/house-rules.ts';
 import { exceptionTag, notesWithException, type RuleException } from '../../../src/core/site/rule-exceptions.ts';
@@ -50,13 +50,6 @@ export async function planRuleException(
       what,
       why: exception ? 'The guest has this exception already' : `The guest has no exception from the rule ${rule}`,
       next: 'nothing to do',
-    });
-  // A text that looks like a placeholder of a plan would be filled in, and the bot must not change what people wrote.
-  if ([description, notes].some((text) => fillPlaceholders(text, { run: '', approvedAt: 0 }) !== text))
-    fail('conflict', {
-      what,
-      why: 'The guest’s notes hold a text in braces that the bot would change',
-      next: `change them in Proxmox: the tag ${tag}, and in the notes a line that begins with ${tag}:`,
     });
   let title = `End the exception of ${label} from house rule ${rule}`;
   if (exception) title = `Let ${label} differ from house rule ${rule}`;

@@ -1,8 +1,8 @@
 import { DateTime } from 'luxon';
 import { HOUR } from '../../../src/core/basics/time-units.ts';
 import type { Snapshot } from '../../../src/core/cluster/cluster.ts';
+import { RUN_MARKER_PATTERN } from '../../../src/core/plans/placeholders.ts';
 import { SCHEDULED_SNAPSHOT_NAME, type SnapshotClass, type SnapshotRule } from '../../../src/core/site/house-rules.ts';
-import { RUN_MARKER_PATTERN } from '../../guest/snapshots.ts';
 
 /** This file works out which scheduled snapshots are due, and which have expired. Times are epoch seconds. */
 

@@ -1,6 +1,7 @@
 import { accessChangeByRecord, personOfRecord } from '../changes/access-changes.ts';
 import type { PlanChange } from '../changes/change.ts';
 import { accessChange } from '../changes/common-changes.ts';
+import { asLiteralText } from '../plans/placeholders.ts';
 import { canonicalJson, type Effect, type Json, type PlannedStep, type RecordWrite } from '../plans/plan.ts';
 import { DRAIN_RECORDS, GITHUB_LINK_RECORDS, REMOVAL_RECORDS } from '../store/kept-records.ts';
 import type { StepDetails } from './node-verb.ts';
@@ -15,7 +16,7 @@ declare module '../plans/probe.ts' {
 
 /** `before` is the value that the undo writes, and null if the record did not exist. */
 export function recordStep(call: RecordWrite, before: Json, { name, says }: StepDetails): PlannedStep {
-  const undoCall: RecordWrite = { ...call, value: before };
+  const undoCall: RecordWrite = { ...call, value: JSON.parse(asLiteralText(JSON.stringify(before))) };
   return {
     name,
     says,

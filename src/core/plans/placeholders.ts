@@ -6,6 +6,8 @@ import type { VerbCall } from '../verbs/verb.ts';
 
 /** It is written into descriptions and comments, to mark what a run has made. */
 export const RUN_MARKER = 'bascule:{run}';
+/** Finds the marker of any run. */
+export const RUN_MARKER_PATTERN = /(?<![\w-])bascule:[\w-]+/;
 
 /** What the placeholders are filled with. Both are fixed when the run begins, so a resumed run fills in the same. */
 export interface PlaceholderValues {

@@ -1,4 +1,5 @@
 import type { ReplicationJob, ReplicationState } from '../cluster/cluster.ts';
+import { RUN_MARKER_PATTERN } from '../plans/placeholders.ts';
 import type { ReplicationJobRow, ReplicationStateRow } from './answers/replication.ts';
 
 /** The vmid is the first half of the id as well. */
@@ -36,8 +37,11 @@ export function replicationStateFrom(row: ReplicationStateRow): ReplicationState
   };
 }
 
-/** The comment of a job that the bot has made ends with the run's marker and signature. */
+const NAMES = String.raw`(?: [\p{L}\p{N}][\p{L}\p{M}\p{N}.'’…-]*)+`;
+const SIGNED_MARKER = new RegExp(` *${RUN_MARKER_PATTERN.source}(?: by${NAMES}(?:, approved by${NAMES})?)?`, 'u');
+
+/** Separates the run's marker and signature from what people wrote before it, or added behind it in Proxmox. */
 export function splitJobComment(comment = ''): { readonly text: string; readonly mark: string } {
-  const at = comment.search(/(?<![\w-])bascule:[\w-]+/);
-  return at < 0 ? { text: comment.trim(), mark: '' } : { text: comment.slice(0, at).trim(), mark: comment.slice(at) };
+  const [mark = ''] = SIGNED_MARKER.exec(comment) ?? [];
+  return { text: comment.replace(mark, '').trim(), mark: mark.trim() };
 }

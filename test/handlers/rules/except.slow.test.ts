@@ -51,12 +51,8 @@ describe('exceptions from house rules', () => {
     expect((await planOf('rules except', { ...given, for: '2d' }, four, later)).steps).toEqual(plan.steps);
   });
 
-  test('refuses what is so already, and notes that it could not keep as they are', async () => {
+  test('refuses what is so already', async () => {
     const four = fourNodes();
-    four.guests[2] = { ...four.guests[2]!, description: 'logs to {run}' };
-    expect((await refusalOf('rules except', given, four)).next).toContain(
-      'change them in Proxmox: the tag except-swap',
-    );
     four.guests[2] = { ...four.guests[2]!, tags: ['except-swap'], description: 'except-swap: test' };
     expect((await refusalOf('rules except', given, four)).why).toBe('The guest has this exception already');
   });

@@ -1,6 +1,7 @@
 import { configureChange } from '../../changes/common-changes.ts';
 import type { GuestLocation } from '../../cluster/guest-lookup.ts';
 import type { ByHand, ByHandFacts } from '../../commands/by-hand.ts';
+import { asLiteralText } from '../../plans/placeholders.ts';
 import { type ApiCall, type GuestType, type PlannedStep, type Probe, RUN_MARKER } from '../../plans/plan.ts';
 import { apiPath } from '../../pve/api-path.ts';
 import { type GuestRef, guestLabel } from '../../pve/guest-label.ts';
@@ -97,9 +98,10 @@ const ADDRESS_KEY = /^(net|ipconfig)\d+$/;
 export function replaceSettingStep(
   guest: GuestRef,
   key: string,
-  { before, after }: { readonly before: string; readonly after: string },
+  values: { readonly before: string; readonly after: string },
 ): PlannedStep<ApiCall> {
   const { node, type, vmid } = guest;
+  const [before, after] = [asLiteralText(values.before), asLiteralText(values.after)];
   const replace = (old: string, value: string) => {
     const { call, probe } = setConfigKey(guest, key, value, settingsParams({ [key]: value }));
     return { call: { ...call, replaces: { node, type, vmid, key, value: old } }, probe };

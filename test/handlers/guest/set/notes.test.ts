@@ -16,7 +16,6 @@ test.each<Row>([
   ['takes notes of 8192 characters', PLANNED, notes('x'.repeat(8189), '+y')],
   ['refuses one more', { refused: 'bad-input' }, notes('x'.repeat(8190), '+y')],
   ['refuses a line of the bot', { refused: 'bad-input' }, notes('', 'bascule:r-2')],
-  ['refuses old notes that the undo would change', { refused: 'conflict', why: /braces/ }, notes('{stamp}', 'a')],
   ['shows notes on one line', { preview: { summary: /a b/ } }, notes('', 'a\n\nb')],
   ['shows 60 characters once', { preview: { summary: /x{60}/, details: undefined } }, notes('', 'x'.repeat(60))],
   ['shows longer notes whole in the details', { preview: { summary: /…/, details: [/x{61}/] } }, notes('', 'x'.repeat(61))],
@@ -51,8 +50,7 @@ describe('notes', () => {
     expect((await refusal({ notes })).why).toContain('that Bascule itself keeps');
   });
 
-  test('are refused where Proxmox or the run would not store them as typed', async () => {
-    expect((await refusal({ notes: 'at {stamp}' })).why).toContain('in braces');
+  test('are refused where Proxmox would not store them as typed', async () => {
     expect((await refusal({ notes: '+more' }, worldWith({ description: 'x'.repeat(8190) }))).why).toContain('8192');
     await expect(plan({ notes: 'a\u2028b' })).rejects.toThrow('control character');
   });
