@@ -205,7 +205,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await choose('Turn off ovh2');
     await page.locator('[data-switch=ovh2][aria-checked=false]').waitFor();
     await expect.poll(() => page.locator('#guide li[data-state=done]').count()).toBe(18);
-  }, 300_000);
+  });
 
   test('a bond leg, a Ceph disk, a tunnel and a share are each posted once with what it means, and resolved when fixed', async () => {
     const [page, phone] = [await open(), await open(PHONE)];
@@ -231,7 +231,7 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
       await alerts.filter({ hasText: 'Resolved: ' }).nth(before).waitFor();
       expect(await alerts.count(), id).toBe(before + 1);
     }
-  }, 600_000);
+  });
 
   test('on a phone everything is in reach and nothing sticks out to the side', async () => {
     const page = await open(PHONE);

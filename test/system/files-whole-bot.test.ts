@@ -89,7 +89,7 @@ describe.skipIf(reasonToSkip())('the whole bot with the real node program', () =
       ]);
       await carriesOut(world, `file undo ${id}`, 'file undo');
       expect(readdirSync(folder)[1]).toContain('.undone-');
-    }, 180_000);
+    });
   });
 
   describe('in a container whose volume is an image', () => {
@@ -120,13 +120,13 @@ describe.skipIf(reasonToSkip())('the whole bot with the real node program', () =
       world.simulator.onRequest({ path: /file-restore\/download/ }, { kind: 'answer', status: 500, reason: 'failed' });
       await carriesOut(world, `file restore ${VMID} ${path} ${from}`);
       expect(describeFile(root + path)).toBe('good 100033 640');
-    }, 180_000);
+    });
 
     test('a folder is replaced from a Backup Server, and given back', async () => {
       const { id } = await carriesOut(world, `file restore ${VMID} /image/site ${from} overwrite:yes`);
       expect(readdirSync(`${root}/image/site`)).toEqual(['settings']);
       await carriesOut(world, `file undo ${id}`, 'file undo');
       expect(readdirSync(`${root}/image/site`)).toContain('tool');
-    }, 180_000);
+    });
   });
 });

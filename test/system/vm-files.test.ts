@@ -119,7 +119,7 @@ describe.skipIf(reasonToSkip())('files of a VM, by the real program through a re
     expect([text('/large/a'), ownerOf(restored)]).toEqual(['broken\n', '0:44 600']);
     writeFileSync(inVm(restored), 'new work');
     expect((await restore.undo()).error.kind).toBe('changed');
-  }, 180_000);
+  });
 
   test('the VM names the disk of a path, and gives nothing through a link or from its memory', async () => {
     const { mount, versions } = NODE_VERBS['file.versions'].schema.parse(

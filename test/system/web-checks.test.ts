@@ -153,7 +153,7 @@ describe.skipIf(missing.length > 0)('the sites of a real nginx', () => {
       ...['dead', 'drips', 'hangs'].map((name) => `Site DOWN: ${name}.example.org`),
     ]);
     expect(cards[0]).toContain('pct exec 101 -- nginx -s reload');
-  }, 40_000);
+  });
 
   test('serve the renewed certificate after the line of the card, and those that were removed are no longer seen', async () => {
     node.write('sites/all.conf', node.read('sites/all.conf').replace(/.*(drips|hangs|dead)\.example.*/g, ''));
@@ -168,7 +168,7 @@ describe.skipIf(missing.length > 0)('the sites of a real nginx', () => {
       ...['dead', 'drips', 'hangs'].map((name) => `${name}.example.org was removed`),
     ]);
     expect(watch.news.slice(-4).map(({ unseen }) => unseen)).toEqual([undefined, true, true, true]);
-  }, 40_000);
+  });
 
   test('are one card when nginx has ended', async () => {
     nginx.kill();

@@ -23,4 +23,4 @@ test('a node that refuses the account is not driven to a ban, and is monitored a
   await minutesPass(5);
   const asked = simulator.sshCalls.slice(before).filter(({ node }) => node === 'ovh1');
   expect(asked.map(({ request }) => request?.verb)).toContain('system.facts');
-}, 120_000);
+});

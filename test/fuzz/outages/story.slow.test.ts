@@ -9,7 +9,7 @@ test('after a power cut the cards are true, and whoever follows them gets the lo
   expect([...confirmed]).toEqual(
     expect.arrayContaining(['copy kept', 'rejoin safe', 'loss', 'downtime', 'file got back']),
   );
-}, 120_000);
+});
 
 /** These seeds have every kind of outage, set-up and person, and put every sort of claim to the test. */
 const SAMPLE = [1, 2, 3, 77, 82, 95, 174];

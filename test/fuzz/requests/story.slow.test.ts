@@ -5,4 +5,4 @@ import { playStory } from './story.ts';
 test('the invariants hold through a short story of random commands and faults', async () => {
   const seed = fc.readConfigureGlobal().seed ?? Date.now() % 1e9;
   expect(await playStory(seed, 10)).toBeGreaterThan(2);
-}, 120_000);
+});

@@ -89,7 +89,7 @@ test('no button of the demo’s troubles is refused, with quorum or without', as
   // The nodes reset within two minutes, and a button that has long been right is checked again within five more.
   await goesOn(600, 120);
   expect(await pressAllWithoutRefusal(laterCards())).toContain('Show quorum');
-}, 180_000);
+});
 
 test('after the loss of a node, guests with a replica can be started elsewhere, and the others restored', async () => {
   await open({ ...demoWorld('9.2'), ha: [], haRules: [], replication: [{ id: '117-0', target: 'ovh3' }] });

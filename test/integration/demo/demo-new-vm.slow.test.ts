@@ -42,4 +42,4 @@ test('in the demo, Alice makes a VM, publishes it, fills its disk, gives it anot
     page.close();
     await demo.stop();
   }
-}, 120_000);
+});

@@ -35,4 +35,4 @@ test('in the demo all four nodes are updated with one approval, the third fails 
     page.close();
     await demo.stop();
   }
-}, 240_000);
+});

@@ -65,17 +65,16 @@ async function play(site: DemoSite, stories: readonly Story[]): Promise<void> {
   }
 }
 
-test('the lines of the README work in the demo, in their order', { timeout: 300_000 }, async () => {
+test('the lines of the README work in the demo, in their order', async () => {
   const printed = [...read('README.md').matchAll(/\/pve ([^`\n]+)/g)].map(([, line]) => line);
   expect(printed).toEqual(README.map(([line]) => line));
   await play(DEMO_SITES['four-nodes'], README);
 });
 
-test('the demo of a small site needs no further rights for a log, a rollback or a new VM', { timeout: 300_000 }, () =>
+test('the demo of a small site needs no further rights for a log, a rollback or a new VM', () =>
   play(DEMO_SITES['two-nodes'], [
     ['node log pve1', 'Log of pve1'],
     ['snapshot create tools before', 'Snapshot created', CONFIRM],
     ['snapshot rollback tools before', 'is back at snapshot before', ['alice', 'Confirm', { typed: 'tools' }], APPROVE],
     ['vm create builder', 'Created: VM 106 builder', APPROVE],
-  ]),
-);
+  ]));

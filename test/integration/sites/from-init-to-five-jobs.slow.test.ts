@@ -306,4 +306,4 @@ test('after init, a rollback, a log, SSH access to a VM and a drain need no seco
 
   terminal.press('\u0003');
   expect(await terminal.ended).toBe(0);
-}, 300_000);
+});

@@ -145,7 +145,7 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
     expect(back.includes('then enable replication 103-0 by hand')).toBe(setup === 'watch');
     expect(back.includes('zfs list -o name,mountpoint | grep subvol-103-')).toBe(setup !== 'ssh');
     await expectNothingRefuses();
-  }, 120_000);
+  });
 
   test('a failed backup and a full disk have a button or a line that mends them', async () => {
     await open(SETUPS[setup]);
@@ -176,7 +176,7 @@ describe.each(Object.keys(SETUPS) as Setup[])('set up for %s', (setup) => {
     expect(disk.includes('\npct resize 102 rootfs +16G')).toBe(setup === 'watch');
     expectWayToAllow(disk, only({ watch: 'bascule init --changes' }));
     await expectNothingRefuses();
-  }, 120_000);
+  });
 });
 
 test('on 8.4 the line that stops a failback is that of the group, and a reading token counts as watching', async () => {
@@ -194,7 +194,7 @@ test('on 8.4 the line that stops a failback is that of the group, and a reading 
   expect(await answerTo(() => world.oscar.says(`alert show ${id!.id}`))).toContain('pvesr disable 103-0');
   // Its line is for the node that must stay off.
   expect(await answerTo(() => world.oscar.says('ct start 104'))).toContain('Do not start or reconnect ovh2');
-}, 120_000);
+});
 
 test('with the reading token, a guest without a replica gets the line that adds one, not advice to leave HA', async () => {
   await open({ token: WATCH.token, automations: [replicationMissingWeekly] });

@@ -52,4 +52,4 @@ test('with the proposals of init, a new container and a new VM survive the loss 
   await losePve2(world);
   await does(`recover pve2 ${SAW}`);
   expect(runningOn(world, 'pve1').sort()).toEqual([100, 101, 102, 103, 104, 105, 106]);
-}, 120_000);
+});

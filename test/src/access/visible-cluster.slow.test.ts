@@ -97,7 +97,7 @@ beforeAll(async () => {
   ids['own'] = await asks('backup run 110 storage:backups');
   for (const vmid of [120, 102]) world.guest(vmid)!.running = false;
   await minutesPass(3);
-}, 60_000);
+});
 
 afterAll(() => world?.close());
 

@@ -39,7 +39,7 @@ async function planInBothChats(command: string, guestCount: number) {
   });
 }
 
-test('the card of 16 nodes keeps order, packages and dangers, and its file has all', { timeout: 120_000 }, async () => {
+test('the card of 16 nodes keeps order, packages and dangers, and its file has all', async () => {
   const chats = await planInBothChats('node update all reboot:yes', 300);
   // Slack has the details on the card itself, and Discord behind a button.
   for (const words of [`Order: ${NODES.join(', ')}.`, 'Packages of each node']) expect(chats[0]!.card).toContain(words);
@@ -58,7 +58,7 @@ test('the card of 16 nodes keeps order, packages and dangers, and its file has a
   await world.nina.reads('(3 of ', 'and back, down for about');
 });
 
-test('many guests that go down are counted first, and each is named once', { timeout: 120_000 }, async () => {
+test('many guests that go down are counted first, and each is named once', async () => {
   for (const { card, file } of await planInBothChats('node update all reboot:yes move:no down:yes', 48)) {
     expect(card).toMatch(
       /48 guests will be offline.*stopped by force and loses unsaved data.*Offline while pve1 reboots/,

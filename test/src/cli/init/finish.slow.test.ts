@@ -19,7 +19,7 @@ test('init --service ends by saying so if the bot may not have its new secret', 
   expect(printed.mock.calls.join()).toContain('restart it now');
   await install();
   await expect(end('etc/bascule', 'failed')).rejects.toThrow('may not be running with the new secret');
-}, 120_000);
+});
 
 test('init offers the service until it is installed, and with --no-start only says how to start the bot', async () => {
   const { simulator, setUpAtTerminal, bascule, install } = await openMachine();

@@ -95,7 +95,7 @@ test('with all answers as options, init asks no questions and starts a bot that 
   await slack.waitFor(() => channel('U00ALICE').includes(QUORUM_OK), 'the answer', 30_000);
   expect(readFileSync(config, 'utf8')).toMatch(/^# ours\n/);
   for (const secret of [slack.botToken, slack.appToken]) expect(bot.out()).not.toContain(secret);
-}, 150_000);
+});
 
 test('a script can run the same init twice, and is told a missing answer for --changes, --ssh or --wake', async () => {
   const { lyon, adding, init } = await openLaterInit();

@@ -82,7 +82,7 @@ test('one order holds on every card until the changes are safe, and what is left
   await runWithAlerts(world, 90);
   expect(await answerTo('alert list')).not.toContain('ovh2');
   await world.alice.reads('Resolved: ovh2 is back after its failover');
-}, 120_000);
+});
 
 async function afterFailover(pve: '8.4' | '9.2'): Promise<void> {
   world = await openTestWorld({ pve, ssh: true, automations: [], simulator: { speed: 1 } });
@@ -127,7 +127,7 @@ test('a request that needs the node says the order, and so do the notices of a b
     expect.stringMatching(/^Next: do not start or reconnect ovh2/),
     'Next: reboot ovh2.',
   ]);
-}, 120_000);
+});
 
 test('on 8.4 the order holds while the group of the guest would take it home', async () => {
   await afterFailover('8.4');
@@ -135,4 +135,4 @@ test('on 8.4 the order holds while the group of the guest would take it home', a
   Object.assign(world.simulator.world.state.ha.groups.get('home')!, { nofailback: 1 });
   await runWithAlerts(world, 50);
   await world.alice.reads('Failover from ovh2', 'ovh2 may be started or reconnected now');
-}, 120_000);
+});

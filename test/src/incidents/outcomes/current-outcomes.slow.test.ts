@@ -56,7 +56,7 @@ test('each tick says what was checked, and none is left while a guest is down or
   await world.fleet.switchLines(false, ['z3']);
   await world.passes(1);
   expect(await answerTo('alert list')).not.toMatch(/guests run/);
-}, 120_000);
+});
 
 async function openSite(at: string) {
   world = await openFleetWorld({ at, isTidy: true, automations: [], nights: 1, snapshots: 0, clusters: ['s1'] });
@@ -87,7 +87,7 @@ test('no summary is green beside an open error, until that is accepted', async (
 
   await declare('alert silence kind:zfs-degraded reason:"the disk is on order"', 'z3');
   for (const line of summaries) expect(await answerTo(line), line).toMatch(/^✅/);
-}, 120_000);
+});
 
 test('a guest that is exempt from backups allows green and is named, until its exception ends', async () => {
   const cluster = await openSite('2027-01-12T19:00');
@@ -108,7 +108,7 @@ test('a guest that is exempt from backups allows green and is named, until its e
 
   await world.passes(360, 180);
   expect(await answerTo('cluster status')).toContain('1 backup MISSING');
-}, 120_000);
+});
 
 test('a guest that stays down much longer than was accepted is no longer shown as expected', async () => {
   const cluster = await openSite('2027-01-12T09:00');
@@ -126,7 +126,7 @@ test('a guest that stays down much longer than was accepted is no longer shown a
   expect(await answerTo('cluster status')).toMatch(/^✅.*Expected: Guest/s);
   await world.passes(120, 30);
   expect(await answerTo('cluster status')).toMatch(/^⚠️.*1 guest DOWN/);
-}, 120_000);
+});
 
 test('the guests of a node that may be off are not shown as expected after a power cut', async () => {
   const site = { at: '2027-01-12T09:00', isTidy: true, automations: [], nights: 1, snapshots: 0 };
@@ -139,7 +139,7 @@ test('the guests of a node that may be off are not shown as expected after a pow
   const list = await answerTo('alert list');
   expect(list).toContain('NO quorum');
   expect(list).not.toContain('Expected:');
-}, 120_000);
+});
 
 test('the last listing of a sleeping Backup Server counts until its job is due again', async () => {
   await openSite('2027-01-12T09:00');
@@ -154,7 +154,7 @@ test('the last listing of a sleeping Backup Server counts until its job is due a
   await world.passes(10 * 60, 200);
   expect(await answerTo('cluster status')).toMatch(/backups MISSING/);
   expect(await answerTo('backup list')).toMatch(/Backup OVERDUE/);
-}, 120_000);
+});
 
 test('a host that is off on purpose allows green, until its backups are too old', async () => {
   const cluster = await openSite('2027-01-12T09:00');
@@ -171,7 +171,7 @@ test('a host that is off on purpose allows green, until its backups are too old'
 
   const { messages } = await world.hears(() => world.passes(12 * 60, 120));
   expect(messages.map(({ title }) => title)).toEqual([expect.stringContaining('No RECENT backup')]);
-}, 120_000);
+});
 
 test('a storage that is dead at the start goes on the first card, whose button accepts it', async () => {
   await openSite('2027-01-12T09:00');
@@ -185,4 +185,4 @@ test('a storage that is dead at the start goes on the first card, whose button a
   expect(others).toEqual([]);
   await world.alice.fills(/\[([^\]]*This is expected…)/.exec(first!)![1]!, { reason: 'sleeps' });
   await world.alice.reads('Confirmation needed', 'sleeps');
-}, 120_000);
+});

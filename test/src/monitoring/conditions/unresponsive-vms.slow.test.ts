@@ -109,7 +109,7 @@ test('a hung VM on 8.4 gets Force reboot, is marked in show and list, and is pos
   await alice.reads('has been silent for', 'as expected');
   haltGuest(vm);
   expect(await titlesWithin(6, 1.5)).toEqual([expect.stringContaining('DOWN: 101113')]);
-}, 120_000);
+});
 
 async function openReplicatedVm(hasSsh: boolean) {
   const site = { isTidy: true, automations: [], nights: 1, snapshots: 0, at: '2027-01-12T09:00' };

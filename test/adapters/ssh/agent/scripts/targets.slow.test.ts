@@ -37,13 +37,13 @@ describe('on a node that has a twin', () => {
       const pids: string[] = ran.output.text.match(/^\d+$/gm);
       expect(pids).toHaveLength(3);
       expect(pids.filter(isAlive)).toEqual([]);
-    }, 60_000);
+    });
 
     test('that floods is ended, and only the end of its output is kept', async () => {
       const ran = await ask(list(`trap '' PIPE; yes; sleep 300`));
       expect(ran).toMatchObject({ end: 'flood', exit: null, output: { cut: true } });
       expect(ran.output.text).toHaveLength(16_384);
-    }, 60_000);
+    });
   });
 
   describe('in a VM', () => {

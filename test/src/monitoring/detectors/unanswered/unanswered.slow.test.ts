@@ -178,7 +178,7 @@ test('each check that keeps failing is posted once as NOT MONITORED, and resolve
     '/nodes//qemu//config': ['answers'],
   });
   expect(site.poller.counts.broken).toBe(0);
-}, 180_000);
+});
 
 test('a list of backups that never came is asked ever more seldom, and posted once over a restart', async () => {
   const site = monitor();
