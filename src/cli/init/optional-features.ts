@@ -34,7 +34,7 @@ export async function askForOptionalFeatures(prompter: Prompter, cluster: Cluste
   else if (!entry.house.vm) prompter.say(NO_TEMPLATE);
   if (vms.length > 0) offers.set('vms', `SSH access and files in your VMs (${vms.join(', ')}). ${ROOT_IN_VMS}`);
   if (run.flags['ssh-longest'] === undefined && draft.get(longestAccessPath(name)) === undefined)
-    offers.set('permanent', 'SSH access without an end (for:never). Otherwise it lasts at most 90 days.');
+    offers.set('permanent', 'SSH access without an end (for:never), instead of 90 days. It is not part of all.');
 
   const words = await askWhich(prompter, offers);
   if (words.includes('permanent')) draft.set(longestAccessPath(name), 'never');
@@ -69,8 +69,9 @@ export const longestAccessStep = ({ file, meant }: InitRun): InitStep => ({
 
 async function askWhich(prompter: Prompter, offers: ReadonlyMap<string, string>): Promise<readonly string[]> {
   function wordsOf(text: string): readonly string[] {
-    if (/^(all|y|yes)$/i.test(text)) return [...offers.keys()];
-    return splitTypedList(text.toLowerCase().replaceAll(/\b(snapshot|node|vm|and) |^n$/g, ''));
+    const words = splitTypedList(text.toLowerCase().replaceAll(/\b(snapshot|node|vm|and) |^n$/g, ''));
+    if (!/^(all|y|yes)$/.test(words.filter((word) => word !== 'permanent').join())) return words;
+    return [...offers.keys()].filter((word) => word !== 'permanent' || words.includes(word));
   }
   const rows = [...offers].map(([word, says]) => `\n\nType ${word} for ${says}`);
   const answer = await prompter.text({

@@ -47,6 +47,13 @@ test('init says what each optional feature allows, and all turns on each with th
   expect(allowedVms()).toEqual(['200-201', '205']);
   expect(vmSettings()).toMatchObject({ keysWithoutEnd: true });
   expect(vmSettings()?.templates).toEqual({ 'docker-template': 9000 });
+  expect(terminal.config()).not.toContain('longest');
+});
+
+test('access without an end is allowed by its own word, also beside all', async () => {
+  const { terminal, stepWith, allowedVms } = await openSiteWithVms();
+  await terminal.runs(stepWith({}), { ...ANSWERS, optional: 'All and permanent', 'optional-rights': 'skip' });
+  expect(allowedVms()).toEqual(['200-201', '205']);
   expect(terminal.config()).toContain('longest: never');
 });
 
