@@ -94,7 +94,7 @@ async function findUpdates(cluster: ClusterInDraft, run: InitRun): Promise<reado
   const goneUrls = formerAddresses(survey, base);
   const goneNodes = Object.keys(entry.shell?.nodes ?? {}).filter((node) => !isMember(node));
   if (survey.quorate && goneUrls.length + goneNodes.length > 0)
-    updates.push((prompter) => removeFormerNodes(prompter, cluster, goneUrls, goneNodes));
+    updates.push((prompter) => removeFormerNodes(prompter, cluster, goneUrls, goneNodes, run.canAsk));
   return updates;
 }
 
@@ -117,8 +117,12 @@ async function removeFormerNodes(
   { name, entry, draft }: ClusterInDraft,
   urls: readonly string[],
   nodes: readonly string[],
+  canAsk: boolean,
 ) {
-  const asks = `No longer in cluster ${name}: ${[...nodes, ...urls].join(', ')}. Remove from the config?`;
+  const found = `No longer in cluster ${name}: ${[...nodes, ...urls].join(', ')}.`;
+  // Only a person can tell a former node's address from a floating one that is down just now.
+  if (!canAsk) return prompter.say(`${found} Remove that from the config, or run init at a terminal.`);
+  const asks = `${found} Remove from the config?`;
   if (!(await prompter.confirm({ name: `remove-former-${name}`, asks, initial: true }))) return;
   const scripts = Object.keys(draft.get(['scripts']) ?? {});
   const inUse = [entry.house.ssh.jump?.node, ...scripts.flatMap((script) => draft.get(['scripts', script, 'nodes']))];

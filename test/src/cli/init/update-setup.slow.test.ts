@@ -13,7 +13,7 @@ async function openSite() {
   return { ...site, yaml, edit, off: () => site.config().clusters['off']! };
 }
 
-test('init again adds the members, drops a former one, and keeps a tunnel that is down and every comment', async () => {
+test('a scripted init adds the members, only names a former one, and keeps a tunnel that is down and every comment', async () => {
   const { first, init, edit, yaml, off } = await openSite();
   const [one, two, three, former] = first.urls;
   const tunnel = former!.replace(/[\d.]+:/, 'localhost:');
@@ -22,8 +22,9 @@ test('init again adds the members, drops a former one, and keeps a tunnel that i
   await init('');
   expect(off().urls).toEqual([`${former}/`, tunnel, one, two, three]);
   first.world.nodes.delete('ovh4');
-  expect(await init('')).not.toContain('Everything is set up');
-  expect(off().urls).toEqual([tunnel, one, two, three]);
+  expect(await init('')).toContain(`No longer in cluster off: ${former}. Remove`);
+  expect(off().urls).toEqual([`${former}/`, tunnel, one, two, three]);
+  edit(`      - ${former}/\n`, '');
   expect(yaml()).toContain(`${tunnel} # by hand`);
   expect(await init('')).toContain('Everything is set up');
 });
@@ -52,7 +53,7 @@ test('a cluster that is silent at its old address takes a new one, once its cert
   expect(await init(`--cluster off --pve-address ${first.urls[1]} --fingerprint 00`)).toMatch(/exit 1$/);
   expect(first.requests.slice(requests).map(({ path }) => path)).not.toContain('/cluster/status');
   expect(await init(`--cluster off ${address(first, 1)}`)).toMatch(/exit 0$/);
-  expect(off().urls).toEqual(first.urls.slice(1));
+  expect(off().urls).toEqual(first.urls);
 });
 
 test('missing rights are offered, but not to a watching bot, a reading token or a site that has accepted the gap', async () => {
