@@ -38,9 +38,14 @@ export const replicationRemove = defineCommand({
         observations: [],
       });
     const state = await readStateOfJob(found.job, found.guest, context);
+    const { id, target } = found.job;
+    const step = await planCheckedRemoval(removeReplicationStep(id), found, context);
+    const risks = [...(await replicaDeletionDangers(found, context))];
+    const says = `${target} is unreachable. When it returns, Proxmox deletes the copy unchecked, even if it is the last one by then. To be safe, only disable the job for now.`;
+    if (!step.observes) risks.unshift({ code: 'deleted-later', says });
     return replicationJobPlan('Remove', found, context, {
-      step: await planCheckedRemoval(removeReplicationStep(found.job.id), found, context),
-      risks: await replicaDeletionDangers(found, context),
+      step,
+      risks,
       observations: [{ label: 'Last copy', value: describeLastSync(state, context) }],
     });
   },

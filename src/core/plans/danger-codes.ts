@@ -100,6 +100,7 @@ export const PLAN_DANGER_CODES = {
   'newer-copy': ['grave', 'Another node may have newer data.'],
   'uneven-copy': ['grave', 'The disks of the replica were copied at different times.'],
   'kept-off': ['grave', 'The plan concerns a node that must stay off to keep lost changes.'],
+  'deleted-later': ['serious', 'Proxmox deletes the replica later, unchecked.'],
   'last-replica': ['serious', 'The guest’s only replica is deleted.'],
   replicated: ['caution', 'The deletion also reaches the replica.'],
   'replica-stays': ['caution', 'The replica of a destroyed guest remains.'],

@@ -72,3 +72,10 @@ test.each<Row>([
 ])('replication remove %s', (_name, expected, ...given) =>
   expectPlan('replication remove', expected, theJob, ...given),
 );
+
+test('the plan says that Proxmox deletes the copy on an unreachable node later, unchecked', async () => {
+  const cluster = fourNodes();
+  cluster.nodes = cluster.nodes.map((node) => ({ ...node, online: node.name !== 'ovh3' }));
+  const { risks } = await planOf('replication remove', { job: '103-0' }, cluster);
+  expect(risks[0]?.says).toMatch(/ovh3 is unreachable.*deletes the copy unchecked/);
+});
