@@ -1,5 +1,10 @@
 import { isOwnBackup, notesMention } from '../../../src/core/backups/backup-owner.ts';
-import { isIntactBackup, mayBeIntactBackup, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
+import {
+  describeBackupDamage,
+  isIntactBackup,
+  mayBeIntactBackup,
+  newestUsableBackup,
+} from '../../../src/core/backups/usable-backups.ts';
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { Backup, Guest, Node } from '../../../src/core/cluster/cluster.ts';
@@ -126,22 +131,26 @@ async function newestToRestore(backups: readonly Backup[], confirm: (backup: Bac
   return newestUsableBackup(usable) ?? usable[0];
 }
 
-/** A storage that was not read may have a backup that fits better. Once it answers, what was approved stays. */
-export async function unreadBackupFacts(
-  guest: Pick<Guest, 'vmid' | 'node'>,
+/** Says where a backup that fits better than `picked` was passed over, or may be. What was approved stays either way. */
+export async function newerBackupFacts(
+  picked: Backup,
+  node: string,
   wanted: string | undefined,
-  { reader }: Pick<PlanContext, 'reader'>,
+  what: string,
+  context: PlanContext,
 ): Promise<readonly Fact[]> {
   if (wanted?.includes(':backup/')) return [];
-  const { unread } = await readGuestBackups(reader, guest);
-  if (unread.length === 0) return [];
-  return [
-    {
-      label: 'A newer backup may be on',
-      value: `${nameStorages(unread)}, which could not be read`,
-      stands: 'among-dangers',
-    },
-  ];
+  const { backups, unread } = await readGuestBackups(context.reader, { vmid: picked.vmid, node });
+  const until = timeRangeOf(wanted ?? 'latest', what, context).to;
+  const skipped = withoutOtherClusters(backups).find(
+    (one) => one.at > picked.at && one.at <= until && !isIntactBackup(one),
+  );
+  const facts: Fact[] = [];
+  if (skipped)
+    facts.push({ label: 'A newer backup is skipped', value: describeBackupDamage(skipped) ?? 'it may be damaged' });
+  if (unread.length > 0)
+    facts.push({ label: 'A newer backup may be on', value: `${nameStorages(unread)}, which could not be read` });
+  return facts.map((fact) => ({ ...fact, stands: 'among-dangers' }));
 }
 
 function requireBackupByVolid(

@@ -1,6 +1,7 @@
 import type { ArchivedGuest } from '../../../src/core/backups/backups.ts';
 import type { Backup, Guest, Node } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { diskContentType } from '../../../src/core/pve/volumes.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
 import { readEmptiedNodes } from '../../node/drain/emptied-nodes.ts';
 import { freeMemoryOf } from '../placement/hardware.ts';
@@ -27,11 +28,13 @@ export async function chooseNodeForCopy(
   const setup = withoutHookScript(archived.setup);
   const creation = { type, given: {}, archived: setup, starts };
   // On the usual node its disks go to any storage that takes them.
-  const [emptied, usualVerdicts] = await Promise.all([
+  const [emptied, usualStorages, usualVerdicts] = await Promise.all([
     readEmptiedNodes(context),
+    everything.storages(usual.name),
     checkCanBeCreatedOn([usual.name], { ...creation, archived: { ...setup, volumes: [] } }, everything),
   ]);
-  if (!emptied.has(usual.name) && usualVerdicts.get(usual.name)?.against.length === 0) return usual;
+  const takesDisks = usualStorages.some(({ active, content }) => active && content.includes(diskContentType(type)));
+  if (takesDisks && !emptied.has(usual.name) && usualVerdicts.get(usual.name)?.against.length === 0) return usual;
   const others = (await reader.nodes()).filter(
     ({ name, online }) => online && !emptied.has(name) && name !== usual.name,
   );

@@ -73,7 +73,7 @@ export function chooseDiskStorage(
   const found = typed === undefined ? byDefault : withId(findByName(storages, typed, ({ id }) => id)?.id);
   if (found) return found;
   const noun = type === 'lxc' ? 'containers' : 'VMs';
-  let why = `No storage of ${node} takes ${noun}`;
+  let why = `No active storage of ${node} takes ${noun}`;
   if (typed !== undefined) why = `${node} has no active storage ${typed} that takes ${noun}`;
   let next = `choose another node, or check the storages of ${node} in Proxmox`;
   if (fitting.length > 0) next = `choose one of ${fitting.map(({ id }) => `storage:${id}`).join(', ')}`;

@@ -25,8 +25,20 @@ test('a backup that only another node can read is restored there', async () => {
   expect((await refusal({ node: 'ovh1' }, world)).why).toContain('ovh1 has no backup of CT 103 robotoff');
 });
 
-test('without from:, a newer backup that is damaged is passed over', async () => {
+test('without from:, a newer backup that is damaged is passed over, and the plan says so', async () => {
   const world = backedUp();
   world.backups = world.backups.map((one) => (one.volid === NEWEST ? { ...one, verified: 'failed' } : one));
-  expect(sent(await restoring({}, world))['ostemplate']).toBe(OLDER);
+  const plan = await restoring({}, world);
+  expect(sent(plan)['ostemplate']).toBe(OLDER);
+  const skipped = { label: 'A newer backup is skipped', value: 'its verification failed', stands: 'among-dangers' };
+  expect(plan.observations).toContainEqual(skipped);
+  expect((await restoring({ from: 'yesterday' }, world)).observations).not.toContainEqual(skipped);
+});
+
+test('a copy goes to another node if no storage for disks works on the guest’s own', async () => {
+  const world = backedUp();
+  const hasDisks = ({ content }: { content: readonly string[] }) => content.includes('rootdir');
+  world.storages['ovh1'] = world.storages['ovh1']!.map((one) => ({ ...one, active: !hasDisks(one) }));
+  expect((await restoring({}, world)).title).toMatch(/robotoff on ovh[234]/);
+  expect((await refusal({ node: 'ovh1' }, world)).why).toBe('No active storage of ovh1 takes containers');
 });
