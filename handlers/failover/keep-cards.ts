@@ -3,6 +3,7 @@ import { doNotRejoinText, removedNodeText } from '../../src/core/alerts/keep-off
 import type { CardText } from '../../src/core/chat/card.ts';
 import type { CardWithOffers } from '../../src/core/commands/command.ts';
 import { isCopyKept, type JudgedCopy, mayHoldChanges } from '../../src/core/ha/endangered-copy.ts';
+import { isCopyUnlisted } from '../../src/core/ha/judge-copy.ts';
 import { judgeRejoin, type Rejoin, returnSecondLines } from '../../src/core/ha/rejoin.ts';
 import { HA_SWITCH_NAMES } from '../../src/core/operations/ha.ts';
 import { type OldCopiesReport, oldCopiesAfter } from '../../src/core/operations/old-copies.ts';
@@ -116,8 +117,13 @@ function nextSteps(reports: readonly OldCopiesReport[], { jobs, holds }: Safegua
   const [first] = holders;
   if (!first) return advise('enable-replication', cardText`to replicate again, ${enable}`);
   const nodes = holders.map(({ node }) => node);
-  const last = first.isAway || jobs.length > 1 ? commandText('node return', { node: first.node }) : enable;
-  return advise('copy-lost-changes', cardText`copy what you need from ${nodes.join(' and ')}, then ${last}`, nodes);
+  const repair = first.copies.some(isCopyUnlisted) ? 'once that storage works, ' : '';
+  const last = first.isAway || repair || jobs.length > 1 ? commandText('node return', { node: first.node }) : enable;
+  return advise(
+    'copy-lost-changes',
+    cardText`${repair}copy what you need from ${nodes.join(' and ')}, then ${last}`,
+    nodes,
+  );
 }
 
 function switchBackLines({ jobs, holds }: Safeguards): readonly CardText[] {

@@ -12,6 +12,8 @@ const DOUBTS = {
   unreported: 'the guest’s node does not say whether replication has run',
 };
 
+export const isCopyUnlisted = ({ doubt }: JudgedCopy): boolean => doubt === DOUBTS.unlisted;
+
 export interface CopyFacts {
   /** This has happened to the disks since the guest left them. */
   readonly seen: 'untouched' | 'overwritten' | 'in-use' | 'gone' | 'job-removed' | keyof typeof DOUBTS;

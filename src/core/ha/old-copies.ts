@@ -1,5 +1,6 @@
 import type { ClusterReader, Guest, ReplicationJob, ReplicationState } from '../cluster/cluster.ts';
 import { unlessFailed } from '../failure.ts';
+import { findFailedPools } from '../pve/failed-pool.ts';
 import { within } from '../waiting/within.ts';
 import type { JudgedCopy } from './endangered-copy.ts';
 import { haIsMoving, haServiceFor } from './ha.ts';
@@ -52,7 +53,10 @@ export async function readOldCopies(
     const isMoving = haIsMoving(haServiceFor(guest, ha?.services ?? []));
     const byRuns = judgeRuns(jobs.map(stateOf), isMoving, online.has(node));
     const seemsKept = byRuns === 'untouched' && jobs.some(({ disabled }) => disabled);
-    const seen = seemsKept && (await within(STATE_WAIT_MS, hasNoDisk(guest, node, reader))) ? 'gone' : byRuns;
+    const seen =
+      seemsKept && online.has(node)
+        ? ((await within(STATE_WAIT_MS, lookAtDisks(guest, node, reader))) ?? 'unlisted')
+        : byRuns;
     const mayHaveLostChanges =
       seen !== 'gone' && (jobs.length > 0 ? jobs : own).every((job) => !stateOf(job)?.lastSync);
     const isRunWaiting =
@@ -65,6 +69,20 @@ export async function readOldCopies(
   const awaited = ha && nodeIs === 'away' ? findAwaitedNodes(ha, node, known) : undefined;
   const place = { node, nodeIs, ...(awaited && { awaited }) } as const;
   return found.map((copy) => ({ ...copy, judged: judgeCopy({ vmid: copy.guest.vmid, ...place }, copy, ha) }));
+}
+
+async function lookAtDisks(guest: Guest, node: string, reader: ClusterReader): Promise<OldCopy['seen']> {
+  if (await findFailedPoolOf(guest, node, reader)) return 'unlisted';
+  return (await hasNoDisk(guest, node, reader)) ? 'gone' : 'untouched';
+}
+
+/** Names a storage of the guest's disks that is known to have failed on that node. */
+export function findFailedPoolOf(guest: Guest, node: string, reader: ClusterReader): Promise<string | undefined> {
+  return unlessFailed(async () => {
+    const [{ volumes }, storages] = await Promise.all([reader.guestDetail(guest), reader.storages(node)]);
+    const used = storages.filter(({ id }) => volumes.some(({ storage }) => storage === id));
+    return (await findFailedPools(node, used, reader))[0];
+  });
 }
 
 /**

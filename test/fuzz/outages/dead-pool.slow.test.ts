@@ -92,6 +92,12 @@ for (const seed of [...(askedFor === undefined ? [0, 1, 5] : []), ...fresh]) {
         const node = failure === 'comes back empty' ? expect.any(String) : spare;
         expect(simulator.world.guest(vmid)).toMatchObject({ vmid, node, running: true });
       }
+      if (failure === 'cannot be imported') {
+        const results = world.channel.messages.filter(({ isAlert }) => !isAlert).map(({ card }) => textOf(card));
+        expect(results.join()).toContain('the storage there cannot be listed');
+        expect(results.join()).not.toContain(`are kept on ${home}`);
+        expect(textOf((await user.types(`node return ${home}`)).card)).toContain(`${STORAGE} has failed on ${home}`);
+      }
       expect(disksOnSpare()).toEqual(before);
       expect(simulator.world.state.jobs.get(`${GUESTS.plain}-0`)?.disable).toBe(true);
     } finally {
