@@ -5,7 +5,7 @@ import {
   lastBackupNights,
 } from '../../src/core/backups/backup-calendar.ts';
 import { backupNightOf, withNightResults } from '../../src/core/backups/backup-nights.ts';
-import { UNKNOWN_OWNER_LINE } from '../../src/core/backups/backup-owner.ts';
+import { isOwnBackup, UNKNOWN_OWNER_LINE } from '../../src/core/backups/backup-owner.ts';
 import type { Backup, BackupJob } from '../../src/core/backups/backups.ts';
 import { isUsableBackup } from '../../src/core/backups/usable-backups.ts';
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
@@ -82,11 +82,12 @@ const QUARTER_HOUR = 15 * MINUTE;
 /** Thousands of guests have their backups at the same few times, so the night is worked out once per quarter of an hour. */
 function nightsOfArchives(backups: readonly Backup[], zone: string) {
   const nights = new Map<number, string>();
-  return backups.filter(isUsableBackup).map(({ vmid, at }) => {
+  const judged = backups.filter((backup) => isUsableBackup(backup) || (backup.failedToUnpack && isOwnBackup(backup)));
+  return judged.map(({ vmid, at, failedToUnpack }) => {
     const quarter = Math.floor(at / QUARTER_HOUR);
     const night = nights.get(quarter) ?? backupNightOf(toMs(quarter * QUARTER_HOUR), zone);
     nights.set(quarter, night);
-    return { vmid, night, result: 'f' as const };
+    return { vmid, night, result: failedToUnpack ? 'x' : 'f' } as const;
   });
 }
 

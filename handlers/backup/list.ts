@@ -358,7 +358,7 @@ function backupAdvice(row: GuestBackupState, inventory: BackupInventory, { mayRu
   // A new backup would take over the lost chunks.
   if (lostChunksLines([row], inventory).length > 0)
     return `Next: ${row.flaw === 'damaged' ? REPAIR_ORDER : 'verify the backups on the Backup Server, without skipping verified ones.'}`;
-  return cardText`Next: ${mayRun('backup run') ? '' : 'ask an operator to run '}${backupRunCommand(row, inventory)}`;
+  return cardText`Next: ${mayRun('backup run') ? '' : 'ask an operator: '}${backupRunCommand(row, inventory)}`;
 }
 
 /** The command has to name a storage where only one lacks a backup, or no job names any and the node has several. */

@@ -32,7 +32,7 @@ describe.each(PVE_VERSIONS)('on PVE %s', (pve) => {
     await world.vera.says('backup list 102');
     await world.vera.reads('1 backup: CT 102 off-query', 'backup-nightly');
     await world.vera.says('backup list 110');
-    await world.vera.reads('no backup job', 'Next: ask an operator to run /pve backup run vmid:110 storage:backups');
+    await world.vera.reads('no backup job', 'Next: ask an operator: /pve backup run vmid:110 storage:backups');
   });
 });
 

@@ -228,6 +228,8 @@ test('an archive that failed to unpack is damaged in lists, plans and alerts, un
   expect(await ageAlert()).toMatch(/No USABLE backup: 117.*make a new backup, and test it/s);
   await alice.says('backup list 117');
   await alice.reads('NO usable one', 'failed to unpack');
+  await alice.says('backup calendar');
+  expect(await alice.reads('last night', 'Backups of')).toMatch(/117 wiki: (FAILED|warnings)/);
   world.guest(117)!.running = false;
   delete world.guest(117)!.config['protection'];
   await alice.says('restore 117 overwrite:yes');
