@@ -12,6 +12,7 @@ import { type GuestConfig, parseGuestSetup } from '../src/core/pve/guest-config.
 import { guestLabel } from '../src/core/pve/guest-label.ts';
 import { cardText, commandText } from '../src/core/text/card-text.ts';
 import { guestTarget, previewCard, resultCard } from './cards/change-cards.ts';
+import { fuseCaution } from './cards/fuse.ts';
 import { assertCanBeCloned, chooseCloneSnapshot, placeClonedDisks } from './guest/clone-source.ts';
 import { assertHostnameFree, chooseFreeVmid } from './guest/hostname-and-vmid.ts';
 import { connectCopyLine, copyAddressLine } from './guest/restore/copy-cards.ts';
@@ -133,7 +134,7 @@ async function planClone(
     target: guestTarget(guest, { identity: guest.mac, protected: guest.protection }),
     title: `Clone ${guestLabel(guest)} to ${vmid} ${name} on ${node}`,
     intent: { ...copy, guest: guestLabel(guest), runs: guest.status !== 'stopped', address: ip },
-    observations: disks.facts,
+    observations: [...disks.facts, ...(snapname ? fuseCaution(guest, 'the snapshot') : [])],
     risks: [...disks.risks, ...sharingDangers(guest, detaches ? [] : tied)],
     steps: snapname ? withTemporarySnapshot(guest, snapname, steps) : steps,
     reserves: copyReservations({ address, copy }, reader.name),
