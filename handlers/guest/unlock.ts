@@ -115,7 +115,7 @@ export const unlockPreview = (plan: Plan): Card =>
 export function unlockResult(type: GuestType, { intent, target, risks }: Plan<UnlockIntent>, run: RunRecord): Card {
   const { node, vmid, freeze } = intent;
   const halfDone = risks.filter(({ code }) => code === 'half-done').map(({ says }) => says);
-  const next = cardText`Next: see which task failed: ${asCode(`{root}task list vmid:${vmid}`)}`;
+  const next = cardText`Next: retry what the lock prevented, such as a backup. To see which task failed: ${asCode(`{root}task list vmid:${vmid}`)}`;
   const title = `${guestLabel({ type, vmid, name: target.name })} is unlocked`;
   if (freeze === 'stays') {
     const thaw = cardText`Next: its file systems are frozen, so writes in it hang. To thaw them, ${howToThaw(node, vmid)}`;

@@ -188,11 +188,9 @@ describe.skipIf(!CHROMIUM)('the demo', () => {
     await shows(page, 'Replaced: /etc/nginx/nginx.conf');
     await choose('Lock container');
     await shows(page, `${BACKUP_FAILED}: 117 wiki`);
-    // An alert shows a button until its check has answered. That first Retry could go away under the click that presses it.
-    await page.locator('.action:visible', { hasText: 'Retry 117' }).waitFor({ state: 'hidden' });
     await choose('Unlock it');
     await page.locator('[data-switch=guest-lock][aria-checked=true]').waitFor();
-    await shows(page, `${BACKUP_FAILED}: 117 wiki`, 'Retry 117');
+    await page.locator('.action:visible', { hasText: 'Retry 117' }).waitFor();
     await choose('Press Retry');
     await press(page, 'back up CT 117', RUN_IT);
     await shows(page, 'Resolved: 117 wiki is backed up again');

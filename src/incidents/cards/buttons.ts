@@ -55,14 +55,14 @@ export function incidentOffers(
   const open = openMembers(shownPart).map((news) => applyOrdersToNews(news, orders));
   const restoresAgain = ({ command, options }: CommandOffer) =>
     command.endsWith(' restore') && orders.restored?.some(({ vmid }) => String(vmid) === options['vmid']);
+  const unlocks = unlockOffers(withoutBackedUpGuests(open, incident.news), scene);
+  const fixes = offersToFix(incident, judge, scene.requests).filter((offer) => !restoresAgain(offer));
+  const isLocked = ({ options }: CommandOffer) => unlocks.some((one) => one.options['vmid'] === options['vmid']);
   const offers = [
-    ...distinctOffers([
-      ...unlockOffers(withoutBackedUpGuests(open, incident.news), scene),
-      ...offersFromDetectors(open),
-    ]),
+    ...distinctOffers([...unlocks, ...offersFromDetectors(open)]),
     ...(scene.siteOffers?.(open) ?? []),
     ...systemOffers(open),
-    ...offersToFix(incident, judge, scene.requests).filter((offer) => !restoresAgain(offer)),
+    ...fixes.flatMap((offer) => inDetailsIf(isLocked(offer), [offer])),
   ];
   // It notifies nobody, so there is nothing to answer.
   if (incident.heldFor === 'silenced') return offers.filter(isAvailable);

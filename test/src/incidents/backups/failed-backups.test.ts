@@ -158,3 +158,16 @@ test('Retry asks for the mode of the run that failed', () => {
   const stopped = { ...onOvh1, facts: { storage: 'small', backupMode: 'stop' } };
   expect(commandsOn(stopped)).toEqual([['Retry 117', { vmid: '117', storage: 'small', mode: 'stop' }]]);
 });
+
+test.each([
+  [true, ['Unlock 117', 'Retry 103']],
+  [false, ['Retry 103', 'Retry 117']],
+])('Retry comes into sight only when the lock is gone; still locked: %s', (isLocked, labels) => {
+  const guests = [
+    { vmid: 103, result: 'failed', error: 'timeout' },
+    { vmid: 117, result: 'failed', error: 'CT is locked (snapshot)' },
+  ] as const;
+  const scene = { now: T0, mayHaveLock: () => isLocked };
+  const offers = incidentOffers(told({ ...onOvh2, guests })[0]!, scene, (command) => !command.startsWith('alert'));
+  expect(offers.filter(({ isInDetails }) => !isInDetails).map(({ label }) => label)).toEqual(labels);
+});
