@@ -54,9 +54,9 @@ export const replicationAdd = defineCommand({
 
 function addedCard({ target, intent }: Plan<NewReplicationIntent>, run: Parameters<typeof resultCard>[1]): Card {
   const title = `Replication added: ${target.id} ${target.name} to ${intent.target}, first copy follows`;
-  const [copies = 'The first run copies everything.'] = missingDiskLines(intent);
   const card = resultCard(title, run, [
-    `Job ${intent.job} runs ${describeRuns(intent)}. ${copies}`,
+    `Job ${intent.job} runs ${describeRuns(intent)}.`,
+    ...missingDiskLines(intent),
     ...haGapLines(intent.haGap),
   ]);
   return intent.missingDisk || intent.haGap ? { ...card, tone: 'warning' } : card;

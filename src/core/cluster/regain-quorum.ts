@@ -1,7 +1,7 @@
 import type { Advice } from '../chat/card.ts';
 import { unlessFailed } from '../failure.ts';
 import { asCode, cardText } from '../text/card-text.ts';
-import { nodePart } from '../text/parts.ts';
+import { bold, nodePart } from '../text/parts.ts';
 import type { ClusterReader } from './cluster.ts';
 import type { ClusterMember, Membership } from './membership.ts';
 
@@ -24,12 +24,12 @@ export function adviceToGoOnAlone(
   const missing = others.filter(({ online }) => !online).map(({ name }) => name);
   const areOff = others.length === 1 ? `${others[0]!.name} is` : 'all the other nodes are';
   const byHa = usesHa ? 'Any guests that HA manages may start there within 2 min.' : '';
-  const check = `Make sure that ${areOff} really off. Otherwise the same guest could run twice and damage its data.`;
+  const check = `Make sure that ${areOff} really off, or guests could run twice and damage their data.`;
   // A phone shows each of these commands on one line.
   const force = cardText`Run as root on ${survivor}: ${asCode('pvecm expected 1')}${usesHa ? BREAK : ''}${byHa}`;
   const start = cardText`Start the guests: ${asCode(`{root}recover ${missing[0] ?? 'NODE'}`)}`;
-  const otherwise = cardText`To go on with ${survivor} alone:${BREAK}(1) ${check}${BREAK}(2) ${force}${BREAK}(3) ${start}${BREAK}${REBOOT_LOSES_QUORUM}.`;
-  const says = cardText`check power and network, and bring ${nodePart(missing)} back if you can.${BREAK}${otherwise}`;
+  const otherwise = cardText`${bold(`To go on with ${survivor} alone:`)}${BREAK}(1) ${check}${BREAK}(2) ${force}${BREAK}(3) ${start}${BREAK}A reboot undoes step 2. Then no guest starts, nor the bot if it runs there.`;
+  const says = cardText`${bold('check power and network')}, and bring ${nodePart(missing)} back if you can.${BREAK}${otherwise}`;
   return { id: 'regain-quorum', says, needs: missing, otherwise };
 }
 

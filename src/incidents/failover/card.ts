@@ -103,8 +103,11 @@ export function failoverCard(incident: Incident, zone: string, present: PresentP
   const isKeptOff = copiesOfAlert(incident).some(forbidsRejoin);
   const lostChanges = describeLostChanges(incident, zone, present.orders, wasShutDown ? [] : unmanagedGuests(incident));
 
+  const down = isOpen ? unmanagedLines(incident, node, wasShutDown) : [];
+  const isOnlyOneDown = unmanagedGuests(incident).length === 1 && notRestarted(incident, moves).length === 0;
+  const isInTitle = isOnlyOneDown && !wasShutDown && nodeUpSince(incident) === undefined;
   const lines: CardText[] = [
-    ...(isOpen ? unmanagedLines(incident, node, wasShutDown) : []),
+    ...(isInTitle ? [] : down),
     ...startErrorsOf(moves),
     ...moves.filter(isFailedFailover).flatMap((move) => failedStartLines(move, isOpen)),
     ...(isOpen ? moves.flatMap((move) => missingDiskLines(move, isKeptOff)) : []),
@@ -114,7 +117,7 @@ export function failoverCard(incident: Incident, zone: string, present: PresentP
     ...lostChanges.lines,
   ];
 
-  const details: CardText[] = [...lostChanges.details];
+  const details: CardText[] = [...(isInTitle ? down : []), ...lostChanges.details];
   if (moves.length > MAX_GUEST_LINES) details.push(...moves.map(describeMove));
   else details.push(...moves.filter(({ endedAt }) => endedAt !== undefined).map(describeDowntime));
   if (!isOpen) details.push(...unmanagedDowntimeLines(incident));
@@ -154,11 +157,14 @@ function sentCopyLines({ news }: Incident): readonly CardText[] {
   return news.findLast(({ lines }) => lines.some(namesCopy))?.lines.filter(namesCopy) ?? [];
 }
 
+function notRestarted(incident: Incident, moves: readonly FailoverNews[]): GuestName[] {
+  return [...moves.filter(staysDown).map(({ guest }) => guest), ...guestsWithoutNode(incident, moves)];
+}
+
 /** An example is `Failover from ovh2: 104 mongodb DOWN, 103 nutrition runs on ovh3`. */
 function openTitle(incident: Incident, moves: readonly FailoverNews[], node: string, present: PresentPlaces): string {
   const wasShutDown = wasShutDownOnPurpose(moves);
-  const down = moves.filter(staysDown).map(({ guest }) => guest);
-  down.push(...guestsWithoutNode(incident, moves));
+  const down = notRestarted(incident, moves);
   const isOverdue = incident.news.some(
     ({ kind, advice }) => kind === 'node-shutdown' && advice?.id === 'look-at-screen',
   );

@@ -86,9 +86,8 @@ function ownNodeLines({ nodeOfBot, hasHeartbeat }: FirstLook): CardText[] {
 function cardBeforeOrders(look: FirstLook): Card {
   const { cluster, existing, accepted, hasGap, hasNewAlerts, outcomes, size, orders } = look;
   const problems = existing.flatMap(problemsOf);
-  const seen = [...outcomes.doubts, ...(size ? [sizeLine(size)] : [])];
-  const scope = [...checkedLines([outcomes.counts]), ...acceptedLines(accepted)];
-  const intro = [...seen, ...scope, ...ownNodeLines(look), ONLY_CHANGES];
+  const scope = [...(size ? [sizeLine(size)] : []), ...checkedLines([outcomes.counts]), ...acceptedLines(accepted)];
+  const intro = [...outcomes.doubts, ...scope, ...ownNodeLines(look), ONLY_CHANGES];
   const [first] = problems;
   if (!first && hasGap)
     return { title: `${MONITORING_STARTED}: state of cluster ${cluster} UNKNOWN`, tone: 'warning', lines: intro };
@@ -98,23 +97,19 @@ function cardBeforeOrders(look: FirstLook): Card {
   }
 
   const title = `${MONITORING_STARTED}: ${countOf(problems.length, 'existing problem')} on cluster ${cluster}`;
-  const nodes = nodesOfNews(problems);
-  const context = [...seen, ...ownNodeLines(look)];
+  const context = [...outcomes.doubts, ...ownNodeLines(look)];
   const details = [...scope, ONLY_CHANGES];
+  const card: Card = { title, tone: 'warning', nodes: nodesOfNews(problems), details, hints: [commandsToTry(size)] };
   // A single problem is shown whole, with its own next step.
   if (problems.length === 1) {
     const whole = applyOrdersToNews(first, orders);
-    const lines = [whole.title, ...bodyOf(whole), ...context, commandsToTry(size)];
-    return { title, tone: 'warning', nodes, lines, details, code: shellBlock([whole]) };
+    return { ...card, lines: [whole.title, ...bodyOf(whole), ...context], code: shellBlock([whole]) };
   }
   const rows = problems.slice(0, MAX_ROWS).map((problem) => [problem.id, problem.severity, titleOf(problem)]);
   if (problems.length > MAX_ROWS) rows.push([`… ${problems.length - MAX_ROWS} more`, '', '']);
   return {
-    title,
-    tone: 'warning',
-    nodes,
-    details,
-    lines: [...context, cardText`Next: ${asCode(`{root}alert show id:${first.id}`)}`, commandsToTry(size)],
+    ...card,
+    lines: [...context, cardText`Next: ${asCode(`{root}alert show id:${first.id}`)}`],
     table: { columns: ['Id', 'Severity', 'Problem'], rows },
   };
 }

@@ -6,7 +6,7 @@ import { fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 import { managed } from '../../ha/managed-guests.ts';
 
 test.each([
-  ['ovh3', 'good', /copies everything\.$/],
+  ['ovh3', 'good', /runs every 5 min\.$/],
   ['ovh4', 'warning', /HA may start 103 on ovh3.*ha set vmid:103 nodes:ovh1,ovh4 strict:yes/],
 ])('where HA would choose ovh3, a new replica on %s ends as %s', async (target, tone, words) => {
   const cluster = { ...managed(), permissions: fourNodes().permissions, jobs: [], states: [] };

@@ -89,7 +89,7 @@ test('with all answers as options, init asks no questions and starts a bot that 
   const bot = run([process.execPath, 'bin/bascule.cjs', 'init', ...words], { cwd: ROOT, env });
   onTestFinished(async () => void (bot.child.kill() && (await bot.ended)));
   const channel = (as?: string) => slack.messages('C00PUBLIC', { as }).map(slack.visibleText).join();
-  const first = slack.waitFor(() => channel().includes('The bot sees 4 nodes'), 'the first message', 90_000);
+  const first = slack.waitFor(() => channel().includes('have no backup job'), 'the first message', 90_000);
   await Promise.race([first, bot.ended.then((code) => expect.fail(`init ended with ${code}:\n${bot.out()}`))]);
   alice.says('/pve quorum', { channel: 'C00PUBLIC' });
   await slack.waitFor(() => channel('U00ALICE').includes(QUORUM_OK), 'the answer', 30_000);

@@ -13,7 +13,6 @@ test('the failover card says which guests are down or run elsewhere, what they l
   expect(tone).toBe('bad');
   expect(title).toBe('Failover from ovh2: 117 wiki DOWN, 103 robotoff and 110 metabase run on ovh3');
   expect(lines).toEqual([
-    '117 wiki is down (no HA).',
     '103 robotoff lost up to 3 min 46 s of changes.',
     '110 metabase lost up to 3 min 41 s of changes.',
     'Only ovh2 may still have the lost changes of 103, 110. When ovh2 rejoins, replication will delete them.',
@@ -21,6 +20,7 @@ test('the failover card says which guests are down or run elsewhere, what they l
     'To keep the changes: {root}replication keep node:ovh2',
   ]);
   expect(details).toEqual([
+    '117 wiki is down (no HA).',
     '103 robotoff was down at most 2 min 3 s',
     '110 metabase was down at most 2 min 3 s',
     'ovh2: unreachable since 13:41:21, fenced by 13:43:21 CET',
