@@ -45,3 +45,5 @@
   ]
 
 0.7.0: [database-log, ends-script, storage-server]
+
+0.9.0: [deleted-later]
