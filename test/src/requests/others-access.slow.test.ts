@@ -35,6 +35,8 @@ beforeAll(async () => {
   aboutOscar.push(await aliceDoes('ct create', 'his person:oscar'));
   others.push(await aliceDoes('ssh grant', 'vera 120'), await aliceDoes('ssh revoke', 'vera 120'));
   others.push(await aliceDoes('ssh grant', 'vera 103'), await aliceDoes('ct reboot', '120'));
+  await world.alice.says('clone his');
+  aboutOscar.push((await world.becomes('waiting', 'clone')).id);
   await world.alice.says('ssh grant oscar 120');
   aboutOscar.push((await world.becomes('waiting', 'ssh grant')).id);
 });
