@@ -8,6 +8,7 @@ import type { ChatUser } from '../chat-user.ts';
 import type { OracleReport } from '../oracle.ts';
 import { timeOfDay } from '../story-world.ts';
 import { ALERT_KINDS, type Failure, failuresIn } from './failures.ts';
+import { STORAGES } from './scenario.ts';
 import type { BackupWorld } from './world.ts';
 
 interface OpenAlert {
@@ -54,9 +55,12 @@ export class Oracle implements OracleReport {
       if (claim.kind !== 'usable-backup' || (this.#read.has(statement) && !stands)) continue;
       this.#read.add(statement);
       const isTrueOfOldCard = ({ volid }: { volid: string }) => stands && world.simulator.backups.canRestore(volid);
+      // From task logs, a watching bot dates a file by the start of its run, which takes less than a minute here.
+      const slackOn = (storage: string) => (world.scenario.onlyWatches && storage === STORAGES.share ? 60 : 0);
       const isTrue = world.simulator.backups
         .of(claim.vmid)
-        .filter(({ ctime, storage }) => ctime === claim.at && storage === (claim.storage ?? storage))
+        .filter(({ storage }) => storage === (claim.storage ?? storage))
+        .filter(({ ctime, storage }) => ctime >= claim.at && ctime <= claim.at + slackOn(storage))
         // An alert names the last successful backup. That this lacks the system disk has an alert of its own.
         .filter((backup) => message.isAlert || world.canStartFrom(backup))
         .some((backup) => (isInformed ? world.seemsUsable(backup) || isTrueOfOldCard(backup) : !backup.unfinished));
