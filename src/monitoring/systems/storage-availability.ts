@@ -312,12 +312,15 @@ function checkAvailability(
     ];
   }
 
-  // A node that missed the storage and has gone away since says nothing about it.
-  const isOutOfSight = group.some(({ node }) => postedNodes?.includes(node) && !isNodeHealthy(node, poll));
-  if (!postedNodes || !isBack || isOutOfSight) return [];
+  if (!postedNodes || !isBack) return [];
+  // A node that missed the storage and has gone away since says nothing about it. It may stay off for weeks, so another
+  // node that missed the storage can show its return.
+  const missedIt = group.map(({ node }) => node).filter((node) => postedNodes.includes(node));
+  const unchecked = missedIt.filter((node) => !isNodeHealthy(node, poll));
+  if (unchecked.length > 0 && unchecked.length === missedIt.length) return [];
   const dropped = postedNodes.filter((posted) => !group.some(({ node }) => node === posted));
   const facts = { storage: row.storage, shared: row.shared, nodes: postedNodes };
-  return [endAbsence(memory, key, { ...describeReturn(row, dropped), ...nodeFieldOf(row), facts }, poll)];
+  return [endAbsence(memory, key, { ...describeReturn(row, dropped, unchecked), ...nodeFieldOf(row), facts }, poll)];
 }
 
 /** Notes which of the nodes miss the storage in this poll, and returns them. */
@@ -350,7 +353,12 @@ function describeOffline(
 }
 
 /** `dropped` are the nodes that missed the storage and no longer list it, which is no proof that it works. */
-function describeReturn(row: StorageRow, dropped: readonly string[]): Wording & Pick<News, 'unseen'> {
-  if (dropped.length === 0) return worded(`Storage ${storageName(row)} is available again`);
+function describeReturn(
+  row: StorageRow,
+  dropped: readonly string[],
+  unchecked: readonly string[],
+): Wording & Pick<News, 'unseen'> {
+  const except = unchecked.length > 0 ? ` (not checked on ${unchecked.join(', ')})` : '';
+  if (dropped.length === 0) return worded(`Storage ${storageName(row)} is available again${except}`);
   return { ...worded(`storage ${row.storage} on ${dropped.join(', ')}, where it is no longer enabled`), unseen: true };
 }

@@ -29,6 +29,16 @@ describe('a storage', () => {
     expect(watch.news.at(-1)).toMatchObject({ facts: { nodes: ['ovh2'], everywhere: false } });
   });
 
+  test('is back although one node that missed it is off, and is posted anew if that node returns without it', () => {
+    const watch = new DetectorDriver();
+    const missing = storage('ovh2', 1, { status: 'unknown' });
+    gone(watch, [...well, storage('ovh1', 1, { status: 'unknown' }), missing], 0, 600);
+    const standbyIsOff = [node('ovh1'), node('ovh2', 'offline'), storage('ovh1', 1), missing];
+    expect(gone(watch, standbyIsOff, 630, 900)).toEqual(['storage-ok info ends']);
+    expect(watch.news.at(-1)!.text).toContain('(not checked on ovh2)');
+    expect(gone(watch, [...well, storage('ovh1', 1), missing], 1000, 1300)).toEqual(['storage-offline warning opens']);
+  });
+
   test('of a dead node is not offline: nobody can know', () => {
     const rows = [
       node('ovh1'),
