@@ -146,7 +146,8 @@ async function namedAfter(scenario: Scenario, gap: Gap | undefined, forgotten?: 
   }
 }
 
-const SAMPLE = [15, 1];
+/** In the last, the returning node starts a guest in the first second of its boot task. */
+const SAMPLE = [15, 1, 861_466_846];
 const askedFor = process.env['BASCULE_OUTAGES'];
 const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 24 : 0)) }, (_, index) => SEED + index);
 

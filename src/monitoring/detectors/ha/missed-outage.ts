@@ -73,7 +73,11 @@ export function explainJobsByTasks({ memory, world }: HaContext, tasks: readonly
     const next = inOrder.find(
       ({ node, starttime }) => node === job.target && starttime > (own[0]?.starttime ?? Infinity),
     );
-    const wasTaken = elsewhere ? elsewhere.node === job.target && isGuestStart(elsewhere) : next?.type === 'startall';
+    // A boot can start its first guest within the same second.
+    const wasOff = tasks.some(
+      ({ node, type, starttime }) => node === job.target && type === 'startall' && starttime === next?.starttime,
+    );
+    const wasTaken = elsewhere ? elsewhere.node === job.target && isGuestStart(elsewhere) : wasOff;
     job[wasTaken ? 'wasTaken' : 'hasNoOldDisks'] = true;
   }
 }
