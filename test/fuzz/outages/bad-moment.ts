@@ -24,11 +24,13 @@ export async function cutPowerAtBadMoment(world: OutageWorld, person: Person, mo
   const { simulator } = world;
   const node = world.scenario.home;
   for (const { vmid, hasRam } of moment.snapshots) {
-    const tool = simulatedPrograms[simulator.world.guest(vmid)!.kind === 'lxc' ? 'pct' : 'qm']!;
+    // HA's balancer may have moved the guest.
+    const guest = simulator.world.guest(vmid)!;
+    const tool = simulatedPrograms[guest.kind === 'lxc' ? 'pct' : 'qm']!;
     const takeSnapshot = async () => {
       const { err } = await tool(['snapshot', `${vmid}`, 'late', ...(hasRam ? ['--vmstate', '1'] : [])], {
         simulator,
-        node,
+        node: guest.node,
       });
       if (err) throw new Error(err);
     };
