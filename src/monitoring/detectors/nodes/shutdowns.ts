@@ -91,6 +91,7 @@ export function noteOverdueShutdown(
     if (!outage.guests.some((known) => known.vmid === vmid))
       outage.guests.push({ vmid, type: guest.type, name: guest.name });
   }
+  outage.guests.sort((a, b) => a.vmid - b.vmid);
 }
 
 /** Without quorum or an answer the memory of HA stands still, so `isMissed` says which nodes are away then. */
