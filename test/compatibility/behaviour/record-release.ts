@@ -1,8 +1,7 @@
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { PARTS, type Part, type Row, recordingFile, TODAY } from './recordings.ts';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { git, unpackCommit } from '../released-commits.ts';
+import { PARTS, type Part, type Row, recordingFile } from './recordings.ts';
 
 /**
  * Records what the code of a commit does, with today's recorders and libraries: `npm run record-release -- COMMIT [PART...]`.
@@ -14,16 +13,12 @@ if (!commit || !parts.every(isPart)) {
   process.exit(2);
 }
 
-const git = (...words: string[]) => execFileSync('git', words, { cwd: TODAY, encoding: 'utf8' }).trim();
 const hash = git('rev-parse', '--verify', `${commit}^{commit}`).slice(0, 8);
-const [, version] = /^Release (\d+\.\d+\.\d+)$/.exec(git('log', '-1', '--format=%s', hash)) ?? [];
+const [, version] = /^Release (\d+\.\d+\.\d+)$/.exec(git('log', '-1', '--format=%s', hash).trim()) ?? [];
 // A commit cannot hold a folder with its own hash. Up to 0.9.0, the recordings came in a later commit.
 const release = existsSync(recordingFile(hash, 'commands')) ? hash : (version ?? hash);
-const root = mkdtempSync(join(tmpdir(), 'bascule-release-'));
+const root = unpackCommit(hash, ['.']);
 try {
-  git('archive', '--output', join(root, 'release.tar'), hash);
-  execFileSync('tar', ['-xf', 'release.tar'], { cwd: root });
-  symlinkSync(join(TODAY, 'node_modules'), join(root, 'node_modules'));
   for (const part of parts) await write(part);
 } finally {
   rmSync(root, { recursive: true });
