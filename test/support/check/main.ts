@@ -3,11 +3,11 @@ import { once } from 'node:events';
 import { existsSync, globSync, statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { relative, resolve, sep } from 'node:path';
-import { mirroredTests } from './mirrored-tests.ts';
+import { isSource, lacksEverydayTest, mirroredTests, needsAttacks } from './mirrored-tests.ts';
 
-// `npm run check [FILE…]`: types, lint, all of `npm test`, and the slow tests at the mirrored paths of the changed or named files.
+// `npm run check [FILE…]`: types, lint, all of `npm test`, the slow tests at the mirrored paths of the changed or named
+// files, and the attacks if those files decide who may do what.
 
-const SOURCE = /^(src|handlers|adapters|policies)\//;
 const VITEST = ['run', '--config', 'test/vitest.config.ts', '--passWithNoTests'];
 const SLOW_PROJECTS = ['attacks', 'slow', 'system'].flatMap((name) => ['--project', name]);
 // Each worker loads the whole bot, which takes longer than most files do.
@@ -66,7 +66,7 @@ console.log(
 );
 
 const present = files.filter((file) => existsSync(file));
-const sources = present.filter((file) => SOURCE.test(file) && file.endsWith('.ts'));
+const sources = present.filter((file) => isSource(file) && file.endsWith('.ts'));
 const lint = ['check', '--error-on-warnings', '--no-errors-on-unmatched', '--files-ignore-unknown=true'];
 const results = await Promise.all([
   passes('types', 'npm', ['run', '--silent', 'typecheck']),
@@ -74,5 +74,9 @@ const results = await Promise.all([
   sources.length === 0 || passes('lint with types', 'oxlint', ['--no-error-on-unmatched-pattern', ...sources]),
   passes('npm test', 'npm', ['test', '--silent']),
   mirrored.length === 0 || passes('slow tests', 'vitest', [...VITEST, ...SLOW_PROJECTS, ...WORKERS, ...mirrored]),
+  !files.some(needsAttacks) || passes('attacks', 'npm', ['run', '--silent', 'test:attacks', '--', ...WORKERS]),
 ]);
+
+const untested = present.filter((file) => lacksEverydayTest(file, allTests));
+if (untested.length > 0) console.log(['These changed files have no everyday test:', ...untested].join('\n  '));
 process.exitCode = results.every(Boolean) ? 0 : 1;

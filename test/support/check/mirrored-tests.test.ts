@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { mirroredTests } from './mirrored-tests.ts';
+import { lacksEverydayTest, mirroredTests, needsAttacks } from './mirrored-tests.ts';
 
 const TESTS = [
   'test/adapters/ssh/agent/files/vm-restore.slow.test.ts',
@@ -25,4 +25,25 @@ test.each([
   ['package.json', []],
 ])('a change of %s is checked by %j', (file, expected) => {
   expect(mirroredTests(file, TESTS).map((path) => path.split('/').at(-1))).toEqual(expected);
+});
+
+test.each([
+  ['src/access/read-only.ts', true],
+  ['src/requests/cards/never-ran.ts', true],
+  ['policies/team.cedar', true],
+  ['policies/README.md', false],
+  ['src/incidents/routes.ts', false],
+  ['test/src/access/read-only.test.ts', false],
+])('a change of %s needs the attacks: %s', (file, expected) => {
+  expect(needsAttacks(file)).toBe(expected);
+});
+
+test.each([
+  ['has no test', 'src/runs/queue.ts', true],
+  ['has only a slow test', 'adapters/ssh/agent/lib/Bascule/Files/VmRestore.pm', true],
+  ['has both kinds', 'src/incidents/routes.ts', false],
+  ['is covered by its command', 'handlers/node/update/order.ts', false],
+  ['is no source', 'package.json', false],
+])('a file that %s (%s) lacks an everyday test: %s', (_, file, expected) => {
+  expect(lacksEverydayTest(file, TESTS)).toBe(expected);
 });

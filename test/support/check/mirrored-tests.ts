@@ -2,6 +2,19 @@ import { basename, dirname } from 'node:path';
 
 const TEST_ENDING = /(\.slow|\.attack)?\.test\.ts$/;
 const PERL_MODULES = 'adapters/ssh/agent/lib/Bascule/';
+const GUARDS_ACCESS = /^(src\/access|src\/requests|policies)\/(?!.*\.md$)/;
+const NOT_EVERYDAY = /^test\/(system|attacks|fuzz\/input)\/|\.slow\.test\.ts$/;
+
+export const isSource = (file: string): boolean =>
+  /^(src|handlers|adapters|policies)\/.*\.(ts|c?js|cedar|p[lm]|sh)$/.test(file);
+
+/** The attacks have no mirrored paths. They all run when a file changes that decides who may do what. */
+export const needsAttacks = (file: string): boolean => GUARDS_ACCESS.test(file);
+
+/** Whether `npm test` has no test at the path of this source file, nor one that stands in for it by the rules below. */
+export function lacksEverydayTest(file: string, tests: readonly string[]): boolean {
+  return isSource(file) && mirroredTests(file, tests).every((test) => NOT_EVERYDAY.test(test));
+}
 
 /** Returns those of `tests` that belong to a file, by the rules in CONTRIBUTING.md. All paths begin at the root. */
 export function mirroredTests(file: string, tests: readonly string[]): string[] {
