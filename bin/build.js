@@ -5,6 +5,7 @@
 import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { hashSources, SOURCE_FOLDERS } from '../src/cli/systemd/build-id.cjs';
+import { thirdPartyNotices } from './notices.js';
 import { isInstallingClone, prepareForPacking } from './packing.js';
 
 const root = resolve(import.meta.dirname, '..');
@@ -85,6 +86,7 @@ if (refusal) {
 try {
   await compileSources();
   copyAssets();
+  writeFileSync(join(dist, 'THIRD-PARTY-NOTICES.txt'), thirdPartyNotices(root));
   writeFileSync(join(dist, 'build-id'), hashSources(root));
   // Earlier releases were started as `node dist/main.js`.
   writeFileSync(join(dist, 'main.js'), "#!/usr/bin/env node\nimport './bascule.cjs';\n");

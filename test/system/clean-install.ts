@@ -1,6 +1,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
-import { copyFileSync, existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { BUILD_TOOLS } from '../../bin/packing.js';
 import { root } from '../integration/manual/pages.ts';
 
 /** Copies what git knows or would add, so that an install sees neither `node_modules` nor what was built. */
@@ -33,7 +34,22 @@ export function lendLibraries(to: string): void {
     .filter(([path, { inBundle }]) => inBundle && !path.includes('/node_modules/') && existsSync(join(root, path)))
     .map(([path]) => path);
   execFileSync('cp', ['--recursive', '--parents', ...bundled, to], { cwd: root });
-  symlinkSync(join(root, 'node_modules/rolldown'), join(to, 'node_modules/rolldown'));
+  for (const tool of BUILD_TOOLS) symlinkSync(join(root, tool), join(to, tool));
+}
+
+/** The bundled libraries of an installation that have neither a licence file nor an entry in its notices. */
+export function librariesWithoutLicence(
+  installed: string,
+  notices = readFileSync(join(installed, 'dist/THIRD-PARTY-NOTICES.txt'), 'utf8'),
+): string[] {
+  return readLock()
+    .filter(([path, { inBundle }]) => inBundle && existsSync(join(installed, path)))
+    .filter(([path]) => !readdirSync(join(installed, path)).some((file) => /licen[cs]e|copying/i.test(file)))
+    .map(([path]) => JSON.parse(readFileSync(join(installed, path, 'package.json'), 'utf8')))
+    .filter(
+      ({ name, version, license }) => !notices.includes(`${name} ${version}\nLicence: ${license}\nSource: https:`),
+    )
+    .map(({ name }) => name);
 }
 
 /** npm without the internet beyond its registry: ssh2 works without its compiled part, whose headers would be fetched. */

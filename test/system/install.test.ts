@@ -23,7 +23,7 @@ import { QUORUM_OK } from '../../src/core/text/common-words.ts';
 import { root } from '../integration/manual/pages.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
 import { useRealTime } from '../support/setup/time.ts';
-import { copyRepository, endAll, npmAlone, type Run, readRoot, run } from './clean-install.ts';
+import { copyRepository, endAll, librariesWithoutLicence, npmAlone, type Run, readRoot, run } from './clean-install.ts';
 import { until } from './crash-world.ts';
 
 // What is installed is started as people start it, with nothing of ours in its environment.
@@ -102,6 +102,10 @@ describe('a production install', () => {
     expect(tools.filter((name) => !(name in manifest.devDependencies) || installed(name))).toEqual([]);
     expect(Object.keys(manifest.optionalDependencies).filter(installed)).toEqual([]);
     expect(readdirSync(app).sort()).toEqual(['LICENSE', 'bin', 'dist', 'node_modules', 'package.json', 'src']);
+  });
+
+  test('has a licence file or a notice for each library', () => {
+    expect(librariesWithoutLicence(app)).toEqual([]);
   });
 
   test('has a bill of materials: every package that ships, pinned by its hash and under a free licence', () => {

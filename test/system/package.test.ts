@@ -20,7 +20,17 @@ import { root } from '../integration/manual/pages.ts';
 import { type FakeSlack, startSlack } from '../support/platforms/slack.ts';
 import { IS_FULL_RUN } from '../support/setup/extent.ts';
 import { useRealTime } from '../support/setup/time.ts';
-import { copyRepository, endAll, groupOf, lendLibraries, npmAlone, type Run, readLock, run } from './clean-install.ts';
+import {
+  copyRepository,
+  endAll,
+  groupOf,
+  lendLibraries,
+  librariesWithoutLicence,
+  npmAlone,
+  type Run,
+  readLock,
+  run,
+} from './clean-install.ts';
 import { until } from './crash-world.ts';
 
 // What is installed is started as people start it, with nothing of ours in its environment.
@@ -138,6 +148,10 @@ test('the package holds no addon that an installation would have to compile', ()
 describe.each(SOURCES)('installed from %s', (source) => {
   test('it has the libraries that were tested', () => {
     expect(untestedIn(join(folders[source], 'node_modules/bascule'))).toEqual([]);
+  });
+
+  test('each library has a licence file or a notice', () => {
+    expect(librariesWithoutLicence(join(folders[source], 'node_modules/bascule'))).toEqual([]);
   });
 
   test('npx bascule demo answers, and nothing of it is left when npx is told to end', async () => {
