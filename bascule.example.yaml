@@ -90,14 +90,14 @@ readonly: true
 #         memory: 1024
 #         swap: 256
 #         bridge: vmbr0
-#         address: 10.1.0.{vmid}/24              # or dhcp, or a range; VLANs and IPv6: docs/five-jobs.md
+#         address: 10.1.0.{vmid}/24              # or dhcp, or a range; VLANs and IPv6: docs/reference/new-guests.md
 #         gateway: 10.1.0.1
 #         nameserver: 10.1.0.53
 #         searchdomain: example.org
 #         tags: [bascule]
 #         replicateTo: [ovh3, ovh1]              # the first that is not the node of the container
 #         replicateSchedule: '*/5'
-#       rules: { backup: true, swap: false }     # the house rules that you choose: docs/guests.md
+#       rules: { backup: true, swap: false }     # the house rules that you choose: docs/reference/house-rules.md
 #       ssh:                                     # people's access to containers
 #         lease: 8h                              # without expires:
 #         longest: 90d                           # never allows access with no end
@@ -106,12 +106,12 @@ readonly: true
 #         removedKeys: apply                     # a key removed from GitHub is removed at once; default: ask
 #       snapshots:                               # on a schedule; Bascule deletes only snapshots that it made
 #         - { tags: [prod], keep: { hourly: 36h, daily: 5d, monthly: 2mo } }
-#       proxy: { vmid: 101, template: site.conf, addresses: [203.0.113.10] }  # for proxy add: docs/maintenance.md
+#       proxy: { vmid: 101, template: site.conf, addresses: [203.0.113.10] }  # for proxy add: docs/reference/web-sites.md
 #       scripts: { base: scripts/base.sh }       # run once in new containers by name: ct create … setup:base
 #       units:                                   # for service restart and service log, and their buttons on alerts
 #         - { guests: [101], restart: [nginx], log: [nginx] }
 
-# Your own scripts. Each is a command, here `script prune-logs`. Root of each node must allow it: docs/maintenance.md.
+# Your own scripts. Each is a command, here `script prune-logs`. Root of each node must allow it: docs/reference/scripts.md.
 #
 # scripts:
 #   prune-logs:
@@ -151,8 +151,9 @@ readonly: true
 #     token: ${env:PBS_TOKEN}
 #     ca: pbs-ca.pem                             # or fingerprints
 
-# With webhooks of PVE and PBS, alerts come sooner; `bascule setup pve` prints what to paste on PVE, and docs/alerts.md
-# has the lines for PBS. Each needs its own secret, as watch.hookSecret of its cluster or hookSecret of its PBS.
+# With webhooks of PVE and PBS, alerts come sooner; `bascule setup pve` prints what to paste on PVE, and
+# docs/reference/webhooks.md has the lines for PBS.
+# Each needs its own secret, as watch.hookSecret of its cluster or hookSecret of its PBS.
 #
 # hooks: { host: 0.0.0.0, port: 8765, publicUrl: 'https://bascule.example.org' }
 
