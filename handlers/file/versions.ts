@@ -80,7 +80,7 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   if (rows.length > 1) remarks.unshift(describeFindings(labelled));
   else lines.unshift(describeFindings(labelled));
   if (unopened > 0)
-    remarks.push(`${unopened} ${unopened === 1 ? 'is' : 'are'} not opened yet, and may not contain this path.`);
+    remarks.push(`${unopened} ${unopened === 1 ? 'is' : 'are'} not searched yet, and may not contain this path.`);
   if (newestLeftOut > 0)
     lines.push(cardText`Older versions: ${olderVersionsCommand(guest, path, newestLeftOut + 1, context.root)}`);
 
@@ -166,7 +166,7 @@ function tableRow(version: SourcedVersion, label: string, { clock, zone }: ReadC
   const { mtime, name, source, taken } = version;
   const dayOf = (seconds: number) => formatDayNear(toMs(seconds), clock.now(), zone);
   const from = damageOfVersion(version) ? `${name} (damaged)` : name;
-  if (isUnopened(version)) return [label, `before ${dayOf(taken)}`, 'not opened', from];
+  if (isUnopened(version)) return [label, `before ${dayOf(taken)}`, 'not searched', from];
   return [
     shownLabel(version, label) || name,
     mtime === undefined ? '' : dayOf(mtime),
@@ -190,7 +190,7 @@ function detailLine(version: SourcedVersion, label: string, showsHashes: boolean
 
 function fallbackLabel({ type }: SourcedVersion): string {
   if (type === 'unread') return 'not checked';
-  if (type === 'unopened') return 'not opened';
+  if (type === 'unopened') return 'not searched';
   return type === 'file' ? '?' : type;
 }
 

@@ -75,9 +75,9 @@ interface DrainRequest {
 async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Promise<PlanBody<DrainIntent>> {
   const { reader, everything } = context;
   const nodes = await reader.nodes();
-  const drainedNode = requireNode(nodes, wanted.node, `${wanted.node} was not emptied`);
+  const drainedNode = requireNode(nodes, wanted.node, `${wanted.node} was not drained`);
   const { name } = drainedNode;
-  const what = `${name} was not emptied`;
+  const what = `${name} was not drained`;
   const guards = [requireNodeOnline(drainedNode, nodes, what)];
   const silence = readPeriod(wanted, context, what);
   prefetchForNodeChecks(name, everything);
@@ -105,7 +105,7 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
   return {
     refusal: what,
     target: { kind: 'node', id: name, name, node: name },
-    title: `Empty node ${name}`,
+    title: `Drain node ${name}`,
     intent: {
       node: name,
       moves: [...moves, ...stoppedMoves].map(({ guest, place, pinned }) => ({

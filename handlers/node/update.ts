@@ -38,7 +38,7 @@ export const nodeUpdate = defineCommand({
   needsSsh: { verbs: ['update.install'] },
   privileges: [
     { path: '/nodes', privileges: ['Sys.PowerMgmt'], without: 'cannot reboot a node' },
-    { ...guestPrivileges('VM.Migrate', 'VM.PowerMgmt'), without: 'cannot empty a node for its reboot' },
+    { ...guestPrivileges('VM.Migrate', 'VM.PowerMgmt'), without: 'cannot drain a node for its reboot' },
   ],
   risk: 'disruptive',
   atSetTime: true,

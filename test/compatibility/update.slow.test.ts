@@ -54,6 +54,6 @@ test('it stops at a danger that 0.3.0 would have run into', async () => {
     world.simulator.world.node('ovh2').bridges.push({ iface: 'vmbr7' });
     world.guest(104)!.config['net1'] = 'name=eth1,bridge=vmbr7,hwaddr=BC:24:11:00:00:77';
   });
-  expect((await world.request()).note).toMatch(/ovh2 was not emptied.*vmbr7/);
+  expect((await world.request()).note).toMatch(/ovh2 was not drained.*vmbr7/);
   expect(world.writes()).toEqual([]);
 });

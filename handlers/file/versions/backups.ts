@@ -99,7 +99,7 @@ export async function findVersionsInBackups(
     }
   });
   const next = backups[MAX_BACKUPS_OPENED];
-  const unopenedLine = next && `${countOf(backups.length - MAX_BACKUPS_OPENED, 'older backup')}: not opened`;
+  const unopenedLine = next && `${countOf(backups.length - MAX_BACKUPS_OPENED, 'older backup')}: not searched`;
   if (unopenedLine) missing.push(unopenedLine);
   return { versions, absent, missing: missing.sort(), unopened: next?.at, unopenedLine };
 }

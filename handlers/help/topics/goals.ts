@@ -51,7 +51,7 @@ export const GOALS: readonly Goal[] = [
   goal('Prove that a backup can be restored', 'backup test GUEST', 'backup test'),
   goal('Move a guest to another node', 'migrate GUEST NODE', 'ct migrate'),
   goal('Update all nodes with one approval', 'node update all', 'node update'),
-  goal('Empty a node before a reboot', 'node drain NODE', 'node drain'),
+  goal('Drain a node before a reboot', 'node drain NODE', 'node drain'),
   goal('Start a guest of a failed node elsewhere', 'recover GUEST', 'ct recover'),
   goal('Publish a web site of a guest', 'proxy add wiki.example.org GUEST port:80', 'proxy add'),
   goal('Create a VM', 'vm create NAME', 'vm create'),

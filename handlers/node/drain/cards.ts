@@ -63,7 +63,7 @@ export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOf
   const { node } = plan.intent;
   if (run.over) {
     const lines = [cardText`Guests may run there: before it goes off, ${commandText('node drain', { node }, 'bare')}`];
-    return { ...resultCard(`In use again: ${node}, which was emptied before`, run, lines), tone: 'plain' };
+    return { ...resultCard(`In use again: ${node}, which was drained before`, run, lines), tone: 'plain' };
   }
   const dependencies = plan.risks.filter(({ code, vmid }) => vmid === undefined && STILL_NEEDED.has(code));
   const quorumLines = plan.risks.filter(({ code }) => code === 'quorum').map(({ says }) => says);

@@ -57,14 +57,14 @@ function describeEmptied(node: string, state: EmptiedNode['state']): EmptiedNode
   const howToReturn = cardText`if it is ready for guests again: ${commandText('node return', { node })}`;
   switch (state) {
     case 'emptied':
-      return { node, state, why: `${node} was emptied, and may be switched off at any time`, next: howToReturn };
+      return { node, state, why: `${node} was drained, and may be switched off at any time`, next: howToReturn };
     case 'maintenance':
       return { node, state, why: `${node} is in maintenance, and may be switched off at any time`, next: howToReturn };
     case 'emptying':
       return {
         node,
         state,
-        why: `${node} is being emptied, so that it can be switched off`,
+        why: `${node} is being drained, so that it can be switched off`,
         next: 'wait until it has returned',
       };
     case 'going-off':

@@ -170,7 +170,7 @@ function assertGuestsMayGoDown(
   what: string,
 ): void {
   const managed = running.filter(({ vmid }) => services.has(vmid));
-  const remedy = drainCommand ? cardText`empty the node first: ${drainCommand}` : 'shut down its guests first';
+  const remedy = drainCommand ? cardText`drain the node first: ${drainCommand}` : 'shut down its guests first';
   if (managed.length > 0) fail('conflict', { what, why: `HA runs ${named(managed)} there`, next: remedy });
   if (running.length === 0 || isDownAllowed) return;
   let next: CardText = 'add down:yes: then they are shut down first';

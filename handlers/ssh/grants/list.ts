@@ -62,15 +62,15 @@ export async function listGrants(context: ReadContext): Promise<Card> {
   const checked = last
     ? `The guests were last checked ${formatDayNear(last.at, clock.now(), zone)}.`
     : 'No nightly check is on record yet, so keys that were added by hand may be missing here.';
-  const toCheck = marked.length + found.length;
-  const title = [countOf(marked.length + plain.length, 'SSH grant')];
-  if (toCheck > 0) title.push(`${toCheck} to check`);
-  if (!last || labels.length > 0) title.push(`${last ? countOf(labels.length, 'guest') : 'guests'} not checked`);
+  const warnings = marked.length + found.length;
+  let title = countOf(marked.length + plain.length, 'SSH grant');
+  if (warnings > 0) title += ` and ${countOf(warnings, 'warning')}`;
+  if (!last || labels.length > 0) title += ' (other keys may exist)';
   const rows = [...marked, ...found, ...plain];
-  const problems = Array.from({ length: toCheck }, (_, index) => index);
+  const problems = Array.from({ length: warnings }, (_, index) => index);
   return {
-    title: `${title.join(', ')}: cluster ${reader.name}`,
-    tone: toCheck > 0 ? 'warning' : 'plain',
+    title: `${title}: cluster ${reader.name}`,
+    tone: warnings > 0 ? 'warning' : 'plain',
     lines: [
       labels.length > 0 ? `${checked} Not checked: ${listFirstNames(labels, MAX_GUESTS)}.` : checked,
       cardText`From Bascule’s records. ${asCode('{root}ssh who vmid:…')} reads the keys of one guest now.`,

@@ -37,9 +37,9 @@ export function uncheckedFields({
 export const unreadKeyFacts = (unread: readonly string[]): readonly Fact[] =>
   unread.length > 0 ? [{ label: 'Could not be read', value: unread.join(', '), stands: 'among-dangers' }] : [];
 
-/** The stored lines are part of what people approve, so their capitals become bold only when they are shown. */
+/** The stored lines are part of what people approve, so they are reworded only when they are shown. */
 export const removalLines = ({ ends, left }: RevokeIntent): CardText[] => [
-  ...ends,
+  ...ends.map((line) => line.replace(/\b(keys(?: and jump host access| of \S+)?) end\b/, '$1 are removed')),
   ...left.map((line) => cardText`${bold('Not removed:')} ${line.replace(NOT_REMOVED, '')}`),
 ];
 

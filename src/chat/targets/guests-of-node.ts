@@ -18,7 +18,7 @@ export async function selectGuestsOfNode({ name, online }: Node, reader: Visible
   const drain = commandText('node drain', { node: name }, 'bare');
   const stranded = online ? await findStrandedGuests(name, reader, what) : undefined;
   if (stranded?.length === 0)
-    fail('conflict', { what, why: `${name} is online`, next: cardText`to empty it: ${drain}` });
+    fail('conflict', { what, why: `${name} is online`, next: cardText`to drain it: ${drain}` });
   const remembered = new Map(seen?.guests.map((guest) => [guest.vmid, guest]));
   const own = (stranded ?? (await reader.guests()))
     .filter(({ node }) => node === name)

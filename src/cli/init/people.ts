@@ -50,9 +50,7 @@ export const approverStep = (isNamed: boolean): InitStep => ({
     });
     if (person.id === NOBODY.id) return workAlone(prompter, draft);
     addPerson(draft, person, 'operator');
-    prompter.say(
-      `${person.name} may now ask for changes and approve yours. Only ending their access needs no approval of theirs.`,
-    );
+    prompter.say(`${person.name} may now ask for changes and approve yours.`);
   },
 });
 

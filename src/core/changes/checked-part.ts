@@ -70,7 +70,7 @@ export async function checkNextSteps(
 export function describeNotDone({ kind, node = 'The node' }: PlanPart): string {
   const byKind: Partial<Record<PartKind, string>> = {
     install: `Nothing was installed on ${node}`,
-    empty: `${node} was not emptied`,
+    empty: `${node} was not drained`,
     reboot: `${node} was not rebooted`,
     restart: 'Not started again',
     home: `Not moved back to ${node}`,

@@ -46,10 +46,10 @@ test('a VM with a mapped device is shut down by a drain, unless its mapping can 
   state().mappings.set('igpu', mapping);
   config(200, { hostpci0: 'mapping=igpu,pcie=1' });
   await world.alice.says('node drain ovh4');
-  await world.alice.reads('ovh4 was not emptied', 'cannot move while it runs', 'down:yes');
+  await world.alice.reads('ovh4 was not drained', 'cannot move while it runs', 'down:yes');
   await world.alice.says('node drain ovh4 down:yes');
-  await world.alice.reads('empty node ovh4', 'These guests will be offline until the node returns: 200 docker-staging');
-  await world.alice.cancels('empty node ovh4');
+  await world.alice.reads('drain node ovh4', 'These guests will be offline until the node returns: 200 docker-staging');
+  await world.alice.cancels('drain node ovh4');
 
   mapping.live = true;
   await world.alice.says('vm migrate 200');

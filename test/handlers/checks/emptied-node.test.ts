@@ -17,12 +17,12 @@ import {
 } from './sample-changes.ts';
 
 const on2 = { node: 'ovh2' };
-const EMPTIED = refused('conflict', 'ovh2 was emptied');
+const EMPTIED = refused('conflict', 'ovh2 was drained');
 const stopped117 = guest(117, { status: 'stopped' });
 
 // biome-ignore format: this is a table
 test.each<Row>([
-  ['moves no guest there', move(), refused('conflict', 'ovh2 was emptied', 'choose another node', 'node return')],
+  ['moves no guest there', move(), refused('conflict', 'ovh2 was drained', 'choose another node', 'node return')],
   ['creates none there', create(on2), refused('conflict', 'choose another node')],
   ['restores none in place there', replace({ ...on2, vmid: 117 }), refused('conflict', 'move it to another node first')],
   ['starts none there', start({ ...on2, vmid: 117 }), EMPTIED, stopped117],
@@ -40,7 +40,7 @@ test.each<Row>([
   ['does not mind a namesake in another cluster', move(), NOTHING, drained('ovh2', 'lab')],
   ['refuses a node in maintenance', move({ target: 'ovh4' }), refused('conflict', 'ovh4 is in maintenance'), node('ovh4', { hastate: 'maintenance' })],
   ['refuses a node that another run reboots', move({ target: 'ovh4' }), refused('conflict', 'ovh4 is being rebooted'), otherRun(nodePowerStep('ovh4', 'reboot', {}))],
-  ['starts no guest there that the plan has yet to make', start({ vmid: 999, node: 'ovh2' }), refused('conflict', 'ovh2 was emptied')],
+  ['starts no guest there that the plan has yet to make', start({ vmid: 999, node: 'ovh2' }), refused('conflict', 'ovh2 was drained')],
   ['knows no node of such a guest that HA is to start', ha({ vmid: 999, how: 'add' }), NOTHING],
   ['lets HA take a guest that runs there already', ha({ vmid: 117, how: 'add' }), NOTHING],
 ])('the check emptied-node %s', (_name, changes, finds, ...given) =>

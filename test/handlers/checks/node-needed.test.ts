@@ -19,7 +19,7 @@ test.each<Row>([
   ['refuses while Ceph lacks copies', reboot(), refused('conflict', 'is currently missing copies'), ceph({ whole: false })],
   ['warns of an error of Ceph', reboot(), [risk('ceph-error', null, '[OSD_FULL]')], ceph({ health: 'HEALTH_ERR', errors: ['OSD_FULL'] })],
   ['lets a person reboot beside an emptied node', reboot(), NOTHING, drained('ovh2')],
-  ['does not let a run over all nodes do that', reboot(), refused('conflict', 'ovh2 was emptied'), inTurn, drained('ovh2')],
+  ['does not let a run over all nodes do that', reboot(), refused('conflict', 'ovh2 was drained'), inTurn, drained('ovh2')],
   ['does not let it go on while another node is off', reboot(), refused('conflict', 'ovh4 is unreachable', '"needs":["ovh4"]'), inTurn, off('ovh4')],
   ['lets it reboot the node that it has emptied', reboot(), NOTHING, inTurn, drained('ovh1')],
   ['does not take the node itself for another that is off', reboot(), NOTHING, inTurn, off('ovh1')],

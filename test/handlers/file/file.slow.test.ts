@@ -398,7 +398,7 @@ describe('on each kind of storage, from snapshots, vzdump files and a Backup Ser
 
   test('a copy leaves the broken file, and its title says so', async () => {
     writeFileSync(place(131), 'broken\n');
-    expect(await answerTo(world, `file versions 131 ${CONF}`)).toMatch(/snapshot 1.* · not opened · before/);
+    expect(await answerTo(world, `file versions 131 ${CONF}`)).toMatch(/snapshot 1.* · not searched · before/);
     await carriesOut(world, () => world.oscar.clicks('Save a copy of snapshot 1'));
     await world.oscar.reads(`Copy saved beside ${CONF}`, 'Only root can read the copy');
     expect(textOf(131)).toBe('broken\n');

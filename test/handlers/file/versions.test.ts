@@ -157,12 +157,12 @@ describe('file versions', () => {
     }
     const card = await versions({}, world);
     expect(world.asked.filter((name) => name === 'backupFiles')).toHaveLength(8);
-    expect(text(card)).toContain('5 older backups: not opened');
+    expect(text(card)).toContain('5 older backups: not searched');
     const rows = (card: Card) => all(card).filter((from) => from.startsWith('pbs:'));
     const next = await versions({}, world, CONF, older(text(card)));
     expect(rows(card)).toEqual(['pbs:2026-11-14T01:00:01Z', ...[11, 9, 7].map((day) => pbs(day))]);
     expect(rows(next)).toEqual([5, 3, 1].map((day) => pbs(day)));
-    expect(text(next)).not.toMatch(/not opened|before:|no current version/);
+    expect(text(next)).not.toMatch(/not searched|before:|no current version/);
   });
 
   test('of a file that only older backups hold says how to look into those', async () => {
@@ -171,7 +171,7 @@ describe('file versions', () => {
     world.backupFiles[backupOf(2).volid] = { '/srv/deleted': { text: 'old', mtime: 1 } };
     const nodes = filesOn({ versions: { ovh1: [] } });
     const failure = await refusal(versions({ nodes }, world, '/srv/deleted'));
-    expect(failure.why).toContain('5 older backups: not opened');
+    expect(failure.why).toContain('5 older backups: not searched');
     expect(failure.next).toContain('/pve file versions vmid:103 path:/srv/deleted before:');
     const card = await versions({ nodes }, world, '/srv/deleted', older(failure.next));
     expect(sources(card)).toEqual([pbs(2)]);
@@ -245,7 +245,7 @@ describe('file versions', () => {
     expect(deleted.lines?.[0]).toBe('Found in 1 snapshot and 1 backup.');
   });
 
-  test('has an Open button for each row that is not opened, also behind two older contents', async () => {
+  test('has an Open button for each row that is not searched, also behind two older contents', async () => {
     const known = filesOn(files);
     const unopened = [{ from: 'slow', class: 'manual', taken: 1, hidden: false }];
     const nodes: typeof known = {
@@ -258,7 +258,7 @@ describe('file versions', () => {
     ]);
   });
 
-  test('lists what is not opened last, even if it is newer than a known version', async () => {
+  test('lists what is not searched last, even if it is newer than a known version', async () => {
     const known = filesOn(files);
     const unopened = [{ from: 'slow', class: 'manual', taken: 2 ** 31, hidden: false }];
     const nodes: typeof known = {

@@ -20,7 +20,7 @@ describe('emptying a node and bringing everybody home', () => {
 
   test('the guests that are interrupted are a danger, and the details say where each goes', async () => {
     await world.oscar.says('node drain ovh1');
-    const plan = await world.oscar.seesRequest('empty node ovh1');
+    const plan = await world.oscar.seesRequest('drain node ovh1');
     expect(plan).toMatch(
       new RegExp(
         String.raw`⚠️ Offline.*102 off-query.*101 proxy.*117 wiki.*\[${CANCEL_REQUEST}\]\n.*102 off-query: .*\n101 proxy: `,
@@ -28,11 +28,11 @@ describe('emptying a node and bringing everybody home', () => {
       ),
     );
     expect(plan).toMatch(/117 wiki: .*\n201 docker-prod: to ovh2, keeps running/);
-    await world.oscar.cancels('empty node ovh1');
+    await world.oscar.cancels('drain node ovh1');
   });
 
   test('node drain moves each guest to its disks, and then says that the node is safe to switch off', async () => {
-    const plan = await approve(world, 'node drain ovh2 for:4h', 'empty node ovh2');
+    const plan = await approve(world, 'node drain ovh2 for:4h', 'drain node ovh2');
     expect(plan).toContain('to ovh1, down for about 20 s: its replica is there (104-0)');
     expect(plan).toContain('to ovh3, down for about 20 s: HA prefers it next, and moves it back when ovh2 returns');
     const card = await world.oscar.reads('Empty, safe to switch off: ovh2');
@@ -46,7 +46,7 @@ describe('emptying a node and bringing everybody home', () => {
 
   test('a drain is refused while another node is drained', async () => {
     await world.oscar.says('node drain ovh1');
-    expect(await world.oscar.reads('ovh1 was not emptied')).toContain('ovh2 is in maintenance');
+    expect(await world.oscar.reads('ovh1 was not drained')).toContain('ovh2 is in maintenance');
   });
 
   test('node return brings the guests back, and the node takes new ones', async () => {
@@ -57,7 +57,7 @@ describe('emptying a node and bringing everybody home', () => {
     await world.nina.reads('return node ovh2', 'To ovh2: 103 ', ', 104 mongodb');
     await world.nina.clicks('Approve', 'return node ovh2');
     await world.oscar.reads('Returned: ovh2 takes guests again', '1 guest moved back');
-    const before = await world.oscar.reads('In use again: ovh2, which was emptied before');
+    const before = await world.oscar.reads('In use again: ovh2, which was drained before');
     expect(before).toContain('before it goes off, /pve node drain ovh2');
     const [edited] = world.slack.messages(OPS).filter(({ text }) => text.includes('In use again'));
     expect(edited!.blocks!.length).toBeGreaterThan(0);
@@ -87,7 +87,7 @@ describe('a plan to empty a node', () => {
     expect(refusal.why).toBe('Without ovh1 the cluster has no quorum: 1 of 2 needed votes');
     expect(refusal.next).toBe('add a node or a QDevice first');
     world.membership = { expected: 3, present: 3, needed: 2, ...device(true) };
-    expect((await planOf('node drain', { node: 'ovh1' }, world)).title).toBe('Empty node ovh1');
+    expect((await planOf('node drain', { node: 'ovh1' }, world)).title).toBe('Drain node ovh1');
   });
 
   test('silences only the alert that the drained node is unreachable, as long as for: or until: says', async () => {
@@ -119,7 +119,7 @@ describe('a plan to empty a node', () => {
     expect((await refusalOf('node drain', { node: 'ovh1' }, world)).why).toBe(
       'Without the disks of ovh1, Ceph pool vms stops: it needs 2 of 2 copies',
     );
-    expect((await planOf('node drain', { node: 'ovh3' }, world)).title).toBe('Empty node ovh3');
+    expect((await planOf('node drain', { node: 'ovh3' }, world)).title).toBe('Drain node ovh3');
   });
 
   test('names a guest that cannot move, and shuts it down for the drain only with down:yes', async () => {
@@ -155,7 +155,7 @@ test.each(['node drain', 'node return', 'node reboot', 'node update'])(
     const unclear = { id: 'r-7', state: 'in-doubt', cluster: 'off', plan } as unknown as RequestRecord;
     const records = { ...noRecords, requests: async () => [unclear] };
     const refusal = await refusalOf(command, { node: 'ovh2' }, world, { records, nodes: fakeNodes(['ovh2']) });
-    expect(refusal.why).toContain('The result of "Empty node ovh1" is unknown');
+    expect(refusal.why).toContain('The result of "Drain node ovh1" is unknown');
     expect(refusal.next).toContain('{root}run cancel id:r-7');
   },
 );
@@ -166,11 +166,11 @@ test('stopped half way, the card says who has moved and who has not', async () =
   world.simulator.world.state.options.max_workers = 1;
   const moved = () => world.simulator.effects.count('migrate', 104) > 0;
   world.tasks.hold(moved);
-  await approve(world, 'node drain ovh2', 'empty node ovh2');
+  await approve(world, 'node drain ovh2', 'drain node ovh2');
   await world.slack.waitFor(moved, '104 to have moved');
-  await world.oscar.clicks('Stop here', 'empty node ovh2');
+  await world.oscar.clicks('Stop here', 'drain node ovh2');
   world.tasks.release();
-  const card = await world.oscar.reads('Stopped in part: empty node ovh2');
+  const card = await world.oscar.reads('Stopped in part: drain node ovh2');
   expect(card).toContain('✓ Moving CT 104 mongodb to ovh1');
   expect(card).toContain('Not begun: Moving CT 103 nutrition to ovh3');
   expect(world.guest(103)).toMatchObject({ node: 'ovh2', running: true });
@@ -188,8 +188,8 @@ describe('emptying a node without HA', () => {
   test('a guest that is off and does not move keeps nobody, and the card says that none runs there', async () => {
     world.guest(104)!.running = false;
     world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'no space left' });
-    expect(await approve(world, 'node drain ovh2', 'empty node ovh2')).toContain('104 mongodb: to ovh1, stays off');
-    const card = await world.oscar.reads('partly done: empty node ovh2', 'No guest ran on ovh2 when this ended');
+    expect(await approve(world, 'node drain ovh2', 'drain node ovh2')).toContain('104 mongodb: to ovh1, stays off');
+    const card = await world.oscar.reads('partly done: drain node ovh2', 'No guest ran on ovh2 when this ended');
     expect(card).toContain('no space left');
     await approve(world, 'node return ovh2', 'return node ovh2');
     await world.oscar.reads('Returned: ovh2 takes guests again');
@@ -203,7 +203,7 @@ describe('emptying a node without HA', () => {
     const moving = () =>
       simulator.tasks.of('ovh2').filter(({ status, type }) => type === 'vzmigrate' && status !== 'stopped');
     tasks.hold(() => moving().length === 2);
-    await approve(world, 'node drain ovh2', 'empty node ovh2');
+    await approve(world, 'node drain ovh2', 'drain node ovh2');
     await world.slack.waitFor(() => moving().length === 2, 'both to move at once');
     await world.restart();
     tasks.release();
@@ -217,13 +217,13 @@ test('a failed move ends the drain, a repeat goes on, and a node that must stay 
   const world = await openNodes();
   const nodeStatus = () => world.simulator.world.state.ha.manager.nodeStatus['ovh2'];
   world.simulator.onTask({ type: 'vzmigrate', id: '104' }, { fail: 'no space left' });
-  await approve(world, 'node drain ovh2', 'empty node ovh2');
-  await world.oscar.reads('FAILED in part: empty node ovh2', 'no space left', 'not tried, since an earlier step');
+  await approve(world, 'node drain ovh2', 'drain node ovh2');
+  await world.oscar.reads('FAILED in part: drain node ovh2', 'no space left', 'not tried, since an earlier step');
   expect([world.guest(103)!.node, nodeStatus()]).toEqual(['ovh2', 'online']);
   await world.settled();
 
   world.tasks.hold(() => nodeStatus() === 'maintenance');
-  await approve(world, 'node drain ovh2', 'empty node ovh2');
+  await approve(world, 'node drain ovh2', 'drain node ovh2');
   await world.slack.waitFor(() => nodeStatus() === 'maintenance', 'the maintenance to begin');
   expect(world.guest(104)!.node).toBe('ovh1');
   await world.simulator.unplug('ovh4');
@@ -233,7 +233,7 @@ test('a failed move ends the drain, a repeat goes on, and a node that must stay 
     return (await world.request('node drain')).state;
   };
   await expect.poll(stateLater, { interval: 200 }).toBe('failed');
-  const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', 'ovh4 is unreachable');
+  const card = await world.oscar.reads('FAILED, partly done: drain node ovh2', 'ovh4 is unreachable');
   expect(card).toContain('ovh2 stays in maintenance: HA starts nothing there');
   expect(card).toContain('To end that: /pve node return node:ovh2');
   expect(card).not.toContain('written by run');
@@ -256,12 +256,12 @@ describe('a node that cannot count as empty', () => {
   test('since HA cannot move a guest says which one, and why', async () => {
     const fail = 'No space left on ovh3';
     world.simulator.onTask({ type: 'vzmigrate', id: '103', times: 1000 }, { fail, stage: 'copying' });
-    await approve(world, 'node drain ovh2', 'empty node ovh2');
+    await approve(world, 'node drain ovh2', 'drain node ovh2');
     await begins('maintenance');
     const failed = () => world.simulator.tasks.of('ovh2').some(({ exitstatus }) => exitstatus === 'migration aborted');
     await world.slack.waitFor(failed, 'HA to try');
     world.clock.passes(3600_000);
-    const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', '103 nutrition still on ovh2');
+    const card = await world.oscar.reads('FAILED, partly done: drain node ovh2', '103 nutrition still on ovh2');
     expect(card).toContain('103 nutrition could not be moved: migration aborted');
     expect(card).toContain(fail);
     expect(card).toContain('maintenance mode of ovh2 is on');
@@ -272,13 +272,13 @@ describe('a node that cannot count as empty', () => {
   test('since somebody is moving another guest, perhaps to it, must stay on', async () => {
     const isEmptied = () => world.simulator.world.state.ha.manager.nodeStatus['ovh2'] === 'maintenance';
     world.tasks.hold(isEmptied);
-    await approve(world, 'node drain ovh2', 'empty node ovh2');
+    await approve(world, 'node drain ovh2', 'drain node ovh2');
     await world.slack.waitFor(isEmptied, 'the maintenance to begin');
     world.guest(102)!.lock = 'migrate';
     world.tasks.release();
     await begins('check');
     world.clock.passes(70_000);
-    const card = await world.oscar.reads('FAILED, partly done: empty node ovh2', 'ovh2 must not be switched off yet');
+    const card = await world.oscar.reads('FAILED, partly done: drain node ovh2', 'ovh2 must not be switched off yet');
     expect(card).toContain('102 off-query is being moved, perhaps to it');
     expect(card).not.toMatch(/Empty, safe to switch off|so it may go off/);
   });

@@ -57,7 +57,7 @@ test('a return is refused while HA would move a guest home over data that somebo
 
 test('a node returns also while another one, with guests that it had before, has failed', async () => {
   const world = await openNodes();
-  await approve(world, 'node drain ovh2', 'empty node ovh2');
+  await approve(world, 'node drain ovh2', 'drain node ovh2');
   await world.oscar.reads('Empty, safe to switch off: ovh2');
   expect(world.guest(104)!.node).toBe('ovh1');
   await world.simulator.unplug('ovh1');
@@ -71,7 +71,7 @@ test('a node returns also while another one, with guests that it had before, has
 test('node return starts a guest that the drain shut down with down:yes', async () => {
   const world = await openNodes();
   world.guest(120)!.config['mp0'] = '/srv/media,mp=/media';
-  await approve(world, 'node drain ovh4 down:yes', 'empty node ovh4');
+  await approve(world, 'node drain ovh4 down:yes', 'drain node ovh4');
   await world.becomes('done', 'node drain');
   expect(world.guest(120)!.running).toBe(false);
   await returnByButton(world, 'ovh4');

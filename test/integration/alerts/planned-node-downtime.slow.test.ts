@@ -39,7 +39,7 @@ const posted = () => world.oscar.sees().join('\n');
 
 async function drain(): Promise<void> {
   await open();
-  await approve('node drain ovh2', 'empty node ovh2');
+  await approve('node drain ovh2', 'drain node ovh2');
   await world.oscar.reads('Empty, safe to switch off: ovh2');
   await timePasses(1, 0.5);
 }
@@ -162,7 +162,7 @@ test.each([true, false])('the reboot of one of two nodes raises no alarm (draine
   const guests = spec.guests?.filter(({ vmid }) => vmid === 102).map((guest) => ({ ...guest, node: 'ovh2' }));
   await open({ ...spec, nodes: spec.nodes.slice(0, 2), guests, replication: [], ha: [], haRules: [], backupJobs: [] });
   if (drains) {
-    await approve('node drain ovh2', 'empty node ovh2');
+    await approve('node drain ovh2', 'drain node ovh2');
     await world.oscar.reads('Empty, safe to switch off: ovh2', 'the cluster has no quorum');
   }
   packagesOf(world.simulator.world, 'ovh2').rebootFault = 'stays-off';

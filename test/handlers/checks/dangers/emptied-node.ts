@@ -17,5 +17,5 @@ export const danger: Danger = {
       shelf === DRAIN_RECORDS ? [record] : ((await around.kept?.entries(shelf)) ?? []);
     return { kept: { entry: async () => undefined, ...around.kept, entries } };
   },
-  said: /was emptied, and may be switched off at any time/,
+  said: /was drained, and may be switched off at any time/,
 };

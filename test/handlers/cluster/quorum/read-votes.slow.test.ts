@@ -41,7 +41,7 @@ test.each([
       await alice.says('node update all reboot:yes');
       await alice.reads('updated', `Without ${other}`, missing);
       await alice.says(`node drain ${node}`);
-      await alice.seesRequest(`empty node ${node}`);
+      await alice.seesRequest(`drain node ${node}`);
     }
     simulator.setQdeviceOn(node, 'connected');
     await expect.poll(isOpenLater, { interval: 300 }).toBe(false);
@@ -82,7 +82,7 @@ test('a QDevice in a guest fails with its node, unless the plan moves it first',
   await alice.says('node shutdown pve1 down:yes');
   await alice.reads('Without pve1 the cluster has no quorum', 'runs in a guest on pve1');
   await alice.says('node drain pve1');
-  await alice.seesRequest('empty node pve1');
+  await alice.seesRequest('drain node pve1');
   simulator.world.guest(105)!.node = 'pve2';
   await alice.says('ha list');
   await alice.reads('NOT protected', 'quorum is lost');

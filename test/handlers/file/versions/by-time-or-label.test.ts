@@ -75,7 +75,7 @@ test.each<Row>([
   [
     'names those that are newer',
     { backups: NINE_BACKUPS, path: { path: '/none' }, versions: [old({ taken: hoursAgo(19) })] },
-    { unchecked: [has('not opened')] },
+    { unchecked: [has('not searched')] },
   ],
   ['gives way to a version of that name', { versions: [old(), fileVersion('latest', 9, 'x')] }, { name: 'latest' }],
   [

@@ -133,7 +133,7 @@ describe('the search for versions', () => {
       {
         names: [10, 11, 12, 13, 14, 15, 16, 17].map(pbsName),
         unopened: hoursAgo(18),
-        missing: ['1 older backup: not opened'],
+        missing: ['1 older backup: not searched'],
       },
     ],
     [

@@ -52,7 +52,7 @@ afterAll(() => world.close());
 test('backups are listed unopened, one is opened with progress, and its file replaces the current one until an undo', async () => {
   const path = broken('/srv/app.conf');
   backup.slowAnswers = 1000;
-  await answers(`file versions 200 ${path}`, `3 possible versions of ${path} in VM 200`, 'not opened');
+  await answers(`file versions 200 ${path}`, `3 possible versions of ${path} in VM 200`, 'not searched');
   expect(backup.slowAnswers).toBe(1000);
   await world.oscar.clicks('Open backup 1', path);
   await world.oscar.reads(`Opening ${from}`, 'starts a small VM');

@@ -9,7 +9,7 @@ test('nobody is told to return a node that an update still works on', async () =
   const { world, updateHeldInApt } = await openLongRuns();
   await updateHeldInApt('node update ovh3');
   await world.oscar.says('ct start 115');
-  await world.oscar.reads('ovh3 was emptied', 'wait until the run on ovh3 has ended');
+  await world.oscar.reads('ovh3 was drained', 'wait until the run on ovh3 has ended');
 });
 
 test('no guest is placed on a drained node until it returns', async () => {
@@ -27,7 +27,7 @@ test('a node is not called empty while HA still moves a container, and takes non
   const world = await openNodes();
   const isShutDown = () => service(world).state === 'relocate' && !world.guest(103)!.running;
   world.tasks.hold(isShutDown);
-  await approve(world, 'node drain ovh2', 'empty node ovh2');
+  await approve(world, 'node drain ovh2', 'drain node ovh2');
   await world.slack.waitFor(isShutDown, '103 to be shut down');
   const looks = () => world.simulator.requests.filter(({ path }) => path.endsWith('/nodes/ovh2/lxc')).length;
   const before = looks();
@@ -41,7 +41,7 @@ test('a node is not called empty while HA still moves a container, and takes non
   expect(world.guest(103)).toMatchObject({ node: 'ovh3', running: true });
 
   await world.oscar.says('ct create hostname:late node:ovh2');
-  await world.oscar.reads('was not created', 'ovh2 was emptied, and may be switched off at any time');
+  await world.oscar.reads('was not created', 'ovh2 was drained, and may be switched off at any time');
   await approve(world, 'node return ovh2', 'return node ovh2');
   await world.oscar.reads('Returned: ovh2 takes guests again', 'HA moved back: 103 nutrition');
   expect(world.guest(103)).toMatchObject({ node: 'ovh2', running: true });
@@ -51,15 +51,15 @@ test('a guest that is put there by hand during a drain ends it within minutes', 
   const world = await openNodes();
   const isEmptying = () => world.simulator.effects.count('migrate', 104) > 0;
   world.tasks.hold(isEmptying);
-  await approve(world, 'node drain ovh2', 'empty node ovh2');
+  await approve(world, 'node drain ovh2', 'drain node ovh2');
   await world.slack.waitFor(isEmptying, '104 to have moved');
   await world.alice.says('ct create hostname:late node:ovh2');
-  await world.alice.reads('was not created', 'ovh2 is being emptied');
+  await world.alice.reads('was not created', 'ovh2 is being drained');
   world.guest(110)!.node = 'ovh2';
   world.tasks.release();
   const { id } = await world.request('node drain');
   const checks = async () => (await world.store.steps(id)).some(({ name }) => name === 'check');
   await world.slack.waitFor(checks, 'the last check to begin');
   world.clock.passes(70_000);
-  await world.oscar.reads('FAILED, partly done: empty node ovh2', '110 metabase still on ovh2');
+  await world.oscar.reads('FAILED, partly done: drain node ovh2', '110 metabase still on ovh2');
 });

@@ -10,7 +10,7 @@ function looksAgain(world: World, ...parts: string[]): Promise<string> {
 
 test('when a drained node is no longer safe to switch off, its card and a new message say so', async () => {
   const world = await openNodes();
-  await approve(world, 'node drain ovh2 for:4h', 'empty node ovh2');
+  await approve(world, 'node drain ovh2 for:4h', 'drain node ovh2');
   await world.oscar.reads('Empty, safe to switch off: ovh2');
   const showing = (title: string) => world.slack.messages(OPS).filter(({ text }) => text.includes(title)).length;
   const mustStayOn = () => showing('Must NOT go off: ovh2');

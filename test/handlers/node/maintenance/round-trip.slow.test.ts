@@ -31,7 +31,7 @@ test('a guest that cannot leave one of two nodes is named, and the printed way r
   await world.oscar.says('node reboot ovh1');
   await world.oscar.reads('ovh1 was not rebooted', '102', 'node drain node:ovh1 down:yes');
   expect(world.writes()).toEqual([]);
-  await approve(world, 'node drain node:ovh1 down:yes', 'empty node ovh1');
+  await approve(world, 'node drain node:ovh1 down:yes', 'drain node ovh1');
   await world.becomes('done', 'node drain');
   expect([world.guest(101)?.node, world.guest(102)?.running]).toEqual(['ovh2', false]);
   await approve(world, 'node reboot ovh1', 'reboot node ovh1');

@@ -151,7 +151,7 @@ test('one plan ends a drain and an outage that monitoring has not seen', async (
   const world = await twoNodes();
   await missesOutage(world);
   await world.oscar.says('node drain pve2');
-  await world.nina.clicks('Approve', 'empty node pve2');
+  await world.nina.clicks('Approve', 'drain node pve2');
   await world.becomes('done', 'node drain');
   await world.oscar.says('node return pve2');
   await world.nina.clicks('Approve', 'Deletes the lost changes of 101 docker, 104 pihole.');

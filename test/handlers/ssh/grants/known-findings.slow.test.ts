@@ -7,13 +7,13 @@ test('ssh who shows what the schedules found and which removal waits, until that
   const { oscar } = world;
   await granted(103);
   await oscar.says('ssh who');
-  await oscar.reads('1 SSH grant, guests not checked', 'No nightly check is on record');
+  await oscar.reads('1 SSH grant (other keys may exist)', 'No nightly check is on record');
 
   world.github.change('alice-hub', MINE, NEW);
   await world.runs('key-drift');
   await oscar.reads('1 key added');
   await oscar.says('ssh who');
-  await oscar.reads('1 SSH grant, guests not checked');
+  await oscar.reads('1 SSH grant (other keys may exist)');
 
   byHand(110, 'olga', [`${OTHER} olga@home`], 1100);
   world.github.change('alice-hub', NEW);
@@ -29,7 +29,7 @@ test('ssh who shows what the schedules found and which removal waits, until that
     'a key withdrawn on GitHub still works',
   ];
   await oscar.says('ssh who');
-  const card = await oscar.reads('1 SSH grant, 2 to check', ...marks, 'by hand: olga@home', 'were last checked');
+  const card = await oscar.reads('1 SSH grant and 2 warnings', ...marks, 'by hand: olga@home', 'were last checked');
   expect(card).toMatch(/Not checked: (CT|VM) /);
   expect(card).not.toMatch(/Not checked: .*(103|110)/);
   await oscar.says('ssh who 103');
@@ -38,5 +38,5 @@ test('ssh who shows what the schedules found and which removal waits, until that
   await world.nina.clicks('Approve', 'remove SSH access');
   await world.becomes('done', 'ssh revoke');
   await oscar.says('ssh who');
-  await oscar.reads('0 SSH grants, 1 to check');
+  await oscar.reads('0 SSH grants and 1 warning');
 });

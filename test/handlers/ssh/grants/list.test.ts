@@ -10,7 +10,7 @@ test('ssh list shows the recorded grants of the guests that the asker may see, a
     ['CT 103 robotoff', 'Alice as alice-hub', 'until Sun 2026-11-15 19:02 CET'],
   ]);
   const hidden = await list({ sees: (vmid) => vmid !== 103 });
-  expect([hidden.title, hidden.table]).toEqual(['0 SSH grants, guests not checked: cluster off', undefined]);
+  expect([hidden.title, hidden.table]).toEqual(['0 SSH grants (other keys may exist): cluster off', undefined]);
 });
 
 const AT = Date.parse('2026-11-15T02:40Z');
@@ -33,7 +33,10 @@ test('the findings of an earlier version are listed without the options of their
     ['bob', 'last check: marked as ours, but not granted: SHA256:jkl'],
     ['jump host', 'last check: added by hand: olga@home'],
   ]);
-  expect(card).toMatchObject({ tone: 'warning', title: '1 SSH grant, 3 to check, guests not checked: cluster off' });
+  expect(card).toMatchObject({
+    tone: 'warning',
+    title: '1 SSH grant and 3 warnings (other keys may exist): cluster off',
+  });
   expect(card.lines?.[0]).toMatch(/^No nightly check is on record .* Not checked: CT 110/);
 });
 

@@ -155,7 +155,7 @@ describe('a maintenance window that ends at 10:40', () => {
     const [aboveButtons] = (await world.oscar.seesRequest('update 4 nodes')).split('[Approve]');
     expect(aboveButtons).toMatch(/window ends: from 10:40 \S+, policy site.hours forbids this.*would stop/);
     await world.oscar.says('node drain ovh2');
-    expect(await world.oscar.seesRequest('empty node ovh2')).not.toContain('window');
+    expect(await world.oscar.seesRequest('drain node ovh2')).not.toContain('window');
   });
 
   test('stops an update before its next part', async () => {
