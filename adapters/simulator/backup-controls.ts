@@ -3,12 +3,17 @@ import { toMs } from '../../src/core/basics/time-units.ts';
 import { vmidsOfBackupJob } from './api/backup.ts';
 import { configFileText } from './api/file-restore.ts';
 import { firstFreeSecond, nameArchive } from './api/vzdump.ts';
+import { openingError, readingError } from './cluster/backups.ts';
 import { nowInSeconds } from './cluster/clock.ts';
 import type { SimulatedGuest, SimulatedVolume } from './cluster/state.ts';
 import { configuredGuestName, type World } from './cluster/world.ts';
 import type { SimulatedDisks } from './disks/index.ts';
 
-interface NewBackup extends Pick<SimulatedVolume, 'unfinished' | 'split' | 'skipped' | 'keyFingerprint'> {
+interface NewBackup
+  extends Pick<
+    SimulatedVolume,
+    'unfinished' | 'isUploading' | 'brokenFile' | 'keyTrouble' | 'split' | 'skipped' | 'keyFingerprint'
+  > {
   /** Default `pbs`. */
   readonly storage?: string;
   /** Epoch seconds. Default: now. */
@@ -66,6 +71,7 @@ export class BackupControls {
 
   finish(volid: string): void {
     delete this.#backup(volid).unfinished;
+    delete this.#backup(volid).isUploading;
   }
 
   /** No list shows the damage until a job of the Backup Server finds it. Earlier damage stays. */
@@ -75,7 +81,9 @@ export class BackupControls {
   }
 
   canRestore(volid: string): boolean {
-    return this.#world.volumes.some((volume) => volume.volid === volid && !volume.unfinished && !volume.damage);
+    return this.#world.volumes.some(
+      (volume) => volume.volid === volid && !openingError(volume) && !readingError(volume),
+    );
   }
 
   /** The Backup Server crashes during the guest's next backup, which fails and stays behind unfinished. */

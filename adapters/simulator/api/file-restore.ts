@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { zstdCompressSync } from 'node:zlib';
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
-import { isFileDamaged, missingManifestError } from '../cluster/backups.ts';
+import { isFileDamaged, openingError, readingError } from '../cluster/backups.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import { hostPath, joinRelative, listFolderNames, lookUpPath, lstatOf } from '../disks/tree.ts';
 import {
@@ -43,7 +43,8 @@ function requireReadableBackup(call: RouteCall, id = call.params.storage ?? ''):
   if (!backup && storage.type !== 'pbs') throw serverError(`volume '${volid}' does not exist`);
   if (!backup)
     throw serverError(`proxmox-file-restore failed: Error: no such snapshot '${volid.slice(id.length + 1)}'\n`);
-  if (backup.unfinished && isFileRestore) throw new ApiError(404, missingManifestError(backup));
+  const error = openingError(backup);
+  if (error && isFileRestore) throw new ApiError(backup.unfinished ? 404 : 500, error);
   return backup;
 }
 
@@ -93,6 +94,7 @@ function listFiles(call: RouteCall): object[] {
     const text = rootArchiveOf(backup);
     return [{ filepath: Buffer.from(`/${text}`).toString('base64'), type: 'd', text, leaf: 0, size: backup.size }];
   }
+  if (backup.damage?.some((bad) => bad.path === 'catalog.pcat1.didx')) throw serverError(readingError(backup)!);
   const root = call.disks.archived(backup);
   const stat = requireEntry(backup, root, path);
   if (!stat.isDirectory()) {
@@ -106,6 +108,7 @@ function listFiles(call: RouteCall): object[] {
 async function downloadFile(call: RouteCall): Promise<FileAnswer> {
   const backup = requireReadableBackup(call);
   call.tasks.start(taskSpec(call, 'pbs-download', ''), (run) => run.pass(0));
+  if (backup.brokenFile === 'index') return new FileAnswer(Buffer.alloc(0));
   if (backup.format === 'pbs-vm') return new FileAnswer(await downloadVmFile(call, backup));
   const path = requestedPath(call, backup);
   const root = call.disks.archived(backup);
@@ -132,7 +135,8 @@ export function configFileText(guest: SimulatedGuest): string {
 
 /** A backup that the world began with has no configuration of its own, so the guest's current one stands in. */
 export function archivedConfigText({ state }: RouteCall, backup: SimulatedVolume): string {
-  if (backup.unfinished) throw serverError(missingManifestError(backup));
+  const error = openingError(backup);
+  if (error) throw serverError(error);
   const { config, vmid = 0 } = backup;
   const guest = state.guests.get(vmid);
   return config ?? (guest ? configFileText(guest) : '');

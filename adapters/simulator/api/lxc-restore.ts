@@ -3,6 +3,7 @@ import { requireAllChunks } from '../cluster/backups.ts';
 import { identityAfterRestore, setIdentity } from '../cluster/identity.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
+import { thinPoolAdvice } from '../cluster/thin-pools.ts';
 import {
   type ApiRoute,
   badParameters,
@@ -118,6 +119,7 @@ async function restoreFromArchive(
   const diskLines = disksToRestore(call, archived).map((disk) => {
     const volume = allocateContainerVolume(call, guest.vmid, disk);
     allocated.push(volume);
+    for (const advice of thinPoolAdvice(call.state.storages.get(volume.storage), volume.volid)) run.log(advice);
     return [disk.key, [volume.volid, ...disk.options, `size=${disk.gib}G`].join(',')] as const;
   });
   const oldVolids = Object.values(guest.config).map(volidIn);

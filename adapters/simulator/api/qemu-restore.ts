@@ -5,6 +5,7 @@ import { identityAfterRestore, setIdentity } from '../cluster/identity.ts';
 import { hostDevicesOf } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
+import { thinPoolAdvice } from '../cluster/thin-pools.ts';
 import {
   type ApiRoute,
   badParameters,
@@ -141,6 +142,7 @@ async function restoreFromArchive(
       const [oldVolid = '', ...options] = line.split(',');
       const volume = allocateDisk(call, guest, index, oldVolid, diskBytesInOptions(options));
       allocated.push(volume);
+      for (const advice of thinPoolAdvice(call.state.storages.get(volume.storage), volume.volid)) run.log(advice);
       diskLines[key] = [volume.volid, ...options].join(',');
     }
     run.log(`restore vma archive: vma extract -v -r /var/tmp/vzdumptmp1.fifo ${archive}`);

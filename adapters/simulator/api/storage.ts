@@ -1,4 +1,5 @@
 import { genericContentType } from '../../../src/core/pve/content-types.ts';
+import { lacksManifest } from '../cluster/backups.ts';
 import type { SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import { hasNewestRules, runsPve93 } from '../cluster/versions.ts';
 import { digestOf } from '../cluster/world.ts';
@@ -96,7 +97,7 @@ function volumeRow(volume: SimulatedVolume): ApiRow {
   const row: ApiRow = { volid, content, format, size, ctime, vmid };
   if (content === 'backup') row.subtype = /-lxc-|backup\/ct\//.test(volid) ? 'lxc' : 'qemu';
   // A Backup Server gives no size for an unfinished backup, and Proxmox VE puts 1 in its place.
-  if (volume.unfinished) return { ...row, size: 1 };
+  if (lacksManifest(volume)) return { ...row, size: 1 };
   Object.assign(row, { notes: volume.notes, verification: volume.verification, encrypted: volume.keyFingerprint });
   if (volume.protected) row.protected = 1;
   return row;

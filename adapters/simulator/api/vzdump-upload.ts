@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { lacksManifest } from '../cluster/backups.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { Progress, TaskRun } from '../cluster/tasks.ts';
 import type { RouteCall } from './call.ts';
@@ -21,7 +22,7 @@ export async function uploadToBackupServer(
     return new Error(`command '/usr/bin/proxmox-backup-client backup ...' failed: exit code 255`);
   };
   if (storage.writeError) throw clientError(storage.writeError);
-  const fragment: SimulatedVolume = { ...backup, used: 0, unfinished: true };
+  const fragment: SimulatedVolume = { ...backup, used: 0, unfinished: true, isUploading: true };
   world.volumes.push(fragment);
   const dropFragment = () => {
     if (world.volumes.includes(fragment)) world.dropVolume(fragment.volid);
@@ -34,13 +35,13 @@ export async function uploadToBackupServer(
   }
   if (guest.nextUploadCrashes) {
     delete guest.nextUploadCrashes;
-    world.volumes.push({ ...fragment });
+    world.volumes.push({ ...fragment, isUploading: false });
     throw clientError('connection reset');
   }
   if (world.available(guest.node, storage) < backup.size) throw clientError('No space left on device (os error 28)');
   // The client does not send what the previous backup has, unless that one has failed its verification.
   const previous = world.volumes
-    .filter((volume) => volume.storage === storage.id && volume.vmid === guest.vmid && !volume.unfinished)
+    .filter((volume) => volume.storage === storage.id && volume.vmid === guest.vmid && !lacksManifest(volume))
     .sort((a, b) => a.ctime - b.ctime)
     .at(-1);
   if (previous?.damage && previous.verification?.state !== 'failed') backup.damage = previous.damage;

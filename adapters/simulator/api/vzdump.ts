@@ -4,6 +4,7 @@ import { beginFreeze } from '../cluster/guest-agents.ts';
 import { noteConfigWrite } from '../cluster/identity.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
+import { thinPoolAdvice } from '../cluster/thin-pools.ts';
 import { nodeLogTime } from '../cluster/time-zone.ts';
 import type { SimulatedTask } from '../cluster/types.ts';
 import { configuredGuestName, type World } from '../cluster/world.ts';
@@ -213,7 +214,11 @@ async function writeArchive(
   const { vmid, kind } = guest;
   const ctime = firstFreeSecond(call.world, guest, Math.floor(toSeconds(startedAt)));
   const mode = logModeAndContents(call, guest, run);
-  if (mode === 'snapshot' && kind === 'lxc') logFreeze(guest, run);
+  if (mode === 'snapshot' && kind === 'lxc') {
+    logFreeze(guest, run);
+    const pool = call.state.storages.get(String(guest.config.rootfs).split(':')[0]!);
+    for (const advice of thinPoolAdvice(pool, `snap_vm-${guest.vmid}-disk-0_vzdump`)) run.log(advice);
+  }
   if (mode === 'snapshot') beginFreeze(call.world, guest);
   const { volid, format, description, file } = nameArchive(
     call.world,

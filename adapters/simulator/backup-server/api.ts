@@ -1,4 +1,4 @@
-import { archivesOf } from '../cluster/backups.ts';
+import { archivesOf, lacksManifest } from '../cluster/backups.ts';
 import type { SimulatedVolume } from '../cluster/state.ts';
 import { datastorePath, type PbsAccess, PbsRefusal } from './access.ts';
 import type { SimulatedDatastore } from './datastore.ts';
@@ -143,7 +143,7 @@ function snapshotRow(volume: SimulatedVolume): object {
   const { ctime, size, notes, verification, keyFingerprint } = volume;
   const row = { ...groupFields(volume), 'backup-time': ctime, owner: OWNER, protected: volume.protected ?? false };
   const names = archivesOf(volume);
-  if (volume.unfinished) return { ...row, files: names.map((filename) => ({ filename })) };
+  if (lacksManifest(volume)) return { ...row, files: names.map((filename) => ({ filename })) };
   const files = names.map((filename) => {
     const modeWithKey = filename === 'index.json.blob' ? 'sign-only' : 'encrypt';
     return { filename, 'crypt-mode': keyFingerprint ? modeWithKey : 'none', size: Math.floor(size / names.length) };

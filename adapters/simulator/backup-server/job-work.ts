@@ -1,4 +1,12 @@
-import { mainArchiveOf, missingChunkOf } from '../cluster/backups.ts';
+import {
+  BAD_CHECKSUM,
+  indexKindOf,
+  lacksManifest,
+  mainArchiveOf,
+  missingChunkOf,
+  NO_FILE,
+  SHORT_INDEX,
+} from '../cluster/backups.ts';
 import type { SimulatedDatastore, StoredBackup } from './datastore.ts';
 
 /** What each kind of job does to a datastore and writes to its log. Lines that only show progress are left out. */
@@ -71,17 +79,28 @@ export function verifyBackups(run: PbsTaskRun, { ns, maxDepth, ignoreVerified = 
   const backups = datastore.backupsAtOrBelow(ns, maxDepth);
   run.log(`found ${new Set(backups.map((backup) => `${backup.ns}/${backup.group}`)).size} groups`);
   for (const { volume, name, folder } of backups) {
-    if (volume.unfinished) continue;
     const heading = `verify ${datastore.name}:${name}`;
+    if (volume.isUploading) {
+      run.log(`SKIPPED: ${heading} - could not acquire snapshot lock: unable to acquire shared snapshot lock`);
+      continue;
+    }
+    if (lacksManifest(volume)) {
+      const error = `'"${datastore.path}/${folder}/index.json.blob"' - ${volume.unfinished ? NO_FILE : BAD_CHECKSUM}`;
+      run.log(`${heading} - manifest load error: unable to load blob ${error}`);
+      failed.push(folder);
+      continue;
+    }
     if (ignoreVerified && volume.verification) {
       run.log(`SKIPPED: ${heading} (recently verified)`);
       continue;
     }
     run.log(heading);
-    volume.verification = { upid, state: volume.damage ? 'failed' : 'ok' };
-    if (!volume.damage) continue;
-    for (const bad of volume.damage) datastore.setAside.add(missingChunkOf(volume, bad));
-    run.log(`${heading}/${mainArchiveOf(volume)} failed: chunks could not be verified`);
+    volume.verification = { upid, state: volume.damage || volume.brokenFile ? 'failed' : 'ok' };
+    if (volume.verification.state === 'ok') continue;
+    for (const bad of volume.damage ?? []) datastore.setAside.add(missingChunkOf(volume, bad));
+    run.log(
+      `${heading}/${mainArchiveOf(volume)} failed: ${volume.brokenFile ? SHORT_INDEX : 'chunks could not be verified'}`,
+    );
     failed.push(folder);
   }
   if (failed.length === 0) return;
@@ -111,19 +130,23 @@ export function pruneBackups(run: PbsTaskRun, { ns, keepLast }: PbsJobSpec): voi
  * each chunk once, and so names only the first backup that needs it, which in the recording is the newest. On S3 it
  * warns of none (4.2, source).
  */
-export function markUsedChunks({ datastore, upid, warn }: PbsTaskRun): void {
+export function markUsedChunks({ datastore, upid, warn, fail }: PbsTaskRun): void {
   const isSetAside = ({ volume }: StoredBackup) =>
     volume.damage?.some((bad) => bad.chunk === 'corrupt' && datastore.setAside.has(missingChunkOf(volume, bad)));
   const backups = datastore.backupsAtOrBelow().sort((a, b) => b.volume.ctime - a.volume.ctime);
   const missed = new Set<string>();
   for (const backup of backups) {
     const { volume, folder } = backup;
+    const index = `${datastore.path}/${folder}/${mainArchiveOf(volume)}`;
+    if (volume.brokenFile === 'index') {
+      fail(`marking used chunks failed: can't open ${indexKindOf(volume)} index '"${index}"': ${SHORT_INDEX}`);
+      return;
+    }
     for (const bad of volume.damage ?? []) {
       const digest = missingChunkOf(volume, bad);
       if (missed.has(digest) || (bad.chunk === 'corrupt' && !isSetAside(backup))) continue;
       missed.add(digest);
       if (datastore.backend === 's3') continue;
-      const index = `${datastore.path}/${folder}/${mainArchiveOf(volume)}`;
       warn(`warning: unable to access non-existent chunk ${digest}, required by "${index}"`);
     }
   }

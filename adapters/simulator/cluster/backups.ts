@@ -27,17 +27,47 @@ export const missingChunkOf = ({ vmid, damage }: SimulatedVolume, bad = damage?.
 export const isFileDamaged = ({ damage }: SimulatedVolume, path: string): boolean =>
   damage?.some((bad) => (bad.path ?? path) === path) ?? false;
 
-export const missingManifestError = ({ volid }: SimulatedVolume): string =>
-  `open file "${volid.replace(/^.*:backup/, '/mnt/datastore/main')}/index.json.blob" failed - not found`;
+/** The server lists a backup with a corrupt manifest like an unfinished one. */
+export const lacksManifest = ({ unfinished, brokenFile }: SimulatedVolume) => unfinished || brokenFile === 'manifest';
+
+export const indexKindOf = ({ format }: SimulatedVolume): string => (format === 'pbs-vm' ? 'fixed' : 'dynamic');
+const folderOf = ({ volid }: SimulatedVolume): string => volid.replace(/^.*:backup/, '/mnt/datastore/main');
+
+export const NO_FILE = 'No such file or directory (os error 2)';
+export const BAD_CHECKSUM = 'Data blob has wrong CRC checksum.';
+export const SHORT_INDEX = 'index too small (2068)';
+
+/** Why a client cannot even read the configuration. */
+export function openingError(backup: SimulatedVolume): string | undefined {
+  const { unfinished, brokenFile, keyTrouble, keyFingerprint: key } = backup;
+  if (unfinished) return `open file "${folderOf(backup)}/index.json.blob" failed - not found`;
+  if (brokenFile === 'manifest') return BAD_CHECKSUM;
+  if (keyTrouble === 'wrong')
+    return `wrong key - unable to verify signature since manifest's key ${key} does not match provided key 90:d3:d2:c6:62:d9:8e:ae`;
+  return keyTrouble && `missing key - manifest was created with key ${key}`;
+}
+
+/** Why a client cannot read all the data. */
+export function readingError(backup: SimulatedVolume): string | undefined {
+  if (backup.brokenFile === 'index')
+    return `Unable to open ${indexKindOf(backup)} index "${folderOf(backup)}/${mainArchiveOf(backup)}" - ${SHORT_INDEX}`;
+  if (!backup.damage) return undefined;
+  const digest = missingChunkOf(backup);
+  if (backup.damage[0]?.chunk === 'corrupt') return `Failed to parse chunk ${digest} - ${BAD_CHECKSUM}`;
+  return `reading file "/mnt/datastore/main/.chunks/${digest.slice(0, 4)}/${digest}" failed: ${NO_FILE}`;
+}
+
+const WHILE_EXTRACTING =
+  'error extracting archive - encountered unexpected error during extraction: error at entry "data.bin": failed to extract file: failed to copy file contents: ';
 
 /** A restore meets a bad chunk only while it unpacks, when the guest's old disks are already gone. */
 export function requireAllChunks(backup: SimulatedVolume, run: { log(line: string): void }): void {
-  if (!backup.damage) return;
-  if (backup.format.startsWith('pbs')) {
-    const digest = missingChunkOf(backup);
-    const missing = `reading file "/mnt/datastore/main/.chunks/${digest.slice(0, 4)}/${digest}" failed: No such file or directory (os error 2)`;
-    const corrupt = `Failed to parse chunk ${digest} - Data blob has wrong CRC checksum.`;
-    throw new Error(`restore failed: ${backup.damage[0]?.chunk === 'corrupt' ? corrupt : missing}`);
+  const reason = readingError(backup);
+  if (!reason) return;
+  if (backup.format === 'pbs-vm') throw new Error(`restore failed: ${reason}`);
+  if (backup.format === 'pbs-ct') {
+    run.log(`Error: ${backup.brokenFile ? '' : WHILE_EXTRACTING}${reason}`);
+    throw new Error("command '/usr/bin/proxmox-backup-client restore ...' failed: exit code 255");
   }
   run.log(`${backup.volid.slice(-17)} : Decoding error (36) : Restored data doesn't match checksum`);
   throw new Error("command 'set -o pipefail && zstd -q -d -c' failed: exit code 1");

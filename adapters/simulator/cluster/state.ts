@@ -300,6 +300,9 @@ export interface SimulatedVolume {
   config?: string;
   /** The backup is still being uploaded to a Backup Server, or the server crashed meanwhile. */
   unfinished?: boolean;
+  isUploading?: boolean;
+  /** This file of the backup is corrupt or cut short. Unlike a chunk, no other backup shares it. */
+  brokenFile?: 'manifest' | 'index';
   /** The bad chunks, each with its file. Without a path, every file is affected. */
   damage?: readonly { chunk: 'lost' | 'corrupt'; path?: string }[];
   verification?: { state: 'ok' | 'failed'; upid: string };
@@ -309,6 +312,8 @@ export interface SimulatedVolume {
   skipped?: readonly string[];
   /** The backup is encrypted with this key. */
   keyFingerprint?: string;
+  /** Its storage has lost that key, or has another one now. */
+  keyTrouble?: 'missing' | 'wrong';
 }
 
 /** What only the node itself knows: /var/lib/pve-manager/pve-replication-state.json. Epoch seconds, 0 = never. */

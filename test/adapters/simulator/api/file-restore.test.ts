@@ -156,7 +156,7 @@ describe('a backup to a Backup Server', () => {
   test.each([
     ['whole', /^OK$/],
     ['unfinished', /index.json.blob" failed - not found/],
-    ['damaged', /restore failed: (reading file|Failed to parse chunk)/],
+    ['damaged', /proxmox-backup-client restore .* exit code 255/],
   ])('that is %s ends its restore with %s', async (state, outcome) => {
     const { volid } = simulator.backups.add(103, { unfinished: state === 'unfinished' });
     if (state === 'damaged') simulator.backups.damage(volid);

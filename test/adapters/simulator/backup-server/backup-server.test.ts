@@ -15,8 +15,11 @@ import { startBackupServer } from '../../../support/fakes/backup-server.ts';
 /** The stand-in is put into the state of each recording, and is asked the same question. */
 
 type Row = Record<string, unknown>;
-const recording = (name: string): { endpoint: string; status: number; data: Row[]; text?: string } =>
-  JSON.parse(readFileSync(new URL(`../../../fixtures/recordings/backup-server/${name}.json`, import.meta.url), 'utf8'));
+const recording = (
+  name: string,
+  folder = 'backup-server',
+): { endpoint: string; status: number; data: Row[]; text?: string } =>
+  JSON.parse(readFileSync(new URL(`../../../fixtures/recordings/${folder}/${name}.json`, import.meta.url), 'utf8'));
 
 /** The stand-in keeps no statistics and follows no schedules, and the recorded backups have no notes. */
 const NOT_COMPARED = new Set([
@@ -147,6 +150,15 @@ test.each<[string, () => unknown]>([
   expect(settled(rows.map(gistOf))).toEqual(settled(real.data.map(gistOf)));
 });
 
+test.each([
+  ['after-crash', { unfinished: true }],
+  ['corrupt-manifest', { brokenFile: 'manifest' }],
+] as const)('a backup without a readable manifest is listed as in snapshots-%s', async (name, traits) => {
+  add(103, { storage: 'top', ...traits });
+  const real = recording(`snapshots-${name}`, 'backup-server-4');
+  expect(settled((await rowsAt(real.endpoint)).map(gistOf))).toEqual(settled(real.data.slice(-1).map(gistOf)));
+});
+
 describe('a task', () => {
   /** Times, numbers of guests, digests and the details of an error differ from run to run. */
   const linesOf = (rows: Row[]) =>
@@ -183,6 +195,23 @@ describe('a task', () => {
     expect(workerIn(upid)).toEqual(workerIn(decodeURIComponent(real.endpoint)));
     expect(lines.filter((line) => !realLines.includes(line))).toEqual([]);
     expect(lines.slice(-2)).toEqual(realLines.slice(-2));
+  });
+
+  test.each([
+    ['verify-after-crash', { unfinished: true, storage: 'top' }],
+    ['verify-corrupt-manifest', { brokenFile: 'manifest' }],
+    ['verify-during-upload', { unfinished: true, isUploading: true }],
+    ['gc-broken-index', { brokenFile: 'index' }],
+  ] as const)('says of a backup what the recording log-%s does, and ends like it', async (name, traits) => {
+    const backup = add(103, traits);
+    const { upid } = (name.startsWith('gc') ? server.jobs.collectGarbage() : run('v-skip'))!;
+    const gist = (rows: Row[]) =>
+      linesOf(rows)
+        .filter((line) => /ct\/…\/|TASK/.test(line))
+        .map((line) => line.replace('ns/prod', 'ns/off').replace(/ "\/run\/.*/, ''));
+    const log = await rowsAt(`/nodes/localhost/tasks/${encodeURIComponent(upid)}/log?start=0&limit=5000`);
+    expect(gist(log)).toEqual(gist(recording(`log-${name}`, 'backup-server-4').data));
+    expect(backup.verification).toBeUndefined();
   });
 
   test('does not begin on a datastore that is offline', () => {
