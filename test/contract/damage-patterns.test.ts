@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { thinPoolAdvice } from '../../adapters/simulator/cluster/thin-pools.ts';
 import { BAD_INPUT, blamesArchive, OTHER_CAUSES } from '../../src/core/backups/unpack-failures.ts';
 import { FAILED_POOL_ERROR } from '../../src/core/pve/failed-pool.ts';
 import { skippedFileIn } from '../../src/core/pve/skipped-files.ts';
@@ -46,7 +47,13 @@ const cutShort = ({ origin, lines }: Sample): Sample => ({
 const CHUNK = 'reading file "/mnt/datastore/main/.chunks/3f2a/3f2a9c" failed';
 const SNAPSHOT = '/mnt/datastore/main/vm/100/2027-01-02T02:00:00Z';
 
+const RESTORES: typeof UNPACKERS = JSON.parse(recording('backup-server-4/restore-errors.json'));
+const restores = (names: RegExp): Sample[] =>
+  Object.entries(RESTORES).flatMap(([origin, { stderr }]) => (names.test(origin) ? { origin, lines: stderr } : []));
+const LVM_ADVICE = thinPoolAdvice({ type: 'lvmthin' }, 'vm-101-disk-0');
+
 const DAMAGED_ARCHIVES = [
+  ...restores(/chunk|index|manifest|config/),
   ...['zstd', 'gzip', 'lzop'].flatMap((program) =>
     ['cut short', 'changed in the middle', 'header destroyed', 'empty'].map((how) => unpacker(`${program}, ${how}`)),
   ),
@@ -77,6 +84,7 @@ const DAMAGED_ARCHIVES = [
 ];
 
 const OTHER_FAILURES = [
+  ...restores(/killed|key/),
   ...Object.keys(UNPACKERS)
     .filter((name) => name.includes('read fails'))
     .map(unpacker),
@@ -133,6 +141,14 @@ const DECISIONS: Decision[] = [
   ], [
     wholeLog('backup-server/log-gc-missing-chunk.json'),
   ]],
+  ['a backup has failed before any chunk was read', (lines) => pbsLog(lines).withoutManifest.length > 0, [
+    wholeLog('backup-server/log-verify-crashed-backup.json'),
+    wholeLog('backup-server-4/log-verify-after-crash.json'),
+    wholeLog('backup-server-4/log-verify-corrupt-manifest.json'),
+  ], [
+    wholeLog('backup-server/log-verify-corrupt.json'),
+    wholeLog('backup-server-4/log-verify-during-upload.json'),
+  ]],
   ['garbage collection misses a chunk of a backup', (lines) => pbsLog(lines).missingChunks.length > 0 && pbsLog(lines).withMissingChunks.length > 0, [
     wholeLog('backup-server/log-gc-missing-chunk.json'),
   ], [
@@ -176,6 +192,7 @@ describe.each(DECISIONS)('%s', (_, decide, yes, no) => {
   const rows = [...yes.map((one) => ({ ...one, is: true })), ...no.map((one) => ({ ...one, is: false }))];
   test.each(rows.map(({ is, origin, lines }) => [is, origin, lines] as const))('%s by %s', (is, _origin, lines) => {
     expect(decide(lines)).toBe(is);
+    expect(decide([...lines, ...LVM_ADVICE])).toBe(is);
   });
 });
 

@@ -16,12 +16,14 @@ export interface Backup {
   readonly verified?: 'ok' | 'failed' | 'unknown';
   /** When that verification began, in epoch seconds by the server's clock. */
   readonly verifiedAt?: number | undefined;
-  /** It may need chunks that are lost or damaged, however new it is, and has not passed a verification since. */
+  /** It may need chunks that are lost or damaged, however new it is, and has passed no verification or test since. */
   readonly isUnproven?: true;
   /** The Backup Server has reported lost data, as after a garbage collection. Its last verification may still say `ok`. */
   readonly lacksChunks?: true;
-  /** A test or a restore found the archive corrupt, and none has unpacked it since. */
+  /** A test or a restore found the archive corrupt, and it has not been read in full since. */
   readonly failedToUnpack?: true;
+  /** When the bot last saw it read in full, as by a test or a restore, in epoch seconds. */
+  readonly readAt?: number;
   /** Its log names these as unreadable, mostly without their folder. The rest of it can be restored. */
   readonly skipped?: readonly string[];
   /** It lacks this system disk, so only its other disks can be restored. */

@@ -1,10 +1,10 @@
-import { z } from 'zod';
+import { toSeconds } from '../basics/time-units.ts';
 import { isApiCall, type PlannedStep } from '../plans/plan.ts';
 import type { StepRecord } from '../plans/request.ts';
-import type { Store } from '../store/store.ts';
-import type { Backup } from './backups.ts';
+import { THIN_POOL_ADVICE } from '../pve/error-lines.ts';
+import type { ReadResult } from './read-results.ts';
 
-/** Remembers the archives that a test or a restore could not unpack. They outlive its request, so a setting holds them. */
+/** Decides what a test or a restore has shown about its archive. */
 
 /** What is said of input that is corrupt or cut short. test/contract/damage-patterns.test.ts has the source of each. */
 export const BAD_INPUT = [
@@ -32,7 +32,8 @@ export const OTHER_CAUSES = [
 
 /** Reads the log of a failed restore. */
 export function blamesArchive(log: readonly string[]): boolean {
-  const says = (signs: readonly RegExp[]) => log.some((line) => signs.some((sign) => sign.test(line)));
+  const lines = log.flatMap((entry) => entry.split('\n')).filter((line) => !THIN_POOL_ADVICE.test(line));
+  const says = (signs: readonly RegExp[]) => lines.some((line) => signs.some((sign) => sign.test(line)));
   return says(BAD_INPUT) && !says(OTHER_CAUSES);
 }
 
@@ -42,25 +43,10 @@ export const ARCHIVE_DAMAGED = 'archive-damaged';
 export const AFTER_FAILED_UNPACKING =
   'make a new backup, and test it. On a Backup Server, verify the guest’s backups first, or the new one takes over the damage.';
 
-const MAX_REMEMBERED = 1000;
-const settingOf = (cluster: string): string => `unpack-failures/${cluster}`;
-
-/** Returns volume ids. */
-export async function readUnpackFailures(store: Pick<Store, 'setting'>, cluster: string): Promise<string[]> {
-  return z.array(z.string()).parse(JSON.parse((await store.setting(settingOf(cluster))) ?? '[]'));
-}
-
-/** A restore that works lifts the mark, and one that fails for another reason changes nothing. */
-export async function noteUnpacking(store: Store, cluster: string, { call, probe }: PlannedStep, step: StepRecord) {
-  if (!isApiCall(call) || (probe.kind !== 'guest-restored' && probe.kind !== 'guest-replaced')) return;
-  const isUnpacked = step.state === 'done' && step.ours;
-  if (!isUnpacked && step.result !== ARCHIVE_DAMAGED) return;
+/** A restore that fails for another reason than its archive has no result. `now` is in milliseconds. */
+export function resultOfUnpacking({ call, probe }: PlannedStep, step: StepRecord, now: number): ReadResult | undefined {
+  if (!isApiCall(call) || (probe.kind !== 'guest-restored' && probe.kind !== 'guest-replaced')) return undefined;
   const volid = String(call.params['ostemplate'] ?? call.params['archive']);
-  const before = await readUnpackFailures(store, cluster);
-  const after = isUnpacked ? before.filter((other) => other !== volid) : [...new Set([...before, volid])];
-  if (after.length !== before.length)
-    await store.saveSetting(settingOf(cluster), JSON.stringify(after.slice(-MAX_REMEMBERED)));
+  if (step.state === 'done' && step.ours) return { volid, passed: true, at: toSeconds(step.startedAt ?? now) };
+  return step.result === ARCHIVE_DAMAGED ? { volid, passed: false, at: toSeconds(step.endedAt ?? now) } : undefined;
 }
-
-export const withUnpackFailures = (backups: readonly Backup[], volids: readonly string[] = []): Backup[] =>
-  backups.map((backup) => (volids.includes(backup.volid) ? { ...backup, failedToUnpack: true } : backup));

@@ -14,8 +14,13 @@ const LXC_PREFIX = /^lxc\S* (?:\S+ ){1,2}ERROR +\S+ - \S+ - /;
 
 const anyOf = (...patterns: readonly RegExp[]) => new RegExp(patterns.map(({ source }) => source).join('|'), 'i');
 
+/** LVM says this of every new volume in an over-provisioned thin pool, however much space is free. */
+export const THIN_POOL_ADVICE =
+  /protection against thin pools running out|Set activation\/thin_pool_autoextend|Sum of all thin volume sizes/;
+
 /** These lines are never the cause, whatever words they hold: names, stack traces, and faults that were survived. */
 const NO_CAUSE = anyOf(
+  THIN_POOL_ADVICE,
   /^(?:TASK (?:OK|ERROR|WARNINGS)|# |WARN: |Failed at |starting new backup job|(?:CT|VM) Name:|end replication job|no content$)/,
   /^(?:mode failure - |delete stale replication snapshot|(?:in|ex)clud\w+ |skipping |run: |notified via|could not notify)/,
   /^at \S+ line \d+|\bcalled at \S+ line \d+|\(pending change\?\)$|trying to continue|^[\W_]*$/,

@@ -1,11 +1,13 @@
 import type { Observation } from '../../core/alerts/news.ts';
 import type { Backup, LostChunks } from '../../core/backups/backups.ts';
 import { isServerOf } from '../../core/backups/pbs.ts';
-import { withUnpackFailures } from '../../core/backups/unpack-failures.ts';
-import { withSharedDamage } from '../../core/backups/usable-backups.ts';
+import { loadReadResults, type ReadResultParts, saveReadResults } from '../../core/backups/read-results.ts';
+import { verificationsToKeep, withSharedDamage } from '../../core/backups/usable-backups.ts';
 import type { ClusterConnection, ClusterReader } from '../../core/cluster/cluster.ts';
 import { unlessFailed } from '../../core/failure.ts';
+import { backupsFrom } from '../../core/pve/answers/storage.ts';
 import { backupsFailingVerification, backupsWithMissingChunks, pbsDetector } from '../detectors/backup-server/index.ts';
+import { archiveRows } from '../detectors/backups/archives.ts';
 import type { IncompleteBackups } from '../detectors/backups/incomplete.ts';
 import { backupRunsDetector } from '../detectors/backups/index.ts';
 import { memoryOf } from '../detectors/detector-list.ts';
@@ -13,7 +15,7 @@ import type { DetectorMemory } from '../detectors/index.ts';
 import { ARCHIVE_LIST_PATH } from '../systems/backups/memory.ts';
 import type { ConfiguredBackupServer } from './backup-server.ts';
 
-type LostBackup = ReturnType<typeof backupsWithMissingChunks>[number];
+type LostBackup = ReturnType<typeof backupsWithMissingChunks>[number] & { readonly lacksManifest?: boolean };
 
 export const lostBackupsIn = (memory: DetectorMemory | undefined): readonly LostBackup[] =>
   memory ? backupsWithMissingChunks(memoryOf(memory.parts, pbsDetector)) : [];
@@ -26,22 +28,21 @@ export const SERVER_DAMAGE_IN = { lostBackups: lostBackupsIn, damagedBackups: da
 export const incompleteBackupsIn = (memory: DetectorMemory | undefined): IncompleteBackups =>
   (memory && memoryOf(memory.parts, backupRunsDetector).incomplete) ?? {};
 
-interface DamageSources {
+interface DamageSources extends ReadResultParts {
   readonly servers: Readonly<Record<string, Omit<ConfiguredBackupServer, 'connection'>>>;
   readonly serverDamage: (fact: keyof typeof SERVER_DAMAGE_IN) => Promise<readonly LostBackup[]>;
   readonly incompleteBackups: (cluster: string) => Promise<IncompleteBackups>;
-  readonly unpackFailures: (cluster: string) => Promise<readonly string[]>;
 }
 
 /**
  * Only the log of a garbage collection says that a datastore has lost chunks: its backups stay verified. This
  * connection adds what monitoring has read there to every list, for commands and for monitoring alike. Commands also
  * get the files that a backup's own log names as skipped. All get the failed verifications that monitoring remembers,
- * and the archives that could not be unpacked.
+ * and the results of tests and restores.
  */
 export function withKnownDamage(
   connection: ClusterConnection,
-  { servers, serverDamage, incompleteBackups, unpackFailures }: DamageSources,
+  { servers, serverDamage, incompleteBackups, ...parts }: DamageSources,
 ): ClusterConnection {
   /** The result is by storage. All namespaces of a datastore share its chunks. */
   async function locateDamage(reader: ClusterReader, fact: keyof typeof SERVER_DAMAGE_IN = 'lostBackups') {
@@ -55,7 +56,8 @@ export function withKnownDamage(
       if (lost.length === 0) continue;
       const own = lost.filter(({ namespace }) => namespace === (storage.settings['namespace'] ?? ''));
       const volids = own.map(({ name }) => `${storage.id}:backup/${name}`);
-      const ofGuests = own.filter(({ name }) => !name.startsWith('host/')).sort((a, b) => a.foundAt - b.foundAt);
+      const ofGuests = own.filter(({ name, lacksManifest }) => !name.startsWith('host/') && !lacksManifest);
+      ofGuests.sort((a, b) => a.foundAt - b.foundAt);
       const byVmid = Object.fromEntries(ofGuests.map(({ name, foundAt }) => [Number(name.split('/')[1]), foundAt]));
       byStorage.set(storage.id, { foundAt: Math.max(...lost.map(({ foundAt }) => foundAt)), volids, byVmid });
     }
@@ -74,7 +76,12 @@ export function withKnownDamage(
       byStorage.get(storage),
       damaged.get(storage),
     ];
-    const marked = { ...answer, unpackFailures: await unpackFailures(connection.name) };
+    const readResults = await loadReadResults(parts, connection.name);
+    if (readResults.some(({ passed, volid }) => !passed && volid.startsWith(`${storage}:`))) {
+      const verifications = verificationsToKeep(backupsFrom(storage, archiveRows(answer.data)), readResults);
+      if (verifications.length > 0) await saveReadResults(parts, connection.name, verifications);
+    }
+    const marked = { ...answer, readResults };
     return lostChunks || failedAt ? { ...marked, lostChunks, damagedVolids, failedAt } : marked;
   }
 
@@ -82,11 +89,11 @@ export function withKnownDamage(
     const mark = async (list: readonly Backup[]) => {
       const incomplete = await incompleteBackups(connection.name);
       const [lost, failed] = await Promise.all([locateDamage(reader), locateDamage(reader, 'damagedBackups')]);
-      const tested = withUnpackFailures(list, await unpackFailures(connection.name));
-      const byGuest = Map.groupBy(tested, ({ storage, vmid }) => `${storage} ${vmid}`);
+      const results = await loadReadResults(parts, connection.name);
+      const byGuest = Map.groupBy(list, ({ storage, vmid }) => `${storage} ${vmid}`);
       const judged = [...byGuest.values()].flatMap((own) => {
         const { storage, vmid } = own[0]!;
-        return withSharedDamage(own, lost.get(storage), failed.get(storage)?.byVmid[vmid]);
+        return withSharedDamage(own, lost.get(storage), failed.get(storage)?.byVmid[vmid], results);
       });
       const byVolid = new Map(judged.map((backup) => [backup.volid, backup]));
       return list.map(({ volid }) => ({

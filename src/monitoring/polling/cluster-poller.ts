@@ -1,6 +1,6 @@
 import type { MonitoringRules } from '../../config/schema.ts';
 import type { Observation } from '../../core/alerts/news.ts';
-import { readUnpackFailures } from '../../core/backups/unpack-failures.ts';
+import { loadReadResults } from '../../core/backups/read-results.ts';
 import { DAY, MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
 import { hasElapsed } from '../../core/clock.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
@@ -220,8 +220,8 @@ export class ClusterPoller {
   }
 
   async #pollDueQuestions(): Promise<void> {
-    const corrupt = await readUnpackFailures(this.#parts.store, this.cluster);
-    const lost = JSON.stringify([lostBackupsIn(this.#memory.loaded), damagedBackupsIn(this.#memory.loaded), corrupt]);
+    const tested = await loadReadResults(this.#parts, this.cluster);
+    const lost = JSON.stringify([lostBackupsIn(this.#memory.loaded), damagedBackupsIn(this.#memory.loaded), tested]);
     if (lost !== this.#lostAtListing) this.#schedule.makeDue((endpoint) => endpoint.includes('/content?'));
     this.#lostAtListing = lost;
     const due = this.#takeDueQuestions();

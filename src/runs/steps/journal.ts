@@ -1,4 +1,5 @@
-import { noteUnpacking } from '../../core/backups/unpack-failures.ts';
+import { saveReadResults } from '../../core/backups/read-results.ts';
+import { resultOfUnpacking } from '../../core/backups/unpack-failures.ts';
 import type { Json } from '../../core/basics/json.ts';
 import type { ClusterWriter, ProbeAnswer, StepTrace } from '../../core/cluster/cluster.ts';
 import type { GuestLookup } from '../../core/cluster/guest-lookup.ts';
@@ -173,7 +174,8 @@ export class RunJournal {
     if (result !== undefined) body['result'] = withoutOutput(result);
     const entry = this.auditEntry(auditKind, body);
     const planned = this.#request.plan.steps[step.n];
-    if (planned) await noteUnpacking(this.#parts.store, this.#request.cluster, planned, step);
+    const unpacking = planned && resultOfUnpacking(planned, step, this.#parts.clock.now());
+    if (unpacking) await saveReadResults(this.#parts, this.#request.cluster, [unpacking]);
     await this.#parts.store.writeStep(step, [entry]);
     this.#rows = [...this.#rows.filter((row) => row.n !== step.n), step];
     await this.#parts.side.changed(this.#request.id);

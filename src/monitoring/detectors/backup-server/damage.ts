@@ -57,6 +57,7 @@ const SnapshotRow = z.object({
   'backup-id': z.union([strictName, z.number().transform(String)]),
   'backup-time': epochSeconds,
   verification: maybe(z.object({ state: strictText, upid: maybe(strictText) })),
+  files: maybe(z.array(z.object({ filename: strictText }))),
 });
 
 /** Returns the backups of a list that failed their last verification, each with the task that found that. */
@@ -68,6 +69,14 @@ export function failedBackupsIn(namespace: string, data: readonly unknown[]) {
     return parsePbsSnapshotName(name) ? { name, upid: row.verification.upid } : [];
   });
 }
+
+/** Returns the uploads in a list that have not written their manifest, which comes last. */
+export const fragmentsIn = (namespace: string, data: readonly unknown[]): string[] =>
+  readableRows(SnapshotRow, data)
+    .filter(
+      ({ files, verification }) => !verification && files?.every(({ filename }) => filename !== 'index.json.blob'),
+    )
+    .map((row) => nameOfRow(namespace, row));
 
 const nameOfRow = (namespace: string, row: z.output<typeof SnapshotRow>): string =>
   formatPbsSnapshotName({ namespace, type: row['backup-type'], id: row['backup-id'] }, row['backup-time']);

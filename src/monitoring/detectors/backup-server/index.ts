@@ -6,7 +6,7 @@ import { readUpid } from '../../../core/pve/upid.ts';
 import { isWebhookEndpoint, readNotification } from '../notification-text.ts';
 import { decodePathPart, pathWithoutQuery, readableRows, strictName, strictText } from '../read-answers.ts';
 import { wouldBeListed } from '../rights/sight.ts';
-import { clearDamagedBackups, damageListsToAsk, failedBackupsIn, seePbsSnapshotList } from './damage.ts';
+import { clearDamagedBackups, damageListsToAsk, failedBackupsIn, fragmentsIn, seePbsSnapshotList } from './damage.ts';
 import {
   notePbsDatastores,
   notePbsJobList,
@@ -41,8 +41,14 @@ import {
   seePbsRuns,
   upgradeOldPbsAlerts,
 } from './open-and-end.ts';
-import { endLossOfNewDatastores, noteBackends, noteCleanCollection, rememberFailed } from './shared-damage.ts';
-import { parseKnownSnapshotName } from './snapshots.ts';
+import {
+  endLossOfNewDatastores,
+  noteBackends,
+  noteCleanCollection,
+  noteMissingManifests,
+  rememberFailed,
+} from './shared-damage.ts';
+import { parseKnownSnapshotName, withoutNamespace } from './snapshots.ts';
 import { forgetSurveysExcept, noteSurveyed, reportUnknownDamage } from './survey.ts';
 import { compareSyncEnds } from './sync-copies.ts';
 import { notePbsContent, notePbsGroups, relistDoubtedTargets } from './sync-targets.ts';
@@ -196,6 +202,8 @@ function seeAnswer(memory: PbsMemory, server: string, observation: Observation, 
     }
     if (seesAllOwners && !query.has('backup-type')) notePbsContent(memory, place, namespace, list, at);
     rememberFailed(memory, place, failedBackupsIn(namespace, list), at);
+    // A mail, or the memory of an earlier release, does not say why a backup has failed.
+    noteMissingManifests(memory, place, fragmentsIn(namespace, list));
     const changes = changeDatastoreDamage(memory, place, at, (damage) =>
       seePbsSnapshotList(damage, query, list, namespaces, seesAllOwners),
     );
@@ -236,8 +244,11 @@ function seeTaskLog(memory: PbsMemory, server: string, upid: string, answer: Obs
   if (run) rememberFailed(memory, run, damaged, run.at);
   const task = readUpid(upid);
   // The log of a job does not say in which namespace a backup has passed.
-  if (!task || task.type === 'verificationjob' || log.passed.length === 0)
-    return run ? seePbsRunLog(memory, run, log) : [];
+  if (!task || task.type === 'verificationjob' || log.passed.length === 0) {
+    const news = run ? seePbsRunLog(memory, run, log) : [];
+    if (run) noteMissingManifests(memory, run, log.withoutManifest);
+    return news;
+  }
 
   const [datastore = ''] = task.id.split(':');
   const place = { server, datastore };
@@ -340,7 +351,7 @@ export function pbsListsToAsk(memory: PbsMemory, server: string, at: number): st
 /** `name` reads `ct/117/2026-12-29T06:13:56Z`. */
 function locateBackup({ server, datastore }: PbsDatastore, backup: string, foundAt: number) {
   const { namespace } = parseKnownSnapshotName(backup);
-  return { server, datastore, namespace, name: backup.replace(/^(ns\/[^/]+\/)*/, ''), foundAt };
+  return { server, datastore, namespace, name: withoutNamespace(backup), foundAt };
 }
 
 /** Lists the backups of which garbage collection has missed a chunk. */
@@ -351,6 +362,11 @@ export const backupsWithMissingChunks = ({ troubles }: PbsMemory) =>
 
 /** An alert does not say when each verification began. It knows of more only until a log or list was read. */
 export const backupsFailingVerification = ({ troubles, failed = [] }: PbsMemory) => [
-  ...troubles.flatMap(({ run, damage }) => damage?.backups.map((backup) => locateBackup(run, backup, 0)) ?? []),
+  ...troubles.flatMap(({ run, damage }) =>
+    (damage?.backups ?? []).map((name) => ({
+      ...locateBackup(run, name, 0),
+      lacksManifest: damage?.withoutManifest?.includes(name),
+    })),
+  ),
   ...failed.map((one) => locateBackup(one, one.name, one.began)),
 ];

@@ -58,6 +58,8 @@ export interface BackupDamage {
   passed: string[];
   /** These backups are no longer listed. */
   gone: string[];
+  /** These have no readable manifest, which says nothing about the chunks of other backups. */
+  withoutManifest?: string[];
 }
 
 export interface PbsAlert {

@@ -90,7 +90,7 @@ export function pbsFailureNews(alert: PbsAlert, phase: 'opens' | 'goes-on'): Det
   if (withMissingChunks) {
     const names = quoted(listFirstNames(withMissingChunks.toReversed(), MAX_BACKUPS_ON_CARD));
     lines.unshift(
-      cardText`Chunks are missing from ${names}. Other backups may need the same chunks, including new ones, so none counts until it passes a new verification.`,
+      cardText`Chunks are missing from ${names}. Other backups may need the same chunks, including new ones, so none counts until it passes a new verification or test.`,
     );
   }
 
@@ -116,7 +116,7 @@ function describeOutcome({ run, withMissingChunks }: PbsAlert): string {
 
 function failureAdvice({ run, damage, withMissingChunks }: PbsAlert): Advice {
   if (withMissingChunks) {
-    const says = `verify all backups of this datastore on ${run.server}, without skipping verified ones. Replace those that fail, then run garbage collection again.`;
+    const says = `verify all backups of this datastore on ${run.server}, without skipping verified ones. Back up again and verify once more before you delete those that fail, then run garbage collection.`;
     return { id: 'verify-all', says, needs: [] };
   }
   if (!damage) return { id: 'read-task-log', says: `read the task log on backup server ${run.server}.`, needs: [] };

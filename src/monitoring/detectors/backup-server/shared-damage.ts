@@ -3,7 +3,7 @@ import { maybe } from '../../../core/pve/answers/fields.ts';
 import { readUpid } from '../../../core/pve/upid.ts';
 import { readableRows, strictName } from '../read-answers.ts';
 import { type JobList, readPbsJobRows } from './jobs.ts';
-import { type PbsDatastore, type PbsMemory, type PbsRun, pbsDatastoreKey } from './memory.ts';
+import { alertsOfDatastore, type PbsDatastore, type PbsMemory, type PbsRun, pbsDatastoreKey } from './memory.ts';
 import { endPbsAlertsWithoutProof } from './open-and-end.ts';
 
 /** Deleting a damaged backup leaves its bad chunks in the others. This file says for how long those stay in doubt. */
@@ -15,6 +15,18 @@ export function rememberFailed(memory: PbsMemory, { server, datastore }: PbsData
   const all = [...(memory.failed ?? []), ...dated.map((one) => ({ server, datastore, ...one }))];
   all.sort((a, b) => a.began - b.began);
   memory.failed = [...new Map(all.map((one) => [`${pbsDatastoreKey(one)}/${one.name}`, one])).values()];
+}
+
+/** A backup without a manifest fails each verification. It stays on the alert, but casts no doubt on others. */
+export function noteMissingManifests(memory: PbsMemory, place: PbsDatastore, names: readonly string[]): void {
+  if (names.length === 0) return;
+  const key = pbsDatastoreKey(place);
+  memory.failed &&= memory.failed.filter((one) => pbsDatastoreKey(one) !== key || !names.includes(one.name));
+  for (const { damage } of alertsOfDatastore(memory, place))
+    if (damage)
+      damage.withoutManifest = damage.backups.filter(
+        (one) => names.includes(one) || damage.withoutManifest?.includes(one),
+      );
 }
 
 /** Servers that know no S3 send no `backend-type`. */

@@ -29,6 +29,8 @@ export function parseKnownSnapshotName(name: string): PbsBackupGroup {
   return group;
 }
 
+export const withoutNamespace = (name: string): string => name.replace(/^(ns\/[^/]+\/)*/, '');
+
 /** `time` is in epoch seconds. */
 export function formatPbsSnapshotName({ namespace, type, id }: PbsBackupGroup, time: number): string {
   const levels = namespace.split('/').filter(Boolean);

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { toSeconds } from '../../../core/basics/time-units.ts';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { readableRows, strictText } from '../read-answers.ts';
-import { parsePbsSnapshotName } from './snapshots.ts';
+import { parsePbsSnapshotName, withoutNamespace } from './snapshots.ts';
 
 /** Reads what only the log of a task on a backup server says: which job it was, which way it went, and what exactly failed. */
 
@@ -15,6 +15,8 @@ export interface PbsLog {
   readonly groups: readonly string[];
   /** These come from the list at the end of the log, which an aborted verification does not write. */
   readonly damaged: readonly string[];
+  /** Of those, these failed before any chunk was read, as the fragment of a crashed upload does. */
+  readonly withoutManifest: readonly string[];
   readonly hasDamage: boolean;
   /** A verification without errors really read these backups. The log leaves out their namespace. */
   readonly passed: readonly string[];
@@ -70,6 +72,10 @@ export function readPbsLog(data: unknown): PbsLog {
   const isCut = rows.length >= MAX_LINES;
   const captureAll = (pattern: RegExp) => lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
   const groupCounts = captureAll(/^found (\d+) groups( to sync|$)/i);
+  const damaged = listedAsDamaged(lines);
+  // These lines leave out the namespace, so a name may also stand for a copy whose chunks are bad.
+  const unopened = new Set(captureAll(/^verify [^:\s]+:(\S+) - manifest load error/));
+  for (const name of captureAll(/^verify [^:\s]+:(\S+Z)\/\S+ failed: /)) unopened.delete(name);
   return {
     name: captureAll(/^(?:prune job|pull datastore '[^']*' from) '([^']+)'/)[0],
     way: captureAll(/^sync datastore '[^']*' ((?:to|from) '[^']+')/i)[0]?.replaceAll("'", ''),
@@ -82,7 +88,8 @@ export function readPbsLog(data: unknown): PbsLog {
     isCut,
     withMissingChunks: captureAll(MISSING_CHUNK).filter((name) => parsePbsSnapshotName(name)),
     missingChunks: captureAll(/non-existent chunk ([0-9a-f]{12})/),
-    damaged: listedAsDamaged(lines),
+    damaged,
+    withoutManifest: damaged.filter((name) => unopened.has(withoutNamespace(name))),
     hasDamage: lines.some((line) => /^verify \S+ (failed: |- manifest load error)/.test(line)),
     passed: lines.includes('TASK OK') ? captureAll(/^verify [^:\s]+:(\S+)$/) : [],
   };

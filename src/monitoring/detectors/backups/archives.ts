@@ -6,7 +6,7 @@ import {
   possibleTwins,
 } from '../../../core/backups/backup-owner.ts';
 import { flawOfNewestBackup } from '../../../core/backups/backup-verdict.ts';
-import { withUnpackFailures } from '../../../core/backups/unpack-failures.ts';
+import { failedVolids, type ReadResult } from '../../../core/backups/read-results.ts';
 import { isIntactBackup, newestUsableBackup, withSharedDamage } from '../../../core/backups/usable-backups.ts';
 import { cachePerObject } from '../../../core/basics/cache-per-object.ts';
 import { backupsFrom, StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
@@ -59,7 +59,7 @@ export const archiveRows = oncePerAnswerInSteps(function* (data) {
 type BackupSigns = Pick<
   Observation,
   'cluster' | 'foreignGuests' | 'hasUnseenNeighbour' | 'hasNamelessNotes' | 'lostChunks' | 'damagedVolids' | 'failedAt'
-> & { readonly storage: string; readonly unpackFailures?: readonly string[] };
+> & { readonly storage: string; readonly readResults?: readonly ReadResult[] };
 
 interface Listing extends BackupSigns {
   readonly node: string;
@@ -76,8 +76,7 @@ const groupByVmid = cachePerObject((guests: readonly ForeignGuest[]) => Map.grou
 /** Judges the archives of one vmid as commands do. `unconfirmed` would be the last backup, were every cluster known. */
 export function judgeArchives(archives: readonly Archive[], vmid: number, signs: BackupSigns, guests: Guests) {
   const { cluster, foreignGuests, hasUnseenNeighbour, hasNamelessNotes, storage, lostChunks, failedAt } = signs;
-  const listed = withUnpackFailures(backupsFrom(storage, archives), signs.unpackFailures);
-  const backups = withSharedDamage(listed, lostChunks, failedAt?.[vmid]);
+  const backups = withSharedDamage(backupsFrom(storage, archives), lostChunks, failedAt?.[vmid], signs.readResults);
   const ours = guests[vmid] && { name: guests[vmid].name, cluster, hasNamelessNotes };
   const twins = (foreignGuests && groupByVmid(foreignGuests).get(vmid)) ?? [];
   const amongKnown = judgeBackupOwners(backups, ours, twins);
@@ -203,7 +202,7 @@ function forgetVanishedArchives(
  */
 export function rememberLoggedBackups(memory: ArchiveMemory, listing: Listing, isWhole: boolean) {
   const { node, storage, data, at, lostChunks, failedAt = {} } = listing;
-  const damaged = new Set([...(listing.damagedVolids ?? []), ...(listing.unpackFailures ?? [])]);
+  const damaged = new Set([...(listing.damagedVolids ?? []), ...failedVolids(listing.readResults)]);
   for (const { vmid, ctime, volid } of archiveRows(data)) {
     if (vmid === undefined || (!damaged.has(volid) && ctime > (failedAt[vmid] ?? 0))) continue;
     for (const times of timesPerNode(memory, storage)) if (times[vmid] === ctime) delete times[vmid];

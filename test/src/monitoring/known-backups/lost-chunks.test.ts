@@ -28,7 +28,8 @@ test.each([
   } as unknown as ClusterConnection;
   const connection = withKnownDamage(cluster, {
     servers: { vault: { url: 'https://vault.example:8007' }, offsite: { url: 'https://offsite.example:8007' } },
-    unpackFailures: async () => [],
+    store: { setting: async () => undefined, saveSetting: async () => undefined },
+    clock: { now: () => NOW * 1000 },
     incompleteBackups: async () => ({}),
     serverDamage: async () => [
       { server: 'vault', datastore: 'main', namespace: '', name: 'ct/7/1', foundAt: NOW - 2 * HOUR, ...where },

@@ -1,0 +1,61 @@
+import { z } from 'zod';
+import { toSeconds } from '../basics/time-units.ts';
+import type { Store } from '../store/store.ts';
+
+/** Remembers whether a backup could be read in full. A result outlives its request, and the backup itself. */
+
+const ReadResult = z.object({
+  volid: z.string(),
+  passed: z.boolean(),
+  /** Epoch seconds. */
+  at: z.number(),
+  /** Release 0.10.0 kept no times, so `at` is the time of the upgrade. */
+  isUndated: z.boolean().optional(),
+});
+export type ReadResult = z.output<typeof ReadResult>;
+
+/** Gives `pbs:backup/ct/101`. An archive file shares nothing with others, and has no group. */
+export const backupGroupOf = (volid: string): string | undefined => /^[^:]+:backup\/(?:ct|vm)\/\d+/.exec(volid)?.[0];
+
+/** A Backup Server names each backup by its time. */
+export const timeInVolid = (volid: string): number => toSeconds(Date.parse(volid.slice(volid.lastIndexOf('/') + 1)));
+
+export const failedVolids = (results: readonly ReadResult[] = []): string[] =>
+  results.filter(({ passed }) => !passed).map(({ volid }) => volid);
+
+export type ReadResultParts = {
+  readonly store: Pick<Store, 'setting' | 'saveSetting'>;
+  readonly clock: { now(): number };
+};
+
+export async function loadReadResults(
+  { store, clock }: ReadResultParts,
+  cluster: string,
+): Promise<readonly ReadResult[]> {
+  const load = async (name: string): Promise<unknown> =>
+    JSON.parse((await store.setting(`${name}/${cluster}`)) ?? '[]');
+  const failed = z.array(z.string()).parse(await load('unpack-failures'));
+  const results = z.array(ReadResult).parse(await load('read-results'));
+  const undated = failed.filter((volid) => !results.some((result) => result.volid === volid));
+  for (const volid of undated) results.push({ volid, passed: false, at: toSeconds(clock.now()), isUndated: true });
+  if (undated.length > 0) await store.saveSetting(`read-results/${cluster}`, JSON.stringify(results));
+  return results;
+}
+
+const MAX_REMEMBERED = 1000;
+
+/** Each backup keeps its last result. Failures are never forgotten for their age, nor are the passes that answer them. */
+export async function saveReadResults(
+  parts: ReadResultParts,
+  cluster: string,
+  added: readonly ReadResult[],
+): Promise<void> {
+  const byTime = [...(await loadReadResults(parts, cluster)), ...added].sort((a, b) => a.at - b.at);
+  const all = [...new Map(byTime.map((result) => [result.volid, result])).values()];
+  const groupOf = (volid: string) => backupGroupOf(volid) ?? volid;
+  const inDoubt = new Set(failedVolids(all).map(groupOf));
+  const kept = all.filter(({ volid }, index) => index >= all.length - MAX_REMEMBERED || inDoubt.has(groupOf(volid)));
+  await parts.store.saveSetting(`read-results/${cluster}`, JSON.stringify(kept));
+  // After a downgrade, only this list is read.
+  await parts.store.saveSetting(`unpack-failures/${cluster}`, JSON.stringify(failedVolids(kept)));
+}
