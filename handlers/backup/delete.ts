@@ -1,21 +1,20 @@
-import { canStartFrom, isUsableBackup, REPAIR_ORDER } from '../../src/core/backups/usable-backups.ts';
+import { matchArchive } from '../../src/core/backups/backup-owner.ts';
+import { otherOwnerDangers } from '../../src/core/backups/shortfalls.ts';
+import { REPAIR_ORDER } from '../../src/core/backups/usable-backups.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
-import type { Backup, GuestDetail } from '../../src/core/cluster/cluster.ts';
+import type { Backup } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { DELETE_BACKUP, deleteBackupStep } from '../../src/core/operations/backups.ts';
-import type { PlanDanger } from '../../src/core/plans/plan.ts';
-import { hasSameUid } from '../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { formatBytes, formatIsoDateTimeWithZone } from '../../src/core/text/format.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
-import { whyDisksAreUnseen } from '../guest/missing-disks.ts';
 import { readArchivedGuest } from '../guest/restore/archive.ts';
 import { requireNode, requireNodeOnline } from '../operations/preconditions.ts';
 import { backupVolumeOption, guestOption, nodeOption, optional } from '../options/index.ts';
 import { readNeededBackups } from './inventory/guest-backups.ts';
-import { isOfAnotherCluster, otherOwnerDangers, withoutOtherClusters } from './inventory/owners.ts';
+import { isOfAnotherCluster, withoutOtherClusters } from './inventory/owners.ts';
 
 const options = {
   vmid: guestOption,
@@ -87,9 +86,8 @@ async function plan(
     readArchivedGuest(found, backup, storageNode.name, what, context),
   ]);
   // Policies are asked about the guest that has the vmid now. They say nothing about the data of an earlier one.
-  const seemsSame = archived.mac === undefined ? archived.name === found.name : archived.mac === detail.mac;
-  const isSameGuest = hasSameUid(archived.setup, detail);
-  if (!(isSameGuest ?? seemsSame))
+  const match = matchArchive(archived, detail);
+  if (match === 'other' || match === 'name-only')
     fail('conflict', {
       what,
       why: `The backup may belong to another guest that had the number ${found.vmid} before${backup.owner ? ', or has it in another cluster' : ''}`,
@@ -106,10 +104,7 @@ async function plan(
       { label: 'Backup', value: `${backup.volid}, ${formatBytes(backup.size)}` },
       ...(backup.verified === 'failed' ? [MIND_THE_ORDER] : []),
     ],
-    risks: [
-      ...(archived.mac === undefined ? otherOwnerDangers(backup) : []),
-      ...(await lossDangers(backup, backups, detail, context)),
-    ],
+    risks: archived.mac === undefined ? otherOwnerDangers(backup) : [],
     steps: [deleteBackupStep(storageNode.name, backup)],
   };
 }
@@ -123,23 +118,4 @@ function suggestVolumes(backups: readonly Backup[]): string {
     .slice(0, MAX_SUGGESTED);
   if (newest.length === 0) return '';
   return `name one, such as ${newest.map(({ volid }) => `volume:${volid}`).join(', ')}`;
-}
-
-async function lossDangers(
-  backup: Backup,
-  backups: readonly Backup[],
-  guest: GuestDetail,
-  context: PlanContext,
-): Promise<readonly PlanDanger[]> {
-  const others = backups.filter(
-    (other) => other.volid !== backup.volid && isUsableBackup(other) && canStartFrom(other),
-  );
-  if (others.length === 0) {
-    const doubt = await whyDisksAreUnseen(guest, context);
-    const onlyCopy = doubt ? ` ${doubt}, so this backup may be all that is left of it.` : '';
-    return [{ code: 'last-backup', says: `No other usable backup of this guest was found.${onlyCopy}` }];
-  }
-  if (others.every(({ at }) => at < backup.at))
-    return [{ code: 'newest-backup', says: 'This is the guest’s newest backup.' }];
-  return [];
 }

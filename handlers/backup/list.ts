@@ -33,6 +33,7 @@ import {
 } from './inventory/all-backups.ts';
 import { backupsByGuest, type GuestBackupState, readBackupStates } from './inventory/backup-state.ts';
 import { backupsTable } from './inventory/backups-table.ts';
+import { markEarlierGuests } from './inventory/earlier-guests.ts';
 import { emptyClusterCard } from './inventory/empty-cluster.ts';
 import { formatBackupSize } from './inventory/known-backups.ts';
 import {
@@ -69,10 +70,10 @@ export const backupList = defineCommand({
 const needsAttention = ({ uncovered, overdue, isUnknown, flaw, missingDisk }: GuestBackupState): boolean =>
   uncovered || overdue || isUnknown || (flaw ?? missingDisk) !== undefined;
 
-/** What is excused gets no tick either. */
+/** What is excused or incomplete gets no tick either. */
 function toneOf(rows: readonly GuestBackupState[], { unread }: BackupInventory): Card['tone'] {
   if (rows.some(needsAttention) || unread.length > 0) return 'warning';
-  return rows.some(({ excuse }) => excuse) ? 'plain' : 'good';
+  return rows.some(({ excuse, last }) => excuse ?? last?.skipped) ? 'plain' : 'good';
 }
 
 function excuseLines(rows: readonly GuestBackupState[], { clock, zone }: ReadContext): CardText[] {
@@ -111,12 +112,14 @@ function nameGuests(rows: readonly GuestBackupState[]): string {
   return names.join(', ');
 }
 
-async function overviewCard(inventory: BackupInventory, context: ReadContext): Promise<Card> {
+async function overviewCard(listed: BackupInventory, context: ReadContext): Promise<Card> {
   const { reader, clock } = context;
   const now = toSeconds(clock.now());
   const guests = await reader.guests();
   const configured = await mapWithLimit(guests, (guest) => readConfiguration(guest, reader));
   const details = configured.filter((detail) => detail !== undefined);
+  const outcomes = await context.alerts.outcomes(reader.name);
+  const inventory = { ...listed, backups: await markEarlierGuests(listed.backups, details, reader, outcomes) };
   const rows = await readBackupStates(guests, inventory, details, context);
   const leftOutDisks = new Map(details.map((detail) => [detail.vmid, volumesNotBackedUp(detail.volumes)]));
   rows.sort((a, b) => Number(b.overdue) - Number(a.overdue) || (a.last?.at ?? 0) - (b.last?.at ?? 0));
@@ -215,6 +218,7 @@ function overviewCells(row: GuestBackupState, leftOutDisks: readonly string[], n
   if (row.accepted.length > 0) notes.push('as expected');
   for (const storage of row.away) notes.push(`${storage} is away`);
   if (excuse) notes.push('waiting');
+  if (last?.skipped) notes.push('incomplete');
   if (last?.protected) notes.push('protected');
   for (const disk of leftOutDisks) notes.push(`without ${disk}`);
   const name = `${guest.vmid} ${guest.name}`;
@@ -278,9 +282,12 @@ function destroyedGuestCard(guest: Guest, inventory: BackupInventory, context: R
 async function guestCard(guest: Guest, listed: BackupInventory, context: ReadContext): Promise<Card> {
   const { clock } = context;
   const now = toSeconds(clock.now());
-  const backups = await confirmNewestOwners(backupsOf(guest, listed), guest.node, context.reader, MAX_CONFIRMED);
-  const inventory = { ...listed, backups };
+  const confirmed = await confirmNewestOwners(backupsOf(guest, listed), guest.node, context.reader, MAX_CONFIRMED);
   const detail = await readConfiguration(guest, context.reader);
+  const outcomes = await context.alerts.outcomes(context.reader.name);
+  const backups = await markEarlierGuests(confirmed, detail ? [detail] : [], context.reader, outcomes, Infinity);
+  const inventory = { ...listed, backups };
+  const count = withoutOtherClusters(backups).filter(({ owner }) => owner !== 'earlier-guest').length;
   const rows = await readBackupStates([guest], inventory, detail ? [detail] : [], context);
   // There is one row for each guest.
   const row = rows[0]!;
@@ -313,7 +320,7 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
   facts.push(...sourceFacts(inventory));
 
   return {
-    title: `${guestTitle(row, withoutOtherClusters(backups).length, inventory)}: ${guestLabel(guest)}`,
+    title: `${guestTitle(row, count, inventory)}: ${guestLabel(guest)}`,
     tone: toneOf(rows, inventory),
     lines,
     facts,

@@ -62,6 +62,7 @@ import { unplannedGuestsCheck } from './unplanned-guests.ts';
 import { usedNumberCheck } from './used-number.ts';
 import { vmLayoutCheck } from './vm-layout.ts';
 import { wayInCheck } from './way-in.ts';
+import { whatIsLeftCheck } from './what-is-left.ts';
 import { whoseGuestCheck } from './whose-guest.ts';
 
 /** Every plan passes these when it is made, before its run, and before each part. The first refusal is the one shown. */
@@ -114,6 +115,7 @@ export const checks: readonly PlanCheck[] = [
   terraformCheck,
 
   // Which data is lost, now or later.
+  whatIsLeftCheck,
   runningTwiceCheck,
   newerDataCheck,
   oldDisksCheck,

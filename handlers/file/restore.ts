@@ -1,3 +1,4 @@
+import { damagedBackupDangers } from '../../src/core/backups/shortfalls.ts';
 import { backupClaims, isUsableBackup } from '../../src/core/backups/usable-backups.ts';
 import { DAY, toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Fact } from '../../src/core/chat/card.ts';
@@ -12,7 +13,6 @@ import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { asCode, cardText, cardTextAsString } from '../../src/core/text/card-text.ts';
 import { countOf, formatAge, formatFileSize } from '../../src/core/text/format.ts';
 import { type CallPlace, nodeCall } from '../../src/core/verbs/call.ts';
-import { damagedBackupDangers } from '../backup/inventory/owners.ts';
 import { guestTarget } from '../cards/change-cards.ts';
 import { fullDateText } from '../cards/full-date.ts';
 import { askAheadForAccessFiles } from '../checks/files/access-files.ts';

@@ -1,3 +1,4 @@
+import { damagedBackupDangers } from '../../src/core/backups/shortfalls.ts';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import type { CardText, CommandOffer, Fact } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
@@ -10,7 +11,6 @@ import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts'
 import { countOf, formatFileSize, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { SecretMasker } from '../../src/core/text/mask-secrets.ts';
 import { visibleLine } from '../../src/core/text/untrusted.ts';
-import { damagedBackupDangers } from '../backup/inventory/owners.ts';
 import { withRefusalTitle } from '../cluster/reading/attempt.ts';
 import { displayPath, isSecretPath, typedPath } from '../guest/file-paths.ts';
 import { takeTimeWords } from '../options/files.ts';

@@ -18,8 +18,10 @@ import {
   readGuestWithFailoverFacts,
 } from '../failover/ha-forecast.ts';
 import { guestName } from '../guest/name.ts';
+import { type JobWithState, readJobsWithState } from '../guest/snapshots.ts';
 import { requireGuestReachable } from '../operations/preconditions.ts';
 import { guestOption, haRuleOptions } from '../options/index.ts';
+import { whyReplicaIsStale } from '../replication/status/job-states.ts';
 import { assertHaKeepsNewerData, failoverFact, haViewAfter, predictHaMove } from './settings/consequences.ts';
 import {
   type HaIntent,
@@ -107,6 +109,7 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
     ? [...group.steps, add]
     : [add, ...haRuleSteps(detail, home, setup, channel)];
   await dryRunFirstHaStep(steps, context, what, manualCommand);
+  const replicas = await readJobsWithState(found, context);
   const move = predictHaMove(detail, after);
   const risks = [...move.risks];
   for (const { why } of membership.qdevice ? reasonsQuorumNeedsNode(found.node, membership) : [])
@@ -120,7 +123,7 @@ async function plan({ vmid, ...request }: HaAddRequest, context: PlanContext): P
     intent: { node: found.node, vmid: found.vmid, state, home: describePreference(home), failback },
     guards: [...guards, 'not-in-ha'],
     // The result repeats the first observation.
-    observations: [failoverFact(detail, after, (targets) => describeStart(detail, targets, facts))],
+    observations: [failoverFact(detail, after, (targets) => describeStart(detail, targets, facts, replicas, context))],
     risks,
     steps: withCausesOnLastStep(steps, move.causes),
     locks: [guestLock(reader.name, found.vmid), haLock(reader.name)],
@@ -138,13 +141,20 @@ function initialHaState({ status }: GuestDetail, what: string): string {
   });
 }
 
-function describeStart(guest: GuestDetail, targets: readonly string[], facts: FailoverFacts): string {
+function describeStart(
+  guest: GuestDetail,
+  targets: readonly string[],
+  facts: FailoverFacts,
+  replicas: readonly JobWithState[],
+  context: PlanContext,
+): string {
   const lack = failoverCandidates(guest, facts).find(({ node, lacks }) => lacks && targets.includes(node))?.lacks;
   if (lack) return `HA moves the guest to ${targets.join(' or ')}, but ${lack.why}`;
   let value = `the guest starts on ${targets.join(' or ')} after about 2 min`;
-  const job = facts.jobs.find(
-    ({ guest: vmid, target, removing }) => vmid === guest.vmid && targets.includes(target) && !removing,
-  );
+  const used = replicas.filter(({ job }) => targets.includes(job.target));
+  const stale = used.flatMap((replica) => whyReplicaIsStale(replica, context) ?? []);
+  if (stale.length > 0) return `${value}, but may have old data: ${stale.join('; ')}`;
+  const job = used[0]?.job;
   if (job) value += `, and changes since the last replication (${describeSchedule(job.schedule)}) are lost`;
   return value;
 }

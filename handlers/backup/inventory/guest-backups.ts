@@ -23,6 +23,9 @@ export interface GuestBackups {
   readonly silent: readonly SilentStorage[];
 }
 
+export const hasNoBackups = ({ backups, unread, silent }: GuestBackups): boolean =>
+  backups.every(isOfAnotherCluster) && unread.length + silent.length === 0;
+
 export async function readGuestBackups(reader: ClusterReader, guest: GuestOnNode): Promise<GuestBackups> {
   const [{ found, unread }, silent] = await Promise.all([reader.backups(guest), findSilentStorages(reader)]);
   const backups = await confirmNewestOwners(found, guest.node, reader);

@@ -1,6 +1,14 @@
+import type { ShownOutcome } from '../../../src/core/alerts/outcome.ts';
 import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
+import { flawOfNewestBackup } from '../../../src/core/backups/backup-verdict.ts';
 import type { Backup, BackupListSource, KnownBackups } from '../../../src/core/backups/backups.ts';
-import { backupClaim, backupClaims, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
+import { backupShortfalls } from '../../../src/core/backups/shortfalls.ts';
+import {
+  backupClaim,
+  backupClaims,
+  canStartFrom,
+  newestUsableBackup,
+} from '../../../src/core/backups/usable-backups.ts';
 import type { Fact } from '../../../src/core/chat/card.ts';
 import type { ClusterReader, Guest } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
@@ -64,10 +72,24 @@ export async function readKnownGuestBackups(reader: ClusterReader, guest: Guest)
   return { backups, unread: [...unread.map((id) => ({ id })), ...read.silent], onlyLogged };
 }
 
+/** Whether the guest's backups allow a tick: the newest is sound and not overdue, or it has none on purpose. */
+export function isBackedUp({ vmid }: Guest, backups: readonly Backup[], outcomes: readonly ShownOutcome[]): boolean {
+  const seen = outcomes.filter(({ question, guest }) => question === 'backup' && guest?.vmid === vmid);
+  if (flawOfNewestBackup(backups) || seen.some(({ state, isAccepted }) => state === 'bad' && !isAccepted)) return false;
+  const last = newestUsableBackup(backups);
+  return last && canStartFrom(last) ? backupShortfalls(last).length === 0 : seen.some(({ isAccepted }) => isAccepted);
+}
+
 export function lastBackupFact(label: string, read: Attempt<BackupsToDescribe>, now: number): Fact {
   const newest = newestUsableBackup(answerOf(read)?.backups ?? []);
   const value = describeAttempt(read, (all) => describeLastBackup(all, now));
   return newest ? { label, value, claims: backupClaims([newest]) } : { label, value };
+}
+
+export function backupCaveats({ missingDisk, skipped }: Pick<Backup, 'missingDisk' | 'skipped'>, isFromLog = false) {
+  const caveats = missingDisk ? [`without the system disk ${missingDisk}`] : [];
+  if (skipped) caveats.push('incomplete');
+  return isFromLog ? [...caveats, 'by its task log'] : caveats;
 }
 
 function describeLastBackup(
@@ -79,8 +101,7 @@ function describeLastBackup(
   const doubtful = findNewerOfUnknownOwner(backups);
   if (newest) {
     const parts = [stated.backupAge(backupClaim(newest), now, { namesStorage: true }).says, formatBackupSize(newest)];
-    if (newest.missingDisk) parts.push(`without the system disk ${newest.missingDisk}`);
-    if (onlyLogged.includes(newest.storage)) parts.push('by its task log');
+    parts.push(...backupCaveats(newest, onlyLogged.includes(newest.storage)));
     let found = parts.filter(Boolean).join(', ');
     if (doubtful) found += `; ${describeUnknownOwner(doubtful)}`;
     return unread.length > 0 ? `${found}; ${nameStorages(unread)} could not be read` : found;
@@ -90,5 +111,8 @@ function describeLastBackup(
   if (onlyLogged.length > 0) return 'unknown: none in the task logs';
   const unproven = backups.find((backup) => backup.isUnproven && isOwnBackup(backup));
   if (unproven) return `none verified since damage was found on ${unproven.storage}`;
-  return backups.some(isOwnBackup) ? 'only damaged ones' : 'none found';
+  if (backups.some(isOwnBackup)) return 'only damaged ones';
+  return backups.some(({ owner }) => owner === 'earlier-guest')
+    ? 'none found, only those of an earlier guest'
+    : 'none found';
 }

@@ -1,16 +1,14 @@
-import { guestTypeOfBackup, type OtherOwner } from '../../../src/core/backups/backup-owner.ts';
-import { describeLostChunks, isIntactBackup, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
+import { guestTypeOfBackup, matchArchive, type OtherOwner } from '../../../src/core/backups/backup-owner.ts';
+import { isIntactBackup, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import type { Backup, ClusterReader } from '../../../src/core/cluster/cluster.ts';
-import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
-import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
-import { describeSkippedFiles } from '../../../src/core/pve/skipped-files.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 
 /** This file is about backups that are not known to be this cluster's, or intact. Its texts name no other cluster and no guest of one. */
 
 export const OWNER_NOTES: Readonly<Record<OtherOwner, string>> = {
   'another-cluster': 'of another cluster',
+  'earlier-guest': 'of an earlier guest',
   unknown: 'owner unknown',
 };
 
@@ -26,9 +24,7 @@ export async function confirmOwner(backup: Backup, node: string, reader: Cluster
   if (!guest) return backup;
   const read = await attempt(() => Promise.all([reader.backupGuest(node, backup.volid), reader.guestDetail(guest)]));
   if ('failed' in read) return backup;
-  const [archived, current] = read.value;
-  const isOwn = hasSameUid(archived.setup, current) ?? (archived.mac !== undefined && archived.mac === current.mac);
-  return isOwn ? { ...backup, owner: undefined } : backup;
+  return matchArchive(...read.value) === 'same' ? { ...backup, owner: undefined } : backup;
 }
 
 /** Each costs a call, and Proxmox opens the archive for it. */
@@ -64,30 +60,9 @@ export async function clusterForNotes(vmid: number, reader: ClusterReader): Prom
 export const describeUnknownOwner = ({ storage }: Backup): string =>
   `the newest on ${storage} may be of another cluster's guest`;
 
-export function damagedBackupDangers(backup: Backup): readonly PlanDanger[] {
-  if (isIntactBackup(backup)) return [];
-  if (backup.failedToUnpack)
-    return [{ code: 'damaged-backup', says: 'This backup is damaged: a test or restore failed to unpack it.' }];
-  if (backup.isUnproven)
-    return [{ code: 'damaged-backup', says: `This backup may be damaged. ${describeLostChunks(backup.storage)}` }];
-  return [{ code: 'damaged-backup', says: 'The backup server found this backup damaged: data may be missing.' }];
-}
-
 /** Whether a backup that is made there now would be unproven. `backups` are the guest's. */
 export async function hasLostChunks(storage: string, backups: readonly Backup[], reader: ClusterReader) {
   const stored = backups.filter((backup) => backup.storage === storage).sort((a, b) => b.at - a.at);
   const base = stored.find(({ verified }) => verified !== 'failed');
   return (base ? base.isUnproven : stored.length > 0) || (await reader.storagesWithLostChunks?.())?.includes(storage);
-}
-
-export const incompleteBackupDangers = ({ skipped }: Backup): readonly PlanDanger[] =>
-  skipped ? [{ code: 'damaged-backup', says: describeSkippedFiles(skipped) }] : [];
-
-export function otherOwnerDangers({ owner, vmid }: Backup): readonly PlanDanger[] {
-  if (!owner) return [];
-  const says =
-    owner === 'another-cluster'
-      ? `This backup belongs to a guest that another cluster has under the number ${vmid}.`
-      : `The owner of this backup is unknown: it may belong to another cluster's guest with the number ${vmid}.`;
-  return [{ code: 'backup-owner', says }];
 }

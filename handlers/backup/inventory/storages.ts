@@ -1,7 +1,7 @@
+import { matchArchive } from '../../../src/core/backups/backup-owner.ts';
 import type { ServerPruneJob } from '../../../src/core/backups/backups.ts';
 import type { Backup, BackupJob, ClusterReader, Guest } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
-import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import type { BackupRetention } from '../../../src/core/pve/retention.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { deletesOnStorage, readServerPruning, type ServerPruning } from './server-pruning.ts';
@@ -77,10 +77,8 @@ export class BackupStorages {
     );
     if ('failed' in read) return false;
     const [archived, current] = read.value;
-    const isSame = hasSameUid(archived.setup, current);
-    if (isSame !== undefined) return isSame;
-    if (current.mac) return archived.mac?.toLowerCase() === current.mac.toLowerCase();
-    return !archived.mac && archived.name === current.name;
+    const match = matchArchive(archived, current);
+    return match === 'same' || (match === 'likely' && !current.mac);
   }
 
   async #list(storage: string, node: string): Promise<ReadonlyMap<number, readonly Backup[]>> {

@@ -1,12 +1,12 @@
+import { matchArchive } from '../../../src/core/backups/backup-owner.ts';
+import { otherOwnerDangers } from '../../../src/core/backups/shortfalls.ts';
 import type { Backup, Guest } from '../../../src/core/cluster/cluster.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { FilePath } from '../../../src/core/node-program/nodes.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
-import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { asCode, cardText, joinLines } from '../../../src/core/text/card-text.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
-import { otherOwnerDangers } from '../../backup/inventory/owners.ts';
 import { displayPath } from '../../guest/file-paths.ts';
 import { containerOrVm } from '../../ssh/grants/granted-guest.ts';
 import { meansServerBackup, refuseOtherSource } from '../vm/alternatives.ts';
@@ -155,12 +155,11 @@ async function assertBackupOfGuest(
   { reader }: FileReadContext,
 ): Promise<readonly PlanDanger[]> {
   const owner = await reader.backupOwner(await nodeForBackupQueries(guest, { reader }), backup.volid);
-  const isSame = owner.pveIdentity && hasSameUid(owner, await reader.guestDetail(guest));
-  if (isSame) return [];
-  const hasItsName = isSame === undefined && owner.name === guest.name;
-  if (hasItsName && !backup.owner) return [];
-  const { mac } = await reader.guestDetail(guest);
-  if (isSame === undefined && mac !== undefined && mac === owner.mac) return [];
+  // Where the name is enough, files can be read while the guest's node is off.
+  const needsDetail = owner.pveIdentity || backup.owner || owner.name !== guest.name;
+  const match = matchArchive({ ...owner, setup: owner }, needsDetail ? await reader.guestDetail(guest) : guest);
+  const hasItsName = match !== 'other';
+  if (match === 'same' || (hasItsName && !backup.owner)) return [];
   // A guest of another cluster may have the same name too. Who gives the id of a backup means that very one.
   if (hasItsName && wanted === backup.volid) return otherOwnerDangers(backup);
   if (backup.owner)

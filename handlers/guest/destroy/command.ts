@@ -1,5 +1,3 @@
-import { canStartFrom, newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
-import { HOUR, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { CardText, Fact } from '../../../src/core/chat/card.ts';
 import type { Guest, GuestDetail, Node, ReplicationJob, Volume } from '../../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../../src/core/commands/command.ts';
@@ -13,19 +11,15 @@ import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
 import { asCode, cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
-import { formatAge } from '../../../src/core/text/format.ts';
 import { bold } from '../../../src/core/text/parts.ts';
 import { awaitLater } from '../../../src/core/waiting/slices.ts';
-import { type GuestBackups, nameStorages, readGuestBackups } from '../../backup/inventory/guest-backups.ts';
-import { lastBackupFact } from '../../backup/inventory/known-backups.ts';
-import { describeUnknownOwner, findNewerOfUnknownOwner, isOfAnotherCluster } from '../../backup/inventory/owners.ts';
+import { hasNoBackups, readGuestBackups } from '../../backup/inventory/guest-backups.ts';
 import { guestTarget, previewCard, resultCard } from '../../cards/change-cards.ts';
-import { type Attempt, answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { attempt } from '../../cluster/reading/attempt.ts';
 import { requireGuestReachable } from '../../operations/preconditions.ts';
 import { choiceOption, confirmOption, ctOption, optional, vmOption } from '../../options/index.ts';
 import { publishedSitesFacts } from '../../proxy/sites/published.ts';
 import { leftJumpAccessFacts } from '../../ssh/grants/jump-address.ts';
-import { volumesNotBackedUp } from '../backups.ts';
 import { readHaService } from '../ha-and-tags.ts';
 import { guestName } from '../name.ts';
 import { volumesDeletedWithGuest } from '../own-disks.ts';
@@ -149,18 +143,13 @@ async function planDestroy(
   const leavesReplicas = replicas === 'leave';
   const leaveHint = cardText`${commandText(`${GUEST_NOUN[type]} destroy`, { vmid: guest.vmid, replicas: 'leave' })} destroys it and leaves that replica`;
   if (!leavesReplicas) assertReplicasReachable(ownJobs, nodes, what, leaveHint);
-  const now = toSeconds(context.clock.now());
   const identity = detail.mac ?? '';
-  let backupsStay = 'failed' in backups || !hasNone(backups.value);
+  let backupsStay = 'failed' in backups || !hasNoBackups(backups.value);
   // Only the result shows this, so a first backup meanwhile asks for no new approval.
   if (context.previous) backupsStay = context.previous.intent.backupsStay === true;
   const risks: PlanDanger[] = [];
   if (service) risks.push({ code: 'ha-managed', says: 'The guest is removed from HA as well.' });
-  risks.push(
-    ...replicaDangers(ownJobs, leavesReplicas),
-    ...notInBackupDangers(detail),
-    ...backupAgeDangers(answerOf(backups), now),
-  );
+  risks.push(...replicaDangers(ownJobs, leavesReplicas));
   const steps: PlannedStep[] = [];
   if (!leavesReplicas) steps.push(...ownJobs.map((job) => deleteReplicaStep(job, cardTextAsString(leaveHint))));
   steps.push(destroyStep(guest, identity, strays.deleted.length > 0));
@@ -179,7 +168,6 @@ async function planDestroy(
     guards: ['guest:stopped', 'unprotected'],
     observations: [
       ...diskFacts(detail, strays),
-      ...backupFacts(backups, now),
       { label: 'Network card', value: detail.mac ?? 'none' },
       ...(await publishedSitesFacts(guest, context)),
       ...(await leftJumpAccessFacts(guest, context)),
@@ -227,15 +215,6 @@ function diskText({ key, volid, size }: Volume): string {
   return text;
 }
 
-const hasNone = ({ backups, unread, silent }: GuestBackups): boolean =>
-  backups.every(isOfAnotherCluster) && unread.length + silent.length === 0;
-
-function backupFacts(backups: Attempt<GuestBackups>, now: number): readonly Fact[] {
-  // Where there is no backup, a danger says so already.
-  if ('value' in backups && hasNone(backups.value)) return [];
-  return [{ ...lastBackupFact('Last successful backup', backups, now), stands: 'in-summary' }];
-}
-
 /** Disks that have the guest's vmid in their name, but that its configuration does not name. */
 interface StrayDisks {
   readonly deleted: readonly string[];
@@ -277,31 +256,4 @@ function replicaDangers(jobs: readonly ReplicationJob[], leavesReplicas: boolean
   const targets = [...new Set(jobs.map((job) => job.target))].join(' and ');
   if (leavesReplicas) return [{ code: 'replica-stays', says: `The replica on ${targets} stays: delete it by hand.` }];
   return [{ code: 'replicated', says: `The replica on ${targets} is deleted first, which takes a few minutes.` }];
-}
-
-function notInBackupDangers(detail: GuestDetail): readonly PlanDanger[] {
-  const disks = volumesNotBackedUp(volumesDeletedWithGuest(detail));
-  if (disks.length === 0) return [];
-  return [{ code: 'not-in-backup', says: `Backups leave out ${disks.join(', ')}: that data is lost.` }];
-}
-
-/** A backup counts as recent for one night and two hours of grace. */
-const RECENT_SECONDS = 26 * HOUR;
-
-/** `backups` is undefined where they could not be read. */
-function backupAgeDangers(read: GuestBackups | undefined, now: number): readonly PlanDanger[] {
-  const code = 'no-recent-backup';
-  if (!read) return [{ code, says: 'Whether there is a backup is unknown.' }];
-  const { backups } = read;
-  const unread = [...read.unread, ...read.silent];
-  const newest = newestUsableBackup(backups.filter(canStartFrom));
-  if (newest && now - newest.at <= RECENT_SECONDS) return [];
-  if (unread.length > 0)
-    return [{ code, says: `Whether there is a recent backup is unknown: ${nameStorages(unread)} could not be read.` }];
-  const doubtful = findNewerOfUnknownOwner(backups);
-  if (doubtful && now - doubtful.at <= RECENT_SECONDS)
-    return [{ code, says: `Whether there is a recent backup is unknown: ${describeUnknownOwner(doubtful)}.` }];
-  if (hasNone(read)) return [{ code, says: 'No backup was found.' }];
-  if (!newest) return [{ code, says: 'No usable backup was found.' }];
-  return [{ code, says: `The last successful backup is ${formatAge(now - newest.at)} old.` }];
 }

@@ -1,9 +1,9 @@
+import { matchArchive } from '../../../src/core/backups/backup-owner.ts';
 import type { ArchivedGuest } from '../../../src/core/backups/backups.ts';
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { Failed, fail, plainFailure } from '../../../src/core/failure.ts';
-import { hasSameUid } from '../../../src/core/pve/guest-identity.ts';
 import { asCode, cardText } from '../../../src/core/text/card-text.ts';
 
 /** This file reads what a backup holds, and says whether it may be restored for somebody who may see the guest. */
@@ -54,8 +54,7 @@ export function assertBackupIsOfGuest(
   { at, owner }: Backup,
   what: string,
 ): void {
-  const seemsSame = archived.name === guest.name || (archived.mac !== undefined && archived.mac === detail?.mac);
-  if (hasSameUid(archived.setup, detail ?? guest) ?? seemsSame) return;
+  if (matchArchive(archived, detail ?? guest) !== 'other') return;
   const day = new Date(toMs(at)).toISOString().slice(0, 10);
   // Its name is left out, since the asker may not be allowed to see the guests of that cluster.
   if (owner)

@@ -1,4 +1,6 @@
 import type { KeepOffOrder } from '../../../src/core/alerts/keep-off.ts';
+import type { ShownOutcome } from '../../../src/core/alerts/outcome.ts';
+import type { Backup } from '../../../src/core/backups/backups.ts';
 import { newestUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import { toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { BackupStorage, GuestDetail, Membership } from '../../../src/core/cluster/cluster.ts';
@@ -7,6 +9,7 @@ import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { type HaSetup, isHaDisarmed, type NodePreference } from '../../../src/core/ha/ha.ts';
 import { haPlacementOf } from '../../../src/core/ha/ha-moves.ts';
 import { describeSchedule } from '../../../src/core/pve/calendar-event.ts';
+import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import {
   isRealSyncTime,
   isReplicaCurrent,
@@ -18,6 +21,7 @@ import type { SystemReport } from '../../../src/core/systems/systems.ts';
 import { findZfsCopyReport, type ZfsCopyReport } from '../../../src/core/systems/zfs-copies.ts';
 import { formatDateAndTime } from '../../../src/core/text/format.ts';
 import { allInSlices, mapWithLimit } from '../../../src/core/waiting/slices.ts';
+import { markEarlierGuests } from '../../backup/inventory/earlier-guests.ts';
 import { readKnownBackups } from '../../backup/inventory/known-backups.ts';
 import { findSilentStorages } from '../../backup/inventory/silent-storages.ts';
 import { readVotes } from '../../cluster/quorum/read-votes.ts';
@@ -52,10 +56,8 @@ export interface RecoveryGuest {
   readonly hasMixedBackups?: boolean;
 }
 
-interface NewestBackup {
-  readonly storage: string;
+interface NewestBackup extends Pick<Backup, 'storage' | 'at' | 'skipped' | 'missingDisk'> {
   readonly attachedTo?: string;
-  readonly at: number;
   /** A task log says that it was made. It may be deleted since. */
   readonly isFromLog?: boolean;
 }
@@ -95,6 +97,7 @@ export async function readRecoveryState(
   { reader, nodes, clock: { now }, zone, sites, bot, defaults }: RecoverySources,
   systems: RecoveryState['systems'] = [],
   sent = findZfsCopyReport(systems),
+  outcomes: readonly ShownOutcome[] = [],
 ): Promise<RecoveryState> {
   const guests = await reader.guests();
   const [membership, holdings, places, silent] = await Promise.all([
@@ -106,16 +109,18 @@ export async function readRecoveryState(
     attempt(() => reader.backupStorages()),
     findSilentStorages(reader),
   ]);
-  const [haSetup, copies, backups, configured] = await Promise.all([
+  const [haSetup, copies, lists, configured] = await Promise.all([
     reader.haSetup(),
     copyTexts({ reader, zone }, holdings, toSeconds(now())),
-    newestBackups(reader, holdings),
+    listBackups(reader, holdings),
     mapWithLimit(guests, async (guest) => {
       const detail = await attempt(() => reader.guestDetailFromConfig(guest));
       if ('failed' in detail) return { detail: { ...guest, ...UNREAD_SETTINGS }, unread: detail.failed };
       return { detail: detail.value };
     }),
   ]);
+  const details = configured.map(({ detail }) => detail);
+  const backups = await newestBackups(lists, details, reader, outcomes);
   const jobsOf = Map.groupBy(holdings.jobs, ({ guest }) => guest);
   const toRecover = configured.filter(
     ({ detail }) => isSingleNode(membership) || detail.status !== 'stopped' || detail.onboot,
@@ -210,24 +215,38 @@ function copyText(schedule: string, health: ReplicationHealth | undefined, lastS
 }
 
 /** A shared storage is asked once, by a node that has it. Any other is asked on each node. */
-async function newestBackups(reader: RecoverySources['reader'], { storages }: FailoverFacts) {
+function listBackups(reader: RecoverySources['reader'], { storages }: FailoverFacts) {
   const places = [...storages].flatMap(([node, own]) =>
     own.filter((one) => takesBackups(one) && !one.disabled).map((one) => ({ ...one, node })),
   );
   const distinct = Map.groupBy(places, ({ id, shared, node }) => (shared ? id : `${node}/${id}`));
-  const lists = await mapWithLimit([...distinct.values()], async (same) => {
+  return mapWithLimit([...distinct.values()], async (same) => {
     const place = same.find(({ active }) => active);
     const list = place && answerOf(await attempt(() => readKnownBackups(reader, place.node, place.id)));
     return list && { ...list, attachedTo: place.shared ? undefined : place.node };
   });
-  const read = lists.filter((list) => list !== undefined);
+}
+
+async function newestBackups(
+  lists: Awaited<ReturnType<typeof listBackups>>,
+  guests: readonly GuestDetail[],
+  reader: RecoverySources['reader'],
+  outcomes: readonly ShownOutcome[],
+) {
+  const read = [];
+  for (const list of lists)
+    if (list) read.push({ ...list, backups: await markEarlierGuests(list.backups, guests, reader, outcomes) });
+  const missingDisks = new Map(guests.map((guest) => [guest.vmid, disksOfCopy('backup', guest).missingDisk]));
+  // Monitoring also knows of a disk that was included only after the last backup.
+  for (const { question, guest, missingDisk } of outcomes)
+    if (question === 'backup' && guest && missingDisk) missingDisks.set(guest.vmid, missingDisk);
   const newestOfEachPlace = read.flatMap(({ backups, source, attachedTo }) =>
     [...Map.groupBy(backups, ({ vmid }) => vmid).values()]
       .flatMap((own) => newestUsableBackup(own) ?? [])
-      .map(({ vmid, storage, at }) => ({ vmid, storage, at, attachedTo, isFromLog: source === 'logs' })),
+      .map((one) => ({ ...one, missingDisk: missingDisks.get(one.vmid), attachedTo, isFromLog: source === 'logs' })),
   );
   newestOfEachPlace.sort((a, b) => b.at - a.at);
-  const notOurs = read.flatMap(({ backups }) => backups).filter(({ owner }) => owner);
+  const notOurs = read.flatMap(({ backups }) => backups).filter(({ owner }) => owner && owner !== 'earlier-guest');
   return {
     newest: Map.groupBy(newestOfEachPlace, ({ vmid }) => vmid),
     notOurs: Map.groupBy(notOurs, ({ vmid }) => vmid),

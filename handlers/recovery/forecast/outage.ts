@@ -3,7 +3,7 @@ import { votesWithout } from '../../../src/core/cluster/membership.ts';
 import { haGaveUp, haServiceFor } from '../../../src/core/ha/ha.ts';
 import { haStartsGuestsOn } from '../../../src/core/ha/ha-moves.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
-import { diskForDefaults, disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
+import { diskForDefaults } from '../../../src/core/pve/copied-disks.ts';
 import { copiedDisks, wereCopiesSearched } from '../../../src/core/systems/zfs-copies.ts';
 import { linesToRestore, linesToStart } from '../../failover/by-hand.ts';
 import {
@@ -195,7 +195,7 @@ function restoreFromBackup(
   holdings: FailoverFacts,
 ): Pick<StuckAfterOutage, 'to' | 'lines'> {
   const storage = diskForDefaults(detail)?.storage;
-  if (!backup || storage === undefined || disksOfCopy('backup', detail).missingDisk) return {};
+  if (!backup || storage === undefined || backup.missingDisk) return {};
   const hasStorage = (node: string, id: string) =>
     (holdings.storages.get(node) ?? []).some((candidate) => candidate.id === id && candidate.active);
   const others = holdings.nodes.filter((node) => haStartsGuestsOn(node) && node.name !== detail.node);

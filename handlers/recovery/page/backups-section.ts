@@ -3,6 +3,7 @@ import type { BackupStorage } from '../../../src/core/cluster/cluster.ts';
 import { formatDateAndTime } from '../../../src/core/text/format.ts';
 import { maskSecrets } from '../../../src/core/text/mask-secrets.ts';
 import { inSlices } from '../../../src/core/waiting/slices.ts';
+import { backupCaveats } from '../../backup/inventory/known-backups.ts';
 import { bindMountWarning } from '../../cards/bind-mounts.ts';
 import type { RecoveryGuest, RecoveryState } from '../forecast/cluster-state.ts';
 import { code, type DocumentBlock, type DocumentText, strong } from './document.ts';
@@ -34,9 +35,10 @@ export async function backupsSection(state: RecoveryState): Promise<readonly Doc
 
 function newestBackupRow(member: RecoveryGuest, zone: string): readonly DocumentText[] {
   const { detail, backup, localBackups = [], isBackupUnknown } = member;
-  const texts = [...(backup ? [backup] : []), ...localBackups].map(({ at, storage, attachedTo, isFromLog }) => {
+  const texts = [...(backup ? [backup] : []), ...localBackups].map((one) => {
+    const { at, storage, attachedTo, isFromLog } = one;
     const place = attachedTo ? `${storage}, attached to ${attachedTo}` : storage;
-    return `${formatDateAndTime(toMs(at), zone)} in ${place}${isFromLog ? ', by its task log' : ''}`;
+    return [`${formatDateAndTime(toMs(at), zone)} in ${place}`, ...backupCaveats(one, isFromLog)].join(', ');
   });
   return [`${detail.vmid} ${detail.name}`, texts.join('; ') || [strong(isBackupUnknown ? 'unknown' : 'none found')]];
 }

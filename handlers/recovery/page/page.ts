@@ -277,7 +277,8 @@ function stuckText({ member, why, copyMade, astray, mayStartOld, lines }: StuckA
   if (mayStartOld) return [...reason, ` HA moves it all the same, and there it ${STARTS_WITH_OLD_DATA}.`];
   if (astray) return [...reason, ' HA moves it all the same, and it fails there: see “When the failed node is back”.'];
   if (lines) return reason;
-  if (disksOfCopy('backup', member.detail).missingDisk) return [...reason, ' Backups leave out its system disk.'];
+  if ((member.backup ?? disksOfCopy('backup', member.detail)).missingDisk)
+    return [...reason, ' Backups leave out its system disk.'];
   if (member.isBackupUnknown) return [...reason, ' Whether it has a backup is unknown.'];
   if (member.backup?.isFromLog) return [...reason, ` A task log shows a backup in ${member.backup.storage}.`];
   if (member.backup) return [...reason, ` It has a backup in ${member.backup.storage}.`];

@@ -30,18 +30,8 @@ export async function replicaDeletionDangers(
   { job, guest }: FoundReplicationJob,
   context: PlanContext,
 ): Promise<readonly PlanDanger[]> {
-  const jobs = await context.reader.replicationJobs();
-  const isLast = !jobs.some((other) => other.guest === guest.vmid && other.id !== job.id && !other.removing);
-  const risks: PlanDanger[] = [];
-  if (isLast)
-    risks.push({
-      code: 'last-replica',
-      says: `This is the guest’s only replica. Afterwards, only ${guest.node} has its data.`,
-    });
   // HA moves only the configuration and does not check whether the disks are there (Proxmox VE 9.1).
-  if (await readHaService(context, guest)) {
-    const says = `HA would still move the guest to ${job.target}, and could not start it there without its disks.`;
-    risks.push({ code: 'ha-managed', says });
-  }
-  return risks;
+  if (!(await readHaService(context, guest))) return [];
+  const says = `HA would still move the guest to ${job.target}, and could not start it there without its disks.`;
+  return [{ code: 'ha-managed', says }];
 }

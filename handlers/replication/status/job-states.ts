@@ -1,12 +1,15 @@
 import type { ShownOutcome } from '../../../src/core/alerts/outcome.ts';
+import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Guest, Node, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
-import type { ReadContext } from '../../../src/core/commands/command.ts';
+import type { PlanContext, ReadContext } from '../../../src/core/commands/command.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
 import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { readReplicationError } from '../../../src/core/pve/replication-cause.ts';
 import {
   findLongRun,
+  isRealSyncTime,
+  isReplicaCurrent,
   type QueuedReplicationState,
   replicationHealth,
   withReplicationQueue,
@@ -16,6 +19,7 @@ import { formatAge } from '../../../src/core/text/format.ts';
 import { asOptional } from '../../../src/core/waiting/bystanders.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { askEachNode } from '../../cluster/reading/per-node.ts';
+import type { JobWithState } from '../../guest/snapshots.ts';
 
 export interface ReplicationJobStates {
   /** The `error` of a failing job is the quote from its log. */
@@ -78,6 +82,16 @@ export function describeJobState(
     case 'ok':
       return { text: 'OK', well: true };
   }
+}
+
+/** It is undefined if the replica is as recent as its schedule promises. */
+export function whyReplicaIsStale({ job, state }: JobWithState, { clock, zone }: Pick<PlanContext, 'clock' | 'zone'>) {
+  if (!state) return `the state of the replica on ${job.target} is unknown`;
+  const now = toSeconds(clock.now());
+  const health = replicationHealth({ ...job, ...state }, now, zone);
+  if (isReplicaCurrent(health)) return undefined;
+  if (!isRealSyncTime(state.lastSync)) return `job ${job.id} has made no copy on ${job.target} yet`;
+  return `job ${job.id} is ${health}, and its copy on ${job.target} is ${formatAge(now - state.lastSync)} old`;
 }
 
 /** The command that makes a job copy now. Proxmox runs no job that is disabled. */

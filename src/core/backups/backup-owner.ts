@@ -1,13 +1,14 @@
 import { DAY, MINUTE } from '../basics/time-units.ts';
-import type { GuestType } from '../cluster/guests.ts';
+import type { GuestDetail, GuestType } from '../cluster/guests.ts';
+import { hasSameUid } from '../pve/guest-identity.ts';
 
 /**
  * Clusters that share a backup storage may each have a guest with the same vmid, and Proxmox files their backups
  * together. This file says whose a backup is, for commands and for monitoring alike.
  */
 
-/** It is absent where a backup is this cluster's own. */
-export type OtherOwner = 'another-cluster' | 'unknown';
+/** It is absent where a backup counts as the guest's own. A listing alone never shows `earlier-guest`. */
+export type OtherOwner = 'another-cluster' | 'earlier-guest' | 'unknown';
 
 export interface BackupCandidate {
   readonly name?: string | undefined;
@@ -45,6 +46,22 @@ export const UNKNOWN_OWNER_LINE =
   "Backups that may be of another cluster's guest with the same number do not count. Give each cluster its own namespace, or put its name and {{guestname}} in the notes of its jobs.";
 
 export const isOwnBackup = ({ owner }: { readonly owner?: OtherOwner | undefined }): boolean => owner === undefined;
+
+type Marks = Partial<Pick<GuestDetail, 'name' | 'mac' | 'uuid' | 'pveIdentity'>>;
+
+/**
+ * Compares the configuration in a backup with the guest that has its number now.
+ * - `same`: Proxmox's identity, or else the MAC address, proves that it is this guest's.
+ * - `likely`: the archive has no MAC address, but the guest's name or the VM's UUID.
+ * - `name-only`: the name fits and the MAC address differs, as after a new network card, or a rebuild.
+ */
+export function matchArchive({ name, mac, setup }: Marks & { readonly setup: Marks }, guest: Marks) {
+  const isSame = hasSameUid(setup, guest);
+  if (isSame !== undefined) return isSame ? 'same' : 'other';
+  if (!mac) return name === guest.name || (setup.uuid && setup.uuid === guest.uuid) ? 'likely' : 'other';
+  if (mac.toLowerCase() === guest.mac?.toLowerCase()) return 'same';
+  return name === guest.name ? 'name-only' : 'other';
+}
 
 export const guestTypeOfBackup = (volid: string): GuestType =>
   /vzdump-qemu-|:backup\/vm\//.test(volid) ? 'qemu' : 'lxc';

@@ -79,7 +79,7 @@ type DataChange =
       /** Older backups are then pruned as by that job, or without one by the rule of the storage. */
       readonly prunes?: { readonly job?: string; readonly given: Readonly<Record<string, string>> };
     }
-  | { readonly kind: 'delete-backup'; readonly backup: string }
+  | { readonly kind: 'delete-backup'; readonly node: string; readonly backup: string }
   /** From its next run on, the job also prunes the backups that the guest has on its storage. */
   | {
       readonly kind: 'join-backup-job';

@@ -175,6 +175,8 @@ export interface PlanContext<I extends Intent = AnyIntent>
   aftermath?(node: string): Promise<OutageAftermath>;
   /** The nodes that must stay off according to an open alert. */
   keepOffOrders(): Promise<readonly KeepOffOrder[]>;
+  /** The ZFS pools of a node that have damaged data according to an open alert. */
+  damagedPools?(node: string): Promise<readonly string[]>;
   /** Earlier requests and runs, as `file undo` needs them. It shows only what the asker may see. */
   readonly records: Pick<RequestHistory, 'run' | 'request' | 'requests'>;
   /** Where a person's roles come from. Roles that everybody has are left out. */

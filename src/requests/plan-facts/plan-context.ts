@@ -7,6 +7,7 @@ import type { BasicParts } from '../../config/basic-parts.ts';
 import { botHome } from '../../config/bot-home.ts';
 import type { Config } from '../../config/schema.ts';
 import type { NodeOrders } from '../../core/alerts/keep-off.ts';
+import { openMembers } from '../../core/alerts/members.ts';
 import { isServerOf } from '../../core/backups/pbs.ts';
 import type { PlanCheck } from '../../core/changes/check.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
@@ -115,6 +116,10 @@ export async function makePlanContext(parts: PlanningParts, views: Views, asking
     outage: (node) => readNodeOutage(store, asking.cluster, node),
     aftermath: (node) => readOutageAftermath(store, asking.cluster, node, clock.now()),
     keepOffOrders: async () => (await parts.orders(asking.cluster)).keepOff,
+    async damagedPools(node) {
+      const open = (await store.incidents({ cluster: asking.cluster, states: ['open'] })).flatMap(openMembers);
+      return open.flatMap((news) => (news.node === node && news.facts?.isDamaged && news.facts.pool) || []);
+    },
     kept,
     monitored: parts.monitored?.(asking.person, asking.place),
     records: views.records(asking.person, asking.place),

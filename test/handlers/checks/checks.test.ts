@@ -260,6 +260,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'used-number': NEW_GUESTS,
   'vm-layout': SIZES,
   'way-in': 'interrupts',
+  'what-is-left': 'deletes',
   'whose-guest': 'give-access',
 };
 

@@ -3,7 +3,7 @@ import { planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { guest, itsJob, off, underHa, world } from '../../support/commands/scenario.ts';
-import { conflict, gone, LAST_COPY, needs, otherJob, theJob } from './job-scenario.ts';
+import { conflict, gone, LAST_COPY, needs, theJob } from './job-scenario.ts';
 
 test.each([false, true])('a job to a removed node is removed by force (already marked: %s)', async (removing) => {
   const cluster = fourNodes();
@@ -38,10 +38,7 @@ for (const [verb, title, refusal] of [
   ['renew', /^Renew/, /renewed$/],
 ] as const) {
   test.each<Row>([
-    ['counts a second replica', { dangers: [] }, otherJob('103-1')],
-    ['does not count one that is being removed', { dangers: ['last-replica'] }, otherJob('103-1', { removing: true })],
-    ['does not count that of another guest', { dangers: ['last-replica'] }, otherJob('110-0')],
-    ['warns that HA needs the copy', { dangers: ['last-replica', 'ha-managed'] }, underHa(103)],
+    ['warns that HA needs the copy', { dangers: ['ha-managed'] }, underHa(103)],
     ['keeps the copy while the original is unreachable', needs('ovh2'), guest(103, { node: 'ovh2' }), off('ovh2')],
     ['keeps it if the node of the original has left', needs('ovh1'), gone('ovh1')],
     ['does without the state of the job', { facts: [/unknown/] }, world({ states: [] })],
@@ -55,7 +52,7 @@ for (const [verb, title, refusal] of [
       {
         title,
         refusal,
-        dangers: ['last-replica'],
+        dangers: [],
         facts: [LAST_COPY],
         preview: { lines: [], dangers: [{ code: 'no-undo', says: /ovh3/ }] },
         result: { tone: 'warning', lines: [/./, /on ovh3 were not checked/] },

@@ -143,6 +143,8 @@ export interface Around {
   readonly now?: number;
   readonly previous?: Plan;
   readonly asker?: Person;
+  /** By node. */
+  readonly damagedPools?: Readonly<Record<string, readonly string[]>>;
   /** vmids the asker may see. */
   readonly sees?: (vmid: number) => boolean;
   readonly sites?: readonly ClusterSite[];
@@ -227,6 +229,7 @@ export function planContext(world: FakeWorld, around: Around = {}): PlanContext 
     records: around.records ?? noRecords,
     outage: async () => around.outage,
     keepOffOrders: async () => around.keptOff ?? [],
+    damagedPools: async (node) => around.damagedPools?.[node] ?? [],
     underWay: async () => [],
     people: async () => around.people ?? [],
     clusters: [{ name: world.name, reader: fakeView(world, around.sees), nodes: around.nodes ?? fakeNodes([]) }],

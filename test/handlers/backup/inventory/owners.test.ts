@@ -1,17 +1,9 @@
 import { expect, test } from 'vitest';
 import { readGuestBackups } from '../../../../handlers/backup/inventory/guest-backups.ts';
-import {
-  clusterForNotes,
-  confirmOwner,
-  damagedBackupDangers,
-  incompleteBackupDangers,
-  otherOwnerDangers,
-  withoutOtherClusters,
-} from '../../../../handlers/backup/inventory/owners.ts';
+import { clusterForNotes, confirmOwner, withoutOtherClusters } from '../../../../handlers/backup/inventory/owners.ts';
 import type { Backup } from '../../../../src/core/backups/backups.ts';
 import { answerOf } from '../../../support/commands/call-command.ts';
 import { backup, type FakeWorld, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
-import { has } from '../../../support/commands/outcomes.ts';
 import { GUEST, OURS, readerOf, THEIRS, UNCLEAR } from './sample-backups.ts';
 
 test.each<[string, string, Backup, Partial<FakeWorld>]>([
@@ -47,17 +39,4 @@ test('notes name the cluster only where another one has the same vmid', async ()
   expect(await clusterForNotes(117, reader)).toBe('off');
   expect(await clusterForNotes(103, reader)).toBeUndefined();
   expect(await clusterForNotes(117, alone)).toBeUndefined();
-});
-
-test.each<[Partial<Backup>, object[]]>([
-  [{ verified: 'ok' }, []],
-  [{ verified: 'failed' }, [{ code: 'damaged-backup' }]],
-  [{ skipped: ['mail.db'] }, [{ code: 'damaged-backup', says: has('mail.db') }]],
-  [{ owner: 'unknown' }, [{ code: 'backup-owner', says: has('may belong') }]],
-  [{ owner: 'another-cluster' }, [{ code: 'backup-owner', says: has('belongs') }]],
-])('the dangers of restoring a backup with %j', (marks, risks) => {
-  const one = backup(117, 1, marks);
-  expect([...damagedBackupDangers(one), ...incompleteBackupDangers(one), ...otherOwnerDangers(one)]).toMatchObject(
-    risks,
-  );
 });

@@ -1,0 +1,146 @@
+import { maxBackupAge } from '../../../src/core/backups/backup-verdict.ts';
+import { backupShortfalls, type Shortfall } from '../../../src/core/backups/shortfalls.ts';
+import {
+  canStartFrom,
+  isIntactBackup,
+  isUsableBackup,
+  newestUsableBackup,
+} from '../../../src/core/backups/usable-backups.ts';
+import { toSeconds } from '../../../src/core/basics/time-units.ts';
+import type { ChangeOf, GuestChange } from '../../../src/core/changes/change.ts';
+import type { CheckContext, CheckFindings } from '../../../src/core/changes/check.ts';
+import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
+import { formatAge } from '../../../src/core/text/format.ts';
+import { isOfEarlierGuest, markEarlierGuest } from '../../backup/inventory/earlier-guests.ts';
+import {
+  type GuestBackups,
+  hasNoBackups,
+  nameStorages,
+  readGuestBackups,
+} from '../../backup/inventory/guest-backups.ts';
+import { lastBackupFact } from '../../backup/inventory/known-backups.ts';
+import {
+  confirmOwner,
+  describeUnknownOwner,
+  findNewerOfUnknownOwner,
+  isOfAnotherCluster,
+  MAX_CONFIRMED,
+} from '../../backup/inventory/owners.ts';
+import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
+import { volumesNotBackedUp } from '../../guest/backups.ts';
+import { whyDisksAreUnseen } from '../../guest/missing-disks.ts';
+import { volumesDeletedWithGuest } from '../../guest/own-disks.ts';
+
+/** Finds the backup that a deletion relies on, and says what it would not bring back. */
+export async function judgeBackupsLeft(
+  guest: Guest,
+  changes: readonly GuestChange[],
+  context: CheckContext,
+): Promise<CheckFindings> {
+  const change = changes.find(({ kind }) => ['destroy', 'rollback', 'replace', 'delete-backup'].includes(kind));
+  if (!change) return {};
+  const detail = await context.reader.guestDetail(guest);
+  if (change.kind === 'delete-backup') return { risks: await judgeOtherBackups(detail, change, context) };
+  if (change.kind === 'replace') return { risks: await judgeSource(detail, change.backup, context) };
+  return judgeLastBackup(detail, change.kind === 'destroy', context);
+}
+
+/** `guest.node` opens the archive. No backup holds an unused disk. */
+async function openAndJudge(backup: Backup, guest: GuestDetail, { reader }: CheckContext): Promise<Shortfall[]> {
+  const opened = await attempt(() => reader.backupGuest(guest.node, backup.volid));
+  const disks = volumesDeletedWithGuest(guest).filter(({ key }) => !key.startsWith('unused'));
+  const found = backupShortfalls(backup, disks, answerOf(opened));
+  if ('value' in opened) return found;
+  return [
+    ...found,
+    { code: 'backup-unread', says: `The backup could not be opened, so it may not restore: ${opened.failed}` },
+  ];
+}
+
+async function judgeSource(guest: GuestDetail, volid: string, context: CheckContext): Promise<Shortfall[]> {
+  const { reader } = context;
+  const [{ backups }, archived] = await Promise.all([
+    readGuestBackups(reader, guest),
+    reader.backupGuest(guest.node, volid),
+  ]);
+  const source = backups.find((backup) => backup.volid === volid);
+  // The check restored-disks names the disks that the archive lists without their data.
+  const volumes = guest.volumes.filter(({ key }) => !archived.disks.some((disk) => disk.key === key && !disk.held));
+  return source ? openAndJudge(await confirmOwner(source, guest.node, reader), { ...guest, volumes }, context) : [];
+}
+
+async function judgeLastBackup(guest: GuestDetail, destroys: boolean, context: CheckContext): Promise<CheckFindings> {
+  const now = toSeconds(context.clock.now());
+  const answer = await attempt(async () => {
+    const read = await readGuestBackups(context.reader, guest);
+    const newest = newestUsableBackup(read.backups);
+    return newest ? { ...read, backups: await markEarlierGuest(read.backups, newest, guest, context.reader) } : read;
+  });
+  const read = answerOf(answer);
+  const observations = [{ ...lastBackupFact('Last successful backup', answer, now), stands: 'in-summary' } as const];
+  const last = newestUsableBackup(read?.backups ?? []);
+  const found = last ? await openAndJudge(last, guest, context) : [];
+  if (!destroys) {
+    const unusable = last ? undefined : read?.backups.find((backup) => !isOfAnotherCluster(backup));
+    const why = unusable ? backupShortfalls(unusable) : [];
+    return { observations, risks: [...found, ...why.map(after('No backup is usable, not even the newest.'))] };
+  }
+  const risks = found.filter(({ code }) => code !== 'not-in-backup');
+  const leftOut = volumesNotBackedUp(volumesDeletedWithGuest(guest));
+  const lost = [...new Set([...leftOut, ...(found.find(({ code }) => code === 'not-in-backup')?.lacks ?? [])])];
+  const which = lost.length > leftOut.length ? 'The last backup does not hold' : 'Backups leave out';
+  if (lost.length > 0) risks.push({ code: 'not-in-backup', says: `${which} ${lost.join(', ')}: that data is lost.` });
+  const says = read ? whyNoneIsRecent(read, now) : 'Whether there is a backup is unknown.';
+  if (says) risks.push({ code: 'no-recent-backup', says });
+  // Where there is no backup, the danger says so already.
+  return read && hasNoBackups(read) ? { risks } : { observations, risks };
+}
+
+/** A backup counts as recent for one night and two hours of grace, however seldom its job runs. */
+const RECENT_SECONDS = maxBackupAge([]);
+
+function whyNoneIsRecent(read: GuestBackups, now: number): string | undefined {
+  const unread = [...read.unread, ...read.silent];
+  const newest = newestUsableBackup(read.backups.filter(canStartFrom));
+  if (newest && now - newest.at <= RECENT_SECONDS) return undefined;
+  if (unread.length > 0)
+    return `Whether there is a recent backup is unknown: ${nameStorages(unread)} could not be read.`;
+  const doubtful = findNewerOfUnknownOwner(read.backups);
+  if (doubtful && now - doubtful.at <= RECENT_SECONDS)
+    return `Whether there is a recent backup is unknown: ${describeUnknownOwner(doubtful)}.`;
+  if (hasNoBackups(read)) return 'No backup was found.';
+  return newest ? `The last successful backup is ${formatAge(now - newest.at)} old.` : 'No usable backup was found.';
+}
+
+/** Deleting a backup loses nothing if another one lacks no more than it does. */
+async function judgeOtherBackups(
+  detail: GuestDetail,
+  change: ChangeOf<'delete-backup'>,
+  context: CheckContext,
+): Promise<Shortfall[]> {
+  const guest = { ...detail, node: change.node };
+  const { backups } = await readGuestBackups(context.reader, guest);
+  const deleted = backups.find(({ volid }) => volid === change.backup);
+  if (!deleted) return [];
+  const lacked = (await openAndJudge(deleted, guest, context)).flatMap(({ lacks = [] }) => lacks);
+  const isLoss = ({ lacks }: Shortfall) => isIntactBackup(deleted) && !lacks?.every((name) => lacked.includes(name));
+  const others = backups.filter((other) => other !== deleted && isUsableBackup(other) && canStartFrom(other));
+  const completeFirst = others.toSorted((a, b) => (a.skipped?.length ?? 0) - (b.skipped?.length ?? 0));
+  let losses: Shortfall[] | undefined;
+  for (const other of completeFirst.slice(0, MAX_CONFIRMED)) {
+    if (await isOfEarlierGuest(other, guest, context.reader)) continue;
+    const found = (await openAndJudge(other, guest, context)).filter(isLoss);
+    if (!losses || found.length < losses.length) losses = found;
+    if (losses.length === 0) break;
+  }
+  if (!losses) {
+    const doubt = await whyDisksAreUnseen(detail, context);
+    const onlyCopy = doubt ? ` ${doubt}, so this backup may be all that is left of it.` : '';
+    return [{ code: 'last-backup', says: `No other usable backup of this guest was found.${onlyCopy}` }];
+  }
+  const risks = losses.map(after('The guest would have to rely on a worse backup.'));
+  if (others.some(({ at }) => at >= deleted.at)) return risks;
+  return [...risks, { code: 'newest-backup', says: 'This is the guest’s newest backup.' }];
+}
+
+const after = (lead: string) => (one: Shortfall) => ({ ...one, says: `${lead} ${one.says}` });
