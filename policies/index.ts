@@ -1,9 +1,11 @@
 import type { Log } from '../src/core/log.ts';
 import type { PolicyJudge } from '../src/core/people/policy.ts';
 import type { RoleConfig } from '../src/core/people/roles.ts';
+import type { DoctorFinding } from '../src/core/site/doctor-finding.ts';
+import { countOf } from '../src/core/text/format.ts';
 import { CedarJudge } from './judge.ts';
 import { lint, type PolicyRemark } from './lint.ts';
-import { type LoadedPolicies, readPolicies, shippedPolicyFiles, sitePolicyFiles } from './read.ts';
+import { type LoadedPolicies, readPolicies, shippedPolicyFiles, sitePolicyFiles, skippedSiteFiles } from './read.ts';
 import { expandRoles } from './roles.ts';
 import { allPolicyActions, buildPolicySchema, type PolicyAction } from './schema.ts';
 import { readPreparsedPolicies } from './shipped.ts';
@@ -39,6 +41,22 @@ export function loadPolicies(options: PolicyOptions, log?: Pick<Log, 'warn'>): P
 /** Remarks on the site's own policies that are valid but probably not meant. Throws like {@link loadPolicies}. */
 export function lintPolicies(options: PolicyOptions, configuredNames: ConfiguredNames = {}): readonly PolicyRemark[] {
   return lint(load(options), configuredNames);
+}
+
+/** Says how many rules were read from where, and which files were not. Throws like {@link loadPolicies}. */
+export function describePolicySources(options: PolicyOptions): { sources: string; skipped: DoctorFinding[] } {
+  const { preset, siteDir } = options;
+  const { policies, siteFiles } = load(options);
+  const ownCount = policies.filter(({ file }) => siteFiles.includes(file)).length;
+  const shipped = `preset ${preset} with ${countOf(policies.length - ownCount, 'rule')}`;
+  if (siteDir === undefined) return { sources: shipped, skipped: [] };
+  const own = `${countOf(ownCount, 'rule')} from ${siteDir}`;
+  const [sources, names] = [`${shipped}, and ${own}`, skippedSiteFiles(siteDir)];
+  if (names.length === 0) return { sources, skipped: [] };
+  // A README or the tests of the rules may well be there.
+  const state = names.every((name) => /^readme|\.(md|ya?ml)$/i.test(name)) ? 'ok' : 'warning';
+  const says = `Skipped ${names.join(', ')}, and read ${own}. Only *.cedar files directly in that folder count`;
+  return { sources, skipped: [{ about: 'policies', state, says, remedy: 'rename or move any that holds rules' }] };
 }
 
 /** A site's own policies apply on top of every preset, also `solo`. They can require more approvals, but never fewer. */

@@ -48,6 +48,12 @@ export function sitePolicyFiles(folder: string): readonly string[] {
   return names.sort().map((name) => join(folder, name));
 }
 
+/** Lists the other names in that folder, except hidden ones such as `.git`. */
+export function skippedSiteFiles(folder: string): readonly string[] {
+  const names = readOrFail(folder, () => readdirSync(folder));
+  return names.filter((name) => !name.endsWith('.cedar') && !name.startsWith('.')).sort();
+}
+
 function readOrFail<T>(path: string, read: () => T): T {
   try {
     return read();

@@ -1,10 +1,12 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { describePolicySources } from '../../policies/index.ts';
 import { readPolicies, sitePolicyFiles } from '../../policies/read.ts';
 import { buildPolicySchema } from '../../policies/schema.ts';
 import { failureNow } from '../support/fakes/failures.ts';
 import { refusal, site } from '../support/fakes/policy-questions.ts';
 import { forbid, only, permit, smallPolicies } from '../support/fakes/small-policies.ts';
+import { openTempFolder } from '../support/temp-folder.ts';
 
 const { schema, actions } = smallPolicies({});
 const named = (id: string, text = permit()) => `@id("${id}") ${text}\n`;
@@ -72,4 +74,18 @@ test('of a folder only the policy files count, and one that is missing is named'
     kind: 'bad-input',
     why: expect.stringContaining('gone'),
   });
+});
+
+test.each([
+  ['prod.cedar.txt', ['warning']],
+  ['PROD.CEDAR', ['warning']],
+  ['README.md', ['ok']],
+  ['tests.yaml', ['ok']],
+  ['.gitignore', []],
+])('the file %s among a site’s policies is skipped, with the findings %j', (name, states) => {
+  const { folder: siteDir, put } = openTempFolder();
+  put(name, '');
+  const { sources, skipped } = describePolicySources({ preset: 'team', roles: {}, actions: [], siteDir });
+  expect(sources).toContain(`0 rules from ${siteDir}`);
+  expect(skipped).toMatchObject(states.map((state) => ({ state, says: expect.stringContaining(name) })));
 });

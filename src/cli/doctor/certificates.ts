@@ -1,28 +1,52 @@
 import type { ClusterConfig } from '../../config/schema.ts';
 import { DAY, toMs } from '../../core/basics/time-units.ts';
 import { systemClock } from '../../core/clock.ts';
+import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
-import { fetchServerCertificate } from '../init/probe-address.ts';
+import { readClusterIdentity } from '../init/discover-cluster.ts';
+import {
+  DNS_ADVICE,
+  fetchCertificates,
+  findVerifiableUrls,
+  type ServerCertificate,
+  sameFingerprint,
+} from '../init/probe-address.ts';
+import { warningFinding } from './run-and-print.ts';
 
 /** Proxmox renews a certificate two weeks before its end, and one of ACME 30 days before it (PVE 9.2, source). */
 const RENEWAL_WARNING_MS = toMs(60 * DAY);
 
-/** A fingerprint in the config is wrong from the next renewal on, and the bot no longer asks that node. */
+type Server = Pick<ClusterConfig, 'urls' | 'ca' | 'fingerprints' | 'viaProxy'>;
+
+/** A fingerprint in the config is wrong from the next renewal on. Without `cluster`, the server is a Backup Server. */
 export async function renewalFindings(
   name: string,
-  url: string,
-  { ca, fingerprints, viaProxy }: ClusterConfig,
+  server: Server,
+  cluster?: ClusterConnection,
 ): Promise<DoctorFinding[]> {
+  const { urls, ca, fingerprints } = server;
   if (!fingerprints || ca) return [];
-  const { until } = await fetchServerCertificate(url, undefined, viaProxy);
-  if (until - systemClock.now() > RENEWAL_WARNING_MS) return [];
-  return [
-    {
-      about: `${name}: ${url}`,
-      state: 'warning',
-      says: `its certificate ends on ${new Date(until).toISOString().slice(0, 10)} and is renewed before. Then its fingerprint is another one, and the bot no longer asks this node`,
-      remedy:
-        'copy /etc/pve/pve-root-ca.pem of any node beside the config, and write ca: pve-root-ca.pem instead of fingerprints:',
-    },
-  ];
+  const shown = await fetchCertificates(server);
+  const pinned = shown.filter(({ fingerprint }) => fingerprints.some((pin) => sameFingerprint(pin, fingerprint)));
+  const end = Math.min(...pinned.map(({ until }) => until));
+  // A public certificate is renewed every few weeks, and doctor may not run again before that.
+  const isPublic = pinned.some(({ isKnown, otherNames }) => isKnown || otherNames.length > 0);
+  if (!isPublic && end - systemClock.now() > RENEWAL_WARNING_MS) return [];
+  const says = `a pinned certificate expires on ${new Date(end).toISOString().slice(0, 10)}. Once it is renewed, its fingerprint changes and the bot no longer connects there`;
+  const unchecked = urls.filter((url) => !pinned.some((one) => one.url === url)).join(', ');
+  const caveat = unchecked && `. Not checked: ${unchecked}. Run bascule init when every node answers`;
+  return [warningFinding(`${name}: certificates`, says, `${await findRemedy(pinned, server, cluster)}${caveat}`)];
+}
+
+/** One setting applies to all addresses, so it is advised only after it has verified the certificate of each. */
+async function findRemedy(pinned: readonly ServerCertificate[], server: Server, cluster?: ClusterConnection) {
+  const named = (await findVerifiableUrls(pinned, server.viaProxy))?.join(', ');
+  if (named && cluster) return `write urls: [${named}] and remove fingerprints:. ${DNS_ADVICE}`;
+  if (named) return `write url: ${named} and remove fingerprints:. Its storages in Proxmox must use that name too`;
+  const authority = cluster && (await readClusterIdentity(cluster))?.authority;
+  const signed = authority ? (await fetchCertificates(server, authority)).filter(({ isKnown }) => isKnown) : [];
+  if (pinned.every(({ url }) => signed.some((one) => one.url === url)))
+    return 'copy /etc/pve/pve-root-ca.pem of any node beside the config, and write ca: pve-root-ca.pem instead of fingerprints:';
+  const names = [...new Set(pinned.flatMap(({ otherNames }) => otherNames))].join(', ');
+  return `run bascule init after each renewal. To avoid that, all certificates must be from one CA, and the config must use names that they cover${names && ` (${names})`} and that this machine resolves`;
 }

@@ -1,5 +1,5 @@
 import { schedules } from '../../../handlers/index.ts';
-import { lintPolicies } from '../../../policies/index.ts';
+import { describePolicySources, lintPolicies } from '../../../policies/index.ts';
 import { connectBackupServers, namesKnownToPolicies, policyOptions } from '../../app.ts';
 import { type ConfigWithRemarks, readConfigWithRemarks } from '../../config/read.ts';
 import type { ClusterConfig, Config } from '../../config/schema.ts';
@@ -119,11 +119,11 @@ function startObstacleFindings(config: Config): DoctorFinding[] {
 
 function policyFindings(config: Config): DoctorFinding[] {
   const remarks = lintPolicies(policyOptions(config), namesKnownToPolicies(config));
-  const { preset, directory } = config.policy;
+  const { sources, skipped } = describePolicySources(policyOptions(config));
   const isNobodyListed = Object.keys(config.people).length === 0 && Object.keys(config.roles).length === 0;
-  const sources = directory ? `${preset} and ${directory}` : preset;
   const findings = [
-    okFinding('policies', `the policies are valid, preset ${sources}`),
+    okFinding('policies', `the policies are valid, ${sources}`),
+    ...skipped,
     ...remarks.map(
       ({ file, line, policy, says }): DoctorFinding => ({
         about: `policy ${policy}`,
@@ -156,7 +156,6 @@ const addressCheck = (name: string, url: string, entry: ClusterConfig, config: C
   look: () =>
     withReader({ ...config, clusters: { [name]: { ...entry, urls: [url] } } }, async (reader) => [
       versionFinding(`${name}: ${url}`, await reader.version()),
-      ...(await renewalFindings(name, url, entry)),
     ]),
 });
 
@@ -174,6 +173,7 @@ const clusterCheck = (name: string, entry: ClusterConfig, config: Config): Docto
   look: () =>
     withCluster({ ...config, clusters: { [name]: entry } }, async (connection) => [
       ...(await clusterFindings(name, entry, config, connection.reader())),
+      ...(await renewalFindings(name, entry, connection)),
       ...(await backupFileFindings(connection, entry.shell !== undefined)),
       ...(await setupFindings(connection, { ...entry, readonly: config.readonly || entry.readonly })),
       ...ifExpiring(await examineClusterToken(connection, entry.token)),
@@ -250,6 +250,7 @@ const pbsCheck = (name: string, server: Config['pbs'][string], config: Config): 
       if (!failedAnswer)
         return [
           ...(await pbsRightsFindings(connection, server.token)),
+          ...(await renewalFindings(`PBS ${name}`, { ...server, urls: [server.url] })),
           ...ifExpiring(await examinePbsToken(connection, server)),
           ...otherTokenFindings(
             `PBS ${name}: other tokens`,

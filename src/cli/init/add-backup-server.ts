@@ -6,7 +6,13 @@ import { systemClock } from '../../core/clock.ts';
 import { explainMonitoringGap, findMonitoringGaps, readRightsTable } from '../../core/site/monitoring-rights.ts';
 import { type ClusterInDraft, readDraftClusters, withDraftCluster } from './habits/index.ts';
 import { readPastedToken } from './pasted-token.ts';
-import { BACKUP_SERVER_PORT, fetchServerCertificate, parseProxmoxAddress, sameFingerprint } from './probe-address.ts';
+import {
+  BACKUP_SERVER_PORT,
+  fetchServerCertificate,
+  findVerifiableUrl,
+  parseProxmoxAddress,
+  sameFingerprint,
+} from './probe-address.ts';
 import {
   clustersInDraft,
   confirmCertificate,
@@ -27,8 +33,10 @@ export const backupServerStep = (run: InitRun): InitStep => ({
   isDone: () => run.flags['pbs-address'] === undefined,
   async run(prompter, draft) {
     const url = await askForAddress(prompter);
-    const { fingerprint } = await fetchServerCertificate(url);
-    const known = findSameServer(draft, url, fingerprint);
+    const shown = await fetchServerCertificate(url);
+    const { fingerprint } = shown;
+    const named = (await findVerifiableUrl(shown)) ?? url;
+    const known = findSameServer(draft, url, fingerprint) ?? findSameServer(draft, named, fingerprint);
     if (known !== undefined)
       return prompter.say(`This is Backup Server ${known}, which the config has already. It is not added again.`);
     const printed = await offerToMakePbsToken(prompter, url, run);
@@ -36,11 +44,18 @@ export const backupServerStep = (run: InitRun): InitStep => ({
     const ownFingerprint = run.flags['pbs-fingerprint'] === undefined ? printedFingerprintIn(printed ?? '') : undefined;
     const trust = await confirmCertificate(prompter, url, 'pbs', ownFingerprint);
     const token = await askForToken(prompter, url, trust, printed);
-    const users = await findClustersThatUse(readDraftClusters(run.file, draft), url, fingerprint);
+    const storages = await readStorages(readDraftClusters(run.file, draft));
+    const byAddress = storages.filter((storage) => isServerOf(storage, { url, fingerprints: [fingerprint] }));
+    const byName = storages.filter((storage) => isServerOf(storage, { url: named }));
+    // A name outlasts a renewal, but a storage that has another address is recognised only by the fingerprint.
+    const keepsStorages = byAddress.every((storage) => byName.includes(storage));
+    const usesName = named !== url && trust.fingerprints?.includes(fingerprint) && keepsStorages;
+    const users = [...new Set((usesName ? byName : byAddress).map(({ cluster }) => cluster))];
     const cluster = run.meant.name ?? users[0] ?? clustersInDraft(draft)[0]?.name ?? '';
     const name = freeName(nameOfHost(url), Object.keys(draft.get(['pbs']) ?? {}));
     const variable = tokenVariableFor(name, draft, 'PBS_TOKEN');
-    draft.set(['pbs', name], { cluster, url, token: draft.secret(variable, token), ...trust });
+    const address = usesName ? { url: named } : { url, ...trust };
+    draft.set(['pbs', name], { cluster, ...address, token: draft.secret(variable, token) });
     run.rootScripts?.rememberLogin(url, ['pbs', name]);
     draft.save();
     prompter.say(`Connected to Backup Server ${name}. Its alerts go where those of cluster ${cluster} go.`);
@@ -139,14 +154,13 @@ async function examineToken(
   }
 }
 
-async function findClustersThatUse(clusters: readonly ClusterInDraft[], url: string, fingerprint: string) {
-  const uses = async (cluster: ClusterInDraft): Promise<boolean> => {
+async function readStorages(clusters: readonly ClusterInDraft[]) {
+  const read = async (cluster: ClusterInDraft) => {
     const storages = await withDraftCluster(cluster, (connection) => connection.reader().backupStorages());
-    return storages.some((storage) => isServerOf(storage, { url, fingerprints: [fingerprint] }));
+    return storages.map(({ settings }) => ({ cluster: cluster.name, settings }));
   };
   // Doctor names a cluster that cannot be asked.
-  const answers = await Promise.all(clusters.map((cluster) => uses(cluster).catch(() => false)));
-  return clusters.filter((_, index) => answers[index]).map(({ name }) => name);
+  return (await Promise.all(clusters.map((cluster) => read(cluster).catch(() => [])))).flat();
 }
 
 function nameOfHost(url: string): string {

@@ -16,6 +16,7 @@ import {
   verifyTypedAddress,
 } from './discover-cluster.ts';
 import { type ClusterInDraft, readDraftClusters, withDraftCluster } from './habits/index.ts';
+import { DNS_ADVICE } from './probe-address.ts';
 import {
   askForAddress,
   askForProxmoxToken,
@@ -214,4 +215,5 @@ function describeCluster(prompter: Prompter, name: string, { found, untried, clo
     prompter.say(
       'It knows them by the fingerprints of their certificates. After a renewal, bascule init shows the new one and takes it.',
     );
+  else if (!found.trust.ca) prompter.say(`It uses ${found.urls.join(', ')}. ${DNS_ADVICE}.`);
 }

@@ -8,7 +8,14 @@ import { systemClock } from '../../core/clock.ts';
 import { Failed, unlessFailed } from '../../core/failure.ts';
 import { discoverCluster, readClusterIdentity } from './discover-cluster.ts';
 import { readDraftClusters, withDraftCluster } from './habits/index.ts';
-import { fetchServerCertificate, namesFingerprint, type ServerCertificate, sameFingerprint } from './probe-address.ts';
+import {
+  DNS_ADVICE,
+  fetchCertificates,
+  findVerifiableUrls,
+  namesFingerprint,
+  type ServerCertificate,
+  sameFingerprint,
+} from './probe-address.ts';
 import { explainInitError } from './proxmox-questions.ts';
 import type { ConfigDraft, InitStep, Prompter } from './types.ts';
 
@@ -22,14 +29,10 @@ interface ConfiguredServer {
   readonly viaProxy: boolean;
 }
 
-interface ShownCertificate extends ServerCertificate {
-  readonly url: string;
-}
-
 interface ChangedServer extends ConfiguredServer {
   /** An address that does not answer is in neither list. */
-  readonly expected: readonly ShownCertificate[];
-  readonly changed: readonly ShownCertificate[];
+  readonly expected: readonly ServerCertificate[];
+  readonly changed: readonly ServerCertificate[];
 }
 
 /** Looks at the certificate of every address in the config. Nothing but the handshake is sent. */
@@ -110,19 +113,9 @@ function configuredServers(file: string): readonly ConfiguredServer[] {
 
 async function compareCertificates(server: ConfiguredServer): Promise<ChangedServer> {
   const shown = await fetchCertificates(server, server.ca);
-  const isExpected = ({ fingerprint, isKnown }: ShownCertificate) =>
+  const isExpected = ({ fingerprint, isKnown }: ServerCertificate) =>
     server.pins ? server.pins.some((pin) => sameFingerprint(pin, fingerprint)) : isKnown;
   return { ...server, expected: shown.filter(isExpected), changed: shown.filter((one) => !isExpected(one)) };
-}
-
-async function fetchCertificates(
-  { urls, viaProxy }: Pick<ConfiguredServer, 'urls' | 'viaProxy'>,
-  ca?: string,
-): Promise<readonly ShownCertificate[]> {
-  const results = await Promise.allSettled(
-    urls.map(async (url) => ({ url, ...(await fetchServerCertificate(url, ca, viaProxy)) })),
-  );
-  return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
 }
 
 async function acceptCertificates(prompter: Prompter, draft: ConfigDraft, server: ChangedServer): Promise<void> {
@@ -147,10 +140,21 @@ async function acceptCertificates(prompter: Prompter, draft: ConfigDraft, server
   const others = changed.filter(({ fingerprint }) => fingerprint !== first.fingerprint);
   for (const other of others) if (!(await confirmNewCertificate(prompter, server, other))) return;
   const isAllReached = reached.length === urls.length;
+  // A Backup Server keeps its address, by which its storages are recognised. Doctor says how to change both.
+  const mayUseNames = isAllReached && setting[0] === 'clusters';
+  const named = mayUseNames && (await findVerifiableUrls(await fetchSameAgain(server, reached), server.viaProxy));
+  if (named && named.length === urls.length) {
+    draft.set([...setting, 'urls'], named);
+    return write({}, `the CAs of this machine, also after a renewal, at ${named.join(', ')}. ${DNS_ADVICE}`);
+  }
   const kept = isAllReached ? [] : (server.pins ?? []);
   write({ fingerprints: [...new Set([...kept, ...reached.map(({ fingerprint }) => fingerprint)])] }, 'fingerprints');
   if (!isAllReached) prompter.say('Not all of its addresses answer now. Type the same again when they do.');
 }
+
+/** Has the CAs of this machine judge the accepted certificates, which the CA of the config may have judged so far. */
+const fetchSameAgain = async (server: ConfiguredServer, accepted: readonly ServerCertificate[]) =>
+  (await fetchCertificates(server)).filter((now) => accepted.some((one) => one.fingerprint === now.fingerprint));
 
 const fingerprintOf = (pem: string): string => new X509Certificate(pem).fingerprint256;
 
@@ -163,7 +167,7 @@ function describeExpectation({ pins, ca }: ConfiguredServer): string {
 async function confirmNewCertificate(
   prompter: Prompter,
   server: ChangedServer,
-  { url, fingerprint }: ShownCertificate,
+  { url, fingerprint }: ServerCertificate,
 ): Promise<boolean> {
   const port = server.setting[0] === 'pbs' ? 8007 : 8006;
   prompter.say(`
@@ -197,7 +201,7 @@ async function readClusterAuthority(
   prompter: Prompter,
   draft: ConfigDraft,
   { setting, viaProxy }: ConfiguredServer,
-  { url, fingerprint }: ShownCertificate,
+  { url, fingerprint }: ServerCertificate,
 ): Promise<string | undefined> {
   const token = draft.reveal(draft.get([...setting, 'token']));
   if (setting[0] !== 'clusters' || token === undefined) return undefined;

@@ -7,7 +7,13 @@ import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
 import { naturalOrder } from '../../core/text/order.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import type { ClusterInDraft } from './habits/index.ts';
-import { fetchServerCertificate, isLoopbackUrl, sameFingerprint } from './probe-address.ts';
+import {
+  fetchServerCertificate,
+  findVerifiableUrl,
+  isLoopbackUrl,
+  sameFingerprint,
+  withHost,
+} from './probe-address.ts';
 import type { Prompter } from './types.ts';
 
 /** What the first node knows of the cluster. It is asked with the token, over a certificate that was compared. */
@@ -56,9 +62,11 @@ export async function discoverCluster(
   const nodes = nodeRowsByName(statusRows);
   const localNode = nodes.find(({ local }) => local);
   const time = localNode && (await connection.observe(`/nodes/${localNode.name ?? 'localhost'}/time`));
-  const authority = localNode?.name ? clusterAuthority(await readCertificates(connection, localNode.name)) : undefined;
+  const certificates = localNode?.name ? await readCertificates(connection, localNode.name) : [];
+  const authority = clusterAuthority(certificates);
   const localUrls = [url];
   if (localNode?.ip) localUrls.push(withHost(url, localNode.ip));
+  if (localNode?.name) localUrls.push(...urlsByName(servedCertificate(certificates), localNode.name, url));
   const reached = await Promise.all([
     probeAddresses(localUrls, localNode?.name ?? url, authority, trust.fingerprints?.[0]),
     ...nodes
@@ -141,13 +149,13 @@ export async function readClusterIdentity(connection: ClusterConnection): Promis
  * Fingerprints are saved only if no CA covers enough of the addresses in use.
  */
 function chooseTrust(reached: readonly NodeAddresses[], authority: string | undefined, first: TlsTrust) {
-  const urlsBy = (key: 'known' | 'signed') => reached.flatMap((addresses) => addresses[key] ?? []);
+  const urlsBy = (key: 'known' | 'signed') => [...new Set(reached.flatMap((addresses) => addresses[key] ?? []))];
   const pinned = first.fingerprints ? reached.flatMap((addresses) => addresses.pinned ?? []) : [];
   const ways: readonly { readonly urls: readonly string[]; readonly trust: TlsTrust }[] = [
     { urls: urlsBy('known'), trust: {} },
     { urls: urlsBy('signed'), trust: authority === undefined ? {} : { ca: authority } },
     {
-      urls: pinned.map(({ url }) => url),
+      urls: [...new Set(pinned.map(({ url }) => url))],
       trust: { fingerprints: [...new Set(pinned.map(({ fingerprint }) => fingerprint))] },
     },
   ];
@@ -182,15 +190,14 @@ async function probeOtherNode(
     return skipped(`${first.hostname} leads to one node only, so the bot cannot ask the others when that one is down.`);
   const certificate = servedCertificate(await readCertificates(connection, name));
   if (!certificate?.fingerprint) return skipped(`${name}: its certificate could not be read.`);
-  // Public authorities sign names, and the cluster tells only the address.
-  const names = (certificate.san ?? []).filter((san) => /[a-z].*\./i.test(san) && !san.includes('*'));
-  return probeAddresses(
-    [url, ...names.map((san) => withHost(first.origin, san))],
-    name,
-    authority,
-    certificate.fingerprint,
-    viaProxy,
-  );
+  const urls = [url, ...urlsByName(certificate, name, first.origin)];
+  return probeAddresses(urls, name, authority, certificate.fingerprint, viaProxy);
+}
+
+/** Public authorities sign names, and the cluster tells only the address. A wildcard most likely covers the node's name. */
+function urlsByName(certificate: CertificateInfo | undefined, node: string, base: string): string[] {
+  const names = (certificate?.san ?? []).filter((san) => /[a-z].*\./i.test(san));
+  return names.map((name) => withHost(base, name.replace('*', node)));
 }
 
 /** `expected` is the node's own fingerprint. An address that shows another one leads to another machine. */
@@ -205,7 +212,8 @@ async function probeAddresses(
   let problem: string | undefined;
   for (const url of urls) {
     try {
-      const { fingerprint, isKnown } = await fetchServerCertificate(url, undefined, viaProxy);
+      const shown = await fetchServerCertificate(url, undefined, viaProxy);
+      const { fingerprint, isKnown } = shown;
       if (expected !== undefined && fingerprint !== expected) {
         problem ??= `${node}: ${url} shows another certificate than the node has.`;
         continue;
@@ -213,20 +221,15 @@ async function probeAddresses(
       const isSigned = authority !== undefined && (await fetchServerCertificate(url, authority, viaProxy)).isKnown;
       // The first address that shows the right certificate stays the pinned one.
       found = { pinned: { url, fingerprint }, ...found };
-      if (isKnown) found = { ...found, known: url };
+      if (isKnown || expected !== undefined) found = { ...found, known: await findVerifiableUrl(shown, viaProxy) };
       if (isSigned) found = { ...found, signed: url };
-      if (isKnown || isSigned) return found;
+      if (found.known || isSigned) return found;
     } catch (error) {
       problem ??= `${node}: ${(error as Error).message}`;
     }
   }
   if (found.pinned || problem === undefined) return found;
   return { node, problem };
-}
-
-function withHost(url: string, host: string): string {
-  const hostInUrl = host.includes(':') ? `[${host}]` : host;
-  return `https://${hostInUrl}:${new URL(url).port || 443}`;
 }
 
 async function readCertificates(connection: ClusterConnection, node: string): Promise<readonly CertificateInfo[]> {

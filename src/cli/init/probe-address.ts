@@ -30,10 +30,14 @@ export function parseProxmoxAddress(text: string, usualPort = PROXMOX_PORT): str
 }
 
 export interface ServerCertificate {
+  readonly url: string;
+  readonly ip: string | undefined;
   /** The SHA-256 fingerprint, written as `AA:BB:…`. */
   readonly fingerprint: string;
   /** An authority has signed the certificate for this address, so nobody needs to compare it. */
   readonly isKnown: boolean;
+  /** If a trusted authority has signed it, but not for this address, these are the names that it is for. */
+  readonly otherNames: readonly string[];
   /** The certificate expires then, in epoch milliseconds. */
   readonly until: number;
 }
@@ -52,11 +56,50 @@ export async function fetchServerCertificate(
   const socket = (await openConnection(connect, url).catch((error: NodeJS.ErrnoException) => {
     throw new Error(describeConnectionError(error) ?? describeConnectError(url, error.code ?? error.message));
   })) as TLSSocket;
-  const { fingerprint256, valid_to } = socket.getPeerCertificate();
-  const certificate = { fingerprint: fingerprint256, isKnown: socket.authorized, until: Date.parse(valid_to) };
+  const { fingerprint256: fingerprint, valid_to, subjectaltname = '' } = socket.getPeerCertificate();
+  const { authorized: isKnown, authorizationError, remoteAddress: ip } = socket;
   socket.destroy();
-  return certificate;
+  // Node compares the name only after it has verified the chain.
+  const isForOtherName = String(authorizationError) === 'ERR_TLS_CERT_ALTNAME_INVALID';
+  const otherNames = isForOtherName ? (subjectaltname.match(/(?<=DNS:)[\w*.-]+/g) ?? []) : [];
+  return { url, ip, fingerprint, isKnown, otherNames, until: Date.parse(valid_to) };
 }
+
+/**
+ * Finds an address at which this machine's CAs verify the same certificate, so that it needs no fingerprint. Trust the
+ * result only if `shown` is trusted: anybody can get a certificate for a name of their own.
+ */
+export async function findVerifiableUrl(shown: ServerCertificate, viaProxy = false): Promise<string | undefined> {
+  if (shown.isKnown) return shown.url;
+  const urls = shown.otherNames.filter((name) => !name.includes('*')).map((name) => withHost(shown.url, name));
+  const answers = await fetchCertificates({ urls, viaProxy });
+  const same = answers.filter(({ isKnown, fingerprint }) => isKnown && fingerprint === shown.fingerprint);
+  // Nodes may share one certificate that has the names of all.
+  return (same.find(({ ip }) => ip === shown.ip) ?? same[0])?.url;
+}
+
+/** Resolves undefined unless each server has such an address of its own. */
+export async function findVerifiableUrls(shown: readonly ServerCertificate[], viaProxy: boolean) {
+  const found = await Promise.all(shown.map((one) => findVerifiableUrl(one, viaProxy)));
+  const urls = [...new Set(found.filter((url) => url !== undefined))];
+  return urls.length === shown.length ? urls : undefined;
+}
+
+/** Leaves out the addresses that do not answer. */
+export async function fetchCertificates(
+  { urls, viaProxy }: { readonly urls: readonly string[]; readonly viaProxy: boolean },
+  ca?: string,
+): Promise<readonly ServerCertificate[]> {
+  const results = await Promise.allSettled(urls.map((url) => fetchServerCertificate(url, ca, viaProxy)));
+  return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
+}
+
+export function withHost(url: string, host: string): string {
+  const hostInUrl = host.includes(':') ? `[${host}]` : host;
+  return `https://${hostInUrl}:${new URL(url).port || 443}`;
+}
+
+export const DNS_ADVICE = 'If your DNS server is a guest, add each name to /etc/hosts on this machine';
 
 function describeConnectError(url: string, code: string): string {
   const { hostname, host, port } = new URL(url);

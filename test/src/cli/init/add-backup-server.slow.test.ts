@@ -8,6 +8,7 @@ import { startBackupServer } from '../../../support/fakes/backup-server.ts';
 import { openTerminal } from '../../../support/fakes/terminal.ts';
 import { openLaterInit } from './later-init.ts';
 import { standInForOwnLogin } from './own-login.ts';
+import { openPublicCertificate } from './public-certificates.ts';
 
 test('init adds a Backup Server once, with a token that it accepts', async () => {
   const { put, config, files, init } = await openLaterInit();
@@ -55,4 +56,22 @@ esac; }; export -f proxmox-backup-manager`;
     /^acl update \/ Audit --auth-id bascule@pbs\nacl update \/ Audit --auth-id bascule@pbs!watch-2\n/,
   );
   expect(readPastedToken(printed, 'pbs')).toEqual({ token: `bascule@pbs!watch-2:${secret}` });
+});
+
+test.each([
+  ['pbs.example.org', false],
+  ['127.0.0.1', true],
+])('a Backup Server with a public certificate gets the address of its storage, %s', async (host, isPinned) => {
+  const { first, put, config, init } = await openLaterInit();
+  const server = await startBackupServer();
+  onTestFinished(() => server.close());
+  const acme = openPublicCertificate(['pbs.example.org'], { 'pbs.example.org': '127.0.0.1' });
+  const url = await acme.serve(server.url);
+  const place = { server: host, port: new URL(url).port, datastore: 'main' };
+  Object.assign(first.world.state.storages.get('local')!, { type: 'pbs', content: ['backup'], place });
+  const line = `--pbs-address ${url} --pbs-fingerprint ${acme.fingerprint()} --pbs-token-file ${put('token', server.token)}`;
+  expect(await init(line)).toContain('These have a storage on it: off');
+  const saved = config().pbs['pbs'];
+  expect([saved?.url, saved?.fingerprints !== undefined]).toEqual([acme.urlOf(host), isPinned]);
+  expect(await init(line)).toContain('not added again');
 });

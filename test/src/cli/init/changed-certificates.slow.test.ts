@@ -15,6 +15,7 @@ import { makeLog } from '../../../../src/core/log.ts';
 import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { useRealTime } from '../../../support/setup/time.ts';
 import { openConversation } from './conversation.ts';
+import { openPublicCertificate } from './public-certificates.ts';
 
 // OpenSSL judges the dates of certificates by the machine's time.
 useRealTime();
@@ -76,4 +77,15 @@ test('after a renewal a script must give the new fingerprint, and until then the
   expect(await askCluster()).toMatch(/^9\.2/);
   expect(person.config()).not.toContain(old);
   expect(readFileSync(`${person.file}.old`, 'utf8')).toContain(old);
+});
+
+test('a renewed public certificate is compared once, and the next renewal needs nothing', async () => {
+  const acme = openPublicCertificate(['pve.example.org'], { 'pve.example.org': '127.0.0.11' });
+  configure({ urls: [await acme.serve(simulator.urls[0]!)], fingerprints: [acme.fingerprint()] });
+  acme.renew();
+  await person.runs(await changedCertificatesStep(person.file), { fingerprint: 'no' });
+  expect(await askCluster()).toContain('has changed');
+  await person.runs(await changedCertificatesStep(person.file), { fingerprint: 'yes' });
+  acme.renew();
+  expect(await askCluster()).toMatch(/^9\.2/);
 });

@@ -3,6 +3,7 @@ import { connectClusters } from '../../../../src/app.ts';
 import { readConfig } from '../../../../src/config/read.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
 import { makeLog } from '../../../../src/core/log.ts';
+import { openPublicCertificate } from './public-certificates.ts';
 import { openScriptedInit } from './scripted-init.ts';
 
 test('a node that is off is left out and named', async () => {
@@ -29,4 +30,16 @@ test('without a usable CA, init saves the fingerprints and says what to do after
   expect(draft.get(['clusters', 'off'])).toMatchObject({ urls: simulator.urls, fingerprints: [simulator.fingerprint] });
   expect(draft.get(['clusters', 'off', 'ca'])).toBeUndefined();
   expect(said).toContain('After a renewal, bascule init shows the new one');
+});
+
+test('init saves the name in a public certificate in place of the typed IP address, which outlasts a renewal', async () => {
+  const { simulator, terminal, scripted } = await openScriptedInit();
+  const acme = openPublicCertificate(['gone.example.org', 'pve.example.org'], { 'pve.example.org': '127.0.0.11' });
+  const flags = { 'pve-address': await acme.serve(simulator.urls[0]!), fingerprint: acme.fingerprint() };
+  const { draft } = await scripted(flags, { PVE_TOKEN: simulator.token('bascule@pve!watch') });
+  expect(draft.get(['clusters', 'off', 'urls'])).toEqual([acme.urlOf('pve.example.org')]);
+  acme.renew();
+  const [connection] = connectClusters(readConfig(terminal.file, {}), systemClock, makeLog('silent'));
+  onTestFinished(() => connection!.close());
+  expect(await connection!.reader().version()).toMatchObject({ major: 9 });
 });
