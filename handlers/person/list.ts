@@ -17,7 +17,7 @@ import { isGrantActive, listGrantedPlaces } from '../ssh/github/key-changes.ts';
 
 export const personList = defineCommand({
   name: 'person list',
-  summary: 'Who is linked to which GitHub login, and where they may log in',
+  summary: 'Who is linked to which GitHub login, and which SSH grants they have',
   examples: ['person list'],
   options: {},
   action: 'person.list',
@@ -67,9 +67,8 @@ async function answer(context: ReadContext): Promise<Card> {
   const columns = ['Person', 'GitHub', 'Linked in'];
   if (may('ssh.who')) {
     const active = grants.filter((grant) => isGrantActive(grant, clock.now())).length;
-    const access = active === 0 ? 'none with SSH access' : `SSH access ${countOf(active, 'time')}`;
-    title += `, ${access} on cluster ${reader.name}`;
-    columns.push(`SSH access on ${reader.name}`, 'Next end');
+    title += `, ${active === 0 ? 'no SSH grants' : countOf(active, 'SSH grant')} on cluster ${reader.name}`;
+    columns.push(`SSH grants on ${reader.name}`, 'Next end');
   }
   return {
     title,

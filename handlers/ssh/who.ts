@@ -78,6 +78,8 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
     lines.push(
       `Homes of former accounts were not checked: the program on ${guest.node} is too old (bascule node update).`,
     );
+  if (container.users)
+    lines.push('Not checked: root’s password, keys outside ~/.ssh, SSH certificates, and whom sshd’s settings allow.');
   lines.push(...jumpKeys.unseen);
   for (const { grant } of queuedWithoutGrant(held).filter(({ kind }) => kind === 'grant'))
     lines.push(
@@ -93,10 +95,11 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   if (jumpKeys.lines.length > 0)
     code.push(['keys on the jump host that the bot did not add', ...jumpKeys.lines].join('\n'));
 
-  const accounts = shown.length === 0 ? 'Nobody' : countOf(shown.length, 'account');
+  const count = shown.filter(({ mayLogIn }) => mayLogIn).length;
+  const summary = count === 0 ? 'No SSH login found' : `${countOf(count, 'account')} may log in`;
   const caveat = container.users ? '' : ', as far as the bot knows';
   return {
-    title: `${accounts} may log in${caveat}: ${guestLabel(guest)}`,
+    title: `${summary}${caveat}: ${guestLabel(guest)}`,
     tone: warnings > 0 || isSshdOff || container.why ? 'warning' : 'plain',
     lines,
     code,

@@ -32,6 +32,7 @@ export interface AccountFacts {
 
 export interface AccountDescription {
   readonly text: string;
+  readonly mayLogIn: boolean;
   /** How many of its lines somebody should check. */
   readonly warnings: number;
 }
@@ -53,7 +54,8 @@ export function describeAccount(
   if (user) lines.push(...userLines(user, facts, now, zone));
   else if (grant) lines.push(...recordedKeyLines(grant));
   const text = lines.map((line) => (typeof line === 'string' ? line : `! ${line.toCheck}`)).join('\n');
-  return { text, warnings: lines.filter((line) => typeof line !== 'string').length };
+  const mayLogIn = facts.wasChecked ? allowsLogin && !user.expired : !facts.isForEarlierGuest;
+  return { text, mayLogIn, warnings: lines.filter((line) => typeof line !== 'string').length };
 }
 
 /** The password of root is not reported. */

@@ -17,6 +17,7 @@ test('person list tells who is linked where, and what they were granted, as far 
     ['Carol (carol)', 'carol-hub', 'config', 'none', ''],
     ['left', 'Alice-Hub', 'NOT LINKED', '117 (left), jump ovh1', 'Sun 2026-11-15 19:02 CET'],
   ]);
+  expect(card.title).toContain('2 SSH grants');
   const blind = await answerOf('person list', {}, fourNodes(), around(there, { may: () => false }));
   expect(JSON.stringify(blind)).not.toContain('103');
   const partly = await answerOf('person list', {}, fourNodes(), around(there, { sees: (vmid) => vmid === 117 }));

@@ -100,8 +100,22 @@ test('ssh who of a container that does not run tells who is let in once it runs'
   world.guests[0] = { ...world.guests[0]!, status: 'stopped' };
   there.kept = [queueEntry('grant', granted())];
   const card = await answerOf('ssh who', { vmid: '103' }, world, around(there));
-  expect(card.title).toMatch(/^Nobody may log in, as far as the bot knows: /);
+  expect(card.title).toMatch(/^No SSH login found, as far as the bot knows: /);
   expect(card.lines).toContainEqual(
     expect.stringMatching(/^alice-hub \(alice\) gets access once it runs, until Sun 2026-11-15/),
   );
 });
+
+test.each([
+  ['is gone', [], 'No SSH login found'],
+  ['has no key left', [user('alice-hub', { keys: [] })], 'No SSH login found'],
+  ['has expired', [user('alice-hub', { keys: [key('alice')], expired: true })], 'No SSH login found'],
+  ['has only a password', [user('alice-hub', { keys: [], locked: false })], '1 account may log in'],
+])(
+  'ssh who counts by what it saw of a granted account that %s, and says what it did not see',
+  async (_, users, title) => {
+    const there = accessGranted();
+    there.users[103] = users;
+    expect((await who(there)).text).toMatch(new RegExp(`^${title}: .*Not checked: root’s password.*alice-hub`, 's'));
+  },
+);
