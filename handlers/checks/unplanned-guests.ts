@@ -2,9 +2,10 @@ import type { ChangeOf } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
+import { haMovesBecause, readHaView } from '../../src/core/ha/ha-moves.ts';
 import { visibleGuestNamer } from '../cards/guest-names.ts';
 import { readNodeGuests } from '../node/maintenance/guests.ts';
-import { guestsHaMovesHome } from '../node/return/moved-by-ha.ts';
+import { forecastReturn, guestsHaMovesHome } from '../node/return/moved-by-ha.ts';
 import { assertReturnKeepsNewerData } from '../node/return/newer-data.ts';
 
 /**
@@ -52,9 +53,11 @@ async function assertOnlyPlannedGoDown(
 }
 
 async function assertOnlyPlannedComeHome(node: string, context: CheckContext): Promise<void> {
-  const returning = await guestsHaMovesHome(node, context);
+  const [returning, view] = await Promise.all([guestsHaMovesHome(node, context), readHaView(context.everything)]);
   await assertReturnKeepsNewerData(node, context, context.what);
-  const unplanned = returning.filter((guest) => !isPlanned('move', guest, context));
+  // The load balancer may move such a guest at any time, so a refusal would only leave the node in maintenance.
+  const isBalanced = (guest: Guest) => haMovesBecause(forecastReturn(view, guest, node), 'balancer');
+  const unplanned = returning.filter((guest) => !isPlanned('move', guest, context) && !isBalanced(guest));
   await refuseAny(unplanned, (names) => `HA would move ${names} to ${node}`, context);
 }
 

@@ -19,6 +19,7 @@ import { type DrainIntent, drainPreview, drainResult } from './drain/cards.ts';
 import { chooseDrainTargets } from './drain/choose-targets.ts';
 import {
   assertStuckMayGoDown,
+  balancerFacts,
   describeDrainMove,
   drainDangers,
   interruptedFirst,
@@ -122,6 +123,7 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
     observations: [
       ...(await uncheckedVoteFacts(context)),
       ...interruptionFacts(moves, guests, 'Offline'),
+      ...(await balancerFacts(context)),
       ...factPerGuest([...interruptedFirst(moves), ...stoppedMoves], guests, describeDrainMove, 'move to other nodes'),
       ...factPerGuest(stay, guests, ({ why }) => `is off, and stays there: ${why}`, 'are off, and stay there'),
       ...pausedReplicationFacts(guests),

@@ -7,6 +7,7 @@ import { countOf } from '../../src/core/text/format.ts';
 import { bringsIdentities } from '../guest/placement/identity.ts';
 import { nodeUpdateByHand } from '../operations/by-hand/cluster.ts';
 import { optional, yesNoOption } from '../options/index.ts';
+import { balancerFacts } from './drain/guest-downtime.ts';
 import { assertNoNodeRunInDoubt, guestsDownOption } from './maintenance/guests.ts';
 import { chooseNodesToUpdate, nodesOption } from './update/choose-nodes.ts';
 import { dangersOfStages } from './update/dangers.ts';
@@ -93,7 +94,7 @@ async function plan(
     intent: { nodes: stages.map(({ intent }) => intent), upToDate, ...options },
     expectedSeconds: estimateUpdateSeconds(stages),
     guards,
-    observations: updatePlanFacts(stages, await context.everything.ceph()),
+    observations: [...updatePlanFacts(stages, await context.everything.ceph()), ...(await balancerFacts(context))],
     risks: [...dangersOfStages(stages), ...gaps],
     steps: stages.flatMap(({ steps }) => steps),
     locks: [

@@ -1,4 +1,5 @@
 import type { CardText, Fact } from '../../../src/core/chat/card.ts';
+import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
@@ -58,6 +59,14 @@ export function interruptionFacts(moves: readonly DrainMove[], { named }: NodeGu
     MOST_GUESTS_NAMED,
   );
   return [{ label, value, stands: 'among-dangers', code: 'interrupts' }];
+}
+
+/** This is a fact and no danger of the plan, since the balancer moves guests whether or not the plan is approved. */
+export async function balancerFacts({ everything }: Pick<PlanContext, 'everything'>): Promise<readonly Fact[]> {
+  const placements = (await everything.haServices()).length > 0 ? await everything.haPlacements() : [];
+  if (!placements.some(({ balancing, autoRebalance = true }) => balancing?.whileRunning && autoRebalance)) return [];
+  const value = 'it may move guests meanwhile, including ones that this plan does not name';
+  return [{ label: 'HA’s load balancer is on', value, stands: 'among-dangers', code: 'ha-balancer' }];
 }
 
 /** A card cuts its details from the end. A running container is always restarted by a move. */

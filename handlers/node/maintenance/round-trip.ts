@@ -2,7 +2,13 @@ import type { Node } from '../../../src/core/cluster/cluster.ts';
 import type { PlanBody, PlanContext } from '../../../src/core/commands/command.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { chooseDrainTargets } from '../drain/choose-targets.ts';
-import { describeDrainMove, drainDangers, interruptionFacts, refuseStuck } from '../drain/guest-downtime.ts';
+import {
+  balancerFacts,
+  describeDrainMove,
+  drainDangers,
+  interruptionFacts,
+  refuseStuck,
+} from '../drain/guest-downtime.ts';
 import { asRequiredStep, planDrainSteps } from '../drain/steps.ts';
 import { assertGuestsCanReturn, planWayBack } from '../update/way-back.ts';
 import { factPerGuest, type NodeGuests } from './guests.ts';
@@ -33,6 +39,7 @@ export async function withRoundTrip<Body extends Pick<PlanBody<never>, 'steps' |
     risks: drainDangers(moves, [], guests),
     observations: [
       ...interruptionFacts(moves, guests, 'Offline twice'),
+      ...(await balancerFacts(context)),
       ...factPerGuest(moves, guests, describeDrainMove, 'move to the other node and back'),
       ...(reboot.observations ?? []),
     ],

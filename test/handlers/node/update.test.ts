@@ -7,6 +7,7 @@ import { withEarlierFactsPlaced } from '../../../src/requests/cards/earlier-fact
 import { planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { allowReboots, NOTHING_WAITS, nodesWithUpdates } from '../../support/commands/fake-updates.ts';
+import { all, placed, ruled } from '../../support/commands/scenario.ts';
 
 type UpdatePlan = Plan<NodeUpdateIntent>;
 
@@ -106,3 +107,18 @@ test('an update waits for quorum, HA and replication before the installation, th
   for (const name of ['spare-ovh1', 'install-ovh1', 'reboot-ovh1', 'end-ovh1'])
     expect(steps.find((step) => step.name === name)?.gate?.probes, name).toMatchObject([atRest]);
 });
+
+test.each([
+  ['node update', true, true, 1],
+  ['node drain', true, true, 1],
+  ['node drain', false, true, 0],
+  ['node drain', true, false, 0],
+])(
+  '%s says whether the load balancer may move guests (on: %s, for a guest: %s)',
+  async (command, whileRunning, autoRebalance, count) => {
+    const world = cluster();
+    all(ruled(103, {}), placed({ balancing: { whileRunning, onStart: false }, autoRebalance }))({ world } as never);
+    const { observations } = await planOf(command, { node: 'ovh2' }, world, { nodes });
+    expect(observations.filter(({ code }) => code === 'ha-balancer')).toHaveLength(count);
+  },
+);
