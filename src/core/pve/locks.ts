@@ -16,12 +16,16 @@ export const HALF_DONE: Readonly<Record<string, string>> = Object.assign(Object.
   destroyed: 'The guest was being destroyed: some of its disks may be gone.',
   disk: 'A disk was being moved or copied: half a copy may be left on the other storage.',
   fstrim: 'pct fstrim has no task, so it may still run. Its disks may still be mounted on the node.',
-  migrate: 'Disks may be left on the other node of the migration. Check that it does not run there too.',
+  migrate: 'Disks may be left on the other node or cluster of the migration. Check that it does not run there too.',
   rollback: 'Some disks may be rolled back and others not. Roll back again before you start it.',
   snapshot: 'The new snapshot may be on only some disks, and the guest may still be frozen. Do not roll back to it.',
   'snapshot-delete': 'The snapshot may be gone from some disks and still be listed. Do not roll back to it.',
   suspending: 'The memory was not saved completely. The VM may be paused, and a state file may be left.',
 });
+
+/** A migration to another cluster can keep its source, which stays stopped with the lock `migrate`. */
+export const CHECK_MIGRATION =
+  'read the log of its migration in Proxmox. If the guest has moved to another cluster, keep this copy off, or remove it.';
 
 /** A console is a task of its guest too, and may stay open for days. */
 export const CONSOLE_TASKS = ['vncproxy', 'spiceproxy', 'termproxy'];

@@ -2,7 +2,7 @@ import { worded } from '../../core/alerts/advice.ts';
 import { type DetectorWorld, endsAs, NO_LONGER_SEEN, type Observation } from '../../core/alerts/news.ts';
 import { DAY, HOUR, MINUTE } from '../../core/basics/time-units.ts';
 import type { Advice } from '../../core/chat/card.ts';
-import { HALF_DONE, HIBERNATED_LOCK, taskExplainsLock } from '../../core/pve/locks.ts';
+import { CHECK_MIGRATION, HALF_DONE, HIBERNATED_LOCK, taskExplainsLock } from '../../core/pve/locks.ts';
 import { GUEST_TOOL } from '../../core/pve/type-words.ts';
 import { readUpid, type Upid } from '../../core/pve/upid.ts';
 import { asCode, cardText, commandText } from '../../core/text/card-text.ts';
@@ -171,7 +171,9 @@ function howToLift({ vmid, type, node, lock, hangingTask: task }: LockedGuest, w
   }
   const command = `${type === 'lxc' ? 'ct' : 'vm'} unlock`;
   const options = { vmid: String(vmid) };
-  const says = cardText`check which of its tasks failed, then ${commandText(command, options)}`;
+  const mayHaveLeft = lock === 'migrate' && world.guests[vmid]?.status === 'stopped';
+  const first = mayHaveLeft ? `${CHECK_MIGRATION} Otherwise,` : 'check which of its tasks failed, then';
+  const says = cardText`${first} ${commandText(command, options)}`;
   return { ...advice, says, command: { label: `Unlock ${vmid}`, command, options } };
 }
 

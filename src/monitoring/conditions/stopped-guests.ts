@@ -25,6 +25,7 @@ import { downAlertKey, seeGuestConfig, seeGuests } from './guest-downtime/polls.
 import { seeTaskLog, taskOfLog } from './guest-downtime/progress.ts';
 import { noteIfStoppedByItself } from './guest-downtime/stopped-by-itself.ts';
 import {
+  botTimeOf,
   holderOf,
   REPLACING_TASK,
   rememberTask,
@@ -76,7 +77,7 @@ export const stoppedGuestsDetector = defineCondition<StoppedGuestsMemory, ToldDo
       if (task) seeTaskLog(task, observation);
       for (const { failedStart } of Object.values(memory.down)) seeFailedTaskLog(failedStart, observation);
     } else if (GUEST_CONFIG_PATH.test(path)) seeGuestConfig(memory, observation);
-    else if (TASK_LIST_PATH.test(path)) seeTaskList(memory, observation);
+    else if (TASK_LIST_PATH.test(path)) seeTaskList(memory, observation, context.world);
     else if (observation.status === 200 && guestRows(observation.data).length > 0) {
       seeGuests(memory, observation.data, context);
       return assessGuests(memory, context, guestRows(observation.data));
@@ -189,9 +190,6 @@ function culpritOf(memory: StoppedGuestsMemory, guest: ListedGuest, world: Detec
   const hasLeftItDown = hasFailed || (isRecent && /reboot$|migrate$|^vzdump$/.test(task.type));
   return hasLeftItDown ? task : undefined;
 }
-
-const botTimeOf = ({ node }: GuestTask, time: number, { nodes }: DetectorWorld): number =>
-  time + (nodes[node]?.skew ?? 0);
 
 /** A backup stops a VM in a task of its own, as root. Nobody else can stop a guest that is locked. */
 function isPartOfWork(order: GuestTask | undefined, work: GuestTask | undefined): boolean {

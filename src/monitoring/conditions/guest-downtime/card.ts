@@ -1,9 +1,10 @@
 import { worded } from '../../../core/alerts/advice.ts';
 import { type DetectorWorld, type ListedGuest, NO_LONGER_SEEN, PROVEN_WELL } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
-import type { CardText } from '../../../core/chat/card.ts';
+import type { Advice, CardText } from '../../../core/chat/card.ts';
 import { moveConfigLine } from '../../../core/pve/guest-config.ts';
 import { unknownStatusIn } from '../../../core/pve/guest-status.ts';
+import { CHECK_MIGRATION } from '../../../core/pve/locks.ts';
 import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { guestPart, quoted, timePart } from '../../../core/text/parts.ts';
 import { vzdumpLockCause } from '../../detectors/backups/diagnosis.ts';
@@ -76,8 +77,10 @@ export function downtimeTrouble(
   const lines = [cardText`The guest has been ${state} since ${time}${bound}.`, ...causeLines(downtime, world)];
   const hasRunSinceBoot = (ranAt ?? Infinity) >= (bootedAt?.[node] ?? 0);
   const from = lostWith?.[vmid] ?? node;
+  const mayHaveLeft = listed.lock === 'migrate' && from === node;
   if (from !== node) lines.push(`It was moved here after ${from} failed, and has not been seen running since.`);
-  else if (!holder && !downtime.culprit && hasRunSinceBoot) lines.push(`Most likely it ${POWEROFF_OR_CRASH}.`);
+  else if (!holder && !downtime.culprit && !mayHaveLeft && hasRunSinceBoot)
+    lines.push(`Most likely it ${POWEROFF_OR_CRASH}.`);
   const start = `${listed.lock ? 'unlock and ' : ''}start it`;
   let says: CardText = `check its log in Proxmox, then ${start}.`;
   const isOnReplica = from !== node && world.awaitingReplication?.(from).includes(vmid) === true;
@@ -87,9 +90,9 @@ export function downtimeTrouble(
     const move = moveConfigLine(down.type, vmid, node, from);
     says = cardText`${says} To ${start} there instead, if ${from} is up and the guest never ran on ${node}, first run as root: ${asCode(move)}`;
   }
-  const advice = holder
-    ? adviceToStopTask(holder, vmid, world)
-    : { id: 'start-guest', says, needs: [node], command: startGuestOffer(guest) };
+  let advice: Advice = { id: 'start-guest', says, needs: [node], command: startGuestOffer(guest) };
+  if (holder) advice = adviceToStopTask(holder, vmid, world);
+  else if (mayHaveLeft) advice = { id: 'check-migration', says: CHECK_MIGRATION, needs: [node] };
   const isFromBefore = down.isFromBefore && down.since === firstLookAt;
   return {
     key: downAlertKey(vmid),

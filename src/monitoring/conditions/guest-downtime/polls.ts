@@ -51,6 +51,10 @@ export function seeGuests(memory: StoppedGuestsMemory, data: unknown, look: Look
     // The guests of a node that has failed are listed as running for five more minutes.
     const status = row.status === 'running' && world.nodes[row.node]?.online === false ? 'unknown' : row.status;
     delete memory.down[vmid]?.missed;
+    // Once the backup that took it down has ended, the next one finds a guest that is down anyway.
+    const { work } = memory.last?.[vmid] ?? {};
+    if (status === 'stopped' && work?.type === 'vzdump' && work.end !== undefined && !row.lock)
+      delete memory.down[vmid]?.lock;
     if (world.nodes[row.node]?.online === false && !(vmid in memory.down)) memory.lostWith[vmid] = row.node;
     if (status === 'unknown' && at === memory.firstLookAt) memory.unseen[vmid] = true;
     if (status === 'unknown' || (isHaltedState(status) && look.open[downAlertKey(vmid)])) continue;

@@ -3,7 +3,7 @@ import { MINUTE } from '../../../core/basics/time-units.ts';
 import { taskExplainsLock } from '../../../core/pve/locks.ts';
 import { readUpid, taskBeganBefore } from '../../../core/pve/upid.ts';
 import { hasTaskEnded, tasksWithUpid } from '../../detectors/task-rows.ts';
-import type { GuestTask, RunningTask, StoppedGuestsMemory } from './memory.ts';
+import type { DownGuest, GuestTask, RunningTask, StoppedGuestsMemory } from './memory.ts';
 
 /** Keeps the last tasks of each guest, and all that run. */
 
@@ -17,7 +17,8 @@ export const REPLACING_TASK = /^((vz|qm)(create|restore|rollback)|pbs-restore)$/
 const COPYING_TASK = /^(vzmigrate|qmigrate|vzdump)$/;
 const INTERRUPTING_TASK = /^((vz|qm)(reboot|restore|rollback)|(vz|q|qm|ha)migrate|migrateall|pbs-restore)$/;
 
-export function seeTaskList(memory: StoppedGuestsMemory, { endpoint, status, data, at }: Observation): void {
+export function seeTaskList(memory: StoppedGuestsMemory, answer: Observation, world: DetectorWorld): void {
+  const { endpoint, status, data, at } = answer;
   const askedAbout = memory.down[Number(/[?&]vmid=(\d+)/.exec(endpoint)?.[1])];
   if (askedAbout) askedAbout.askedAt = at;
   if (status !== 200 || !Array.isArray(data)) return;
@@ -38,9 +39,17 @@ export function seeTaskList(memory: StoppedGuestsMemory, { endpoint, status, dat
     if (type === 'vzdump' && end !== undefined) memory.backedUp[node] = Math.max(memory.backedUp[node] ?? 0, end);
     const isOld = at - (end ?? at) > STOP_TAKES && !(upid in before);
     if (isOld && task.id === '') continue;
-    for (const vmid of vmidsOf(task, memory)) rememberTask(memory, vmid, task, at);
+    for (const vmid of vmidsOf(task, memory))
+      if (!isUnrelatedBackup(task, memory.down[vmid], world)) rememberTask(memory, vmid, task, at);
   }
 }
+
+export const botTimeOf = ({ node }: GuestTask, time: number, { nodes }: DetectorWorld): number =>
+  time + (nodes[node]?.skew ?? 0);
+
+/** The backup of a guest that was down anyway explains nothing. The clocks may differ by a little more than is known. */
+const isUnrelatedBackup = (task: GuestTask, down: DownGuest | undefined, world: DetectorWorld): boolean =>
+  task.type === 'vzdump' && (down?.lock !== 'backup' || botTimeOf(task, task.start, world) > down.since + MINUTE);
 
 /** `stopall` names no guest: it stops all that run on its node. A backup of several names none either. */
 function vmidsOf({ id, type, node, upid }: GuestTask, { down, ran, last = {} }: StoppedGuestsMemory): number[] {
@@ -59,8 +68,6 @@ export function rememberTask(memory: StoppedGuestsMemory, vmid: number, task: Gu
   if (!down && at - (end ?? at) > STOP_TAKES) return;
   const isOrder = STARTING_TASK.test(type) || ORDER_TO_STOP.test(type);
   if (!isOrder && !REPLACING_TASK.test(type) && !COPYING_TASK.test(type)) return;
-  // The backup of a guest that was down anyway explains nothing.
-  if (type === 'vzdump' && down?.lock !== 'backup') return;
   memory.last ??= {};
   memory.last[vmid] ??= {};
   const last = memory.last[vmid];
@@ -83,13 +90,12 @@ export const runningOn = ({ running = {} }: StoppedGuestsMemory, node: string, t
 export function holderOf(
   memory: StoppedGuestsMemory,
   guest: ListedGuest,
-  { nodes }: DetectorWorld,
+  world: DetectorWorld,
 ): RunningTask | undefined {
   const { vmid, node } = guest;
-  const isBackedUp = memory.down[vmid]?.lock === 'backup';
   // The tasks of a node that has failed stay in the list.
   const own = Object.values(memory.running ?? {})
-    .filter((task) => nodes[task.node]?.online !== false && (task.type !== 'vzdump' || isBackedUp))
+    .filter((task) => world.nodes[task.node]?.online !== false && !isUnrelatedBackup(task, memory.down[vmid], world))
     .filter((task) => taskExplainsLock(task, guest))
     .sort((a, b) => a.start - b.start);
   // A move or a backup starts the guest in a task of its own. Further backups only wait for the first.

@@ -1,4 +1,5 @@
 import type { GuestName } from '../../../core/alerts/news.ts';
+import { CHECK_MIGRATION } from '../../../core/pve/locks.ts';
 import { vmidAndName } from '../../../core/text/parts.ts';
 import { startGuestOffer } from '../../detectors/start-offer.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
@@ -34,6 +35,8 @@ export const hasLocalUpstream = ({ upstream }: MonitoredSite): boolean => /^(127
 /** A start by hand would only tell HA what it has been told already. `subject` begins the sentence. */
 export function diagnoseStoppedGuest(subject: string, guest: GuestName, { world }: SystemContext): Diagnosis {
   const check = `check the log of ${vmidAndName(guest)} in Proxmox`;
+  if (world.guests[guest.vmid]?.lock === 'migrate')
+    return { means: [`${subject} is stopped and locked.`], next: { id: 'check-migration', says: CHECK_MIGRATION } };
   if (world.guests[guest.vmid]?.hastate === 'started')
     return {
       means: [`${subject} is stopped, and HA should be starting it.`],

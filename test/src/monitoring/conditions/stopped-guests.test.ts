@@ -59,6 +59,33 @@ test.each([
   expect(site.news[0]?.text).toContain(`has been ${word} since`);
 });
 
+test.each([
+  ['lxc', 'stopped', 'OK', undefined],
+  ['lxc', 'stopped', 'job errors', undefined],
+  ['lxc', 'stopped', 'job errors', 'backup'],
+  ['qemu', 'running', 'OK', undefined],
+  ['qemu', 'prelaunch', 'OK', undefined],
+])(
+  'a %s guest that a backup left down is not posted again for the next (%s, %s, lock: %s)',
+  (type, during, end, lock) => {
+    const site = running({ type });
+    const first = site.task('vzdump');
+    site.is('stopped', 'backup');
+    site.passes(2);
+    site.ends(first);
+    site.is('stopped', lock);
+    site.passes(10);
+    const next = site.task('vzdump');
+    site.is(during, 'backup');
+    site.passes(3);
+    expect(site.outcome?.state).toBe('bad');
+    site.ends(next, end);
+    site.is('stopped', lock);
+    site.passes(10);
+    expect(site.news.filter(({ incident }) => incident === 'guest/101').map(({ phase }) => phase)).toEqual(['opens']);
+  },
+);
+
 test('a container that a hanging backup has frozen is posted although it is listed as running', () => {
   const site = running();
   const { log } = site.task('vzdump');

@@ -65,3 +65,16 @@ test.each([
   erp.lists(row ? [row] : [], 4);
   expect(erp.history('guest/201')).toEqual(['opens', `unseen: ${words}`]);
 });
+
+test.each([
+  ['qemu', 'qmigrate', 'OK'],
+  ['lxc', 'vzmigrate', 'OK'],
+  ['qemu', 'qmigrate', 'migration problems'],
+])('a %s guest that %s left locked (%s) may run on another cluster, so no start is advised', (type, task, status) => {
+  const site = running({ type });
+  site.task(task, status);
+  site.is('stopped', 'migrate');
+  site.passes(5);
+  expect(site.news[0]?.text).toContain('another cluster');
+  expect(JSON.stringify(site.news)).not.toMatch(/start it|(ct|vm) start/);
+});
