@@ -1,6 +1,7 @@
 import { isAboutPastEvent } from '../../../src/core/alerts/closing.ts';
 import { acceptedStates, replaces, subjectOfAlert } from '../../../src/core/alerts/exception-choice.ts';
 import type { AcceptedState } from '../../../src/core/alerts/exception-record.ts';
+import { describeHiddenCrash } from '../../../src/core/alerts/exception-text.ts';
 import { whyNoHabit } from '../../../src/core/alerts/expected-offer.ts';
 import {
   describeSilence,
@@ -15,6 +16,7 @@ import { problemsOfAlert } from '../../../src/core/alerts/problems.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
+import { linesAtMost } from '../../../src/core/text/format.ts';
 import { clusterFacts, clustersWithRight } from './all-clusters.ts';
 import { type Cover, NOT_SILENCED, type Scope, type SilenceOptions } from './cover.ts';
 import { silenceId } from './id.ts';
@@ -31,6 +33,7 @@ export async function coverAlert(alertId: string, wanted: SilenceOptions, contex
   const onCard = [named, ...(await monitored.othersOnCard(named))];
   const alerts = onCard.filter(({ cluster }) => !denied.includes(cluster));
   const found: { cluster: string; scope: Scope }[] = [];
+  const delays: string[] = [];
   for (const alert of alerts) {
     if (await monitored.coversHiddenGuests(alert.id))
       fail('forbidden', {
@@ -42,6 +45,8 @@ export async function coverAlert(alertId: string, wanted: SilenceOptions, contex
     if (alert.state !== 'open' && whyNoHabit(alert)) continue;
     const scopes = scopesOf(alert, wanted.regular ? 'regular' : 'once', allNodes);
     found.push(...scopes.map((scope) => ({ cluster: alert.cluster, scope })));
+    const states = scopes.flatMap(({ accepted = [] }) => accepted);
+    delays.push(...states.flatMap((state) => describeHiddenCrash(state, alert, context.clock.now()) ?? []));
   }
   if (found.length === 0)
     refuse(
@@ -66,12 +71,14 @@ export async function coverAlert(alertId: string, wanted: SilenceOptions, contex
   // The card of an alert that has ended names the recovery, and not the problem.
   const [ended] = named.state === 'open' ? [] : membersOf(withoutAges(named));
   const { title } = ended ?? (await monitored.alerts.card(withoutAges(named)));
+  const facts = clustersOf(onCard).length > 1 ? clusterFacts(clustersOf(alerts), leftOut) : [];
+  const delay = linesAtMost([...new Set(delays)], 3).join('; ');
   return {
     id,
     what: `“${cardTextAsString(title)}”`,
     records: found.map((record, index) => ({ ...record, key: index === 0 ? id : `${id}/${index}` })),
     isHeld: alerts.every(({ heldFor }) => heldFor === 'silenced'),
-    facts: clustersOf(onCard).length > 1 ? clusterFacts(clustersOf(alerts), leftOut) : [],
+    facts: delay ? [{ label: 'Can hide a crash', value: delay, stands: 'in-summary' }, ...facts] : facts,
     guests: alerts.flatMap((alert) =>
       problemsOfAlert(alert, []).flatMap(({ vmid, isOfGuest }) =>
         vmid && isOfGuest ? { cluster: alert.cluster, vmid } : [],

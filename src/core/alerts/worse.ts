@@ -1,5 +1,6 @@
-import { DAY, MINUTE, toMs } from '../basics/time-units.ts';
+import { DAY, MINUTE, toMs, toSeconds } from '../basics/time-units.ts';
 import { type Absence, type AcceptedState, type Exception, isOngoing, isSpent } from './exception-record.ts';
+import type { Incident } from './incident.ts';
 import type { News } from './news.ts';
 import { hasTrait, isKind, KINDS, type NewsKind } from './news-kinds.ts';
 import { type Problem, stateOf } from './problems.ts';
@@ -61,9 +62,15 @@ function lastsMuchLonger({ readAt = 0 }: Exception, problem: Problem, state: Acc
 }
 
 /** In seconds. What takes no guest with it and was off for days, such as a standby, is off as a rule. */
-function longestAbsence({ declared, lasted, guests }: AcceptedState): number {
+export function longestAbsence({ declared, lasted, guests }: AcceptedState): number {
   if (declared !== 'regular' || lasted === undefined || (guests.length === 0 && lasted >= DAY)) return Infinity;
   return lasted * (guests.length > 0 ? 2 : 3) + 5 * MINUTE;
+}
+
+/** For how many seconds the problem with this key lasted, or has lasted by `now`, which is in epoch milliseconds. */
+export function lengthOfProblem(key: string, { news, openedAt, resolvedAt }: Incident, now: number): number {
+  const latest = news.findLast(({ incident, phase, startedAt }) => incident === key && phase !== 'ends' && startedAt);
+  return Math.max(0, Math.round(toSeconds(resolvedAt ?? now) - (latest?.startedAt ?? toSeconds(openedAt))));
 }
 
 const hasOtherCause = ({ own }: Seen, { cause, isAbsence = false }: Problem): boolean =>

@@ -6,6 +6,7 @@ import { type Incident, SILENCE_RECORDS, type Silence } from '../../core/alerts/
 import { guestsWithProblem, openMembers } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { problemsOfAlert } from '../../core/alerts/problems.ts';
+import { lengthOfProblem } from '../../core/alerts/worse.ts';
 import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
 import { formatStamp, type Json, parseStamp } from '../../core/plans/plan.ts';
 import { cardText } from '../../core/text/card-text.ts';
@@ -88,9 +89,7 @@ async function followProblem(state: AcceptedState, { store, clock }: IncidentPar
     const guests = state.guests.filter(({ vmid }) => namesGuest(members, vmid));
     if (guests.length > 0 || state.guests.length === 0) return { ...state, guests };
   }
-  const startedAt =
-    alert.news.findLast((news) => isOwn(news) && news.startedAt)?.startedAt ?? toSeconds(alert.openedAt);
-  return { ...state, lasted: Math.max(0, Math.round(toSeconds(alert.resolvedAt ?? clock.now()) - startedAt)) };
+  return { ...state, lasted: lengthOfProblem(state.key, alert, clock.now()) };
 }
 
 const namesGuest = (members: readonly News[], vmid: number): boolean =>

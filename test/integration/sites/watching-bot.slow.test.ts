@@ -75,6 +75,7 @@ test('on one of two nodes that allow only monitoring, the bot names its node, an
   await oscar.runsIt('NO ANSWER');
   await world.becomes('done', 'alert silence');
   await oscar.says(`alert silence id:${(await newestDrop()).id} regular:yes for:14d reason:"until the fibre comes"`);
+  await oscar.reads('Replaces', 'Can hide a crash', 'for up to');
   await oscar.runsIt('Replaces');
   await expect.poll(() => bot.incidents.silences('off')).toMatchObject([{ until: expect.any(Number), accepted: [{}] }]);
 
