@@ -3,6 +3,7 @@ import type { People } from '../access/people.ts';
 import { onlyEndsAccess } from '../core/changes/checked-plan.ts';
 import type { Person } from '../core/people/person.ts';
 import type { PolicyVerdict } from '../core/people/policy.ts';
+import { personOfPlan } from '../core/plans/people-of-plan.ts';
 import { isRecordWrite, type Plan, type PlannedStep } from '../core/plans/plan.ts';
 import type { RequestRecord, Vote } from '../core/plans/request.ts';
 import { FACTOR_RESET_RECORDS, REMOVAL_RECORDS } from '../core/store/kept-records.ts';
@@ -21,10 +22,9 @@ const endsRecord = ({ call }: PlannedStep): boolean =>
 
 /** Finds whose SSH access, GitHub link or second factor a plan ends. A plan that also gives something is no removal. */
 export function personLosingAccess({ plan: own, partOf: plan = own }: WithPlan): string | undefined {
-  const { intent, target } = plan.members?.[0] ?? plan;
-  // No step says who owns keys that have no grant. In a plan about one guest, only the intent names that person.
-  const person: unknown = target.kind === 'person' ? target.id : Reflect.get(intent, 'person');
-  if (typeof person !== 'string' || plan.steps.some(readmits)) return undefined;
+  // No step says who owns keys that have no grant.
+  const person = personOfPlan(plan);
+  if (person === undefined || plan.steps.some(readmits)) return undefined;
   return onlyEndsAccess(knownChanges({ plan })) || plan.steps.every(endsRecord) ? person : undefined;
 }
 

@@ -3,6 +3,7 @@ import { notEnrolledError } from '../../access/second-factor.ts';
 import type { CardText, CommandOffer } from '../../core/chat/card.ts';
 import { type Failure, failure, plainFailure } from '../../core/failure.ts';
 import type { PolicyVerdict } from '../../core/people/policy.ts';
+import { optionsForAnybody } from '../../core/plans/people-of-plan.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
 import { describeRequestState, NOT_STARTED_STATES } from '../../core/plans/request.ts';
 import { offerForOthers } from '../../core/plans/some-guests.ts';
@@ -141,7 +142,7 @@ function policyRefuses(facts: ClickFacts, people: People): Objection | undefined
     auditReason: verdict.why,
     policies: verdict.policies,
     details: verdictDetails(verdict),
-    offers: offerForOthers(verdict.part?.others ?? [], request.options),
+    offers: offerForOthers(verdict.part?.others ?? [], optionsForAnybody(request)),
   };
 }
 

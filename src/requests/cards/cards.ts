@@ -1,4 +1,3 @@
-import { formatCommandLine } from '../../commands/parse.ts';
 import { hasStages } from '../../core/changes/stages.ts';
 import type { Card, CardButton } from '../../core/chat/card.ts';
 import type { CardWithOffers } from '../../core/commands/command.ts';
@@ -11,7 +10,6 @@ import {
   SCRIPT_IS_BEING_STOPPED,
   STOP_NEEDS_SECOND_PERSON,
 } from '../../core/plans/script-stop.ts';
-import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../core/text/common-words.ts';
 import { holdsSecret } from '../../core/text/format-command-line.ts';
@@ -21,7 +19,7 @@ import { listGuestsByState, readMemberResults } from '../several-guests/member-r
 import { quotedReasonLines } from './denial-notice.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { failedRunCard, unknownResultCard } from './failed-cards.ts';
-import { hasOutlivedItsEnd, isExpiredRemoval, offersToAskAgain, whatIsLeft } from './never-ran.ts';
+import { hasOutlivedItsEnd, isExpiredRemoval, offersToAskAgain, repeatOf, whatIsLeft } from './never-ran.ts';
 import { buttonRef, planCard, type RequestCardContext, requestFooter } from './plan-card.ts';
 import { awaitingSetTimeCard, missedSetTimeCard } from './set-time-cards.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
@@ -228,10 +226,7 @@ function neverRanCard(request: RequestRecord, scene: RequestCardContext): CardWi
   const lines = [...quotedReasonLines(denial?.reason)];
   if (note && !denial && endedBy === undefined && state !== 'superseded') lines.push(...linesOfNote(note));
   lines.push(...whatIsLeft(request));
-  const guests = memberGuests(plan);
-  const line = guests
-    ? sameRequestFor(guests, request.options).line
-    : formatCommandLine(request.command, request.options);
+  const { line } = repeatOf(request);
   const command = scene.root + line;
   if (state === 'expired' && command.length <= MAX_COMMAND_LENGTH && !holdsSecret(line) && !hasOutlivedItsEnd(request))
     lines.push(cardText`Next: if it is still needed, ${asCode(command)}`);

@@ -5,6 +5,7 @@ import type { CardWithOffers } from '../../core/commands/command.ts';
 import { guestsNotStartedByBoot } from '../../core/operations/node/power.ts';
 import { splitLeftovers } from '../../core/plans/leftover-lines.ts';
 import { wasLeftAlone } from '../../core/plans/own-work.ts';
+import { optionsForAnybody } from '../../core/plans/people-of-plan.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
@@ -55,7 +56,7 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   }
   // The same command plans only what is still to do. One that reports its own progress also makes its own offer.
   const { command } = request;
-  const options = optionsWithoutSetTime(request);
+  const options = optionsWithoutSetTime({ ...request, options: optionsForAnybody(request) });
   const progress = scene.command?.progress?.(request.plan, { ...request, steps: scene.steps });
   const isUnfinished = scene.command?.plansWhatIsLeft && stops.length === 0 && !aftermath.isClosed;
   const offersRest = isUnfinished || (!progress && stops.some(({ body }) => body['stoppedBy'] !== 'person'));

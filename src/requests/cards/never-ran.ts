@@ -1,6 +1,8 @@
 import type { CommandOffer } from '../../core/chat/card.ts';
+import { optionsForAnybody } from '../../core/plans/people-of-plan.ts';
 import { isClosedAsUnknown, type RequestRecord } from '../../core/plans/request.ts';
 import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
+import { formatCommandLine } from '../../core/text/format-command-line.ts';
 import { isRemovalByPerson, typedEndOf } from '../waiting-time.ts';
 
 /** What the cards of requests that never ran have in common. */
@@ -16,11 +18,17 @@ export function whatIsLeft(request: RequestRecord): readonly string[] {
 
 export const hasOutlivedItsEnd = (request: RequestRecord): boolean => typedEndOf(request) <= (request.endedAt ?? 0);
 
+/** The same request for the same guests and people, whoever makes it. */
+export function repeatOf(request: RequestRecord): ReturnType<typeof sameRequestFor> {
+  const { command, plan } = request;
+  const [guests, options] = [memberGuests(plan), optionsForAnybody(request)];
+  return guests ? sameRequestFor(guests, options) : { command, options, line: formatCommandLine(command, options) };
+}
+
 /** A form asks anew for each empty option: for a time that has passed, and for what somebody saw of a node. */
 export function offersToAskAgain(request: RequestRecord): CommandOffer[] {
   const { endedAt = 0, plan } = request;
-  const guests = memberGuests(plan);
-  const { command, options: typed } = guests ? sameRequestFor(guests, request.options) : request;
+  const { command, options: typed } = repeatOf(request);
   const options = { ...typed };
   if (hasOutlivedItsEnd(request)) options['until'] = '';
   if (options['seen'] && request.command.endsWith(' recover')) options['seen'] = '';

@@ -3,6 +3,7 @@ import type { CardText, CommandOffer } from '../../core/chat/card.ts';
 import { LONGEST_CARD_LINE, leadingLinesWithin } from '../../core/chat/card-limits.ts';
 import type { CardWithOffers } from '../../core/commands/command.ts';
 import { splitLeftovers } from '../../core/plans/leftover-lines.ts';
+import { optionsForAnybody } from '../../core/plans/people-of-plan.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
 import { awaitedBoots } from '../../core/plans/power-results.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
@@ -179,7 +180,7 @@ function joinOffers(done: readonly DoneGuest[], scene: RequestCardContext): read
 /** A guest whose result is unknown, or that is left half changed, is not offered again: its change could happen twice. */
 function waysToGoOn(joint: RequestRecord, guests: readonly MemberResult[], root: string) {
   const { id, state } = joint;
-  const typed = optionsWithoutSetTime(joint);
+  const typed = optionsWithoutSetTime({ ...joint, options: optionsForAnybody(joint) });
   const repeatable = guests.filter(
     ({ request: { left, plan }, scene }) =>
       left.length === 0 || scene.steps.length === 0 || plan.steps.every(({ alone }) => alone),

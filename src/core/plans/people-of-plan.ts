@@ -1,0 +1,24 @@
+import { knownChanges } from '../changes/known-changes.ts';
+import type { Plan } from './plan.ts';
+import type { RequestRecord } from './request.ts';
+
+/** The id of the one person whom a plan names. In a plan about one guest, only the intent has it. */
+export function personOfPlan(plan: Plan): string | undefined {
+  const { intent, target } = plan.members?.[0] ?? plan;
+  const person: unknown = target.kind === 'person' ? target.id : Reflect.get(intent, 'person');
+  return typeof person === 'string' ? person : undefined;
+}
+
+function peopleLetIn(plan: Plan): readonly string[] {
+  return [...new Set(knownChanges({ plan }).flatMap((change) => ('givenTo' in change && change.givenTo) || []))];
+}
+
+/**
+ * The options with which anybody can ask for the same people again. As they were typed, `me` or a missing `person:` would
+ * mean whoever repeats them, and a mention would mean nobody on the other chat.
+ */
+export function optionsForAnybody({ options, plan }: RequestRecord): RequestRecord['options'] {
+  if (!('person' in options || plan.guests?.some(({ isNew }) => isNew))) return options;
+  const person = personOfPlan(plan) ?? peopleLetIn(plan).join(',');
+  return person ? { ...options, person } : options;
+}
