@@ -8,7 +8,7 @@ import { Failed, unlessFailed } from '../../src/core/failure.ts';
 import { guestLock } from '../../src/core/plans/lock-names.ts';
 import { strictLocks } from '../../src/core/plans/locks.ts';
 import type { Plan } from '../../src/core/plans/plan.ts';
-import { describeRequestState, OPEN_REQUEST_STATES, type RequestRecord } from '../../src/core/plans/request.ts';
+import { APPROVED_OPEN_STATES, describeRequestState, type RequestRecord } from '../../src/core/plans/request.ts';
 import { type KeptRecord, parseRecord, QUEUED_GRANT_RECORDS } from '../../src/core/store/kept-records.ts';
 import { asCode, cardText, commandText, untyped } from '../../src/core/text/card-text.ts';
 import { capitalize } from '../../src/core/text/format.ts';
@@ -19,7 +19,7 @@ import { containerOrVm, kindAndVmid, mayBeGrantedGuest } from '../ssh/grants/gra
 import type { GrantIntent } from '../ssh/grants/intent.ts';
 import { grantMarker } from '../ssh/grants/key-lines.ts';
 import { canReachJumpHost } from '../ssh/grants/plan-revoke.ts';
-import { GRANT_QUEUE_SCHEDULE, type QueuedAccess, queuedAccessSchema } from '../ssh/grants/queue.ts';
+import { findOpenRemoval, GRANT_QUEUE_SCHEDULE, type QueuedAccess, queuedAccessSchema } from '../ssh/grants/queue.ts';
 import { LOGIN_IN_DOUBT } from '../ssh/grants/readiness.ts';
 
 export const queuedGrants = defineSchedule({
@@ -56,11 +56,12 @@ async function run(context: ScheduleContext): Promise<void> {
     ),
   );
   const guests = await reader.guests();
-  const open = await context.requests(OPEN_REQUEST_STATES);
+  const waiting = await context.requests(['waiting']);
+  const approved = await context.requests(APPROVED_OPEN_STATES);
   const failures: Failed[] = [];
   for (const entry of entries) {
     try {
-      await tryEntry(entry, { guests, open, tried }, context);
+      await tryEntry(entry, { guests, waiting, approved, tried }, context);
     } catch (error) {
       // A guest that cannot be read must not keep the keys of the next one alive.
       if (!(error instanceof Failed)) throw error;
@@ -72,11 +73,12 @@ async function run(context: ScheduleContext): Promise<void> {
 
 interface Round {
   readonly guests: readonly Guest[];
-  readonly open: readonly RequestRecord[];
+  readonly waiting: readonly RequestRecord[];
+  readonly approved: readonly RequestRecord[];
   readonly tried: z.infer<typeof triedSchema>;
 }
 
-async function tryEntry(entry: KeptRecord, { guests, open, tried }: Round, context: ScheduleContext): Promise<void> {
+async function tryEntry(entry: KeptRecord, { guests, waiting, approved, tried }: Round, context: ScheduleContext) {
   const queued = parseRecord(QUEUED_GRANT_RECORDS, queuedAccessSchema, entry);
   const guest = guests.find(({ vmid }) => vmid === queued.grant.vmid);
   const state = await readinessOf(queued, guest, context);
@@ -86,8 +88,9 @@ async function tryEntry(entry: KeptRecord, { guests, open, tried }: Round, conte
     delete tried[entry.key];
     return lastTry && context.remember(tried);
   }
-  if (open.some((request) => isRequestFor(queued, request))) return;
-  const holder = open.find((request) => holdsBack(queued, request));
+  if ([...waiting, ...approved].some((request) => isRequestFor(queued, request))) return;
+  if (queued.kind === 'grant' && (await findOpenRemoval(queued.grant, context.kept, now))) return;
+  const holder = approved.find((request) => holdsBack(queued, request));
   if (holder) return reportHolder(entry, queued, holder, context);
   const since = lastTry?.since ?? lastTry?.at ?? now;
   const pause = queued.kind === 'grant' ? RETRY_AFTER_MS : Math.min((lastTry?.at ?? now) - since, RETRY_AFTER_MS);
@@ -109,7 +112,6 @@ const isRequestFor = ({ kind, grant }: QueuedAccess, { actor, command, options }
 
 /** As in the runner, a removal does not wait for a backup or the like. */
 const holdsBack = ({ kind, grant }: QueuedAccess, request: RequestRecord): boolean =>
-  request.state !== 'waiting' &&
   strictLocks(request.plan).includes(guestLock(grant.cluster, grant.vmid)) &&
   !(kind === 'revoke' && worksInPlace(request));
 

@@ -3,6 +3,7 @@ import { changesOfPlan } from '../core/changes/step-changes.ts';
 import type { Platform } from '../core/chat/chat.ts';
 import type { FindPerson } from '../core/commands/command.ts';
 import { unlessFailed } from '../core/failure.ts';
+import { personOfPlan } from '../core/plans/people-of-plan.ts';
 import type { Json } from '../core/plans/plan.ts';
 import { OPEN_REQUEST_STATES, type RequestRecord } from '../core/plans/request.ts';
 import type { KeptRecord, KeptRecords, RequestedAccess } from '../core/store/kept-records.ts';
@@ -21,7 +22,7 @@ const BY_PERSON: ReadonlySet<string> = new Set([GITHUB_LINK_RECORDS, IGNORED_KEY
 
 /** Reads the bot's records with each person under the id that they have now. The keys stay as they were written. */
 export function recordsWithCurrentIds(
-  store: Pick<Store, 'keptRecords' | 'keptRecord' | 'recordHistory' | 'requests'>,
+  store: Pick<Store, 'keptRecords' | 'keptRecord' | 'recordHistory' | 'requests' | 'auditOf'>,
   people: Pick<People, 'currentId'>,
 ): KeptRecords {
   const withCurrentIds = (entry: KeptRecord): KeptRecord => ({ ...entry, value: updatePersonIds(entry.value, people) });
@@ -41,6 +42,13 @@ export function recordsWithCurrentIds(
         }
       return found;
     },
+    async removalsOf(person, dueBy) {
+      const commands = ['ssh revoke', 'person remove'];
+      return (await store.requests({ states: OPEN_REQUEST_STATES, commands, dueBy })).filter(
+        ({ actor, plan }) => actor.platform !== 'bot' && people.currentId(personOfPlan(plan) ?? '') === person,
+      );
+    },
+    commandOf: async (run) => (await store.auditOf(run)).find(({ kind }) => kind === 'request')?.body['command'],
     async entry(kind, key) {
       const found = await store.keptRecord(kind, key);
       if (found) return withCurrentIds(found);

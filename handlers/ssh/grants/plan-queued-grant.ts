@@ -16,7 +16,7 @@ import { containerOrVm, isGrantedGuest, kindAndVmid, mayBeGrantedGuest } from '.
 import type { GrantIntent } from './intent.ts';
 import { sshPortField, withSshPort } from './key-lines.ts';
 import { dryRunAccessSteps, findUnreachableJumpHost, readGrant, sshRouteIntent } from './plan-grant.ts';
-import { dequeueAccessStep, type QueuedAccess, queuedAccessSchema } from './queue.ts';
+import { dequeueAccessStep, findOpenRemoval, type QueuedAccess, queuedAccessSchema } from './queue.ts';
 import { planLoginReadiness } from './readiness.ts';
 import { revokedGuestLabel } from './revoke-lines.ts';
 import { grantSteps, toPlannedGrant } from './steps.ts';
@@ -52,6 +52,10 @@ export async function planQueuedGrant(
   const what = `What waited for ${label} was not done`;
   const entry = await requireQueuedAccess('grant', { person: wanted.person, vmid }, context, what);
   const { grant } = entry;
+  // The schedule has checked this, but its request may have waited since for an approval or another run.
+  const removal = await findOpenRemoval(grant, context.kept, clock.now());
+  if (removal)
+    fail('conflict', { what, why: `Request ${removal.id} would remove this access`, next: 'decide that first' });
   const drop = (moot: string) => planDrop(entry, guest, moot, context);
   if (grant.until !== undefined && parseStamp(grant.until) <= clock.now())
     return drop('the time ran out while it waited');

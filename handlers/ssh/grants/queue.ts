@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { knownChanges } from '../../../src/core/changes/known-changes.ts';
 import { recordStep } from '../../../src/core/operations/record.ts';
 import type { Json, PlannedStep, RecordWrite } from '../../../src/core/plans/plan.ts';
 import {
@@ -40,6 +41,19 @@ export async function readQueuedAccess(
   const entry = await kept.entry(QUEUED_GRANT_RECORDS, grantKey(cluster, vmid, user));
   if (entry === undefined || entry.value === null) return undefined;
   return parseRecord(QUEUED_GRANT_RECORDS, queuedAccessSchema, entry);
+}
+
+/**
+ * Finds an open removal that would end this access. A queued grant waits for its decision: it would let in somebody who is
+ * being removed, and outdate the removal's plan. A removal that is approved for a later time allows access until then.
+ */
+export async function findOpenRemoval({ cluster, person, vmid }: Grant, kept: KeptRecords, now: number) {
+  return (await kept.removalsOf?.(person, now))?.find(({ command, options, plan }) => {
+    if (command === 'person remove') return true;
+    if (plan.cluster !== cluster) return false;
+    const namesGuest = knownChanges({ plan }).some((change) => change.kind === 'access' && change.vmid === vmid);
+    return namesGuest || options['vmid'] === undefined;
+  });
 }
 
 const queueWrite = ({ cluster, vmid, user }: QueueKey, value: Json): RecordWrite => ({

@@ -20,6 +20,10 @@ export interface KeptRecords {
   history?(shelf: string): Promise<readonly KeptRecord[]>;
   /** What the open requests of all clusters would give to people, whoever may see them. */
   requested?(): Promise<readonly RequestedAccess[]>;
+  /** The open `ssh revoke` and `person remove` of all clusters that people have asked for about this person. */
+  removalsOf?(person: string, dueBy: number): Promise<readonly RequestRecord[]>;
+  /** The command of a run that has written a record. The audit still knows it when the request has been deleted. */
+  commandOf?(run: string): Promise<unknown>;
 }
 
 /** Without a vmid, it is a link to GitHub. */

@@ -161,3 +161,51 @@ test.each(stories)(
     expect([...waited]).toEqual(expect.arrayContaining(ends));
   },
 );
+
+/** Each removal is listed with the guests that it covers. */
+const REMOVALS = { 'person remove oscar': GUESTS, 'ssh revoke oscar': GUESTS, 'ssh revoke oscar 103': [103] };
+const queues: [keyof typeof REMOVALS, 'Approve' | 'Cancel request', number][] = [
+  ['person remove oscar', 'Approve', 1],
+  ['ssh revoke oscar 103', 'Cancel request', 2],
+];
+if (IS_FULL_RUN)
+  for (const line of Object.keys(REMOVALS) as (keyof typeof REMOVALS)[])
+    queues.push([line, 'Approve', SEED + queues.length], [line, 'Cancel request', SEED + queues.length + 1]);
+
+test.each(queues)('nobody gains a queued key while %s waits for “%s”, seed %i', async (line, answer, seed) => {
+  const { world, inside } = await openKeysWorld({ automations: [queuedGrants], config: { people } });
+  const random = new SeededRandom(seed);
+  const shuffled = <T>(items: readonly T[]) =>
+    items
+      .map((item) => ({ item, rank: random.below(1000) }))
+      .sort((a, b) => a.rank - b.rank)
+      .map(({ item }) => item);
+  const queued = shuffled(HOLDERS.flatMap((person) => GUESTS.map((vmid) => ({ person, vmid }))));
+  async function expectKeys(withheld: readonly number[], after: string) {
+    await world.runs('queued-grants');
+    await world.settled();
+    for (const { person, vmid } of queued) {
+      const isDue = world.guest(vmid)!.running && !(person === 'oscar' && withheld.includes(vmid));
+      const file = inside(vmid, `home/${person}-hub/.ssh/authorized_keys`);
+      expect(existsSync(file), `${person} in ${vmid} after ${after}`).toBe(isDue);
+    }
+  }
+
+  for (const { person, vmid } of queued) {
+    world.guest(vmid)!.running = false;
+    const sudo = random.pick(['yes', 'no']);
+    const id = await asks(world, 'alice', `ssh grant ${person} ${vmid} for:7d sudo:${sudo} stopped:wait`);
+    await world.nina.clicks('Approve', id);
+    await isDone(world, id);
+  }
+  const removal = await asks(world, 'nina', line);
+  for (const event of shuffled([...GUESTS, 'restart'] as const)) {
+    if (event === 'restart') await world.restart();
+    else world.guest(event)!.running = true;
+    await expectKeys(REMOVALS[line], String(event));
+  }
+  await world.alice.clicks(answer, removal);
+  const end = answer === 'Approve' ? 'done' : 'withdrawn';
+  await world.slack.waitFor(async () => (await world.store.request(removal))?.state === end, 'the end of the removal');
+  await expectKeys(answer === 'Approve' ? REMOVALS[line] : [], answer);
+});

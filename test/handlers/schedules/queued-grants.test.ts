@@ -1,0 +1,84 @@
+import { expect, test } from 'vitest';
+import { queuedGrants } from '../../../handlers/schedules/queued-grants.ts';
+import { planQueuedGrant } from '../../../handlers/ssh/grants/plan-queued-grant.ts';
+import { dequeueAccessStep } from '../../../handlers/ssh/grants/queue.ts';
+import { recordsWithCurrentIds } from '../../../src/access/github-links.ts';
+import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
+import { guestLock } from '../../../src/core/plans/lock-names.ts';
+import type { RequestRecord } from '../../../src/core/plans/request.ts';
+import type { Store } from '../../../src/core/store/store.ts';
+import { sample } from '../../src/requests/samples.ts';
+import { granted, queueEntry } from '../../support/commands/fake-access.ts';
+import { NOW } from '../../support/commands/fake-cluster-reader.ts';
+import { contextOf } from '../ssh/scenario.ts';
+
+/** A change of Alice's access waits for CT 103, which runs now. A row names the one other request in the store. */
+
+type Kind = 'grant' | 'revoke';
+const BOT = { platform: 'bot', id: 'queued-grants', name: 'queued-grants' } as const;
+
+function request(command: string, person: string, vmid?: number, more: Partial<RequestRecord> = {}): RequestRecord {
+  const { cluster = 'off' } = more;
+  const grant = granted({ cluster, vmid: vmid ?? 104 });
+  const steps = [dequeueAccessStep(grant, { kind: 'grant', grant }, 'queue')];
+  const options = { person, ...(vmid && { vmid: String(vmid) }) };
+  const plan = { cluster, intent: { person }, steps, locks: [guestLock(cluster, grant.vmid)] };
+  return sample({ command, options, ...more }, plan);
+}
+
+function contextWith(kind: Kind, other: RequestRecord) {
+  const context = contextOf({ records: [queueEntry(kind, granted())] });
+  const requests: Store['requests'] = async ({ states, commands, dueBy = Number.POSITIVE_INFINITY }) =>
+    [other].filter(
+      ({ state, command, approvedAt = 0 }) =>
+        states?.includes(state) && (commands?.includes(command) ?? true) && approvedAt <= dueBy,
+    );
+  const currentId = (id: string) => id.replace('slack:U1', 'alice');
+  const { removalsOf } = recordsWithCurrentIds({ requests } as Store, { currentId });
+  const ofSchedule: ScheduleContext['requests'] = (states) => requests({ states, dueBy: NOW });
+  return { ...context, kept: { ...context.kept, removalsOf }, requests: ofSchedule };
+}
+
+// biome-ignore format: one case on each line
+test.each<[Kind, 'waits for' | 'passes', string, RequestRecord]>([
+  ['grant', 'waits for', 'her removal', request('person remove', 'alice')],
+  ['grant', 'waits for', 'her removal, asked on another cluster', request('person remove', 'alice', undefined, { cluster: 'lab' })],
+  ['grant', 'waits for', 'her removal under an earlier id', request('person remove', 'slack:U1')],
+  ['grant', 'waits for', 'her approved removal', request('person remove', 'alice', undefined, { state: 'approved' })],
+  ['grant', 'waits for', 'the revocation of that access', request('ssh revoke', 'alice', 103)],
+  ['grant', 'waits for', 'the revocation of all her access', request('ssh revoke', 'alice')],
+  ['grant', 'passes', 'a revocation on another guest', request('ssh revoke', 'alice', 104)],
+  ['grant', 'passes', 'a revocation on another cluster', request('ssh revoke', 'alice', undefined, { cluster: 'lab' })],
+  ['grant', 'passes', 'the removal of somebody else', request('person remove', 'bob')],
+  ['grant', 'passes', 'a revocation for somebody else', request('ssh revoke', 'bob', 103)],
+  ['grant', 'passes', 'a denied removal', request('person remove', 'alice', undefined, { state: 'denied' })],
+  ['grant', 'passes', 'a removal that is approved for later', request('ssh revoke', 'alice', 103, { state: 'approved', approvedAt: NOW + 1 })],
+  ['grant', 'passes', 'a schedule’s clean-up', request('ssh revoke', 'alice', 103, { actor: BOT })],
+  ['grant', 'passes', 'her unanswered request for the same access', request('ssh grant', 'alice', 103)],
+  ['revoke', 'passes', 'her unanswered removal', request('ssh revoke', 'alice', 103)],
+  ['revoke', 'waits for', 'the schedule’s request for it', request('ssh revoke', 'alice', 103, { actor: BOT })],
+  ['revoke', 'passes', 'the schedule’s request for another guest', request('ssh revoke', 'alice', 104, { actor: BOT })],
+  ['revoke', 'passes', 'the schedule’s request for somebody else', request('ssh revoke', 'bob', 103, { actor: BOT })],
+  ['revoke', 'passes', 'the schedule’s request of another kind', request('ssh sync', 'alice', 103, { actor: BOT })],
+  ['revoke', 'waits for', 'a run on its guest', request('ssh grant', 'bob', 103, { state: 'running' })],
+  ['revoke', 'passes', 'a run on another guest', request('ssh grant', 'bob', 104, { state: 'running' })],
+])('a queued %s %s %s', async (kind, verdict, _, other) => {
+  const asked: unknown[] = [];
+  const nothing = async () => undefined;
+  await queuedGrants.run({
+    ...contextWith(kind, other),
+    ...{ cluster: 'off', recall: nothing, remember: nothing, postNotice: nothing },
+    async requestCommand(...command: unknown[]) {
+      asked.push(command);
+      return { request: sample() };
+    },
+  } as unknown as ScheduleContext);
+  expect(asked).toEqual(verdict === 'passes' ? [[`ssh ${kind}`, { person: 'alice', vmid: '103' }]] : []);
+});
+
+test('a removal that is asked for after the schedule’s request stops the grant at its last check', async () => {
+  const context = contextWith('grant', request('person remove', 'alice'));
+  await expect(planQueuedGrant({ person: 'alice', vmid: '103' }, context)).rejects.toMatchObject({
+    why: 'Request r1 would remove this access',
+  });
+});
