@@ -2,7 +2,8 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import type { Fact } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { isProductionTag, PRODUCTION_DANGER } from '../../src/core/cluster/guests.ts';
-import { GRANT_RECORDS, grantSchema, readRecords } from '../../src/core/store/kept-records.ts';
+import { readOriginalOfCopy } from '../../src/core/pve/copy-notes.ts';
+import { readGrantHistory } from '../ssh/grants/history.ts';
 import { readVmOwnerNote } from '../vm/create/owner.ts';
 import { guestsOfChanges } from './changes/guests.ts';
 
@@ -40,21 +41,24 @@ export async function whoseGuestFacts(guest: Guest, people: readonly string[], c
   return facts.map((fact) => ({ ...fact, stands: 'among-dangers' }));
 }
 
-/** The notes name who asked for a guest. It was also made for those who got access to it in the same run. */
-async function findOtherOwner({ vmid }: Guest, people: readonly string[], context: CheckContext) {
-  const { asker, findPerson, kept, plan } = context;
-  const notes = context.configured(vmid)?.description ?? '';
-  const [, how, maker] = /(^Made|cloned|, restored) for (.{1,80}?) by Bascule/m.exec(notes) ?? [];
-  if (maker === undefined) return undefined;
-  const firstGrants = (await readRecords(kept, GRANT_RECORDS, grantSchema)).filter(
-    (grant) => grant.cluster === plan.cluster && grant.vmid === vmid && notes.includes(`bascule:${grant.id}`),
-  );
-  // A clone keeps the note on the owner of its original.
-  const ofVm = how === 'Made' ? readVmOwnerNote(notes)?.id : undefined;
-  const ids = [ofVm ?? [], firstGrants.map(({ person }) => person), maker].flat();
-  const owners = await Promise.all(ids.map(async (id) => (await findPerson(id)) ?? { id, name: id }));
-  const isOwner = (person: string) => ids.includes(person) || owners.some(({ id }) => id === person);
-  // An owner who lets somebody in knows whose guest it is, but an admin who made it for others is not its user.
-  const isOwnersWish = owners[0]?.id === asker.id;
-  return isOwnersWish || (people.length > 0 ? people : [asker.id]).every(isOwner) ? undefined : owners[0]?.name;
+async function findOtherOwner(guest: Guest, people: readonly string[], context: CheckContext) {
+  const ids = await readOwnerIds(guest, context);
+  const owners = await Promise.all(ids.map(async (id) => (await context.findPerson(id)) ?? { id, name: id }));
+  const isOwner = (person: string) => owners.some(({ id }) => id === person);
+  // An owner who lets somebody in knows whose guest it is.
+  return isOwner(context.asker.id) || (people.length > 0 && people.every(isOwner)) ? undefined : owners[0]?.name;
+}
+
+/** A guest belongs to those with whose login it was created, also after that has ended. Who asked for it does not count. */
+async function readOwnerIds({ vmid }: Guest, { configured, kept, plan }: CheckContext): Promise<readonly string[]> {
+  const { description = '', mac } = configured(vmid) ?? {};
+  // The owner of a VM has no grant, only this note. A copy keeps the note of its original.
+  const named = readVmOwnerNote(description);
+  if (named) return readOriginalOfCopy(description) ? [] : [named.id];
+  const grants = (await readGrantHistory(kept))
+    .map(({ grant }) => grant)
+    .filter((grant) => grant.cluster === plan.cluster && grant.vmid === vmid && grant.identity === mac);
+  const firstRun = grants[0]?.id;
+  if (firstRun === undefined || (await kept.commandOf?.(firstRun)) !== 'ct create') return [];
+  return grants.filter(({ id }) => id === firstRun).map(({ person }) => person);
 }

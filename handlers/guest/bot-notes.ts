@@ -1,8 +1,11 @@
+import { COPY_LINE, MADE_LINE, RESTORED_LINE } from '../../src/core/pve/copy-notes.ts';
+
 /** The bot keeps some lines in the notes of a guest, and later plans and the node program rely on them. */
 
 const BOT_LINES: readonly RegExp[] = [
-  // Who asked for the guest, or of which guest or backup it is a copy.
-  /\bfor .+ by Bascule/,
+  MADE_LINE,
+  COPY_LINE,
+  RESTORED_LINE,
   // The marker of the run that made it.
   /bascule:[\w{]/,
   // Whose keys cloud-init has put into a VM.
@@ -11,7 +14,7 @@ const BOT_LINES: readonly RegExp[] = [
   /^[ \t*-]*except-\w+(?: until \S+)?:/i,
 ];
 
-export const isLineOfBot = (line: string): boolean => BOT_LINES.some((pattern) => pattern.test(line));
+export const isLineOfBot = (line: string): boolean => BOT_LINES.some((pattern) => pattern.test(line.trim()));
 
 export function splitNotes(notes: string): { readonly ofBot: string; readonly ofPeople: string } {
   const lines = notes.split('\n');

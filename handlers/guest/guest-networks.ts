@@ -3,7 +3,7 @@ import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
 import type { ClusterReader, Guest, GuestDetail, NetworkCard } from '../../src/core/cluster/cluster.ts';
 import { unlessFailed } from '../../src/core/failure.ts';
 import type { NodeReader } from '../../src/core/node-program/nodes.ts';
-import { originalOfRestoredCopy } from '../../src/core/pve/copy-notes.ts';
+import { MADE_LINE, originalOfRestoredCopy } from '../../src/core/pve/copy-notes.ts';
 import { parseGuestSetup } from '../../src/core/pve/guest-config.ts';
 import { outsideDeadline } from '../../src/core/waiting/bystanders.ts';
 import { within } from '../../src/core/waiting/within.ts';
@@ -63,7 +63,7 @@ export const mayHoldLease = ({ type, status, networks }: NetworkedGuest): boolea
 export const networkedGuestOf = (detail: GuestDetail): NetworkedGuest => ({
   ...detail,
   nextNetworks: detail.next?.networks,
-  isMadeByBascule: /^Made for \S+ by Bascule\b/.test(detail.description),
+  isMadeByBascule: MADE_LINE.test(detail.description),
   copyOf: originalOfRestoredCopy(detail.description),
 });
 

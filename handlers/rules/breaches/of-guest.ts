@@ -2,6 +2,7 @@ import { cachePerObject } from '../../../src/core/basics/cache-per-object.ts';
 import { DAY } from '../../../src/core/basics/time-units.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { originalOfRestoredCopy } from '../../../src/core/pve/copy-notes.ts';
 import type { Defaults, GuestRule } from '../../../src/core/site/house-rules.ts';
 import { type RuleException, readRuleException } from '../../../src/core/site/rule-exceptions.ts';
 import { countOf, formatAge, formatMiB } from '../../../src/core/text/format.ts';
@@ -51,11 +52,9 @@ export function checkGuestAgainstRules(
   return { guest, breaches, excepted };
 }
 
-/** The notes of a copy that was restored beside its original begin like this. No rule holds for it while it is stopped. */
-const RESTORED_COPY = /\brestored for \S+ by Bascule\b/;
-
 function findBreaches(guest: GuestDetail, { ct, rules }: Rules, facts: RuleFacts): readonly Breach[] {
-  if (guest.status === 'stopped' && RESTORED_COPY.test(guest.description)) return [];
+  // No rule holds for a copy that was restored beside its original, while it is stopped.
+  if (guest.status === 'stopped' && originalOfRestoredCopy(guest.description)) return [];
   const { onboot, protection } = guest;
   // HA starts its guests itself, and one that is off now may be off on purpose.
   const starts = onboot || guest.status === 'stopped' || findHaService(guest, facts.services) !== undefined;

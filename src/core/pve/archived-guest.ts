@@ -2,6 +2,7 @@ import { unescape as decodePercents } from 'node:querystring';
 import type { ArchivedCard, ArchivedDisk, ArchivedGuest } from '../backups/backups.ts';
 import type { Volume } from '../cluster/guests.ts';
 import { naturalOrder } from '../text/order.ts';
+import { RESTORED_LINE } from './copy-notes.ts';
 import {
   type GuestConfig,
   parseGuestConfigFile,
@@ -20,7 +21,7 @@ export const parseArchivedConfig = (file: string): ArchivedGuest => ({
 function notesIn(file: string): string {
   const comments = file.split(/^\[/m, 1)[0]?.match(/^#(?!(?:qm|vz)dump#).*/gm) ?? [];
   const lines = comments.map((line) => decodePercents(line.slice(1)));
-  return lines.filter((line) => !/^bascule:\w|^Restored from its backup .+ by Bascule$/.test(line)).join('\n');
+  return lines.filter((line) => !/^bascule:\w/.test(line) && !RESTORED_LINE.test(line)).join('\n');
 }
 
 /** Proxmox takes this many characters, for containers and for VMs. */

@@ -2,13 +2,18 @@ import type { Guest, GuestSetup } from '../cluster/guests.ts';
 
 export type OriginalOfCopy = Pick<Guest, 'type' | 'vmid' | 'name'>;
 
+/** Guests keep these lines in their notes for years, so their words never change. People may add lines around them. */
+export const MADE_LINE = /^Made for \S+ by Bascule\b/;
+export const RESTORED_LINE = /^Restored from its backup .+ by Bascule$/;
+export const COPY_LINE =
+  /^(CT|VM) (\d+) (?:(\S+|VM \d+) )?(?:as of .+, (?<restored>restored)|cloned) for .+ by Bascule/m;
+
 /** A restored copy likely has its original's address inside. A clone gets its own. */
 export const originalOfRestoredCopy = (description = ''): number | undefined =>
-  /, restored for .+ by Bascule/.test(description) ? readOriginalOfCopy(description)?.vmid : undefined;
+  COPY_LINE.exec(description)?.groups?.['restored'] ? readOriginalOfCopy(description)?.vmid : undefined;
 
-/** The line counts wherever it stands, since people add notes of their own. */
 export function readOriginalOfCopy(description = ''): OriginalOfCopy | undefined {
-  const found = /^(CT|VM) (\d+) (?:(\S+|VM \d+) )?(?:as of .+, restored|cloned) for .+ by Bascule/m.exec(description);
+  const found = COPY_LINE.exec(description);
   if (!found) return undefined;
   const [, noun, vmid, name = ''] = found;
   return { type: noun === 'CT' ? 'lxc' : 'qemu', vmid: Number(vmid), name };
