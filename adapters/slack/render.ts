@@ -83,7 +83,7 @@ function cardBlocks(card: Card, prefix: string, file?: string): Block[] {
 }
 
 function mentionBlocks({ call, mentions = [] }: Card): Block[] {
-  let elements = mentions.flatMap(mentionElements);
+  let elements = mentions.flatMap(mentionOf).flatMap(({ element }): types.RichTextElement[] => [element, BLANK]);
   // The last element is the blank behind a mention.
   if (call?.until)
     elements = [...elements.slice(0, -1), ...textElements([elements[0] ? ', until ' : 'Open until ', call.until])];
@@ -109,17 +109,20 @@ const imageBlock = ({ alt }: Picture, id: string): types.ImageBlock => ({
   alt_text: fitPlainText(alt, ALT_MAX, 'Picture'),
 });
 
-/** Only ids from the config become mentions, as elements of their own; no text of a card ever does. */
-function mentionElements(id: string): types.RichTextSection['elements'] {
-  const blank = { type: 'text', text: ' ' } as const;
-  if (/^[UW][A-Z0-9]+$/.test(id)) return [{ type: 'user', user_id: id }, blank];
-  if (/^S[A-Z0-9]+$/.test(id)) return [{ type: 'usergroup', usergroup_id: id }, blank];
-  if (id === 'here') return [{ type: 'broadcast', range: 'here' }, blank];
+const BLANK = { type: 'text', text: ' ' } as const;
+
+/** Only ids from the config become mentions; no text of a card ever does. */
+function mentionOf(id: string): { readonly element: types.RichTextElement; readonly markup: string }[] {
+  if (/^[UW][A-Z0-9]+$/.test(id)) return [{ element: { type: 'user', user_id: id }, markup: `<@${id}>` }];
+  if (/^S[A-Z0-9]+$/.test(id))
+    return [{ element: { type: 'usergroup', usergroup_id: id }, markup: `<!subteam^${id}>` }];
+  if (id === 'here') return [{ element: { type: 'broadcast', range: 'here' }, markup: '<!here>' }];
   return [];
 }
 
 /** A notification or a screen reader gets this many rows of a table. */
 const FALLBACK_ROWS = 10;
+const FALLBACK_MENTIONS = 50;
 
 const heading = (card: Card): string => TONE_MARKS[card.tone] + fitPlainText(card.title, HEADER_MAX - 4, 'No title');
 
@@ -146,5 +149,8 @@ function fallbackText(card: Card): string {
   for (const line of details) parts.push(truncate(visibleWords(line), LINE_MAX));
   if (footer) parts.push(truncate(visibleLine(footer), FOOTER_MAX));
   if (card.tip) parts.push(truncate(visibleWords(card.tip), FOOTER_MAX));
-  return escapeEntitiesWithin(parts.filter((part) => part.trim() !== '').join('\n'), FALLBACK_MAX);
+  // Slack does not promise that a mention in rich text alone notifies. At the end, they take no room in a notification.
+  const mentions = (card.mentions ?? []).slice(0, FALLBACK_MENTIONS).flatMap(mentionOf);
+  const end = mentions.length > 0 ? `\n${mentions.map(({ markup }) => markup).join(' ')}` : '';
+  return escapeEntitiesWithin(parts.filter((part) => part.trim() !== '').join('\n'), FALLBACK_MAX - end.length) + end;
 }

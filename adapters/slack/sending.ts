@@ -73,7 +73,8 @@ function renderTextOnly(card: Card): SlackMessageBody {
   );
   // Without buttons, people need the commands to type, and the id in the footer.
   const texts = [shown, fitCode(code.join('\n'), SECTION_MAX), BLOCKS_REFUSED, fitPlainText(footer, FOOTER_MAX, '')];
-  const { text: notification } = renderCard({ title, tone });
+  // This is the last try, which a forbidden @here must not spoil.
+  const { text: notification } = renderCard({ title, tone, mentions: card.mentions?.filter((id) => id !== 'here') });
   return {
     text: notification,
     blocks: texts

@@ -27,4 +27,8 @@ test('an alarm whose form Slack refuses arrives as text', async () => {
   }
   expect(driver.live()).toEqual([]);
   expect(driver.log.filter(({ level }) => level === 'error')).toHaveLength(3);
+
+  driver.slack.failNext('chat.postMessage', { kind: 'error', error: 'invalid_blocks' });
+  const call = await driver.chat.post(driver.place, { ...alarm, mentions: ['here', 'U0000BOB'] }, 'call', false);
+  expect(driver.slack.liveMarkup(driver.slack.message(call.message)).mentions).toEqual(['@U0000BOB']);
 });

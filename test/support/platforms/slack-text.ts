@@ -132,8 +132,11 @@ export function liveMarkup(message: Shown): { mentions: string[]; links: { url: 
   };
   walk(message.blocks);
   // The notification text is parsed too: a <!channel> in it pings although nobody sees it.
-  scan(message.text, found);
-  return found;
+  const inText = { mentions: [] as string[], links: found.links };
+  scan(message.text, inText);
+  // Somebody who is mentioned in both is notified once.
+  const onlyInText = inText.mentions.filter((one) => !found.mentions.includes(one.replace(/^!(subteam\^)?/, '@')));
+  return { ...found, mentions: [...found.mentions, ...onlyInText] };
 }
 
 function scan(text: string, found: ReturnType<typeof liveMarkup>): void {
