@@ -46,7 +46,7 @@ export function ctCreatePreview(plan: CreatePlan): PlanPreview {
     {
       summary,
       expected: ['sudo'],
-      states: { ...statedOptions(intent), template, address: describePlannedAddresses(intent) },
+      states: { ...statedOptions(intent), template: new Set([template, template.replace(/-standard$/, '')]) },
       ...(links && { dangers: [wrongPersonDanger(links, links.login)] }),
       details: [...downloadLines(plan), ...details, ...mountDetailLines(intent), ...configurationLines(plan)],
     },
@@ -57,12 +57,13 @@ function statedOptions(intent: CtCreateIntent): PlanPreview['states'] {
   const { access, cores, docker, vlan, zone } = intent;
   const ofAccess = access && {
     ...statedEnd({ lease: access.leaseSeconds, until: access.until, zone }),
-    person: access.people.map(({ id }) => `@${id}`).join(','),
+    person: new Set(['@', ''].map((mark) => access.people.map(({ id }) => mark + id).join(','))),
     github: access.links?.login,
     sudo: access.sudo || undefined,
   };
   const sizes = { cores, memory: intent.memoryMiB, disk: intent.diskGiB };
-  const named = { setup: intent.setup?.name, replicate: intent.replicateTo, backup: intent.backupJob, vlan };
+  const address = intent.address.replace(/\/.*/, '');
+  const named = { setup: intent.setup?.name, replicate: intent.replicateTo, backup: intent.backupJob, address, vlan };
   return { ...ofAccess, ...sizes, ...named, docker: docker || undefined, start: intent.start ? undefined : false };
 }
 

@@ -1,4 +1,5 @@
-import { countOf, formatDurationInWords } from '../../../src/core/text/format.ts';
+import { parseStamp } from '../../../src/core/plans/plan.ts';
+import { countOf, formatDurationInWords, formatInZone } from '../../../src/core/text/format.ts';
 import { describePeriod, type Period } from '../../options/period.ts';
 import type { GrantIntent } from './intent.ts';
 
@@ -13,8 +14,11 @@ export const lengthInTitle = (limit: Period, zone: string): string =>
   limit.until || !Number.isFinite(limit.seconds) ? describePeriod(limit, zone) : formatDurationInWords(limit.seconds);
 
 /** The values of `for:` and `until:` that a card states by giving this end. */
-export const statedEnd = ({ lease, until, zone = 'UTC' }: { lease?: number | null; until?: string; zone?: string }) =>
-  until ? { until: describePeriod({ seconds: 0, until }, zone) } : { for: lease ?? Number.POSITIVE_INFINITY };
+export function statedEnd({ lease, until, zone = 'UTC' }: { lease?: number | null; until?: string; zone?: string }) {
+  if (!until) return { for: lease ?? Number.POSITIVE_INFINITY };
+  const formats = ['HH:mm', 'ccc', 'd LLL', 'd LLL HH:mm', 'ccc d LLL HH:mm'];
+  return { until: new Set(formats.map((format) => formatInZone(parseStamp(until), zone, format))) };
+}
 
 /** With sudo this is also the plan's danger, which a card then shows in its place. */
 export function loginSentence(

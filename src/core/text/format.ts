@@ -150,7 +150,7 @@ export function formatClockTime(epochSeconds: number, zone: string, now = toMs(e
 export const isSameDay = (firstAt: number, secondAt: number, zone: string): boolean =>
   formatInZone(firstAt, zone, 'yyyy-MM-dd') === formatInZone(secondAt, zone, 'yyyy-MM-dd');
 
-function formatInZone(at: number, zone: string, format: string): string {
+export function formatInZone(at: number, zone: string, format: string): string {
   // In American English CET would be GMT+1, and in British English September is Sept.
   const locale = format.endsWith('ZZZZ') ? 'en-GB' : 'en-US';
   return DateTime.fromMillis(at, { zone }).toFormat(format, { locale });

@@ -2,6 +2,7 @@ import type { BasicParts } from '../../config/basic-parts.ts';
 import type { Card } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import { isChatService } from '../../core/chat/platforms.ts';
+import { personOfPlan } from '../../core/plans/people-of-plan.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { type ApproversParts, approversToMention } from '../approvers.ts';
 import type { SharedScene } from './plan-card.ts';
@@ -29,8 +30,9 @@ export async function callOfCard(
   return { mentions, calls: mentions.length > 0 && isChatService(place.platform) ? 'approvers' : 'others' };
 }
 
-/** A title that says for whom the request is names its requester already, if that is the same person. */
-export function titleWithAsker(title: string, { requester }: RequestRecord, nameOf: (id: string) => string): string {
-  const name = nameOf(requester);
-  return `${title},`.includes(` for ${name},`) ? title : `${title}, asked by ${name}`;
+/** The title of a request for access says for whom it is, so somebody who asks for their own is not named twice. */
+export function titleWithAsker(title: string, request: RequestRecord, nameOf: (id: string) => string): string {
+  const { command, plan, requester } = request;
+  const isForOwnAccess = ['ssh grant', 'ssh extend'].includes(command) && personOfPlan(plan) === requester;
+  return isForOwnAccess ? title : `${title}, asked by ${nameOf(requester)}`;
 }

@@ -45,7 +45,8 @@ export function typedOptionLines(
 }
 
 function isStatedAs(stated: unknown, typed: string, read: unknown): boolean {
-  if (typeof stated === 'string' && stated.toLowerCase().includes(typed.toLowerCase())) return true;
+  if (stated instanceof Set) return [...stated].some((spelling) => isStatedAs(spelling, typed, read));
+  if (typeof stated === 'string' && stated.toLowerCase() === typed.toLowerCase()) return true;
   return stated !== undefined && isDeepStrictEqual(stated, read);
 }
 

@@ -20,6 +20,12 @@ test.each<[string, Record<string, string>, string | undefined]>([
   ['ssh grant', { for: '3h', sudo: 'no', stopped: 'wait' }, 'for:3h sudo:no stopped:wait'],
   ['ct create', { memory: '4096', disk: '20', template: 'debian-13', replicate: 'ovh3' }, undefined],
   ['ct create', { memory: '8G', start: 'yes', template: 'ubuntu' }, 'memory:8G start:yes template:ubuntu'],
+  [
+    'ct create',
+    { template: 'debian-1', replicate: 'ovh', address: '10.1.0.1' },
+    'template:debian-1 replicate:ovh address:10.1.0.1',
+  ],
+  ['ssh grant', { github: 'alice' }, 'github:alice'],
   ['ct reboot', { timeout: '2m' }, undefined],
   ['replication add', { schedule: 'mon..fri 8..18:00', rate: '7' }, 'rate:7'],
   ['file restore', { overwrite: 'yes' }, undefined],
