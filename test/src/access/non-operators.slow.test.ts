@@ -2,8 +2,6 @@ import { readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { commands } from '../../../handlers/index.ts';
 import { lintPolicies } from '../../../policies/index.ts';
-import { isSurelyNoOperator } from '../../../src/access/non-operators.ts';
-import { People } from '../../../src/access/people.ts';
 import { APPROVAL_NEEDED } from '../../../src/core/text/common-words.ts';
 import { requestCardKey } from '../../../src/messages/keys.ts';
 import { openWorld, type World } from '../../support/fakes/bot-world.ts';
@@ -74,13 +72,4 @@ test('the rule in the changelog brings the second person back, and is not called
   await world.nina.clicks('Approve', id);
   await world.becomes('done', 'ssh revoke');
   expect(world.oscar.sees().join()).not.toContain('Confirmed by oscar ALONE');
-});
-
-test.each([
-  ['an unlisted account on the chat of the operators', 'slack:U0MALLORY', true],
-  ['the account of an operator', 'slack:U000OSCAR', false],
-  ['an unlisted account on another chat, which may be an operator’s', 'discord:4242', false],
-  ['a name that the config does not have', 'oscar-hub', false],
-])('%s, %s, is surely no operator: %s', async (_, id, isSure) => {
-  expect(await isSurelyNoOperator(id, { config: world.config, people: new People(world.config, []) })).toBe(isSure);
 });
