@@ -1,3 +1,4 @@
+import { HOUR, toMs } from '../core/basics/time-units.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
 import type { Store } from '../core/store/store.ts';
 import { approvalNoticeKey, requestCardKey } from '../messages/keys.ts';
@@ -13,7 +14,25 @@ import { placesOfRequester } from './end-notices.ts';
 
 type Parts = { readonly outbox: Outbox; readonly store: Store };
 
-export async function notifyOfDenial(request: RequestRecord, { nameOf }: SharedScene, { outbox, store }: Parts) {
+/** After this time the requester knows of a decision, or has asked again. So an upgrade announces no old ones. */
+const FRESH_MS = toMs(HOUR);
+
+/** What is due follows from the store alone, so every drawing of a card calls this, also the first after a crash. */
+export async function notifyOfDecision(request: RequestRecord, scene: SharedScene, parts: Parts): Promise<void> {
+  const { actor, endedAt, id, plan, requester, state, votes } = request;
+  if (actor.platform === 'bot') return;
+  const isFresh = (at: number | undefined) => at !== undefined && scene.now - at < FRESH_MS;
+  const isDeniedByOther = votes.some(({ kind, person }) => kind === 'deny' && person !== requester);
+  if (state === 'denied' && isDeniedByOther && isFresh(endedAt)) return notifyOfDenial(request, scene, parts);
+  // A request that waits for its requester would expire unnoticed, so that notice is never too late.
+  if (state === 'waiting') return notifyOfApproval(request, scene, parts);
+  if (state !== 'approved' || !plan.at || plan.at.epochMs <= scene.now) return;
+  // A request that was on hold is approved long after its last vote.
+  const approval = (await parts.store.auditOf(id)).findLast(({ kind }) => kind === 'approved');
+  if (isFresh(approval?.at)) await notifyOfApproval(request, scene, parts);
+}
+
+async function notifyOfDenial(request: RequestRecord, { nameOf }: SharedScene, { outbox, store }: Parts) {
   const posted = (await store.message(requestCardKey(request.id)))?.posted;
   if (!posted?.message) return;
   const place = threadOf(posted);
@@ -21,7 +40,7 @@ export async function notifyOfDenial(request: RequestRecord, { nameOf }: SharedS
   await outbox.show(`denied/${request.id}`, place, asReply(card, request));
 }
 
-export async function notifyOfApproval(request: RequestRecord, scene: SharedScene, { outbox, store }: Parts) {
+async function notifyOfApproval(request: RequestRecord, scene: SharedScene, { outbox, store }: Parts) {
   const key = approvalNoticeKey(request.id, request.state);
   const card = approvalNotice(request, scene);
   if (!card || (await store.message(key))) return;

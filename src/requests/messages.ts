@@ -35,7 +35,6 @@ import { type CountingParts, describeApprovers, lacksApprovers, lacksOtherAdmin 
 import { asReply, decisionOf, withoutHiddenGuests } from './cards/as-posted.ts';
 import { callOfCard } from './cards/calling-card.ts';
 import { requestCard } from './cards/cards.ts';
-import { isFreshDenial } from './cards/denial-notice.ts';
 import { recallDenial } from './cards/earlier-denial.ts';
 import { cardStillOffers, hasResultEnded, lapseOfResult, resultsEndedBy } from './cards/ended-results.ts';
 import type { RequestCardContext, SharedScene } from './cards/plan-card.ts';
@@ -43,7 +42,7 @@ import { buttonsRefusedToAll } from './cards/refused-buttons.ts';
 import { rivalLines } from './cards/rival-lines.ts';
 import { stepCard } from './cards/step-card.ts';
 import { REVOKING_ACTIONS } from './changed-plans/as-approved.ts';
-import { notifyOfApproval, notifyOfDenial } from './decision-notices.ts';
+import { notifyOfDecision } from './decision-notices.ts';
 import type { EmergencyOverride } from './emergency-override.ts';
 import { granteeNotices, hasWaitedForOthers, notifiesOfEnd, placeOfCard, placesOfRequester } from './end-notices.ts';
 import { commandPrefixAt, type Planning } from './planning.ts';
@@ -118,7 +117,11 @@ export class RequestMessages {
   }
 
   /** Says whether the card of a request, which is kept up to date, still shows this button. */
-  stillShowsOffer(offer: StoredOffer): Promise<boolean> {
+  async stillShowsOffer(offer: StoredOffer): Promise<boolean> {
+    if (!(await cardStillOffers(offer, this.#parts))) return false;
+    // As 0.10.0 drew it, Ask again may mean whoever presses it. Drawing the card anew replaces such a button.
+    const request = await this.#parts.store.request(offer.notice.slice(ANSWER_NOTICE_PREFIX.length));
+    if (request?.state === 'expired') await this.draw(request.id);
     return cardStillOffers(offer, this.#parts);
   }
 
@@ -155,13 +158,7 @@ export class RequestMessages {
         : this.#cardUnder(key, request, scene, place);
       await outbox.show(key, place, await card);
     }
-    if (isFreshDenial(request, this.#parts.clock.now())) await notifyOfDenial(request, scene, this.#parts);
-    if (request.state === 'waiting') await notifyOfApproval(request, scene, this.#parts);
-  }
-
-  /** Call it once, when a request with a set time is approved. A redraw would also announce those of earlier releases. */
-  async notifyOfApproval(request: RequestRecord): Promise<void> {
-    await notifyOfApproval(request, await this.#readScene(request, []), this.#parts);
+    await notifyOfDecision(request, scene, this.#parts);
   }
 
   async #cardUnder(key: string, request: RequestRecord, scene: SharedScene, place: ChatPlace): Promise<Card> {
@@ -282,7 +279,7 @@ export class RequestMessages {
     const isOnlyInDirectMessage = isDirectMessage(request.place) && approvalPlaces(config, request).length === 0;
     const showsAudit = ['failed', 'in-doubt', 'withdrawn'].includes(request.state);
     const stopping = request.state === 'running' && (await store.stopAsked(request.id));
-    return {
+    const scene: SharedScene = {
       command: commandNamed(request.command),
       commandNamed,
       requester: request.requester,
@@ -304,10 +301,11 @@ export class RequestMessages {
       rivals: await rivalLines(request, this.#parts),
       log,
     };
+    return { ...scene, denialAt: await recallDenial(request, scene, store) };
   }
 
   async #cardWithButtons(request: RequestRecord, scene: SharedScene, place: ChatPlace): Promise<Card> {
-    const here = { ...scene, denial: await recallDenial(request, place, scene, this.#parts.store) };
+    const here = { ...scene, denial: await scene.denialAt?.(place) };
     const written = this.#callingAdminsIfHeld(this.#cardOrErrorCard(request, here, place), request, place);
     // Only what has ended names next steps that the set-up may not allow.
     const isOpen = OPEN_REQUEST_STATES.includes(request.state);

@@ -1,4 +1,3 @@
-import { HOUR, toMs } from '../../core/basics/time-units.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
@@ -6,16 +5,6 @@ import type { RequestRecord } from '../../core/plans/request.ts';
 import { quoted } from '../../core/text/parts.ts';
 
 /** A denial gets a message of its own: the requester has looked away by then, and an edited card notifies nobody. */
-
-/** After this time the requester knows of the denial, or has asked again. */
-const FRESH_MS = toMs(HOUR);
-
-/** Says whether somebody else has denied a person's request so recently that they may not know yet. */
-export function isFreshDenial({ actor, endedAt, requester, state, votes }: RequestRecord, now: number): boolean {
-  const denial = votes.find(({ kind }) => kind === 'deny');
-  const isFresh = state === 'denied' && endedAt !== undefined && now - endedAt < FRESH_MS;
-  return isFresh && actor.platform !== 'bot' && denial !== undefined && denial.person !== requester;
-}
 
 export function denialCard(request: RequestRecord, nameOf: (person: string) => string, { platform }: ChatPlace): Card {
   const denial = request.votes.find(({ kind }) => kind === 'deny');

@@ -1,5 +1,6 @@
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { Card, CardText } from '../../core/chat/card.ts';
+import type { ChatPlace } from '../../core/chat/chat.ts';
 import type { ChangeCommand, PlanPreview, ResultLapse } from '../../core/commands/command.ts';
 import type { PolicyVerdict } from '../../core/people/policy.ts';
 import { lastTurnOf } from '../../core/plans/due.ts';
@@ -46,7 +47,8 @@ export interface RequestCardContext {
   readonly steps: readonly StepRecord[];
   /** What a waiting card says of other runs on its guest. */
   readonly rivals?: readonly string[];
-  /** What it says, in this place, of an earlier denial. */
+  /** What it says of an earlier denial in any place, and in this one. */
+  readonly denialAt?: ((place: ChatPlace) => Promise<CardText>) | undefined;
   readonly denial?: CardText | undefined;
   /** A later run has ended the state that the result describes, for example by giving a drained node guests again. */
   readonly hasResultEnded?: boolean;

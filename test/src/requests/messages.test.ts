@@ -4,6 +4,7 @@ import type { ChatPlace, PostedMessage } from '../../../src/core/chat/chat.ts';
 import { makeLog } from '../../../src/core/log.ts';
 import type { RequestRecord, RequestState } from '../../../src/core/plans/request.ts';
 import type { StoredOffer, StoredStep } from '../../../src/core/store/store.ts';
+import { ANSWER_NOTICE_PREFIX, storedOffer } from '../../../src/messages/notices.ts';
 import { RequestMessages, type RequestMessagesParts } from '../../../src/requests/messages.ts';
 import { fastClock } from '../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
@@ -346,4 +347,18 @@ test('a card that was begun earlier does not overwrite a later one', async () =>
   known();
   await Promise.all([early, late]);
   expect(shown.at(-1)).toBe('DENIED by policy: stop CT 120');
+});
+
+test.each([
+  ['me', false],
+  ['alice', true],
+])('a stored button that asks again for %s still counts: %s', async (person, counts) => {
+  const again = { label: 'Ask again', command: 'ct start', options: { person } };
+  const offer = { ...storedOffer('off', `${ANSWER_NOTICE_PREFIX}r1`, again), at: START };
+  const desk: ReturnType<typeof deskOf> = deskOf({
+    request: { state: 'expired', options: { person: 'me' }, plan: { ...PLAN, intent: { person: 'alice' } } },
+    store: { message: (key: string) => ({ card: desk.shown.get(key) ?? { actions: [offer] } }) },
+  });
+  expect(await desk.messages.stillShowsOffer(offer)).toBe(counts);
+  expect(desk.offers[0]?.options).toEqual({ person: 'alice' });
 });

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { RequestRecord } from '../../../../src/core/plans/request.ts';
-import { denialCard, isFreshDenial } from '../../../../src/requests/cards/denial-notice.ts';
+import { denialCard } from '../../../../src/requests/cards/denial-notice.ts';
 import { OPS } from '../../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { START } from '../../runs/scripted.ts';
@@ -12,15 +11,6 @@ describe('who is told of a denial', () => {
     endedAt: START,
     votes: [vote('oscar'), vote('nina', 'deny', { reason: 'no' })],
   } as const;
-
-  test.each<[string, Partial<RequestRecord>, boolean]>([
-    ['by another, almost an hour ago', { endedAt: START - 3_599_999 }, true],
-    ['an hour ago', { endedAt: START - 3_600_000 }, false],
-    ['by the requester', { votes: [vote('alice', 'deny')] }, false],
-    ['by policy', { votes: [vote('oscar')] }, false],
-    ['of a schedule', { actor: { platform: 'bot', id: 'nightly', name: 'nightly' } }, false],
-    ['that has not ended the request', { state: 'expired' }, false],
-  ])('%s', (_, more, isTold) => expect(isFreshDenial(sample({ ...denied, ...more }), START)).toBe(isTold));
 
   test.each([
     ['slack', ['alice']],
