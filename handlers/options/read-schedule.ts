@@ -26,7 +26,7 @@ export function readTypedSchedule(text: string): ScheduleResult {
   if (/^\d{1,3} ?(?:m|mins?|minutes?|h|hours?)$/.test(typed)) return readInterval(typed, typed);
   if (/^\d{1,2}$/.test(typed) && Number(typed) > 23 && Number(typed) < 60)
     return {
-      problem: `"${typed}" may mean every ${typed} minutes or minute ${typed} of every hour: write */${typed} or *:${typed}`,
+      problem: `"${typed}" may mean every ${typed} minutes or minute ${typed} of every hour: write an even step, such as */30, or *:${typed}`,
     };
   return checkCalendarEvent(typed.replace(/\b([a-z]{3,9}) ?(?:-|\bto\b|\.\.) ?([a-z]{3,9})\b/, toWeekdayRange));
 }

@@ -13,7 +13,7 @@ export interface CalendarEventFields {
   utc: boolean;
 }
 
-const DAY_NAMES = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
+const DAY_NAMES = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'];
 const NAMED_SCHEDULES: Record<string, string> = {
   minutely: '*:*',
   hourly: '*:00',
@@ -47,7 +47,7 @@ function parseField(text: string, min: number, max: number): Set<number> | undef
 function parseWeekdays(text: string): Set<number> | undefined {
   const values = new Set<number>();
   for (const part of text.toLowerCase().split(',')) {
-    const ends = part.split('..').map((name) => (/^[a-z]{3,}$/.test(name) ? DAY_NAMES.indexOf(name.slice(0, 3)) : -1));
+    const ends = part.split('..').map((name) => DAY_NAMES.findIndex((day) => name === day || name === day.slice(0, 3)));
     if (ends.length > 2 || ends.includes(-1)) return undefined;
     const from = ends[0] as number;
     const to = ends[1] ?? from;

@@ -45,13 +45,17 @@ const MAX_LENGTH = 128;
  * something other than its writer thinks (see {@link bareMinuteProblem}).
  */
 export function checkCalendarEvent(text: string): Parsed<string> {
-  const value = text.trim().replace(/ +/g, ' ');
+  const value = shortenWeekdays(text.trim().replace(/ +/g, ' '));
   if (value.length > MAX_LENGTH) return { problem: `the schedule is longer than ${MAX_LENGTH} characters` };
   const event = parseEvent(value);
   if ('problem' in event) return event;
   const problem = bareMinuteProblem(value, event.value);
   return problem === undefined ? { value } : { problem };
 }
+
+/** Proxmox takes three letters or the whole name, so `tues` becomes `tue`. */
+export const shortenWeekdays = (schedule: string): string =>
+  schedule.replace(/[a-z]+/gi, (word) => (weekdayIndex(word) < 0 || /day$/i.test(word) ? word : word.slice(0, 3)));
 
 /** Parses a schedule as Proxmox has stored it. One that cannot be read counts as daily. */
 function parseStoredSchedule(schedule = ''): CalendarEvent {
@@ -154,7 +158,8 @@ function longestGapOf({ date, weekdays }: CalendarEvent): number {
 /** Writes the common schedules as people say them, such as `every 5 min`. Any other stays as Proxmox shows it. */
 export function describeSchedule(schedule: string): string {
   const step = /^(?:\*:)?(?:\*|0?0)\/(\d+)$/.exec(schedule.trim())?.[1];
-  if (step !== undefined) return `every ${Number(step)} min`;
+  if (60 % Number(step) === 0) return `every ${Number(step)} min`;
+  if (Number(step) < 60) return `hourly at minute ${[...parseStoredSchedule(schedule).minutes].join(', ')}`;
   if (/^(?:minutely|\*(?::\*)?)$/.test(schedule)) return 'every minute';
   if (/^\d{1,2}:\d\d$/.test(schedule)) return `daily at ${schedule}`;
   return schedule;
@@ -185,18 +190,18 @@ function parseEvent(schedule: string): Parsed<CalendarEvent> {
   const [timeText = '00:00', ...surplus] = words;
   if (surplus.length > 0)
     return { problem: `${quoted(surplus.join(' '))} is too much: weekdays, date, time, UTC, in this order` };
-  const time = parseTime(timeText);
+  const time = parseTime(timeText, !weekdays && (!date || date.days.size === 31));
   if ('problem' in time) return time;
   return { value: { weekdays, date, ...time.value } };
 }
 
-function parseTime(time: string): Parsed<Pick<CalendarEvent, 'hours' | 'minutes'>> {
+function parseTime(time: string, isDaily: boolean): Parsed<Pick<CalendarEvent, 'hours' | 'minutes'>> {
   const [first = '', second, third, ...surplus] = time.split(':');
   if (surplus.length > 0) return { problem: `${quoted(time)} is not a time` };
   if (third !== undefined && !/^0?0$/.test(third))
     return { problem: 'a job cannot be timed to the second, write HH:MM' };
 
-  let hours: ReadonlySet<number> | undefined;
+  let hours: Set<number> | undefined;
   if (second !== undefined) {
     hours = parseNumbers(first, 0, 23);
     if (!hours) return { problem: `${quoted(first)} is not an hour from 0 to 23` };
@@ -204,7 +209,16 @@ function parseTime(time: string): Parsed<Pick<CalendarEvent, 'hours' | 'minutes'
   const minuteText = second ?? first;
   const minutes = parseNumbers(minuteText, 0, 59);
   if (!minutes) return { problem: `${quoted(minuteText)} is not a minute from 0 to 59` };
+  if (!hours || hours.size === 24) dropOvershotRun(minutes, minuteText, 60);
+  if (hours && isDaily) dropOvershotRun(hours, first, 24);
   return { value: { hours, minutes } };
+}
+
+/** Proxmox carries an uneven step into the next hour or day, past its first run: `0/45` is 45 only (proxmox-time 2.1). */
+function dropOvershotRun(values: Set<number>, text: string, period: number): void {
+  const step = /^(?:\*|\d+)\/(\d+)$/.exec(text)?.[1];
+  const first = Math.min(...values);
+  if (step && Math.max(...values) + Number(step) - period > first) values.delete(first);
 }
 
 /**

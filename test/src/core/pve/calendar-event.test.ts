@@ -169,6 +169,8 @@ test.each([
   ['*/5', 'every 5 min'],
   ['*:0/30', 'every 30 min'],
   ['*/1', 'every 1 min'],
+  ['*/45', 'hourly at minute 45'],
+  ['*:0/25', 'hourly at minute 25, 50'],
   ['minutely', 'every minute'],
   ['02:30', 'daily at 02:30'],
   ['mon..fri 22:00', 'mon..fri 22:00'],
@@ -179,6 +181,11 @@ test.each([
 test.each([
   ['hourly', HOUR],
   ['*/15', 15 * MINUTE],
+  ['*/45', HOUR],
+  ['30/20', 40 * MINUTE],
+  ['2:0/45', DAY - 45 * MINUTE],
+  ['0/5:00', 9 * HOUR],
+  ['0/6:00', 6 * HOUR],
   ['8..17:00', 15 * HOUR],
   ['05:00', DAY],
   ['mon..fri *:00', 3 * DAY],
@@ -193,4 +200,14 @@ test.each([
   ['sun 02:00', 7],
 ])('%s leaves at most %i days between two backups', (schedule, days) => {
   expect(longestGapBetweenRuns(schedule) / DAY).toBe(days);
+});
+
+test.each([
+  ['tues,thurs 2:00', 'tue,thu 2:00'],
+  ['Monday..Thur', 'Monday..Thu'],
+  ['wednes 2:00 UTC', 'wed 2:00 UTC'],
+])('%s, which Proxmox refuses, is sent as %s', (typed, value) => {
+  expect(parseSchedule(typed)).toBeUndefined();
+  expect(checkCalendarEvent(typed)).toEqual({ value });
+  expect(parseSchedule(value)).toBeDefined();
 });
