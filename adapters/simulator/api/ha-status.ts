@@ -49,9 +49,10 @@ function fencingRows(call: RouteCall): unknown[] {
   return [{ ...row, 'armed-state': 'armed', status: 'armed (CRM watchdog active)' }];
 }
 
-function describeLrm(call: RouteCall, lrm: { state: string; mode: string; timestamp: number }): string {
+function describeLrm(call: RouteCall, name: string, lrm: { state: string; mode: string; timestamp: number }): string {
   const isFresh = !isStale(call, lrm.timestamp);
-  let state = lrm.state === 'active' ? 'active' : 'idle';
+  const hasServices = Object.values(call.state.ha.manager.services).some(({ node }) => node === name);
+  let state = lrm.state === 'active' || hasServices ? lrm.state : 'idle';
   if (lrm.mode !== 'active') state = `${lrm.mode} mode`;
   if (!isFresh && lrm.mode !== 'maintenance' && lrm.mode !== 'disarm') state = 'old timestamp - dead?';
   if (call.world.pve === '8.4') return state;
@@ -66,7 +67,7 @@ function lrmRows(call: RouteCall): unknown[] {
     id: `lrm:${name}`,
     node: name,
     timestamp: lrm.timestamp,
-    status: `${name} (${describeLrm(call, lrm)}, ${ctimeText(lrm.timestamp)})`,
+    status: `${name} (${describeLrm(call, name, lrm)}, ${ctimeText(lrm.timestamp)})`,
   }));
 }
 

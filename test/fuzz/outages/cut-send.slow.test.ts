@@ -6,16 +6,23 @@ import { OutageWorld } from './world.ts';
 
 /** A node crashes during a send, and boots about as fast as HA fails over. Polls come every ten seconds. */
 
-/** The first node is HA's master, whose guests are moved without any earlier sign from HA. */
-const SAMPLE = [{ seed: 1, returnsAfter: 150, home: 'pve1', spare: 'pve2' }];
+/** The first node is HA's master, whose guests are moved without any earlier sign from HA, unless another is named. */
+const SAMPLE = [
+  { seed: 1, returnsAfter: 150, home: 'pve1', spare: 'pve2', master: 'pve1' },
+  // It also has the lowest id, so its return makes HA wait anew: for a master, for the fencing, or for its own lock.
+  { seed: 2, returnsAfter: 100, home: 'pve1', spare: 'pve2', master: 'pve1' },
+  { seed: 4, returnsAfter: 115, home: 'pve1', spare: 'pve2', master: 'pve2' },
+  { seed: 7, returnsAfter: 61, home: 'pve1', spare: 'pve2', master: 'pve2' },
+];
 
 const askedFor = process.env['BASCULE_OUTAGES'];
 const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 40 : 0)) }, (_, index) => ({
   seed: SEED + index,
   returnsAfter: 60 + new SeededRandom((SEED + index) * 43 + 17).below(141),
+  master: (SEED + index) % 2 === 0 ? 'pve1' : 'pve2',
 }));
 
-for (const { seed, returnsAfter, ...nodes } of [...(askedFor === undefined ? SAMPLE : []), ...fresh]) {
+for (const { seed, returnsAfter, master, ...nodes } of [...(askedFor === undefined ? SAMPLE : []), ...fresh]) {
   const usual = { ...nightScenarioOf(seed), ...nodes, schedule: '*/30' };
   const scenario = { ...usual, others: usual.nodes.filter((node) => node !== usual.home && node !== usual.spare) };
   const { home, night } = scenario;
@@ -25,6 +32,7 @@ for (const { seed, returnsAfter, ...nodes } of [...(askedFor === undefined ? SAM
     const { simulator } = world;
     const { receives, harms } = simulator.world;
     try {
+      simulator.world.state.ha.manager.master = master;
       await world.startBot();
       await world.passes(40 + new SeededRandom(seed).below(30));
       receives.cut(`${night!.sending}-0`);
@@ -42,9 +50,23 @@ for (const { seed, returnsAfter, ...nodes } of [...(askedFor === undefined ? SAM
       await world.passes(40);
       if (returnsAfter >= 100) expect(wasEnded()).toBe(true);
       await world.passes(Math.max(0, returnsAfter - 100) + 20);
+      const isDown = () => scenario.managed.some((vmid) => !simulator.world.guest(vmid)!.running);
+      const wasMoved = () => simulator.effects.all.some(({ kind }) => kind === 'ha.recover');
+      const isOpen = async () =>
+        (await world.running.store.incidents({ states: ['open'] })).some(({ key }) => key === `node/${home}`);
+      for (let waited = 0; isDown() && !wasMoved(); waited += 10) {
+        expect(waited).toBeLessThan(180);
+        expect(await isOpen(), 'the outage is open while HA guests are down').toBe(true);
+        await world.passes(10);
+      }
+      if (!wasMoved()) {
+        await world.passes(70);
+        expect(await isOpen(), 'the outage ends once they run').toBe(false);
+      }
       expect(harms.take()).toEqual([]);
       const alerts = await world.running.store.incidents({});
       expect(alerts.map(({ kind }) => kind)).not.toContain('unfinished-receive');
+      expect(alerts.flatMap(({ news }) => news.map(({ kind }) => kind))).not.toContain('fencing-stalled');
     } finally {
       if (process.env['BASCULE_STORY']) console.log([JSON.stringify(scenario), ...world.transcript].join('\n'));
       await world.close();

@@ -43,7 +43,7 @@ export const HaManagerStatus = z.object({
   quorum: maybe(z.object({ quorate: maybe(flag) })),
 });
 
-export const HaLrmStatusEntry = z.object({ mode: maybe(name), timestamp: maybe(num) });
+export const HaLrmStatusEntry = z.object({ mode: maybe(name), state: maybe(name), timestamp: maybe(num) });
 
 export const HaNodeRequestEntry = z.object({ maintenance: maybe(flag) });
 

@@ -29,6 +29,7 @@ export const HA_MANAGER_PATH = '/cluster/ha/status/manager_status';
 export interface LrmRow {
   readonly node: string;
   readonly mode?: string;
+  readonly state?: string;
   /** Its status says only that its timestamp is old or ahead. It would still name `maintenance` and `disarm` (PVE 9.2). */
   readonly masked?: boolean;
   /** It is in epoch seconds, by the node's clock. */
@@ -113,7 +114,8 @@ function readMaster(row: HaStatusRow | undefined): HaCurrentAnswer['master'] {
 
 function readLrm({ node, status = '', timestamp }: HaStatusRow): LrmRow | undefined {
   if (node === undefined) return undefined;
-  return { node, mode: parseLrmMode(status), timestamp, masked: /\((old timestamp|detected time)/.test(status) };
+  const masked = /\((old timestamp|detected time)/.test(status);
+  return { node, mode: parseLrmMode(status), state: stateInHaStatus(status), timestamp, masked };
 }
 
 function readService(row: HaStatusRow): HaServiceRow | undefined {
@@ -161,11 +163,7 @@ function parseManagerStatus(data: unknown): HaManagerAnswer | undefined {
     failed,
     evacuated,
     targets,
-    lrms: readableEntries(HaLrmStatusEntry, lrm_status).map(([node, { mode, timestamp }]) => ({
-      node,
-      mode,
-      timestamp,
-    })),
+    lrms: readableEntries(HaLrmStatusEntry, lrm_status).map(([node, lrm]) => ({ node, ...lrm })),
   };
 }
 

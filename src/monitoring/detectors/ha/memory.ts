@@ -7,10 +7,7 @@ import type { FailedTask } from '../failed-task.ts';
 import type { FailoverDisk } from './failover-disks.ts';
 import type { CatchUp, UnexplainedJob } from './past-moves.ts';
 
-/**
- * What monitoring stores about nodes and HA services. It is plain JSON. Times are epoch seconds, by the bot's
- * clock unless a comment names another.
- */
+/** The JSON that is stored about nodes and HA services. Times are epoch seconds, by the bot's clock unless noted. */
 
 export interface NodeMemory {
   /** The timestamp that its LRM last wrote, by the node's clock. */
@@ -106,6 +103,8 @@ export interface NodeOutageMemory {
   isFoundLate?: true;
   /** Since then the node is up again, but HA has not finished with it. */
   up?: number;
+  /** Its LRM has no agent lock, and so starts no guest. */
+  lacksLock?: true;
   /** Its last sign of life before it came up again, and so when its guests died. */
   diedAt?: number;
   /** By when it was back. It is kept for the end of an alert that stays open. */

@@ -7,6 +7,7 @@ import { guestList } from '../guest-names.ts';
 import { closeOutageOfCopies, followEndangeredJobs } from '../ha/aftermath.ts';
 import type { HaContext, NodeMemory, NodeOutageMemory } from '../ha/memory.ts';
 import { forgetCutOff, isCutOff } from './evidence.ts';
+import { guestsAwaitingHa } from './guests.ts';
 import { reportNodeOutage } from './news.ts';
 import { findReturnOfNode } from './outage-bounds.ts';
 
@@ -55,6 +56,8 @@ export function reportNodeBack(
   let title = cardText`${isBack('is back')}`;
   if (wasBrief) title = cardText`${isBack('answers again')}; nothing was moved`;
   else if (ranAllTheTime) title = cardText`${isBack('has quorum again')}; it ran all the time`;
+  const down = staysOpen ? guestsAwaitingHa(context, name, outage) : [];
+  if (down.length > 0) title = cardText`${title}, but HA has not started ${guestList(down)}`;
 
   context.report({
     ...endFields(wasBrief ? 'node-unreachable-brief' : 'node-back', ALERT_KEYS.node.of({ node: name }), at, startedAt),

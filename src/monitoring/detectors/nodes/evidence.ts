@@ -28,7 +28,7 @@ export function memberMemory(memory: HaMemory, name: string): NodeMemory | undef
 }
 
 /** A new timestamp of its LRM shows that the node was alive then. */
-export function seeLrm(memory: HaMemory, { node: name, mode, masked, timestamp }: LrmRow, at: number): void {
+export function seeLrm(memory: HaMemory, { node: name, mode, state, masked, timestamp }: LrmRow, at: number): void {
   const node = memberMemory(memory, name);
   if (!node) return;
   if (timestamp !== undefined && isNewStamp(timestamp, node.stamp)) {
@@ -37,6 +37,7 @@ export function seeLrm(memory: HaMemory, { node: name, mode, masked, timestamp }
     updateSkew(node, timestamp, at);
     const isAfterItWasMissed = timestamp + (node.skew ?? 0) > (node.open?.noticedAt ?? 0);
     if (node.open?.kind === 'node-lost' && isBackFromSilence && isAfterItWasMissed) node.open.diedAt ??= node.alive;
+    if (node.open) node.open.lacksLock = state === 'wait_for_agent_lock' || undefined;
     node.stamp = timestamp;
     node.alive = timestamp + (node.skew ?? 0);
     node.movedAt = at;

@@ -36,6 +36,19 @@ export function guestsLeftDown({ memory, world }: HaContext, name: string, { gue
 }
 
 /**
+ * Returns the guests that HA has yet to start on a node that is back from a crash. HA calls them `started` while it waits
+ * for the node's old locks to run out, and the list of guests may still be that from before the crash.
+ */
+export function guestsAwaitingHa({ memory, world }: HaContext, name: string, outage: NodeOutageMemory): GuestName[] {
+  if (outage.kind !== 'node-lost' || memory.disarm) return [];
+  return Object.values(world.guests).filter(({ vmid, node, hastate, status }) => {
+    const service = memory.services[sidOfVmid(memory, vmid)] ?? { node, crm: hastate };
+    const isDown = status === 'stopped' || memory.nodes[name]?.open?.lacksLock;
+    return service.node === name && service.crm === 'started' && isDown;
+  });
+}
+
+/**
  * Notes the guests that a person started elsewhere, since HA did not. Their replication is reversed, and would delete on
  * this node what the replica lacked (PVE 9.2).
  */

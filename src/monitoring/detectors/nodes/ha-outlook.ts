@@ -10,6 +10,7 @@ import { guestList } from '../guest-names.ts';
 import { type HaContext, type NodeOutageMemory, sidOfVmid } from '../ha/memory.ts';
 import { haViewOf } from '../ha/view.ts';
 import { BELIEVE_MINORITY_AFTER } from '../quorum.ts';
+import { guestsAwaitingHa } from './guests.ts';
 
 /** Many nodes may be away at once, and they share one view for each answer. */
 const viewOf = cachePerObject(({ memory }: HaContext) => haViewOf(memory));
@@ -20,6 +21,7 @@ const jobsByGuest = cachePerObject(({ memory }: HaContext) =>
 type Fate =
   | Extract<HaFailover, { will: 'not-start' }>['because']
   | 'starts'
+  | 'starts-in-place'
   | 'may-lack-replica'
   | 'not-replicated'
   | 'no-quorum'
@@ -57,7 +59,10 @@ export function willHaveToStayOff(context: HaContext, node: string, { kind, up }
 export const isQuorumMissed = ({ memory, at }: HaContext): boolean =>
   at - (memory.quorateAt ?? at) >= BELIEVE_MINORITY_AFTER;
 
-function outlooksOf(context: HaContext, node: string, { guests, fencedAt }: NodeOutageMemory): readonly Outlook[] {
+function outlooksOf(context: HaContext, node: string, outage: NodeOutageMemory): readonly Outlook[] {
+  const { guests, fencedAt, up } = outage;
+  const awaiting = up === undefined ? [] : guestsAwaitingHa(context, node, outage);
+  if (awaiting.length > 0) return awaiting.map((guest) => ({ guest, fate: 'starts-in-place' }));
   return guests.flatMap((guest): Outlook[] => {
     const failover = failoverFrom(context, node, guest.vmid);
     if (failover?.will === 'not-start') return [{ guest, fate: failover.because }];
@@ -115,6 +120,8 @@ function fateLines(
         cardText`${stated.haStart('start-elsewhere', guests)} ${names} on another node after fencing${exception}.`,
       ];
     }
+    case 'starts-in-place':
+      return [cardText`HA has yet to start ${names} on ${node}. After a crash, that can take 2 to 3 min.`];
     case 'may-lack-replica':
       return [
         cardText`HA will try to start ${names} on another node after fencing, but may choose one that has no replica.`,

@@ -14,7 +14,7 @@ import {
 import { BELIEVE_MINORITY_AFTER } from '../quorum.ts';
 import { endNodeMaintenance, endNodeReboot, hasFailedFailover, isFollowedUp, reportNodeBack } from './back.ts';
 import { type AbsenceEvidence, ensureNodeMemory, isGivenUpByHa, weighAbsence } from './evidence.ts';
-import { collectGuestsOfOutage } from './guests.ts';
+import { collectGuestsOfOutage, guestsAwaitingHa } from './guests.ts';
 import { reportNodeOutage } from './news.ts';
 import { noteOverdueShutdown, wasOrderly } from './shutdowns.ts';
 
@@ -30,6 +30,8 @@ const STAMP_VALID_FOR = 30;
 const KEEP_LATE_ALERT_FOR = 10 * MINUTE;
 /** A node in maintenance that went down in order, and is away for longer, was not just rebooted. */
 const OFF_IN_MAINTENANCE_AFTER = 10 * MINUTE;
+/** HA starts the guests of a returned node within this time. After it, they get alerts of their own as well. */
+const HA_STARTS_WITHIN = 5 * MINUTE;
 const MISSES_TO_COUNT_AS_REMOVED = 2;
 
 const NOT_EMPTY_YET = 'it was in maintenance, but not empty yet';
@@ -50,7 +52,8 @@ export function updateNodeOutages(context: HaContext): void {
 }
 
 function isSolved(context: HaContext, name: string, { unsolved, backAt = 0 }: NodeMemory): boolean {
-  if (hasFailedFailover(context, name)) return false;
+  if (hasFailedFailover(context, name) || (unsolved && guestsAwaitingHa(context, name, unsolved).length > 0))
+    return false;
   if (!unsolved?.isFoundLate) return true;
   return Math.abs(context.at - backAt) >= KEEP_LATE_ALERT_FOR && !hasPendingFailover(context, name);
 }
@@ -209,13 +212,15 @@ function followOutage(context: HaContext, name: string, node: NodeMemory, curren
   if (outage.early) collectGuestsOfOutage(context, name, outage);
 
   const evidence = weighAbsence(node, context);
-  if (outage.diedAt && !evidence.isAway) outage.up ??= at;
+  const awaitsHa = hasEnded(node, outage, evidence, services) && guestsAwaitingHa(context, name, outage).length > 0;
+  if (awaitsHa || (outage.diedAt && !evidence.isAway)) outage.up ??= at;
   else delete outage.up;
   if (evidence.isAway) noteAway(node, outage, evidence);
   if (node.state === 'fence' || services.some(({ crm }) => crm === 'fence')) outage.fenceSince ??= at;
   if (outage.kind === 'node-lost') reclassifyIfPlanned(context, name, node, outage);
 
-  if (hasPendingFailover(context, name) || !hasEnded(node, outage, evidence, services)) {
+  const isStarting = awaitsHa && at - (outage.up ?? at) < HA_STARTS_WITHIN;
+  if (isStarting || hasPendingFailover(context, name) || !hasEnded(node, outage, evidence, services)) {
     escalate(context, node, outage, evidence);
     if (outage.kind === 'node-shutdown' && evidence.isAway) noteOverdueShutdown(context, name, node, outage);
     reportNodeOutage(context, name, node, outage);
@@ -223,7 +228,7 @@ function followOutage(context: HaContext, name: string, node: NodeMemory, curren
   }
   if (outage.kind === 'node-reboot') endNodeReboot(context, name, node, outage);
   else if (outage.kind === 'node-maintenance') endNodeMaintenance(context, name, node);
-  else reportNodeBack(context, name, node, outage, outage.isFoundLate || hasFailedFailover(context, name));
+  else reportNodeBack(context, name, node, outage, awaitsHa || outage.isFoundLate || hasFailedFailover(context, name));
 }
 
 function noteAway(node: NodeMemory, outage: NodeOutageMemory, { seenAliveAt, seenAwayAt }: AbsenceEvidence): void {

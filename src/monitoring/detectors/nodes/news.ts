@@ -146,6 +146,9 @@ function checkStuckFencing(context: HaContext, name: string, node: NodeMemory, o
   }
 
   if (fencedAt !== undefined || fenceSince === undefined || at - fenceSince <= FENCING_STUCK_AFTER) return;
+  // When the node with the lowest id rejoins, HA's wait for every lock begins anew (pve-cluster 9.1).
+  const returns = Object.values(memory.nodes).flatMap(({ open, backAt, startedAll }) => [open?.up, backAt, startedAll]);
+  if (returns.some((time = 0) => Math.abs(at - time) <= FENCING_STUCK_AFTER)) return;
   const services = Object.values(memory.services).filter((service) => service.node === name);
   const isFencing = services.some(({ crm }) => crm === 'fence') || (services.length === 0 && node.state === 'fence');
   if (!isFencing) return;

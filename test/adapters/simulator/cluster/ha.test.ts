@@ -169,3 +169,24 @@ test('a node that lacks the disks of a guest cannot replicate them', async () =>
   await minutes(16);
   expect((await get('/nodes/ovh2/replication?guest=103'))[0].error).toContain('dataset does not exist');
 });
+
+// On two real nodes, HA acted 123 to 132 s after the return of the first, and the return of the second changed nothing.
+test.each([
+  ['the lowest id, as master', 0, 'ovh2', 220],
+  ['the lowest id', 0, 'ovh1', 220],
+  ['another id', 2, 'ovh1', 120],
+])('a node with %s is back 100 s after a crash', async (_, nodeid, master, downFor) => {
+  const { simulator, ha, guest } = await open();
+  simulator.world.node('ovh2').nodeid = nodeid;
+  ha.manager.master = master;
+  await simulator.unplug('ovh2');
+  await clock.advance(100_000);
+  await simulator.plug('ovh2');
+  await clock.advance((downFor - 101) * 1000);
+  expect(guest.running).toBe(false);
+  const status = JSON.stringify(await get('/cluster/ha/status/current'));
+  expect(status.includes('ovh2 (wait_for_agent_lock, watchdog standby')).toBe(nodeid === 0);
+  expect(status.includes('ovh2 (old timestamp')).toBe(master === 'ovh2');
+  await clock.advance(downFor === 220 ? 16_000 : 26_000);
+  expect(guest.running).toBe(true);
+});

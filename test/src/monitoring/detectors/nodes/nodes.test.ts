@@ -24,7 +24,7 @@ const service = (state: string, more: object = {}) => ({
   ...more,
 });
 
-function follow(kind: string, ofNode: object, ofOutage: object = {}, services: readonly object[] = []) {
+function follow(kind: string, ofNode: object, ofOutage: object = {}, services: readonly object[] = [], guests = {}) {
   const lists = { guests: [], stillDown: [], movedStopped: [], rescue: [] };
   const open = { kind, startedAt: BEGAN, moved: 0, confirmed: true, said: 'x', ...lists, ...ofOutage };
   const node: { open?: Record<string, unknown> } = { open, online: true, onlineAt: NOW, ...ofNode } as {
@@ -36,10 +36,10 @@ function follow(kind: string, ofNode: object, ofOutage: object = {}, services: r
     services: Object.fromEntries(services.map((one, n) => [`ct:${103 + n}`, one])),
   };
   const news: DetectedNews[] = [];
-  const world = { guests: {}, nodes: {}, trouble: {}, syncs: {}, limits: { zone: 'UTC' } };
+  const world = { guests, nodes: {}, trouble: {}, syncs: {}, limits: { zone: 'UTC' } };
   const report = (one: DetectedNews) => news.push(one);
   updateNodeOutages({ at: NOW, clusterNow: NOW, world, memory, report } as unknown as HaContext);
-  return { open: node.open, memory, ends: news.filter(({ phase }) => phase === 'ends') };
+  return { open: node.open, memory, news, ends: news.filter(({ phase }) => phase === 'ends') };
 }
 
 // The last column has the kind of the news that ends the alert, or that of the outage which stays open.
@@ -182,4 +182,29 @@ test('one of two nodes gets its own alert once the other has quorum again', () =
   expect(newsOf(line).map(({ kind }) => kind)).not.toContain(LOST);
   line.node('ovh1', { quorate: true }).until(300);
   expect(lastOf(line, 'node/ovh2')?.text).toMatch(/^Node UNREACHABLE: ovh2.*103 shop.*recover/s);
+});
+
+const WAITING = 'Node ovh2 is back, but not all its guests run yet';
+const BACK = 'ovh2 is back, after';
+
+// biome-ignore format: this is a table
+test.each([
+  ['is stopped', {}, [service('started')], 'stopped', 'goes-on', WAITING],
+  ['is still listed as running, but HA lacks the lock', { lacksLock: true }, [service('started')], 'running', 'goes-on', WAITING],
+  ['is stopped, and no master has been read yet', {}, [], 'stopped', 'goes-on', WAITING],
+  ['is still stopped after five minutes', { up: NOW - 300 }, [service('started')], 'stopped', 'goes-on', 'but HA has not started 103'],
+  ['runs', {}, [service('started')], 'running', 'ends', BACK],
+  ['is meant to be stopped', { lacksLock: true }, [service('stopped')], 'stopped', 'ends', BACK],
+  ['is on another node', { lacksLock: true }, [service('started', { node: 'ovh3' })], 'stopped', 'ends', BACK],
+])('a node is back from a crash, and its HA guest %s', (_, outage, services, status, phase, title) => {
+  const { news } = follow(LOST, {}, outage, services, { 103: { vmid: 103, node: 'ovh2', hastate: 'started', status } });
+  expect(news).toMatchObject([{ phase, text: expect.stringContaining(title) }]);
+});
+
+test.each([
+  [150, false],
+  [151, true],
+])('%i s after the return of its node, long fencing is stuck: %s', (seconds, isStuck) => {
+  const { news } = follow(LOST, {}, { diedAt: BEGAN, fenceSince: BEGAN, up: NOW - seconds }, [service('fence')]);
+  expect(news.some(({ kind }) => kind === 'fencing-stalled')).toBe(isStuck);
 });
