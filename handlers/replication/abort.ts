@@ -4,7 +4,7 @@ import { fail, unlessFailed } from '../../src/core/failure.ts';
 import { onItsNode } from '../../src/core/operations/by-hand.ts';
 import { receiveLock } from '../../src/core/plans/lock-names.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
-import { endReceiveLine, SHOW_ROLLBACKS } from '../../src/core/pve/unfinished-receive.ts';
+import { endReceiveLine, showRollbacksLine } from '../../src/core/pve/unfinished-receive.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { nodeCall } from '../../src/core/verbs/call.ts';
 import { guestTarget, previewCard, resultCard } from '../cards/change-cards.ts';
@@ -40,7 +40,7 @@ export const replicationAbort = defineCommand({
       fail('conflict', {
         what,
         why: `The node program on ${node} recognises no unfinished replication of this guest`,
-        next: cardText`to be sure, as root ${byHand}. To see whether one has rolled the disk back: ${asCode(SHOW_ROLLBACKS)}`,
+        next: cardText`to be sure, as root ${byHand}. To see whether one has rolled the disk back, look for a line dated after the failover: ${asCode(showRollbacksLine(guest.vmid))}`,
       });
     return {
       refusal: what,

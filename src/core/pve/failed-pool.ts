@@ -43,7 +43,7 @@ export function assertNoSilentPool({ silent: [id] }: PoolTroubles, node: string,
   if (id === undefined) return;
   fail('unavailable', {
     what,
-    why: `The storage ${id} does not answer on ${node}. Its pool may only be busy, as during a scrub`,
-    next: cardText`check it on ${node}: ${asCode('zpool status')}`,
+    why: `The storage ${id} does not answer on ${node}. Its pool may have failed, or be busy, as during a scrub`,
+    next: cardText`check it on ${node}: ${asCode('zpool status')}. Only if that says SUSPENDED, or hangs too, switch ${node} off, then start its guests from their replicas: ${asCode(`{root}recover ${node}`)}`,
   });
 }

@@ -23,7 +23,9 @@ export const ReceivesAnswer = z.object({
 export const endReceiveLine = (vmids: readonly number[]): string =>
   `for p in $(pgrep -f '/pvesm import .*replicate_(${vmids.join('|')})-'); do kill -9 $p $(pgrep -P $p); done`;
 
-export const SHOW_ROLLBACKS = 'zpool history | grep rollback';
+/** A receive that completes replaces the disk too, and ZFS logs no rollback for it. Each replication logs a `recv`. */
+export const showRollbacksLine = (vmid?: number): string =>
+  `zpool history | grep -E '(rollback|recv) .*-${vmid ?? '[0-9]+'}-'`;
 
 export const describeUncheckedReceive = (node: string): string =>
   `Not checked: an unfinished replication on ${node} can roll a disk back at any moment, especially when the failed node returns.`;

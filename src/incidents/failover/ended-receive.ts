@@ -5,7 +5,7 @@ import { openMembers } from '../../core/alerts/members.ts';
 import { type News, PROVEN_WELL } from '../../core/alerts/news.ts';
 import { toMs, toSeconds } from '../../core/basics/time-units.ts';
 import { isNodeCall } from '../../core/plans/effects.ts';
-import { SHOW_ROLLBACKS } from '../../core/pve/unfinished-receive.ts';
+import { showRollbacksLine } from '../../core/pve/unfinished-receive.ts';
 import type { Store } from '../../core/store/store.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { guestPart } from '../../core/text/parts.ts';
@@ -37,8 +37,8 @@ export async function dueReceiveNews(open: readonly Incident[], store: Store, no
   return due;
 }
 
-const howToCheck = ({ node = '' }: News) =>
-  cardText`check as root on ${node}: ${asCode(SHOW_ROLLBACKS)}. If its disk was rolled back after the failover, stop the guest at once. Then check its file systems, or restore a backup.`;
+const howToCheck = ({ node = '', guest }: News) =>
+  cardText`check as root on ${node}: ${asCode(showRollbacksLine(guest?.vmid))}. If it shows a rollback or a receive after the failover, stop the guest at once. Then check its file systems, or restore a backup.`;
 
 async function judgeGoneReceive({ unseen: _, ...news }: News, alert: Incident, store: Store): Promise<News> {
   const subject = cardText`${news.guest ? guestPart(news.guest) : 'a guest'} on ${news.node ?? ''}`;

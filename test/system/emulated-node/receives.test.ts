@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { quoteArgs } from '../../../adapters/ssh/quote.ts';
 import { linesToStart } from '../../../handlers/failover/by-hand.ts';
-import { endReceiveLine, SHOW_ROLLBACKS } from '../../../src/core/pve/unfinished-receive.ts';
+import { endReceiveLine, showRollbacksLine } from '../../../src/core/pve/unfinished-receive.ts';
 import { afterwards, expectFacts, told, until } from './asking.ts';
 import { cutSend, type Form, fill } from './cut-send.ts';
 import { machine } from './machine.ts';
@@ -44,7 +44,7 @@ describe.each([VM, CT])('what a guest writes to its $kind', (guest) => {
     expect(await disk.mark()).toBe('new');
     await disk.tcpGivesUp();
     expect(await disk.mark()).toBe('replicated');
-    expect(await machine.sh(SHOW_ROLLBACKS)).toContain(`zfs rollback -r -- rpool/data/${volume}@`);
+    expect(await machine.sh(showRollbacksLine(vmid))).toContain(`zfs rollback -r -- rpool/data/${volume}@`);
   });
 
   test.each([

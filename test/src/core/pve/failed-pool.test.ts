@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { blameStorage } from '../../../../adapters/proxmox/storage-failures.ts';
 import type { Storage } from '../../../../src/core/cluster/cluster.ts';
-import { Failed, failure } from '../../../../src/core/failure.ts';
-import { askPools } from '../../../../src/core/pve/failed-pool.ts';
+import { Failed, failure, plainFailure } from '../../../../src/core/failure.ts';
+import { askPools, assertNoSilentPool } from '../../../../src/core/pve/failed-pool.ts';
 
 const RECORDED = 'recorded on PVE 9.2.11 with OpenZFS 2.3.2';
 const FROM_SOURCE = 'from the source of zpool import, and of activate_storage in ZFSPoolPlugin.pm';
@@ -24,4 +24,10 @@ test.each([
     const pools = await askPools('pve2', [{ id: 'tank', type: 'zfspool', active } as Storage], { contents });
     expect(pools).toEqual({ failed: [], silent: [], [verdict]: ['tank'] });
   }
+});
+
+test('for a pool that does not answer, the condition comes first, and then the way to the replicas', async () => {
+  const refuse = async () => assertNoSilentPool({ failed: [], silent: ['tank'] }, 'pve2', 'Not recovered');
+  const next = await refuse().catch((error: Failed) => plainFailure(error.failure).next);
+  expect(next).toMatch(/zpool status.*Only if.*SUSPENDED.*switch pve2 off.*recover pve2/);
 });
