@@ -182,7 +182,7 @@ export function withoutRefusedOffers<C extends CardWithOffers>(card: C, judge: J
           ...refusal.why.map((why) => [quoted(`${why}.`)]),
           nextStep({ id: 'remedy', says: [quoted(refusal.remedy)], needs: [] }),
         ];
-      parts.push(quoted(`(${inOneLine(refusal)})`));
+      parts.push(quoted(`${refusal.subject} (not possible now: ${refusal.reason})`));
     }
     return [parts];
   };
@@ -200,7 +200,9 @@ function describeRefusal({ command, options }: Use, { why, next, needs }: PlainF
   const subject = [command, options['vmid'] ?? options['job'] ?? []].flat().join(' ');
   // A step that may need a node could go against an order to keep that node off.
   const remedy = needs?.length === 0 ? next : undefined;
-  return { why: `${subject} is not possible now: ${why.replace(/\.$/gm, '')}`.split('\n'), remedy };
+  const cause = why.replace(/\.$/gm, '');
+  const reason = cause.replaceAll('\n', '; ') + (remedy ? `. Instead, ${remedy}` : '');
+  return { subject, reason, why: `${subject} is not possible now: ${cause}`.split('\n'), remedy };
 }
 
-const inOneLine = ({ why, remedy }: Refusal): string => why.join('; ') + (remedy ? `. Instead, ${remedy}` : '');
+const inOneLine = ({ subject, reason }: Refusal): string => `${subject} is not possible now: ${reason}`;

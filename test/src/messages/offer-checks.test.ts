@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { nextStep } from '../../../src/core/alerts/advice.ts';
 import { fail } from '../../../src/core/failure.ts';
 import type { Log } from '../../../src/core/log.ts';
-import { cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
+import { cardText, cardTextAsString, commandText } from '../../../src/core/text/card-text.ts';
 import { OfferChecks, withoutRefusedOffers } from '../../../src/messages/offer-checks.ts';
 import { commandNamed } from '../../support/commands/call-command.ts';
 
@@ -27,7 +27,7 @@ test('an alert is drawn at once, loses a command that would be refused, and gets
   expect(draw()).toBe(card);
   await checks.settled();
   expect(draw().offers).toEqual([]);
-  expect(draw().lines.map(cardTextAsString)).toEqual(['Next: (ct start 103 is not possible now: The guest is locked)']);
+  expect(draw().lines.map(cardTextAsString)).toEqual(['Next: ct start 103 (not possible now: The guest is locked)']);
   now = 15_000;
   draw();
   await checks.settled();
@@ -87,4 +87,13 @@ test('a refusal of several lines stands on one line of the alert', async () => {
 test('a remedy that needs no node becomes the next step', () => {
   const { lines } = withoutRefusedOffers(card, () => ({ kind: 'conflict', ...locked, needs: [] }));
   expect(lines.map(cardTextAsString)).toEqual(['ct start 103 is not possible now: The guest is locked.', 'Next: wait']);
+});
+
+test('a sentence that leads up to a refused command stays whole', () => {
+  const says = cardText`repair it, then ${commandText(offer.command, offer.options)}`;
+  const longer = { ...card, lines: [nextStep({ id: 'start', says, needs: [] })] };
+  const { lines } = withoutRefusedOffers(longer, () => ({ kind: 'conflict', ...locked }));
+  expect(lines.map(cardTextAsString)).toEqual([
+    'Next: repair it, then ct start 103 (not possible now: The guest is locked)',
+  ]);
 });

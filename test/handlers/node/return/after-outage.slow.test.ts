@@ -266,3 +266,21 @@ test('a policy against moving a guest holds for the return, and the guest can be
   await world.oscar.says('node return ovh2 except:103');
   await world.nina.reads('Approval needed', 'Deletes the lost changes of 104 mongodb.');
 });
+
+test('a node can be returned in the seconds before HA notices that it is back', async () => {
+  const world = await openTestWorld({ ssh: true, simulator: { speed: 0 } });
+  const { ha, jobs } = world.simulator.world.state;
+  ha.resources.get('ct:103')!.failback = 0;
+  await passes(world, 60);
+  await world.simulator.unplug('ovh2');
+  await passes(world, 240);
+  await expect.poll(() => world.guest(103)).toMatchObject({ node: 'ovh3', running: true });
+  jobs.get('103-0')!.disable = true;
+  await passes(world, 60);
+  await world.simulator.plug('ovh2');
+  world.simulator.world.reports.catchUp();
+  await world.oscar.says('node return ovh2');
+  await world.oscar.reads('Return ovh2 to normal after its outage');
+  expect(ha.manager.nodeStatus['ovh2']).toBe('unknown');
+  expect((await world.request()).plan.steps.map(({ name }) => name)).toContain('move-103');
+});
