@@ -160,7 +160,9 @@ export function sharedStartCard(looks: readonly FirstLook[]): Card {
   if (healthy.length === looks.length)
     return { title: `${MONITORING_STARTED}: no problems on ${clusters}`, tone: 'good', lines };
   if (!first && unknown.length === 0) {
-    const tone = looks.some(({ outcomes }) => outcomes.tone === 'warning') ? 'warning' : 'plain';
+    const tone = looks.some(({ hasNewAlerts, outcomes }) => hasNewAlerts || outcomes.tone === 'warning')
+      ? 'warning'
+      : 'plain';
     return {
       title: `${MONITORING_STARTED}: ${looks.length - healthy.length} of ${clusters} NOT confirmed OK`,
       tone,

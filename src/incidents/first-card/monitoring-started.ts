@@ -20,7 +20,7 @@ import { incidentOffers } from '../cards/buttons.ts';
 import { isCure, onlyNames, withCureFirst } from '../cards/cure-first.ts';
 import { distinctOffers } from '../cards/distinct-offers.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
-import { type MonitoringStart, predatesMonitoring } from '../kinds.ts';
+import { type MonitoringStart, nodeOfAlertKey, predatesMonitoring } from '../kinds.ts';
 import { readExceptions } from '../muting/exception-sources.ts';
 import { currentOutcomes } from '../outcomes/current-outcomes.ts';
 import type { IncidentParts } from '../parts.ts';
@@ -227,6 +227,15 @@ export class MonitoringStarted {
     // Once the card has its verdict, a wait for a new job or a running task is no part of the start.
     const hasVerdict = existing.length > 0 || this.#looks.get(cluster)?.outcomes.tone === 'good';
     const shown = outcomes.filter(({ state, isAccepted }) => state !== 'excused' || isAccepted || !hasVerdict);
+    // The card soon stops changing, so it must not repeat what a newer alert says, or what follows from an outage.
+    const newer = open.filter((alert) => !existing.includes(alert) && !isMonitoringGap(alert));
+    const isOutage = newer.some(({ key }) => nodeOfAlertKey(key) !== undefined);
+    const lasting = shown.filter(({ state, isAccepted, question, alert }) => {
+      if (newer.some(({ id }) => id === alert)) return false;
+      return (
+        !isOutage || isAccepted || (question === 'backup' && state !== 'unknown') || question === 'backup-server-job'
+      );
+    });
     const isListed = (alert: string) => existing.some(({ id }) => id === alert);
     return {
       cluster,
@@ -234,7 +243,7 @@ export class MonitoringStarted {
       existing,
       accepted: all.filter((alert) => !open.includes(alert)),
       hasNewAlerts: existing.length < open.length,
-      outcomes: summarizeOutcomes(shown, scene, isListed),
+      outcomes: summarizeOutcomes(lasting, scene, isListed),
       hasGap: open.some(isMonitoringGap) || isSilent?.(cluster) === true,
       size: size?.(cluster),
       nodeOfBot: size?.(cluster) && this.#nodeOfBot(cluster),

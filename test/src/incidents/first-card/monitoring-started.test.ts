@@ -1,6 +1,7 @@
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { worded } from '../../../../src/core/alerts/advice.ts';
-import { openAlerting } from '../alerts-without-chat.ts';
+import type { Outcome } from '../../../../src/core/alerts/outcome.ts';
+import { openAlerting, textOf } from '../alerts-without-chat.ts';
 
 test.each([
   ['store-outdated', 'at', 1, 1],
@@ -19,3 +20,25 @@ test.each([
   await alerting.passes(1);
   expect(alerting.told().chat).toHaveLength(cards);
 });
+
+test.each([
+  ['guest-runs', 'bad', 'node-lost', 'node/ovh2', false],
+  ['replica', 'unknown', 'node-lost', 'node/ovh2', false],
+  ['backup', 'bad', 'node-lost', 'node/ovh2', true],
+  ['guest-runs', 'bad', 'service-error', 'its-own', false],
+  ['guest-runs', 'unknown', 'service-error', 'another', true],
+] as const)(
+  '%s is %s beside a newer %s (%s), and on the first card: %s',
+  async (question, state, kind, incident, isShown) => {
+    const all: Outcome[] = [{ question, state, why: 'the doubt', guest: { vmid: 104 }, alertKey: 'its-own' }];
+    const alerting = await openAlerting({ isNew: true, outcomes: () => ({ all, checkedAt: Infinity }) });
+    onTestFinished(alerting.close);
+    const queued = vi.spyOn(alerting.store, 'queueMessage');
+    const news = { kind, cluster: 'off', incident, phase: 'opens', severity: 'critical' } as const;
+    await alerting.hears({ ...news, at: alerting.seconds() + 1, ...worded('Trouble') });
+    await alerting.passes(1);
+    const [{ card }] = queued.mock.calls.findLast(([{ key }]) => key.startsWith('baseline/'))!;
+    expect(card.tone).toBe('warning');
+    expect(textOf(card).includes('the doubt')).toBe(isShown);
+  },
+);
