@@ -62,27 +62,13 @@ test('a node without a receive causes no request or audit record, and each repli
 type Change = (world: World) => unknown;
 const cutOff: Change = ({ simulator }) => simulator.partition(['ovh2']);
 
-test.each<[string, Change, Change, WorldOptions?]>([
-  ['HA is disarmed', ({ simulator }) => simulator.disarmHa('freeze'), cutOff],
-  [
-    'no guest has armed the watchdog',
-    ({ simulator }) => {
-      for (const resource of simulator.world.state.ha.resources.values()) resource.state = 'stopped';
-    },
-    cutOff,
-  ],
-  ['the node reboots in order', () => {}, ({ simulator }) => simulator.shutDown('ovh2', 'restart')],
-  ['no side has quorum', () => {}, ({ simulator }) => simulator.partition(['ovh1', 'ovh2'])],
-  ['the bot is read-only', () => {}, cutOff, { cluster: { readonly: true } }],
-  [
-    'the schedule is switched off',
-    () => {},
-    cutOff,
-    { config: { automations: { 'unfinished-receives': { enabled: false } } } },
-  ],
-])('a copy is left alone if %s', async (_, prepare, leave, options) => {
+test.each<[string, Change, WorldOptions?]>([
+  ['the node reboots in order', ({ simulator }) => simulator.shutDown('ovh2', 'restart')],
+  ['no side has quorum', ({ simulator }) => simulator.partition(['ovh1', 'ovh2'])],
+  ['the bot is read-only', cutOff, { cluster: { readonly: true } }],
+  ['the schedule is switched off', cutOff, { config: { automations: { 'unfinished-receives': { enabled: false } } } }],
+])('a copy is left alone if %s', async (_, leave, options) => {
   const world = await open(options);
-  await prepare(world);
   await pass(world, 20);
   await leave(world);
   world.simulator.world.receives.cut('103-0');

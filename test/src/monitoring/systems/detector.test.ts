@@ -69,3 +69,33 @@ describe('the trouble of a system is no longer found', () => {
     expect([isHealthy(key), isHealthy('network/ovh2/bond0')]).toEqual([true, false]);
   });
 });
+
+// biome-ignore format: this is a table
+test.each([
+  ['began at the same time', 0, 'switch', false, true],
+  ['began 20 minutes later', 20, 'switch', false, true],
+  ['began 21 minutes later', 21, 'switch', false, false],
+  ['began 20 minutes earlier', -20, 'switch', false, true],
+  ['began 21 minutes earlier', -21, 'switch', false, false],
+  ['is of another kind', 0, 'cable', false, false],
+  ['began at the same time, but both nodes answer', 0, 'switch', true, false],
+])('the fault of an absent node, when another node’s is repaired that %s', (_, minutes, kind, online, ends) => {
+  const faultOf = (node: string, commonFault: string, seenAt: number): DetectedTrouble => ({
+    ...{ key: `network/${node}`, severity: 'warning', title: 'down', means: [], seenAt, after: 0, commonFault },
+    ...{ next: { id: 'check-cable', says: 'check the cable.' }, subject: 'bond0', over: 'up', nodes: [node] },
+  });
+  const [own, other] = [faultOf('ovh1', 'switch', 3600), faultOf('ovh2', kind, 3600 + minutes * 60)];
+  let faults = [own, other];
+  const detector = detectorForSystem({
+    ...{ system: 'network', title: 'Network', kinds, initialMemory: {} },
+    ...{ queries: () => [], readsEndpoint: () => false, record() {} },
+    assess: (_own, { at }) => ({ troubles: faults.filter(({ seenAt }) => seenAt <= at), isHealthy: () => true }) as unknown as SystemAssessment,
+  });
+  const memory = structuredClone(detector.initialMemory);
+  const worldWith = (nodes: object) => ({ limits: DEFAULT_MONITORING_LIMITS, nodes }) as DetectorWorld;
+  for (let at = 0; at < 7200; at += 60) detector.passTime(memory, at, worldWith({}));
+  expect(Object.keys(memory.open)).toHaveLength(2);
+  faults = [own];
+  detector.passTime(memory, 7200, worldWith({ ovh1: { online } }));
+  expect(Object.keys(memory.open)).toEqual(ends ? [] : [own.key]);
+});

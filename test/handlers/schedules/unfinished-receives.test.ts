@@ -1,0 +1,58 @@
+import { expect, test, vi } from 'vitest';
+import { unfinishedReceives } from '../../../handlers/schedules/unfinished-receives.ts';
+import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
+import { receiveLock } from '../../../src/core/plans/lock-names.ts';
+
+/** Monitoring has lost pve1, which was sending the HA guest 103 to pve2. */
+const USUAL = {
+  silentFor: 80,
+  isBack: false,
+  isTargetUp: true,
+  arming: 'armed',
+  service: {},
+  waits: true,
+  locks: [''],
+};
+
+test.each<[string, boolean, Partial<typeof USUAL>]>([
+  ['the watchdog has reset the node', true, {}],
+  ['the watchdog may not have fired yet', false, { silentFor: 79 }],
+  ['the node has returned', false, { isBack: true }],
+  ['the target is away too', false, { isTargetUp: false }],
+  ['HA is disarmed', false, { arming: 'freeze' }],
+  ['no guest has armed the watchdog', false, { service: { requested: 'stopped' } }],
+  ['the guest is frozen', false, { service: { crmState: 'freeze' } }],
+  ['HA has given the guest up', false, { service: { crmState: 'error' } }],
+  ['the guest is on another node', false, { service: { node: 'pve3' } }],
+  ['no receive waits', false, { waits: false }],
+  ['a request is ending it already', false, { locks: [receiveLock('off', 103)] }],
+])('if %s, the receive is ended early: %s', async (_, isEnded, differences) => {
+  const { silentFor, isBack, isTargetUp, arming, service, waits, locks } = { ...USUAL, ...differences };
+  const requestCommand = vi.fn();
+  await unfinishedReceives.run({
+    cluster: 'off',
+    clock: { now: () => (1000 + silentFor) * 1000 },
+    lostNodes: [{ node: 'pve1', aliveAt: 1000, alert: 'a1' }],
+    recall: async () => undefined,
+    remember: async () => undefined,
+    requests: async (states: string[]) => (states.includes('done') ? [] : [{ plan: { locks } }]),
+    requestCommand,
+    reader: {
+      nodes: async () => [
+        { name: 'pve1', online: isBack },
+        { name: 'pve2', online: isTargetUp },
+      ],
+      haServices: async () => [{ sid: 'ct:103', node: 'pve1', requested: 'started', ...service }],
+      haManager: async () => ({ arming }),
+      replicationJobs: async () => [{ guest: 103, target: 'pve2' }],
+    },
+    nodes: {
+      has: () => true,
+      endsReceives: async () => true,
+      dryRun: async () => ({ would: waits ? ['end it'] : [] }),
+    },
+  } as unknown as ScheduleContext);
+  expect(requestCommand.mock.calls).toEqual(
+    isEnded ? [['replication abort', { vmid: '103' }, { nowOrNever: true }]] : [],
+  );
+});
