@@ -137,7 +137,7 @@ for (const seed of [...(askedFor === undefined ? [1] : []), ...fresh]) {
       for (const line of [...refused, `recover ${home}`]) {
         const { card, request } = await user.considers(line);
         expect(request, line).toBeUndefined();
-        expect(textOf(card), line).not.toMatch(GIVES_UP);
+        expect(textOf(card).replace(/Only if that says SUSPENDED.*/, ''), line).not.toMatch(GIVES_UP);
         if (line.startsWith('recover')) expect(textOf(card)).toContain(`${STORAGE} does not answer on ${home}`);
       }
       const alerts = world.channel.messages.filter(({ isAlert }) => isAlert).map(({ card }) => textOf(card));

@@ -280,7 +280,7 @@ test('a node can be returned in the seconds before HA notices that it is back', 
   await world.simulator.plug('ovh2');
   world.simulator.world.reports.catchUp();
   await world.oscar.says('node return ovh2');
-  await world.oscar.reads('Return ovh2 to normal after its outage');
+  await world.oscar.reads('return ovh2 to normal after its outage');
   expect(ha.manager.nodeStatus['ovh2']).toBe('unknown');
   expect((await world.request()).plan.steps.map(({ name }) => name)).toContain('move-103');
 });
