@@ -170,7 +170,7 @@ export const GUESTS = {
   'guest-service-ok': { reports: 'The end of `guest-service-failed` or `guest-out-of-memory`.' },
   'site-ok': { reports: 'The end of `site-down`.' },
   'certificate-ok': { reports: 'The end of `certificate-expiring`.' },
-  'ct-created': { reports: 'A container was created.' },
+  'ct-created': { reports: 'A container or VM was created or destroyed outside Bascule.' },
 } satisfies KindDescriptions;
 
 export const BACKUPS = {

@@ -9,6 +9,20 @@ export interface GuestName {
   readonly sid?: string;
 }
 
+export interface GuestWithoutBackupJob extends GuestName {
+  /** The guest is in no enabled job, but in this disabled one. Proxmox counts that as covered (PVE 9.2). */
+  readonly disabledJob?: string;
+}
+
+export interface GuestChange extends GuestName {
+  /** A `short-lived` guest was destroyed before it was ever listed, and a `discarded` one before it was finished. */
+  readonly what: 'created' | 'destroyed' | 'short-lived' | 'discarded';
+  /** The Proxmox user, with the token. Where several made clones at the same time, it was one of these. */
+  readonly users: readonly string[];
+  readonly tags?: readonly string[];
+  readonly pool?: string;
+}
+
 /** How much of a guest's latest data was lost. */
 export interface DataLoss {
   /** It says in words what the guest was started from, such as `shared storage ceph`. */
@@ -96,6 +110,8 @@ type BackupFacts = FailureFacts & {
   unfinished?: boolean;
   logIncomplete?: boolean;
   noJobToJoin?: boolean;
+  /** These guests have no job either, but the alert leaves them out while they have an exception. */
+  exempt?: readonly GuestWithoutBackupJob[];
   remarks?: readonly { words: string; guests: readonly string[] }[];
 };
 
@@ -137,7 +153,7 @@ export interface FactsByTopic {
   storage: SystemFacts & { server?: string };
   system: SystemFacts;
   guest: SystemFacts & NodeFacts;
-  other: FailureFacts & { count?: number; disk?: string };
+  other: FailureFacts & { count?: number; disk?: string; change?: GuestChange };
 }
 
 type AllOf<U> = (U extends unknown ? (one: U) => void : never) extends (all: infer I) => void ? I : never;

@@ -20,6 +20,7 @@ import { incidentCard } from '../cards/card.ts';
 import { hasEndedWithoutProof } from '../grouping/ending.ts';
 import { isFailedBackup } from '../kinds.ts';
 import type { OldestCopies } from '../parts.ts';
+import { guestChangeLines } from './guest-changes.ts';
 import { backupWarningLines, type DailyNotes, dailyNoteLines } from './notes.ts';
 
 /** The daily report says what is open, how the backups went, and what is easily forgotten. */
@@ -75,6 +76,7 @@ export function reportSections(scene: DailyReportFacts) {
   const ended = problems.filter(({ state, resolvedAt = 0 }) => state === 'resolved' && resolvedAt >= notes.since);
   const resolved = ended.filter((incident) => !leavesDoubt(incident));
   const recentNews = incidents.flatMap(({ news }) => news).filter((news) => happenedSince(news, notes.since));
+  const guestChanges = guestChangeLines(notes);
   return {
     open,
     outcomes: summarizeOutcomes(outcomes, scene, (alert) => listed.some(({ id }) => id === alert)),
@@ -89,6 +91,7 @@ export function reportSections(scene: DailyReportFacts) {
     remarks: [
       ...backupWarningLines(notes, recentNews),
       ...testLines(scene),
+      ...guestChanges.lines,
       ...linesAtMost(
         accepted.map((incident) => expectedLine(cardTitle(incident, scene))),
         MAX_OPEN_LINES,
@@ -97,7 +100,7 @@ export function reportSections(scene: DailyReportFacts) {
       ...linesAtMost(exceptionLines(exceptions, scene), MAX_EXCEPTION_LINES),
       ...dailyNoteLines(notes, 'lines').map(untyped),
     ],
-    history: [...endedLines(resolved, 'resolved', scene), ...dailyNoteLines(notes, 'details')],
+    history: [...endedLines(resolved, 'resolved', scene), ...dailyNoteLines(notes, 'details'), ...guestChanges.details],
   };
 }
 

@@ -8,6 +8,7 @@ import type { Card } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
 import type { BackupCalendar } from '../../core/chat/picture.ts';
 import type { GuestVisibility } from '../../core/people/guest-visibility.ts';
+import { idOfToken } from '../../core/site/monitoring-rights.ts';
 import { LostLead } from '../../core/store/store.ts';
 import type { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { eachInSlices } from '../../core/waiting/slices.ts';
@@ -22,6 +23,7 @@ import type { IncidentParts } from '../parts.ts';
 import { clusterAlertRoutes, oneRoutePerPlace } from '../routes.ts';
 import { visibleIncident, visibleOutcomes } from '../visible-incident.ts';
 import { type BackupTestResult, type DailyReportFacts, dailyReportCard, isWeeklyReportDay } from './card.ts';
+import { isOwnOrSilenced } from './guest-changes.ts';
 import { addToDailyNotes, type DailyNotes, dailyNotesSchema, emptyDailyNotes, notesAfterReport } from './notes.ts';
 import { sharedReportCard } from './several-clusters.ts';
 
@@ -82,7 +84,10 @@ export class DailyReport {
   async note(cluster: string, news: readonly News[], at: number): Promise<void> {
     if (news.length === 0) return;
     let notes = await this.#loadNotes(cluster, at);
-    for await (const item of eachInSlices(news)) notes = addToDailyNotes(notes, [item]);
+    const tokenId = idOfToken(this.#parts.config.clusters[cluster]?.token ?? '');
+    const exceptions = news.some(({ facts }) => facts?.change) ? await readExceptions(this.#parts, cluster) : [];
+    const leavesOut = (change: News) => isOwnOrSilenced(change, tokenId, exceptions);
+    for await (const item of eachInSlices(news)) notes = addToDailyNotes(notes, [item], leavesOut);
     await this.#saveNotes(cluster, notes);
   }
 
@@ -154,9 +159,18 @@ export class DailyReport {
   #inEachChannel(whole: DailyReportFacts, dueAt: number): readonly ReportPart[] {
     const routes = clusterAlertRoutes(this.#parts.config, whole.cluster).filter(({ digest }) => digest);
     return oneRoutePerPlace(routes).map(({ place }) => {
-      const scene = visibleFacts(whole, sightAt(this.#parts, whole.cluster, place));
+      const visible = visibleFacts(whole, sightAt(this.#parts, whole.cluster, place));
+      const scene = { ...visible, notes: { ...visible.notes, guestChanges: this.#guestChangesAt(whole, place) } };
       return { place, dueAt, scene, alone: dailyReportCard(scene) };
     });
+  }
+
+  /** A new guest often gets its name and tags later. A destroyed one keeps its last, since its vmid may be in use again. */
+  #guestChangesAt({ cluster, notes }: DailyReportFacts, place: ChatPlace) {
+    const { config, marks } = this.#parts;
+    return notes.guestChanges
+      ?.map((change) => (change.what === 'created' ? { ...change, ...marks?.(cluster, change.vmid) } : change))
+      .filter((change) => !sightAt({ config, marks: () => change }, cluster, place).hides(change.vmid));
   }
 
   async #gatherFacts(cluster: string, zone: string, now: number): Promise<DailyReportFacts> {

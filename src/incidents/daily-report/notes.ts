@@ -1,11 +1,13 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import type { News } from '../../core/alerts/news.ts';
+import type { GuestChange } from '../../core/alerts/news-facts.ts';
 import { hasTrait } from '../../core/alerts/news-kinds.ts';
 import { keyShape } from '../../core/basics/key-shape.ts';
 import { canonicalJson } from '../../core/plans/plan.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
 import { listFirstNames } from '../../core/text/format.ts';
+import { withGuestChange } from './guest-changes.ts';
 
 /** The notes hold what has happened since the last daily report. They are stored as JSON. */
 export const dailyNotesSchema = z.strictObject({
@@ -21,6 +23,9 @@ export const dailyNotesSchema = z.strictObject({
   updates: z.record(z.string(), z.string()),
   /** The key is the text of a backup warning, and the value lists the guests or nodes that had it. */
   warnings: z.record(z.string(), z.array(z.string())).optional(),
+  /** What others have created or destroyed. Guests that came and went are only counted. */
+  guestChanges: z.array(z.custom<GuestChange>()).optional(),
+  shortLived: z.number().optional(),
   /** Hashes of the newest news, so that one which arrives twice counts once. */
   seen: z.array(z.string()),
 });
@@ -41,12 +46,18 @@ const MAX_WARNING_LENGTH = 240;
 const MAX_WARNINGS_KEPT = 50;
 const MAX_WARNINGS_SHOWN = 5;
 
-export function addToDailyNotes(before: DailyNotes, news: readonly News[]): DailyNotes {
+export function addToDailyNotes(
+  before: DailyNotes,
+  news: readonly News[],
+  leavesOut?: (change: News) => boolean,
+): DailyNotes {
   let notes = before;
   for (const item of news) {
     const hash = createHash('sha256').update(canonicalJson(item)).digest('base64').slice(0, 12);
     if (notes.seen.includes(hash)) continue;
-    notes = { ...addNote(notes, item), seen: [...notes.seen, hash].slice(-MAX_HASHES) };
+    const change = item.facts?.change;
+    const added = change ? withGuestChange(notes, change, leavesOut?.(item) ?? false) : addNote(notes, item);
+    notes = { ...added, seen: [...notes.seen, hash].slice(-MAX_HASHES) };
   }
   return notes;
 }

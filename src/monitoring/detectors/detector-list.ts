@@ -26,7 +26,7 @@ import { pbsDetector } from './backup-server/index.ts';
 import { exemptGuestsDetector, exemptGuestsToAsk } from './backups/exempt-guests.ts';
 import { backupRunsDetector } from './backups/index.ts';
 import { backupTasksToAsk } from './backups/tasks.ts';
-import { createdContainersDetector } from './created-containers.ts';
+import { createdGuestsDetector } from './created-guests.ts';
 import { endangeredJobsToAsk } from './ha/aftermath.ts';
 import { failoverConfigsToAsk } from './ha/disk-checks.ts';
 import { failedHaTaskLogsToAsk } from './ha/failed-tasks.ts';
@@ -65,7 +65,7 @@ export const allDetectors: readonly Detector[] = [
   haltedVmsDetector,
   unresponsiveVmsDetector,
   restartedGuestsDetector,
-  createdContainersDetector,
+  createdGuestsDetector,
   pbsDetector,
   datastoreMaintenanceDetector,
   missingRightsDetector,

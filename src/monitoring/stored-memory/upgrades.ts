@@ -11,6 +11,7 @@ import { type ByKey, carryOverConditions } from './earlier-conditions.ts';
 export function upgradeMemories(memory: DetectorMemory): ByKey<object> {
   const parts = carryOverConditions(memory.parts, memory.world.guests);
   if (parts['backups']) parts['backups'] = upgradeBackups(parts['backups']);
+  delete parts['created'];
   if (parts['zfs']) parts['zfs'] = upgradePools(parts['zfs']);
   for (const part of Object.values<Partial<SystemMemory>>(parts)) part.report &&= readStoredReport(part.report);
   return parts;
