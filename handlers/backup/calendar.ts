@@ -6,19 +6,19 @@ import {
 } from '../../src/core/backups/backup-calendar.ts';
 import { backupNightOf, withNightResults } from '../../src/core/backups/backup-nights.ts';
 import { isOwnBackup, UNKNOWN_OWNER_LINE } from '../../src/core/backups/backup-owner.ts';
-import type { Backup, BackupJob } from '../../src/core/backups/backups.ts';
+import type { Backup } from '../../src/core/backups/backups.ts';
 import { isUsableBackup } from '../../src/core/backups/usable-backups.ts';
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
 import type { CardText, CommandOffer } from '../../src/core/chat/card.ts';
 import type { Guest } from '../../src/core/cluster/guests.ts';
 import { defineCommand } from '../../src/core/commands/command.ts';
-import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { BACKUP_FAILED } from '../../src/core/text/common-words.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { giveWay } from '../../src/core/waiting/give-way.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
 import { backupSourceFacts, CANNOT_READ_BACKUPS, readBackupInventory } from './inventory/all-backups.ts';
+import { guestsWithoutJob } from './inventory/without-job.ts';
 
 export const backupCalendar = defineCommand({
   name: 'backup calendar',
@@ -46,11 +46,11 @@ export const backupCalendar = defineCommand({
     // With thousands of guests each half takes long enough to hold up other commands.
     await giveWay();
     const { last, guests } = lastBackupNights(nights, visible);
-    const exempt = new Set(
-      outcomes.flatMap(({ question, subject, isAccepted, guest }) =>
-        question === 'backup' && !subject && isAccepted ? guest?.vmid : [],
-      ),
-    );
+    // Where the bot may not see the jobs, no guest is said to lack one.
+    const withoutJob =
+      inventory.jobs && guestsWithoutJob(visible, inventory.jobs, await alerts.exceptions(reader.name));
+    const jobless = withoutJob?.jobless ?? [];
+    const exempt = new Set(withoutJob?.exempt.map(({ vmid }) => vmid));
     const { says, tone: toneOfNight } = summarizeLastNight(guests.filter(({ vmid }) => !exempt.has(vmid)));
     // A backup that was made last night may have been deleted or damaged since.
     const isAnyLacking = outcomes.some(
@@ -63,7 +63,6 @@ export const backupCalendar = defineCommand({
     if (inventory.tokenCannotSee) lines.push(CANNOT_READ_BACKUPS);
     const doubted = new Set(inventory.backups.filter(({ owner }) => owner === 'unknown').map(({ vmid }) => vmid));
     if (visible.some(({ vmid }) => doubted.has(vmid))) lines.push(UNKNOWN_OWNER_LINE);
-    const jobless = withoutJob(visible, inventory.jobs);
     if (jobless.length > 0) lines.push(`No backup job: ${nameJobless(jobless)}`);
     lines.push(...outside);
     if (tone !== 'good') lines.push(cardText`Next: ${asCode(`${root}backup list`)}`);
@@ -91,12 +90,6 @@ function nightsOfArchives(backups: readonly Backup[], zone: string) {
     nights.set(quarter, night);
     return { vmid, night, result: failedToUnpack ? 'x' : 'f' } as const;
   });
-}
-
-/** Where the bot may not see the jobs, no guest is said to lack one. */
-function withoutJob(guests: readonly Guest[], jobs: readonly BackupJob[] | undefined): readonly Guest[] {
-  if (!jobs) return [];
-  return guests.filter((guest) => !jobs.some((job) => job.enabled && backupJobIncludes(job, guest)));
 }
 
 function nameJobless(guests: readonly Guest[]): string {

@@ -4,7 +4,7 @@ import { disruptive, labelsAfter, routine } from '../../src/core/changes/guest-a
 import { type GuestLabels, isProductionTag, PRODUCTION_DANGER } from '../../src/core/cluster/guests.ts';
 import type { PlanDangerCode } from '../../src/core/plans/danger-codes.ts';
 import type { Defaults } from '../../src/core/site/house-rules.ts';
-import { GUEST_CHECKS } from '../../src/core/systems/systems.ts';
+import { findIgnoringTag, GUEST_CHECKS } from '../../src/core/systems/systems.ts';
 import { SNAPSHOT_CLASSES, snapshotRetentionOf } from '../snapshot/schedule/retention.ts';
 
 /** What a guest loses, and the action whose policies hold for that. */
@@ -65,17 +65,15 @@ function snapshotLosses(vmid: number, before: GuestLabels, after: GuestLabels, {
 /** These have no end, as a silence has, so the policies of `alert silence` are the least that holds. */
 function alertLosses(before: GuestLabels, after: GuestLabels, { alertChoices }: Defaults): readonly Loss[] {
   const { byTag = {}, serviceTags = [], routes = [] } = alertChoices ?? {};
-  const ignored = ({ tags }: GuestLabels) =>
-    GUEST_CHECKS.filter((check) =>
-      tags.some((tag) => tag === `ignore-${check}` || byTag[tag]?.ignore?.includes(check)),
-    );
+  const ignored = ({ tags }: GuestLabels) => GUEST_CHECKS.filter((check) => findIgnoringTag(check, tags, byTag));
   const countsAs = [routine('alert.silence')];
   const losses: Loss[] = [];
 
   const ended = new Set(ignored(after)).difference(new Set(ignored(before)));
   if (serviceTags.some((tag) => before.tags.includes(tag) && !after.tags.includes(tag))) ended.add('services');
+  const subjects = [...ended].map((check) => (check === 'backup' ? 'missing backup job' : check));
   if (ended.size > 0)
-    losses.push({ code: 'alerts-end', says: `Alerts end for the guest’s ${[...ended].join(', ')}.`, countsAs });
+    losses.push({ code: 'alerts-end', says: `Alerts end for the guest’s ${subjects.join(', ')}.`, countsAs });
 
   const changedTags = [...new Set(before.tags).symmetricDifference(new Set(after.tags))];
   if (changedTags.some((tag) => (byTag[tag]?.diskFull ?? byTag[tag]?.copyTooOld) !== undefined))

@@ -5,7 +5,7 @@ import {
   readActiveSilences,
   type TestAlertResult,
 } from '../core/alerts/incident.ts';
-import { guestsWithProblem } from '../core/alerts/members.ts';
+import { guestsWithProblem, openMembers } from '../core/alerts/members.ts';
 import type { News, Severity } from '../core/alerts/news.ts';
 import { withAbsences } from '../core/alerts/problems.ts';
 import { readStoredNews } from '../core/alerts/stored-news.ts';
@@ -21,6 +21,7 @@ import { incidentKeyPrefix } from '../messages/keys.ts';
 import { placeKey } from '../messages/places.ts';
 import { SharedAlerts } from './across-clusters/shared-alerts.ts';
 import { BackupNightRecorder } from './backup-nights.ts';
+import { withoutExemptGuests } from './backups/exempt-guests.ts';
 import { withThreadAdvice } from './cards/thread-cards.ts';
 import { DailyReport } from './daily-report/daily-report.ts';
 import { isNoteOnCopies, loadAlertsOfNotes } from './failover/alert-copies.ts';
@@ -117,7 +118,9 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const ofDay = await store.incidents({ cluster, states: ['resolved'], since: at - toMs(DAY) });
     const resolved = ofDay.filter(({ changedAt }) => at - changedAt <= FLAP_WINDOW_MS);
     const known = [...open, ...resolved, ...(await loadAlertsOfNotes(store, cluster, news, resolved))];
-    const withProof = await Promise.all(news.map((one) => withVerdictOnReceive(one, open, store)));
+    const inForce = news.some(({ kind }) => kind === 'backup-not-covered') ? await this.exceptions(cluster) : [];
+    const narrowed = news.map((one) => withoutExemptGuests(one, inForce) ?? one);
+    const withProof = await Promise.all(narrowed.map((one) => withVerdictOnReceive(one, open, store)));
     const { changed, newsById, notes } = await runGivingWay(groupNewsInSteps(known, withProof, at));
 
     const { exceptions } = await this.#readExceptions(cluster, changed.length > 0 ? [...open, ...changed] : [], at);
@@ -187,6 +190,9 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
     const { exceptions, downtimes } = await this.#readExceptions(cluster, open, at);
     const due = [...overdueRebootNews(cluster, open, downtimes, at), ...newsOfClosings(open, exceptions, this.#parts)];
     due.push(...(await dueReceiveNews(open, store, at)));
+    const exists = (vmid: number) => this.#parts.marks?.(cluster, vmid) !== undefined;
+    const members = open.filter((alert) => !this.isStale(alert)).flatMap(openMembers);
+    due.push(...members.flatMap((news) => withoutExemptGuests(news, exceptions, exists) ?? []));
     const outage = findOpenOutage(open);
     const others = open.filter(({ key }) => !due.some(({ incident }) => incident === key));
     const away = others.length > 0 ? await readAbsences(this.#parts, cluster) : [];

@@ -19,6 +19,7 @@ const KIND_OF_CHECK: Readonly<Record<GuestCheck, NewsKind>> = {
   services: 'guest-service-failed',
   memory: 'guest-out-of-memory',
   copies: 'copy-stale',
+  backup: 'backup-not-covered',
 };
 
 /**

@@ -105,6 +105,11 @@ export class Spread {
     return this.#owned.get(cluster)?.poller.memory(cluster);
   }
 
+  /** Only the leader reads the summaries, so an owner that checks a plan again goes by its own monitoring. */
+  exceptions(cluster: string) {
+    return (this.#owned.get(cluster)?.poller ?? this.summaries.seen).exceptions(cluster);
+  }
+
   /** Returns the clusters that nobody has checked for minutes. Only the leader knows of them. */
   get stalled(): readonly string[] {
     return Object.entries(this.#parts.config.clusters)

@@ -13,6 +13,7 @@ import { asCode, cardText, commandText } from '../../../src/core/text/card-text.
 import { countOf } from '../../../src/core/text/format.ts';
 import { inQuotes } from '../../../src/core/text/parts.ts';
 import { guestTarget } from '../../cards/change-cards.ts';
+import { guestsWithoutJob } from '../inventory/without-job.ts';
 import { joinPoolStep } from './pool-step.ts';
 import { findBackupJob, joinBackupJobStep, type ThroughNodeIntent } from './steps.ts';
 
@@ -41,7 +42,7 @@ export async function planBackupCover(
   const { reader, everything } = context;
   const what = wanted.vmid ? `${wanted.vmid.join(', ')}: no backup job was changed` : 'No backup job was changed';
   const jobs = await everything.backupJobs();
-  const asked = await findWantedGuests(wanted, jobs, context);
+  const asked = await findWantedGuests(wanted, jobs, context, what);
   if (asked.length === 0)
     fail('conflict', { what, why: 'Every guest that you may see has a backup job', next: 'nothing to do' });
   const job = wanted.job === undefined ? defaultJob(jobs, context, what) : findBackupJob(jobs, wanted.job, what);
@@ -78,15 +79,19 @@ export async function planBackupCover(
   };
 }
 
-/** Where no guest is named, all guests without an enabled job are meant. */
+/** Where no guest is named, all guests without an enabled job are meant, unless they are exempt. */
 export async function findWantedGuests(
   wanted: WantedCover,
   jobs: readonly BackupJob[],
-  { reader }: PlanContext<BackupJobChoice>,
+  { reader, monitored }: PlanContext<BackupJobChoice>,
+  what: string,
 ): Promise<readonly Guest[]> {
   if (wanted.vmid) return findSelectedGuests(wanted.vmid, reader);
-  const guests = await reader.guests();
-  return guests.filter((guest) => !jobs.some((job) => job.enabled && backupJobIncludes(job, guest)));
+  const exceptions = (await monitored?.alerts.exceptions(reader.name)) ?? [];
+  const { jobless, exempt } = guestsWithoutJob(await reader.guests(), jobs, exceptions);
+  if (jobless.length > 0 || exempt.length === 0) return jobless;
+  const why = 'Every guest that you may see has a backup job, or is exempt';
+  return fail('conflict', { what, why, next: 'to back up an exempt guest, name it with vmid:' });
 }
 
 function describeChoice(job: BackupJob, jobs: readonly BackupJob[], joining: readonly Guest[]): readonly Fact[] {

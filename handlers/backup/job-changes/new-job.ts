@@ -95,7 +95,7 @@ async function chooseGuests(
   context: PlanContext<NewJobIntent>,
   what: string,
 ): Promise<readonly Guest[]> {
-  const asked = await findWantedGuests(wanted, jobs, context);
+  const asked = await findWantedGuests(wanted, jobs, context, what);
   const guests = [...new Map(asked.map((guest) => [guest.vmid, guest])).values()].sort((a, b) => a.vmid - b.vmid);
   if (guests.length === 0) {
     const next = 'for a second job, name its guests with vmid:';

@@ -4,7 +4,7 @@ import type { Exception } from './exception-record.ts';
 import { applyExceptions } from './exceptions.ts';
 import { type AlertReader, type Incident, isAboutSilentCluster } from './incident.ts';
 import type { KeepOffOrder } from './keep-off.ts';
-import type { News } from './news.ts';
+import type { GuestName, News } from './news.ts';
 import type { StoragePlace } from './outcome.ts';
 
 /** These are the questions that a card asks of the exceptions before it shows green. */
@@ -31,6 +31,12 @@ export function mayStorageBeAway(exceptions: readonly Exception[], { node, ...fa
   const incident = ['storage', facts.server ? `pbs:${facts.server}` : node, facts.storage].filter(Boolean).join('/');
   return applyExceptions(exceptions, alertOf({ kind: 'storage-offline', incident, node, facts })) !== undefined;
 }
+
+export const MISSING_JOBS_KEY = 'backup-coverage';
+
+/** Whether a guest may be without a backup job, by a house rule's exception, a tag or a silence. */
+export const needsNoBackupJob = (exceptions: readonly Exception[], guest: GuestName): boolean =>
+  isAccepted(exceptions, { question: 'backup', state: 'bad', why: '', guest, alertKey: MISSING_JOBS_KEY });
 
 export const isAboutLostQuorum = ({ key }: Pick<Incident, 'key'>): boolean => key === 'quorum';
 

@@ -87,6 +87,8 @@ export interface BackupJob {
   readonly pool?: string;
   readonly vmids: readonly number[];
   readonly exclude: readonly number[];
+  /** A person's view has only their guests in `vmids`. These numbers belong to no guest that the token sees. */
+  readonly unknownVmids?: readonly number[];
   /** The job takes only guests that are on this node when it runs. */
   readonly node?: string;
   readonly comment?: string;

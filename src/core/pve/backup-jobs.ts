@@ -36,6 +36,8 @@ export function backupJobMemberParams(
   return list === '' ? { delete: 'exclude' } : { exclude: list };
 }
 
+export const HOW_TO_EDIT_JOB = 'in Proxmox, under Datacenter → Backup → Edit';
+
 /** The API makes a UUID, the web interface `backup-` and the beginning of one, and vzdump.cron a digest and a number. */
 const GENERATED_JOB_ID = /^(?:backup-)?[0-9a-f]{8}-[0-9a-f]{4}\b|^[0-9a-f]{40}:\d+$/;
 const MAX_JOB_NAME_LENGTH = 40;

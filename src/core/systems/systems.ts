@@ -101,10 +101,15 @@ export interface SystemReport {
 }
 
 /**
- * The checks that a tag can switch off for a guest. `memory` is about processes that were killed for lack of memory.
+ * The checks that a tag can switch off for a guest. `memory` is about processes that were killed for lack of memory,
+ * and `backup` only about a missing backup job.
  */
-export const GUEST_CHECKS = ['space', 'web', 'services', 'memory', 'copies'] as const;
+export const GUEST_CHECKS = ['space', 'web', 'services', 'memory', 'copies', 'backup'] as const;
 export type GuestCheck = (typeof GUEST_CHECKS)[number];
+
+/** Finds the tag that switches this check off: `ignore-space`, or one that `systems.byTag` gives that meaning. */
+export const findIgnoringTag = (check: GuestCheck, tags: readonly string[], byTag: SystemSettings['byTag'] = {}) =>
+  tags.map((tag) => tag.toLowerCase()).find((tag) => tag === `ignore-${check}` || byTag[tag]?.ignore?.includes(check));
 
 export interface TagSettings {
   readonly ignore?: readonly GuestCheck[];

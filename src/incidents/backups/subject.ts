@@ -16,6 +16,7 @@ export const BACKUP_ALERTS: AlertSubject = {
       .filter(({ state, heldFor }) => state === 'open' && heldFor === undefined)
       .find((incident) => followsFromFailedBackups(news, openMembers(incident)));
   },
+  observationOf: ({ facts }) => facts?.exempt?.map(({ vmid }) => vmid).join(),
   shownMembers(members, { news }, scene) {
     // An old backup is no side effect of another guest's missing job.
     const lacksJob = news.some(({ kind }) => kind === 'backup-not-covered');

@@ -128,7 +128,7 @@ export function offersToFix(
   if (forFailedNode.length > 0) return forFailedNode;
 
   const open = withoutBackedUpGuests(openMembers(incident), incident.news);
-  const uncovered = open.filter(({ kind }) => kind === 'backup-not-covered');
+  const uncovered = open.filter(({ kind }) => kind === 'backup-not-covered' && incident.heldFor !== 'silenced');
   if (uncovered.length > 0) return [...addToBackupJobOffers(uncovered), ...failedBackupOffers(open)];
   if (isKind(incident.kind, 'replication-failed', 'replication-overdue', 'replication-never-run'))
     return replicationOffers(open);

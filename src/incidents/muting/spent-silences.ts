@@ -93,7 +93,9 @@ async function followProblem(state: AcceptedState, { store, clock }: IncidentPar
 }
 
 const namesGuest = (members: readonly News[], vmid: number): boolean =>
-  members.flatMap(guestsWithProblem).some((guest) => guest.vmid === vmid);
+  members
+    .flatMap((news) => [...guestsWithProblem(news), ...(news.facts?.exempt ?? [])])
+    .some((guest) => guest.vmid === vmid);
 
 /**
  * Proxmox gives a free vmid to the next guest, which must not inherit a silence. But the alerts about the old guest end

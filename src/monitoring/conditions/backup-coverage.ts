@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { MISSING_JOBS_KEY as KEY } from '../../core/alerts/accepted.ts';
 import { type Wording, worded } from '../../core/alerts/advice.ts';
 import {
   type DetectorWorld,
@@ -7,6 +8,7 @@ import {
   type Observation,
   PROVEN_WELL,
 } from '../../core/alerts/news.ts';
+import type { GuestWithoutBackupJob } from '../../core/alerts/news-facts.ts';
 import type { Outcome } from '../../core/alerts/outcome.ts';
 import { DAY, MINUTE } from '../../core/basics/time-units.ts';
 import { maybe, num } from '../../core/pve/answers/fields.ts';
@@ -26,6 +28,7 @@ import { guestList } from '../detectors/guest-names.ts';
 import { pathWithoutQuery, readableRows, strictName } from '../detectors/read-answers.ts';
 import { guestRows } from '../detectors/resources.ts';
 import { isGuestOutOfSight } from '../detectors/rights/sight.ts';
+import { tagIgnoringCheck } from '../detectors/settings-by-tag.ts';
 import { tasksWithUpid } from '../detectors/task-rows.ts';
 import type { OpenTroubles, Trouble } from '../systems/tracking.ts';
 import { type BackupAgeMemory, judgeBackupAges, rememberBackupJobTimes } from './backup-age.ts';
@@ -44,13 +47,12 @@ export interface BackupCoverageMemory extends BackupAgeMemory {
   templates: number[];
   /** When these were destroyed. A guest that has such a vmid at once is new, although no list has missed it. */
   destroyed?: Record<number, number>;
-  /** When both checks last ran. */
+  /** When both checks last ran. A destroyed guest clears it, since it must leave the alert as fast as its exception does. */
   judgedAt?: number;
 }
 
 const CONTENT_PATH = /^\/nodes\/([^/]+)\/storage\/([^/]+)\/content$/;
 const NOT_BACKED_UP_PATH = '/cluster/backup-info/not-backed-up';
-const KEY = 'backup-coverage';
 /** A new guest may be without a job for this long. */
 const NEW_GUEST_GRACE = DAY;
 const MAX_GUESTS_IN_TITLE = 4;
@@ -174,7 +176,9 @@ function rememberDestroyed(memory: BackupCoverageMemory, data: unknown, at: numb
     const task = status === 'OK' ? readUpid(upid) : undefined;
     if (!task || !/^(vz|qm)destroy$/.test(task.type) || task.start <= Math.max(begun, at - NEW_GUEST_GRACE)) continue;
     destroyed.push([task.id, task.start]);
-    if ((since[Number(task.id)] ?? Infinity) < task.start) since[Number(task.id)] = task.start;
+    if ((since[Number(task.id)] ?? Infinity) >= task.start) continue;
+    since[Number(task.id)] = task.start;
+    delete memory.judgedAt;
   }
   if (memory.destroyed || destroyed.length > 0) memory.destroyed = Object.fromEntries(destroyed);
 }
@@ -186,7 +190,9 @@ function rememberGuests(memory: BackupCoverageMemory, data: unknown, at: number,
   memory.guestsAt = at;
   memory.templates = listed.filter(({ template }) => template).map(({ vmid }) => vmid);
   for (const vmid of Object.keys(memory.since).map(Number)) {
-    if (!world.guests[vmid]) delete memory.since[vmid];
+    if (world.guests[vmid]) continue;
+    delete memory.since[vmid];
+    delete memory.judgedAt;
   }
   const isFirstList = memory.begun === undefined;
   for (const { vmid } of listed) {
@@ -195,11 +201,6 @@ function rememberGuests(memory: BackupCoverageMemory, data: unknown, at: number,
     if (!isFirstList) forgetArchives(memory, vmid);
   }
   memory.begun ??= at;
-}
-
-export interface GuestWithoutBackupJob extends GuestName {
-  /** The guest is in no enabled job, but in this disabled one. Proxmox counts that as covered (PVE 9.2). */
-  readonly disabledJob?: string;
 }
 
 type PlacedGuest = GuestName & { node?: string; pool?: string };
@@ -237,19 +238,21 @@ function findUncovered(
 function missingJobs(
   memory: BackupCoverageMemory,
   all: readonly PlacedGuest[],
-  { at, open }: ConditionContext<ToldGuests>,
+  { at, open, world }: ConditionContext<ToldGuests>,
 ): Trouble<ToldGuests>[] {
   const { jobs = [] } = memory;
-  const uncovered = findUncovered(memory, all, at, open);
-  if (uncovered.length === 0) return [];
+  // A guest that is tagged while its alert is open has not got a job, so that alert is silenced instead of resolved.
+  const guests = findUncovered(memory, all, at, open).filter(
+    ({ vmid }) => !tagIgnoringCheck('backup', vmid, world) || open[KEY]?.told?.vmids.includes(vmid),
+  );
+  if (guests.length === 0) return [];
   const hasJobToJoin = jobs.some(({ enabled }) => enabled);
-  const guests = uncovered.map(({ disabledJob: _, ...guest }) => guest);
   const facts = hasJobToJoin ? { count: guests.length } : { count: guests.length, noJobToJoin: true };
   const told = { vmids: guests.map(({ vmid }) => vmid) };
-  return [{ key: KEY, told, severity: 'warning', guests, ...describeMissingJobs(uncovered, hasJobToJoin), facts }];
+  return [{ key: KEY, told, severity: 'warning', guests, ...describeMissingJobs(guests, hasJobToJoin), facts }];
 }
 
-function describeMissingJobs(guests: readonly GuestWithoutBackupJob[], hasJobToJoin: boolean): Wording {
+export function describeMissingJobs(guests: readonly GuestWithoutBackupJob[], hasJobToJoin: boolean): Wording {
   const verb = guests.length === 1 ? 'has' : 'have';
   const title = cardText`${guestsPart(guests, countOf(guests.length, 'guest'))} ${verb} no backup job`;
   const disabled = guests.filter(({ disabledJob }) => disabledJob);

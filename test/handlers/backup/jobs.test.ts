@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { answerOf } from '../../support/commands/call-command.ts';
+import { findWantedGuests } from '../../../handlers/backup/job-changes/add-guests.ts';
+import { answerOf, noAlerts, planContext } from '../../support/commands/call-command.ts';
 import { backupJob, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 
 describe('backup jobs', () => {
@@ -49,4 +50,29 @@ describe('backup jobs', () => {
     expect(card.title).toContain('every guest is in one');
     expect(JSON.stringify(card)).not.toContain('117');
   });
+});
+
+test.each([
+  ['a destroyed guest', 999, true, true],
+  ['a destroyed guest in a disabled job', 999, false, false],
+  ['a guest that is hidden from the token', 110, true, false],
+])('whether a job is said to fail that lists %s', async (_, vmid, enabled, fails) => {
+  const world = fourNodes();
+  world.backupJobs = [backupJob('all', [], { all: true }), backupJob('list', [], { enabled, unknownVmids: [vmid] })];
+  const { tone, lines } = await answerOf('backup jobs', {}, world);
+  expect([tone, String(lines).includes(`Remove ${vmid} from it`)]).toEqual([fails ? 'warning' : 'good', fails]);
+});
+
+test('an exempt guest is listed separately, and joins a job only if it is named', async () => {
+  const world = fourNodes();
+  world.backupJobs = [backupJob('nightly', [103, 117])];
+  const exception = { source: 'tag', vmid: 200, kind: 'backup-not-covered', reason: '' } as const;
+  const alerts = { ...noAlerts, exceptions: async () => [exception] };
+  const { lines } = await answerOf('backup jobs', {}, world, { alerts });
+  expect(lines?.slice(0, 2)).toEqual(['Nothing backs up 110 metabase.', 'Exempt, and in no job: 200 win.']);
+
+  const context = { ...planContext(world), monitored: { alerts } } as never;
+  expect(await findWantedGuests({}, world.backupJobs, context, '')).toMatchObject([{ vmid: 110 }]);
+  expect(await findWantedGuests({ vmid: ['200'] }, world.backupJobs, context, '')).toMatchObject([{ vmid: 200 }]);
+  await expect(findWantedGuests({}, [backupJob('rest', [103, 110, 117])], context, '')).rejects.toThrow('exempt');
 });

@@ -15,7 +15,13 @@ import { listen } from '../../support/platforms/loopback.ts';
 export const textOf = ({ title, lines = [] }: Card): string => [title, ...lines.map(cardTextAsString)].join('\n');
 
 export async function openAlerting(
-  settings: { alerts?: object[]; fields?: object; outcomes?: IncidentParts['outcomes']; isNew?: true } = {},
+  settings: {
+    alerts?: object[];
+    fields?: object;
+    outcomes?: IncidentParts['outcomes'];
+    isNew?: true;
+    monitoring?: Pick<IncidentParts, 'exceptions' | 'marks'>;
+  } = {},
 ) {
   const pages: Record<string, unknown>[] = [];
   const service = await listen(({ body }) => {
@@ -53,6 +59,7 @@ export async function openAlerting(
     outbox,
     log,
     outcomes: settings.outcomes,
+    ...settings.monitoring,
     known: () => true,
     nameOf: String,
   });

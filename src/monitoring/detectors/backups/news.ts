@@ -3,6 +3,7 @@ import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import type { DetectorWorld, News, NewsKind, Severity } from '../../../core/alerts/news.ts';
 import { type FactsToReport, hasTrait } from '../../../core/alerts/news-kinds.ts';
 import type { Advice, CardText } from '../../../core/chat/card.ts';
+import { HOW_TO_EDIT_JOB } from '../../../core/pve/backup-jobs.ts';
 import { taskSucceeded, taskWasKilled } from '../../../core/pve/upid.ts';
 import {
   type BackupFailureCause,
@@ -148,6 +149,10 @@ export function backupRunNews(
 
   const errors = log.guests.flatMap(({ vmid, fullError }) => (fullError ? [[vmid, fullError]] : []));
   const lines = detailLines(verdict, run, guests, remarks);
+  // A guest that has moved to another node during the run has the same error.
+  const gone = failed.filter(({ vmid, error }) => error?.includes('unable to find VM') && !world.guests[vmid]);
+  if (gone.length > 0) lines.push(cardText`${guestList(gone)} no longer ${gone.length === 1 ? 'exists' : 'exist'}.`);
+  const advice = runAdvice(verdict, run, failed, faults) ?? adviceOnDestroyed(gone, failed, log);
   return {
     kind: verdict.kind,
     severity: verdict.severity,
@@ -158,7 +163,7 @@ export function backupRunNews(
     endedAt: run.endedAt,
     at: run.endedAt,
     ...causeFields(verdict, faults, run.node),
-    ...worded(titleLine(verdict, run, guests), lines, runAdvice(verdict, run, failed, faults)),
+    ...worded(titleLine(verdict, run, guests), lines, advice),
     facts: {
       okCount: withResult(guests, 'ok').length,
       failedCount: failed.length,
@@ -311,6 +316,17 @@ function runAdvice(
   if (allGuestsMissed) return { id: 'retry-backup', says: retry, needs: [node] };
   if (failed.length > 0 || reason !== undefined) return undefined;
   return { id: 'list-tasks', says: commandText('task list', { node, type: 'backup' }), needs: [node] };
+}
+
+/** A job for a pool or for all guests misses only one that is destroyed while it runs. */
+function adviceOnDestroyed(gone: GuestResult[], failed: GuestResult[], { command }: VzdumpLog): Advice | undefined {
+  if (gone.length === 0) return undefined;
+  if (command?.all || command?.pool) {
+    const says = 'nothing to do. The next run of the job ends this alert.';
+    return gone.length === failed.length ? { id: 'wait', says, needs: [] } : undefined;
+  }
+  const says = cardText`remove ${guestList(gone)} from the job ${HOW_TO_EDIT_JOB}. Every run fails while the job lists a destroyed guest.`;
+  return { id: 'edit-backup-job', says, needs: [] };
 }
 
 const UNFINISHED_WORDS: Readonly<Record<StepAfterArchive, string>> = {

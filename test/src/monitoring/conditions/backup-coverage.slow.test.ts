@@ -156,7 +156,21 @@ describe('201 and 202 have no backup job', () => {
     ['they join a disabled job', (c) => jobs(c, nightlyJobOf('100,201,202', 0)).lists(both), 'stays open'],
     ['one joins, and the other is no longer called uncovered', (c) => jobs(c, nightlyJobOf('100,201')), 'stays open'],
     ['a newer list of guests confirms that', (c) => jobs(c, nightlyJobOf('100,201')).lists(both), 'resolved'],
-    ['one joins, and the other is destroyed', (c) => jobs(c.lists([{}], 2), nightlyJobOf('100,201')), 'no longer seen'],
+    [
+      'one joins, and the other is destroyed',
+      (c) => jobs(c, nightlyJobOf('100,201'), 202).lists([{}], 2),
+      'no longer seen',
+    ],
+    [
+      'one is destroyed, and the other joins a second later',
+      (c) => jobs(c.lists([{}], 2), nightlyJobOf('100,201')),
+      'resolved',
+    ],
+    [
+      'both are tagged as exempt',
+      (c) => c.lists(both.map((guest) => ({ ...guest, tags: 'ignore-backup' }))),
+      'stays open',
+    ],
     [
       'one joins, and the other becomes a template',
       (c) => jobs(c.lists([{}, { vmid: 202, template: 1 }]), nightlyJobOf('100,201')),

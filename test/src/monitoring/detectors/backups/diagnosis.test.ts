@@ -90,3 +90,17 @@ test('of a recorded backup the channel says which file was denied, and how to ke
       'Cannot open: Permission denied\nNext: on pve1, add the line tmpdir: /var/tmp to /etc/vzdump.conf, then retry.',
   ]);
 });
+
+test.each([
+  ['104 105', 'Next: remove 104, 105 from the job'],
+  ['--all 1', 'Next: nothing to do'],
+  ['--pool ci', 'Next: nothing to do'],
+])('vzdump %s that misses destroyed guests says what ends the error', (selection, advice) => {
+  const errors = [104, 105].map((vmid) => `ERROR: Backup of VM ${vmid} failed - unable to find VM '${vmid}'`);
+  const text = textOf('job errors', `INFO: starting new backup job: vzdump ${selection} --storage nas`, ...errors);
+  expect(text).toContain(`104, 105 no longer exist.\n${advice}`);
+});
+
+test('a guest that has only moved away during the run is not called destroyed', () => {
+  expect(nightlyJob().fails("unable to find VM '101'").text).not.toMatch(/no longer|remove/);
+});
