@@ -122,7 +122,8 @@ async function plan(
   const inPlace = wanted.overwrite ?? live === undefined;
   const replaces = inPlace && live !== undefined;
   const logs = await databaseLogDangers({ guest, path: wanted.path, context }, found, name, inPlace);
-  if (replaces && version.identity === live.identity && version.type === 'file') {
+  // Damage changes neither inode nor time. Only a hash shows that the current file could be read.
+  if (replaces && live.sha256 && version.identity === live.identity && version.type === 'file') {
     // All the changes of a database may be in its log.
     const why = [`${shown} has not changed since ${from}`, ...logs.map(({ says }) => says)].join('. ');
     const next = cardText`${logs.length > 0 ? 'do that, or ' : ''}choose another version: ${asCode('{root}file versions')}`;
@@ -274,13 +275,15 @@ async function restoreObservations(
 ): Promise<Plan['observations']> {
   const current = live ? `${describeType(live)}, changed ${fullDateText(toMs(live.mtime), zone)}` : 'none';
   const claim = backup && isUsableBackup(backup) ? { claims: backupClaims([backup]) } : {};
+  // A Backup Server lists folders without a time.
+  const [event, at] = version.mtime ? ['changed', version.mtime] : ['saved', version.taken];
   const facts: Fact[] = [
-    { label: VERSION_LABEL, value: `changed ${fullDateText(toMs(version.mtime), zone)}`, stands: 'in-summary' },
+    { label: VERSION_LABEL, value: `${event} ${fullDateText(toMs(at), zone)}`, stands: 'in-summary' },
     // A folder's own time says nothing about the age of its files.
     {
       label: 'Saved',
       value: describeAge(version, clock.now(), zone),
-      ...(version.type === 'directory' && { stands: 'in-summary' }),
+      ...(version.type === 'directory' && version.mtime !== 0 && { stands: 'in-summary' }),
     },
     { label: 'Type', value: describeType(version, await weight) },
     { label: 'Owner', value: ownerText(version) },

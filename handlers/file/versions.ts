@@ -19,6 +19,7 @@ import { type FoundVersions, olderVersionsCommand, refuseWithoutVersions } from 
 import {
   damagedVersionLines,
   damageOfVersion,
+  isCurrentUnread,
   isGuessed,
   isReliableVersion,
   isUnopened,
@@ -75,6 +76,8 @@ async function answer({ vmid, path, before }: VersionsOptions, context: ReadCont
   const damaged = damagedVersionLines(versions);
   const claims = backupClaims(rows.filter(([version]) => isReliableVersion(version)).map(([{ backup }]) => backup));
   const lines = [...searchLines({ ...found, obstacle }), ...damaged];
+  if (versions.some(isCurrentUnread) && rows.some(([{ source }, label]) => source === 'replica' && label === ''))
+    lines.push('The current file was not read: it is too large to compare, or unreadable. Its replica is listed too.');
   const remarks = [...notComparedLines(listedVersions, perContent)];
   // A table of one row does not say what was searched.
   if (rows.length > 1) remarks.unshift(describeFindings(labelled));
@@ -136,8 +139,10 @@ function countVersions(rows: readonly Row[], unopened: number): string {
 /** Sums up the result: `Unchanged in 11 snapshots. Probably different in 1 backup.` */
 function describeFindings(rows: readonly Row[]): string {
   const hasCurrent = rows.some(([, label]) => label === 'current');
+  const isUnread = rows.some(([version]) => isCurrentUnread(version));
   const findingOf = ([version, label]: Row) => {
     if (!hasCurrent || label === '') return 'Found';
+    if (label === 'current' && isUnread) return 'Same size and time';
     if (label === 'current') return isGuessed(version) ? 'Probably unchanged' : 'Unchanged';
     return version.sha256 ? 'Different' : 'Probably different';
   };
@@ -167,9 +172,10 @@ function tableRow(version: SourcedVersion, label: string, { clock, zone }: ReadC
   const dayOf = (seconds: number) => formatDayNear(toMs(seconds), clock.now(), zone);
   const from = damageOfVersion(version) ? `${name} (damaged)` : name;
   if (isUnopened(version)) return [label, `before ${dayOf(taken)}`, 'not searched', from];
+  const saved = taken > 0 && version.type === 'directory' ? `before ${dayOf(taken)}` : '';
   return [
     shownLabel(version, label) || name,
-    mtime === undefined ? '' : dayOf(mtime),
+    mtime === undefined ? saved : dayOf(mtime),
     sizeOf(version),
     source === 'live' ? '' : from,
   ];

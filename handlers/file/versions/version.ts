@@ -162,6 +162,8 @@ export function labelContents(versions: readonly SourcedVersion[]): readonly str
     if (!isComparable(version)) return '';
     const group = groupOf(version);
     let label = labels.get(group);
+    // A replica has its own blocks, so it may be whole where the current file is damaged.
+    if (label === 'current' && version.source === 'replica' && versions.some(isCurrentUnread)) return '';
     if (label === undefined) {
       older += 1;
       label = `older ${older}`;
@@ -170,6 +172,10 @@ export function labelContents(versions: readonly SourcedVersion[]): readonly str
     return label;
   });
 }
+
+/** The node gives no hash for a file that is too large, or that it fails to read. */
+export const isCurrentUnread = ({ source, type, sha256 }: SourcedVersion): boolean =>
+  source === 'live' && type === 'file' && !sha256;
 
 /** The label of a backup rests only on size and time. */
 export const isGuessed = (version: SourcedVersion): boolean => version.source === 'backup' && isComparable(version);

@@ -386,8 +386,18 @@ describe('a restore from a snapshot', () => {
     ],
     [
       'does not replace a file by itself',
-      { versions: [LIVE, old({ identity: LIVE.identity })], typed: REPLACE },
+      { versions: [{ ...LIVE, sha256: 'ab12' }, old({ identity: LIVE.identity })], typed: REPLACE },
       refused('conflict', 'has not changed since'),
+    ],
+    [
+      'replaces a file that could not be read, although its size and time are the same',
+      { versions: [{ ...LIVE, sha256: undefined }, old({ identity: LIVE.identity })], typed: REPLACE },
+      { intent: { replaces: true } },
+    ],
+    [
+      'dates a version without a time of its own by when it was saved',
+      { versions: [LIVE, old({ mtime: 0 })] },
+      { fact: { Version: expect.stringMatching(/^saved .*2026/) } },
     ],
     [
       'replaces a whole directory, whose contents may have changed',

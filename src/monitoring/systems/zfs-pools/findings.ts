@@ -221,7 +221,7 @@ export function damagedDataFinding(
     says: 'Files or disks on it are broken. Backups and replication of their guests fail until that is fixed.',
     next: {
       id: 'restore-damaged',
-      says: cardText`run ${asCode(`zpool status -v ${name}`)} on ${node}, restore what it names from an older backup, and scrub the pool.`,
+      says: cardText`run ${asCode(`zpool status -v ${name}`)} on ${node}, restore what it names from a replica if there is one, or else an older backup, and scrub the pool.`,
     },
   };
 }

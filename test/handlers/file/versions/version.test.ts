@@ -48,6 +48,14 @@ const backup = (name: string, size: number, mtime: number): SourcedVersion => ({
 });
 
 describe('replicas', () => {
+  test.each([
+    ['ab12', 'current'],
+    [undefined, ''],
+  ])('are folded into the current file only if that was read: its hash is %s', (sha256, label) => {
+    const replica = version('copy', { source: 'replica', identity: 'id-live', sha256: 'ab12' });
+    expect(labelContents([version('live', { sha256 }), replica, version('s1')])).toEqual(['current', label, 'older 1']);
+  });
+
   test('tell what is nowhere else, and the newest state that replication brought', () => {
     const own = [told('live'), told('s2'), told('s1'), told('__replicate_103-0_9__')];
     const replica = {
