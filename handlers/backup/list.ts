@@ -7,7 +7,13 @@ import {
 } from '../../src/core/alerts/outcome-text.ts';
 import { notesMention, UNKNOWN_OWNER_LINE } from '../../src/core/backups/backup-owner.ts';
 import { AFTER_FAILED_UNPACKING } from '../../src/core/backups/unpack-failures.ts';
-import { backupClaim, backupClaims, describeLostChunks, REPAIR_ORDER } from '../../src/core/backups/usable-backups.ts';
+import {
+  backupClaim,
+  backupClaims,
+  describeLostChunks,
+  howToProveBackups,
+  REPAIR_ORDER,
+} from '../../src/core/backups/usable-backups.ts';
 import { toMs, toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Card, CardText, Fact } from '../../src/core/chat/card.ts';
 import type { Backup, ClusterReader, Guest, GuestDetail } from '../../src/core/cluster/cluster.ts';
@@ -351,7 +357,7 @@ function backupAdvice(row: GuestBackupState, inventory: BackupInventory, { mayRu
   if (backupsOf(row.guest, inventory)[0]?.failedToUnpack) return `Next: ${AFTER_FAILED_UNPACKING}`;
   // A new backup would take over the lost chunks.
   if (lostChunksLines([row], inventory).length > 0)
-    return `Next: ${row.flaw === 'damaged' ? REPAIR_ORDER : 'verify the backups on the Backup Server, without skipping verified ones.'}`;
+    return cardText`Next: ${row.flaw === 'damaged' ? REPAIR_ORDER : howToProveBackups(row.guest.vmid)}`;
   return cardText`Next: ${mayRun('backup run') ? '' : 'ask an operator: '}${backupRunCommand(row, inventory)}`;
 }
 

@@ -21,7 +21,7 @@ export async function readArchivedGuest(
   } catch (error) {
     if (!(error instanceof Failed)) throw error;
     const { kind, why } = plainFailure(error.failure);
-    if (/missing key|encrypt/i.test(why)) {
+    if (/(missing|wrong) key|encrypt/i.test(why)) {
       const storage = volid.split(':')[0]!;
       return fail(
         'conflict',

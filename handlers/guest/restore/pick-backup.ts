@@ -79,6 +79,7 @@ export async function pickBackup(
   wanted: string | undefined,
   what: string,
   context: PlanContext<BaseRestoreIntent>,
+  isTest = false,
 ): Promise<Backup> {
   const volid = wanted?.includes(':backup/') ? wanted : context.previous?.intent.backup;
   const { backups: all, silent } = await readNeededBackups(context.reader, { vmid: guest.vmid, node }, volid, what);
@@ -92,7 +93,7 @@ export async function pickBackup(
   if (approved) return confirm(approved);
   if (wanted === undefined || wanted === 'latest') {
     return (
-      (await newestToRestore(ofType, confirm)) ??
+      (await newestToRestore(ofType, confirm, isTest)) ??
       fail('conflict', {
         what,
         why: 'All backups of this guest are damaged, or may be',
@@ -105,6 +106,7 @@ export async function pickBackup(
     (await newestToRestore(
       ofType.filter(({ at }) => at >= range.from && at <= range.to),
       confirm,
+      isTest,
     )) ?? refuseTime(ofType, what, context)
   );
 }
@@ -121,10 +123,16 @@ async function backupsMeantBy(guest: Guest, all: readonly Backup[], { reader }: 
 const MAX_OPENED = 17;
 
 /** One that is unproven, or whose owner stays unknown, is taken only for lack of a better one, and the card then says so. */
-async function newestToRestore(backups: readonly Backup[], confirm: (backup: Backup) => Promise<Backup>) {
-  const usable = backups
-    .filter(backups.some(isIntactBackup) ? isIntactBackup : mayBeIntactBackup)
-    .toSorted((a, b) => b.at - a.at);
+async function newestToRestore(
+  backups: readonly Backup[],
+  confirm: (backup: Backup) => Promise<Backup>,
+  isTest: boolean,
+) {
+  const hasNotFailed = (backup: Backup) => mayBeIntactBackup(backup) && !backup.failedToUnpack;
+  // A test is what proves a backup, so it does not pass over an unproven one.
+  const preferences = isTest ? [hasNotFailed] : [isIntactBackup, hasNotFailed];
+  const isWanted = preferences.find((fits) => backups.some(fits)) ?? mayBeIntactBackup;
+  const usable = backups.filter(isWanted).toSorted((a, b) => b.at - a.at);
   for (const backup of usable.slice(0, MAX_OPENED)) {
     const confirmed = await confirm(backup);
     if (isOwnBackup(confirmed)) return confirmed;

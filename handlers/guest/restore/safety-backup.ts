@@ -3,7 +3,7 @@ import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster/clust
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { safetyBackupStep } from '../../../src/core/operations/backups.ts';
-import type { PlanGuard, PlannedStep } from '../../../src/core/plans/plan.ts';
+import type { PlanDanger, PlanGuard, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import {
@@ -22,6 +22,7 @@ import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 interface SafetyBackup {
   readonly storage?: string;
   readonly guards: readonly PlanGuard[];
+  readonly risks: readonly PlanDanger[];
   readonly steps: readonly PlannedStep[];
 }
 
@@ -36,18 +37,19 @@ export async function planSafetyBackup(
   const { node } = detail;
   // Proxmox deletes no path of the node. A check says that the guest would lose it.
   const volumes = detail.volumes.filter(({ volid }) => !volid.startsWith('/'));
-  if (volumes.length === 0) return { guards: [], steps: [] };
+  if (volumes.length === 0) return { guards: [], risks: [], steps: [] };
+  const testSource = commandText('backup test', { vmid: detail.vmid, from: source.volid });
   if (source.failedToUnpack)
     fail('conflict', {
       what,
       why: 'The backup is damaged: a test or restore failed to unpack it. Proxmox deletes the guest’s disks before it reads the backup',
-      next: cardText`choose another backup, or test this one again: ${commandText('backup test', { vmid: detail.vmid, from: source.volid })}`,
+      next: cardText`choose another backup, or test this one again: ${testSource}`,
     });
   if (source.at > 0 && !isIntactBackup(source))
     fail('conflict', {
       what,
       why: `${describeLostChunks(source.storage)} This one has not, and Proxmox deletes the guest’s disks before it reads the backup`,
-      next: 'verify the backup on the Backup Server, or restore a copy: leave overwrite: out',
+      next: cardText`restore a copy: leave overwrite: out. Or verify the backup on the Backup Server, or test it: ${testSource}`,
     });
   const unsaved = volumesNotBackedUp(volumes);
   if (unsaved.length > 0)
@@ -73,7 +75,7 @@ export async function planSafetyBackup(
     fail('conflict', {
       what,
       why: `${describeLostChunks(usual.id)} So the backup that is made first would be no way back`,
-      next: 'restore a copy: leave overwrite: out. Or verify all backups there, delete those that fail, and run garbage collection',
+      next: 'restore a copy: leave overwrite: out. Or verify all backups there, back up again, and verify once more. Only then delete those that fail, and run garbage collection',
     });
   const guard = await assertNoBackupRuns(node, context, what);
   const last = newestUsableBackup(await listStoredBackups(detail.vmid, node, store, context, what));
@@ -85,8 +87,20 @@ export async function planSafetyBackup(
   return {
     storage: store.id,
     guards: [guard, ...assertRoomForBackup(store, last, node, what)],
+    risks: store.type === 'pbs' && store.id === source.storage ? unreadSourceDangers(source, context) : [],
     steps: [safetyBackupStep(detail, { storage: store.id, compress, cluster }, disks)],
   };
+}
+
+/** A new backup takes over the chunks that the server already lists, so unnoticed damage in the source is in both. */
+function unreadSourceDangers(source: Backup, { previous }: PlanContext): readonly PlanDanger[] {
+  const code = 'unread-backup';
+  // A request that an earlier release has planned keeps its approval.
+  const isApprovedWithout = previous?.risks.every((risk) => risk.code !== code);
+  if (source.verified === 'ok' || source.readAt !== undefined || isApprovedWithout) return [];
+  const says = `This backup was never verified or tested, and the new backup on ${source.storage} shares its chunks. If one is damaged, neither can bring the guest back.`;
+  const options = { vmid: String(source.vmid), from: source.volid };
+  return [{ code, says, offers: [{ label: 'Test backup first', command: 'backup test', options }] }];
 }
 
 /** Starts the reads of the safety backup early, since it can be planned only once the backup to restore is found. */

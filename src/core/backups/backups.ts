@@ -34,6 +34,16 @@ export interface Backup {
   readonly owner?: OtherOwner | undefined;
 }
 
+/** Whether a backup could be read in full, as by a test or a restore. */
+export interface ReadResult {
+  readonly volid: string;
+  readonly passed: boolean;
+  /** Epoch seconds. */
+  readonly at: number;
+  /** Release 0.10.0 kept no times, so `at` is the time of the upgrade. */
+  readonly isUndated?: boolean | undefined;
+}
+
 /** What garbage collection has found missing in the datastore behind a storage. */
 export interface LostChunks {
   /** When it last found a chunk missing that it had not missed before, in epoch seconds by the server's clock. */

@@ -1,18 +1,16 @@
 import { z } from 'zod';
 import { toSeconds } from '../basics/time-units.ts';
 import type { Store } from '../store/store.ts';
+import type { ReadResult } from './backups.ts';
 
 /** Remembers whether a backup could be read in full. A result outlives its request, and the backup itself. */
 
-const ReadResult = z.object({
+const StoredResult = z.object({
   volid: z.string(),
   passed: z.boolean(),
-  /** Epoch seconds. */
   at: z.number(),
-  /** Release 0.10.0 kept no times, so `at` is the time of the upgrade. */
   isUndated: z.boolean().optional(),
 });
-export type ReadResult = z.output<typeof ReadResult>;
 
 /** Gives `pbs:backup/ct/101`. An archive file shares nothing with others, and has no group. */
 export const backupGroupOf = (volid: string): string | undefined => /^[^:]+:backup\/(?:ct|vm)\/\d+/.exec(volid)?.[0];
@@ -35,7 +33,7 @@ export async function loadReadResults(
   const load = async (name: string): Promise<unknown> =>
     JSON.parse((await store.setting(`${name}/${cluster}`)) ?? '[]');
   const failed = z.array(z.string()).parse(await load('unpack-failures'));
-  const results = z.array(ReadResult).parse(await load('read-results'));
+  const results = z.array(StoredResult).parse(await load('read-results'));
   const undated = failed.filter((volid) => !results.some((result) => result.volid === volid));
   for (const volid of undated) results.push({ volid, passed: false, at: toSeconds(clock.now()), isUndated: true });
   if (undated.length > 0) await store.saveSetting(`read-results/${cluster}`, JSON.stringify(results));

@@ -2,7 +2,7 @@ import { toSeconds } from '../basics/time-units.ts';
 import { isApiCall, type PlannedStep } from '../plans/plan.ts';
 import type { StepRecord } from '../plans/request.ts';
 import { THIN_POOL_ADVICE } from '../pve/error-lines.ts';
-import type { ReadResult } from './read-results.ts';
+import type { ReadResult } from './backups.ts';
 
 /** Decides what a test or a restore has shown about its archive. */
 

@@ -1,8 +1,9 @@
 import { cachePerObject } from '../basics/cache-per-object.ts';
 import type { BackupClaim } from '../chat/claims.ts';
+import { cardText, commandText } from '../text/card-text.ts';
 import { isOwnBackup } from './backup-owner.ts';
-import type { Backup, LostChunks } from './backups.ts';
-import { backupGroupOf, type ReadResult, timeInVolid } from './read-results.ts';
+import type { Backup, LostChunks, ReadResult } from './backups.ts';
+import { backupGroupOf, timeInVolid } from './read-results.ts';
 
 /**
  * Says which backups can be relied on, for commands and for monitoring alike. Damaged backups do not count, and
@@ -32,6 +33,10 @@ export const describeLostChunks = (storage: string): string =>
 /** Once a failed backup is deleted, the next one builds on the one before it, and takes over its bad chunks. */
 export const REPAIR_ORDER =
   'back up again, then verify all backups of the guest on the Backup Server, without skipping verified ones. Delete those that fail only afterwards, or new backups take over the damage.';
+
+/** A site may have no verify job, so the doubt need not end by itself. */
+export const howToProveBackups = (vmid: number) =>
+  cardText`verify the backups on the Backup Server, without skipping verified ones, or test the newest: ${commandText('backup test', { vmid })}`;
 
 export const isUsableBackup = (backup: Backup): boolean => isIntactBackup(backup) && isOwnBackup(backup);
 

@@ -100,6 +100,7 @@ export const PLAN_DANGER_CODES = {
   'overwrites-target': ['grave', 'A replica that may have newer data is overwritten.'],
   'older-copy': ['grave', 'The guest is recovered from a replica that lacks its last changes.'],
   'newer-copy': ['grave', 'Another node may have newer data.'],
+  'unread-backup': ['serious', 'The backup was never verified or tested, and the safety backup shares its chunks.'],
   'uneven-copy': ['grave', 'The disks of the replica were copied at different times.'],
   'kept-off': ['grave', 'The plan concerns a node that must stay off to keep lost changes.'],
   'deleted-later': ['serious', 'Proxmox deletes the replica later, unchecked.'],

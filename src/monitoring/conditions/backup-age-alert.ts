@@ -2,8 +2,8 @@ import { type Wording, worded } from '../../core/alerts/advice.ts';
 import { type DetectorWorld, type ListedGuest, NO_LONGER_SEEN, PROVEN_WELL } from '../../core/alerts/news.ts';
 import { UNKNOWN_OWNER_LINE } from '../../core/backups/backup-owner.ts';
 import { AFTER_FAILED_UNPACKING } from '../../core/backups/unpack-failures.ts';
-import { describeLostChunks, REPAIR_ORDER } from '../../core/backups/usable-backups.ts';
-import type { CardText } from '../../core/chat/card.ts';
+import { describeLostChunks, howToProveBackups, REPAIR_ORDER } from '../../core/backups/usable-backups.ts';
+import type { Advice, CardText } from '../../core/chat/card.ts';
 import { cardText } from '../../core/text/card-text.ts';
 import { guestPart, guestsPart, timePart } from '../../core/text/parts.ts';
 import { stated } from '../../core/text/stated.ts';
@@ -163,23 +163,23 @@ function describeOldBackups(
   if (bad.length > MAX_LINES) lines.push([guestsPart(guests, `and ${bad.length - MAX_LINES} more`)]);
   lines.push(...sourceLines(memory, bad));
 
-  let advice = { id: 'check-backup-job', says: 'check the backup job in Proxmox, Datacenter → Backup.', needs: [] };
+  let advice: Advice = {
+    id: 'check-backup-job',
+    says: 'check the backup job in Proxmox, Datacenter → Backup.',
+    needs: [],
+  };
   if (tasks.length > 0)
     advice = {
       ...advice,
       id: 'check-backup-task',
       says: 'read the log of that task in Proxmox, and stop it if it hangs.',
     };
+  const unproven = bad.find(({ flaw }) => flaw === 'unproven');
   const damaged = bad.filter(({ flaw }) => flaw === 'damaged');
   if (damaged.some(({ subject, guest }) => memory.corrupt?.[subject]?.includes(guest.vmid)))
     advice = { ...advice, id: 'test-new-backup', says: AFTER_FAILED_UNPACKING };
   else if (damaged.length > 0) advice = { ...advice, id: 'verify-backups', says: REPAIR_ORDER };
-  else if (unprovenOn.length > 0)
-    advice = {
-      ...advice,
-      id: 'verify-backups',
-      says: 'verify these backups on the Backup Server, without skipping verified ones.',
-    };
+  else if (unproven) advice = { ...advice, id: 'verify-backups', says: howToProveBackups(unproven.guest.vmid) };
   return worded(cardText`${title}: ${guestList(guests, 2)}`, lines, advice);
 }
 

@@ -6,7 +6,7 @@ import {
   possibleTwins,
 } from '../../../core/backups/backup-owner.ts';
 import { flawOfNewestBackup } from '../../../core/backups/backup-verdict.ts';
-import { failedVolids, type ReadResult } from '../../../core/backups/read-results.ts';
+import { failedVolids } from '../../../core/backups/read-results.ts';
 import { isIntactBackup, newestUsableBackup, withSharedDamage } from '../../../core/backups/usable-backups.ts';
 import { cachePerObject } from '../../../core/basics/cache-per-object.ts';
 import { backupsFrom, StorageContentRow, vmidOfBackup } from '../../../core/pve/answers/storage.ts';
@@ -59,7 +59,7 @@ export const archiveRows = oncePerAnswerInSteps(function* (data) {
 type BackupSigns = Pick<
   Observation,
   'cluster' | 'foreignGuests' | 'hasUnseenNeighbour' | 'hasNamelessNotes' | 'lostChunks' | 'damagedVolids' | 'failedAt'
-> & { readonly storage: string; readonly readResults?: readonly ReadResult[] };
+> & { readonly storage: string; readonly readResults?: Observation['readResults'] };
 
 interface Listing extends BackupSigns {
   readonly node: string;

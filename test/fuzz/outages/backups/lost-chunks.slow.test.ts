@@ -96,3 +96,42 @@ test('a guest stays in doubt when its failed backup is deleted and the bot resta
   backups.add(ledger, { storage: STORAGES.server });
   expect(await usable(ledger)).toBe(2);
 });
+
+test.each(['test', 'verification'])(
+  'the doubt of a failed test outlives pruning and a restart, as does the %s that ends it',
+  async (proof) => {
+    const settings = { onlyWatches: false, hasSecondJob: false, verifiesAgain: false, collectsGarbage: false };
+    const world = await BackupWorld.open({ ...scenarioOf(2), ...settings });
+    onTestFinished(() => world.close());
+    const { backups } = world.simulator;
+    const user = new ChatUser(world);
+    const botLooks = async () => {
+      for (const pause of [61 * MINUTE, MINUTE, MINUTE]) await world.pollsAfter(pause);
+    };
+    const keepsOnlyANewBackup = async () => {
+      await botLooks();
+      for (const { volid } of backups.of(ledger)) world.simulator.world.dropVolume(volid);
+      backups.add(ledger, { storage: STORAGES.server });
+      await botLooks();
+    };
+    const replacing = async () => (await user.considers(`restore ${ledger} overwrite:yes`)).request;
+    await world.backsUp();
+    await world.startBot();
+    world.simulator.world.guest(ledger)!.running = false;
+    await world.pollsAfter(MINUTE);
+    backups.damage(backups.of(ledger)[0]!.volid);
+    expect((await user.types(`backup test ${ledger}`)).request?.state).toBe('failed');
+    await world.killBot();
+    await world.startBot();
+    await keepsOnlyANewBackup();
+    expect(await replacing()).toBeUndefined();
+    const alerts = world.channel.messages.filter(({ isAlert }) => isAlert).map(({ card }) => textOf(card));
+    expect(alerts.join()).toMatch(/test the newest: .*backup test/);
+
+    world.server.jobs.add({ kind: 'verify', id: 'once' });
+    if (proof === 'test') expect((await user.types(`backup test ${ledger}`)).request?.state).toBe('done');
+    else world.server.jobs.run('once');
+    await keepsOnlyANewBackup();
+    expect((await replacing())?.plan.risks).toContainEqual(expect.objectContaining({ code: 'unread-backup' }));
+  },
+);

@@ -21,6 +21,8 @@ test('ct restore refuses a backup that is gone, of a VM, of another container, e
   const locked = backedUp();
   locked.broken = { backupGuest: 'missing key - manifest was created with key 64:d3' };
   expect((await refusal({}, locked)).why).toBe('The backup is encrypted, and storage backups does not have its key');
+  locked.broken = { backupGuest: "wrong key - unable to verify signature since manifest's key 1e:f5 does not match" };
+  expect((await refusal({}, locked)).next).toContain('Save a key that is there first');
 
   const large = backedUp();
   large.backups = [backup(103, 11, { volid: NEWEST, size: 400 * GIB })];

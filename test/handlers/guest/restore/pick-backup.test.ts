@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { planOf } from '../../../support/commands/call-command.ts';
 import { backup } from '../../../support/commands/fake-cluster-reader.ts';
 import { backedUp, NEWEST, refusal, restoring, sent } from './sample-backups.ts';
 
@@ -41,4 +42,15 @@ test('a copy goes to another node if no storage for disks works on the guest’s
   world.storages['ovh1'] = world.storages['ovh1']!.map((one) => ({ ...one, active: !hasDisks(one) }));
   expect((await restoring({}, world)).title).toMatch(/robotoff on ovh[234]/);
   expect((await refusal({ node: 'ovh1' }, world)).why).toBe('No active storage of ovh1 takes containers');
+});
+
+test.each([
+  ['ct restore', { isUnproven: true }, {}, OLDER],
+  ['backup test', { isUnproven: true }, {}, NEWEST],
+  ['ct restore', { failedToUnpack: true }, { isUnproven: true }, OLDER],
+  ['backup test', { failedToUnpack: true }, { failedToUnpack: true }, NEWEST],
+] as const)('%s chooses between a newer backup %o and an older one %o', async (command, newer, older, chosen) => {
+  const world = backedUp();
+  world.backups = world.backups.map((one) => ({ ...one, ...(one.volid === NEWEST ? newer : older) }));
+  expect((await planOf(command, { vmid: '103' }, world)).intent).toMatchObject({ backup: chosen });
 });

@@ -38,3 +38,21 @@ test('lost chunks block a restore over a guest from a backup that was not verifi
   const planned = planSafetyBackup(detail as never, source, context as never, 'Not restored');
   await expect(planned).rejects.toHaveProperty('why', expect.stringContaining('lost chunks'));
 });
+
+test.each([
+  ['pbs', {}, true],
+  ['pbs', { verified: 'ok' }, false],
+  ['pbs', { readAt: 1 }, false],
+  ['nfs', {}, false],
+] as const)(
+  'with both backups on one %s storage and a source %o, a test is advised: %s',
+  async (type, traits, warns) => {
+    const world = backedUp();
+    world.backups = [backup(110, 11, { volid: VOLID, ...traits })];
+    for (const storage of Object.values(world.storages).flat())
+      if (storage.id === 'backups') Object.assign(storage, { type });
+    const offers = [{ command: 'backup test', options: { vmid: '110', from: VOLID } }];
+    const { risks } = await replacing(world);
+    expect(risks.filter(({ code }) => code === 'unread-backup')).toMatchObject(warns ? [{ offers }] : []);
+  },
+);

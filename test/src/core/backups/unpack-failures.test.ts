@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
+import { thinPoolAdvice } from '../../../../adapters/simulator/cluster/thin-pools.ts';
 import { blamesArchive } from '../../../../src/core/backups/unpack-failures.ts';
 
+const LVM_ADVICE = thinPoolAdvice({ type: 'lvmthin' }, 'vm-100-disk-0');
 const CUT_SHORT = 'tar: Unexpected EOF in archive';
 
 test.each([
@@ -12,7 +14,9 @@ test.each([
   'restore failed: cannot find chunk with digest ab12',
   CUT_SHORT,
 ])('the archive is to blame for “%s”', (line) => {
-  expect(blamesArchive(['extracting archive', line, "command 'tar xpf -' failed: exit code 2"])).toBe(true);
+  expect(blamesArchive([...LVM_ADVICE, 'extracting archive', line, "command 'tar xpf -' failed: exit code 2"])).toBe(
+    true,
+  );
 });
 
 test.each([
@@ -23,5 +27,5 @@ test.each([
   ['memory ran out', ['a.zst : Decoding error (36) : Allocation error : not enough memory']],
   ['the log names no cause', ["command 'tar xpf -' failed: exit code 2"]],
 ])('the archive is not blamed when %s', (_, log) => {
-  expect(blamesArchive(log)).toBe(false);
+  expect(blamesArchive([...LVM_ADVICE, ...log])).toBe(false);
 });

@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { thinPoolAdvice } from '../../../../adapters/simulator/cluster/thin-pools.ts';
 import { firstErrorLines } from '../../../../src/core/pve/error-lines.ts';
 
 const CT_FAILED = "startup for container '100' failed";
@@ -111,6 +112,8 @@ test.each<[string, string, string[]]>([
   const plain = (line: string) => line.replace(/^>/, '');
   const shown = [...log, status].filter((line) => line.startsWith('>')).map((line) => plain(line).trim());
   expect(firstErrorLines(plain(status), log.map(plain))).toEqual(shown);
+  const advice = thinPoolAdvice({ type: 'lvmthin' }, 'vm-100-disk-0');
+  expect(firstErrorLines(plain(status), [...advice, ...log.map(plain)])).toEqual(shown);
 });
 
 test('what the other node of a replication has printed is quoted without its prefixes', () => {

@@ -45,3 +45,22 @@ test('a reinstalled server inherits no lost chunks, unless it has kept its datas
   expect(lists({ store: 'main', upid: null })).toMatchObject([{ phase: 'ends', unseen: true, severity: 'info' }]);
   expect(lostBackupsIn(watch.memory)).toEqual([]);
 });
+
+const FRAGMENT = 'vm/101/2026-12-01T01:00:00Z';
+const NO_MANIFEST = `verify backups:${FRAGMENT} - manifest load error: unable to load blob`;
+const BAD_CHUNKS = `verify backups:${FRAGMENT}/drive-scsi0.img.fidx failed: chunks could not be verified`;
+
+test.each([
+  ['the log says that it has no manifest', [NO_MANIFEST], 'index.json.blob', false],
+  ['only the list shows that', [], 'qemu-server.conf.blob', false],
+  ['nothing shows that', [], 'index.json.blob', true],
+  ['a copy of the same name has bad chunks', [NO_MANIFEST, BAD_CHUNKS], 'index.json.blob', true],
+])('whether a failed backup casts doubt on others, if %s', (_, lines, filename, castsDoubt) => {
+  const pbs = answeringServer();
+  pbs.ran(task('verificationjob', 'backups:v-1', 'verification failed - please check the log for details'));
+  pbs.logs(...lines, 'Failed to verify the following snapshots/groups:', `\t${FRAGMENT}`);
+  const row = { 'backup-type': 'vm', 'backup-id': '101', 'backup-time': Date.parse('2026-12-01T01:00:00Z') / 1000 };
+  pbs.answers('/admin/datastore/backups/snapshots', [{ ...row, files: [{ filename }] }]);
+  expect(damagedBackupsIn(pbs.watch.memory)[0]?.name).toBe(FRAGMENT);
+  expect(damagedBackupsIn(pbs.watch.memory).some(({ lacksManifest }) => !lacksManifest)).toBe(castsDoubt);
+});

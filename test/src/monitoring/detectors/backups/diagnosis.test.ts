@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
+import { thinPoolAdvice } from '../../../../../adapters/simulator/cluster/thin-pools.ts';
 import { TaskFindings } from '../../../../../src/core/pve/task-findings.ts';
 import { saidOf } from '../../recorded-cases.ts';
 import { bad } from '../../vzdump-lines.ts';
 import { nightlyJob, textOf } from './backup-runs.ts';
 
+const LVM_ADVICE = thinPoolAdvice({ type: 'lvmthin' }, 'snap_vm-110-disk-0_vzdump');
 const TAR = "command 'set -o pipefail && lxc-usernsexec -m u:0:100000:65536 -- tar cpf -' failed: exit code 2";
 // The lines of LXC are those of Telmate/terraform-provider-proxmox, issue 1286.
 const ID_MAP = [
@@ -29,9 +31,13 @@ test.each([
   ],
   ['disks/ovh2/full', 'in the storage of its disks', "zfs error: cannot create snapshot 'a@vzdump': out of space", []],
 ])('the cause %s is not laid to the backup storage', (cause, said, error, above) => {
-  const news = nightlyJob().fails(error, ...above.map((line) => `INFO: ${line}`));
+  const news = nightlyJob().fails(error, ...LVM_ADVICE, ...above.map((line) => `INFO: ${line}`));
   expect(news).toMatchObject({ cause, text: expect.stringContaining(said) });
   expect(news.text).not.toContain('backup storage');
+});
+
+test('LVM’s advice is not quoted as the cause, even where the log has no other', () => {
+  expect(nightlyJob().fails(TAR, ...LVM_ADVICE).text).toBe(nightlyJob().fails(TAR).text);
 });
 
 test('a start or a restore that fails for its id map says so', () => {
@@ -64,7 +70,7 @@ test.each([
   ],
 ])('the cause “%s” has the remedy of that place', (cause, next, ...log) => {
   expect(
-    textOf('job errors', ...bad(110, ...log))
+    textOf('job errors', ...bad(110, ...LVM_ADVICE, ...log))
       .split('\n')
       .slice(1),
   ).toEqual(next ? [cause, next] : [cause]);
