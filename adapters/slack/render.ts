@@ -83,10 +83,9 @@ function cardBlocks(card: Card, prefix: string, file?: string): Block[] {
 }
 
 function mentionBlocks({ call, mentions = [] }: Card): Block[] {
-  let elements = mentions.flatMap(mentionOf).flatMap(({ element }): types.RichTextElement[] => [element, BLANK]);
-  // The last element is the blank behind a mention.
+  const elements = mentions.flatMap(mentionOf).flatMap(({ element }): types.RichTextElement[] => [element, BLANK]);
   if (call?.until)
-    elements = [...elements.slice(0, -1), ...textElements([elements[0] ? ', until ' : 'Open until ', call.until])];
+    elements.push(...textElements([elements[0] ? 'can approve until ' : 'Open until ', call.until, '.']));
   return elements.length > 0 ? [{ type: 'rich_text', elements: [{ type: 'rich_text_section', elements }] }] : [];
 }
 

@@ -196,7 +196,7 @@ const dropReasons = (noun: string): Partial<Record<Readiness, string>> => ({
 
 /** These texts say why a removal goes ahead although not all can be reached. */
 const revokeReasons = (noun: string): Partial<Record<Readiness, string>> => ({
-  'jump-only': `The jump host can be reached again. The keys in the ${noun} end once it runs.`,
+  'jump-only': `The jump host can be reached again. The keys in the ${noun} are removed once it runs.`,
   'guest-only': `The ${noun} runs now. The key on the jump host is removed once that can be reached.`,
   gone: `The ${noun} is gone.`,
 });

@@ -213,7 +213,10 @@ test('a way in ends as soon as its jump node answers, though the container is st
   await world.runs('queued-grants');
   await world.becomes('done', 'ssh revoke');
   expect([jump(), keysOf(103, 'alice-hub').includes(MINE)]).toEqual(['', true]);
-  await world.alice.reads('Jump host access removed: alice, CT 103', 'The keys in the container end once it runs.');
+  await world.alice.reads(
+    'Jump host access removed: alice, CT 103',
+    'The keys in the container are removed once it runs.',
+  );
   const asked = async () =>
     (await world.store.requests({ limit: 50 })).filter(({ command }) => command === 'ssh revoke').length;
   const before = await asked();

@@ -62,7 +62,7 @@ test('on Slack a request from a direct message calls in the channel, and its res
   const [call, ...others] = callsOnSlack(world);
   expect([call?.channel, others]).toEqual([OPS, []]);
   expect(call?.text).toMatch(/^\S+ Approval needed: stop CT 120 .*, asked by oscar\n/);
-  expect(world.slack.visibleText(call!)).toMatch(/@U000ALICE @U0000NINA, until .*\n\[Approve\]/);
+  expect(world.slack.visibleText(call!)).toMatch(/@U000ALICE @U0000NINA can approve until .*\n\[Approve\]/);
   await world.nina.clicks('Approve');
   await world.becomes('done');
   await world.settled();
