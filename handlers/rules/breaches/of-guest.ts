@@ -5,6 +5,7 @@ import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { originalOfRestoredCopy } from '../../../src/core/pve/copy-notes.ts';
 import type { Defaults, GuestRule } from '../../../src/core/site/house-rules.ts';
 import { type RuleException, readRuleException } from '../../../src/core/site/rule-exceptions.ts';
+import { findIgnoringTag } from '../../../src/core/systems/systems.ts';
 import { countOf, formatAge, formatMiB } from '../../../src/core/text/format.ts';
 import { describeAddressMismatch } from '../../guest/address.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
@@ -32,7 +33,7 @@ export interface CheckedGuest {
   readonly excepted: readonly { readonly breach: Breach; readonly exception: RuleException }[];
 }
 
-type Rules = Pick<Defaults, 'ct' | 'rules'>;
+type Rules = Pick<Defaults, 'ct' | 'rules' | 'alertChoices'>;
 
 /** Finds the violations of house rules, and sets apart those with an exception. `today` is written as `2027-03-31`. */
 export function checkGuestAgainstRules(
@@ -44,7 +45,8 @@ export function checkGuestAgainstRules(
   const breaches: Breach[] = [];
   const excepted: { breach: Breach; exception: RuleException }[] = [];
   for (const breach of findBreaches(guest, rules, facts)) {
-    const exception = readRuleException(guest, breach.rule, today);
+    const tag = breach.rule === 'backup' && findIgnoringTag('backup', guest.tags, rules.alertChoices?.byTag);
+    const exception = tag ? { reason: `tag ${tag}` } : readRuleException(guest, breach.rule, today);
     if (!exception) breaches.push(breach);
     else if ('reason' in exception) excepted.push({ breach, exception });
     else breaches.push({ ...breach, note: exception.invalid });

@@ -35,8 +35,11 @@ export function mayStorageBeAway(exceptions: readonly Exception[], { node, ...fa
 export const MISSING_JOBS_KEY = 'backup-coverage';
 
 /** Whether a guest may be without a backup job, by a house rule's exception, a tag or a silence. */
-export const needsNoBackupJob = (exceptions: readonly Exception[], guest: GuestName): boolean =>
-  isAccepted(exceptions, { question: 'backup', state: 'bad', why: '', guest, alertKey: MISSING_JOBS_KEY });
+export function needsNoBackupJob(exceptions: readonly Exception[], guest: GuestName): boolean {
+  // Whoever silences a whole guest or a whole kind for a while has not decided against this guest's backups.
+  const meant = exceptions.filter(({ until, alerts, vmid, kind }) => until === undefined || alerts || (vmid && kind));
+  return isAccepted(meant, { question: 'backup', state: 'bad', why: '', guest, alertKey: MISSING_JOBS_KEY });
+}
 
 export const isAboutLostQuorum = ({ key }: Pick<Incident, 'key'>): boolean => key === 'quorum';
 

@@ -149,6 +149,14 @@ test('an exception from a house rule needs its tag and a reason, and expires aft
   expect(await differs('A bot.')).toContain('it has the tag except-swap, but its notes give no reason');
 });
 
+test('the tag ignore-backup is an exception from the rule about backup jobs', async () => {
+  const world = asRuled();
+  world.backupJobs = [];
+  world.guests = world.guests.map((one) => ({ ...one, tags: ['ignore-backup'] }));
+  const { tone, details } = await answerOf('rules check', {}, world);
+  expect([tone, details?.[0]]).toEqual(['good', expect.stringContaining('no backup job. Reason: tag ignore-backup')]);
+});
+
 test('a restored copy follows no rule until somebody starts it', async () => {
   const world = asRuled();
   world.backups = [backup(110, 5)];

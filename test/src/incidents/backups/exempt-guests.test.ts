@@ -47,7 +47,8 @@ test.each<[string, Exception, boolean]>([
   ['a silence', exempts(100, { source: 'silence' }), true],
   ['the button on the shared alert', { source: 'silence', reason: '', alerts: ['backup-coverage'], accepted }, true],
   ['a tag for another check', exempts(100, { source: 'tag', kind: 'disk-full' }), false],
-  ['a maintenance window', exempts(100, { source: 'silence', kind: undefined, until: 1 }), false],
+  ['a silence with an end', exempts(100, { source: 'silence', until: 1, accepted }), true],
+  ['a short silence of the whole guest', exempts(100, { source: 'silence', kind: undefined, until: 1, accepted }), false],
 ])('whether %s takes a guest out of the alert', (_, exception, isExempt) => {
   expect(withoutExemptGuests(lacking([100, 106]), [exception])?.guests).toEqual(isExempt ? [{ vmid: 106 }] : undefined);
 });
