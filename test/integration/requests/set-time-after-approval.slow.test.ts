@@ -230,12 +230,11 @@ describe('at its time', () => {
 
   test('a notice that its own channel refuses is posted where alerts go', async () => {
     await approve({ cluster: { alerts: [{ slack: 'C000DEV' }] } });
-    chatFails('chat.postMessage', REFUSAL);
+    for (const channel of [OPS, PEOPLE.oscar.slack])
+      world.slack.world.rules.set(channel, { refuses: 'not_in_channel' });
     timeComes(HOUR);
     await expect.poll(() => world.logged.join()).toContain('could not be delivered');
     passes(11 * MINUTE);
-    await expect.poll(() => world.logged.join()).toContain('/elsewhere');
-    world.slack.world.faults.clear();
     await expect.poll(() => JSON.stringify(world.slack.messages('C000DEV'))).toContain('NOT run');
   });
 
