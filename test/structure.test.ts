@@ -169,6 +169,27 @@ test('a new command in a text is written with asCode or commandText', () => {
   expect(Object.fromEntries(found)).toEqual(Object.assign({}, ...Object.values(byReason)));
 });
 
+test('code that searches or compares a sentence is listed with its reason', () => {
+  const byReason: Record<string, Record<string, number>> = JSON.parse(
+    readFileSync(join(root, 'test/fixtures/cases/read-sentences.json'), 'utf8'),
+  );
+  // Sentences are recognised by the usual names of their fields, so one under another name is missed.
+  const sentence = '(?:title|says|note|notes|description|why|next|label|footer)';
+  const ways = [
+    String.raw`\b${sentence}\b[}),\x60]*\??\.(?:includes|startsWith|endsWith|match|matchAll|replace|replaceAll|split(?!\('\\n'))\(`,
+    String.raw`\.(?:test|exec)\((?:\w+\??\.)*${sentence}\)`,
+    String.raw`\b(?:title|says|why) [!=]== (?!undefined|''|'string')`,
+    String.raw`\[says\]`,
+  ];
+  const reading = new RegExp(ways.join('|'), 'g');
+  const found = files
+    .filter((file) => /^(src|handlers|adapters)\/(?!simulator\/|cli\/|commands\/).*\.ts$/.test(file))
+    .map((file) => [file, readFileSync(join(root, file), 'utf8').match(reading)?.length] as const)
+    .filter(([, count]) => count);
+  const advice = 'Decide by a field, or list the file under its reason in test/fixtures/cases/read-sentences.json';
+  expect(Object.fromEntries(found), advice).toEqual(Object.assign({}, ...Object.values(byReason)));
+});
+
 test('a file that a comment points to exists', ({ skip }) => {
   if (!tracked) return skip();
   const stale = files.flatMap((file) => {
