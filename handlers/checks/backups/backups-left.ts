@@ -53,7 +53,7 @@ async function openAndJudge(backup: Backup, guest: GuestDetail, { reader }: Chec
   if ('value' in opened) return found;
   return [
     ...found,
-    { code: 'backup-unread', says: `The backup could not be opened, so it may not restore: ${opened.failed}` },
+    { code: 'cannot-open-backup', says: `The backup could not be opened, so it may not restore: ${opened.failed}` },
   ];
 }
 
@@ -138,7 +138,7 @@ async function judgeOtherBackups(
     const onlyCopy = doubt ? ` ${doubt}, so this backup may be all that is left of it.` : '';
     return [{ code: 'last-backup', says: `No other usable backup of this guest was found.${onlyCopy}` }];
   }
-  const risks = losses.map(after('The guest would have to rely on a worse backup.'));
+  const risks = losses.map(after('This leaves only a worse backup.'));
   if (others.some(({ at }) => at >= deleted.at)) return risks;
   return [...risks, { code: 'newest-backup', says: 'This is the guest’s newest backup.' }];
 }

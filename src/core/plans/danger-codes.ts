@@ -57,7 +57,7 @@ export const PLAN_DANGER_CODES = {
   'last-backup': ['grave', 'The guest’s only usable backup is deleted.'],
   'newest-backup': ['serious', 'The guest’s newest backup is deleted.'],
   'damaged-backup': ['grave', 'The backup is damaged, or lacks files.'],
-  'backup-unread': ['serious', 'The backup that a deletion relies on cannot be opened.'],
+  'cannot-open-backup': ['serious', 'The backup that a deletion relies on cannot be opened.'],
   'backup-owner': ['serious', 'The backup may belong to another guest with the same vmid.'],
   'deletes-backups': ['grave', 'A job will prune existing backups.'],
   'may-delete-backups': ['serious', 'A job may prune backups on a storage that cannot be read.'],

@@ -25,6 +25,7 @@ export const destroy = changeOf('destroy', { vmid, does: ['interrupts', 'deletes
 export const rollback = changeOf('rollback', { vmid, snapshot: 'before-upgrade', does: ['interrupts', 'deletes'] });
 export const snapshot = changeOf('snapshot', { vmid, how: 'create', snapshot: 'v1', does: ['keeps-data'] });
 export const backUp = changeOf('back-up', { vmid, storage: 'backups', does: ['keeps-data'] });
+export const deleteBackup = changeOf('delete-backup', { vmid, node: 'ovh1', backup: '', does: ['deletes'] });
 export const replication = changeOf('replication', { vmid, how: 'run', job: '103-0' });
 export const configure = changeOf('configure', { vmid, values: {} });
 export const pool = changeOf('pool', { vmid, pool: 'web' });

@@ -14,6 +14,16 @@ describe('the plan to put a guest under HA', () => {
     await expect(text).toMatchFileSnapshot(file);
   });
 
+  test('does not promise the schedule of a replication that fails', async () => {
+    const world = api((it) => {
+      it.states = it.states.map((state) => ({ ...state, failCount: 9, lastSync: state.lastSync - 6 * 3600 }));
+    });
+    const { observations } = await planOf('ha add', { vmid: '103' }, world);
+    expect(observations[0]?.value).toMatch(
+      /may have old data: job 103-0 is failing, and its copy on ovh3 is 6 h.* old$/,
+    );
+  });
+
   test('keeps a stopped guest stopped', async () => {
     const world = api((it) => {
       it.guests[0] = { ...it.guests[0]!, status: 'stopped' };

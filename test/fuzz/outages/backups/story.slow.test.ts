@@ -3,6 +3,7 @@ import { IS_FULL_RUN, SEED } from '../../../support/setup/extent.ts';
 import { ALERT_KINDS } from './failures.ts';
 import { describeScenario, scenarioOf } from './scenario.ts';
 import { playBackups } from './story.ts';
+import { DELETIONS } from './way-back.ts';
 
 /**
  * These seeds have every kind of token, and put every rule to the test. In 1353, a backup fails its verification and is
@@ -12,6 +13,7 @@ const SAMPLE = [50, 73, 7046, 7125, 1353, 7147, 7152, 225_401_962, 9116];
 
 const RULES = [
   ...Object.keys(ALERT_KINDS).flatMap((sort) => [`${sort} is posted`, `${sort} stays open`]),
+  ...DELETIONS.flatMap((one) => [`${one} is quiet with a way back`, `${one} warns without a way back`]),
   'alerts end',
   'backup that only failed verification does not count',
   'damage outlives the deleted backup',

@@ -5,6 +5,7 @@ import { excludeDisk, HINDRANCE_EVENTS, TROUBLE_EVENTS } from './events.ts';
 import { Oracle } from './oracle.ts';
 import { Person } from './person.ts';
 import type { Scenario } from './scenario.ts';
+import { considersDeletions } from './way-back.ts';
 import { BackupWorld } from './world.ts';
 
 /** The pauses before the polls in which the bot must notice a change. Backups are listed once an hour. */
@@ -66,6 +67,7 @@ export async function playBackups(scenario: Scenario): Promise<OracleReport> {
       await person.considersRestoringGuest();
       await person.restores('file');
       await person.restores('folder');
+      await considersDeletions(world, user, oracle);
     }
     await personGlances();
 

@@ -1,0 +1,91 @@
+import type { SimulatedVolume } from '../../../../adapters/simulator/cluster/state.ts';
+import { HOUR } from '../../../../src/core/basics/time-units.ts';
+import type { ChatUser } from '../chat-user.ts';
+import type { Oracle } from './oracle.ts';
+import { GUESTS, STORAGES } from './scenario.ts';
+import type { BackupWorld } from './world.ts';
+
+/** A plan warns exactly when its way back is broken in a way that the bot could see. Always warning fails too. */
+
+export const DELETIONS = ['destroy', 'rollback', 'overwrite', 'delete'] as const;
+
+const WARNINGS = [
+  'no-recent-backup',
+  'not-in-backup',
+  'damaged-backup',
+  'last-backup',
+  'backup-owner',
+  'cannot-open-backup',
+];
+
+/** The person shuts each guest down, reads every plan that would delete its data, and starts it again. */
+export async function considersDeletions(world: BackupWorld, user: ChatUser, oracle: Oracle): Promise<void> {
+  const { simulator, scenario } = world;
+  for (const holder of ['bascule@pve', 'bascule@pve!operate']) simulator.grant(holder, '/vms', 'PVEVMAdmin');
+  for (const vmid of Object.values(GUESTS)) {
+    const guest = simulator.world.guest(vmid)!;
+    if (guest.lock) continue;
+    const { running, config, snapshots } = guest;
+    guest.running = false;
+    const volid = `local-zfs:vm-${vmid}-disk-8`;
+    const hasNewDisk = vmid === GUESTS.mail && scenario.seed % 2 === 0;
+    if (hasNewDisk) {
+      const { volumes } = simulator.world;
+      volumes.push({ ...volumes.find((one) => one.vmid === vmid && one.content === 'images')!, volid });
+      guest.config = { ...config, scsi2: `${volid},size=8G` };
+    }
+    guest.snapshots = [{ name: 'before', snaptime: world.now(), description: '', config: guest.config }];
+    simulator.world.reports.catchUp();
+    await judgePlans(vmid, world, user, oracle);
+    if (hasNewDisk) simulator.world.dropVolume(volid, guest.node);
+    Object.assign(guest, { running, config, snapshots });
+    simulator.world.reports.catchUp();
+  }
+}
+
+async function judgePlans(vmid: number, world: BackupWorld, user: ChatUser, oracle: Oracle): Promise<void> {
+  const { backups, world: cluster } = world.simulator;
+  const disks = Object.keys(cluster.guest(vmid)!.config).filter((key) => /^scsi\d/.test(key));
+  const lacks = ({ skipped = [], config = '' }: SimulatedVolume) => [
+    ...skipped,
+    ...disks.filter((key) => !new RegExp(`^${key}: (?!.*backup=0)`, 'm').test(config)),
+  ];
+  const isWhole = (backup?: SimulatedVolume) => backup !== undefined && lacks(backup).length === 0;
+  const listed = backups
+    .of(vmid)
+    .filter(({ storage, unfinished }) => !unfinished && !cluster.state.storages.get(storage)?.offline);
+  const usable = listed.filter((backup) => world.seemsUsable(backup));
+  // Beside damage, the bot may doubt sound backups on the server. Either view of them is right.
+  const undoubted = usable.filter(({ storage }) => storage !== STORAGES.server || !world.isInDoubt(vmid));
+  const isExcluded = vmid === GUESTS.mail && world.scenario.excludedDisk !== undefined;
+
+  async function judge(
+    deletion: (typeof DELETIONS)[number],
+    line: string,
+    isSafeWith: (left: SimulatedVolume[]) => boolean,
+  ) {
+    const isSafe = isSafeWith(usable);
+    if (isSafe !== isSafeWith(undoubted)) return;
+    const { request } = await user.considers(line);
+    // A refusal deletes nothing. The sample makes sure that each kind is planned, with and without a warning.
+    if (!request) return;
+    const warnings = request.plan.risks.filter(({ code }) => WARNINGS.includes(code));
+    const rule = `${deletion} ${isSafe ? 'is quiet with' : 'warns without'} a way back`;
+    oracle.holds(rule, isSafe === (warnings.length === 0), `${line}: ${JSON.stringify(warnings)}`);
+  }
+
+  const isRecent = ({ ctime }: SimulatedVolume) => world.now() - ctime <= 26 * HOUR;
+  await judge('destroy', `destroy ${vmid}`, (left) => !isExcluded && isWhole(left.findLast(isRecent)));
+  const [oldest, newest] = [usable[0], listed.at(-1)];
+  if (!newest) return;
+  await judge('rollback', `snapshot rollback ${vmid} before`, (left) => isWhole(left.at(-1)));
+  await judge(
+    'overwrite',
+    `restore ${vmid} overwrite:yes from:${newest.volid}`,
+    (left) => left.includes(newest) && isWhole(newest),
+  );
+  if (!oldest) return;
+  const standsIn = (other: SimulatedVolume) =>
+    other !== oldest && world.canStartFrom(other) && lacks(other).every((name) => lacks(oldest).includes(name));
+  await judge('delete', `backup delete ${vmid} volume:${oldest.volid}`, (left) => left.some(standsIn));
+}

@@ -1,0 +1,82 @@
+import { expect, test } from 'vitest';
+import { markEarlierGuests } from '../../../../handlers/backup/inventory/earlier-guests.ts';
+import { isBackedUp } from '../../../../handlers/backup/inventory/known-backups.ts';
+import type { ShownOutcome } from '../../../../src/core/alerts/outcome.ts';
+import type { Backup } from '../../../../src/core/backups/backups.ts';
+import { answerOf, planContext } from '../../../support/commands/call-command.ts';
+import { backup, backupJob, type FakeWorld, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
+import { pageOf } from '../../recovery/sample-cluster.ts';
+
+const { volid, at } = backup(103, 10);
+const EARLIER = { archived: { [volid]: { name: 'tools', mac: 'BC:24:11:99:99:99' } } };
+const MADE_SINCE = { madeAt: { 103: at + 60 } };
+const CLOSED = { broken: { backupGuest: 'no permission' } };
+const MISSED: ShownOutcome = { question: 'backup', guest: { vmid: 103 }, state: 'bad', why: 'no backup was found' };
+const worldWith = (marks: Partial<Backup>, parts: Partial<FakeWorld> = {}) => ({
+  ...fourNodes(),
+  backups: [backup(103, 10, marks), backup(103, 34, marks)],
+  ...parts,
+});
+
+// biome-ignore format: this is a table
+test.each<[string, string | undefined, Partial<FakeWorld>, ShownOutcome[], { opened: number; earlier: number }]>([
+  ['opens no backup with the guest’s name', 'robotoff', {}, [], { opened: 0, earlier: 0 }],
+  ['opens none without notes', undefined, {}, [], { opened: 0, earlier: 0 }],
+  ['keeps those of a renamed guest', 'old', {}, [], { opened: 1, earlier: 0 }],
+  ['finds an earlier guest by the notes', 'tools', EARLIER, [], { opened: 1, earlier: 2 }],
+  ['finds one by monitoring', undefined, EARLIER, [MISSED], { opened: 1, earlier: 2 }],
+  ['keeps those of a restored guest', 'robotoff', MADE_SINCE, [MISSED], { opened: 1, earlier: 0 }],
+  ['goes by the guest’s age where it may open none', 'tools', { ...CLOSED, ...MADE_SINCE }, [], { opened: 1, earlier: 2 }],
+  ['keeps those of an old guest where it may open none', 'old', CLOSED, [], { opened: 1, earlier: 0 }],
+  ['opens none of a job whose notes name no guest', undefined, { backups: [103, 110].map((vmid) => backup(vmid, 10, { notes: 'nightly' })), backupJobs: [backupJob('j', [103, 110], { hasNamelessNotes: true })] }, [], { opened: 0, earlier: 0 }],
+])('a list %s', async (_name, notes, parts, outcomes, expected) => {
+  const world = worldWith({ notes }, parts);
+  const { reader } = planContext(world);
+  const guests = await Promise.all((await reader.guests()).map((guest) => reader.guestDetail(guest)));
+  const marked = await markEarlierGuests(world.backups, guests, reader, outcomes);
+  const opened = world.asked.filter((method) => method === 'backupGuest').length;
+  expect({ opened, earlier: marked.filter(({ owner }) => owner === 'earlier-guest').length }).toEqual(expected);
+});
+
+test('no card gives a new guest the backups of an earlier one', async () => {
+  const world = worldWith({ notes: 'tools' }, EARLIER);
+  const shown = await answerOf('ct show', { vmid: '103' }, world);
+  expect(shown.tone).toBe('plain');
+  expect(shown.facts).toContainEqual({ label: 'Backup', value: 'none found, only those of an earlier guest' });
+  expect((await answerOf('backup list', { vmid: '103' }, world)).title).toMatch(/^NO backup found/);
+  expect((await answerOf('backup list', {}, world)).table?.claims).toEqual([]);
+  expect(await pageOf(world)).toMatch(/103 robotoff \| \W*none found/);
+  expect(await pageOf(world)).not.toContain('another cluster');
+});
+
+test('the list and the recovery plan say what a backup lacks', async () => {
+  const world = worldWith({ skipped: ['mysql'] });
+  const volumes = [
+    {
+      key: 'scsi0',
+      volid: 'local-zfs:vm-200-disk-0',
+      storage: 'local-zfs',
+      replicate: true,
+      notBackedUp: true,
+    } as const,
+  ];
+  world.guests = world.guests.map((guest) => (guest.vmid === 200 ? { ...guest, volumes } : guest));
+  world.backups.push(backup(200, 10));
+  expect(String((await answerOf('backup list', {}, world)).table?.rows)).toContain('incomplete');
+  expect(await pageOf(world)).toMatch(/103 .*incomplete[\s\S]*200 .*without the system disk scsi0/);
+});
+
+test.each<[string, boolean, Partial<Backup>[], ShownOutcome[]]>([
+  ['a sound backup', true, [{}], []],
+  ['no backup', false, [], []],
+  ['no backup on purpose', true, [], [{ ...MISSED, isAccepted: true }]],
+  ['an overdue backup', false, [{}], [MISSED]],
+  ['an overdue neighbour', true, [{}], [{ ...MISSED, guest: { vmid: 110 } }]],
+  ['a damaged newest backup', false, [{ verified: 'failed' }, {}], []],
+  ['an incomplete backup', false, [{ skipped: ['mysql'] }], []],
+  ['a backup without the system disk', false, [{ missingDisk: 'scsi0' }], []],
+])('that a guest with %s may have a tick is %s', async (_name, expected, marks, outcomes) => {
+  const guest = await planContext(fourNodes()).reader.findGuest('103');
+  const backups = marks.map((one, index) => backup(103, 10 + index, one));
+  expect(isBackedUp(guest, backups, outcomes)).toBe(expected);
+});
