@@ -103,6 +103,8 @@ function describeLastBackup(
     const parts = [stated.backupAge(backupClaim(newest), now, { namesStorage: true }).says, formatBackupSize(newest)];
     parts.push(...backupCaveats(newest, onlyLogged.includes(newest.storage)));
     let found = parts.filter(Boolean).join(', ');
+    const flaw = flawOfNewestBackup(backups);
+    if (flaw) found += `; a newer one ${flaw === 'damaged' ? 'is' : 'may be'} damaged`;
     if (doubtful) found += `; ${describeUnknownOwner(doubtful)}`;
     return unread.length > 0 ? `${found}; ${nameStorages(unread)} could not be read` : found;
   }

@@ -118,7 +118,7 @@ test.each<Row>([
   ['names none of another node', removeDisk(), NOTHING, damagedOn('ovh2')],
   ['names the guest in a plan about more', removeDisk(), [risk('damaged-pool', 103, 'CT 103')], damagedOn('ovh1'), aboutCluster],
   ['says nothing of a hidden guest', destroy(), NOTHING, hidden(103)],
-  ['does not stop a schedule', removeDisk(), NOTHING, damagedOn('ovh1'), inContext(({ asker }) => ({ asker: { ...asker, schedule: true } }))],
+  ['does not stop a schedule', removeDisk(), NOTHING, damagedOn('ovh1'), inContext(({ asker }) => ({ asker: { ...asker, schedule: 'snapshots' } }))],
   ['lets a run remove its own copy', destroy(), NOTHING, backups(), plan({ guests: [{ vmid: 103, isNew: true } as ChangedGuest] })],
 ])('the check what-is-left %s', (_name, changes, finds, ...given) =>
   expectFindings(whatIsLeftCheck, changes, finds, backups({}, {}), ...given),

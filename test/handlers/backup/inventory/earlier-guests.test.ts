@@ -33,7 +33,7 @@ test.each<[string, string | undefined, Partial<FakeWorld>, ShownOutcome[], { ope
   const world = worldWith({ notes }, parts);
   const { reader } = planContext(world);
   const guests = await Promise.all((await reader.guests()).map((guest) => reader.guestDetail(guest)));
-  const marked = await markEarlierGuests(world.backups, guests, reader, outcomes);
+  const marked = await markEarlierGuests(await reader.storedBackups('ovh1', 'backups'), guests, reader, outcomes);
   const opened = world.asked.filter((method) => method === 'backupGuest').length;
   expect({ opened, earlier: marked.filter(({ owner }) => owner === 'earlier-guest').length }).toEqual(expected);
 });
@@ -47,6 +47,15 @@ test('no card gives a new guest the backups of an earlier one', async () => {
   expect((await answerOf('backup list', {}, world)).table?.claims).toEqual([]);
   expect(await pageOf(world)).toMatch(/103 robotoff \| \W*none found/);
   expect(await pageOf(world)).not.toContain('another cluster');
+});
+
+test('show says why a guest with a damaged newest backup has no tick', async () => {
+  const world = worldWith({});
+  expect((await answerOf('ct show', { vmid: '103' }, world)).tone).toBe('good');
+  world.backups.push(backup(103, 1, { verified: 'failed' }));
+  const { tone, facts } = await answerOf('ct show', { vmid: '103' }, world);
+  expect(tone).toBe('plain');
+  expect(facts?.find(({ label }) => label === 'Backup')?.value).toMatch(/^10 h ago.*; a newer one is damaged$/);
 });
 
 test('the list and the recovery plan say what a backup lacks', async () => {
