@@ -48,5 +48,5 @@ async function findRemedy(pinned: readonly ServerCertificate[], server: Server, 
   if (pinned.every(({ url }) => signed.some((one) => one.url === url)))
     return 'copy /etc/pve/pve-root-ca.pem of any node beside the config, and write ca: pve-root-ca.pem instead of fingerprints:';
   const names = [...new Set(pinned.flatMap(({ otherNames }) => otherNames))].join(', ');
-  return `run bascule init after each renewal. To avoid that, all certificates must be from one CA, and the config must use names that they cover${names && ` (${names})`} and that this machine resolves`;
+  return `run bascule init after each renewal. To avoid that, this machine must trust the CA of every certificate, and the config must use names that they cover${names && ` (${names})`} and that resolve here. Then run bascule doctor again for the last step`;
 }

@@ -52,5 +52,5 @@ test.each([
   if (isPinned) off.fingerprints.push(acme.fingerprint());
   const said = (await examined(config)).complaints.join('\n');
   expect(said).not.toMatch(/write (urls|ca):/);
-  expect(/init after each renewal.*pve\.example\.org/.test(said)).toBe(isPinned);
+  expect(/init after each renewal.*pve\.example\.org.*doctor again/.test(said)).toBe(isPinned);
 });

@@ -1,8 +1,11 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { connectClusters } from '../../../../src/app.ts';
+import { discoverCluster } from '../../../../src/cli/init/discover-cluster.ts';
 import { readConfig } from '../../../../src/config/read.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
+import type { ClusterConnection } from '../../../../src/core/cluster/cluster.ts';
 import { makeLog } from '../../../../src/core/log.ts';
+import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { openPublicCertificate } from './public-certificates.ts';
 import { openScriptedInit } from './scripted-init.ts';
 
@@ -42,4 +45,21 @@ test('init saves the name in a public certificate in place of the typed IP addre
   const [connection] = connectClusters(readConfig(terminal.file, {}), systemClock, makeLog('silent'));
   onTestFinished(() => connection!.close());
   expect(await connection!.reader().version()).toMatchObject({ major: 9 });
+});
+
+test.each([
+  ['pve.example.org', 'pve.example.org', []],
+  ['other.example.org', '127.0.0.1', ['fingerprints']],
+])('with a wildcard certificate, and %s in DNS, node pve is asked at %s', async (name, host, settings) => {
+  const san = ['*.example.org'];
+  const acme = openPublicCertificate(san, { [name]: '127.0.0.1' });
+  const url = await acme.serve((await openSimulator()).urls[0]!);
+  const answers: Record<string, unknown> = {
+    '/cluster/status': [{ type: 'node', id: 'node/pve', name: 'pve', local: 1, online: 1 }],
+    '/nodes/pve/certificates/info': [{ filename: 'pveproxy-ssl.pem', san }],
+  };
+  const connection = { observe: async (path: string) => ({ data: answers[path] }) } as ClusterConnection;
+  const { urls, trust } = await discoverCluster(connection, url, { fingerprints: [acme.fingerprint()] });
+  expect(urls).toEqual([acme.urlOf(host)]);
+  expect(Object.keys(trust)).toEqual(settings);
 });
