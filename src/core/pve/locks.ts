@@ -25,7 +25,7 @@ export const HALF_DONE: Readonly<Record<string, string>> = Object.assign(Object.
 
 /** A migration to another cluster can keep its source, which stays stopped with the lock `migrate`. */
 export const CHECK_MIGRATION =
-  'read the log of its migration in Proxmox. If the guest has moved to another cluster, keep this copy off, or remove it.';
+  'read the log of its migration in Proxmox. If the guest has moved to another cluster, keep this copy off or remove it. Otherwise, unlock it.';
 
 /** A console is a task of its guest too, and may stay open for days. */
 export const CONSOLE_TASKS = ['vncproxy', 'spiceproxy', 'termproxy'];

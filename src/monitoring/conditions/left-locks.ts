@@ -172,8 +172,8 @@ function howToLift({ vmid, type, node, lock, hangingTask: task }: LockedGuest, w
   const command = `${type === 'lxc' ? 'ct' : 'vm'} unlock`;
   const options = { vmid: String(vmid) };
   const mayHaveLeft = lock === 'migrate' && world.guests[vmid]?.status === 'stopped';
-  const first = mayHaveLeft ? `${CHECK_MIGRATION} Otherwise,` : 'check which of its tasks failed, then';
-  const says = cardText`${first} ${commandText(command, options)}`;
+  const checkTasks = cardText`check which of its tasks failed, then ${commandText(command, options)}`;
+  const says = mayHaveLeft ? CHECK_MIGRATION : checkTasks;
   return { ...advice, says, command: { label: `Unlock ${vmid}`, command, options } };
 }
 

@@ -19,3 +19,13 @@ test.each<Case>([
   expect(cluster.alertState('guest/201/locked')).toBe(alertState);
   expect(cluster.last('guest/201/locked').guest?.vmid).toBe(201);
 });
+
+test.each([
+  ['stopped', 'migrate', 'keep this copy off'],
+  ['running', 'migrate', 'vm unlock'],
+  ['stopped', 'snapshot', 'vm unlock'],
+])('the advice for a %s guest with the lock %s is: %s', (status, lock, advice) => {
+  const cluster = new PolledCluster().lists([{ status, lock }]).sees('/cluster/tasks', []);
+  cluster.waits(600).sees('/cluster/tasks', []).lists([{ status, lock }]);
+  expect(cluster.last('guest/201/locked').text).toContain(advice);
+});

@@ -75,6 +75,6 @@ test.each([
   site.task(task, status);
   site.is('stopped', 'migrate');
   site.passes(5);
-  expect(site.news[0]?.text).toContain('another cluster');
+  expect(site.news[0]?.text).toMatch(/another cluster.*Otherwise, unlock it/);
   expect(JSON.stringify(site.news)).not.toMatch(/start it|(ct|vm) start/);
 });

@@ -74,6 +74,20 @@ describe('a site of the proxy', () => {
     expect(web.news[0]?.offers).toBeUndefined();
   });
 
+  test('offers no start of a guest that may have moved to another cluster', () => {
+    const web = new SitesDriver().fails('shop', 'unreachable');
+    web.guests[102] = { status: 'stopped', lock: 'migrate' };
+    web.task('vzmigrate', 102);
+    // A lock counts as left behind only after later task lists have not explained it.
+    for (const minutes of [1, 10, 7]) {
+      web.task('vzsnapshot', 117);
+      web.minutes(minutes);
+    }
+    const alert = web.news.find(({ text }) => text.startsWith('Site DOWN'))!;
+    expect(alert.text).toMatch(/keep this copy off.*Otherwise, unlock it/);
+    expect(alert.offers).toBeUndefined();
+  });
+
   test('shares its alert with the others of its guest, whose crash has a button', () => {
     const web = new SitesDriver().fails('wiki', 'unreachable').fails('docs', 'unreachable');
     web.guests[117] = { status: 'stopped' };
