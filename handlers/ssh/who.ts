@@ -96,10 +96,10 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
     code.push(['keys on the jump host that the bot did not add', ...jumpKeys.lines].join('\n'));
 
   const count = shown.filter(({ mayLogIn }) => mayLogIn).length;
-  const summary = count === 0 ? 'No SSH login found' : `${countOf(count, 'account')} may log in`;
-  const caveat = container.users ? '' : ', as far as the bot knows';
+  const none = container.users ? 'No SSH login found' : 'SSH logins not checked';
+  const some = `${countOf(count, 'account')} may log in${container.users ? '' : ', as far as the bot knows'}`;
   return {
-    title: `${summary}${caveat}: ${guestLabel(guest)}`,
+    title: `${count === 0 ? none : some}: ${guestLabel(guest)}`,
     tone: warnings > 0 || isSshdOff || container.why ? 'warning' : 'plain',
     lines,
     code,

@@ -206,7 +206,7 @@ function rebootResult(plan: NodePowerPlan, run: RunRecord): CardWithOffers {
   const title = `Rebooted: ${name} is back after ${formatDuration(seconds)}`;
   const lines: CardText[] = [...lateGuestLines(plan, run), ...startedByBootLines(plan, run)];
   if (run.steps.some(wasLeftAlone)) lines.push('The other guests that ran there run again.');
-  else if (hasStages(plan)) lines.push('All guests that moved are back.');
+  else if (hasStages(plan)) lines.push('The guests in the plan were moved back.');
   else if (plan.intent.guests.length > 0) lines.push('All guests that ran there run again.');
   else if (countUnplannedStops(result) === 0) lines.push('No guest was down.');
   if (!plan.intent.emptied) return resultCard(title, run, lines);

@@ -43,7 +43,7 @@ export function updateResult(plan: Plan<NodeUpdateIntent>, run: RunRecord): Card
     !states.some(({ turn }) => turn.leavesGuestsAway) &&
     states.some(({ turn, hasTouchedGuests }) => hasTouchedGuests && turn.moves.length > 0)
   )
-    lines.push('All guests that moved are back.');
+    lines.push('The guests in the plan were moved back.');
 
   const due = states.filter(({ isRebootDue }) => isRebootDue).map(({ turn }) => turn.node);
   if (due.length > 0) {

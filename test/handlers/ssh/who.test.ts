@@ -100,7 +100,7 @@ test('ssh who of a container that does not run tells who is let in once it runs'
   world.guests[0] = { ...world.guests[0]!, status: 'stopped' };
   there.kept = [queueEntry('grant', granted())];
   const card = await answerOf('ssh who', { vmid: '103' }, world, around(there));
-  expect(card.title).toMatch(/^No SSH login found, as far as the bot knows: /);
+  expect(card.title).toMatch(/^SSH logins not checked: /);
   expect(card.lines).toContainEqual(
     expect.stringMatching(/^alice-hub \(alice\) gets access once it runs, until Sun 2026-11-15/),
   );

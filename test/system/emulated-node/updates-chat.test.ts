@@ -87,7 +87,7 @@ test('the bot is killed while dpkg runs, and the next one installs, reboots and 
   const card = await reads(`Updated: ${NODE}, in `);
   expect(card).toContain(`${NODE}: 2 packages updated, rebooted`);
   expect(card).toContain(`${NODE} keeps its own /etc/app.conf`);
-  expect(card).toContain('All guests that moved are back.');
+  expect(card).toContain('The guests in the plan were moved back.');
   expect(card).not.toContain('went down');
   for (const vmid of [103, 104]) expect(simulator.world.guest(vmid)).toMatchObject({ node: NODE, running: true });
   expect(await machine.sh('dpkg-query -W app intel-microcode; cat /var/log/app-installs')).toBe(

@@ -54,7 +54,7 @@ test('a reboot whose answer is lost is found, and a guest that HA has just moved
     Object.assign(replicationStateOn(cluster.node('ovh3'), '103-0'), failed);
   });
   await approve(world, 'node update ovh2', 'update node ovh2');
-  const card = await world.oscar.reads('Updated: ovh2', 'All guests that moved are back');
+  const card = await world.oscar.reads('Updated: ovh2', 'The guests in the plan were moved back');
   expect(card).not.toContain('went down');
   expect(reboots()).toBe(1);
 });

@@ -10,7 +10,7 @@ test('the rest of an update that was stopped half emptied offers to bring home t
   await ends(first);
   const rest = await ends(await begins('node update ovh4 reboot:yes'));
   expect(rest.card).toMatch(/Updated: ovh4.*\[Return ovh4\]/s);
-  expect(rest.card).not.toContain('All guests that moved are back');
+  expect(rest.card).not.toContain('The guests in the plan were moved back');
   await works('node return ovh4');
   expect([world.guest(120)!.node, world.guest(200)!.node]).toEqual(['ovh4', 'ovh4']);
 });

@@ -9,7 +9,7 @@ test('a guest that somebody else has moved away is not moved back, and the resul
   world.tasks.release();
   const ended = await ends(update);
   expect(ended.card).toContain('this run did not move it away, so it stays where it is');
-  expect(ended.card).not.toContain('All guests that moved are back');
+  expect(ended.card).not.toContain('The guests in the plan were moved back');
   expect([ended.state, world.guest(103)!.node, world.guest(104)!.node]).toEqual(['done', 'ovh2', 'ovh1']);
 });
 
