@@ -2,9 +2,11 @@ import { worded } from '../../core/alerts/advice.ts';
 import type { DetectedNews, Detector, DetectorWorld, ListedGuest } from '../../core/alerts/news.ts';
 import type { GuestChange } from '../../core/alerts/news-facts.ts';
 import { MINUTE } from '../../core/basics/time-units.ts';
+import { TaskStatus } from '../../core/pve/answers/tasks.ts';
 import { CREATING_TASK_TYPES, readUpid, taskSucceeded, type Upid } from '../../core/pve/upid.ts';
+import { decodePathPart } from './read-answers.ts';
 import { guestRows } from './resources.ts';
-import { tasksWithUpid } from './task-rows.ts';
+import { TASK_PATH, tasksWithUpid } from './task-rows.ts';
 
 /** Notes for the daily report who has created or destroyed a guest. Times are epoch seconds by the bot's clock. */
 
@@ -28,8 +30,9 @@ const CLOCK_TOLERANCE = MINUTE;
 export const createdGuestsDetector: Detector<Memory> = {
   name: 'created guests',
   initialMemory: { guests: {}, reported: {} },
-  readsEndpoint: (endpoint) => endpoint === '/cluster/tasks' || endpoint === '/cluster/resources',
+  readsEndpoint: (endpoint) => /^\/cluster\/(tasks|resources)$|vzcreate.*\/status$/.test(endpoint),
   readAnswer(memory, { endpoint, status, data, at }, world) {
+    if (TASK_PATH.test(endpoint)) return readFollowedCreation(endpoint, data, at);
     if (status !== 200 || !Array.isArray(data) || data.length === 0) return [];
     if (endpoint === '/cluster/tasks') return readTasks(memory, data, world);
     const { guests, listedAt } = memory;
@@ -49,17 +52,29 @@ function readTasks(memory: Memory, data: unknown, world: DetectorWorld): Detecte
   for (const task of fresh) {
     const change = findChange(memory, task, fresh, world);
     if (!change) continue;
-    const { vmid, what, users } = change;
     const { node, upid, end } = task;
-    if (what === 'created') memory.guests[vmid] = 'known';
-    else delete memory.guests[vmid];
+    if (change.what === 'created') memory.guests[change.vmid] = 'known';
+    else delete memory.guests[change.vmid];
     const stillListed = reported[node]?.filter((earlier) => tasks.some((listed) => listed.upid === earlier));
     reported[node] = [...(stillListed ?? []), upid];
-    const about = { incident: `guest/${vmid}/created`, guest: { vmid }, node, at: end, facts: { change } };
-    const title = `Guest ${vmid} ${what === 'created' ? 'created' : 'destroyed'} by ${users.join(' or ')}`;
-    news.push({ kind: 'ct-created', severity: 'info', phase: 'note', ...about, ...worded(title) });
+    news.push(changeNews(change, node, end));
   }
   return news;
+}
+
+/** A recording for `bascule replay` may follow a single task, and have no lists. */
+function readFollowedCreation(endpoint: string, data: unknown, at: number): DetectedNews[] {
+  const task = readUpid(decodePathPart(TASK_PATH.exec(endpoint)?.[1] ?? ''));
+  if (!task || !taskSucceeded(TaskStatus.safeParse(data).data?.exitstatus ?? '')) return [];
+  const { id, who, node, start } = task;
+  return [changeNews({ vmid: Number(id), users: [who], what: 'created' }, node, Math.max(at, start))];
+}
+
+function changeNews(change: GuestChange, node: string, at: number): DetectedNews {
+  const { vmid, what, users } = change;
+  const about = { incident: `guest/${vmid}/created`, guest: { vmid }, node, at, facts: { vmid, change } };
+  const title = `${what === 'created' ? 'Created' : 'Destroyed'}: ${vmid} on ${node}, by ${users.join(' or ')}`;
+  return { kind: 'ct-created', severity: 'info', phase: 'note', ...about, ...worded(title) };
 }
 
 /** The oldest comes first. */

@@ -39,6 +39,7 @@ test('a half-made guest is only discarded, as the node program does it as root',
   expect(watch.news).toMatchObject([{ kind: 'ct-created', phase: 'note', facts: { change: { what: 'discarded' } } }]);
 });
 
-test.each(recordings('api'))('the bot’s own calls in $name are no news', ({ lines }) => {
-  expect(lines).toEqual([]);
+test.each(recordings('api'))('a replay of $name reports only a new container', ({ expected, lines }) => {
+  const { kind, vmid, node } = expected.result ?? {};
+  expect(lines).toMatchObject(kind ? [{ kind, vmid, node, severity: expected.severity }] : []);
 });
