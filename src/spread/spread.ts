@@ -105,9 +105,10 @@ export class Spread {
     return this.#owned.get(cluster)?.poller.memory(cluster);
   }
 
-  /** Only the leader reads the summaries, so an owner that checks a plan again goes by its own monitoring. */
+  /** The leader's exceptions must match its summaries. Other bots read none, and check a plan by their own monitoring. */
   exceptions(cluster: string) {
-    return (this.#owned.get(cluster)?.poller ?? this.summaries.seen).exceptions(cluster);
+    const owned = this.#leaderInbox ? undefined : this.#owned.get(cluster);
+    return (owned?.poller ?? this.summaries.seen).exceptions(cluster);
   }
 
   /** Returns the clusters that nobody has checked for minutes. Only the leader knows of them. */
