@@ -11,6 +11,7 @@ import { addReplicationStep } from '../../src/core/operations/replication.ts';
 import { githubLinkLock, guestLock } from '../../src/core/plans/lock-names.ts';
 import { type ApiCall, type Plan, type PlanDanger, type PlannedStep, RUN_MARKER } from '../../src/core/plans/plan.ts';
 import { isFixedAddressRule } from '../../src/core/site/address-rule.ts';
+import { findIgnoringTag } from '../../src/core/systems/systems.ts';
 import { formatBytes, formatMiB, formatUsedOfTotal } from '../../src/core/text/format.ts';
 import { askAhead } from '../../src/core/waiting/bystanders.ts';
 import { unusualInTitle } from '../cards/new-guest-sizes.ts';
@@ -241,7 +242,8 @@ async function plan(wanted: CreateRequest, context: PlanContext<CtCreateIntent>)
   const node = place.node.name;
   const pool = defaults.ct.pool ? { pool: defaults.ct.pool } : {};
   const steps = await creationSteps(container, context, what);
-  const backup = await planInitialBackupJob(wanted.backup, { vmid, node, ...pool }, context, what);
+  const defaultJob = findIgnoringTag('backup', tags, defaults.alertChoices?.byTag) ? false : undefined;
+  const backup = await planInitialBackupJob(wanted.backup ?? defaultJob, { vmid, node, ...pool }, context, what);
   const ips = fixedAddressesOf(network).map(({ ip }) => ip);
   const ofNetwork = await findNetworkDangers(network, node, taken, context);
   const reserves = [

@@ -56,6 +56,15 @@ describe('a new container', () => {
     expect(world.guest(130)?.running).toBe(true);
   });
 
+  test('with the tag ignore-backup joins a job only if that is named', async () => {
+    const four = allowed();
+    four.backupJobs = [backupJob('nightly', [103])];
+    const tags = 'ignore-backup';
+    expect(backupIn(await create(four))).toBe('nightly');
+    expect(backupIn(await create(four, { tags }))).toBeUndefined();
+    expect(backupIn(await create(four, { tags, backup: 'nightly' }))).toBe('nightly');
+  });
+
   test('joins the job that is named, or none', async () => {
     const four = allowed();
     four.backupJobs.push(backupJob('weekly', []), backupJob('old', [], { enabled: false }));
