@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { cachePerObject } from '../basics/cache-per-object.ts';
 import { toSeconds } from '../basics/time-units.ts';
 import type { Store } from '../store/store.ts';
 import type { ReadResult } from './backups.ts';
@@ -21,6 +22,21 @@ export const timeInVolid = (volid: string): number => toSeconds(Date.parse(volid
 export const failedVolids = (results: readonly ReadResult[] = []): string[] =>
   results.filter(({ passed }) => !passed).map(({ volid }) => volid);
 
+const groupKey = ({ volid }: { volid: string }): string => backupGroupOf(volid) ?? volid;
+const byGroup = cachePerObject((results: readonly ReadResult[]) => Map.groupBy(results, groupKey));
+
+/** Picks the results of these backups, and of all that share chunks with them. */
+export const resultsAbout = (backups: readonly { volid: string }[], results: readonly ReadResult[]): ReadResult[] =>
+  [...new Set(backups.map(groupKey))].flatMap((group) => byGroup(results).get(group) ?? []);
+
+/** A pass after a failure matters, unless a backup that was made in between has passed too. */
+export function mayEndDoubt(pass: ReadResult, results: readonly ReadResult[]): boolean {
+  const related = resultsAbout([pass], results);
+  const hasPassedBetween = (from: number, to: number) =>
+    related.some(({ volid, passed }) => passed && timeInVolid(volid) > from && timeInVolid(volid) < to);
+  return related.some(({ passed, at }) => !passed && at < pass.at && !hasPassedBetween(at, timeInVolid(pass.volid)));
+}
+
 export type ReadResultParts = {
   readonly store: Pick<Store, 'setting' | 'saveSetting'>;
   readonly clock: { now(): number };
@@ -42,17 +58,18 @@ export async function loadReadResults(
 
 const MAX_REMEMBERED = 1000;
 
-/** Each backup keeps its last result. Failures are never forgotten for their age, nor are the passes that answer them. */
+/** Each backup keeps its last result. New passes push out neither a failure nor the passes that end its doubt. */
 export async function saveReadResults(
   parts: ReadResultParts,
   cluster: string,
   added: readonly ReadResult[],
 ): Promise<void> {
   const byTime = [...(await loadReadResults(parts, cluster)), ...added].sort((a, b) => a.at - b.at);
-  const all = [...new Map(byTime.map((result) => [result.volid, result])).values()];
-  const groupOf = (volid: string) => backupGroupOf(volid) ?? volid;
-  const inDoubt = new Set(failedVolids(all).map(groupOf));
-  const kept = all.filter(({ volid }, index) => index >= all.length - MAX_REMEMBERED || inDoubt.has(groupOf(volid)));
+  const lastOf = new Map(byTime.map((result) => [result.volid, result]));
+  const all = byTime.filter((result) => lastOf.get(result.volid) === result);
+  const failures = all.filter(({ passed }) => !passed);
+  const recent = new Set([...all.slice(-MAX_REMEMBERED), ...failures.slice(-MAX_REMEMBERED)]);
+  const kept = all.filter((result) => recent.has(result) || (result.passed && mayEndDoubt(result, all)));
   await parts.store.saveSetting(`read-results/${cluster}`, JSON.stringify(kept));
   // After a downgrade, only this list is read.
   await parts.store.saveSetting(`unpack-failures/${cluster}`, JSON.stringify(failedVolids(kept)));

@@ -1,9 +1,8 @@
-import { cachePerObject } from '../basics/cache-per-object.ts';
 import type { BackupClaim } from '../chat/claims.ts';
 import { cardText, commandText } from '../text/card-text.ts';
 import { isOwnBackup } from './backup-owner.ts';
 import type { Backup, LostChunks, ReadResult } from './backups.ts';
-import { backupGroupOf, timeInVolid } from './read-results.ts';
+import { backupGroupOf, mayEndDoubt, resultsAbout, timeInVolid } from './read-results.ts';
 
 /**
  * Says which backups can be relied on, for commands and for monitoring alike. Damaged backups do not count, and
@@ -62,69 +61,78 @@ export function withLostChunks(backup: Backup, lost: LostChunks | undefined): Ba
 }
 
 /** Where the server's verification and the bot's own result disagree, the later one decides. */
-function withReadResult(backup: Backup, result: ReadResult | undefined): Backup {
+function withReadResult(backup: Backup, results: readonly ReadResult[]): Backup {
+  const result = results.find(({ volid }) => volid === backup.volid);
   if (!result) return backup;
   if (!result.passed) return lastPassedAt(backup) > result.at ? backup : { ...backup, failedToUnpack: true };
   const isRepaired = backup.verified === 'failed' && result.at > (backup.verifiedAt ?? Infinity);
   return { ...backup, readAt: result.at, verified: isRepaired ? undefined : backup.verified };
 }
 
-const resultsByGroup = cachePerObject((results: readonly ReadResult[]) =>
-  Map.groupBy(results, ({ volid }) => backupGroupOf(volid) ?? volid),
-);
+/** All that is still known of a backup once it is pruned. */
+type ChainLink = Pick<Backup, 'at' | 'verified' | 'verifiedAt' | 'readAt'>;
 
 /**
- * A failed verification, test or restore does the same to the backups of one guest on one storage of a Backup Server.
- * `failedAt` is when the last failed verification began that monitoring remembers. A later backup builds on the one
- * before it, unless that has failed its verification, so it counts if that does.
+ * A backup counts if it has passed since every failure. One that was made after them builds on the one before it,
+ * unless that has failed its verification, so it counts if that does. The failures are given by their times.
+ */
+function findUnproven(chain: readonly ChainLink[], failedVerifications: number[], failedReads: number[]) {
+  const unproven = new Set<ChainLink>();
+  const failures = [...failedVerifications, ...failedReads];
+  if (failures.length === 0) return unproven;
+  const hasPassedSince = (backup: ChainLink) =>
+    (backup.verified === 'ok' || backup.readAt !== undefined) &&
+    // A backup that passed in the very task that found the damage was read in full.
+    failedVerifications.every((at) => lastPassedAt(backup) >= at) &&
+    failedReads.every((at) => lastPassedAt(backup) > at);
+  let isSound = false;
+  for (const backup of chain.toSorted((a, b) => a.at - b.at)) {
+    if (backup.verified === 'failed') continue;
+    isSound = hasPassedSince(backup) || (isSound && failures.every((at) => backup.at > at));
+    if (!isSound) unproven.add(backup);
+  }
+  return unproven;
+}
+
+/** Says when tests and restores failed. That of an archive file does not count, nor that of a backup repaired since. */
+function timesOfFailedReads(backups: readonly Backup[], results: readonly ReadResult[]): number[] {
+  return results.flatMap(({ volid, passed, at, isUndated }) => {
+    if (passed || !backupGroupOf(volid)) return [];
+    const backup = backups.find((one) => one.volid === volid);
+    if (backup) return backup.failedToUnpack ? at : [];
+    // An undated failure of a backup that is long gone must not discredit all that were verified before the upgrade.
+    return isUndated ? timeInVolid(volid) : at;
+  });
+}
+
+/**
+ * A failed verification, test or restore casts doubt on the backups of one guest on one storage of a Backup Server.
+ * `failedAt` is when the last failed verification began that monitoring remembers.
  */
 export function withSharedDamage(
   listed: readonly Backup[],
   lost: LostChunks | undefined,
-  failedAt = -1,
+  failedAt?: number,
   allResults: readonly ReadResult[] = [],
 ): Backup[] {
-  const groups = new Set(listed.map(({ volid }) => backupGroupOf(volid) ?? volid));
-  const results = [...groups].flatMap((group) => resultsByGroup(allResults).get(group) ?? []);
-  const resultOf = new Map(results.map((result) => [result.volid, result]));
-  const backups = listed.map((backup) => withReadResult(backup, resultOf.get(backup.volid)));
+  const results = resultsAbout(listed, allResults);
+  const backups = listed.map((backup) => withReadResult(backup, results));
   // A backup that was pruned has handed its chunks on, good or bad.
-  const pruned = results.filter(({ volid }) => !listed.some((backup) => backup.volid === volid));
-  const chain: (Partial<Backup> & { at: number })[] = [
-    ...backups,
-    ...pruned.map(({ volid, passed, at }) => ({ at: timeInVolid(volid), readAt: passed ? at : 0 })),
-  ];
-  // A backup that passed in the very task that found the damage was read in full.
-  const verifications = listed.filter(({ verified }) => verified === 'failed').map((one) => one.verifiedAt ?? one.at);
-  const foundAt = Math.max(
-    Math.max(failedAt, ...verifications) - 1,
-    ...backups
-      .filter((one) => one.failedToUnpack && backupGroupOf(one.volid))
-      .map((one) => resultOf.get(one.volid)!.at),
-    // An undated failure of a backup that is long gone must not discredit all that were verified before the upgrade.
-    ...pruned.filter(({ passed }) => !passed).map(({ volid, at, isUndated }) => (isUndated ? timeInVolid(volid) : at)),
-  );
-  const isDamageKnown = failedAt >= 0 || foundAt >= 0;
-  const unproven = new Set<Partial<Backup>>();
-  let isSound = false;
-  for (const backup of isDamageKnown ? chain.sort((a, b) => a.at - b.at) : []) {
-    if (backup.verified === 'failed') continue;
-    const hasPassed = (backup.verified === 'ok' || Boolean(backup.readAt)) && lastPassedAt(backup) > foundAt;
-    isSound = hasPassed || (isSound && backup.at > foundAt + 1);
-    if (!isSound) unproven.add(backup);
-  }
+  const pruned = results
+    .filter(({ volid }) => !listed.some((backup) => backup.volid === volid))
+    .map(({ volid, passed, at }) => ({ at: timeInVolid(volid), readAt: passed ? at : undefined }));
+  const failedVerifications = listed.filter((one) => one.verified === 'failed').map((one) => one.verifiedAt ?? one.at);
+  if (failedAt !== undefined) failedVerifications.push(failedAt);
+  const unproven = findUnproven([...backups, ...pruned], failedVerifications, timesOfFailedReads(backups, results));
   return backups.map((backup) => withLostChunks(unproven.has(backup) ? { ...backup, isUnproven: true } : backup, lost));
 }
 
 /** The verifications that end the doubt of a failed test. Unless they are kept, it returns when their backups are pruned. */
 export function verificationsToKeep(backups: readonly Backup[], results: readonly ReadResult[]): ReadResult[] {
-  return backups.flatMap(({ volid, verified, verifiedAt: at = 0 }) => {
-    const known = resultsByGroup(results).get(backupGroupOf(volid) ?? volid) ?? [];
-    if (verified !== 'ok' || known.some((one) => one.volid === volid && one.at >= at)) return [];
-    const isAnswered = (failure: ReadResult) => known.some((one) => one.passed && timeInVolid(one.volid) > failure.at);
-    const matters = known.some((one) => !one.passed && one.at < at && (one.volid === volid || !isAnswered(one)));
-    return matters ? { volid, passed: true, at } : [];
-  });
+  return backups
+    .flatMap(({ volid, verified, verifiedAt: at = 0 }) => (verified === 'ok' ? { volid, passed: true, at } : []))
+    .filter((pass) => mayEndDoubt(pass, results))
+    .filter((pass) => !results.some(({ volid, at }) => volid === pass.volid && at >= pass.at));
 }
 
 /** A card that presents a backup as usable carries this claim. */

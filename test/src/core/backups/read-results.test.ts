@@ -25,10 +25,20 @@ test('an earlier result does not replace a later one', async () => {
   expect(await loadReadResults(parts, 'lab')).toEqual([result('101/a', false, 9)]);
 });
 
-test('years of nightly tests push out neither a failure nor the pass that answers it', async () => {
+/** The test of that night's backup, an hour after it was made. */
+const tested = (vmid: number, night: number, passed: boolean) =>
+  result(`${vmid}/${new Date(night * 86_400_000).toISOString()}`, passed, night * 86_400 + 3600);
+const years = (vmid: number, passed: boolean) => Array.from({ length: 1001 }, (_, n) => tested(vmid, 3 + n, passed));
+
+test.each([101, 102])('years of tests of %i push out old passes, but no failure or its answer', async (vmid) => {
   const parts = site();
-  const lasting = [result('101/a', false, 1), result('101/b', true, 2)];
-  const nightly = Array.from({ length: 1001 }, (_, night) => result(`102/${night}`, true, 3 + night));
-  await saveReadResults(parts, 'lab', [...lasting, ...nightly]);
-  expect(await loadReadResults(parts, 'lab')).toEqual([...lasting, ...nightly.slice(1)]);
+  const lasting = [tested(101, 1, false), tested(101, 2, true)];
+  await saveReadResults(parts, 'lab', [...lasting, ...years(vmid, true)]);
+  expect(await loadReadResults(parts, 'lab')).toEqual([...lasting, ...years(vmid, true).slice(1)]);
+});
+
+test('only the last 1000 failures are kept', async () => {
+  const parts = site();
+  await saveReadResults(parts, 'lab', years(101, false));
+  expect(await loadReadResults(parts, 'lab')).toEqual(years(101, false).slice(1));
 });
