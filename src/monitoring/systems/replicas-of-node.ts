@@ -1,6 +1,8 @@
 import { type Wording, worded } from '../../core/alerts/advice.ts';
 import type { DetectorWorld } from '../../core/alerts/news.ts';
+import { MINUTE } from '../../core/basics/time-units.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
+import { guestList } from '../detectors/guest-names.ts';
 
 /** The alert about a failed pool also leads to the replicas of its node's guests, if there are any. */
 export function withWayToReplicas<T extends Wording>(
@@ -16,4 +18,19 @@ export function withWayToReplicas<T extends Wording>(
     cardText`${condition}, ${asCode(`{root}recover ${node}`)} starts its guests from their replicas. Do not remove their replication jobs, since that deletes the replicas.`,
   ];
   return { ...news, ...worded(title, lines, { ...advice, further }) };
+}
+
+/** The alert about damaged data says where the node's guests have replicas, since ZFS sends no damaged block there. */
+export function withNamedReplicas<T extends Wording & { at: number }>(
+  news: T,
+  node: string,
+  { syncs, guests }: DetectorWorld,
+): T {
+  // A job that is no longer listed may have been removed, and its replica with it.
+  const listed = Object.values(syncs).filter(({ at }) => news.at - at < 15 * MINUTE);
+  const jobs = listed.filter(({ guest, target }) => guests[guest]?.node === node && target !== node);
+  const lines = [...Map.groupBy(jobs, ({ target }) => target)].map(
+    ([target, own]) => cardText`Replicas on ${target}: ${guestList(own.map(({ guest }) => guests[guest]!))}.`,
+  );
+  return { ...news, ...worded(news.title, [...news.lines, ...lines], news.advice) };
 }

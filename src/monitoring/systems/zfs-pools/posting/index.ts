@@ -3,7 +3,7 @@ import { DAY, MINUTE } from '../../../../core/basics/time-units.ts';
 import { isWebhookEndpoint, readNotification } from '../../../detectors/notification-text.ts';
 import { pathWithoutQuery } from '../../../detectors/read-answers.ts';
 import { askedNodeOf, hasLeftCluster } from '../../readings.ts';
-import { withWayToReplicas } from '../../replicas-of-node.ts';
+import { withNamedReplicas, withWayToReplicas } from '../../replicas-of-node.ts';
 import { readZedMail } from '../../zed-mail.ts';
 import { isDiskOut } from '../disks.ts';
 import { isPoolUsable } from '../findings.ts';
@@ -27,10 +27,12 @@ export const zfsDetector: Detector<ZfsMemory> = {
     isKernelPoolsEndpoint(endpoint) ||
     nodeOfDiskList(endpoint) !== undefined,
   readAnswer: (memory, observation, world) =>
-    readObservation(memory, observation).map((news) => {
+    readObservation(memory, observation).map((found) => {
+      const news = { ...found, at: observation.at };
       const health = memory.unwell[`${news.node ?? ''}/${news.facts?.pool ?? ''}`]?.health;
       const hasFailed = health !== undefined && !isPoolUsable(health);
-      return { ...(hasFailed && news.node ? withWayToReplicas(news, news.node, world) : news), at: observation.at };
+      if (news.node && hasFailed) return withWayToReplicas(news, news.node, world);
+      return news.node && news.facts?.isDamaged ? withNamedReplicas(news, news.node, world) : news;
     }),
   passTime: (memory, at, world) => checkDeadlines(memory, at, world).map((news) => ({ ...news, at })),
 };
