@@ -1,8 +1,19 @@
 import { describe, expect, test } from 'vitest';
+import { thinPoolAdvice } from '../../../../adapters/simulator/cluster/thin-pools.ts';
 import { findReplicationCause, replicationAdvice } from '../../../../src/core/pve/replication-cause.ts';
 import { endReceiveLine } from '../../../../src/core/pve/unfinished-receive.ts';
 import { cardTextAsString } from '../../../../src/core/text/card-text.ts';
 import { saidOf } from '../../monitoring/recorded-cases.ts';
+
+const LVM_ADVICE = thinPoolAdvice({ type: 'lvmthin' }, 'vm-110-disk-0');
+
+/** Every log must have the same cause with LVM's harmless advice in it. */
+const causeOf: typeof findReplicationCause = (log, run) => {
+  const cause = findReplicationCause(log, run);
+  const advice = LVM_ADVICE.map((line) => `2026-11-13 09:45:05 103-0: ${line}`);
+  expect(findReplicationCause([...advice, ...log, ...advice], run)).toEqual(cause);
+  return cause;
+};
 
 test.each([
   ['cannot receive incremental stream: out of space', 'out of space on ovh3'],
@@ -16,16 +27,12 @@ test.each([
   ['Host key verification failed.', 'Host key verification failed.'],
   ['something nobody ever saw', 'something nobody ever saw'],
 ])('of "%s" the cause is %s', (line, cause) => {
-  expect(findReplicationCause([`2026-11-13 09:45:05 103-0: ${line}`], { source: 'ovh2', target: 'ovh3' })?.says).toBe(
-    cause,
-  );
+  expect(causeOf([`2026-11-13 09:45:05 103-0: ${line}`], { source: 'ovh2', target: 'ovh3' })?.says).toBe(cause);
 });
 
 test('a slow pool is no lock that was taken', () => {
   const error = "command 'zfs list -o name -Hp rpool/data' failed: got timeout";
-  expect(findReplicationCause([], { source: 'ovh2', target: 'ovh3', error })?.says).toBe(
-    'ZFS on ovh2 did not answer in time',
-  );
+  expect(causeOf([], { source: 'ovh2', target: 'ovh3', error })?.says).toBe('ZFS on ovh2 did not answer in time');
 });
 
 test.each([
@@ -34,7 +41,7 @@ test.each([
   ["volume 'x' already exists", 'if nothing uses x on ovh3, rename or delete it there, then run it again.'],
   [undefined, 'read its log in Proxmox, under Replication.'],
 ])('with the error "%s" the advice is "%s", and needs its node', (error, says) => {
-  const advice = replicationAdvice(findReplicationCause([], { target: 'ovh3', error }), 'ovh3', 'ovh2');
+  const advice = replicationAdvice(causeOf([], { target: 'ovh3', error }), 'ovh3', 'ovh2');
   expect(advice.says).toBe(says);
   expect(advice.needs).toContain(error ? 'ovh3' : 'ovh2');
 });
@@ -70,7 +77,7 @@ test.each([
   const log = ['start replication job', "warning: cannot send 'rpool/x@a': Broken pipe", said];
   const lines = log.map((line) => `2026-12-10 14:05:00 9-0: ${line}`);
   const error = "command 'set -o pipefail && pvesm export x | ssh root@b -- pvesm import x' failed: exit code 255";
-  expect(findReplicationCause(lines, { source: 'Node-A', target: 'Node-B', error })).toMatchObject({
+  expect(causeOf(lines, { source: 'Node-A', target: 'Node-B', error })).toMatchObject({
     says: cause ?? said,
     quote: said,
   });
@@ -90,7 +97,7 @@ test.each([
     'snapshot delete vmid:105 snapshot:before-update',
   ],
 ])('after "%s" the advice has "%s"', (error, words) => {
-  const { says } = replicationAdvice(findReplicationCause([], { target: 'ovh3', error }));
+  const { says } = replicationAdvice(causeOf([], { target: 'ovh3', error }));
   expect(cardTextAsString(says)).toContain(words);
 });
 
@@ -101,11 +108,11 @@ test('a job that an unfinished receive blocks gets the line that ends it', () =>
     '(remote_prepare_local_job) zfs error: rpool/data/vm-101-disk-0/%recv',
     'cannot receive incremental stream: dataset is busy',
   ];
-  const { says } = replicationAdvice(findReplicationCause(log, { target: 'pve1' }), 'pve1');
+  const { says } = replicationAdvice(causeOf(log, { target: 'pve1' }), 'pve1');
   expect(cardTextAsString(says)).toContain(`on pve1: ${endReceiveLine([101])}`);
 });
 
 test('a missing disk is recognised in the words of an updated node', () => {
   const error = 'volume subvol-103-disk-1 does not exist on storage local-zfs';
-  expect(findReplicationCause([], { target: 'ovh3', error })).toMatchObject({ code: 'missing' });
+  expect(causeOf([], { target: 'ovh3', error })).toMatchObject({ code: 'missing' });
 });

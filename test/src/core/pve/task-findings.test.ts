@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
+import { thinPoolAdvice } from '../../../../adapters/simulator/cluster/thin-pools.ts';
 import { maskRawLxcLineInLog } from '../../../../src/core/pve/raw-lxc-lines.ts';
 import { TaskFindings } from '../../../../src/core/pve/task-findings.ts';
+
+const LVM_ADVICE = thinPoolAdvice({ type: 'lvmthin' }, 'vm-110-disk-0');
 
 function heard(log: readonly string[]): TaskFindings {
   const findings = new TaskFindings();
@@ -51,6 +54,7 @@ test.each<[string, readonly string[], string, readonly string[]]>([
   ],
 ])('the cause is found of %s', (_, log, exit, cause) => {
   expect(heard(log).cause(exit)).toEqual(cause);
+  expect(heard([...LVM_ADVICE, ...log]).cause(exit)).toEqual(cause);
 });
 
 test('a warning of several lines is kept whole, without the passwords in it', () => {

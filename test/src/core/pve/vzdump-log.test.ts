@@ -1,12 +1,23 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { thinPoolAdvice } from '../../../../adapters/simulator/cluster/thin-pools.ts';
 import { readVzdumpLog } from '../../../../src/core/pve/vzdump-log.ts';
 import { classifyBackupRun } from '../../../../src/monitoring/detectors/backups/news.ts';
 import { bad, command, good } from '../../monitoring/vzdump-lines.ts';
 
+const LVM_ADVICE = thinPoolAdvice({ type: 'lvmthin' }, 'vm-110-disk-0');
+
+/** Every log must read the same with LVM's harmless advice, which follows the snapshot of each guest. */
+function readLog(lines: readonly string[]) {
+  const log = readVzdumpLog(lines);
+  const onThinPool = lines.flatMap((line) => (line.includes('Starting Backup') ? [line, ...LVM_ADVICE] : line));
+  expect(readVzdumpLog(onThinPool)).toEqual(log);
+  return log;
+}
+
 describe('the log of a backup', () => {
   test('names the cause that stands above an error which only says that a command failed', () => {
-    const read = readVzdumpLog(
+    const read = readLog(
       bad(
         110,
         'INFO: zstd: error 70 : Write error : cannot write block : No space left on device',
@@ -25,22 +36,22 @@ describe('the log of a backup', () => {
   });
 
   test('knows guests that were never tried, and leaves out those of other nodes', () => {
-    const read = readVzdumpLog([command, 'INFO: skip external VMs: 120', ...good(101)]);
+    const read = readLog([command, 'INFO: skip external VMs: 120', ...good(101)]);
     expect(read.guests.map(({ vmid, result }) => `${vmid} ${result}`)).toEqual(['101 ok', '110 todo']);
   });
 
   test('takes a note with an apostrophe for a note, and the numbers in it for no guests', () => {
     const noted = command.replace('101 110 120', '101').concat(` --notes-template 'avant l'\\''ajout du disque 2'`);
-    expect(readVzdumpLog([noted, ...good(101)]).guests.map(({ vmid }) => vmid)).toEqual([101]);
+    expect(readLog([noted, ...good(101)]).guests.map(({ vmid }) => vmid)).toEqual([101]);
   });
 
   test('names no time when the clocks were put back meanwhile', () => {
     const back = good(101).map((line) => line.replace('02:00:43', '01:40:43'));
-    expect(readVzdumpLog(back).durationSeconds).toBeUndefined();
+    expect(readLog(back).durationSeconds).toBeUndefined();
   });
 
   test('finds an error without a beginning: a guest that is gone, or that HA holds', () => {
-    const read = readVzdumpLog([command, "ERROR: Backup of VM 999 failed - unable to find VM '999'"]);
+    const read = readLog([command, "ERROR: Backup of VM 999 failed - unable to find VM '999'"]);
     expect(read.guests).toContainEqual({
       vmid: 999,
       result: 'failed',
@@ -51,14 +62,14 @@ describe('the log of a backup', () => {
   });
 
   test('adds up the disks of a machine on a backup server, and the archives of a container', () => {
-    const machine = readVzdumpLog([
+    const machine = readLog([
       'INFO: Starting Backup of VM 201 (qemu)',
       "INFO: include disk 'scsi0' 'local-zfs:vm-201-disk-0' 64G",
       "INFO: include disk 'efidisk0' 'local-zfs:vm-201-disk-1' 1M",
       'INFO: Finished Backup of VM 201 (01:00:35)',
     ]);
     expect(machine.guests[0]).toMatchObject({ bytes: 64 * 1024 ** 3 + 1024 ** 2, seconds: 3635 });
-    const container = readVzdumpLog([
+    const container = readLog([
       'INFO: Starting Backup of VM 104 (lxc)',
       'INFO: root.mpxar: had to backup 1.000 MiB of 2.000 MiB (compressed 1 MiB) in 1.00 s (average 1 MiB/s)',
       'INFO: root.ppxar: had to backup 1.000 GiB of 9.000 GiB (compressed 1 MiB) in 1.00 s (average 1 MiB/s)',
@@ -76,7 +87,7 @@ describe('the log of a backup', () => {
       'TASK ERROR: job errors',
     ];
     for (let length = 0; length < whole.length; length += 1) {
-      const cut = readVzdumpLog(whole.slice(0, length));
+      const cut = readLog(whole.slice(0, length));
       expect(cut.exit).toBeUndefined();
       const finished = whole.slice(0, length).filter((line) => line.includes('Finished Backup')).length;
       expect(cut.guests.filter(({ result }) => result === 'ok')).toHaveLength(finished);
@@ -102,7 +113,7 @@ test.each([
 ])('“%s” is quoted, and its file is known where it matters', (above, path) => {
   const noise = Array.from({ length: 30 }, (_, n) => `INFO: tar: ./log/${n}: file changed as we read it`);
   const error = "ERROR: Backup of VM 110 failed - command 'set -o pipefail && tar cpf - | zstd' failed: exit code 2";
-  const [guest] = readVzdumpLog(bad(110, above, ...noise, error)).guests;
+  const [guest] = readLog(bad(110, above, ...noise, error)).guests;
   expect(guest?.error).toBe(above.replace('INFO: ', ''));
   expect(guest?.cause?.file?.path).toBe(path);
 });
