@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { cachePerObject } from '../basics/cache-per-object.ts';
 import { toSeconds } from '../basics/time-units.ts';
 import type { Store } from '../store/store.ts';
+import { KeyedQueue } from '../waiting/keyed-queue.ts';
 import type { ReadResult } from './backups.ts';
 
 /** Remembers whether a backup could be read in full. A result outlives its request, and the backup itself. */
@@ -56,14 +57,16 @@ export async function loadReadResults(
   return results;
 }
 
+const queueOf = cachePerObject((_store: object) => new KeyedQueue());
+
+/** Runs and monitoring rewrite the same list, so they take turns. */
+export const saveReadResults = (parts: ReadResultParts, cluster: string, added: readonly ReadResult[]): Promise<void> =>
+  queueOf(parts.store).run(cluster, () => addResults(parts, cluster, added));
+
 const MAX_REMEMBERED = 1000;
 
 /** Each backup keeps its last result. New passes push out neither a failure nor the passes that end its doubt. */
-export async function saveReadResults(
-  parts: ReadResultParts,
-  cluster: string,
-  added: readonly ReadResult[],
-): Promise<void> {
+async function addResults(parts: ReadResultParts, cluster: string, added: readonly ReadResult[]): Promise<void> {
   const byTime = [...(await loadReadResults(parts, cluster)), ...added].sort((a, b) => a.at - b.at);
   const lastOf = new Map(byTime.map((result) => [result.volid, result]));
   const all = byTime.filter((result) => lastOf.get(result.volid) === result);

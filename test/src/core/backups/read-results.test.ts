@@ -42,3 +42,10 @@ test('only the last 1000 failures are kept', async () => {
   await saveReadResults(parts, 'lab', years(101, false));
   expect(await loadReadResults(parts, 'lab')).toEqual(years(101, false).slice(1));
 });
+
+test('a failure is not lost when a pass is saved at the same time', async () => {
+  const parts = site();
+  const results = [tested(101, 1, false), tested(102, 2, true)];
+  await Promise.all(results.map((one) => saveReadResults(parts, 'lab', [one])));
+  expect(await loadReadResults(parts, 'lab')).toEqual(results);
+});

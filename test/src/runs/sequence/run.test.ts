@@ -61,6 +61,7 @@ async function run(scenario: Scenario) {
       rows.map((more, n) => row(n, { name: steps[n]?.name, says: steps[n]?.says, endedAt: START, ...more })),
     ...{
       writeStep() {},
+      saveSetting() {},
       setting: async () => undefined,
       hasTask: async () => false,
       lostLocks: async () => [],
