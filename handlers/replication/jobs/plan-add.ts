@@ -9,7 +9,7 @@ import {
   hasReplicationSettings,
   type ReplicationSettings,
 } from '../../../src/core/operations/replication-settings.ts';
-import { shortenWeekdays } from '../../../src/core/pve/calendar-event.ts';
+import { spellForProxmox } from '../../../src/core/pve/calendar-event.ts';
 import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
 import { guestLabel, volumeLabel } from '../../../src/core/pve/guest-label.ts';
 import { splitJobComment } from '../../../src/core/pve/replication-jobs.ts';
@@ -130,7 +130,7 @@ export async function planNewReplicationJob(
   if (existingJob) fail('conflict', { what, ...whyJobIsInTheWay(existingJob) });
   const unknownRights = await checkReplicationRight(context, guest, what);
   const { leftOut, missingDisk } = disksOfCopy('replica', detail, (id) => sourceStorages.find((one) => one.id === id));
-  const schedule = wanted.schedule ?? shortenWeekdays(defaults.ct.replicateSchedule);
+  const schedule = wanted.schedule ?? spellForProxmox(defaults.ct.replicateSchedule);
   const { rate } = wanted;
   const id = freeReplicationJobId(guest.vmid, ownJobs, context.reserved, reader.name);
   const intent = { job: id, source: guest.node, target: destination.name, schedule, storages };

@@ -45,7 +45,7 @@ const MAX_LENGTH = 128;
  * something other than its writer thinks (see {@link bareMinuteProblem}).
  */
 export function checkCalendarEvent(text: string): Parsed<string> {
-  const value = shortenWeekdays(text.trim().replace(/ +/g, ' '));
+  const value = spellForProxmox(text.trim().replace(/ +/g, ' '));
   if (value.length > MAX_LENGTH) return { problem: `the schedule is longer than ${MAX_LENGTH} characters` };
   const event = parseEvent(value);
   if ('problem' in event) return event;
@@ -53,9 +53,11 @@ export function checkCalendarEvent(text: string): Parsed<string> {
   return problem === undefined ? { value } : { problem };
 }
 
-/** Proxmox takes three letters or the whole name, so `tues` becomes `tue`. */
-export const shortenWeekdays = (schedule: string): string =>
-  schedule.replace(/[a-z]+/gi, (word) => (weekdayIndex(word) < 0 || /day$/i.test(word) ? word : word.slice(0, 3)));
+/** Proxmox takes three letters or the whole name, so `tues` becomes `tue`. In a list it takes `0/20`, but no star. */
+export const spellForProxmox = (schedule: string): string =>
+  schedule
+    .replace(/[a-z]+/gi, (word) => (weekdayIndex(word) < 0 || /day$/i.test(word) ? word : word.slice(0, 3)))
+    .replace(/(?<=,)\*(?=\/)|\*(?=\/\d+,)/g, '0');
 
 /** Parses a schedule as Proxmox has stored it. One that cannot be read counts as daily. */
 function parseStoredSchedule(schedule = ''): CalendarEvent {
@@ -218,7 +220,8 @@ function parseTime(time: string, isDaily: boolean): Parsed<Pick<CalendarEvent, '
 function dropOvershotRun(values: Set<number>, text: string, period: number): void {
   const step = /^(?:\*|\d+)\/(\d+)$/.exec(text)?.[1];
   const first = Math.min(...values);
-  if (step && Math.max(...values) + Number(step) - period > first) values.delete(first);
+  // A run in the last minute or hour leads straight into the next period.
+  if (step && !values.has(period - 1) && Math.max(...values) + Number(step) - period > first) values.delete(first);
 }
 
 /**

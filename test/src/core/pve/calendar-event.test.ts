@@ -90,10 +90,12 @@ describe('replication schedules', () => {
           .tuple(fc.integer({ min: least, max: most }), fc.integer({ min: least, max: most }))
           .map(([a, b]) => `${Math.min(a, b)}..${Math.max(a, b)}`),
         fc.tuple(number(least, most), number(1, most)).map(([start, step]) => `${start}/${step}`),
-        number(1, most).map((step) => `*/${step}`),
       );
     const list = (least: number, most: number) =>
-      fc.array(part(least, most), { minLength: 1, maxLength: 3 }).map((parts) => parts.join(','));
+      fc.oneof(
+        number(1, most).map((step) => `*/${step}`),
+        fc.array(part(least, most), { minLength: 1, maxLength: 3 }).map((parts) => parts.join(',')),
+      );
     const day = fc.constantFrom('mon', 'Tue', 'wed', 'Thursday', 'fri', 'sat', 'sunday');
     const days = fc
       .array(
@@ -185,6 +187,8 @@ test.each([
   ['30/20', 40 * MINUTE],
   ['2:0/45', DAY - 45 * MINUTE],
   ['0/5:00', 9 * HOUR],
+  ['3/5:00', 5 * HOUR],
+  ['3/7', 7 * MINUTE],
   ['0/6:00', 6 * HOUR],
   ['8..17:00', 15 * HOUR],
   ['05:00', DAY],
@@ -210,4 +214,11 @@ test.each([
   expect(parseSchedule(typed)).toBeUndefined();
   expect(checkCalendarEvent(typed)).toEqual({ value });
   expect(parseSchedule(value)).toBeDefined();
+});
+
+test.each([
+  ['*/20,10', '0/20,10'],
+  ['1,*/6:*/30', '1,0/6:*/30'],
+])('%s has a star in a list, which Proxmox refuses, and is sent as %s', (typed, value) => {
+  expect(checkCalendarEvent(typed)).toEqual({ value });
 });
