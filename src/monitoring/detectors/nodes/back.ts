@@ -58,13 +58,14 @@ export function reportNodeBack(
   else if (ranAllTheTime) title = cardText`${isBack('has quorum again')}; it ran all the time`;
   const down = staysOpen ? guestsAwaitingHa(context, name, outage) : [];
   if (down.length > 0) title = cardText`${title}, but HA has not started ${guestList(down)}`;
+  const checkHa = { id: 'check-ha-services', says: 'check the services pve-ha-crm and pve-ha-lrm.', needs: [] };
 
   context.report({
     ...endFields(wasBrief ? 'node-unreachable-brief' : 'node-back', ALERT_KEYS.node.of({ node: name }), at, startedAt),
     severity: wasBrief ? 'warning' : 'info',
     ...(staysOpen ? { phase: 'goes-on' } : endsAs(!outage.givenUp?.length)),
     node: name,
-    ...worded(title),
+    ...worded(title, [], down.length > 0 ? checkHa : undefined),
     facts: {
       instead: wasBrief ? ['node-lost'] : undefined,
       rescue: outage.rescue.length > 0 ? outage.rescue : undefined,

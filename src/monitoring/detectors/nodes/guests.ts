@@ -42,9 +42,9 @@ export function guestsLeftDown({ memory, world }: HaContext, name: string, { gue
 export function guestsAwaitingHa({ memory, world }: HaContext, name: string, outage: NodeOutageMemory): GuestName[] {
   if (outage.kind !== 'node-lost' || memory.disarm) return [];
   return Object.values(world.guests).filter(({ vmid, node, hastate, status }) => {
-    const service = memory.services[sidOfVmid(memory, vmid)] ?? { node, crm: hastate };
+    const service = memory.services[sidOfVmid(memory, vmid)] ?? { node, crm: hastate, request: hastate };
     const isDown = status === 'stopped' || memory.nodes[name]?.open?.lacksLock;
-    return service.node === name && service.crm === 'started' && isDown;
+    return service.node === name && service.crm === 'started' && isRequestedToRun(service) && isDown;
   });
 }
 

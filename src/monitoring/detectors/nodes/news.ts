@@ -131,12 +131,11 @@ function outageState(node: NodeMemory, outage: NodeOutageMemory, at: number): st
   return outage.confirmed ? 'lost' : 'silent';
 }
 
-/** Reports once that fencing is stuck, and once more when the node is fenced after all. */
+/** Reports that fencing is stuck, again if the node's return does not end that, and when it is fenced after all. */
 function checkStuckFencing(context: HaContext, name: string, node: NodeMemory, outage: NodeOutageMemory): void {
   const { memory, at } = context;
-  const { fenceSince, fencedAt, stalledSince } = outage;
-  if (stalledSince !== undefined) {
-    if (fencedAt === undefined) return;
+  const { fenceSince, fencedAt, stalledSince, up = 0 } = outage;
+  if (stalledSince !== undefined && fencedAt !== undefined) {
     const since = fenceSince ?? stalledSince;
     delete outage.stalledSince;
     outage.fenceSince = at;
@@ -145,6 +144,7 @@ function checkStuckFencing(context: HaContext, name: string, node: NodeMemory, o
     return;
   }
 
+  if (stalledSince !== undefined && stalledSince >= up) return;
   if (fencedAt !== undefined || fenceSince === undefined || at - fenceSince <= FENCING_STUCK_AFTER) return;
   // When the node with the lowest id rejoins, HA's wait for every lock begins anew (pve-cluster 9.1).
   const returns = Object.values(memory.nodes).flatMap(({ open, backAt, startedAll }) => [open?.up, backAt, startedAll]);

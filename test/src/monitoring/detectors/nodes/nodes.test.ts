@@ -192,7 +192,8 @@ test.each([
   ['is stopped', {}, [service('started')], 'stopped', 'goes-on', WAITING],
   ['is still listed as running, but HA lacks the lock', { lacksLock: true }, [service('started')], 'running', 'goes-on', WAITING],
   ['is stopped, and no master has been read yet', {}, [], 'stopped', 'goes-on', WAITING],
-  ['is still stopped after five minutes', { up: NOW - 300 }, [service('started')], 'stopped', 'goes-on', 'but HA has not started 103'],
+  ['is still stopped after five minutes', { up: NOW - 300 }, [service('started')], 'stopped', 'goes-on', 'but HA has not started 103\nNext: check the services'],
+  ['was set to stopped while HA has no master', {}, [service('started', { request: 'stopped' })], 'stopped', 'ends', BACK],
   ['runs', {}, [service('started')], 'running', 'ends', BACK],
   ['is meant to be stopped', { lacksLock: true }, [service('stopped')], 'stopped', 'ends', BACK],
   ['is on another node', { lacksLock: true }, [service('started', { node: 'ovh3' })], 'stopped', 'ends', BACK],
@@ -207,4 +208,13 @@ test.each([
 ])('%i s after the return of its node, long fencing is stuck: %s', (seconds, isStuck) => {
   const { news } = follow(LOST, {}, { diedAt: BEGAN, fenceSince: BEGAN, up: NOW - seconds }, [service('fence')]);
   expect(news.some(({ kind }) => kind === 'fencing-stalled')).toBe(isStuck);
+});
+
+test.each([
+  ['reported again', 'before', NOW - 160, true],
+  ['not repeated', 'after', NOW - 1, false],
+])('stuck fencing is %s if it was last reported %s the return of its node', (_, __, stalledSince, isReported) => {
+  const outage = { diedAt: BEGAN, fenceSince: BEGAN, up: NOW - 152, stalledSince };
+  const { news } = follow(LOST, {}, outage, [service('fence')]);
+  expect(news.some(({ kind }) => kind === 'fencing-stalled')).toBe(isReported);
 });
