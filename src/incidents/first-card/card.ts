@@ -160,12 +160,10 @@ export function sharedStartCard(looks: readonly FirstLook[]): Card {
   if (healthy.length === looks.length)
     return { title: `${MONITORING_STARTED}: no problems on ${clusters}`, tone: 'good', lines };
   if (!first && unknown.length === 0) {
-    const tone = looks.some(({ hasNewAlerts, outcomes }) => hasNewAlerts || outcomes.tone === 'warning')
-      ? 'warning'
-      : 'plain';
+    const hasWarning = looks.some(({ hasNewAlerts, outcomes }) => hasNewAlerts || outcomes.tone === 'warning');
     return {
       title: `${MONITORING_STARTED}: ${looks.length - healthy.length} of ${clusters} NOT confirmed OK`,
-      tone,
+      tone: hasWarning ? 'warning' : 'plain',
       lines,
     };
   }
