@@ -40,7 +40,7 @@ export const replicationAbort = defineCommand({
       fail('conflict', {
         what,
         why: `The node program on ${node} recognises no unfinished replication of this guest`,
-        next: cardText`to be sure, as root ${byHand}. To see whether one has rolled the disk back, look for a line dated after the failover: ${asCode(showRollbacksLine(guest.vmid))}`,
+        next: cardText`to be sure, as root ${byHand}. To see whether one has rolled the disk back, look for a line dated while the guest ran there: ${asCode(showRollbacksLine(guest.vmid))}`,
       });
     return {
       refusal: what,

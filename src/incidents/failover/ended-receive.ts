@@ -38,7 +38,7 @@ export async function dueReceiveNews(open: readonly Incident[], store: Store, no
 }
 
 const howToCheck = ({ node = '', guest }: News) =>
-  cardText`check as root on ${node}: ${asCode(showRollbacksLine(guest?.vmid))}. If it shows a rollback or a receive after the failover, stop the guest at once. Then check its file systems, or restore a backup.`;
+  cardText`check as root on ${node}: ${asCode(showRollbacksLine(guest?.vmid))}. If it shows a rollback or a receive while the guest ran there, stop the guest at once. Then check its file systems, or restore a backup.`;
 
 async function judgeGoneReceive({ unseen: _, ...news }: News, alert: Incident, store: Store): Promise<News> {
   const subject = cardText`${news.guest ? guestPart(news.guest) : 'a guest'} on ${news.node ?? ''}`;

@@ -4,7 +4,7 @@ import { showRollbacksLine } from '../../../../src/core/pve/unfinished-receive.t
 
 test.each([
   ['zfs rollback -r -- rpool/data/vm-102-disk-1@__replicate_102-0_1798861568__', true],
-  ['zfs recv -F -- rpool/data/subvol-102-disk-0', true],
+  ['zfs recv -F -x encryption -- rpool/data/subvol-102-disk-0', true],
   ['zfs recv -F -- rpool/data/subvol-1020-disk-0', false],
   ['zfs snapshot rpool/data/vm-102-disk-1@daily', false],
 ])('the check of the disks of 102 shows "%s": %s', (entry, isShown) => {
