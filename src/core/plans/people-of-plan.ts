@@ -1,4 +1,5 @@
 import { knownChanges } from '../changes/known-changes.ts';
+import { formatWholeDuration } from '../text/format.ts';
 import type { Plan } from './plan.ts';
 import type { RequestRecord } from './request.ts';
 
@@ -20,5 +21,8 @@ function peopleLetIn(plan: Plan): readonly string[] {
 export function optionsForAnybody({ options, plan }: RequestRecord): RequestRecord['options'] {
   if (!('person' in options || plan.guests?.some(({ isNew }) => isNew))) return options;
   const person = personOfPlan(plan) ?? peopleLetIn(plan).join(',');
-  return person ? { ...options, person } : options;
+  // The default length of access to a new container depends on who asks, too.
+  const seconds: unknown = Reflect.get(plan.intent, 'access')?.leaseSeconds;
+  const length = typeof seconds === 'number' && { for: formatWholeDuration(seconds).replaceAll(' ', '') };
+  return person ? { ...length, ...options, person } : options;
 }

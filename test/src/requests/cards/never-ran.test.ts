@@ -23,6 +23,15 @@ test('a new guest is asked for again with all who were to get a login', () => {
   expect(offersToAskAgain(sample({ options: { person: 'me eli' } }, plan))[0]?.options).toEqual({ person: 'dana,eli' });
 });
 
+test.each<[string, number | null, Record<string, string>, string | undefined]>([
+  ['a requester’s default', 30 * 86_400, {}, '30d'],
+  ['a typed length', 48 * 3600, { for: '48h' }, '48h'],
+  ['a fixed end', null, { until: 'Friday' }, undefined],
+])('access to a new container is asked for again for as long, after %s', (_, leaseSeconds, options, length) => {
+  const plan = { intent: { person: 'dana', access: { leaseSeconds } }, guests: [guest(103, { isNew: true })] };
+  expect(offersToAskAgain(sample({ options }, plan))[0]?.options['for']).toBe(length);
+});
+
 test('no command without person: gains it', () => {
   for (const { command, plan } of planned.filter((one) => !('person' in one.command.options)))
     expect(offersToAskAgain(sample({ plan }))[0]?.options, command.name).not.toHaveProperty('person');
