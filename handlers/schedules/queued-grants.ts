@@ -89,7 +89,7 @@ async function tryEntry(entry: KeptRecord, { guests, waiting, approved, tried }:
     return lastTry && context.remember(tried);
   }
   if ([...waiting, ...approved].some((request) => isRequestFor(queued, request))) return;
-  if (queued.kind === 'grant' && (await findOpenRemoval(queued.grant, context.kept, now))) return;
+  if (queued.kind === 'grant' && (await findOpenRemoval(queued.grant, context.kept))) return;
   const holder = approved.find((request) => holdsBack(queued, request));
   if (holder) return reportHolder(entry, queued, holder, context);
   const since = lastTry?.since ?? lastTry?.at ?? now;

@@ -81,10 +81,10 @@ async function answer(wanted: string, context: ReadContext): Promise<Card> {
   if (container.users)
     lines.push('Not checked: root’s password, keys outside ~/.ssh, SSH certificates, and whom sshd’s settings allow.');
   lines.push(...jumpKeys.unseen);
-  for (const { grant } of queuedWithoutGrant(held).filter(({ kind }) => kind === 'grant'))
-    lines.push(
-      `${grant.user} (${grant.person}) gets access once it runs, ${describeTimeLimit(grant, clock.now(), zone)}`,
-    );
+  for (const { grant } of queuedWithoutGrant(held).filter(({ kind }) => kind === 'grant')) {
+    const terms = [describeTimeLimit(grant, clock.now(), zone), ...marksOf(grant)].join('; ');
+    lines.push(`${grant.user} (${grant.person}) gets access once it runs, ${terms}`);
+  }
   for (const one of held.requested)
     lines.push(`${one.person} would get access by ${nameRequest(one)}: ${describeRequestState(one.request)}.`);
   if (warnings > 0)

@@ -42,9 +42,9 @@ export function recordsWithCurrentIds(
         }
       return found;
     },
-    async removalsOf(person, dueBy) {
+    async removalsOf(person) {
       const commands = ['ssh revoke', 'person remove'];
-      return (await store.requests({ states: OPEN_REQUEST_STATES, commands, dueBy })).filter(
+      return (await store.requests({ states: OPEN_REQUEST_STATES, commands })).filter(
         ({ actor, plan }) => actor.platform !== 'bot' && people.currentId(personOfPlan(plan) ?? '') === person,
       );
     },

@@ -53,9 +53,8 @@ export async function planQueuedGrant(
   const entry = await requireQueuedAccess('grant', { person: wanted.person, vmid }, context, what);
   const { grant } = entry;
   // The schedule has checked this, but its request may have waited since for an approval or another run.
-  const removal = await findOpenRemoval(grant, context.kept, clock.now());
-  if (removal)
-    fail('conflict', { what, why: `Request ${removal.id} would remove this access`, next: 'decide that first' });
+  const removal = await findOpenRemoval(grant, context.kept);
+  if (removal) fail('conflict', { what, why: `Request ${removal.id} would remove this access`, next: 'wait for it' });
   const drop = (moot: string) => planDrop(entry, guest, moot, context);
   if (grant.until !== undefined && parseStamp(grant.until) <= clock.now())
     return drop('the time ran out while it waited');

@@ -44,11 +44,11 @@ export async function readQueuedAccess(
 }
 
 /**
- * Finds an open removal that would end this access. A queued grant waits for its decision: it would let in somebody who is
- * being removed, and outdate the removal's plan. A removal that is approved for a later time allows access until then.
+ * Finds an open removal that would end this access. A queued grant waits for it, even if it is set for a later time:
+ * the removal's plan only drops the queue's entry, and would leave the keys that were installed meanwhile.
  */
-export async function findOpenRemoval({ cluster, person, vmid }: Grant, kept: KeptRecords, now: number) {
-  return (await kept.removalsOf?.(person, now))?.find(({ command, options, plan }) => {
+export async function findOpenRemoval({ cluster, person, vmid }: Grant, kept: KeptRecords) {
+  return (await kept.removalsOf?.(person))?.find(({ command, options, plan }) => {
     if (command === 'person remove') return true;
     if (plan.cluster !== cluster) return false;
     const namesGuest = knownChanges({ plan }).some((change) => change.kind === 'access' && change.vmid === vmid);

@@ -21,7 +21,7 @@ export interface KeptRecords {
   /** What the open requests of all clusters would give to people, whoever may see them. */
   requested?(): Promise<readonly RequestedAccess[]>;
   /** The open `ssh revoke` and `person remove` of all clusters that people have asked for about this person. */
-  removalsOf?(person: string, dueBy: number): Promise<readonly RequestRecord[]>;
+  removalsOf?(person: string): Promise<readonly RequestRecord[]>;
   /** The command of a run that has written a record. The audit still knows it when the request has been deleted. */
   commandOf?(run: string): Promise<unknown>;
 }

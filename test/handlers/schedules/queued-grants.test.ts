@@ -4,13 +4,15 @@ import { planQueuedGrant } from '../../../handlers/ssh/grants/plan-queued-grant.
 import { dequeueAccessStep } from '../../../handlers/ssh/grants/queue.ts';
 import { recordsWithCurrentIds } from '../../../src/access/github-links.ts';
 import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
+import { backupStep } from '../../../src/core/operations/backups.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import type { Store } from '../../../src/core/store/store.ts';
 import { sample } from '../../src/requests/samples.ts';
+import { CT } from '../../src/runs/scripted.ts';
 import { granted, queueEntry } from '../../support/commands/fake-access.ts';
 import { NOW } from '../../support/commands/fake-cluster-reader.ts';
-import { contextOf } from '../ssh/scenario.ts';
+import { contextOf, type Scenario } from '../ssh/scenario.ts';
 
 /** A change of Alice's access waits for CT 103, which runs now. A row names the one other request in the store. */
 
@@ -26,8 +28,8 @@ function request(command: string, person: string, vmid?: number, more: Partial<R
   return sample({ command, options, ...more }, plan);
 }
 
-function contextWith(kind: Kind, other: RequestRecord) {
-  const context = contextOf({ records: [queueEntry(kind, granted())] });
+function contextWith(kind: Kind, other: RequestRecord, scenario: Scenario = {}) {
+  const context = contextOf({ ...scenario, records: [queueEntry(kind, granted())] });
   const requests: Store['requests'] = async ({ states, commands, dueBy = Number.POSITIVE_INFINITY }) =>
     [other].filter(
       ({ state, command, approvedAt = 0 }) =>
@@ -38,6 +40,22 @@ function contextWith(kind: Kind, other: RequestRecord) {
   const ofSchedule: ScheduleContext['requests'] = (states) => requests({ states, dueBy: NOW });
   return { ...context, kept: { ...context.kept, removalsOf }, requests: ofSchedule };
 }
+
+async function askedIn(context: object) {
+  const asked: unknown[] = [];
+  const nothing = async () => undefined;
+  await queuedGrants.run({
+    ...context,
+    ...{ cluster: 'off', recall: nothing, remember: nothing, postNotice: nothing },
+    async requestCommand(...command: unknown[]) {
+      asked.push(command);
+      return { request: sample() };
+    },
+  } as unknown as ScheduleContext);
+  return asked;
+}
+
+const backup = sample({ state: 'running' }, { locks: [guestLock('off', 103)], steps: [backupStep(CT, 'nas', 'zstd')] });
 
 // biome-ignore format: one case on each line
 test.each<[Kind, 'waits for' | 'passes', string, RequestRecord]>([
@@ -52,7 +70,7 @@ test.each<[Kind, 'waits for' | 'passes', string, RequestRecord]>([
   ['grant', 'passes', 'the removal of somebody else', request('person remove', 'bob')],
   ['grant', 'passes', 'a revocation for somebody else', request('ssh revoke', 'bob', 103)],
   ['grant', 'passes', 'a denied removal', request('person remove', 'alice', undefined, { state: 'denied' })],
-  ['grant', 'passes', 'a removal that is approved for later', request('ssh revoke', 'alice', 103, { state: 'approved', approvedAt: NOW + 1 })],
+  ['grant', 'waits for', 'a removal that is approved for later', request('ssh revoke', 'alice', 103, { state: 'approved', approvedAt: NOW + 1 })],
   ['grant', 'passes', 'a schedule’s clean-up', request('ssh revoke', 'alice', 103, { actor: BOT })],
   ['grant', 'passes', 'her unanswered request for the same access', request('ssh grant', 'alice', 103)],
   ['revoke', 'passes', 'her unanswered removal', request('ssh revoke', 'alice', 103)],
@@ -62,18 +80,24 @@ test.each<[Kind, 'waits for' | 'passes', string, RequestRecord]>([
   ['revoke', 'passes', 'the schedule’s request of another kind', request('ssh sync', 'alice', 103, { actor: BOT })],
   ['revoke', 'waits for', 'a run on its guest', request('ssh grant', 'bob', 103, { state: 'running' })],
   ['revoke', 'passes', 'a run on another guest', request('ssh grant', 'bob', 104, { state: 'running' })],
+  ['revoke', 'passes', 'a backup of its guest', backup],
+  ['grant', 'waits for', 'a backup of its guest', backup],
 ])('a queued %s %s %s', async (kind, verdict, _, other) => {
-  const asked: unknown[] = [];
-  const nothing = async () => undefined;
-  await queuedGrants.run({
-    ...contextWith(kind, other),
-    ...{ cluster: 'off', recall: nothing, remember: nothing, postNotice: nothing },
-    async requestCommand(...command: unknown[]) {
-      asked.push(command);
-      return { request: sample() };
-    },
-  } as unknown as ScheduleContext);
+  const asked = await askedIn(contextWith(kind, other));
   expect(asked).toEqual(verdict === 'passes' ? [[`ssh ${kind}`, { person: 'alice', vmid: '103' }]] : []);
+});
+
+// biome-ignore format: one case on each line
+test.each<[Kind, string, boolean, Scenario, number?]>([
+  ['grant', 'its guest is still stopped', false, { guest: { status: 'stopped' } }],
+  ['revoke', 'only the jump host can be reached', true, { guest: { status: 'stopped' } }],
+  ['revoke', 'its guest is gone', true, { guest: 'gone' }],
+  ['grant', 'records were lost after its approval', false, {}, NOW],
+  ['grant', 'records were lost before its approval', true, {}, 1],
+  ['revoke', 'records were lost after its approval', true, {}, NOW],
+])('a queued %s is asked for if %s: %s', async (kind, _, isAsked, scenario, provenUntil = undefined) => {
+  const context = { ...contextWith(kind, sample(), scenario), storeDoubt: { provenUntil } };
+  expect(await askedIn(context)).toHaveLength(isAsked ? 1 : 0);
 });
 
 test('a removal that is asked for after the schedule’s request stops the grant at its last check', async () => {

@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { dequeueAccessStep } from '../../../handlers/ssh/grants/queue.ts';
+import { sample } from '../../src/requests/samples.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import {
   accessGranted,
@@ -103,6 +105,16 @@ test('ssh who of a container that does not run tells who is let in once it runs'
   expect(card.title).toMatch(/^SSH logins not checked: /);
   expect(card.lines).toContainEqual(
     expect.stringMatching(/^alice-hub \(alice\) gets access once it runs, until Sun 2026-11-15/),
+  );
+});
+
+test('ssh who names the removal that holds a queued grant back', async () => {
+  const there = { ...accessGranted(), kept: [queueEntry('grant', granted())] };
+  const steps = [dequeueAccessStep(granted(), { kind: 'grant', grant: granted() }, 'queue')];
+  const records = { requests: async () => [sample({ action: 'ssh.revoke' }, { steps })] } as never;
+  const card = await answerOf('ssh who', { vmid: '103' }, fourNodes(), around(there, { records }));
+  expect(card.lines).toContainEqual(
+    expect.stringMatching(/once it runs.*; removal waits for approval \(request r1\)$/),
   );
 });
 
