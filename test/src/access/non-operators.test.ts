@@ -18,6 +18,7 @@ test.each<[string, string, boolean, Site?]>([
   ['somebody whose groups cannot be read', 'vera', false, { roles: GROUP, groups: 'unreadable' }],
   ['a member of a group of viewers', 'vera', true, { roles: { viewer: { slackGroups: ['S1'] } }, groups: ['S1'] }],
   ['somebody who may have the operators’ role on another chat', 'vera', false, { roles: { operator: { discordRoles: ['1'] } } }],
+  ['somebody who may have the admins’ role there', 'vera', false, { roles: { admin: { discordRoles: ['1'] } } }],
 ])('%s, %s, is surely no operator: %s', async (_, id, isSure, site = {}) => {
   expect(await isSurelyNoOperator(id, teamWith(site))).toBe(isSure);
 });

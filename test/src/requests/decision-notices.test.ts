@@ -1,8 +1,8 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { HOUR, toMs } from '../../../src/core/basics/time-units.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
-import { requestCardKey } from '../../../src/messages/keys.ts';
+import { approvalNoticeKey, requestCardKey } from '../../../src/messages/keys.ts';
 import { notifyOfDecision } from '../../../src/requests/decision-notices.ts';
 import { START } from '../runs/scripted.ts';
 import { PLACE, sample, vote } from './samples.ts';
@@ -40,4 +40,15 @@ test.each<[string, RequestRecord, number, string?]>([
   const scene = { now: START + laterMs, zone: 'UTC', nameOf: (id: string) => id, steps: [], verdict };
   await notifyOfDecision(request, scene as never, { outbox, store } as never);
   expect(titles).toEqual(title ? [expect.stringContaining(title)] : []);
+});
+
+test('an approval is not announced again after a restart or an upgrade', async () => {
+  const show = vi.fn();
+  const store = {
+    message: async (key: string) => (key === approvalNoticeKey('r1', 'approved') ? {} : undefined),
+    auditOf: async () => [{ kind: 'approved', at: START }],
+  };
+  const scene = { now: START, zone: 'UTC', nameOf: (id: string) => id, steps: [] };
+  await notifyOfDecision(tonight, scene as never, { outbox: { show }, store } as never);
+  expect(show).not.toHaveBeenCalled();
 });

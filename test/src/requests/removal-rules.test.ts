@@ -1,11 +1,17 @@
 import { expect, test } from 'vitest';
 import { dequeueAccessStep } from '../../../handlers/ssh/grants/queue.ts';
+import type { Person } from '../../../src/core/people/person.ts';
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
-import { revokesNonOperator } from '../../../src/requests/removal-rules.ts';
+import {
+  isAdminAloneWithRemoval,
+  ownRemovalRefusal,
+  revokesNonOperator,
+  withSecondPerson,
+} from '../../../src/requests/removal-rules.ts';
 import { granted } from '../../support/commands/fake-access.ts';
 import { teamWith } from '../access/team.ts';
-import { PLAN, sample } from './samples.ts';
+import { PLAN, sample, vote } from './samples.ts';
 
 const steps = [dequeueAccessStep(granted(), { kind: 'grant', grant: granted() }, 'queue')];
 
@@ -21,4 +27,50 @@ test.each<[string, boolean, Partial<RequestRecord>, Partial<Plan>]>([
 ])('one operator may %s: %s', async (_, isAlone, more, plan) => {
   const request = sample({ action: 'ssh.revoke', ...more }, { intent: { person: 'vera' }, steps, ...plan });
   expect(await revokesNonOperator(request, teamWith())).toBe(isAlone);
+});
+
+const { people } = teamWith();
+const listed = (id: string) =>
+  ({ ...people.configuredClickers.find((person) => person.id === id), accounts: people.accountsOf(id) }) as Person;
+const removalOf = (person: string) => sample({ action: 'ssh.revoke' }, { intent: { person }, steps });
+
+test.each([
+  ['the admin removes the only operator', true, 'alice', 'oscar'],
+  ['the admin removes a viewer, which the operator can approve', false, 'alice', 'vera'],
+  ['the operator removes the only admin', false, 'oscar', 'alice'],
+])('if %s, a confirmation is enough: %s', (_, isAlone, asker, holder) => {
+  expect(isAdminAloneWithRemoval(removalOf(holder), listed(asker), people)).toBe(isAlone);
+});
+
+test.each([
+  ['oscar', 'approve', 'oscar', false],
+  ['oscar', 'deny', 'oscar', false],
+  ['oscar', 'withdraw', 'oscar', false],
+  ['oscar', 'run.cancel', 'oscar', false],
+  ['oscar', 'deny', 'slack:UOSCAR', false],
+  ['oscar', 'deny', 'discord:4242', false],
+  ['oscar', 'deny', 'vera', true],
+  ['alice', 'withdraw', 'alice', true],
+])('%s may %s the removal of %s that Alice has asked for: %s', (person, action, holder, may) => {
+  expect(ownRemovalRefusal(action, removalOf(holder), listed(person), people)?.answer).toBe(may ? undefined : 'denied');
+});
+
+test.each([
+  ['an operator alone', 1, 'oscar', []],
+  ['an operator with his own approval', 1, 'oscar', [vote('oscar')]],
+  ['an operator with a colleague’s approval', 0, 'oscar', [vote('alice')]],
+  ['an admin alone', 0, 'alice', []],
+])('to lock out a higher role, %s needs %i more approvals than the policies ask for', (_, count, asker, votes) => {
+  const plan: Plan = {
+    ...PLAN,
+    target: { kind: 'person', id: 'nina', name: 'nina' },
+    risks: [{ code: 'higher-role', says: 'nina is an admin.' }],
+  };
+  const { needs } = withSecondPerson(
+    { answer: 'allowed', needs: [], policies: [], why: '' },
+    plan,
+    listed(asker),
+    votes,
+  );
+  expect(needs).toHaveLength(count);
 });

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { DetectorWorld } from '../../../../src/core/alerts/news.ts';
 import { DEFAULT_MONITORING_LIMITS } from '../../../../src/monitoring/detectors/index.ts';
-import { detectorForSystem } from '../../../../src/monitoring/systems/detector.ts';
+import { detectorForSystem, shortenWait } from '../../../../src/monitoring/systems/detector.ts';
 import { assessEnds, type DetectedTrouble, type SystemAssessment } from '../../../../src/monitoring/systems/system.ts';
 import { alertStateOf } from '../alert-state.ts';
 
@@ -78,13 +78,14 @@ test.each([
   ['began 20 minutes earlier', -20, 'switch', false, true],
   ['began 21 minutes earlier', -21, 'switch', false, false],
   ['is of another kind', 0, 'cable', false, false],
+  ['has no common cause, nor has its own', 0, undefined, false, false],
   ['began at the same time, but both nodes answer', 0, 'switch', true, false],
 ])('the fault of an absent node, when another node’s is repaired that %s', (_, minutes, kind, online, ends) => {
-  const faultOf = (node: string, commonFault: string, seenAt: number): DetectedTrouble => ({
+  const faultOf = (node: string, commonFault: string | undefined, seenAt: number): DetectedTrouble => ({
     ...{ key: `network/${node}`, severity: 'warning', title: 'down', means: [], seenAt, after: 0, commonFault },
     ...{ next: { id: 'check-cable', says: 'check the cable.' }, subject: 'bond0', over: 'up', nodes: [node] },
   });
-  const [own, other] = [faultOf('ovh1', 'switch', 3600), faultOf('ovh2', kind, 3600 + minutes * 60)];
+  const [own, other] = [faultOf('ovh1', kind && 'switch', 3600), faultOf('ovh2', kind, 3600 + minutes * 60)];
   let faults = [own, other];
   const detector = detectorForSystem({
     ...{ system: 'network', title: 'Network', kinds, initialMemory: {} },
@@ -96,6 +97,17 @@ test.each([
   for (let at = 0; at < 7200; at += 60) detector.passTime(memory, at, worldWith({}));
   expect(Object.keys(memory.open)).toHaveLength(2);
   faults = [own];
-  detector.passTime(memory, 7200, worldWith({ ovh1: { online } }));
-  expect(Object.keys(memory.open)).toEqual(ends ? [] : [own.key]);
+  for (const at of [7200, 7260]) {
+    detector.passTime(memory, at, worldWith({ ovh1: { online } }));
+    expect(Object.keys(memory.open)).toEqual(ends ? [] : [own.key]);
+  }
+});
+
+test.each([
+  [300, undefined, 300],
+  [300, 60, 60],
+  [30, 60, 30],
+  [301, 60, 301],
+])('a wait of %i seconds with systemSeconds %s lasts %i', (seconds, systemSeconds, lasts) => {
+  expect(shortenWait(seconds, { at: 0, world: { limits: { systemSeconds } } as DetectorWorld })).toBe(lasts);
 });

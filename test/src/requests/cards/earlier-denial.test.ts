@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { ctCreate } from '../../../../handlers/ct/create.ts';
+import { DAY, toMs } from '../../../../src/core/basics/time-units.ts';
 import type { ChatPlace } from '../../../../src/core/chat/chat.ts';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
@@ -17,13 +18,19 @@ const deniedBy = (person: string, request = asked()): RequestRecord => ({
   ...request,
   ...{ id: 'r0', state: 'denied', votes: [vote(person, 'deny', { reason: 'take 20' })] },
 });
+const newGuest = (vmid: number) =>
+  asked(
+    { vmid: undefined },
+    { guests: [guest(vmid, { isNew: true })], target: { ...PLAN.target, id: `${vmid}`, vmid } },
+  );
 
 type Where = { key?: string; stood?: object; place?: Partial<ChatPlace> };
 
 async function recalled(request: RequestRecord, denied: RequestRecord[], where: Where = {}): Promise<string> {
   const { key = requestCardKey('r0'), stood, place } = where;
   const store = {
-    requests: async () => denied,
+    requests: async ({ requester, endedSince = 0 }: { requester?: string; endedSince?: number }) =>
+      denied.filter((one) => one.requester === (requester ?? one.requester) && (one.endedAt ?? START) >= endedSince),
     message: async (one: string) => (one === key ? { posted: { ...PLACE, message: '1', ...stood } } : undefined),
   };
   const scene = { command: ctCreate as unknown as ChangeCommand, nameOf: (id: string) => id, now: START, zone: 'UTC' };
@@ -47,6 +54,10 @@ test.each<[string, RequestRecord, RegExp, RequestRecord[]?]>([
   ['another guest', asked({}, { target: { ...PLAN.target, id: '104' } }), NOTHING],
   ['another command', asked({}, { command: 'ct stop' }), NOTHING],
   ['a request that has been decided', { ...asked(), state: 'approved' }, NOTHING],
+  ['a new guest that gets another number now', newGuest(106), SAME, [deniedBy('nina', newGuest(105))]],
+  ['a repeat after a week', { ...asked(), createdAt: START + toMs(7 * DAY) }, SAME],
+  ['a later repeat', { ...asked(), createdAt: START + toMs(7 * DAY) + 1 }, NOTHING],
+  ['a colleague’s request', { ...asked(), requester: 'oscar' }, NOTHING],
   ['what she denied herself', asked(), NOTHING, [deniedBy('alice')]],
   ['a repeat after a similar one', asked(), SAME, [deniedBy('oscar', asked({ vlan: '30' })), deniedBy('nina')]],
 ])('what is recalled for %s', async (_, request, said, denied = [deniedBy('nina')]) => {
