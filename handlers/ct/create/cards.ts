@@ -46,7 +46,7 @@ export function ctCreatePreview(plan: CreatePlan): PlanPreview {
     {
       summary,
       expected: ['sudo'],
-      states: { ...statedOptions(intent), template: new Set([template, template.replace(/-standard$/, '')]) },
+      states: { ...statedOptions(intent), template: [template, template.replace(/-standard$/, '')] },
       ...(links && { dangers: [wrongPersonDanger(links, links.login)] }),
       details: [...downloadLines(plan), ...details, ...mountDetailLines(intent), ...configurationLines(plan)],
     },
@@ -57,7 +57,7 @@ function statedOptions(intent: CtCreateIntent): PlanPreview['states'] {
   const { access, cores, docker, vlan, zone } = intent;
   const ofAccess = access && {
     ...statedEnd({ lease: access.leaseSeconds, until: access.until, zone }),
-    person: new Set(['@', ''].map((mark) => access.people.map(({ id }) => mark + id).join(','))),
+    person: ['@', ''].map((mark) => access.people.map(({ id }) => mark + id).join(',')),
     github: access.links?.login,
     sudo: access.sudo || undefined,
   };

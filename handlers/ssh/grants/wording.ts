@@ -17,7 +17,7 @@ export const lengthInTitle = (limit: Period, zone: string): string =>
 export function statedEnd({ lease, until, zone = 'UTC' }: { lease?: number | null; until?: string; zone?: string }) {
   if (!until) return { for: lease ?? Number.POSITIVE_INFINITY };
   const formats = ['HH:mm', 'ccc', 'd LLL', 'd LLL HH:mm', 'ccc d LLL HH:mm'];
-  return { until: new Set(formats.map((format) => formatInZone(parseStamp(until), zone, format))) };
+  return { until: formats.map((format) => formatInZone(parseStamp(until), zone, format)) };
 }
 
 /** With sudo this is also the plan's danger, which a card then shows in its place. */

@@ -45,8 +45,7 @@ export function typedOptionLines(
 }
 
 function isStatedAs(stated: unknown, typed: string, read: unknown): boolean {
-  if (stated instanceof Set) return [...stated].some((spelling) => isStatedAs(spelling, typed, read));
-  if (typeof stated === 'string' && stated.toLowerCase() === typed.toLowerCase()) return true;
+  if ([stated].flat().some((one) => typeof one === 'string' && one.toLowerCase() === typed.toLowerCase())) return true;
   return stated !== undefined && isDeepStrictEqual(stated, read);
 }
 
