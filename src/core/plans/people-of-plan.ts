@@ -23,6 +23,8 @@ export function optionsForAnybody({ options, plan }: RequestRecord): RequestReco
   const person = personOfPlan(plan) ?? peopleLetIn(plan).join(',');
   // The default length of access to a new container depends on who asks, too.
   const seconds: unknown = Reflect.get(plan.intent, 'access')?.leaseSeconds;
-  const length = typeof seconds === 'number' && { for: formatWholeDuration(seconds).replaceAll(' ', '') };
-  return person ? { ...length, ...options, person } : options;
+  const length = typeof seconds === 'number' && {
+    for: options['for'] ?? formatWholeDuration(seconds).replaceAll(' ', ''),
+  };
+  return person ? { ...options, ...length, person } : options;
 }
