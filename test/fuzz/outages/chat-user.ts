@@ -41,8 +41,11 @@ export class ChatUser {
     return buttons;
   }
 
-  types(text: string): Promise<Outcome> {
-    return this.#seeThrough(() => this.#command('oscar', text));
+  types(text: string, asker: Name = 'oscar'): Promise<Outcome> {
+    return this.#seeThrough(
+      () => this.#command(asker, text),
+      (request) => this.#carryOut(request, asker),
+    );
   }
 
   /** Alice, who is an admin, only reads the plan and cancels it. */
@@ -92,7 +95,7 @@ export class ChatUser {
     return request;
   }
 
-  async #carryOut(request: RequestRecord): Promise<RequestRecord> {
+  async #carryOut(request: RequestRecord, asker: Name = 'oscar'): Promise<RequestRecord> {
     const world = this.#world;
     const { target, risks } = request.plan;
     const current = async () => (await world.running.store.request(request.id))!;
@@ -100,8 +103,8 @@ export class ChatUser {
     const at = world.now();
     const shown = textOf(this.#cardOf(request) ?? { title: '', tone: 'plain' });
     world.interventions.push({ at, vmid: target.vmid });
-    for (const name of ['oscar', 'nina', 'alice'] as const) {
-      const verb = name === 'oscar' ? 'confirm' : 'approve';
+    for (const name of new Set([asker, 'nina', 'alice'] as const)) {
+      const verb = name === asker ? 'confirm' : 'approve';
       for (const { ref } of this.#cardOf(request)?.actions ?? []) {
         if (!(await isWaiting()) || (await world.running.store.button(ref))?.verb !== verb) continue;
         await world.finishes(this.#click(name, ref, { typed: target.id }));

@@ -14,6 +14,7 @@ const SAMPLE = [50, 73, 7046, 7125, 1353, 7147, 7152, 225_401_962, 9116];
 const RULES = [
   ...Object.keys(ALERT_KINDS).flatMap((sort) => [`${sort} is posted`, `${sort} stays open`]),
   ...DELETIONS.flatMap((one) => [`${one} is quiet with a way back`, `${one} warns without a way back`]),
+  ...DELETIONS.map((one) => `quiet ${one} leaves a backup`),
   'alerts end',
   'backup that only failed verification does not count',
   'damage outlives the deleted backup',

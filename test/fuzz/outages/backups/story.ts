@@ -5,7 +5,7 @@ import { excludeDisk, HINDRANCE_EVENTS, TROUBLE_EVENTS } from './events.ts';
 import { Oracle } from './oracle.ts';
 import { Person } from './person.ts';
 import type { Scenario } from './scenario.ts';
-import { considersDeletions } from './way-back.ts';
+import { carriesOutDeletions, considersDeletions } from './way-back.ts';
 import { BackupWorld } from './world.ts';
 
 /** The pauses before the polls in which the bot must notice a change. Backups are listed once an hour. */
@@ -80,6 +80,7 @@ export async function playBackups(scenario: Scenario): Promise<OracleReport> {
     for (const pause of PAUSES) await world.pollsAfter(pause);
     await oracle.checkAllIsWell();
     oracle.checkSkippedFolders();
+    if (!scenario.onlyWatches) await carriesOutDeletions(world, user, oracle);
     return oracle;
   } finally {
     if (process.env['BASCULE_STORY']) console.log([JSON.stringify(scenario), ...world.transcript].join('\n'));

@@ -1,13 +1,14 @@
 import type { SimulatedVolume } from '../../../../adapters/simulator/cluster/state.ts';
 import { HOUR } from '../../../../src/core/basics/time-units.ts';
-import type { ChatUser } from '../chat-user.ts';
+import type { ChatUser, Outcome } from '../chat-user.ts';
 import type { Oracle } from './oracle.ts';
 import { GUESTS, STORAGES } from './scenario.ts';
 import type { BackupWorld } from './world.ts';
 
 /** A plan warns exactly when its way back is broken in a way that the bot could see. Always warning fails too. */
 
-export const DELETIONS = ['destroy', 'rollback', 'overwrite', 'delete'] as const;
+export const DELETIONS = ['delete', 'rollback', 'overwrite', 'destroy'] as const;
+type Deletion = (typeof DELETIONS)[number];
 
 const WARNINGS = [
   'no-recent-backup',
@@ -36,14 +37,38 @@ export async function considersDeletions(world: BackupWorld, user: ChatUser, ora
     }
     guest.snapshots = [{ name: 'before', snaptime: world.now(), description: '', config: guest.config }];
     simulator.world.reports.catchUp();
-    await judgePlans(vmid, world, user, oracle);
+    for (const deletion of DELETIONS) await judgePlan(deletion, vmid, world, oracle, (line) => user.considers(line));
     if (hasNewDisk) simulator.world.dropVolume(volid, guest.node);
     Object.assign(guest, { running, config, snapshots });
     simulator.world.reports.catchUp();
   }
 }
 
-async function judgePlans(vmid: number, world: BackupWorld, user: ChatUser, oracle: Oracle): Promise<void> {
+/** At the end the person carries them all out on one guest, so that each plan meets what the one before has left. */
+export async function carriesOutDeletions(world: BackupWorld, user: ChatUser, oracle: Oracle): Promise<void> {
+  const vmid = world.random.pick(Object.values(GUESTS));
+  await user.types(`shutdown ${vmid}`);
+  await user.types(`snapshot create ${vmid} before`);
+  for (const deletion of DELETIONS)
+    await judgePlan(deletion, vmid, world, oracle, async (line) => {
+      const { card, request } = await user.types(line, 'alice');
+      if (request?.state === 'done' && !request.plan.risks.some(({ code }) => WARNINGS.includes(code))) {
+        const isLeft = world.simulator.backups
+          .of(vmid)
+          .some((one) => world.seemsUsable(one) && world.canStartFrom(one));
+        oracle.holds(`quiet ${deletion} leaves a backup`, isLeft, card.title);
+      }
+      return { card, request };
+    });
+}
+
+async function judgePlan(
+  deletion: Deletion,
+  vmid: number,
+  world: BackupWorld,
+  oracle: Oracle,
+  ask: (line: string) => Promise<Outcome>,
+): Promise<void> {
   const { backups, world: cluster } = world.simulator;
   const disks = Object.keys(cluster.guest(vmid)!.config).filter((key) => /^scsi\d/.test(key));
   const lacks = ({ skipped = [], config = '' }: SimulatedVolume) => [
@@ -57,16 +82,12 @@ async function judgePlans(vmid: number, world: BackupWorld, user: ChatUser, orac
   const usable = listed.filter((backup) => world.seemsUsable(backup));
   // Beside damage, the bot may doubt sound backups on the server. Either view of them is right.
   const undoubted = usable.filter(({ storage }) => storage !== STORAGES.server || !world.isInDoubt(vmid));
-  const isExcluded = vmid === GUESTS.mail && world.scenario.excludedDisk !== undefined;
+  const isExcluded = disks.some((key) => String(cluster.guest(vmid)!.config[key]).includes('backup=0'));
 
-  async function judge(
-    deletion: (typeof DELETIONS)[number],
-    line: string,
-    isSafeWith: (left: SimulatedVolume[]) => boolean,
-  ) {
+  async function judge(line: string, isSafeWith: (left: SimulatedVolume[]) => boolean) {
     const isSafe = isSafeWith(usable);
     if (isSafe !== isSafeWith(undoubted)) return;
-    const { request } = await user.considers(line);
+    const { request } = await ask(line);
     // A refusal deletes nothing. The sample makes sure that each kind is planned, with and without a warning.
     if (!request) return;
     const warnings = request.plan.risks.filter(({ code }) => WARNINGS.includes(code));
@@ -75,17 +96,18 @@ async function judgePlans(vmid: number, world: BackupWorld, user: ChatUser, orac
   }
 
   const isRecent = ({ ctime }: SimulatedVolume) => world.now() - ctime <= 26 * HOUR;
-  await judge('destroy', `destroy ${vmid}`, (left) => !isExcluded && isWhole(left.findLast(isRecent)));
+  if (deletion === 'destroy')
+    return judge(`destroy ${vmid}`, (left) => !isExcluded && isWhole(left.findLast(isRecent)));
   const [oldest, newest] = [usable[0], listed.at(-1)];
   if (!newest) return;
-  await judge('rollback', `snapshot rollback ${vmid} before`, (left) => isWhole(left.at(-1)));
-  await judge(
-    'overwrite',
-    `restore ${vmid} overwrite:yes from:${newest.volid}`,
-    (left) => left.includes(newest) && isWhole(newest),
-  );
+  if (deletion === 'rollback') return judge(`snapshot rollback ${vmid} before`, (left) => isWhole(left.at(-1)));
+  if (deletion === 'overwrite')
+    return judge(
+      `restore ${vmid} overwrite:yes from:${newest.volid}`,
+      (left) => left.includes(newest) && isWhole(newest),
+    );
   if (!oldest) return;
   const standsIn = (other: SimulatedVolume) =>
     other !== oldest && world.canStartFrom(other) && lacks(other).every((name) => lacks(oldest).includes(name));
-  await judge('delete', `backup delete ${vmid} volume:${oldest.volid}`, (left) => left.some(standsIn));
+  await judge(`backup delete ${vmid} volume:${oldest.volid}`, (left) => left.some(standsIn));
 }
