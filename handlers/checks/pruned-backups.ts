@@ -33,6 +33,7 @@ import {
   summarizePruning,
 } from './backups/pruning-text.ts';
 import { possibleDestinations } from './changes/destinations.ts';
+import { judgePruning } from './what-is-left.ts';
 
 type GuestJobChange = ChangeOf<'join-backup-job' | 'pool' | 'create' | 'move' | 'recover' | 'back-up'>;
 
@@ -72,7 +73,7 @@ export const prunedBackupsCheck = defineCheck({
     if (ofChangedJob.length > 0 && unknown[0]) refuseUnknown(unknown[0], context);
     const damaged = known.find((pruning) => pruning.leavesOnlyDamaged);
     if (damaged && changes.every(({ kind }) => kind !== 'recover')) refuseLastGood(damaged, context);
-    const { risks, observations = [], actions = [] } = pruningFindings(known, unknown, ofChangedJob, context);
+    const { risks, observations = [], actions = [] } = await pruningFindings(known, unknown, ofChangedJob, context);
     // A move says nothing of what is kept unless it loses something.
     const isMove = changes.some(({ kind }) => kind === 'move' || kind === 'recover' || kind === 'pool');
     const spokenOf = [...known.filter((pruning) => !isMove || backupsLostBy(pruning).length > 0), ...unknown];
@@ -181,12 +182,12 @@ function newGuest({ vmid, type, node, given }: ChangeOf<'create'>): Guest {
   return { vmid, type, name, node, pool: given['pool'], status: 'stopped', tags: [], template: false };
 }
 
-function pruningFindings(
+async function pruningFindings(
   known: readonly Pruning[],
   unknown: readonly UnknownPruning[],
   ofChangedJob: readonly Guest[],
   context: CheckContext,
-): CheckFindings {
+): Promise<CheckFindings> {
   const losing = known.filter((pruning) => backupsLostBy(pruning).length > 0);
   const usual = losing.filter((pruning) => goesOnAsBefore(pruning, context));
   const losses = losing.filter((pruning) => !usual.includes(pruning));
@@ -198,9 +199,11 @@ function pruningFindings(
   // Neither a new guest nor an emergency waits for an admin just because a storage does not answer.
   const unreadable = unknown.filter(({ guest }) => !isMadeOrRecovered(guest, context));
   const guests = [...ofChangedJob, ...[...grave, ...unreadable].map(({ guest }) => guest)];
+  const judged = grave.map(async (loss) => (isMadeOrRecovered(loss.guest, context) ? [] : judgePruning(loss, context)));
   return {
     risks: [
       ...named.flatMap(({ risks }) => risks),
+      ...(await Promise.all(judged)).flat(),
       ...unknown
         .filter(({ guest }) => !wasReadForApproval(guest, context))
         .map((pruning) => unknownDanger(pruning, context)),

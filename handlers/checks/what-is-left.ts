@@ -1,7 +1,10 @@
+import { backupShortfalls } from '../../src/core/backups/shortfalls.ts';
+import { newestUsableBackup } from '../../src/core/backups/usable-backups.ts';
 import { type GuestChange, isGuestChange } from '../../src/core/changes/change.ts';
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import type { Guest } from '../../src/core/cluster/guests.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
+import { backupsLostBy, type Pruning } from '../backup/losses/lost-backups.ts';
 import { readJobsWithState } from '../guest/snapshots.ts';
 import { whyReplicaIsStale } from '../replication/status/job-states.ts';
 import { judgeBackupsLeft } from './backups/backups-left.ts';
@@ -37,6 +40,20 @@ export const whatIsLeftCheck = defineCheck({
   },
 });
 
+/** Only the check pruned-backups knows what a job will delete. A job has many guests, so no archive is opened. */
+export async function judgePruning(pruning: Pruning, context: CheckContext): Promise<PlanDanger[]> {
+  const { guest, storage, all } = pruning;
+  const { vmid } = guest;
+  if (context.asker.schedule || !context.sees(vmid)) return [];
+  const risks = await poolDangers(context.guest(vmid) ?? guest, context);
+  const complete = new Set(all.filter((backup) => backupShortfalls(backup).length === 0));
+  if (newestUsableBackup(all)?.skipped && complete.size > 0 && complete.isSubsetOf(new Set(backupsLostBy(pruning)))) {
+    const says = `The last complete backup of ${context.label(guest)} on ${storage} will be deleted. Newer ones lack files.`;
+    risks.push({ code: 'damaged-backup', says });
+  }
+  return risks.map((danger) => ({ ...danger, vmid }));
+}
+
 async function replicaDangers(
   guest: Guest,
   changes: readonly GuestChange[],
@@ -60,6 +77,6 @@ async function replicaDangers(
 async function poolDangers({ node }: Guest, context: CheckContext): Promise<PlanDanger[]> {
   const pools = (await context.damagedPools?.(node)) ?? [];
   if (pools.length === 0) return [];
-  const says = `ZFS reports damaged data in ${pools.join(' and ')} on ${node}. This may delete the last good copy of it.`;
+  const says = `ZFS reports damaged data in ${pools.join(' and ')} on ${node}. This plan may delete its last good copy.`;
   return [{ code: 'damaged-pool', says }];
 }

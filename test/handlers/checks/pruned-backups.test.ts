@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { prunedBackupsCheck } from '../../../handlers/checks/pruned-backups.ts';
 import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
-import type { BackupJob } from '../../../src/core/cluster/cluster.ts';
+import type { Backup, BackupJob } from '../../../src/core/cluster/cluster.ts';
 import { createCtStep } from '../../../src/core/operations/guest/create-ct.ts';
 import { startStep } from '../../../src/core/operations/guest/power.ts';
 import type { PlanDangerCode } from '../../../src/core/plans/danger-codes.ts';
@@ -9,7 +9,16 @@ import { dangerKeys, type Plan } from '../../../src/core/plans/plan.ts';
 import { planOf } from '../../support/commands/call-command.ts';
 import { backupJob, fourNodes, job, NOW, prunable } from '../../support/commands/fake-cluster-reader.ts';
 import { fakeNodes, zfsOf, zfsSnapshot } from '../../support/commands/fake-nodes.ts';
-import { around, guest, hidden, manyGuests, planWith, unanswered, world } from '../../support/commands/scenario.ts';
+import {
+  around,
+  type Given,
+  guest,
+  hidden,
+  manyGuests,
+  planWith,
+  unanswered,
+  world,
+} from '../../support/commands/scenario.ts';
 import { aged, forAll, jobs, keepsOne, kept, strictOnOvh2 } from './backup-scenarios.ts';
 import { action, expectFindings, fact, NOTHING, type Row, refused, risk } from './findings.ts';
 import { create, destroy, joinJob, move, recover, restore, setRetention, setSchedule } from './sample-changes.ts';
@@ -587,3 +596,19 @@ test('the short form of a loss of backups counts those of its own guest', async 
     expect.stringMatching(/will delete 1 backup of CT 117 wiki on backups\.$/),
   ]);
 });
+
+const SKIPPED = { skipped: ['mysql'] };
+const lists = (...marks: Partial<Backup>[]) => world({ backups: marks.map((one, index) => aged(110, 9 + index, one)) });
+const damagedPool = around({ damagedPools: { ovh1: ['tank'] } });
+
+// biome-ignore format: this is a table
+test.each<[string, Row[2], ...Given[]]>([
+  ['warns of the last complete backup', [risk('damaged-backup', 110, 'last complete backup of CT 110')], lists(SKIPPED, {})],
+  ['adds nothing where a complete one is protected', NOTHING, lists(SKIPPED, {}, { protected: true })],
+  ['adds nothing where none was complete', NOTHING, lists(SKIPPED, SKIPPED)],
+  ['adds nothing where the newest is complete', NOTHING, lists({}, SKIPPED)],
+  ['names a damaged pool', [risk('damaged-pool', 110, 'tank on ovh1')], lists({}), damagedPool],
+  ['says no more of a hidden guest', NOTHING, lists(SKIPPED, {}), damagedPool, hidden(110)],
+])('a plan that prunes %s', (_name, finds, ...given) =>
+  expectFindings(prunedBackupsCheck, joinJob(), [risk('deletes-backups', 110), ...finds, approval(110)], jobs(backupJob('nightly', [103], keepsOne)), ...given),
+);
