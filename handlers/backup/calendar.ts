@@ -4,7 +4,7 @@ import {
   type GuestBackupNights,
   lastBackupNights,
 } from '../../src/core/backups/backup-calendar.ts';
-import { backupNightOf, withNightResults } from '../../src/core/backups/backup-nights.ts';
+import { type BackupNights, backupNightOf, withNightResults } from '../../src/core/backups/backup-nights.ts';
 import { isOwnBackup, UNKNOWN_OWNER_LINE } from '../../src/core/backups/backup-owner.ts';
 import type { Backup } from '../../src/core/backups/backups.ts';
 import { isUsableBackup } from '../../src/core/backups/usable-backups.ts';
@@ -18,6 +18,7 @@ import { countOf } from '../../src/core/text/format.ts';
 import { giveWay } from '../../src/core/waiting/give-way.ts';
 import { readBindMountWarning } from '../cards/bind-mounts.ts';
 import { backupSourceFacts, CANNOT_READ_BACKUPS, readBackupInventory } from './inventory/all-backups.ts';
+import { markEarlierGuests } from './inventory/earlier-guests.ts';
 import { guestsWithoutJob } from './inventory/without-job.ts';
 
 export const backupCalendar = defineCommand({
@@ -41,8 +42,9 @@ export const backupCalendar = defineCommand({
       alerts.outcomes(reader.name),
     ]);
     if (visible.length === 0) return { title: `No guest that you may see: cluster ${reader.name}`, tone: 'plain' };
+    const backups = await markEarlierGuests(inventory.backups, visible, reader, outcomes);
     // The archives also show the nights before the bot was installed.
-    const nights = withNightResults(recorded, nightsOfArchives(inventory.backups, zone));
+    const nights = withNightResults(withoutEarlierGuests(recorded, backups), nightsOfArchives(backups, zone));
     // With thousands of guests each half takes long enough to hold up other commands.
     await giveWay();
     const { last, guests } = lastBackupNights(nights, visible);
@@ -77,6 +79,15 @@ export const backupCalendar = defineCommand({
     };
   },
 });
+
+/** Nights are recorded by vmid. A guest that has only inherited its backups has had no good night yet. */
+function withoutEarlierGuests(recorded: BackupNights, backups: readonly Backup[]): BackupNights {
+  const guests = { ...recorded.guests };
+  for (const [vmid, listed] of Map.groupBy(backups, (backup) => backup.vmid))
+    if (listed.every(({ owner }) => owner === 'earlier-guest'))
+      guests[vmid] = (guests[vmid] ?? '').replaceAll(/[fw]/g, ' ');
+  return { ...recorded, guests };
+}
 
 const QUARTER_HOUR = 15 * MINUTE;
 

@@ -37,6 +37,7 @@ import {
   needsPruningByStorage,
   pickBackupStorage,
 } from './destination/storage.ts';
+import { markEarlierGuests } from './inventory/earlier-guests.ts';
 import { clusterForNotes, describeUnknownOwner, findNewerOfUnknownOwner, hasLostChunks } from './inventory/owners.ts';
 import { readServerPruningFacts } from './inventory/server-pruning.ts';
 import { backupJobStorage } from './inventory/storages.ts';
@@ -153,7 +154,8 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
     // The limit is needed below. Asking for it here saves a round trip.
     attempt(() => everything.backupLimit(found.node, chosen.id)),
   ]);
-  const last = newestUsableBackup(stored);
+  const judged = await markEarlierGuests(stored, [detail], everything, []);
+  const last = newestUsableBackup(judged);
   const doubtful = findNewerOfUnknownOwner(stored);
   const compress = (job ?? jobs.find(({ storage }) => storage === chosen.id))?.compress ?? 'zstd';
   const plain = backupStep(found, chosen.id, compress, cluster, mode);
@@ -183,7 +185,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
       { label: 'State', value: found.status },
       {
         label: 'Last backup',
-        value: doubtful ? `unknown: ${describeUnknownOwner(doubtful)}` : describeLastBackup(stored, chosen, context),
+        value: doubtful ? `unknown: ${describeUnknownOwner(doubtful)}` : describeLastBackup(judged, chosen, context),
         ...(last && !doubtful && { claims: backupClaims([last]) }),
       },
       ...physical.map((value) => ({ label: 'Also copies', value, stands: 'in-summary' as const })),

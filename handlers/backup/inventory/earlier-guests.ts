@@ -1,6 +1,6 @@
 import type { ShownOutcome } from '../../../src/core/alerts/outcome.ts';
 import { isOwnBackup, matchArchive, notesMention } from '../../../src/core/backups/backup-owner.ts';
-import type { Backup, BackupJob, ClusterReader, GuestDetail } from '../../../src/core/cluster/cluster.ts';
+import type { Backup, ClusterReader, Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import { unlessFailed } from '../../../src/core/failure.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 
@@ -39,7 +39,7 @@ const MAX_SUSPECTS = 30;
  */
 export async function markEarlierGuests(
   backups: readonly Backup[],
-  guests: readonly GuestDetail[],
+  guests: readonly (Guest & Pick<GuestDetail, 'createdAt'>)[],
   reader: ClusterReader,
   outcomes: readonly ShownOutcome[],
   depth = 1,
@@ -47,24 +47,22 @@ export async function markEarlierGuests(
   const judged = outcomes.filter((one) => one.question === 'backup' && one.state !== 'unknown' && !one.isAccepted);
   const uncounted = new Set(judged.filter((one) => !one.lastSuccessAt).map(({ guest }) => guest?.vmid));
   const byGuest = new Map<number, readonly Backup[]>(Map.groupBy(backups, ({ vmid }) => vmid));
-  const findSuspects = (jobs: readonly BackupJob[] = []) =>
-    guests.flatMap((guest) => {
-      const lacksName = ({ notes, storage }: Backup) =>
-        notes &&
-        !notesMention(notes, guest.name) &&
-        !jobs.some((job) => job.hasNamelessNotes && job.storage === storage);
-      const isSuspect = (one: Backup) => uncounted.has(guest.vmid) || one.at < (guest.createdAt ?? 0) || lacksName(one);
-      const own = (byGuest.get(guest.vmid) ?? []).filter(isOwnBackup).sort((a, b) => b.at - a.at);
-      const byStorage = [...Map.groupBy(own, ({ storage }) => storage).values()];
-      const found = byStorage.flatMap((stored) => stored.slice(0, depth).find(isSuspect) ?? []);
-      return found.length > 0 ? { guest, found } : [];
-    });
-  let suspects = findSuspects();
   // A job with notes such as `nightly` would make every guest a suspect.
-  if (suspects.length > 1) suspects = findSuspects(await unlessFailed(() => reader.backupJobs()));
+  const nameless = (await unlessFailed(() => reader.backupJobs()))?.filter((job) => job.hasNamelessNotes) ?? [];
+  const suspects = guests.flatMap((guest) => {
+    const lacksName = ({ notes, storage }: Backup) =>
+      notes && !notesMention(notes, guest.name) && !nameless.some((job) => job.storage === storage);
+    const isSuspect = (one: Backup) => uncounted.has(guest.vmid) || one.at < (guest.createdAt ?? 0) || lacksName(one);
+    const own = (byGuest.get(guest.vmid) ?? []).filter(isOwnBackup).sort((a, b) => b.at - a.at);
+    const byStorage = [...Map.groupBy(own, ({ storage }) => storage).values()];
+    const found = byStorage.flatMap((stored) => stored.slice(0, depth).find(isSuspect) ?? []);
+    return found.length > 0 && guest.status !== 'unknown' ? { guest, found } : [];
+  });
   await mapWithLimit(suspects.slice(-MAX_SUSPECTS), async ({ guest, found }) => {
+    const detail = await unlessFailed(() => reader.guestDetailFromConfig(guest));
+    if (!detail) return;
     for (const suspect of found)
-      byGuest.set(guest.vmid, await markEarlierGuest(byGuest.get(guest.vmid) ?? [], suspect, guest, reader));
+      byGuest.set(guest.vmid, await markEarlierGuest(byGuest.get(guest.vmid) ?? [], suspect, detail, reader));
   });
   return [...byGuest.values()].flat();
 }

@@ -178,6 +178,7 @@ function rememberDestroyed(memory: BackupCoverageMemory, data: unknown, at: numb
     destroyed.push([task.id, task.start]);
     if ((since[Number(task.id)] ?? Infinity) >= task.start) continue;
     since[Number(task.id)] = task.start;
+    forgetArchives(memory, Number(task.id), task.start);
     delete memory.judgedAt;
   }
   if (memory.destroyed || destroyed.length > 0) memory.destroyed = Object.fromEntries(destroyed);

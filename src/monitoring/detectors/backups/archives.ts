@@ -253,7 +253,11 @@ export function forgetRemovedStorages(memory: ArchiveMemory, configured: readonl
 }
 
 /** A new guest does not inherit the backups of an earlier one with the same vmid. */
-export function forgetArchives({ good, goodOn = {}, swappedOut = {} }: ArchiveMemory, vmid: number): void {
-  delete good[vmid];
-  for (const times of [...Object.values(goodOn), ...Object.values(swappedOut)]) delete times[vmid];
+export function forgetArchives(
+  { good, goodOn = {}, swappedOut = {} }: ArchiveMemory,
+  vmid: number,
+  before = Infinity,
+): void {
+  for (const times of [good, ...Object.values(goodOn), ...Object.values(swappedOut)])
+    if ((times[vmid] ?? 0) < before) delete times[vmid];
 }

@@ -3,7 +3,7 @@ import { markEarlierGuests } from '../../../../handlers/backup/inventory/earlier
 import { isBackedUp } from '../../../../handlers/backup/inventory/known-backups.ts';
 import type { ShownOutcome } from '../../../../src/core/alerts/outcome.ts';
 import type { Backup } from '../../../../src/core/backups/backups.ts';
-import { answerOf, planContext } from '../../../support/commands/call-command.ts';
+import { answerOf, noAlerts, planContext, planOf } from '../../../support/commands/call-command.ts';
 import { backup, backupJob, type FakeWorld, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 import { pageOf } from '../../recovery/sample-cluster.ts';
 
@@ -28,7 +28,7 @@ test.each<[string, string | undefined, Partial<FakeWorld>, ShownOutcome[], { ope
   ['keeps those of a restored guest', 'robotoff', MADE_SINCE, [MISSED], { opened: 1, earlier: 0 }],
   ['goes by the guest’s age where it may open none', 'tools', { ...CLOSED, ...MADE_SINCE }, [], { opened: 1, earlier: 2 }],
   ['keeps those of an old guest where it may open none', 'old', CLOSED, [], { opened: 1, earlier: 0 }],
-  ['opens none of a job whose notes name no guest', undefined, { backups: [103, 110].map((vmid) => backup(vmid, 10, { notes: 'nightly' })), backupJobs: [backupJob('j', [103, 110], { hasNamelessNotes: true })] }, [], { opened: 0, earlier: 0 }],
+  ['opens none of a job whose notes name no guest', undefined, { backups: [backup(103, 10, { notes: 'nightly' })], backupJobs: [backupJob('j', [103, 110], { hasNamelessNotes: true })] }, [], { opened: 0, earlier: 0 }],
 ])('a list %s', async (_name, notes, parts, outcomes, expected) => {
   const world = worldWith({ notes }, parts);
   const { reader } = planContext(world);
@@ -47,6 +47,18 @@ test('no card gives a new guest the backups of an earlier one', async () => {
   expect((await answerOf('backup list', {}, world)).table?.claims).toEqual([]);
   expect(await pageOf(world)).toMatch(/103 robotoff \| \W*none found/);
   expect(await pageOf(world)).not.toContain('another cluster');
+});
+
+test.each([
+  ['an earlier guest', EARLIER, /not known yet for 103/, /^none found/],
+  ['a renamed guest', {}, /^Backups OK/, /^10 h ago/],
+])('the calendar and the plan for a backup recognise %s', async (_name, parts, title, last) => {
+  const world = worldWith({ notes: 'tools' }, parts);
+  const guests = Object.fromEntries(world.guests.map(({ vmid }) => [vmid, 'f']));
+  const alerts = { ...noAlerts, backupNights: async () => ({ last: '2026-11-15', guests }) };
+  expect((await answerOf('backup calendar', {}, world, { alerts })).title).toMatch(title);
+  const { observations } = await planOf('backup run', { vmid: '103', storage: 'backups' }, world);
+  expect(observations.find(({ label }) => label === 'Last backup')?.value).toMatch(last);
 });
 
 test('show says why a guest with a damaged newest backup has no tick', async () => {
