@@ -108,6 +108,8 @@ export async function readRecoveryState(
     ),
     attempt(() => reader.backupStorages()),
     findSilentStorages(reader),
+    // The jobs are needed to judge the backups. Asking for them here saves a round trip.
+    attempt(() => reader.backupJobs()),
   ]);
   const [haSetup, copies, lists, configured] = await Promise.all([
     reader.haSetup(),
