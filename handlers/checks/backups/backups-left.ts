@@ -138,7 +138,7 @@ async function judgeOtherBackups(
     const onlyCopy = doubt ? ` ${doubt}, so this backup may be all that is left of it.` : '';
     return [{ code: 'last-backup', says: `No other usable backup of this guest was found.${onlyCopy}` }];
   }
-  const risks = losses.map(after('This leaves only a worse backup.'));
+  const risks = losses.map(after('The best remaining backup has a problem.'));
   if (others.some(({ at }) => at >= deleted.at)) return risks;
   return [...risks, { code: 'newest-backup', says: 'This is the guest’s newest backup.' }];
 }

@@ -98,7 +98,7 @@ function unreadSourceDangers(source: Backup, { previous }: PlanContext): readonl
   // A request that an earlier release has planned keeps its approval.
   const isApprovedWithout = previous?.risks.every((risk) => risk.code !== code);
   if (source.verified === 'ok' || source.readAt !== undefined || isApprovedWithout) return [];
-  const says = `This backup is not known to have passed a verification or test, and the new backup on ${source.storage} shares its chunks. If one is damaged, neither can bring the guest back.`;
+  const says = `The backup to restore is not known to have passed a verification or test, and the new backup on ${source.storage} shares its chunks. If a chunk is damaged, neither can bring the guest back.`;
   const options = { vmid: String(source.vmid), from: source.volid };
   return [{ code, says, offers: [{ label: 'Test backup first', command: 'backup test', options }] }];
 }

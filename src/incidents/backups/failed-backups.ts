@@ -89,10 +89,8 @@ export function unlockOffers(open: readonly News[], scene: Locks): readonly Comm
 
 export function withRetryOnceUnlocked(news: News, scene: Locks): News {
   if (!isFailedBackup(news.kind) || news.advice?.id !== 'unlock' || lockedGuests(news, scene).length > 0) return news;
-  return {
-    ...news,
-    advice: { ...news.advice, id: 'retry-backup', says: 'retry the backup, since that lock is gone.' },
-  };
+  const says = 'retry the backup, since that lock is gone.';
+  return { ...news, advice: { ...news.advice, id: 'retry-backup', says } };
 }
 
 /** The line for root is needed only where the set-up or a check has taken the button away. */
@@ -113,11 +111,12 @@ export function failedBackupOffers(open: readonly News[]): readonly CommandOffer
   const failures = open.filter(({ kind }) => isFailedBackup(kind) || kind === 'backup-too-old');
   const retries = failures.flatMap((news) =>
     guestsWithProblem(news).flatMap(({ vmid, error = '' }) => {
+      if (news.advice?.id === 'edit-backup-job' && error.includes('unable to find VM')) return [];
       // A hook script may have run out of space somewhere else.
       const lackedSpace = !news.blames?.includes('script') && /no space|out of space|quota/i.test(error);
       return storagesToRetry(news, vmid)
         .filter((storage) => !(lackedSpace && isFull(storage)))
-        .map((storage) => retryOffer(vmid, storage, news.facts?.backupMode));
+        .map((storage) => retryOffer(vmid, storage, news));
     }),
   );
   return [fullStorages.map(showSpaceOffer), retries].flatMap((offers) => distinctOffers(offers).slice(0, MAX_BUTTONS));
@@ -131,13 +130,14 @@ function storagesToRetry({ facts = {} }: News, vmid: number): readonly (string |
 
 function showSpaceOffer({ facts, node }: News): CommandOffer {
   const storage = asText(facts?.storage);
-  const options: Record<string, string> = { storage };
-  if (node) options['node'] = node;
+  const options = { storage, ...(node && { node }) };
   return { label: `Show what fills ${storage || 'it'}`, style: 'primary', command: 'storage space', options };
 }
 
-/** Retry backs the guest up to the same storage and in the same mode. */
-function retryOffer(vmid: number, storage: string | undefined, mode: string | undefined): CommandOffer {
+/** Retry backs the guest up to the same storage and in the same mode. After a failed test, that word would mislead. */
+function retryOffer(vmid: number, storage: string | undefined, { facts, advice }: News): CommandOffer {
+  const mode = facts?.backupMode;
   const options = { vmid: String(vmid), ...(storage && { storage }), ...(mode && { mode }) };
-  return { label: `Retry ${vmid}`, style: 'primary', command: 'backup run', options };
+  const label = advice?.id === 'test-new-backup' ? `Back up ${vmid}` : `Retry ${vmid}`;
+  return { label, style: 'primary', command: 'backup run', options };
 }

@@ -30,7 +30,8 @@ export function groupCard(
     .filter(({ phase }) => phase !== 'ends')
     .toSorted((a, b) => Number(isRootCause(b)) - Number(isRootCause(a)));
   const ended = members.filter(({ phase }) => phase === 'ends');
-  const openRows = open.flatMap(problemRows);
+  // Each node runs its own part of a backup job, and may report the same error.
+  const openRows = [...new Map(open.flatMap(problemRows).map((row) => [row.join(), row])).values()];
   const endedRows = ended.map((news) => [rowName(news), news.unseen ? 'no longer seen' : 'OK again']);
   const table = membersTable([...openRows, ...endedRows]);
   if (state === 'resolved' || open.length === 0) return { title: endedGroupTitle(members), lines: [], table };
@@ -57,8 +58,7 @@ export function endedGroupTitle(members: readonly News[]): string {
   const okAgain = members.filter(({ phase, unseen }) => phase === 'ends' && !unseen);
   const unproven = members.filter((member) => !okAgain.includes(member));
   const title = `${ENDING_LABELS[ending]}: ${listNames(unproven)}`;
-  if (okAgain.length === 0) return title;
-  return `${title}; OK again: ${listNames(okAgain)}`;
+  return okAgain.length === 0 ? title : `${title}; OK again: ${listNames(okAgain)}`;
 }
 
 export function membersTable(allRows: Table['rows']): Table {
@@ -129,8 +129,7 @@ function rowName(news: News): string {
   if (KINDS[news.kind].topic === 'replication' && news.to) return `${describeNewsSubject(news)} to ${news.to}`;
   const { task, target } = datastoreTask(news) ?? {};
   if (!task || !target) return describeNewsSubject(news);
-  if (news.jobId) return `${task} ${news.jobId}, ${target}`;
-  return `${task}, ${target}`;
+  return news.jobId ? `${task} ${news.jobId}, ${target}` : `${task}, ${target}`;
 }
 
 /** Each guest whose backup failed has its own row, with its own reason. */

@@ -10,7 +10,8 @@ import { listVmidsAndNames } from '../../monitoring/detectors/guest-names.ts';
 type Noted = { guestChanges?: GuestChange[]; shortLived?: number };
 
 const MAX_GUESTS_ON_CARD = 6;
-const MAX_GUESTS_PER_LINE = 60;
+/** Chats cut a long line, and a name may have 63 characters. */
+const GUESTS_PER_LINE = 12;
 
 /** Only a silence of this kind counts: one for a node or a guest is about its problems. */
 export function isOwnOrSilenced(news: News, tokenId: string, exceptions: readonly Exception[]): boolean {
@@ -30,11 +31,11 @@ export function withGuestChange<T extends Noted>(notes: T, change: GuestChange, 
 }
 
 export function guestChangeLines({ guestChanges = [], shortLived }: Noted) {
-  const byUser = Map.groupBy(
-    guestChanges,
-    ({ what, users }) => `${capitalize(what)} outside Bascule by ${users.join(' or ')}`,
-  );
-  const named = [...byUser].map(([label, guests]) => `${label}: ${listVmidsAndNames(guests, MAX_GUESTS_PER_LINE)}`);
+  const labelOf = ({ what, users }: GuestChange) => `${capitalize(what)} outside Bascule by ${users.join(' or ')}`;
+  const named = [...Map.groupBy(guestChanges, labelOf)].flatMap(([label, guests]) => {
+    const byLine = Map.groupBy(guests, (_, index) => Math.floor(index / GUESTS_PER_LINE));
+    return [...byLine.values()].map((some) => `${label}: ${listVmidsAndNames(some, GUESTS_PER_LINE)}`);
+  });
   const counted = shortLived ? [`Created outside Bascule and already destroyed: ${countOf(shortLived, 'guest')}`] : [];
   if (guestChanges.length <= MAX_GUESTS_ON_CARD) return { lines: [...named, ...counted], details: [] };
   const byChange = Map.groupBy(guestChanges, ({ what }) => what);

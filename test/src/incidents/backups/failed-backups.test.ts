@@ -4,7 +4,9 @@ import type { Incident } from '../../../../src/core/alerts/incident.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
 import { cardText } from '../../../../src/core/text/card-text.ts';
 import { guestPart } from '../../../../src/core/text/parts.ts';
+import { failedBackupOffers } from '../../../../src/incidents/backups/failed-backups.ts';
 import { incidentOffers } from '../../../../src/incidents/cards/buttons.ts';
+import { groupCard } from '../../../../src/incidents/cards/group-card.ts';
 import { groupNews } from '../../../../src/incidents/grouping/grouping.ts';
 import { drawnCard, withWording } from '../../../support/fakes/wording.ts';
 
@@ -170,4 +172,20 @@ test.each([
   const scene = { now: T0, mayHaveLock: () => isLocked };
   const offers = incidentOffers(told({ ...onOvh2, guests })[0]!, scene, (command) => !command.startsWith('alert'));
   expect(offers.filter(({ isInDetails }) => !isInDetails).map(({ label }) => label)).toEqual(labels);
+});
+
+const notFound = { vmid: 105, result: 'failed', error: "unable to find VM '105'" } as const;
+
+test('a destroyed guest has one row, although every node misses it', () => {
+  const members = [onOvh1, onOvh2].map((news) => ({ ...news, guests: [notFound] }));
+  expect(groupCard({ state: 'open' }, members).table?.rows).toEqual([['105', notFound.error]]);
+});
+
+test.each([
+  ['retry-backup', ['Retry 105', 'Retry 117']],
+  ['edit-backup-job', ['Retry 117']],
+  ['test-new-backup', ['Back up 105', 'Back up 117']],
+])('the advice %s comes with the buttons %j', (id, labels) => {
+  const news = { ...onOvh1, guests: [notFound, ...onOvh1.guests!], advice: { id, says: '', needs: [] } };
+  expect(failedBackupOffers([news]).map(({ label }) => label)).toEqual(labels);
 });

@@ -48,3 +48,12 @@ test.each([
 ] as const)('a silence of %o leaves a change out: %s', (subject, isLeftOut) => {
   expect(isOwnOrSilenced(note('destroyed'), BOT, [{ source: 'silence', reason: '', ...subject }])).toBe(isLeftOut);
 });
+
+test('seventy guests are all named, in lines that no chat cuts', () => {
+  const vmids = Array.from({ length: 70 }, (_, index) => 200 + index);
+  const { details } = guestChangeLines({
+    guestChanges: vmids.map((vmid) => ({ vmid, name: 'a'.repeat(63), what: 'created', users: ['root@pam'] })),
+  });
+  expect(details.join().match(/\d+/g)?.map(Number)).toEqual(vmids);
+  expect(details.filter(({ length }) => length > 1000)).toEqual([]);
+});
