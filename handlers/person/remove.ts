@@ -35,11 +35,13 @@ import {
   revocationResult,
   uncheckedFields,
   unreadKeyFacts,
+  wordingField,
 } from '../ssh/grants/revoke-cards.ts';
 import {
   deferredRevocationDanger,
   grantStepSuffix,
   handAddedKeyLine,
+  type LineOptions,
   NOT_REMOVED,
   notRemovedLines,
   revocationLines,
@@ -144,15 +146,18 @@ async function plan(
     fail('not-found', { what, why, next });
   }
   const hasLink = records.some(({ shelf }) => shelf === GITHUB_LINK_RECORDS);
-  const ends = [...(lockout?.ends ?? []), ...linesOfAllClusters(perCluster, clock.now(), zone), ...strayRemoval.ends];
+  const wording = wordingField(context.previous);
+  const revoked = linesOfAllClusters(perCluster, { now: clock.now(), zone, ...wording });
+  const ends = [...(lockout?.ends ?? []), ...revoked, ...strayRemoval.ends];
   if (hasLink) ends.push('The link to GitHub is removed');
   const revocations = perCluster.flatMap((onCluster) => onCluster.revocations);
   const andLink = hasLink ? ' and the GitHub link' : '';
   const guests = countOf(revocations.length, commonGuestNoun(revocations.map(({ grant }) => grant)));
+  const optionalFields = { ...wording, ...uncheckedFields({ unseen, unread }), ...(locksOut && { locksOut }) };
   return {
     target: { kind: 'person', id, name },
     title: `Remove all access: ${name}${steps.length > 0 ? `, ${guests}${andLink}` : ''}`,
-    intent: { person: id, name, ends, left, ...uncheckedFields({ unseen, unread }), ...(locksOut && { locksOut }) },
+    intent: { person: id, name, ends, left, ...optionalFields },
     observations: [...(lockout?.facts ?? []), ...facts, ...unchecked, ...uncheckedSudoOfRevoked(revocations)],
     risks: [
       ...revocations.filter(({ when }) => when === 'later').map(deferredRevocationDanger),
@@ -174,11 +179,11 @@ function keysInVmsLines(vms: readonly string[]): readonly string[] {
 }
 
 /** A line names its cluster only when grants end on several. */
-function linesOfAllClusters(perCluster: readonly ClusterRevocation[], now: number, zone: string): readonly string[] {
+function linesOfAllClusters(perCluster: readonly ClusterRevocation[], options: LineOptions): readonly string[] {
   const isOnSeveral = perCluster.filter(({ revocations }) => revocations.length > 0).length > 1;
   return perCluster.flatMap(({ cluster, held, revocations }) => {
     const prefix = isOnSeveral ? `${cluster}: ` : '';
-    return revocationLines(revocations, held, now, zone).map((line) => `${prefix}${line}`);
+    return revocationLines(revocations, held, options).map((line) => `${prefix}${line}`);
   });
 }
 

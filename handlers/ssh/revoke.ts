@@ -41,6 +41,7 @@ import {
   revocationResult,
   uncheckedFields,
   unreadKeyFacts,
+  wordingField,
 } from './grants/revoke-cards.ts';
 import {
   deferredRevocationDanger,
@@ -173,13 +174,15 @@ async function plan(wanted: RevokeOptions, context: PlanContext<RevokeIntent>): 
   risks.push(...revocations.flatMap((revocation) => revocation.risks), ...strayRemoval.risks);
   const unseen = unmanaged.unseen.filter(({ hadAccess }) => hadAccess).map(describeUnseenGuest);
   const guests = [...allGrants(held), ...strays.map(({ guest }) => guest)];
+  const wording = wordingField(context.previous);
   return {
     target: revokeTarget(revocations, strays, { id, name }, vmid),
     title: `Remove SSH access: ${name} to ${listGuests(revocations, strays, held)}`,
     intent: {
       person: id,
       name,
-      ends: [...revocationLines(revocations, held, runsAt, zone), ...strayRemoval.ends],
+      ...wording,
+      ends: [...revocationLines(revocations, held, { now: runsAt, zone, ...wording }), ...strayRemoval.ends],
       left: [
         ...notRemovedLines(revocations, hidden, reader.name),
         ...unknown,

@@ -15,6 +15,8 @@ export type RevokeIntent = {
   readonly name: string;
   /** The person cannot use Bascule afterwards. A `person remove` of an earlier version left their roles in effect. */
   readonly locksOut?: true;
+  /** Plans up to 0.10.0 lack this, and say that keys “end”. */
+  readonly wording?: 2;
   /** What the plan removes. */
   readonly ends: readonly string[];
   /** What the plan cannot remove. */
@@ -24,6 +26,10 @@ export type RevokeIntent = {
   /** What the search for unrecorded keys needed, and could not read. */
   readonly unread?: readonly string[];
 };
+
+/** A plan that is made again keeps its wording, since other lines would need a new approval. */
+export const wordingField = (previous: Plan<RevokeIntent> | undefined): Pick<RevokeIntent, 'wording'> =>
+  previous && !previous.intent.wording ? {} : { wording: 2 };
 
 /** An empty list is left out, so that a request of an earlier version keeps its approvals. */
 export function uncheckedFields({
@@ -37,9 +43,9 @@ export function uncheckedFields({
 export const unreadKeyFacts = (unread: readonly string[]): readonly Fact[] =>
   unread.length > 0 ? [{ label: 'Could not be read', value: unread.join(', '), stands: 'among-dangers' }] : [];
 
-/** The stored lines are part of what people approve, so they are reworded only when they are shown. */
+/** The stored lines are part of what people approve, so their capitals become bold only when they are shown. */
 export const removalLines = ({ ends, left }: RevokeIntent): CardText[] => [
-  ...ends.map((line) => line.replace(/\b(keys(?: and jump host access| of \S+)?) end\b/, '$1 are removed')),
+  ...ends,
   ...left.map((line) => cardText`${bold('Not removed:')} ${line.replace(NOT_REMOVED, '')}`),
 ];
 

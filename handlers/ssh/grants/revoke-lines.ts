@@ -13,43 +13,45 @@ export function revokedGuestLabel({ guest, grant }: Pick<Revocation, 'guest' | '
   return `${kindAndVmid(grant)} ${grant.guest}`;
 }
 
+export type LineOptions = { readonly now: number; readonly zone: string; readonly wording?: 2 };
+
 export function revocationLines(
   revocations: readonly Revocation[],
   held: HeldAccess,
-  now: number,
-  zone: string,
+  options: LineOptions,
 ): readonly string[] {
   return [
-    ...revocations.map((revocation) => describeRevocation(revocation, now, zone)),
+    ...revocations.map((revocation) => describeRevocation(revocation, options)),
     ...queuedWithoutGrant(held).map(
       ({ grant }) => `${kindAndVmid(grant)} ${grant.guest}: the approved access that waits for it is dropped`,
     ),
   ];
 }
 
-function describeRevocation(revocation: Revocation, now: number, zone: string): string {
-  const line = describeInContainer(revocation, now, zone);
+function describeRevocation(revocation: Revocation, options: LineOptions): string {
+  const line = describeInContainer(revocation, options);
   if (revocation.unreachableJump === undefined) return line;
   return `${line}; jump host access ends once ${revocation.unreachableJump} can be reached`;
 }
 
-function describeInContainer(revocation: Revocation, now: number, zone: string): string {
+function describeInContainer(revocation: Revocation, { now, zone, wording }: LineOptions): string {
   const { grant, when, why = 'it is out of reach', remove, keptAccount } = revocation;
   const label = revokedGuestLabel(revocation);
   const endsJump = grant.jump !== undefined && revocation.unreachableJump === undefined;
   const jumpNote = endsJump ? '; jump host access ends' : '';
+  const areRemoved = wording ? 'are removed' : 'end';
 
   if (when === 'gone') return `${label}: ${why}${jumpNote}`;
   if (when === 'later') {
     const opening = endsJump ? 'Jump host access ends now, the' : 'The';
-    const line = `${label}: ${why}. ${opening} keys of ${grant.user} end ${onceItIsBack(revocation.guest)}`;
+    const line = `${label}: ${why}. ${opening} keys of ${grant.user} ${areRemoved} ${onceItIsBack(revocation.guest)}`;
     if (grant.until !== undefined && parseStamp(grant.until) > now)
       return `${line}, at the latest ${fullDateOfStamp(grant.until, zone)}`;
     return line;
   }
   if (revocation.absent) return `${label}: the account ${grant.user} no longer exists${jumpNote}`;
 
-  const ended = endsJump ? 'keys and jump host access end' : 'keys end';
+  const ended = `${endsJump ? 'keys and jump host access' : 'keys'} ${areRemoved}`;
   const account = `the account ${grant.user} ${remove ? 'is removed' : 'stays'}`;
   const keptSudo = keptAccount && describeKeptSudo(keptAccount);
   if (keptSudo !== undefined) return `${label}: ${ended}; ${account}, and ${keptSudo}`;

@@ -88,7 +88,7 @@ describe('ssh revoke', () => {
     });
     expect(recordCall(plan, 'book 103 alice-hub').value).not.toHaveProperty('jump');
     expect(plan.intent['ends']).toEqual([
-      expect.stringContaining('end once it runs, at the latest Sun 2026-11-15 19:02 CET'),
+      expect.stringContaining('are removed once it runs, at the latest Sun 2026-11-15 19:02 CET'),
     ]);
   });
 

@@ -41,16 +41,16 @@ describe('the account of a revoked grant', () => {
         reserves: [],
         locks: ['guest/off/103'],
         target: { vmid: 103, identity: granted().identity },
-        ...ends('keys and jump host access end; the account alice-hub is removed'),
+        ...ends('keys and jump host access are removed; the account alice-hub is removed'),
         preview: { dangers: [{ code: 'caution' }], details: [has('Home folders')] },
         result: { title: 'SSH access removed: Alice', tone: 'good', lines: [has('keys')] },
       },
     ],
-    ['stays on request', keep, { steps: KEEPS_ACCOUNT, ...ends('end; the account alice-hub stays') }],
+    ['stays on request', keep, { steps: KEEPS_ACCOUNT, ...ends('are removed; the account alice-hub stays') }],
     [
       'loses granted sudo if it stays',
       { ...keep, grants: [{ sudo: true, jump: undefined }] },
-      { steps: steps('keys', 'sudo', 'book'), ...ends('keys end, sudo too; the account alice-hub stays') },
+      { steps: steps('keys', 'sudo', 'book'), ...ends('keys are removed, sudo too; the account alice-hub stays') },
     ],
     [
       'loses sudo that an old disk brought back',
@@ -172,7 +172,7 @@ describe('what cannot be reached', () => {
       'an end that has come is not promised',
       { ...STOPPED, grants: [{ until: stampIn(0), jump: undefined }] },
       {
-        ...ends('The keys of alice-hub end once it runs'),
+        ...ends('The keys of alice-hub are removed once it runs'),
         steps: steps('queue'),
         ...queueStep({ call: { value: without('account') } }),
       },
@@ -216,7 +216,7 @@ describe('what cannot be reached', () => {
       {
         steps: steps('keys', 'account', 'queue'),
         risks: ['stopped'],
-        ...ends('keys end; .*; jump host access ends once ovh4 can be reached'),
+        ...ends('keys are removed; .*; jump host access ends once ovh4 can be reached'),
         ...queueStep({ call: { value: { grant: { jump: jumpVia('ovh4') } } } }),
       },
     ],
