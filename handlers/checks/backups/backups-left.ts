@@ -20,6 +20,7 @@ import {
 } from '../../backup/inventory/guest-backups.ts';
 import { lastBackupFact } from '../../backup/inventory/known-backups.ts';
 import {
+  confirmNewestOwners,
   confirmOwner,
   describeUnknownOwner,
   findNewerOfUnknownOwner,
@@ -119,7 +120,10 @@ async function judgeOtherBackups(
   context: CheckContext,
 ): Promise<Shortfall[]> {
   const guest = { ...detail, node: change.node };
-  const { backups } = await readGuestBackups(context.reader, guest);
+  let { backups } = await readGuestBackups(context.reader, guest);
+  // If the newest lacks the system disk, that is only presumed of the older ones until they are opened.
+  if (!backups.every(canStartFrom))
+    backups = await confirmNewestOwners(backups, guest.node, context.reader, MAX_CONFIRMED);
   const deleted = backups.find(({ volid }) => volid === change.backup);
   if (!deleted) return [];
   const lacked = (await openAndJudge(deleted, guest, context)).flatMap(({ lacks = [] }) => lacks);

@@ -3,7 +3,7 @@ import { whatIsLeftCheck } from '../../../handlers/checks/what-is-left.ts';
 import type { ChangedGuest } from '../../../src/core/changes/change.ts';
 import type { Backup, ReplicationJob, ReplicationState } from '../../../src/core/cluster/cluster.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
-import { backup, type FakeWorld, job } from '../../support/commands/fake-cluster-reader.ts';
+import { backup, type FakeWorld, job, prunable } from '../../support/commands/fake-cluster-reader.ts';
 import {
   aboutCluster,
   all,
@@ -57,6 +57,15 @@ const secondJob =
       world.states.push({ ...world.states.find(({ id }) => id === '103-0')!, id: '103-1', target: 'ovh2', ...state });
   };
 
+const OF_VM = [10, 34, 58].map((hours) => prunable(200, hours, 'qemu'));
+const SYSTEM_DISK = 'local-zfs:vm-200-disk-0';
+const deletesOldestOfVm = deleteBackup({ vmid: 200, backup: OF_VM[2]!.volid });
+const newestLackSystemDisk = (count: number) => {
+  const setup = parseGuestSetup({ scsi0: `${SYSTEM_DISK},backup=0` });
+  const archived = Object.fromEntries(OF_VM.slice(0, count).map(({ volid }) => [volid, { setup }]));
+  return all(disks(200, { scsi0: SYSTEM_DISK }), world({ backups: OF_VM, archived }));
+};
+
 const LAST = fact('Last successful backup: 10 h');
 const INCOMPLETE = risk('damaged-backup', null, 'mysql');
 const NO_DISK = risk('not-in-backup', null, 'does not hold mp0 /srv');
@@ -100,6 +109,8 @@ test.each<Row>([
   ['finds one with every disk behind the newest', deletes(2), NOTHING, backups({}, {}, {}), lacksDisk(0)],
   ['lets one go that lacks the same files', deletes(1), NOTHING, backups(SKIPPED, SKIPPED)],
   ['warns of deleting one that lacks other files', deletes(1), [INCOMPLETE], backups(SKIPPED, { skipped: ['tmp'] })],
+  ['finds one with the system disk behind the newest', deletesOldestOfVm, NOTHING, newestLackSystemDisk(1)],
+  ['warns of deleting the last with the system disk', deletesOldestOfVm, [risk('last-backup', null)], newestLackSystemDisk(2)],
   ['lets a damaged one go', deletes(1), NOTHING, backups(SKIPPED, FAILED)],
 
   ['warns of deleting the only replica', removeJob, lastReplica('only replica')],
