@@ -330,7 +330,7 @@ async function guestCard(guest: Guest, listed: BackupInventory, context: ReadCon
     tone: toneOf(rows, inventory),
     lines,
     facts,
-    table: backups.length > 0 ? backupsTable(backups, context) : undefined,
+    table: backups.length > 0 ? backupsTable(backups, context, last?.missingDisk) : undefined,
   };
 }
 

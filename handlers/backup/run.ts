@@ -154,7 +154,8 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
     // The limit is needed below. Asking for it here saves a round trip.
     attempt(() => everything.backupLimit(found.node, chosen.id)),
   ]);
-  const judged = await markEarlierGuests(stored, [detail], everything, []);
+  const outcomes = (await context.monitored?.alerts.outcomes(reader.name)) ?? [];
+  const judged = await markEarlierGuests(stored, [detail], everything, outcomes);
   const last = newestUsableBackup(judged);
   const doubtful = findNewerOfUnknownOwner(stored);
   const compress = (job ?? jobs.find(({ storage }) => storage === chosen.id))?.compress ?? 'zstd';

@@ -33,6 +33,8 @@ export interface IncidentMessagesParts {
   readonly adminsOn?: AdminLookup;
   /** Returns the time of a guest's last successful backup, in epoch seconds. */
   readonly lastGood?: (cluster: string, vmid: number) => number | undefined;
+  /** Returns undefined until monitoring has listed the guests. `checkedAt` is when it last did, in epoch seconds. */
+  readonly outcomes?: (cluster: string) => { readonly checkedAt: number; readonly all: readonly Outcome[] } | undefined;
   readonly hasAgentAnswered?: (cluster: string, vmid: number) => boolean | Promise<boolean>;
   readonly lastSeen?: ClusterMemories['lastSeen'];
   /** Returns a guest's tags, pool and node as monitoring last saw them. */
@@ -54,8 +56,6 @@ export interface IncidentParts
   readonly store: Store;
   readonly redrawRequests?: (cluster: string) => Promise<void>;
   readonly vitals?: (cluster: string) => OldestCopies | undefined;
-  /** Returns undefined until monitoring has listed the guests. `checkedAt` is when it last did, in epoch seconds. */
-  readonly outcomes?: (cluster: string) => { readonly checkedAt: number; readonly all: readonly Outcome[] } | undefined;
   readonly exceptions?: (cluster: string) => readonly Exception[];
   readonly systems?: (cluster: string) => readonly SystemReport[] | undefined;
   readonly presence?: (cluster: string) => readonly NodePresence[] | undefined;

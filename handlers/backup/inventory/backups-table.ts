@@ -7,11 +7,13 @@ import { formatAge, formatIsoDateTime } from '../../../src/core/text/format.ts';
 import { formatBackupSize } from './known-backups.ts';
 import { OWNER_NOTES } from './owners.ts';
 
-export function backupsTable(backups: readonly Backup[], { clock, zone }: ReadContext): Table {
+/** `leftOutDisk` is a system disk that the guest's backups leave out. Only the archives could say since when. */
+export function backupsTable(backups: readonly Backup[], { clock, zone }: ReadContext, leftOutDisk?: string): Table {
+  const doubtfulDiskOf = ({ isOpened, owner }: Backup) => (isOpened || owner ? undefined : leftOutDisk);
   const rows = backups.map((backup) => [
     formatIsoDateTime(toMs(backup.at), zone).slice(0, 16),
     backup.storage,
-    backupNote(backup),
+    backupNote(backup, doubtfulDiskOf(backup)),
     formatBackupSize(backup),
     formatAge(toSeconds(clock.now()) - backup.at),
   ]);
@@ -19,11 +21,11 @@ export function backupsTable(backups: readonly Backup[], { clock, zone }: ReadCo
     columns: ['When', 'Storage', 'Note', 'Size', 'Age'],
     detailColumns: ['Size', 'Age'],
     rows,
-    claims: backupClaims(backups.filter(isUsableBackup)),
+    claims: backupClaims(backups.filter((backup) => isUsableBackup(backup) && !doubtfulDiskOf(backup))),
   };
 }
 
-function backupNote(backup: Backup): string {
+function backupNote(backup: Backup, doubtfulDisk: string | undefined): string {
   const notes: string[] = [];
   if (backup.owner) notes.push(OWNER_NOTES[backup.owner]);
   const damage = describeBackupDamage(backup);
@@ -32,6 +34,7 @@ function backupNote(backup: Backup): string {
   else if (backup.skipped) notes.push('incomplete: files were skipped');
   else if (backup.verified === 'ok') notes.push('verified');
   if (backup.missingDisk) notes.push(`without the system disk ${backup.missingDisk}`);
+  else if (doubtfulDisk) notes.push(`may lack the system disk ${doubtfulDisk}`);
   if (backup.protected) notes.push('protected');
   return notes.join(', ');
 }

@@ -37,7 +37,8 @@ export async function confirmNewestOwners(backups: readonly Backup[], node: stri
     const owned = asked.has(backup) ? await confirmOwner(backup, node, reader) : backup;
     if (index >= count || guestTypeOfBackup(backup.volid) !== 'qemu') return owned;
     const archived = answerOf(await attempt(() => reader.backupGuest(node, backup.volid)));
-    return { ...owned, missingDisk: archived && disksOfCopy('backup', archived.setup).missingDisk };
+    if (!archived) return owned;
+    return { ...owned, isOpened: true, missingDisk: disksOfCopy('backup', archived.setup).missingDisk };
   };
   const confirmed = await Promise.all(backups.map(confirm));
   // What the oldest opened one lacks is presumed to be missing in the older ones too.

@@ -28,6 +28,8 @@ export interface Backup {
   readonly skipped?: readonly string[];
   /** It lacks this system disk, so only its other disks can be restored. */
   readonly missingDisk?: string | undefined;
+  /** Its disks were read from the archive. */
+  readonly isOpened?: true;
   /** Backup jobs usually write the name of the guest here. */
   readonly notes?: string;
   /** It is set where the backup is, or may be, of another cluster's guest with the same vmid. */

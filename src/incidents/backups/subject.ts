@@ -29,7 +29,8 @@ export const BACKUP_ALERTS: AlertSubject = {
 };
 
 /** Says which backup is left of each guest whose backup fails. */
-function lastBackupLines(incident: Incident, { now, zone, lastBackupAt }: AlertCardContext): readonly CardText[] {
+function lastBackupLines(incident: Incident, scene: AlertCardContext): readonly CardText[] {
+  const { now, zone, lastBackupAt, readOutcomes } = scene;
   const failures = withoutBackedUpGuests(openMembers(incident), incident.news).filter(({ kind }) =>
     isFailedBackup(kind),
   );
@@ -40,5 +41,10 @@ function lastBackupLines(incident: Incident, { now, zone, lastBackupAt }: AlertC
   });
   if (claims.length === 0) return [];
   const times = stated.backupTimes(claims, { nowMs: now, zone, isForAll: claims.length === vmids.size });
-  return [cardText`Last successful backup: ${times}`];
+  const lacks = readOutcomes?.().filter(({ question, missingDisk }) => question === 'backup' && missingDisk) ?? [];
+  const diskless = claims.filter(({ vmid }) => lacks.some(({ guest }) => guest?.vmid === vmid));
+  const usable = { ...times, claims: claims.filter((claim) => !diskless.includes(claim)) };
+  // Monitoring reads the guest's config and not the archive, which may be older than the setting.
+  const names = diskless.map(({ vmid }) => vmid).join(', ');
+  return [cardText`Last successful backup: ${usable}${names && ` (that of ${names} may lack the system disk)`}`];
 }

@@ -39,6 +39,7 @@ export function sceneOf(parts: IncidentMessagesParts, incident: Incident, known:
     mayHaveLock: (vmid, lock, at) =>
       parts.marks?.(cluster, vmid)?.lock === lock || (parts.lastSeen?.(cluster)?.at ?? 0) <= at + 10,
     lastBackupAt: (vmid) => lastGood?.(cluster, vmid),
+    readOutcomes: () => parts.outcomes?.(cluster)?.all ?? [],
     siteOffers: (open) => offersFromConfig(open, cluster, parts.config),
   };
   return { ...scene, handledBy: findHandlingRequest(incident, scene) };

@@ -1,6 +1,7 @@
 import type { Incident } from '../../core/alerts/incident.ts';
 import type { NodeOrders } from '../../core/alerts/keep-off.ts';
 import type { News } from '../../core/alerts/news.ts';
+import type { Outcome } from '../../core/alerts/outcome.ts';
 import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
 import type { RequestAtWork } from '../requests-at-work.ts';
 
@@ -18,6 +19,7 @@ export interface AlertCardContext {
   readonly handledBy?: RequestAtWork;
   /** Returns the time of a guest's last successful backup in epoch seconds, or undefined if that is unknown. */
   readonly lastBackupAt?: (vmid: number) => number | undefined;
+  readonly readOutcomes?: () => readonly Outcome[];
   readonly checkedForReceives?: readonly string[];
   /** It is false once monitoring has seen the guest without the lock that it had at that time, in epoch seconds. */
   readonly mayHaveLock?: (vmid: number, lock: string, at: number) => boolean;

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { backup, backupJob, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 
@@ -51,4 +52,23 @@ test('backup list says UNKNOWN if a storage does not answer', async () => {
   for (const [node, all] of Object.entries(world.storages))
     world.storages[node] = all.map((one) => ({ ...one, active: false }));
   expect((await answerOf('backup list', {}, world)).title).toMatch(/^Backup UNKNOWN/);
+});
+
+test.each([
+  [
+    'doubts a backup that cannot be opened',
+    { broken: { backupGuest: 'no permission' } },
+    'may lack the system disk scsi0',
+    0,
+  ],
+  ['counts a backup that is seen to hold it', {}, '', 1],
+])('the list of a VM whose system disk is left out %s', async (_, parts, note, usable) => {
+  const scsi0 = 'local-zfs:vm-200-disk-0';
+  const volid = 'backups:backup/vzdump-qemu-200-2026_11_15-02_30_00.vma.zst';
+  const world = { ...fourNodes(), ...parts, backups: [backup(200, 11, { volid })] };
+  world.guests[3] = { ...world.guests[3]!, ...parseGuestSetup({ scsi0: `${scsi0},backup=0` }) };
+  world.archived = { [volid]: { setup: parseGuestSetup({ scsi0 }) } };
+  const { table } = await answerOf('backup list', { vmid: '200' }, world);
+  expect(table?.rows[0]?.[2]).toBe(note);
+  expect(table?.claims).toHaveLength(usable);
 });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { markEarlierGuests } from '../../../../handlers/backup/inventory/earlier-guests.ts';
 import { isBackedUp } from '../../../../handlers/backup/inventory/known-backups.ts';
+import { backupRun } from '../../../../handlers/backup/run.ts';
 import type { ShownOutcome } from '../../../../src/core/alerts/outcome.ts';
 import type { Backup } from '../../../../src/core/backups/backups.ts';
 import { answerOf, noAlerts, planContext, planOf } from '../../../support/commands/call-command.ts';
@@ -59,6 +60,13 @@ test.each([
   expect((await answerOf('backup calendar', {}, world, { alerts })).title).toMatch(title);
   const { observations } = await planOf('backup run', { vmid: '103', storage: 'backups' }, world);
   expect(observations.find(({ label }) => label === 'Last backup')?.value).toMatch(last);
+});
+
+test('the plan for a backup recognises an earlier guest that only monitoring suspects', async () => {
+  const monitored = { alerts: { ...noAlerts, outcomes: async () => [MISSED] } };
+  const context = { ...planContext(worldWith({ notes: undefined }, EARLIER)), monitored } as never;
+  const { observations } = await backupRun.plan({ vmid: '103', storage: 'backups' } as never, context);
+  expect(observations?.find(({ label }) => label === 'Last backup')?.value).toMatch(/^none found/);
 });
 
 test('show says why a guest with a damaged newest backup has no tick', async () => {
