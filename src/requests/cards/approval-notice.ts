@@ -5,7 +5,7 @@ import type { RequestRecord } from '../../core/plans/request.ts';
 import { formatSetTime } from '../../core/plans/set-time.ts';
 import { cardText, cardTimeNear } from '../../core/text/card-text.ts';
 import { describeRequesterTasks } from '../missing-votes.ts';
-import { requestFooter, type SharedScene } from './plan-card.ts';
+import type { SharedScene } from './plan-card.ts';
 
 /** An approval that starts nothing yet gets a message of its own, since the edit of the card notifies nobody. */
 
@@ -20,10 +20,11 @@ export const waitsForRequester = (request: RequestRecord, needs: readonly Policy
 
 /** It is undefined unless an approved request waits for its requester or for its set time. */
 export function approvalNotice(request: RequestRecord, scene: SharedScene): Card | undefined {
-  const { actor, expiresAt, id, plan, state } = request;
+  const { actor, cluster, expiresAt, id, plan, state } = request;
   if (actor.platform === 'bot' || !hasApproval(request)) return undefined;
   const link = { says: 'its card', to: { request: id } };
-  const common = { mentions: [actor.id], footer: requestFooter(request, scene), isUntyped: true } as const;
+  // With the footer of the request's own card, a start after a crash would take this for a result that the store lacks.
+  const common = { mentions: [actor.id], footer: `${id} · ${cluster}`, isUntyped: true } as const;
   if (state === 'approved' && plan.at)
     return {
       ...common,

@@ -4,6 +4,7 @@ import type { Card } from '../../../src/core/chat/card.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
 import { approvalNoticeKey, requestCardKey } from '../../../src/messages/keys.ts';
 import { notifyOfDecision } from '../../../src/requests/decision-notices.ts';
+import { subjectOf } from '../../../src/restart/shown-cards.ts';
 import { START } from '../runs/scripted.ts';
 import { PLACE, sample, vote } from './samples.ts';
 
@@ -51,4 +52,14 @@ test('an approval is not announced again after a restart or an upgrade', async (
   const scene = { now: START, zone: 'UTC', nameOf: (id: string) => id, steps: [] };
   await notifyOfDecision(tonight, scene as never, { outbox: { show }, store } as never);
   expect(show).not.toHaveBeenCalled();
+});
+
+test('a start after a crash does not take the news of an approval for the end of its request', async () => {
+  const show = vi.fn();
+  const store = { message: async () => undefined, auditOf: async () => [{ kind: 'approved', at: START }] };
+  const scene = { now: START, zone: 'UTC', nameOf: (id: string) => id, steps: [] };
+  await notifyOfDecision({ ...tonight, id: 'k3m9x2ab' }, scene as never, { outbox: { show }, store } as never);
+  const card = show.mock.lastCall![2];
+  expect(card.footer).toContain('k3m9x2ab');
+  expect(subjectOf(card)).toBeUndefined();
 });
