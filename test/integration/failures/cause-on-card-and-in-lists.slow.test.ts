@@ -1,14 +1,10 @@
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
-import { openWorld, type World } from '../../support/fakes/bot-world.ts';
-
-let world: World;
-beforeAll(async () => {
-  world = await openWorld({ simulator: { speed: 1000 } });
-});
-afterAll(() => world.close());
+import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('a replication to a full node ends its run with the line of the log, which the lists show too', async () => {
+  // The command refuses a job that the scheduler has just started.
+  const world = await openTestWorld({ simulator: { speed: 0 } });
   const cause = /cannot receive [\w ]+ stream: out of space/i;
   const full = demoTroubles.find(({ id }) => id === 'replica-space')!;
   full.begin(world.simulator);
@@ -22,10 +18,10 @@ test('a replication to a full node ends its run with the line of the log, which 
   expect(card).not.toMatch(/partly done|but after|BatchMode/);
   await world.oscar.says('replication list 103');
   expect(await world.oscar.reads('NOT OK')).toMatch(cause);
-  full.end(world.simulator);
 });
 
 test('a start that HA gives up ends its run with the error of the start, which the lists show too', async () => {
+  const world = await openTestWorld({ simulator: { speed: 1000 } });
   const fail = 'acmenas: unknown iscsi provider';
   await world.oscar.says('ct shutdown 103');
   await world.nina.clicks('Approve', '103 nutrition');
