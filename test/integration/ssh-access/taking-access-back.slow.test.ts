@@ -151,8 +151,9 @@ test.each(stories)(
       if (ending.length === 0) continue;
       const seen = world.alice.sees().length;
       await world.alice.says('ssh who');
-      await world.slack.waitFor(() => world.alice.sees().length > seen, 'the list');
-      const list = world.alice.sees().at(-1)!;
+      // After a restart, the answer can come together with the end of an earlier private card.
+      const isList = (text: string, index: number) => index >= seen && text.includes('SSH grant');
+      const list = await world.slack.waitFor(() => world.alice.sees().find(isList), 'the list');
       for (const { person, vmid } of ending)
         expect(list, after).toMatch(
           new RegExp(`${vmid}.*${person}.*(remov|old key)|${person}.*${vmid}.*(remov|old key)`, 'i'),
