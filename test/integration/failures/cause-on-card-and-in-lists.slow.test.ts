@@ -1,13 +1,11 @@
 import { expect, test } from 'vitest';
-import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 
 test('a replication to a full node ends its run with the line of the log, which the lists show too', async () => {
   // The command refuses a job that the scheduler has just started.
   const world = await openTestWorld({ simulator: { speed: 0 } });
   const cause = /cannot receive [\w ]+ stream: out of space/i;
-  const full = demoTroubles.find(({ id }) => id === 'replica-space')!;
-  full.begin(world.simulator);
+  world.simulator.fillStorage('ovh3', 'local-zfs');
   await world.oscar.says('replication run 103-0');
   await world.oscar.runsIt('103-0');
   await world.slack.waitFor(() => world.writes().length === 1, 'the call');
