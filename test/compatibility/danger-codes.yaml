@@ -49,3 +49,5 @@
 0.9.0: [deleted-later]
 
 0.10.0: [job-option-lost]
+
+0.11.0: [cannot-open-backup, damaged-pool, unread-backup]

@@ -5,7 +5,7 @@ import type { CommandRow } from './row.ts';
 
 /** By its code, why no recording holds a grave danger: what prevents staging it, or that it is not released yet. */
 const NOT_RECORDED: Partial<Record<keyof typeof PLAN_DANGER_CODES, string>> = {
-  'damaged-pool': 'It is newer than 0.10.0, and needs an open alert of monitoring.',
+  'damaged-pool': 'It needs an open alert of monitoring.',
 };
 
 test('every grave danger is in a recording, so that the comparison notices when a plan loses it', () => {
