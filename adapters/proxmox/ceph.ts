@@ -13,9 +13,12 @@ export function cephFrom(
   crushMap: string,
 ): CephSummary {
   const { health, monmap, pgmap, quorum_names: agreeing = [] } = status;
-  const errors = Object.entries(health?.checks ?? {}).filter(
+  const reported = Object.entries(health?.checks ?? {}).filter(
     ([, { severity, muted }]) => severity === 'HEALTH_ERR' && !muted,
   );
+  // Ceph 19.2.6 and 20.2.4 call the keys of every older cluster an error, from the first updated monitor on.
+  const errors = reported.filter(([code]) => !code.startsWith('AUTH_INSECURE_'));
+  const isOnlyAboutKeys = reported.length > 0 && errors.length === 0;
   const wholeStates = (pgmap.pgs_by_state ?? []).filter(({ state_name }) => isWhole(state_name));
   const wholeGroups = wholeStates.reduce((total, { count }) => total + count, 0);
   const hostsWithDisks = crushBlocks(crushMap, 'host').filter(([, body]) => /^\s*item osd\./m.test(body));
@@ -24,7 +27,7 @@ export function cephFrom(
     whole: wholeGroups >= (pgmap.num_pgs ?? 0),
     agreeing,
     disksDown: countDisksDown(health),
-    health: health?.status ?? 'UNKNOWN',
+    health: isOnlyAboutKeys ? 'HEALTH_WARN' : (health?.status ?? 'UNKNOWN'),
     errors: errors.map(([name]) => name).toSorted(),
     up: countDaemonsUp(status),
     monitors: monmap?.num_mons || monmap?.mons?.length || 0,
