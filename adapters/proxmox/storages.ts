@@ -8,6 +8,7 @@ import type {
   StorageContentAnswer,
 } from '../../src/core/pve/answers/for-commands.ts';
 import { StorageLocation } from '../../src/core/pve/answers/storage.ts';
+import { hasTrait } from '../../src/core/pve/storage-types.ts';
 
 function splitList(list = ''): string[] {
   return list
@@ -16,11 +17,8 @@ function splitList(list = ''): string[] {
     .filter(Boolean);
 }
 
-/** Proxmox takes these for shared whatever their settings say (pve-storage 9.1, source). */
-const SHARED_TYPES = ['cephfs', 'cifs', 'glusterfs', 'iscsi', 'iscsidirect', 'nfs', 'pbs', 'rbd', 'zfs'];
-
-/** Any other storage is shared only because somebody says so. */
-export const isSameEverywhere = ({ type }: Storage): boolean => SHARED_TYPES.includes(type);
+/** A storage of any other type is shared only because somebody says so. */
+export const isSameEverywhere = ({ type }: Storage): boolean => hasTrait(type, 'shared');
 
 const reportsByPlace = cachePerObject((rows: readonly ResourceRow[]) => {
   const available = rows.filter((row) => row.type === 'storage').filter(({ status }) => status === 'available');
@@ -42,7 +40,7 @@ export function storagesOfNode(
       id,
       type,
       content: splitList(row.content).sort(),
-      shared: row.shared || SHARED_TYPES.includes(type),
+      shared: row.shared || hasTrait(type, 'shared'),
       active: report !== undefined,
       disabled: isDisabled || undefined,
       hasVolumeChains: (type === 'lvm' && row['snapshot-as-volume-chain']) || undefined,

@@ -1,6 +1,7 @@
 import { MINUTE } from '../../src/core/basics/time-units.ts';
 import { type HungRead, storageOfSubject } from '../../src/core/cluster/hung-reads.ts';
 import { NodeResource, StorageResource } from '../../src/core/pve/answers/resources.ts';
+import { hasTrait } from '../../src/core/pve/storage-types.ts';
 import type { ApiParams } from './http.ts';
 import type { Situation } from './worker-rules.ts';
 
@@ -25,8 +26,6 @@ const DISK_SUBJECTS: Readonly<Record<string, readonly [string, ...string[]]>> = 
   smart: ['smart'],
   list: ['disks', 'zfs', 'lvm'],
 };
-const KIND_OF_STORAGE: Readonly<Record<string, Situation['kind']>> = { nfs: 'other', cifs: 'other', pbs: 'server' };
-const SHARES = ['nfs', 'cifs', 'cephfs', 'glusterfs'];
 
 /** Proxmox shows the last report of pvestatd for five minutes, so only a later one is known to be fresh. */
 export const REPORT_IS_FRESH_AFTER = 6 * MINUTE;
@@ -71,13 +70,13 @@ export class NodeReports {
       const kind = query['content'];
       const activated = storages.filter(({ content }) => !kind || content.split(',').includes(String(kind)));
       const touches = ['storages', ...activated.map((row) => `storage/${row.storage}`)];
-      const hasShare = activated.some(({ plugintype = '' }) => SHARES.includes(plugintype));
+      const hasShare = activated.some(({ plugintype }) => hasTrait(plugintype, 'network-mount'));
       return { node, subject: 'storages', touches, group: hasShare ? 'shares' : undefined };
     }
     const { plugintype = '', status } = storages.find(({ storage }) => storage === id) ?? {};
     const subject = `storage/${id}`;
     const isBrief = plugintype === 'pbs' && query['content'] === 'snippets';
-    const isShare = SHARES.includes(plugintype);
+    const isShare = hasTrait(plugintype, 'network-mount');
     const ownGroup = id === 'local' ? 'own disks' : undefined;
     return {
       node,
@@ -118,7 +117,8 @@ export class NodeReports {
   #kindOf({ node, subject }: HungRead): Situation['kind'] {
     if (!subject.startsWith('storage')) return 'other';
     const storage = this.#storages(node).find((row) => row.storage === storageOfSubject(subject));
-    return KIND_OF_STORAGE[storage?.plugintype ?? ''] ?? 'storage';
+    if (storage?.plugintype === 'pbs') return 'server';
+    return hasTrait(storage?.plugintype, 'nas') ? 'other' : 'storage';
   }
 
   /** A node that has left the cluster counts too. An uptime stands still while pvestatd hangs. */

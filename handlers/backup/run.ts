@@ -18,6 +18,7 @@ import { describeSchedule } from '../../src/core/pve/calendar-event.ts';
 import { describeMissingSystemDisk, disksOfCopy } from '../../src/core/pve/copied-disks.ts';
 import { guestLabel } from '../../src/core/pve/guest-label.ts';
 import { retentionParameter } from '../../src/core/pve/retention.ts';
+import { hasTrait } from '../../src/core/pve/storage-types.ts';
 import { hasPrivilegeOnPath, type TokenPrivileges } from '../../src/core/pve/token-privileges.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { stated } from '../../src/core/text/stated.ts';
@@ -265,8 +266,6 @@ function describeLastBackup(stored: readonly Backup[], chosen: Storage, { clock 
   return `${age.says}, ${formatBytes(last.size)}`;
 }
 
-const TYPES_WITH_SNAPSHOTS: ReadonlySet<string> = new Set(['zfspool', 'btrfs', 'rbd', 'lvmthin']);
-
 /**
  * Without snapshots vzdump copies first and then suspends the container for the rest. A VM needs none. `canSnapshot` is
  * about all disks, but vzdump asks only about those that it takes (PVE 9.2, source).
@@ -278,9 +277,9 @@ function suspensionDangers(
 ): readonly PlanDanger[] {
   if (type !== 'lxc' || canSnapshot || status !== 'running') return [];
   const taken = volumes.filter((volume) => !volume.notBackedUp && volume.storage !== undefined);
-  const typeOf = (id: string | undefined) => storages.find((candidate) => candidate.id === id)?.type ?? '';
+  const typeOf = (id: string | undefined) => storages.find((candidate) => candidate.id === id)?.type;
   const takesOnlySome = taken.length > 0 && taken.length < volumes.length;
-  if (takesOnlySome && taken.every(({ storage }) => TYPES_WITH_SNAPSHOTS.has(typeOf(storage)))) return [];
+  if (takesOnlySome && taken.every(({ storage }) => hasTrait(typeOf(storage), 'snapshots'))) return [];
   return [
     {
       code: 'suspends',

@@ -3,6 +3,7 @@ import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts'
 import { fail } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { readDiskSize } from '../../src/core/pve/disk-size.ts';
+import { hasTrait } from '../../src/core/pve/storage-types.ts';
 import { formatBytes } from '../../src/core/text/format.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 
@@ -14,9 +15,6 @@ export const diskLimitCheck = defineCheck({
     return { risks: (await Promise.all(changes.map((change) => capDangers(change, context)))).flat() };
   },
 });
-
-/** On other storage types a disk without a limit is a plain folder, which has no quota (pve-storage 9, source). */
-const WITH_QUOTA = ['zfspool', 'btrfs'];
 
 async function capDangers(change: ChangeOf<'resize-disk'>, context: CheckContext): Promise<readonly PlanDanger[]> {
   const { everything } = context;
@@ -30,7 +28,8 @@ async function capDangers(change: ChangeOf<'resize-disk'>, context: CheckContext
   const currentSize = await readDiskSize(guest, disk, everything);
   if (typeof currentSize === 'number') return [];
   const storage = storages.find(({ id }) => id === disk.storage);
-  if (currentSize === 'unlimited' && storage && !WITH_QUOTA.includes(storage.type))
+  // Without subvolumes, a disk without a limit is a plain folder, which has no quota.
+  if (currentSize === 'unlimited' && storage && !hasTrait(storage.type, 'subvolumes'))
     fail('conflict', {
       what,
       why: `Disk ${disk.key} is a folder on ${storage.id} without a limit, and Proxmox cannot give it one`,

@@ -1,6 +1,7 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
+import { hasTrait } from '../../src/core/pve/storage-types.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import {
   diskLabel,
@@ -35,10 +36,7 @@ function assertNoNodePaths({ archived, asRoot, change, present }: PlannedRestore
   fail('no-privilege', { what, why, next: cardText`leave overwrite: out to get a copy without them; or ${asRoot}` });
 }
 
-/** Only these storage types make a disk of a container without a size (pve-container 6.1, source). */
-const WITHOUT_LIMIT = ['zfspool', 'btrfs', 'dir', 'nfs', 'cifs', 'glusterfs'];
-
-/** On other types the restore fails, and Proxmox then deletes the configuration of a container that it was to replace. */
+/** Only a subvolume or a folder needs no size. If a restore fails, Proxmox deletes the container's configuration. */
 async function assertDiskSizesKnown(
   { archived, change: { given, node, type } }: PlannedRestore,
   context: CheckContext,
@@ -47,7 +45,7 @@ async function assertDiskSizesKnown(
   for (const { key } of unsized) {
     const [id] = (given[key] ?? given['storage'] ?? '').split(':');
     const storage = (await context.everything.storages(node)).find((candidate) => candidate.id === id);
-    if (!storage || WITHOUT_LIMIT.includes(storage.type)) continue;
+    if (!storage || hasTrait(storage.type, 'subvolumes') || hasTrait(storage.type, 'image-files')) continue;
     fail('conflict', {
       what: context.what,
       why: `The backup names no size for ${key}, and ${storage.id} (${storage.type}) makes no disk without one`,

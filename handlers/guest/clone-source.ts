@@ -5,6 +5,7 @@ import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { newDiskFormat } from '../../src/core/pve/disk-formats.ts';
+import { hasTrait } from '../../src/core/pve/storage-types.ts';
 import { GUEST_NOUN } from '../../src/core/pve/type-words.ts';
 import { isCdOrCloudInit } from '../../src/core/pve/volumes.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
@@ -64,7 +65,7 @@ export async function placeClonedDisks(
   );
   const disks = copied.map((disk) => {
     const [target, needs] = [choose(typed ?? disk.storage), sizeOfCopy(disk, guest, listed)];
-    const needsAtLeast = (target.type !== 'lvm' && bytesKnownToBeIn(disk, guest)) || (needs ?? 0);
+    const needsAtLeast = (!hasTrait(target.type, 'thick') && bytesKnownToBeIn(disk, guest)) || (needs ?? 0);
     return { ...disk, base: undefined, storage: target.id, target, needs, needsAtLeast };
   });
   const facts = [];

@@ -6,6 +6,7 @@ import { Failed } from '../core/failure.ts';
 import type { NodeProgramInfo } from '../core/node-program/nodes.ts';
 import { backupJobIncludes } from '../core/pve/backup-jobs.ts';
 import { describeSchedule } from '../core/pve/calendar-event.ts';
+import { hasTrait } from '../core/pve/storage-types.ts';
 import { bestTemplates } from '../core/pve/templates.ts';
 import { DRAIN_RECORDS } from '../core/store/kept-records.ts';
 import type { VerbName } from '../core/verbs/index.ts';
@@ -30,7 +31,6 @@ type Skips = Partial<Record<SelftestStepName, SelftestObstacle | undefined>>;
 
 /** Any usual template fits on a disk of this size. */
 const LARGEST_DISK_GIB = 8;
-const STORAGE_TYPES_WITH_SNAPSHOTS = ['zfspool', 'btrfs', 'rbd', 'lvmthin'];
 const REQUIRED_VERBS = {
   grant: ['ct.users', 'ct.user.ensure', 'ct.user.remove', 'ct.keys.set'],
   file: ['file.versions', 'file.show', 'file.restore'],
@@ -77,7 +77,7 @@ async function inspectCluster(
   const program = await greetNodeProgram(container.node, wish.cluster, parts);
 
   const skips: Skips = { grant: findProgramObstacle(REQUIRED_VERBS.grant, program) };
-  if (!STORAGE_TYPES_WITH_SNAPSHOTS.includes(type)) skips.snapshot = { cause: 'no-snapshots' };
+  if (!hasTrait(type, 'snapshots')) skips.snapshot = { cause: 'no-snapshots' };
   if (type !== 'zfspool') skips.replicate = { cause: 'no-zfs' };
   const fileFromBackup = skips.snapshot !== undefined;
   // By the time of its backup the container has moved.

@@ -1,6 +1,7 @@
 import type { GuestDetail, ReplicationJob, Storage, Volume } from '../../../src/core/cluster/cluster.ts';
 import { judgeDiskReplication } from '../../../src/core/pve/copied-disks.ts';
 import { volumeLabel } from '../../../src/core/pve/guest-label.ts';
+import { hasTrait } from '../../../src/core/pve/storage-types.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { commandToReplicateNow } from '../../replication/status/job-states.ts';
@@ -27,9 +28,6 @@ export const NO_DISKS_TO_MOVE: DiskMove = {
   isOpenEnded: false,
   unknownSizes: [],
 };
-
-/** Disks on these types of storage can be copied to another node. */
-const COPYABLE_TYPES = new Set(['dir', 'btrfs', 'zfspool', 'lvm', 'lvmthin']);
 
 export function planDiskMove(guest: GuestDetail, node: string, facts: MigrationFacts): DiskMove {
   const [sourceStorages, targetStorages] = [facts.storages.get(guest.node), facts.storages.get(node)];
@@ -100,7 +98,7 @@ function checkCopyable(
   sourceStorages: readonly Storage[],
 ): PlacementVerdict {
   const type = sourceStorages.find(({ id }) => id === storage)?.type;
-  if (type !== undefined && !COPYABLE_TYPES.has(type)) {
+  if (type !== undefined && !hasTrait(type, 'copyable')) {
     const why = `Disks on ${storage ?? 'its storage'} (${type}) cannot be copied to another node`;
     return obstacleVerdict(
       `kind:${storage ?? 'its storage'}`,
@@ -175,7 +173,7 @@ function snapshotObstacles(
   }
   const unmovable = withSnapshots.find(({ storage, volid }) => {
     const kind = sourceStorages.find(({ id }) => id === storage)?.type ?? '';
-    return !['zfspool', 'btrfs'].includes(kind) && !(type === 'qemu' && volid.endsWith('.qcow2'));
+    return !hasTrait(kind, 'subvolumes') && !(type === 'qemu' && volid.endsWith('.qcow2'));
   });
   if (!unmovable) return [];
   return [

@@ -1,6 +1,7 @@
 import about from '../../../package.json' with { type: 'json' };
 import type { Config } from '../../config/schema.ts';
 import { toSeconds } from '../../core/basics/time-units.ts';
+import { isKnownStorageType } from '../../core/pve/storage-types.ts';
 import { formatDuration } from '../../core/text/format.ts';
 import {
   LEFTOVER_LABELS,
@@ -19,14 +20,12 @@ import { describePassedSteps, SELFTEST_VERDICT_LABELS } from '../../selftest/tex
  * of Bascule's own words, of numbers, and of the few answers that are recognised below.
  */
 
-const STORAGE_TYPES = ['btrfs', 'cephfs', 'cifs', 'dir', 'glusterfs', 'lvm', 'lvmthin', 'nfs', 'pbs', 'rbd', 'zfspool'];
-
 const versionOf = (text: string | undefined): string =>
   /^\d{1,2}\.\d{1,2}(?:\.\d{1,3})?(?![\d.])/.exec(text ?? '')?.[0] ?? 'unknown';
 
 function storageOf(type: string | undefined): string {
   if (type === undefined) return 'unknown';
-  return STORAGE_TYPES.find((known) => known === type) ?? 'another kind';
+  return isKnownStorageType(type) ? type : 'another kind';
 }
 
 export function selftestReport(

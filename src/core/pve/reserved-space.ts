@@ -1,5 +1,5 @@
-/** The file systems under these storages may keep blocks for root, as ext4 does with 5 %. */
-const TYPES_WITH_RESERVE = ['dir', 'nfs', 'cifs', 'pbs'];
+import { hasTrait } from './storage-types.ts';
+
 const NEARLY_FULL = 0.75;
 
 /**
@@ -7,4 +7,4 @@ const NEARLY_FULL = 0.75;
  * activates other storages too, so it is asked only where the reserve can decide anything.
  */
 export const mayReserveMatter = (type: string, used: number, total: number): boolean =>
-  TYPES_WITH_RESERVE.includes(type) && used > NEARLY_FULL * total;
+  hasTrait(type, 'root-reserve') && used > NEARLY_FULL * total;

@@ -1,5 +1,6 @@
 import type { GuestDetail, Storage } from '../../../core/cluster/cluster.ts';
 import { diskForDefaults } from '../../../core/pve/copied-disks.ts';
+import { lacksOwnSnapshots } from '../../../core/pve/disk-formats.ts';
 import { bestTemplates, templateOrder } from '../../../core/pve/templates.ts';
 import { countOf } from '../../../core/text/format.ts';
 import { rankByCount, shareOfGuests, splitTypedList } from './evidence.ts';
@@ -13,16 +14,13 @@ export const containerStoragesOf = ({ nodes }: SiteSurvey): readonly Storage[] =
 
 const mainStorageOf = (guest: GuestDetail) => diskForDefaults(guest)?.storage;
 
-/** A container on one of these can have no snapshots. */
-const WITHOUT_SNAPSHOTS = ['dir', 'nfs', 'cifs', 'lvm'];
-
 export const proposeStorage: HabitProposer = (site) => {
   const usable = containerStoragesOf(site);
   const { guests } = site;
   const used = rankByCount(guests.map(mainStorageOf)).find(({ value }) => usable.some(({ id }) => id === value));
   if (used) return { value: used.value, evidence: shareOfGuests(used.count, guests) };
   const nodesWith = ({ id }: Storage) => usable.filter((storage) => storage.id === id).length;
-  const hasSnapshots = ({ type }: Storage) => Number(!WITHOUT_SNAPSHOTS.includes(type));
+  const hasSnapshots = (storage: Storage) => Number(!lacksOwnSnapshots(storage));
   const [best] = usable.toSorted(
     (a, b) =>
       nodesWith(b) - nodesWith(a) ||

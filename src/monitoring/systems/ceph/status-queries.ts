@@ -1,5 +1,6 @@
 import type { Observation } from '../../../core/alerts/news.ts';
 import { HOUR, MINUTE } from '../../../core/basics/time-units.ts';
+import { hasTrait } from '../../../core/pve/storage-types.ts';
 import { pathWithoutQuery } from '../../detectors/read-answers.ts';
 import { UNKNOWN_FORM } from '../readings.ts';
 import type { SystemContext, SystemQuery } from '../system.ts';
@@ -96,7 +97,7 @@ export function record(memory: CephMemory, observation: Observation, context: Sy
 }
 
 const isOnCeph = (row: { readonly plugintype?: unknown } | null): boolean =>
-  row?.plugintype === 'rbd' || row?.plugintype === 'cephfs';
+  typeof row?.plugintype === 'string' && hasTrait(row.plugintype, 'ceph');
 
 function recordStatus(memory: CephMemory, status: CephStatusSummary, { endpoint, via, at }: Observation): void {
   const { good, tree } = memory;

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { ALERT_KEYS } from '../../../core/alerts/alert-keys.ts';
 import type { Observation } from '../../../core/alerts/news.ts';
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { hasTrait } from '../../../core/pve/storage-types.ts';
 import { type MonitoredBackupJob, readMonitoredBackupJobs } from '../../detectors/backups/jobs.ts';
 import { pathWithoutQuery, strictName, strictText } from '../../detectors/read-answers.ts';
 import { onlineStateByNode, storageRows } from '../../detectors/resources.ts';
@@ -81,7 +82,7 @@ export function record(memory: SharesMemory, observation: Observation, { world }
     return;
   }
   if (storageRows(data).length === 0) return;
-  const shares = storageRows(data).filter(({ plugintype }) => plugintype === 'nfs' || plugintype === 'cifs');
+  const shares = storageRows(data).filter(({ plugintype }) => hasTrait(plugintype, 'nas'));
   const online = onlineStateByNode(data);
   const nodes = new Set(shares.map(({ node }) => node));
   memory.unreported = [...nodes].filter((node) => online[node] === false);

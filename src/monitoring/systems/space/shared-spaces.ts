@@ -1,4 +1,5 @@
 import { severityRank } from '../../../core/alerts/severity.ts';
+import { hasTrait } from '../../../core/pve/storage-types.ts';
 import { type FillLevel, fillFraction, freeBytesOf } from './forecast.ts';
 import type { SpaceGauge } from './gauge.ts';
 import { poolSpaceKey, rootSpaceKey, type SpaceMemory, type StorageGauge, storageSpaceKey } from './memory.ts';
@@ -65,7 +66,7 @@ export function groupBySharedSpace(members: readonly SpaceMember[], poolOf: Spac
 
 /** On ZFS the folder of `local` is a data set of its own, and so has another size than the root disk. */
 function liesOnRoot(member: SpaceMember, root: SpaceGauge): boolean {
-  if (member.is !== 'storage' || !['dir', 'btrfs'].includes(member.gauge.type)) return false;
+  if (member.is !== 'storage' || !hasTrait(member.gauge.type, 'local-folder')) return false;
   const signs = [
     member.name === INSTALLER_NAMES.folder,
     haveSameFreeSpace(member.gauge, root),

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Observation } from '../../../../core/alerts/news.ts';
 import { maybe } from '../../../../core/pve/answers/fields.ts';
 import { StorageConfigRow } from '../../../../core/pve/answers/storage.ts';
+import { hasTrait } from '../../../../core/pve/storage-types.ts';
 import { pathWithoutQuery, readableRows, strictName, strictText } from '../../../detectors/read-answers.ts';
 import { storageRows } from '../../../detectors/resources.ts';
 import { isStorageOutOfSight } from '../../../detectors/rights/sight.ts';
@@ -123,12 +124,12 @@ export function record(memory: ExternalCephMemory, observation: Observation, con
 
 function recordResources(memory: ExternalCephMemory, data: unknown): void {
   const all = storageRows(data);
-  const onCeph = all.filter(({ plugintype }) => plugintype === 'rbd' || plugintype === 'cephfs');
+  const onCeph = all.filter(({ plugintype }) => hasTrait(plugintype, 'ceph'));
   if (all.length > 0) memory.onCeph = [...new Set(onCeph.map(({ storage }) => storage))].sort();
 }
 
 const enabledOnCeph = (data: unknown) =>
-  readableRows(StorageConfigRow, data).filter(({ type, disable }) => (type === 'rbd' || type === 'cephfs') && !disable);
+  readableRows(StorageConfigRow, data).filter(({ type, disable }) => hasTrait(type, 'ceph') && !disable);
 
 /** Picks from the config of the storages those that have monitors of their own. */
 export const externalCephStorages = (data: unknown): ExternalCephMemory['storages'] =>
