@@ -1,32 +1,18 @@
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, globSync, statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { relative, resolve, sep } from 'node:path';
-import { isSource, lacksEverydayTest, mirroredTests, needsAttacks } from './mirrored-tests.ts';
+import { changedFiles, filesIn, mainBase } from './changes.ts';
+import { guardsDataOrAccess, isSource, lacksEverydayTest, mirroredTests, needsAttacks } from './mirrored-tests.ts';
 
 // `npm run check [FILE…]`: types, lint, all of `npm test`, the slow tests at the mirrored paths of the changed or named
-// files, and the attacks if those files decide who may do what.
+// files, and the attacks if those files decide who may do what. It ends with advice, which never fails it.
 
 const VITEST = ['run', '--config', 'test/vitest.config.ts', '--passWithNoTests'];
 const SLOW_PROJECTS = ['attacks', 'slow', 'system'].flatMap((name) => ['--project', name]);
 // Each worker loads the whole bot, which takes longer than most files do.
 const WORKERS = ['--maxWorkers', String(availableParallelism())];
-
-const gitPaths = (verb: string, ...args: string[]) =>
-  execFileSync('git', [verb, '-z', ...args], { encoding: 'utf8' })
-    .split('\0')
-    .filter(Boolean);
-
-/** What differs from the main branch, committed or not. A deleted file counts, since its tests must go or pass. */
-function changedFiles(): string[] {
-  const bases = ['origin/main', 'main'].map((branch) =>
-    spawnSync('git', ['merge-base', 'HEAD', branch], { encoding: 'utf8' }),
-  );
-  const base = bases.find(({ status }) => status === 0)?.stdout.trim();
-  if (!base) refuse('Git knows no branch main here. Name the files: npm run check -- FILE');
-  return [...gitPaths('diff', '--name-only', base), ...gitPaths('ls-files', '--others', '--exclude-standard')];
-}
 
 function namedFiles(names: readonly string[]): string[] {
   // npm runs a script at the root, wherever it was typed.
@@ -35,7 +21,7 @@ function namedFiles(names: readonly string[]): string[] {
     if (path.split(sep)[0] === '..') refuse(`${resolve(path)} is outside the project.`);
     if (!existsSync(path || '.')) refuse(`There is no file ${path}. Name files or folders: npm run check -- FILE`);
     if (statSync(path || '.').isFile()) return [path];
-    const inside = gitPaths('ls-files', '--cached', '--others', '--exclude-standard', '--', path || '.');
+    const inside = filesIn(path || '.');
     return inside.length > 0 ? inside : refuse(`The folder ${path} has no files to check.`);
   });
 }
@@ -56,7 +42,11 @@ async function passes(name: string, program: string, args: readonly string[]): P
 }
 
 const names = process.argv.slice(2);
-const files = names.length > 0 ? namedFiles(names) : changedFiles();
+const base = mainBase();
+const files =
+  names.length > 0
+    ? namedFiles(names)
+    : changedFiles(base ?? refuse('Git knows no branch main here. Name the files: npm run check -- FILE'));
 if (files.length === 0) refuse('Nothing differs from the branch main. Name the files: npm run check -- FILE');
 
 const allTests = globSync('test/**/*.test.ts').filter((test) => !test.startsWith('test/system/emulated-node/'));
@@ -79,4 +69,12 @@ const results = await Promise.all([
 
 const untested = present.filter((file) => lacksEverydayTest(file, allTests));
 if (untested.length > 0) console.log(['These changed files have no everyday test:', ...untested].join('\n  '));
+
+// A test that fails catches nothing, so the list would mislead.
+const guarding = sources.filter(guardsDataOrAccess);
+if (base && guarding.length > 0 && results.every(Boolean)) {
+  console.log('Advice: these changed conditions guard data or access. Add a row where dropping one could hurt a user.');
+  const paths = guarding.flatMap((file) => ['--in', file]);
+  spawnSync('npm', ['run', '--silent', 'conditions', '--', ...paths], { stdio: 'inherit' });
+}
 process.exitCode = results.every(Boolean) ? 0 : 1;

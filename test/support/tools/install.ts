@@ -1,9 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 
 /** Tools for maintainers are not part of `npm ci`. They are installed at their first use, from their own lock file. */
 
@@ -21,12 +19,6 @@ function installTools(): void {
   const options = ['--include=dev', '--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund'];
   execFileSync('npm', ['ci', ...options], { cwd: TOOLS_FOLDER, stdio: ['ignore', 'inherit', 'inherit'] });
   writeFileSync(stamp, wanted);
-}
-
-/** The caller describes the module, since the type check runs without it. */
-export function importTool<Module>(name: string): Promise<Module> {
-  installTools();
-  return import(pathToFileURL(createRequire(join(TOOLS_FOLDER, 'package.json')).resolve(name)).href);
 }
 
 if (import.meta.main) installTools();

@@ -1,0 +1,4 @@
+/** An example for `main.slow.test.ts`. Its test has holes on purpose. */
+export function mayDelete(others: readonly { isSound: boolean }[], isProtected: boolean): boolean {
+  return !isProtected && others.some((other) => other.isSound);
+}
