@@ -10,7 +10,7 @@ test('npm run conditions lists the conditions that a table with one backup in ea
 
   expect(output.trim().split('\n')).toEqual([
     'Test files run: 1',
-    'The tests caught 2 of 4 dropped conditions.',
+    'The tests caught 4 of 6 dropped conditions.',
     '',
     'Decides in no test (1)',
     `  ${EXAMPLE}/last-copy.ts:3:10  !isProtected  →  true`,

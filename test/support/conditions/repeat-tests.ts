@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, TestRunner } from 'vitest';
-import { caught, decided, passesWith } from './dropper.ts';
+import { caught, cpuMs, decided, passesWith } from './dropper.ts';
 import { note } from './notes.ts';
 
 /** A setup file. After a quick test has passed, it runs again in the same process, without each condition that decided in it. */
@@ -8,7 +8,6 @@ const QUICK_MS = 150;
 /** A mistake gets this long in each test file but that of its own code, so that large files of loose tests stay cheap. */
 const MS_PER_MISTAKE = 100;
 
-const cpuMs = () => process.threadCpuUsage().user / 1000;
 const hasWholeBot = () => process.getActiveResourcesInfo().includes('TCPServerWrap');
 const isTestOf = (mistake: string, testFile: string) => testFile.startsWith(`test/${mistake.split('.ts:')[0]}.`);
 
