@@ -1,3 +1,4 @@
+import type { AlertReader } from '../../src/core/alerts/incident.ts';
 import { isOwnBackup } from '../../src/core/backups/backup-owner.ts';
 import { BACKUP_MODES } from '../../src/core/backups/backups.ts';
 import {
@@ -6,6 +7,7 @@ import {
   describeLostChunks,
   newestUsableBackup,
 } from '../../src/core/backups/usable-backups.ts';
+import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Backup, BackupJob, Guest, GuestDetail, Storage, VisibleCluster } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type ParsedOptions, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
@@ -117,6 +119,11 @@ const NOT_PRUNED = { label: 'Not pruned', value: PRUNING_NEEDS, stands: 'in-summ
 
 const prunes = ({ call }: PlannedStep<ApiCall>): boolean => call.params['remove'] === 1;
 
+/** Monitoring computes the outcomes anew for each call. The guests of one plan share both readers, and so the answer. */
+const outcomesOnce = cachePerObject((alerts: AlertReader) =>
+  cachePerObject((reader: VisibleCluster) => alerts.outcomes(reader.name)),
+);
+
 async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<PlanBody<RunIntent>> {
   const { reader, everything } = context;
   const found = await reader.findGuest(wanted.vmid ?? '');
@@ -155,7 +162,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
     // The limit is needed below. Asking for it here saves a round trip.
     attempt(() => everything.backupLimit(found.node, chosen.id)),
   ]);
-  const outcomes = (await context.monitored?.alerts.outcomes(reader.name)) ?? [];
+  const outcomes = context.monitored ? await outcomesOnce(context.monitored.alerts)(reader) : [];
   const judged = await markEarlierGuests(stored, [detail], everything, outcomes);
   const last = newestUsableBackup(judged);
   const doubtful = findNewerOfUnknownOwner(stored);

@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { commands } from '../../handlers/index.ts';
@@ -53,4 +53,40 @@ describe('plans', () => {
       if (plan.target.vmid !== undefined) expect(plan.locks[0]).toBe(`guest/off/${plan.target.vmid}`);
     }
   });
+});
+
+/**
+ * The fingerprint covers all of `intent`, so rewording one of these fields voids the approvals that wait during an
+ * upgrade. They are released, and stay as they are. Add none: keep the values in `intent`, and word them in the card.
+ */
+const PROSE_IN_INTENT = {
+  'plans/backup-add.json': ['schedule'],
+  'plans/backup-cover.json': ['schedule', 'keep'],
+  'plans/backup-retention.json': ['schedule'],
+  'plans/ct-recover.json': ['proof'],
+  'plans/file-restore.json': ['keeps', 'current'],
+  'plans/ha-add.json': ['home'],
+  'plans/ha-set.json': ['home'],
+  'plans/person-remove.json': ['ends'],
+  'plans/rules-fix.json': ['changes'],
+  'plans/set.json': ['notes'],
+  'plans/snapshot-keep.json': ['items', 'table'],
+  'plans/ssh-adopt.json': ['accounts', 'matches', 'stays'],
+  'plans/ssh-revoke.json': ['ends'],
+  'plans/ssh-sync.json': ['left'],
+  'plans/task-stop.json': ['task'],
+  'plans/vm-recover.json': ['proof'],
+};
+
+/** Two words in a row. A label such as `CT 103 robotoff` has none. */
+const hasProse = (value: unknown): boolean => /\b[A-Z]?[a-z]+,? [a-z]{2,}\b/.test(JSON.stringify(value));
+
+test('no plan has prose in its intent, except those that were released with it', () => {
+  const cwd = join(import.meta.dirname, '../fixtures/golden');
+  const withProse = globSync('plans*/*.json', { cwd }).flatMap((file) => {
+    const { intent } = JSON.parse(readFileSync(join(cwd, file), 'utf8')).plan;
+    const fields = Object.keys(intent).filter((field) => hasProse(intent[field]));
+    return fields.length > 0 ? [[file, fields]] : [];
+  });
+  expect(Object.fromEntries(withProse)).toEqual(PROSE_IN_INTENT);
 });

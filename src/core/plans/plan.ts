@@ -338,8 +338,8 @@ export interface UndoCall {
 
 /**
  * The SHA-256 of what people approve: command and version, cluster, target, intent, changed guests, the codes of guards
- * and risks, locks, and every call with its probe and undo. It does not cover observations, texts for people, ages, or
- * the id of the run, which is still a placeholder here.
+ * and risks, locks, and every call with its probe and undo. All of `intent` counts, so rewording a text there voids
+ * approvals. It does not cover the title, observations, the words of risks, or the run's id, still a placeholder here.
  */
 export function planFingerprint(plan: Plan, risks: readonly string[] = plan.risks.flatMap(dangerKeys)): string {
   const hashed = {

@@ -1,9 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import { backupLimitFrom } from '../../../adapters/proxmox/backup-jobs.ts';
+import { makeJointPlan } from '../../../src/core/changes/joint-plan.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
+import type { MonitoredView } from '../../../src/core/commands/command-contexts.ts';
 import { type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
-import { commandNamed, planOf, refusalOf } from '../../support/commands/call-command.ts';
+import { commandNamed, noAlerts, parse, planContext, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backup, backupJob, type FakeWorld, fourNodes, GIB } from '../../support/commands/fake-cluster-reader.ts';
 import {
   asIs,
@@ -29,6 +31,26 @@ describe('backup run', () => {
     const plan = await run({}, world);
     expect(paramsOf(plan)).toMatchObject({ storage: 'backups', compress: 'lzo', mode: 'snapshot', remove: 0 });
     expect(storageOf(await run({ storage: 'local' }, world))).toBe('local');
+  });
+
+  test('has monitoring compute its outcomes once for a plan of several guests, and anew for the next plan', async () => {
+    let computed = 0;
+    const outcomes = async () => {
+      computed++;
+      return [];
+    };
+    const monitored = { alerts: { ...noAlerts, outcomes } } as Partial<MonitoredView> as MonitoredView;
+    const world = fourNodes();
+    const command = commandNamed('backup run') as ChangeCommand;
+    const members = world.guests
+      .filter(({ vmid }) => vmid === 103 || vmid === 200)
+      .map((guest) => ({ command, guest, values: parse(command, { vmid: String(guest.vmid), storage: 'backups' }) }));
+    const planBoth = () => makeJointPlan(members, { ...planContext(world), monitored }, []);
+
+    expect((await planBoth()).members).toHaveLength(2);
+    expect(computed).toBe(1);
+    await planBoth();
+    expect(computed).toBe(2);
   });
 
   test('names a physical disk that it copies above the buttons', async () => {
