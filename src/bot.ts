@@ -141,6 +141,8 @@ export class Bot {
       });
     }
     this.#leading = true;
+    // The start check overwrites the traces of the last run.
+    const isAfterCrash = await this.#wired.downtime.hasCrashed();
     await this.#wired.startCheck.begin();
     await this.#wired.readOnly.load();
     await this.#wired.names.load();
@@ -166,7 +168,7 @@ export class Bot {
     this.#tickLoop = this.#tickUntilStopped();
     this.pagers.start();
     if (!this.#wired.spread && this.#parts.polls !== 'by hand') this.poller.start();
-    this.#wired.heartbeat?.start();
+    this.#wired.heartbeat?.start({ isAfterCrash });
     if (this.#parts.monitorsItself) this.selfMonitor.start();
     this.#wired.anchors.start();
     const { signal } = this.#stopping;

@@ -29,8 +29,9 @@ export class Heartbeat {
     this.#parts = parts;
   }
 
-  start(): void {
-    this.#loop = this.#run();
+  /** After a crash the first call waits a minute, so that a bot which crashes soon after each start makes none. */
+  start({ isAfterCrash }: { readonly isAfterCrash: boolean }): void {
+    this.#loop = this.#run(isAfterCrash);
   }
 
   async stop(): Promise<void> {
@@ -62,7 +63,8 @@ export class Heartbeat {
     return false;
   }
 
-  async #run(): Promise<void> {
+  async #run(waitsFirst: boolean): Promise<void> {
+    if (waitsFirst) await this.#parts.clock.wait(INTERVAL_MS, this.#stop.signal);
     while (!this.#stop.signal.aborted) {
       await this.ping();
       await this.#parts.clock.wait(INTERVAL_MS, this.#stop.signal);

@@ -1,9 +1,11 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Heartbeat } from '../../../src/health/heartbeat.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
 import { ONLY_MONITORING, runClusterFor } from '../monitoring/monitored-world.ts';
+import { openSite } from './self-monitored-site.ts';
 
 test('without Slack’s socket the bot is not ready and sends no heartbeat, and a routine reconnect changes nothing', async () => {
   let pings = 0;
@@ -36,4 +38,15 @@ test('without Slack’s socket the bot is not ready and sends no heartbeat, and 
   await expect.poll(() => bot.connected, { timeout: 20_000 }).toBe(true);
   await runClusterFor(world, 2);
   expect(pings).toBeGreaterThan(before);
+});
+
+test('the heartbeat learns at each start whether the last run crashed', async () => {
+  // The worlds shorten the bot's waits, so the minute itself is tested in heartbeat.test.ts.
+  const start = vi.spyOn(Heartbeat.prototype, 'start');
+  onTestFinished(() => start.mockRestore());
+  const { world } = await openSite();
+  world.bot.halt();
+  await world.restart();
+  await world.restart();
+  expect(start.mock.calls.map(([{ isAfterCrash }]) => isAfterCrash)).toEqual([false, true, false]);
 });

@@ -20,7 +20,7 @@ test('the heartbeat calls deadMan.url every minute, but only while the bot leads
   looks = 2;
   expect(await man.ping()).toBe(true);
   expect(monitor).toHaveBeenCalledTimes(2);
-  man.start();
+  man.start({ isAfterCrash: false });
   await man.stop();
   expect(clock.wait).toHaveBeenCalledWith(60_000, expect.anything());
 });
@@ -37,4 +37,26 @@ test('a heartbeat that is refused or goes nowhere is logged without its address'
   expect(logged.join('\n')).toMatch(/404/);
   expect(logged.join('\n')).toMatch(/ECONNREFUSED/);
   expect(logged.join('\n')).not.toContain('s3cret');
+});
+
+test.each([
+  ['an orderly stop, the first call is made at once', false, 1],
+  ['a crash, the first call waits a minute', true, 0],
+])('after %s', async (_name, isAfterCrash, callsAtOnce) => {
+  const monitor = vi.fn(() => ({ status: 200 }));
+  const url = await answering(monitor);
+  const waits: (() => void)[] = [];
+  const wait = (_ms: number, signal?: AbortSignal) =>
+    new Promise<void>((resolve) => {
+      waits.push(resolve);
+      signal?.addEventListener('abort', () => resolve());
+    });
+  const man = new Heartbeat({ url, clock: { ...clock, wait }, log, leading: () => true, checkCount: () => undefined });
+  man.start({ isAfterCrash });
+  onTestFinished(() => man.stop());
+  await expect.poll(() => waits).toHaveLength(1);
+  expect(monitor).toHaveBeenCalledTimes(callsAtOnce);
+  waits[0]?.();
+  await expect.poll(() => waits).toHaveLength(2);
+  expect(monitor).toHaveBeenCalledTimes(callsAtOnce + 1);
 });
