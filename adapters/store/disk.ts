@@ -3,6 +3,7 @@ import { dirname } from 'node:path';
 import { GIB, MIB } from '../../src/core/basics/byte-units.ts';
 import { MINUTE } from '../../src/core/basics/time-units.ts';
 import type { DoctorFinding } from '../../src/core/site/doctor-finding.ts';
+import type { StoreFault } from '../../src/core/store/store.ts';
 import type { StoreLocation } from './location.ts';
 
 /** With less free space than this, the journal may soon fail to be written. */
@@ -39,15 +40,21 @@ export function judgeFreeSpace(folder: string, space: Pick<StatsFs, 'bavail' | '
   };
 }
 
-/** SQLITE_READONLY, IOERR, CORRUPT, FULL and CANTOPEN. The higher bytes of a code only add detail. */
-const SQLITE_DISK_CODES = [8, 10, 11, 13, 14];
-/** PostgreSQL's disk_full and io_error. */
-const POSTGRES_DISK_CODES = ['53100', '58030'];
+/** SQLite's READONLY, IOERR, FULL and CANTOPEN, and PostgreSQL's disk_full and io_error. */
+const DISK_CODES = [8, 10, 13, 14, '53100', '58030'];
+/** SQLite's CORRUPT and NOTADB, and PostgreSQL's data_corrupted. */
+const DAMAGE_CODES = [11, 26, 'XX001'];
 
-/** Returns the database's words if its disk is at fault. Unlike a lost connection, no standby or restart mends that. */
-export function diskFaultOf(error: unknown): string | undefined {
+const CHECK_DISK = 'check whether the disk of the store is full or read-only';
+const RESTORE =
+  'the store is damaged. Stop the bot, move the store away, and load its last backup with bascule restore';
+
+/** Finds a fault of the database's disk or files. Unlike a lost connection, no standby or restart mends that. */
+export function diskFaultOf(error: unknown): StoreFault | undefined {
   if (!(error instanceof Error)) return undefined;
-  const { errcode = 0, code = '' } = error as { errcode?: number; code?: string };
-  const isFault = SQLITE_DISK_CODES.includes(errcode % 256) || POSTGRES_DISK_CODES.includes(code);
-  return isFault ? error.message : diskFaultOf(error.cause);
+  const { errcode, code = '' } = error as { errcode?: number; code?: string };
+  // The higher bytes of SQLite's code only add detail.
+  const kind = errcode === undefined ? code : errcode % 256;
+  if (DAMAGE_CODES.includes(kind)) return { why: error.message, next: RESTORE };
+  return DISK_CODES.includes(kind) ? { why: error.message, next: CHECK_DISK } : diskFaultOf(error.cause);
 }

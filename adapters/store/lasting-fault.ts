@@ -19,9 +19,8 @@ export async function findLastingFault(
   error: unknown,
   clock: Clock = systemClock,
 ): Promise<StoreFault | undefined> {
-  const why = diskFaultOf(error);
-  if (why !== undefined) return { why, next: 'check whether the disk of the store is full or read-only' };
-  if (!('url' in location) || error instanceof LostLead) return undefined;
+  const diskFault = diskFaultOf(error);
+  if (diskFault || !('url' in location) || error instanceof LostLead) return diskFault;
   const since = clock.now();
   for (;;) {
     const [fault] = (await within(ANSWER_WITHIN_MS, faultsOfPostgres(location.url))) ?? [NO_ANSWER];

@@ -1,9 +1,12 @@
+import { stat, utimes, writeFile } from 'node:fs/promises';
 import { hostname } from 'node:os';
+import { join } from 'node:path';
 import type { BasicParts } from '../config/basic-parts.ts';
 import { adviceLines, worded } from '../core/alerts/advice.ts';
 import type { Incident } from '../core/alerts/incident.ts';
 import { HOUR, toMs } from '../core/basics/time-units.ts';
 import type { Card } from '../core/chat/card.ts';
+import { hasElapsed } from '../core/clock.ts';
 import type { StoreFault } from '../core/store/store.ts';
 import { quoted } from '../core/text/parts.ts';
 import { placeKey } from '../messages/places.ts';
@@ -59,15 +62,23 @@ function post({ config, chats, adminsOn }: LastMessageParts, alerts: readonly In
   });
 }
 
-function page({ config, clock }: LastMessageParts, alerts: readonly Incident[], card: Card) {
+/** Most pagers know no ids, and would ring at every restart. So the time of a file beside the keys says when one last did. */
+function page({ config, clock, log }: LastMessageParts, alerts: readonly Incident[], card: Card) {
   return Object.entries(config.pagers).map(async ([name, pager]) => {
     const incident = alerts.find(({ cluster }) => pager.clusters.length === 0 || pager.clusters.includes(cluster));
     if (!incident || whyRouteRejects({ ...pager, severity: 'critical' }, incident, noGuest)) return;
     if (routeQuietUntil(pager, 'critical', config.clusters[incident.cluster]?.zone ?? 'UTC', clock.now())) return;
+    const mark = join(config.keys, `.paged-${encodeURIComponent(name)}`);
+    const lastPage = await stat(mark).catch(() => undefined);
+    if (lastPage && !hasElapsed(toMs(HOUR), lastPage.mtimeMs, clock.now())) return;
     const call = { state: 'alerting', round: 0, count: 1 } as const;
     const message = buildPagerMessage({ pager: name, incident, call, card, root: '' });
     const { callPager } = await import('./pager-call.ts');
     const { isTaken, says } = await callPager(pager, { ...message, at: clock.now() });
     if (!isTaken) throw new Error(`pager ${name}: ${says}`);
+    // Even a full disk usually has room for an empty file.
+    await writeFile(mark, '', { mode: 0o600 })
+      .then(() => utimes(mark, new Date(clock.now()), new Date(clock.now())))
+      .catch((error: unknown) => log.warn({ error: String(error) }, 'the next start may call the pager again'));
   });
 }
