@@ -136,7 +136,6 @@ function monitoringFamilies(monitoring: MonitoringFigures, now: number): readonl
   }
   const perCluster = (pick: (figures: PollCounts) => number) =>
     counts.map(([cluster, figures]) => ({ labels: { cluster }, value: pick(figures) }));
-  const seen = counts.filter(([, { seenAt }]) => seenAt > 0);
   return [
     family(
       'polls_total',
@@ -165,8 +164,11 @@ function monitoringFamilies(monitoring: MonitoringFigures, now: number): readonl
     ),
     family(
       'poll_age_seconds',
-      'Time since the cluster last answered.',
-      seen.map(([cluster, { seenAt }]) => ({ labels: { cluster }, value: Math.max(0, now - toSeconds(seenAt)) })),
+      'Time since the cluster last answered, or since its first check if it never has.',
+      counts.flatMap(([cluster, figures]) => {
+        const since = silentSince(figures, monitoring.memory(cluster));
+        return since === undefined ? [] : { labels: { cluster }, value: Math.max(0, now - since) };
+      }),
     ),
     family(
       'replication_age_seconds',
@@ -180,7 +182,7 @@ function monitoringFamilies(monitoring: MonitoringFigures, now: number): readonl
     ),
     family(
       'quorum_margin_votes',
-      'Votes that the cluster can still lose without losing quorum.',
+      'Votes that the cluster can still lose without losing quorum. Negative: it has no quorum.',
       memories.flatMap(quorumMarginSamples),
     ),
   ];
@@ -199,6 +201,15 @@ const quorumMemory = z.object({
   qdevice: z.object({ qdevice: z.object({}).optional(), open: z.record(z.string(), z.unknown()) }).optional(),
   votes: z.object({ expected: z.record(z.string(), z.number()) }),
 });
+const answersMemory = z.object({ quorateAt: z.number().optional(), deniedAt: z.number().optional() });
+const lostQuorumMemory = z.object({ lost: z.object({ missing: z.array(z.string()).default([]) }) });
+
+/** In epoch seconds. If a cluster is still silent after a restart of the bot, its age goes on from the stored answer. */
+function silentSince({ seenAt, firstPollAt, missed }: PollCounts, memory?: MemoryForMetrics): number | undefined {
+  if (seenAt > 0) return toSeconds(seenAt);
+  const stored = missed > 0 ? answersMemory.safeParse(memory?.parts['quorum']).data : undefined;
+  return stored?.deniedAt ?? stored?.quorateAt ?? (firstPollAt && toSeconds(firstPollAt));
+}
 
 /** A smaller epoch is not the time of a sync: jobs that fail or never ran have 0, 1 or 300 there. */
 const EARLIEST_REAL_SYNC = 1_000_000_000;
@@ -221,22 +232,24 @@ function lastBackupSamples({ cluster, memory }: ClusterMemory): readonly MetricS
     .map(([vmid, value]) => ({ labels: { cluster, vmid }, value }));
 }
 
-/** There is no sample while the votes are unknown. */
+/** Without quorum the margin is -1 at best, however the votes are split. Otherwise unknown votes give no sample. */
 function quorumMarginSamples({ cluster, memory }: ClusterMemory): readonly MetricSample[] {
   const nodes = haMemory.safeParse(memory.parts['ha']).data?.nodes;
   const quorum = quorumMemory.safeParse(memory.parts).data;
-  if (!nodes || !quorum) return [];
+  const lost = lostQuorumMemory.safeParse(memory.parts['quorum']).data?.lost;
+  if (!nodes && !lost) return [];
 
   let expected = 0;
   let present = 0;
-  for (const [node, votes] of Object.entries(quorum.votes.expected)) {
+  for (const [node, votes] of Object.entries(quorum?.votes.expected ?? {})) {
     expected += votes;
-    if (nodes[node]?.online === true) present += votes;
+    // HA's list of members stands still while no node has quorum.
+    if (lost ? !lost.missing.includes(node) : nodes?.[node]?.online) present += votes;
   }
-  if (expected === 0) return [];
+  if (expected === 0 && !lost) return [];
   // A QDevice counts as one vote, which it has with an even number of nodes (ffsplit).
-  if (quorum.qdevice?.qdevice) expected += 1;
-  if (quorum.qdevice?.qdevice && Object.keys(quorum.qdevice.open).length === 0) present += 1;
+  if (quorum?.qdevice?.qdevice) expected += 1;
+  if (quorum?.qdevice?.qdevice && Object.keys(quorum.qdevice.open).length === 0) present += 1;
   const needed = Math.floor(expected / 2) + 1;
-  return [{ labels: { cluster }, value: present - needed }];
+  return [{ labels: { cluster }, value: lost ? Math.min(-1, present - needed) : present - needed }];
 }

@@ -129,6 +129,7 @@ export class ClusterPoller {
     const giveWay = createPacer();
     await this.#memory.publishNews();
     this.counts.looks += 1;
+    this.counts.firstPollAt ??= clock.now();
     if (await this.#pollStatus()) {
       this.missedPollsInARow = 0;
       this.counts.seenAt = clock.now();

@@ -26,6 +26,8 @@ export interface PollCounts {
   missed: number;
   /** When the last poll got an answer, in epoch milliseconds. */
   seenAt: number;
+  /** When the first poll since the start began, in epoch milliseconds. */
+  firstPollAt?: number;
   /** How late the last poll began, in milliseconds. */
   lag: number;
   /** The number of answers on which a detector threw, which is a bug in Bascule. */
