@@ -93,7 +93,7 @@ export function cardWithPrefix(card: Card, root: string, rewriting: Rewriting = 
   return { ...sent, footer: [sent.footer, cardTextAsString(tip)].filter(Boolean).join(SEPARATOR) };
 }
 
-function splitAtBreaks(line: CardText): CardText[] {
+export function splitAtBreaks(line: CardText): CardText[] {
   const parts = cardTextParts(line);
   const at = parts.findIndex((part) => typeof part !== 'string' && 'isBreak' in part);
   return at < 0 ? [line] : [parts.slice(0, at), ...splitAtBreaks(parts.slice(at + 1))];

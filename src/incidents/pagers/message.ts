@@ -5,6 +5,7 @@ import type { Card } from '../../core/chat/card.ts';
 import { cardTextAsString, withRoot } from '../../core/text/card-text.ts';
 import { layOutTable } from '../../core/text/table.ts';
 import { visibleBlock, visibleLine } from '../../core/text/untrusted.ts';
+import { splitAtBreaks } from '../../messages/command-prefix.ts';
 import type { PagerCall } from './calls-due.ts';
 import type { PagerMessage } from './services/format.ts';
 
@@ -24,7 +25,7 @@ export function buildPagerMessage({ pager, incident, call, card, root }: Message
   const { lines = [], code = [], table, footer = `Alert ${id} · cluster ${cluster}` } = card;
   const splitLines = (text: string) => visibleBlock(text).split('\n');
   const blocks = table ? [...code, layOutTable(table).join('\n')] : code;
-  const shown = lines.map((line) => splitLines(withRoot(cardTextAsString(line), root)));
+  const shown = lines.map((line) => splitLines(withRoot(splitAtBreaks(line).map(cardTextAsString).join('\n'), root)));
   const step = lines.findIndex(adviceOf);
   // A phone shows the title alone, so that of a quiet message must not read like the alarm.
   let title = call.state === 'acknowledged' ? `Acknowledged: ${card.title}` : card.title;
@@ -39,7 +40,7 @@ export function buildPagerMessage({ pager, incident, call, card, root }: Message
     title: visibleLine(withRoot(title, root)),
     tone: call.state === 'acknowledged' || isExpected ? 'plain' : card.tone,
     lines: shown.flat(),
-    stepIndex: step < 0 ? undefined : shown.slice(0, step).flat().length,
+    stepIndices: shown[step]?.map((_, index) => shown.slice(0, step).flat().length + index),
     code: blocks.flatMap((block, index) => (index === 0 ? splitLines(block) : ['', ...splitLines(block)])),
     footer: visibleLine(footer),
     severity,

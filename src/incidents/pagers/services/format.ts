@@ -22,8 +22,8 @@ export interface PagerMessage {
   readonly title: string;
   readonly tone: Tone;
   readonly lines: readonly string[];
-  /** This one of the lines is the next step. */
-  readonly stepIndex?: number;
+  /** These of the lines are the next step. */
+  readonly stepIndices?: readonly number[];
   /** The lines of commands and of a table, for a fixed-width font. An empty line ends a block. */
   readonly code: readonly string[];
   /** It names the alert and its cluster. */

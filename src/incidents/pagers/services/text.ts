@@ -12,13 +12,13 @@ const MAX_TEXT_BYTES = 2400;
 /** Shortens a message to what every service takes. The next step is kept first, and the rows of a table last. */
 export function fitMessage(page: PagerMessage): PagerMessage {
   const texts = [...page.lines, ...page.code].map((text) => truncate(text, MAX_LINE_LENGTH));
-  const { stepIndex = -1 } = page;
-  let room = MAX_TEXT_BYTES - Buffer.byteLength(texts[stepIndex] ?? '');
-  const kept = texts.map((text, index) => {
-    if (index === stepIndex) return text;
-    room -= Buffer.byteLength(text) + 1;
-    return room >= 0 && index < MAX_LINES ? text : undefined;
+  const byImportance = [...new Set([...(page.stepIndices ?? []), ...texts.keys()])].slice(0, MAX_LINES);
+  let room = MAX_TEXT_BYTES;
+  const fitting = byImportance.filter((index) => {
+    room -= Buffer.byteLength(texts[index] ?? '') + 1;
+    return room >= 0;
   });
+  const kept = texts.map((text, index) => (fitting.includes(index) ? text : undefined));
   const lines = kept.slice(0, page.lines.length).filter((text) => text !== undefined);
   const code = kept.slice(page.lines.length).filter((text) => text !== undefined);
   // A command that has lost its end would go on with whatever is typed next.

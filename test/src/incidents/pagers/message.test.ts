@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
+import { adviceLines } from '../../../../src/core/alerts/advice.ts';
+import { adviceToGoOnAlone } from '../../../../src/core/cluster/regain-quorum.ts';
 import { buildPagerMessage } from '../../../../src/incidents/pagers/message.ts';
+import { fitMessage } from '../../../../src/incidents/pagers/services/text.ts';
 import { drawnCard } from '../../../support/fakes/wording.ts';
 import { cardContext, moved, news, of, T } from '../failover/failover-samples.ts';
 
@@ -9,4 +12,15 @@ test('a pager is not told "Resolved" of a failover whose guest never started aga
   const call = { state: 'ok', round: 0, count: 2 } as const;
   const page = buildPagerMessage({ pager: 'phone', incident, call, card: drawnCard(incident, cardContext), root: '' });
   expect(page.title).toBe('ovh2 is back, 103 robotoff NOT started again');
+});
+
+test('each step keeps its own line, and none is cut for the lines above it', () => {
+  const advice = adviceToGoOnAlone('pve1', [{ name: 'pve2', online: false }]);
+  const lines = [...Array.from({ length: 9 }, () => 'x'.repeat(500)), ...adviceLines(advice)];
+  const card = { title: 'No quorum', tone: 'bad', lines } as const;
+  const call = { state: 'alerting', round: 0, count: 1 } as const;
+  const page = fitMessage(buildPagerMessage({ pager: 'phone', incident: of(news({})), call, card, root: '/pve ' }));
+  expect(page.lines).toContain('(2) Run as root on pve1: pvecm expected 1');
+  expect(page.lines.slice(-2)).toEqual(['(3) Start the guests: /pve recover pve2', expect.stringMatching(/^A reboot/)]);
+  expect(page.footer).toMatch(/more lines/);
 });

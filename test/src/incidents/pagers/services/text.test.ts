@@ -6,10 +6,10 @@ import { send, startService } from '../pager-calls.ts';
 
 test.each(STAND_IN_NAMES)('%s takes a huge alert, and its next step is not what is cut', async (name) => {
   const { settings, delivered } = await startService(name);
-  const lines = [...Array.from({ length: 300 }, () => '"<界 @a'.repeat(20)), 'Next: keep ovh2 OFF'];
-  const result = await send(settings, { title: '界'.repeat(2000), lines, stepIndex: 300, code: lines });
+  const lines = [...Array.from({ length: 300 }, () => '"<界 @a'.repeat(20)), 'Next: keep ovh2 OFF', '(2) call Nina'];
+  const result = await send(settings, { title: '界'.repeat(2000), lines, stepIndices: [300, 301], code: lines });
   expect(result).toMatchObject({ isTaken: true });
-  expect(delivered[0]?.text).toMatch(/Next: keep ovh2 OFF\n… \d+ more lines · Alert k3f9/);
+  expect(delivered[0]?.text).toMatch(/Next: keep ovh2 OFF\n\(2\) call Nina\n… \d+ more lines · Alert k3f9/);
 });
 
 test('commands that must not be pasted together stay blocks of their own, and none is sent without its end', () => {
