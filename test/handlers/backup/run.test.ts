@@ -42,7 +42,7 @@ describe('backup run', () => {
     const monitored = { alerts: { ...noAlerts, outcomes } } as Partial<MonitoredView> as MonitoredView;
     const world = fourNodes();
     const command = commandNamed('backup run') as ChangeCommand;
-    const members = world.guests
+    const members = (await planContext(world).reader.guests())
       .filter(({ vmid }) => vmid === 103 || vmid === 200)
       .map((guest) => ({ command, guest, values: parse(command, { vmid: String(guest.vmid), storage: 'backups' }) }));
     const planBoth = () => makeJointPlan(members, { ...planContext(world), monitored }, []);
