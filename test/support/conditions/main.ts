@@ -63,7 +63,7 @@ async function runEverydayTests(filters: readonly string[]): Promise<void> {
     reporters: [{}],
     silent: true,
     globalSetup: ['test/support/setup/memory-disk.ts', 'test/support/setup/compile-cache.ts'],
-    setupFiles: ['test/support/conditions/repeat-tests.ts', ...everyday.setupFiles],
+    setupFiles: ['test/support/setup/drop-conditions.ts', ...everyday.setupFiles],
   });
   const modules = vitest.state.getTestModules();
   console.log(`Test files run: ${modules.length}`);

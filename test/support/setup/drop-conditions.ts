@@ -1,8 +1,11 @@
 import { afterEach, beforeEach, expect, TestRunner } from 'vitest';
-import { caught, cpuMs, decided, passesWith } from './dropper.ts';
-import { note } from './notes.ts';
+import { caught, cpuMs, decided, passesWith } from '../conditions/dropper.ts';
+import { note } from '../conditions/notes.ts';
 
-/** A setup file. After a quick test has passed, it runs again in the same process, without each condition that decided in it. */
+/**
+ * For `npm run conditions`: after a quick test has passed, it runs again in the same process, without each condition
+ * that decided in it. Only in this folder does a setup file surely run for each file of tests (fresh-setup.ts).
+ */
 
 const QUICK_MS = 150;
 /** A mistake gets this long in each test file but that of its own code, so that large files of loose tests stay cheap. */
