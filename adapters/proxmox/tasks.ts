@@ -147,7 +147,7 @@ class LogReader {
     const result = isFailedRestore && this.#findings.blamesArchive(exit) ? ARCHIVE_DAMAGED : this.#migration?.result();
     return {
       ok,
-      warnings: Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0) + Number(this.#findings.hasSkippedFiles),
+      warnings: Number(/^WARNINGS: (\d+)$/.exec(exit)?.[1] ?? 0) + this.#findings.uncountedWarnings.length,
       exit,
       killed: taskWasKilled(exit),
       hasSkippedFiles: this.#findings.hasSkippedFiles || undefined,

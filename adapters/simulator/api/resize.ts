@@ -1,5 +1,6 @@
 import { GIB, MIB } from '../../../src/core/basics/byte-units.ts';
 import type { SimulatedGuest } from '../cluster/state.ts';
+import type { TaskRun } from '../cluster/tasks.ts';
 import { guestDigest } from '../cluster/world.ts';
 import {
   ApiError,
@@ -45,7 +46,18 @@ function resizeContainerDisk(call: RouteCall): string {
   if (guest.config[disk] === undefined) throw missingKeysError('mp', 'volume');
   if (wanted < current) throw serverError('unable to shrink disk size');
   if (wanted === current) throw serverError('disk is already at specified size');
-  return startResizeTask(call, async () => growDisk(call, guest, disk, wanted));
+  return startResizeTask(call, async (run) => {
+    growDisk(call, guest, disk, wanted);
+    if (guest.needsFsck && !guest.running) repairFileSystem(guest, disk, run);
+  });
+}
+
+/** After a repair `e2fsck` exits with 1, so Proxmox skips `resize2fs`. The task ends with OK (pve-container 6.1, source). */
+function repairFileSystem(guest: SimulatedGuest, disk: string, run: TaskRun): void {
+  const device = `/dev/pve/${volidIn(String(guest.config[disk])).split(':')[1]}`;
+  guest.needsFsck = false;
+  run.log(`${device}: ***** FILE SYSTEM WAS MODIFIED *****`);
+  run.log(`Failed to update the container's filesystem: command 'e2fsck -f -y ${device}' failed: exit code 1`);
 }
 
 /** For a VM, everything is checked inside the task. The current size is accepted and changes nothing. */
@@ -63,10 +75,10 @@ function resizeVmDisk(call: RouteCall): string {
   });
 }
 
-function startResizeTask(call: RouteCall, change: () => Promise<void>): string {
+function startResizeTask(call: RouteCall, change: (run: TaskRun) => Promise<void>): string {
   return call.tasks.start(taskSpec(call, 'resize', String(call.params.vmid)), async (run) => {
     await run.pass(0.4, 'working');
-    await change();
+    await change(run);
   });
 }
 

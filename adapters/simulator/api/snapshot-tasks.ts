@@ -1,5 +1,5 @@
 import { nowInSeconds } from '../cluster/clock.ts';
-import { beginFreeze } from '../cluster/guest-agents.ts';
+import { beginFreeze, thawAfterSnapshot } from '../cluster/guest-agents.ts';
 import { identityIn, noteConfigWrite, setIdentity } from '../cluster/identity.ts';
 import { replicatableVolumes, replicationStateOn } from '../cluster/replication.ts';
 import type { SimulatedGuest, SimulatedReplicationJob, SimulatedSnapshot } from '../cluster/state.ts';
@@ -101,6 +101,7 @@ export async function createSnapshot(
     if (guest.kind === 'qemu')
       for (const [key, volid] of disksOf(guest)) run.log(`snapshotting 'drive-${key}' (${volid})`);
     await run.pass(0.4, 'prepared');
+    if (!snapshot.vmstate) thawAfterSnapshot(guest, run);
   } catch (error) {
     guest.snapshots = guest.snapshots.filter((each) => each !== snapshot);
     guest.lock = undefined;

@@ -18,8 +18,14 @@ export async function writeInStopMode(
     if (guest.kind === 'lxc') await write();
   } finally {
     run.log(guest.kind === 'lxc' ? 'INFO: restarting vm' : 'INFO: resuming VM again');
-    Object.assign(guest, { running: true, pid: tasks.nextPid(), startedAt: world.clock.now() });
-    run.log(`INFO: guest is online again after ${Math.ceil(toSeconds(world.clock.now() - stoppedAt))} seconds`);
+    if (guest.kind === 'lxc' && guest.startFails !== undefined) {
+      // The backup still counts as a success, without a warning (pve-manager 9.2, source).
+      run.log(guest.startFails);
+      run.log(`startup for container '${guest.vmid}' failed`);
+    } else {
+      Object.assign(guest, { running: true, pid: tasks.nextPid(), startedAt: world.clock.now() });
+      run.log(`INFO: guest is online again after ${Math.ceil(toSeconds(world.clock.now() - stoppedAt))} seconds`);
+    }
   }
   if (guest.kind === 'qemu') await write();
 }

@@ -1,6 +1,6 @@
 import { toMs } from '../../../src/core/basics/time-units.ts';
 import type { SimulatedGuest } from './state.ts';
-import type { SimulatedTasks } from './tasks.ts';
+import type { SimulatedTasks, TaskRun } from './tasks.ts';
 import type { World } from './world.ts';
 
 /** When Proxmox freezes the file systems of a VM, and what its guest agent then refuses (PVE 9.2, recorded). */
@@ -20,6 +20,13 @@ export const freezeSecondsOf = (guest: SimulatedGuest): number => guest.freezeSe
 /** A backup, snapshot or clone calls this. The freeze is over when its time has passed, or that work has ended. */
 export function beginFreeze(world: World, guest: SimulatedGuest): void {
   if (guest.kind === 'qemu') guest.freezeBeganAt = world.clock.now();
+}
+
+/** A thaw that fails is printed, and is no warning of the task (qemu-server 9.2, source). */
+export function thawAfterSnapshot(guest: SimulatedGuest, run: TaskRun): void {
+  if (!guest.thawFails || !guest.running) return;
+  Object.assign(guest, { isFrozen: true, thawFails: false });
+  run.log(`guest-fsfreeze-thaw problems - VM ${guest.vmid} qga command 'guest-fsfreeze-thaw' failed - got timeout`);
 }
 
 /** Returns the work for which Proxmox is freezing the VM at this moment. */

@@ -62,6 +62,10 @@ export interface SimulatedGuest {
   isAgentSilent?: boolean;
   /** Its file systems were frozen and never thawed. A stop ends that. */
   isFrozen?: boolean;
+  /** The thaw after its next snapshot times out, which leaves it frozen. */
+  thawFails?: boolean;
+  /** `e2fsck` finds something to repair in the container's file system. */
+  needsFsck?: boolean;
   /** How long the freeze of a backup, snapshot, clone or replication lasts, and when a task last began one. */
   freezeSeconds?: number;
   freezeBeganAt?: number;

@@ -9,6 +9,13 @@ const WARNING = 'WARN: ';
 /** A warning of several lines has its prefix once, and encloses the rest in two rules (pve-container 6.1, source). */
 const RULE = /^-{8,}$/;
 
+/** Proxmox prints these failures without the prefix, and ends the task with OK (pve-container 6.1, qemu-server 9.2, source). */
+const UNCOUNTED_FAILURES: readonly (readonly [pattern: RegExp, meaning: string])[] = [
+  [/^Failed to update the container's filesystem/, 'The volume has grown, but its file system has not.'],
+  [/unable to thaw guest|guest-fsfreeze-thaw(' failed| problems)/, 'The VM may still be frozen, so that writes hang.'],
+  [/^startup for container '\d+' failed/, 'The container did not start again.'],
+];
+
 const MAX_WARNINGS = 20;
 /** Of a longer log, so many lines are kept from its beginning, and as many from its end. */
 const LINES_KEPT = 2_000;
@@ -18,6 +25,7 @@ export class TaskFindings {
   readonly #warnings: string[] = [];
   readonly #skipped: string[] = [];
   readonly #lines: string[] = [];
+  readonly #failures = new Set<string>();
   #idMapFault: string | undefined;
   #position: 'outside' | 'after-warning' | 'between-rules' = 'outside';
 
@@ -26,6 +34,8 @@ export class TaskFindings {
     if (text === '' || this.#collectWarning(text)) return;
     const skipped = skippedFileIn(text);
     if (skipped) this.#skipped.push(skipped);
+    const [, meaning] = UNCOUNTED_FAILURES.find(([pattern]) => pattern.test(text)) ?? [];
+    if (meaning && this.#failures.size < MAX_WARNINGS) this.#failures.add(`${meaning} Proxmox says: ${text}`);
     this.#idMapFault ??= explainIdMapError(text);
     this.#lines.push(line);
     if (this.#lines.length > 2 * LINES_KEPT) this.#lines.splice(LINES_KEPT, 1);
@@ -55,10 +65,14 @@ export class TaskFindings {
   }
 
   get warnings(): readonly string[] {
-    return this.hasSkippedFiles ? [describeSkippedFiles(this.#skipped), ...this.#warnings] : this.#warnings;
+    return [...this.uncountedWarnings, ...this.#warnings];
   }
 
-  /** Proxmox does not count this among the warnings of the task. */
+  /** Proxmox does not count these among the warnings of the task. */
+  get uncountedWarnings(): readonly string[] {
+    return [...(this.hasSkippedFiles ? [describeSkippedFiles(this.#skipped)] : []), ...this.#failures];
+  }
+
   get hasSkippedFiles(): boolean {
     return this.#skipped.length > 0;
   }

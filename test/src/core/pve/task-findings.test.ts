@@ -73,3 +73,20 @@ test('a warning of several lines is kept whole, without the passwords in it', ()
     'lxc.environment: (hidden)',
   ]);
 });
+
+// biome-ignore format: one case on each line
+test.each<[string, string, string | undefined]>([
+  ['a file system that did not grow', "Failed to update the container's filesystem: command 'resize2fs /dev/rbd0' failed: exit code 1", 'its file system has not'],
+  ['a failed thaw after a snapshot', 'guest-fsfreeze-thaw problems - VM 200 not running', 'may still be frozen'],
+  ['a failed thaw in a backup', "ERROR: VM 200 qmp command 'guest-fsfreeze-thaw' failed - got timeout", 'may still be frozen'],
+  ['a failed thaw after a clone', 'unable to thaw guest filesystem - Input/output error', 'may still be frozen'],
+  ['a container that stays off after its backup', "startup for container '102' failed", 'did not start again'],
+  ['the announcement of a thaw', "issuing guest agent 'guest-fsfreeze-thaw' command", undefined],
+  ['the error that ends a start', "TASK ERROR: startup for container '102' failed", undefined],
+  ['a file system that has grown', 'The filesystem on /dev/rbd0 is now 4718592 (4k) blocks long.', undefined],
+])('a line without WARN is a warning only for a failure that the task survives: %s', (_, line, meaning) => {
+  const { uncountedWarnings, warnings } = heard(['WARN: counted', line, line]);
+  expect(uncountedWarnings).toEqual(meaning ? [expect.stringContaining(meaning)] : []);
+  expect(uncountedWarnings.every((warning) => warning.endsWith(line))).toBe(true);
+  expect(warnings).toEqual([...uncountedWarnings, 'counted']);
+});

@@ -42,3 +42,16 @@ test('the card shows the warnings of a task in its words, also when its answer w
   world.simulator.onTask({ type: 'vzdump' }, { warnings: ['unable to add notes'] });
   expect((await ends(await begins('backup run 120 storage:backups'))).card).toContain('Warning: unable to add notes');
 });
+
+test('a failure that Proxmox only prints, in a task that ends with OK, is a warning on the result', async () => {
+  const { world, begins, ends } = await openRuns();
+  const guest = (vmid: number) => world.simulator.world.state.guests.get(vmid)!;
+  const cardOf = async (line: string) => (await ends(await begins(line))).card;
+  guest(115).needsFsck = true;
+  expect(await cardOf('ct resize 115 disk:+1G')).toMatch(/with WARNINGS\n+Warning.*its file system has not.*e2fsck/);
+  guest(200).thawFails = true;
+  expect(await cardOf('snapshot create 200 before')).toMatch(/with WARNINGS\n+Warning.*may still be frozen/);
+  guest(120).startFails = 'run_buffer: 571 Script exited with status 2';
+  expect(await cardOf('backup run 120 storage:backups mode:stop')).toMatch(/with WARNINGS\n+Warning.*did not start/);
+  expect([guest(200).isFrozen, guest(120).running]).toEqual([true, false]);
+});
