@@ -89,7 +89,8 @@ async function tryEntry(entry: KeptRecord, { guests, waiting, approved, tried }:
     return lastTry && context.remember(tried);
   }
   if ([...waiting, ...approved].some((request) => isRequestFor(queued, request))) return;
-  if (queued.kind === 'grant' && (await findOpenRemoval(queued.grant, context.kept))) return;
+  const removal = queued.kind === 'grant' && (await findOpenRemoval(queued.grant, context.kept));
+  if (removal) return state === 'runs' && context.postNotice(heldBackNotice(entry, queued, removal));
   const holder = approved.find((request) => holdsBack(queued, request));
   if (holder) return reportHolder(entry, queued, holder, context);
   const since = lastTry?.since ?? lastTry?.at ?? now;
@@ -133,6 +134,15 @@ const stillWaiting = ({ kind, grant }: QueuedAccess): string =>
   `Still waiting: ${WORK[kind].what}, ${grant.person}, ${kindAndVmid(grant)} ${grant.guest}`;
 
 const noticeKey = ({ key, run }: KeptRecord): string => `queued-grants/${key}/${run}`;
+
+/** Its words do not change while the removal is open, so it is posted once and never edited. */
+function heldBackNotice(entry: KeptRecord, queued: QueuedAccess, { id }: RequestRecord): Notice {
+  const lines = [
+    `The ${containerOrVm(queued.grant)} runs now, but request ${id} would remove this access.`,
+    'The access is granted only if that request is denied, is cancelled or expires.',
+  ];
+  return { key: noticeKey(entry), card: { title: stillWaiting(queued), tone: 'warning', lines } };
+}
 
 const perhapsRevokedNotice = (entry: KeptRecord, { grant }: QueuedAccess): Notice => ({
   key: noticeKey(entry),

@@ -3,7 +3,7 @@ import { queuedGrants } from '../../../handlers/schedules/queued-grants.ts';
 import { planQueuedGrant } from '../../../handlers/ssh/grants/plan-queued-grant.ts';
 import { dequeueAccessStep } from '../../../handlers/ssh/grants/queue.ts';
 import { recordsWithCurrentIds } from '../../../src/access/github-links.ts';
-import type { ScheduleContext } from '../../../src/core/commands/schedule.ts';
+import type { Notice, ScheduleContext } from '../../../src/core/commands/schedule.ts';
 import { backupStep } from '../../../src/core/operations/backups.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import type { RequestRecord } from '../../../src/core/plans/request.ts';
@@ -41,12 +41,12 @@ function contextWith(kind: Kind, other: RequestRecord, scenario: Scenario = {}) 
   return { ...context, kept: { ...context.kept, removalsOf }, requests: ofSchedule };
 }
 
-async function askedIn(context: object) {
+async function askedIn(context: object, postNotice: (notice: Notice) => unknown = () => undefined) {
   const asked: unknown[] = [];
   const nothing = async () => undefined;
   await queuedGrants.run({
     ...context,
-    ...{ cluster: 'off', recall: nothing, remember: nothing, postNotice: nothing },
+    ...{ cluster: 'off', recall: nothing, remember: nothing, postNotice },
     async requestCommand(...command: unknown[]) {
       asked.push(command);
       return { request: sample() };
@@ -98,6 +98,23 @@ test.each<[Kind, string, boolean, Scenario, number?]>([
 ])('a queued %s is asked for if %s: %s', async (kind, _, isAsked, scenario, provenUntil = undefined) => {
   const context = { ...contextWith(kind, sample(), scenario), storeDoubt: { provenUntil } };
   expect(await askedIn(context)).toHaveLength(isAsked ? 1 : 0);
+});
+
+test('a grant that a removal holds back has one notice, from the start of its guest until the removal ends', async () => {
+  const notices: Notice[] = [];
+  const look = (state: RequestRecord['state'], scenario?: Scenario) =>
+    askedIn(contextWith('grant', request('ssh revoke', 'alice', 103, { state }), scenario), (one) => notices.push(one));
+  await look('waiting', { guest: { status: 'stopped' } });
+  await look('waiting', { guest: 'gone' });
+  expect(notices).toEqual([]);
+  await look('waiting');
+  await look('approved');
+  expect(await look('withdrawn')).toHaveLength(1);
+  const [first] = notices;
+  expect(first?.card.title).toMatch(/^Still waiting: SSH access, alice, CT 103/);
+  expect(first?.card.lines?.[0]).toBe('The container runs now, but request r1 would remove this access.');
+  // The same card under the same key is not posted again.
+  expect(notices).toEqual([first, first]);
 });
 
 test('a removal that is asked for after the schedule’s request stops the grant at its last check', async () => {
