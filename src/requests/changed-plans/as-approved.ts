@@ -1,6 +1,13 @@
 import { Failed } from '../../core/failure.ts';
 import { membersOfPlan } from '../../core/plans/members.ts';
-import { canonicalJson, dangerKeys, type Plan, type PlanDanger, planFingerprint } from '../../core/plans/plan.ts';
+import {
+  canonicalJson,
+  dangerKeys,
+  type Plan,
+  type PlanDanger,
+  type Probe,
+  planFingerprint,
+} from '../../core/plans/plan.ts';
 import { hasAnotherGuest } from './guest-changes.ts';
 
 /** These functions compare a plan that was made again with the one that people approved. */
@@ -14,7 +21,17 @@ export function dangersNotApproved(plan: Plan, approved: Plan): readonly PlanDan
 export const isAsApproved = (plan: Plan, approved: Plan): boolean =>
   dangersNotApproved(plan, approved).length === 0 &&
   !hasAnotherGuest(approved, plan) &&
-  planFingerprint(plan, approved.risks.flatMap(dangerKeys)) === planFingerprint(approved);
+  planFingerprint(withoutAwaitedJobs(plan), approved.risks.flatMap(dangerKeys)) ===
+    planFingerprint(withoutAwaitedJobs(approved));
+
+/** No card lists the replication jobs that an update waits for. It keeps the approved ones, and skips those that are gone. */
+function withoutAwaitedJobs(plan: Plan): Plan {
+  const withoutJobs = (probe: Probe): Probe => (probe.kind === 'cluster-settled' ? { ...probe, jobs: [] } : probe);
+  const steps = plan.steps.map(({ gate, ...step }) =>
+    gate ? { ...step, gate: { ...gate, probes: gate.probes.map(withoutJobs) } } : step,
+  );
+  return { ...plan, steps };
+}
 
 /** A danger that no card shows needs no new approval, but the policies have yet to see it. */
 export function hasNewUnshownRisk(plan: Plan, approved: Plan): boolean {

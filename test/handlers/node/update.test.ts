@@ -4,8 +4,9 @@ import { nodeUpdate } from '../../../handlers/node/update.ts';
 import { planAspects } from '../../../src/access/plan-aspects.ts';
 import { type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
 import { withEarlierFactsPlaced } from '../../../src/requests/cards/earlier-facts.ts';
+import { isAsApproved } from '../../../src/requests/changed-plans/as-approved.ts';
 import { planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
+import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
 import { allowReboots, NOTHING_WAITS, nodesWithUpdates } from '../../support/commands/fake-updates.ts';
 import { all, placed, ruled } from '../../support/commands/scenario.ts';
 
@@ -22,6 +23,27 @@ test('node update takes only the named nodes, in their order, and leaves out one
 });
 
 test('node update can wait for a set time, with at:', () => expect(nodeUpdate.atSetTime).toBe(true));
+
+type Jobs = ReturnType<typeof fourNodes>['jobs'];
+const elsewhere = job('117-0', 'ovh2', 'ovh3');
+
+// biome-ignore format: one case on each line
+test.each<[string, string, Jobs, Jobs, boolean]>([
+  ['a job is added', 'no', [], [elsewhere], true],
+  ['a job is removed', 'no', [elsewhere], [], true],
+  ['a job of another node is paused', 'yes', [elsewhere], [{ ...elsewhere, disabled: true }], true],
+  ['a guest that moves gets a second replica', 'yes', [job('103-0', 'ovh1', 'ovh2')], [job('103-0', 'ovh1', 'ovh2'), job('103-1', 'ovh1', 'ovh4')], true],
+  ['a job gives a guest another destination', 'yes', [job('103-0', 'ovh1', 'ovh2')], [job('103-0', 'ovh1', 'ovh3')], false],
+])('the approval of an update after %s, with reboot:%s', async (_, reboot, before, after, holds) => {
+  const planWith = (jobs: Jobs) => {
+    const world = cluster();
+    const states = jobs.map((one) => ({ ...world.states[0]!, ...one, failCount: 0 }));
+    return planOf('node update', { node: 'ovh1', reboot }, { ...world, jobs, states }, { nodes });
+  };
+  const [approved, now] = [await planWith(before), await planWith(after)];
+  expect(planFingerprint(now)).not.toBe(planFingerprint(approved));
+  expect(isAsApproved(now, approved)).toBe(holds);
+});
 
 test('the previous kernel, to go back to, is the one that runs before the update', async () => {
   const { intent } = await planOf('node update', { node: 'ovh4' }, cluster(), { nodes });
