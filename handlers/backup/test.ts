@@ -21,7 +21,7 @@ import { dangersOf, guestTarget, previewCard, resultCard } from '../cards/change
 import { missingFromCopyLines, rawLinesBlock, restoredGuestType } from '../guest/restore/copy-cards.ts';
 import { type StepOrReason, whyNodeWouldRefuse } from '../guest/restore/detach.ts';
 import type { CopyIntent } from '../guest/restore/intent.ts';
-import { lackingDisks, summarizeRawLineKeys } from '../guest/restore/left-out.ts';
+import { INIT_LINES_NEED_ROOT, lackingDisks, summarizeRawLineKeys } from '../guest/restore/left-out.ts';
 import {
   copyGuardsAndLocks,
   doubtfulBackupDangers,
@@ -105,14 +105,18 @@ async function plan(
     risks: [...room.risks, ...doubtfulBackupDangers(backup)],
     steps: [
       ...restoreCopySteps(guest, chosen, context),
-      startStep(copy, { undo: true, seconds: 180 }),
-      ...checks,
-      { ...stopStep(copy), own: true },
+      ...(chosen.start ? runSteps(copy, checks) : []),
       { ...destroyStep(copy, RUN_MARKER), says: `Removing the copy ${copy.vmid} again`, byHand: [], own: true },
     ],
     ...copyGuardsAndLocks(chosen, context.reader.name),
   };
 }
+
+const runSteps = (copy: ResolvedCopy['copy'], checks: readonly PlannedStep[]): readonly PlannedStep[] => [
+  startStep(copy, { undo: true, seconds: 180 }),
+  ...checks,
+  { ...stopStep(copy), own: true },
+];
 
 /** A test takes at least this long, besides unpacking. */
 const SHORTEST_TEST = 15 * MINUTE;
@@ -136,12 +140,13 @@ const IN_A_VM = 'the bot cannot look into a VM';
 
 /** Returns the step that checks the services in a container, or why its node cannot do that. */
 async function serviceCheckStep(
-  { copy, archived }: ResolvedCopy,
+  { copy, archived, start }: ResolvedCopy,
   original: GuestRef,
   context: PlanContext,
 ): Promise<StepOrReason> {
   const { node, type, vmid } = copy;
   if (type === 'qemu') return { why: IN_A_VM };
+  if (!start) return { why: 'the copy is not started' };
   const args = { vmid, run: '{run}', script: BACKUP_CHECK_SCRIPT, minutes: 10 };
   const call: NodeCall = {
     ...nodeCall({ cluster: context.reader.name, node }, 'ct.script', args),
@@ -158,11 +163,12 @@ async function serviceCheckStep(
 }
 
 function preview(plan: Plan<TestIntent>): PlanPreview {
-  const { guest, rawLines, services, vmid } = plan.intent;
+  const { guest, rawLines, services, start, vmid } = plan.intent;
   const checking = services ? 'checks its services, ' : '';
+  const starting = start ? 'starts that copy without network' : 'does not start that copy';
   return {
     ...previewCard(plan, [`${guest} itself is not touched.`], {
-      summary: `The bot restores the backup as ${vmid}, starts that copy without network, ${checking}and removes it again.`,
+      summary: `The bot restores the backup as ${vmid}, ${starting}, ${checking}and removes it again.`,
       dangers: dangersOf('caution', missingFromCopyLines(plan)),
     }),
     ...rawLinesBlock(rawLines),
@@ -170,11 +176,12 @@ function preview(plan: Plan<TestIntent>): PlanPreview {
 }
 
 function result(plan: Plan<TestIntent>, run: RunRecord): Card {
-  const { backup, guest, made, ports = [], rawLines = [] } = plan.intent;
+  const { backup, guest, made, ports = [], rawLines = [], start } = plan.intent;
   const lines: string[] = [];
   const checked = run.steps.find(({ name }) => name === 'check')?.result;
   const units = failedUnitsIn(checked);
-  if (units.length > 0)
+  if (!start) lines.push(`The backup was unpacked. No start was tried: ${INIT_LINES_NEED_ROOT}.`);
+  else if (units.length > 0)
     lines.push(
       `The copy started. The only services that failed have also failed in the original: ${units.join(', ')}.`,
     );
@@ -182,13 +189,13 @@ function result(plan: Plan<TestIntent>, run: RunRecord): Card {
   else lines.push(`The copy started. Its services were not checked: ${whyServicesUnchecked(plan)}.`);
   if (ports.length > 0) lines.push(`The copy listens on the same ports as the original: ${ports.join(', ')}.`);
   lines.push(...missingFromCopyLines(plan));
-  if (rawLines.length > 0)
+  if (start && rawLines.length > 0)
     lines.push(
       `The copy was tested without ${summarizeRawLineKeys(rawLines)}: only a restore by root brings these back.`,
     );
   lines.push('The copy was removed again.');
   return {
-    ...resultCard(`Backup test PASSED: ${guest}, backup of ${made}`, run, lines),
+    ...resultCard(`Backup test PASSED${start ? '' : ', no start tried'}: ${guest}, backup of ${made}`, run, lines),
     details: [`Backup ${backup}`],
   };
 }

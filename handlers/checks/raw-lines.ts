@@ -6,6 +6,8 @@ import { isBindOption, parseLxcMountEntry } from '../../src/core/pve/raw-lxc-lin
 import {
   displayRawLines,
   ID_MAP_LINE,
+  INIT_LINES_NEED_ROOT,
+  needsInitLines,
   rawLinesAddedSince,
   rawLinesNotRestored,
   summarizeRawLineKeys,
@@ -73,6 +75,7 @@ function rawLineDangers(
   if (dropped.length > 0) {
     let says = `These settings are not restored, since Proxmox lets only root do that: ${summarizeRawLineKeys(dropped)}.`;
     if (isStarted) says += ' The guest is started without them, and what needs them may fail.';
+    else if (needsInitLines(archived.setup)) says += ` The container is not started: ${INIT_LINES_NEED_ROOT}.`;
     risks.push({ code: 'raw-lines', says, vmid });
   }
   if (isCopy && dropped.some((line) => ID_MAP_LINE.test(line))) {

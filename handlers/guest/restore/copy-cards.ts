@@ -84,7 +84,19 @@ export function copyAddressLine(type: GuestType, { address, gone, network }: Par
 }
 
 export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
-  const { backup, gone, guest, jobs = [], name, network, node, rawLines = [], start, vmid } = plan.intent;
+  const {
+    backup,
+    gone,
+    guest,
+    jobs = [],
+    name,
+    needsRawLines,
+    network,
+    node,
+    rawLines = [],
+    start,
+    vmid,
+  } = plan.intent;
   const toPutBack = rawLines.filter((line) => !ID_MAP_LINE.test(line));
   const hasIdMap = toPutBack.length < rawLines.length;
 
@@ -96,7 +108,7 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
   if (toPutBack.length > 0) {
     const shared = gone ? '' : ' The copy then shares what they name with the original.';
     lines.push(`Not restored: ${summarizeRawLineKeys(toPutBack)}. The line below puts them back.${shared}`);
-    next = cardText`if it needs them, type that line as root on ${node}. Then: ${next}`;
+    next = cardText`${needsRawLines ? 'before you start it' : 'if it needs them'}, type that line as root on ${node}. Then: ${next}`;
   }
   if (hasIdMap) {
     lines.push(
@@ -117,8 +129,8 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
 
   const state = start ? 'runs' : 'is stopped';
   const effect = gone ? 'Restored' : `Copy restored, ${guest} unchanged`;
-  const card = { ...resultCard(`${effect}: ${vmid} ${name} ${state} on ${node}`, run, lines), details };
-  if (plan.intent.missingDisk) return { ...card, tone: 'warning' };
+  let card: Card = { ...resultCard(`${effect}: ${vmid} ${name} ${state} on ${node}`, run, lines), details };
+  if (plan.intent.missingDisk || needsRawLines) card = { ...card, tone: 'warning' };
   if (toPutBack.length === 0) return card;
   return { ...card, code: [putBackRawLinesCommand(vmid, backup, { withoutIdMap: hasIdMap })] };
 }

@@ -13,6 +13,8 @@ export type BaseRestoreIntent = {
   readonly start: boolean;
   /** Raw `lxc.*` lines of the backup, without their secrets. Proxmox does not restore them. */
   readonly rawLines?: readonly string[];
+  /** Its program cannot do without some of them, so it is not started. */
+  readonly needsRawLines?: true;
   /** Disks whose data the backup does not hold. */
   readonly empty?: readonly string[];
   readonly missingDisk?: string;

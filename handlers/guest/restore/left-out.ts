@@ -16,6 +16,12 @@ export function rawLinesAddedSince(current: GuestSetup | undefined, archived: Gu
   return rawLinesNotRestored(current).filter((line) => !isInBackup(line));
 }
 
+/** The program of an OCI image gets its user and working folder from raw lines. Without them, it runs as root in `/`. */
+export const needsInitLines = ({ rawLines = [] }: GuestSetup): boolean =>
+  rawLines.some(({ key, value }) => /^lxc\.init\.(uid|gid|cwd)$/.test(key) && value !== '0' && value !== '/');
+
+export const INIT_LINES_NEED_ROOT = 'its program needs a user or working folder that only root can restore';
+
 export const ID_MAP_LINE = /^lxc\.id_?map\b/;
 
 export const displayRawLines = (lines: readonly RawLxcLine[]): readonly string[] => lines.map(maskRawLxcLine);

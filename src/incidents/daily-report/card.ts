@@ -37,6 +37,7 @@ export interface BackupTestResult {
   readonly passed: boolean;
   /** Whether the test also checked that the guest's services run, and not only that it starts. */
   readonly checked: boolean;
+  readonly isOnlyUnpacked?: boolean;
   /** The test ended at this time, in epoch milliseconds. */
   readonly at: number;
 }
@@ -225,8 +226,9 @@ function testLines({ tests = [], zone }: DailyReportFacts): readonly string[] {
   return [`Backup tests: ${results.join(', ')}`];
 }
 
-function testResult({ passed, checked }: BackupTestResult): string {
+function testResult({ passed, checked, isOnlyUnpacked }: BackupTestResult): string {
   if (!passed) return 'failed';
+  if (isOnlyUnpacked) return 'unpacks, no start tried';
   return checked ? 'passed' : 'starts, services not checked';
 }
 

@@ -211,6 +211,7 @@ export class DailyReport {
       guest: `${plan.target.id} ${plan.target.name}`,
       passed: state === 'done',
       checked: (await this.#parts.store.steps(id)).some(({ result }) => wereUnitsListed(result)),
+      isOnlyUnpacked: Reflect.get(plan.intent, 'start') === false,
       at: endedAt,
     }));
     return Promise.all(results);

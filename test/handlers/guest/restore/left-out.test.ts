@@ -1,8 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { rawLinesCheck } from '../../../../handlers/checks/raw-lines.ts';
+import { makeCheckedPlan } from '../../../../src/core/changes/checked-plan.ts';
+import { changesOfPlan } from '../../../../src/core/changes/step-changes.ts';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import { parseArchivedConfig } from '../../../../src/core/pve/archived-guest.ts';
 import { parseGuestConfigFile, parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
-import { commandNamed, planOf, refusalOf } from '../../../support/commands/call-command.ts';
+import { commandNamed, parse, planContext, planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { backup, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
 
 /** What Proxmox does not restore for a token, from the configuration in a backup to the cards. */
@@ -166,5 +169,50 @@ describe('a VM', () => {
     expect(asked.match(/connected/gi)).toHaveLength(1);
     expect(asked).not.toContain('before you connect it');
     expect(done).toContain('The copy is connected to the network.\nNext: start it only while VM 200 win is off');
+  });
+});
+
+describe.each<[string, Record<string, string>, boolean]>([
+  ['another user', { uid: '1001', gid: '0', cwd: '/' }, false],
+  ['another group', { uid: '0', gid: '1001' }, false],
+  ['a working folder', { uid: '0', cwd: '/app' }, false],
+  ['root and /', { uid: '0', gid: '0', groups: '0,1,2', cwd: '/' }, true],
+])('an OCI container with %s', (_, init, isStarted) => {
+  const lines = Object.entries(init).map(([key, value]) => `lxc.init.${key}: ${value}`);
+
+  async function ask(name: string, options: Record<string, string>, isGone = false) {
+    const world = fourNodes();
+    world.backups = [backup(110, 11, { volid: CT })];
+    world.archived = { [CT]: holding(CONTAINER + lines.join('\n')) };
+    const original = await planContext(world).reader.findGuest('110');
+    if (isGone) world.guests = world.guests.filter(({ vmid }) => vmid !== 110);
+    const command = commandNamed(name) as ChangeCommand;
+    const context = planContext(world);
+    const reader = { ...context.reader, findDestroyedGuest: async () => original };
+    const wanted = parse(command, { vmid: '110', ...options });
+    const plan = await makeCheckedPlan(command, wanted, { ...context, reader }, [rawLinesCheck]);
+    const card = command.result(plan, { id: 'r-1', state: 'done', steps: [], left: [] });
+    expect(changesOfPlan(plan).some(({ kind }) => kind === 'start')).toBe(isStarted);
+    expect(plan.risks.find(({ code }) => code === 'raw-lines')?.says).toContain(
+      isStarted ? 'is started without them' : 'is not started: its program needs a user or working folder',
+    );
+    return card;
+  }
+
+  test.each([
+    ['as a copy', {}, false],
+    ['over itself', { overwrite: 'yes' }, false],
+    ['after it was destroyed', { overwrite: 'yes' }, true],
+  ])(`is restored %s, and ${isStarted ? 'started' : 'left stopped'}`, async (_how, options, isGone) => {
+    const card = await ask('ct restore', { start: 'yes', ...options }, isGone);
+    expect(card.title).toContain(isStarted ? 'runs' : 'is stopped');
+    expect(card.code).toEqual([expect.stringContaining('pvesm extractconfig')]);
+    if (!isStarted) expect(card.tone).toBe('warning');
+  });
+
+  test(`has its backup tested ${isStarted ? 'with' : 'without'} a start`, async () => {
+    const { lines = [], title } = await ask('backup test', {});
+    expect(title).toContain(isStarted ? 'PASSED: CT 110' : 'PASSED, no start tried: CT 110');
+    expect(lines[0]).toContain(isStarted ? 'The copy started' : 'No start was tried');
   });
 });
