@@ -131,6 +131,8 @@ function fillDefaults(placement: Placement, { command, slots }: LexiconEntry, { 
     const isTime = name === 'from' || (name === 'for' && !hasEnd);
     if ((isTime && hasTime) || (name !== 'until' && left.some(({ lower }) => lower === name))) options[name] ??= '';
   }
+  // In `move wiki to node 3`, the bot must not choose the node by itself.
+  if ('target' in command.options && left.some(({ lower }) => /^\d\d?$/.test(lower))) options['target'] ??= '';
   for (const [name, value] of Object.entries(defaults))
     if (!(name === 'for' && hasEnd)) options[name] ??= value.replace('{now}', names.now);
   // Without this option, the command lists its choices.

@@ -65,12 +65,17 @@ const POLITE_OPENING =
   /^(?:how (?:do|can|would|should) (?:i|we|you)|how to|(?:can|could|would|will) (?:you|u|someone|somebody)|is it possible to)\s+/i;
 const WISH_OPENING = /^(?:(?:i |we )?(?:need|want)|i['’]d like|can i (?:get|have)) an?(?= (?!list|overview))/i;
 const QUESTION_OPENING = /^(?:is|are|was|were|did|does|has|have|any|anything|do(?= (?:we|i|all)\b))\b/i;
+/** People always type the two together, and an update of a node refreshes the list of packages anyway. */
+const APT_UPDATE_FIRST = /\bapt(?:-get)? update ?(?:&&|;) ?(?:sudo )?(?=apt(?:-get)? (?:-y )?(?:dist-|full-)?upgrade)/i;
+const GITHUB_PROFILE = /^(?:https?:\/\/)?(?:www\.)?github\.com\/[\w-]+(?:\.keys|\/)?$/i;
 
 /** Returns nothing for what is not one line of its own, or where a guess would have to choose between two values. */
 export function splitLine(line: string): readonly TypedWord[] {
   const text = line
     .replace(/(?<=^|\s)[–—](?=[a-z])/gi, '--')
     .replace(/\b(?:no longer |non[- ])(?=running|stopped)/gi, 'not ')
+    .replace(/\blog (?:in|on) ?to\b/gi, 'login to')
+    .replace(APT_UPDATE_FIRST, '')
     .replace(POLITE_OPENING, '')
     .replace(WISH_OPENING, 'new')
     .replace(QUESTION_OPENING, 'whether $&');
@@ -89,7 +94,8 @@ export function splitLine(line: string): readonly TypedWord[] {
     if (pendingLabel === 'tag' && /^(?:with|as)$/i.test(typed)) continue;
     if (unclosed || name === 'upid' || (!quoted && /;|&&|^\|/.test(value))) return [];
     const [, assigned, rest = value] = (!name && !quoted && /^-{0,2}([a-z][\w-]*)=(.+)$/i.exec(value)) || [];
-    const label = name ?? assigned?.toLowerCase() ?? pendingLabel;
+    const label =
+      name ?? assigned?.toLowerCase() ?? pendingLabel ?? (GITHUB_PROFILE.test(value) ? 'github' : undefined);
     pendingLabel = value === '' ? name : labelOfNextWord(typed, last?.text);
     if (pendingLabel !== undefined) continue;
     const isVerbatim = quoted || FREE_TEXT_LABEL.test(label ?? '');
@@ -224,9 +230,24 @@ export const isAmong = (word: Word, set: ReadonlySet<string>): boolean => word.f
 
 const isSlipForBoth = ({ nearForm, nearNames }: Word) => nearForm !== undefined && nearNames?.guest === nearForm;
 
+/** `ovh 3` is the node or guest `ovh3`, unless one is called `ovh`. */
+function withWholeNames(typed: readonly TypedWord[], { guests, nodes }: Names): readonly TypedWord[] {
+  const all = new Set([...nodes, ...guests.map(({ name }) => name)].map((name) => name.toLowerCase()));
+  const words: TypedWord[] = [];
+  for (const word of typed) {
+    const last = words.at(-1);
+    const start = last?.text.toLowerCase() ?? '';
+    const mayEndName = /^\d{1,2}$/.test(word.text) && !word.label && !all.has(start);
+    const name = mayEndName && [start + word.text, `${start}-${word.text}`].find((one) => all.has(one));
+    if (last && name) words[words.length - 1] = { ...last, typed: `${last.typed} ${word.typed}`, text: name };
+    else words.push(word);
+  }
+  return words;
+}
+
 /** Returns the line, and the line with `back up` or `read only` as one word if it has such a pair. */
 export function recogniseWords(typed: readonly TypedWord[], lexicon: Lexicon, names: Names): readonly Word[][] {
-  const words = typed
+  const words = withWholeNames(typed, names)
     .flatMap((word, index) => {
       const { label = '', text } = word;
       // `115,120` are two guests, but `web,prod` is one value.

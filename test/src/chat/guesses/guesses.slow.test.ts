@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WAS_NOT_RUN } from '../../../../src/core/text/common-words.ts';
+import { openGrantsWorld } from '../../../handlers/ssh/access-world.ts';
 import type { World } from '../../../support/fakes/bot-world.ts';
 import { answer, openWithHiddenVm } from '../typed-lines.ts';
 
@@ -36,6 +37,8 @@ test.each([
   ['shutdown proxy then mongodbb', 'shutdown vmid:proxy,mongodb'],
   ['spin up 3 containers ci-1 ci-2 ci-3', 'ct create hostname:ci-3'],
   ['cancel that', 'No pending requests'],
+  ['how do i log in to matomo', 'ssh grant person:me vmid:matomo'],
+  ['get back nginx.conf from matomo', 'file restore vmid:matomo path:…'],
 ])('%s runs nothing and says: %s', async (typed, says) => {
   const before = await world.asItStands();
   expect(await answer(world, 'oscar', typed)).toContain(says);
@@ -70,6 +73,16 @@ test('a guessed change calls nobody until its button is pressed, and a viewer ge
   await world.oscar.clicks('reboot vmid:mongodb');
   await world.nina.seesRequest('104 mongodb');
   await answer(world, 'oscar', `run cancel ${(await world.request()).id}`);
+});
+
+test('lines from a shell or a browser get their plans', async () => {
+  const { world: site } = await openGrantsWorld();
+  await site.oscar.says('move matomo to ovh 2');
+  await site.oscar.seesRequest('move CT 115 matomo from ovh3 to ovh2');
+  await site.oscar.says('ssh grant @nina nutrition https://github.com/nina-hub.keys');
+  await site.oscar.seesRequest('SSH access to CT 103 nutrition for nina');
+  await site.alice.says('apt update && apt upgrade on ovh1');
+  await site.alice.reads('Understood as', 'node update node:ovh1');
 });
 
 test('a guess treats a hidden guest like one that does not exist', async () => {
