@@ -40,6 +40,31 @@ describe('a folder in a backup', () => {
     expect(asked).toEqual(['/', '/root.mpxar.didx', '/root.mpxar.didx/srv/a b']);
   });
 
+  const [PLAIN, SPLIT] = ['root.pxar.didx', 'root.mpxar.didx'];
+  test.each([
+    ['all name their archive alike', [PLAIN, PLAIN, PLAIN, PLAIN], ['x', 'x', 'x', 'x'], 5],
+    ['one has another format', [SPLIT, SPLIT, PLAIN, SPLIT], ['x', 'x', 'x', 'x'], 7],
+    ['the newest cannot be opened', ['damaged', PLAIN, PLAIN], ['refused', 'x', 'x'], 5],
+    ['one lacks the folder', [PLAIN, 'empty', PLAIN], ['x', 'not-found', 'x'], 5],
+  ])('is listed in each backup of a guest, where %s', async (_, formats, expected, listings) => {
+    let asked = 0;
+    const { view } = await viewOf((path, _tool, volid) => {
+      asked += 1;
+      const format = formats[Number(volid.at(-2))]!;
+      if (format === 'damaged') return refusal(500, 'unable to read the manifest');
+      if (path === '/') return archives(format === 'empty' ? PLAIN : format);
+      if (path !== `/${format}/etc`) return refusal(500, `path "${path}" not found in catalog`);
+      return json({ data: [entry(`${path}/x`, 'f')] });
+    });
+    const found = formats.map((_format, n) =>
+      view.backupFiles('ovh2', 'pbs', VOLID.replace('1Z', `${n}Z`), '/etc').then(
+        ([file]) => file?.name,
+        (error) => error.failure.kind,
+      ),
+    );
+    expect([await Promise.all(found), asked]).toEqual([expected, listings]);
+  });
+
   test('of a VM is not opened', async () => {
     const { view } = await viewOf(() => archives('drive-scsi0.img.fidx'));
     expect(await failureOf(view.backupFiles('ovh2', 'pbs', VOLID, '/etc'))).toMatchObject({ kind: 'not-found' });

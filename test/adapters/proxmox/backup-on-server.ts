@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { expect } from 'vitest';
 import { ProxmoxReader } from '../../../adapters/proxmox/reader.ts';
 import { connect, pinned, replay } from '../../support/fakes/proxmox-connection.ts';
@@ -21,16 +22,17 @@ const resources = json({
 });
 
 /** A view of a server that answers file-restore calls by the path they ask for, decoded. */
-export async function viewOf(answer: (path: string, tool: string) => Behaviour) {
+export async function viewOf(answer: (path: string, tool: string, volid: string) => Behaviour) {
   const server = await replay(({ path }) => {
     const url = new URL(path, 'https://x');
     if (url.pathname.endsWith('/resources')) return resources;
     if (url.pathname.endsWith('/permissions')) return refusal(500, 'not recorded');
     const filepath = url.searchParams.get('filepath')!;
-    expect(url.searchParams.get('volume')).toBe(VOLID);
+    const volid = url.searchParams.get('volume')!;
+    expect(posix.dirname(volid)).toBe(posix.dirname(VOLID));
     expect(url.pathname).toMatch(/^\/api2\/json\/nodes\/ovh2\/storage\/pbs\/file-restore\/(list|download)$/);
     const asked = filepath === '/' ? '/' : Buffer.from(filepath, 'base64').toString();
-    return answer(asked, url.pathname.split('/').at(-1)!);
+    return answer(asked, url.pathname.split('/').at(-1)!, volid);
   });
   return { server, view: new ProxmoxReader(connect([server], pinned(server)), clock) };
 }
