@@ -1,3 +1,4 @@
+import type { Exception } from '../../src/core/alerts/exception-record.ts';
 import {
   describeExempt,
   describeLoggedBackups,
@@ -63,7 +64,7 @@ export const backupList = defineCommand({
   findsDestroyed: true,
   async answer({ vmid }, context) {
     const exceptions = await context.alerts.exceptions(context.reader.name);
-    if (vmid === undefined) return overviewCard(await readBackupInventory(context, exceptions), context);
+    if (vmid === undefined) return overviewCard(exceptions, context);
     const { guest, gone } = await findGuestOrDestroyed(context, vmid);
     const inventory = await readBackupInventory(context, exceptions);
     if (gone) return destroyedGuestCard(guest, inventory, context);
@@ -118,11 +119,14 @@ function nameGuests(rows: readonly GuestBackupState[]): string {
   return names.join(', ');
 }
 
-async function overviewCard(listed: BackupInventory, context: ReadContext): Promise<Card> {
+async function overviewCard(exceptions: readonly Exception[], context: ReadContext): Promise<Card> {
   const { reader, clock } = context;
   const now = toSeconds(clock.now());
   const guests = await reader.guests();
-  const configured = await mapWithLimit(guests, (guest) => readConfiguration(guest, reader));
+  const [listed, configured] = await Promise.all([
+    readBackupInventory(context, exceptions),
+    mapWithLimit(guests, (guest) => readConfiguration(guest, reader)),
+  ]);
   const details = configured.filter((detail) => detail !== undefined);
   const outcomes = await context.alerts.outcomes(reader.name);
   const inventory = { ...listed, backups: await markEarlierGuests(listed.backups, details, reader, outcomes) };

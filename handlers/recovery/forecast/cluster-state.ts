@@ -29,6 +29,7 @@ import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { ANY_NODE, type FailoverFacts, readFailoverFacts } from '../../failover/ha-forecast.ts';
 import { takesBackups } from '../../guest/backups.ts';
 import { findHaService } from '../../guest/ha-and-tags.ts';
+import { readNodeEquipment } from '../../guest/placement/equipment.ts';
 import { addStoredFiles } from '../../guest/placement/files.ts';
 
 /** The recovery plan is made from this state, all of which is read from the running cluster. */
@@ -100,7 +101,7 @@ export async function readRecoveryState(
   outcomes: readonly ShownOutcome[] = [],
 ): Promise<RecoveryState> {
   const guests = await reader.guests();
-  const [membership, holdings, places, silent] = await Promise.all([
+  const [membership, holdings, places, silent, lists, configured] = await Promise.all([
     readVotes({ reader, nodes }),
     readFailoverFacts(
       reader,
@@ -108,21 +109,21 @@ export async function readRecoveryState(
     ),
     attempt(() => reader.backupStorages()),
     findSilentStorages(reader),
-    // The jobs are needed to judge the backups. Asking for them here saves a round trip.
-    attempt(() => reader.backupJobs()),
-  ]);
-  const [haSetup, copies, lists, configured] = await Promise.all([
-    reader.haSetup(),
-    copyTexts({ reader, zone }, holdings, toSeconds(now())),
-    listBackups(reader, holdings),
+    listBackups(reader),
     mapWithLimit(guests, async (guest) => {
       const detail = await attempt(() => reader.guestDetailFromConfig(guest));
       if ('failed' in detail) return { detail: { ...guest, ...UNREAD_SETTINGS }, unread: detail.failed };
       return { detail: detail.value };
     }),
+    // The jobs are needed to judge the backups. Asking for them here saves a round trip.
+    attempt(() => reader.backupJobs()),
   ]);
   const details = configured.map(({ detail }) => detail);
-  const backups = await newestBackups(lists, details, reader, outcomes);
+  const [haSetup, copies, backups] = await Promise.all([
+    reader.haSetup(),
+    copyTexts({ reader, zone }, holdings, toSeconds(now())),
+    newestBackups(lists, details, reader, outcomes),
+  ]);
   const jobsOf = Map.groupBy(holdings.jobs, ({ guest }) => guest);
   const toRecover = configured.filter(
     ({ detail }) => isSingleNode(membership) || detail.status !== 'stopped' || detail.onboot,
@@ -217,7 +218,8 @@ function copyText(schedule: string, health: ReplicationHealth | undefined, lastS
 }
 
 /** A shared storage is asked once, by a node that has it. Any other is asked on each node. */
-function listBackups(reader: RecoverySources['reader'], { storages }: FailoverFacts) {
+async function listBackups(reader: RecoverySources['reader']) {
+  const { storages } = await readNodeEquipment(reader);
   const places = [...storages].flatMap(([node, own]) =>
     own.filter((one) => takesBackups(one) && !one.disabled).map((one) => ({ ...one, node })),
   );
