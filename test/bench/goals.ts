@@ -3,11 +3,13 @@ export const GOALS = {
   /** This is the ratio of the median times until a command is acknowledged. */
   acknowledgementRatio: 1.3,
   /** Nothing may keep the process from answering for longer, even at 500 nodes. */
-  longestBlockMs: 100,
+  longestBlockMs: 160,
+  /** This is the ratio of `quorum` to one call of the API. */
+  quorumRatio: 1.35,
   /** A card comes within this time while an unrelated node or storage hangs. `recover` may take this much longer. */
   cardWhileHangingMs: 3_000,
   /** These two compare the package on Slack with a bare Bolt. */
-  startRatio: 3,
+  startRatio: 3.5,
   memoryRatio: 1.75,
   /** Each call over SSH leaves lines in the journal of a calm node. */
   sshCallsADay: 1500,

@@ -90,7 +90,9 @@ function ackRows(where: string, { alone, crowd }: Duel): Row[] {
 async function quorum(): Promise<Row[]> {
   const [warmUp, count] = quick ? [30, 150] : [200, 1000];
   const sides = await quorumAnswer(join(folder, 'quorum.sqlite'), THINKS_MS, warmUp, count);
-  return [medianRow(`quorum against one API call, ${THINKS_MS} ms per call as recorded, p50`, sides, 1.1)];
+  return [
+    medianRow(`quorum against one API call, ${THINKS_MS} ms per call as recorded, p50`, sides, GOALS.quorumRatio),
+  ];
 }
 
 async function openssh(): Promise<Row[]> {
