@@ -80,7 +80,7 @@ export function resizePreview(plan: Plan<ResizeIntent>): PlanPreview {
   if (intent.disk !== undefined && intent.smaller && !intent.capped)
     details.push(`Shrinking ${intent.disk} deletes nothing, and it can grow again.`);
   return previewCard(plan, timingLines(guestName(target), intent), {
-    dangers: dangersOf('no-undo', lastingDiskLines(intent)),
+    dangers: dangersOf('no-undo', lastingDiskLines(plan)),
     details,
   });
 }
@@ -97,10 +97,10 @@ function roundedLines({ memory, roundedFrom }: ResizeIntent): readonly string[] 
   return [`${roundedFrom} MiB are rounded up to ${memory} MiB: with memory hotplug, Proxmox gives whole modules only.`];
 }
 
-function lastingDiskLines({ capped, disk, smaller }: ResizeIntent): readonly string[] {
+function lastingDiskLines({ intent: { capped, disk, smaller }, isReversible }: Plan<ResizeIntent>): readonly string[] {
   if (disk === undefined) return [];
   if (capped) return [`Only root can remove the limit from ${disk} again, on its node.`];
-  return smaller ? [] : [`Growing ${disk} cannot be undone.`];
+  return smaller || isReversible ? [] : [`Growing ${disk} cannot be undone.`];
 }
 
 function partitionLines(plan: Plan<ResizeIntent>): readonly string[] {

@@ -24,7 +24,7 @@ import {
 import { describeNewSizes, resizeFacts, resizePreview, resizeResult } from './cards.ts';
 import { chooseDiskToResize, type DiskResize, requireRoomToGrow, resolveDiskResize } from './disk.ts';
 import type { ResizeIntent } from './intent.ts';
-import { planShrinkStep } from './shrink.ts';
+import { isQuota, planShrinkStep } from './shrink.ts';
 import { type RequestedSizes, resolveNewSizes, sizeKeysOf } from './sizes.ts';
 
 interface ResizeRequest extends RequestedSizes {
@@ -113,6 +113,7 @@ async function planResize(
     intent: { ...intent, waits, ...diskPlan?.intent },
     guards: diskPlan?.guards ?? [],
     observations: resizeFacts(guest, sizes, before, disk),
+    isReversible: disk && isQuota(guest, disk.storage) && context.nodes.has(guest.node),
     steps,
   };
 }

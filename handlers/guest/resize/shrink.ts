@@ -1,5 +1,5 @@
 import { MIB } from '../../../src/core/basics/byte-units.ts';
-import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
+import type { GuestDetail, Storage } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { growDiskStep } from '../../../src/core/operations/disk/grow.ts';
@@ -11,6 +11,9 @@ import { formatBytes } from '../../../src/core/text/format.ts';
 import { nodeCall } from '../../../src/core/verbs/call.ts';
 import { withRefusalTitle } from '../../cluster/reading/attempt.ts';
 import type { DiskResize } from './disk.ts';
+
+export const isQuota = ({ type }: GuestDetail, storage: Storage): boolean =>
+  type === 'lxc' && storage.type === 'zfspool';
 
 /**
  * A container's disk on ZFS is a quota, which may also become smaller; Proxmox has no call for it. The node is asked
@@ -24,8 +27,8 @@ export async function planShrinkStep(
   what: string,
 ): Promise<PlannedStep> {
   const { nodes, reader } = context;
-  const { mac, node, type, vmid } = guest;
-  if (type !== 'lxc' || storage.type !== 'zfspool')
+  const { mac, node, vmid } = guest;
+  if (!isQuota(guest, storage))
     fail('bad-input', {
       what,
       why: `Disk ${disk.key} has ${formatBytes(from)}. Only disks of containers on ZFS can become smaller`,

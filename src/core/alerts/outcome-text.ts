@@ -178,9 +178,9 @@ export const expectedLine = (what: CardText): CardText => cardText`Expected: ${w
 export const lastListingLines = (away: readonly string[]): string[] =>
   away.length > 0 ? [`Expected to be away, so the last listing counts: ${listFirstNames(away, MAX_NAMED)}.`] : [];
 
-/** Ends a sentence about backups with `; staging needs none`, or with nothing. */
+/** Ends a sentence about backups with `; staging is exempt`, or with nothing. */
 export const describeExempt = (names: readonly string[]): string =>
-  names.length > 0 ? `; ${listFirstNames(names, MAX_NAMED)} ${names.length === 1 ? 'needs' : 'need'} none` : '';
+  names.length > 0 ? `; ${listFirstNames(names, MAX_NAMED)} ${names.length === 1 ? 'is' : 'are'} exempt` : '';
 
 function countGood(outcomes: readonly Outcome[]) {
   const about = (wanted: Question, isGood: boolean) =>

@@ -18,6 +18,8 @@ test('ct resize makes a disk on ZFS smaller, but not below what is in use', asyn
   await world.oscar.reads('Resized: CT 120 staging has rootfs 4 GiB');
   expect(world.guest(120)!.config['rootfs']).toContain('size=4G');
   expect(world.writes()).toEqual([]);
+  await world.oscar.says('ct resize 120 disk:6G');
+  expect(await world.oscar.reads('resize CT 120 staging: rootfs 6 GiB')).not.toContain('cannot be undone');
 });
 
 test.each([

@@ -99,7 +99,7 @@ test('a guest that is exempt from backups allows green and is named, until its e
 
   await declare('rules except 103 backup reason:scratch for:2h', 's1');
   for (const line of ['alert list', 'cluster status', 'backup list'])
-    expect(await answerTo(line)).toMatch(/^✅.*; \S+ needs none\./s);
+    expect(await answerTo(line)).toMatch(/^✅.*; \S+ is exempt\./s);
   expect(await answerTo('alert list')).toMatch(/guest 103.*scratch.*rules enforce/);
   const { pulse, guests } = summarizeCluster(world.bot.poller, 's1')!;
   const leader = new ClusterSummaries(world);
