@@ -3,6 +3,8 @@ import type { Storage } from '../../src/core/cluster/cluster.ts';
 import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
+import { hasTrait } from '../../src/core/pve/storage-types.ts';
+import { howToFreeThinPool } from '../../src/core/pve/thin-pool-advice.ts';
 import { asCode, aside, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { formatBytes, formatPercent, linesAtMost } from '../../src/core/text/format.ts';
@@ -168,7 +170,9 @@ function cardOf(place: NodeStorage, holders: readonly UsageRow[], context: ReadC
   const commands = deletable.flatMap(({ go }) => go?.type ?? []);
   const isTight = fullness(found) >= TIGHT;
   const lines: CardText[] = [...doubtLines(holders), ...advice(holders, commands, name)];
-  if (isTight && isFilledByBackups(found, holders)) lines.push(KEEP_FEWER_BACKUPS);
+  if (isTight && hasTrait(found.type, 'thin-pool'))
+    lines.push(THIN_POOL, cardText`To make room, ${howToFreeThinPool(found.free === 0)}`);
+  else if (isTight && isFilledByBackups(found, holders)) lines.push(KEEP_FEWER_BACKUPS);
   else if (isTight && deletable.length === 0) lines.push(holdsDisks(found) ? MOVE_DISK : DELETE_FILES);
   let footer: string | undefined;
   if (found.type === 'zfspool' && !context.nodes.has(name))
@@ -184,6 +188,7 @@ function cardOf(place: NodeStorage, holders: readonly UsageRow[], context: ReadC
   };
 }
 
+const THIN_POOL = 'Snapshots and files that guests have deleted take space too, and are not listed.';
 const MOVE_DISK = 'Next: move a guest to another storage, or add space.';
 const DELETE_FILES = 'Next: delete files that you no longer need, or add space.';
 const CHANGE_RETENTION = aside` Change it with ${commandText('backup retention')}.`;

@@ -65,7 +65,7 @@ function storageRow(call: RouteCall, node: string, storage: SimulatedStorage): R
     status: reachable ? 'available' : 'unknown',
   };
   if (!reachable) return row;
-  return { ...row, disk: call.world.used(node, storage), maxdisk: storage.total };
+  return { ...row, disk: call.world.thinPools.reportedUse(node, storage), maxdisk: storage.total };
 }
 
 function poolRow(call: RouteCall, pool: SimulatedPool): ApiRow {

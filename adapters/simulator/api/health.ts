@@ -185,6 +185,13 @@ export const healthRoutes = (pems: () => readonly string[]): ApiRoute[] => [
   },
   {
     method: 'GET',
+    path: '/nodes/{node}/disks/lvmthin',
+    rules: { node: nodeParam },
+    checkRights: requireSysAudit,
+    run: ({ world, node }) => world.thinPools.apiRows(node.name),
+  },
+  {
+    method: 'GET',
     path: '/nodes/{node}/disks/list',
     rules: {
       node: nodeParam,

@@ -82,6 +82,7 @@ export async function createSnapshot(
   checkLock(guest);
   if (guest.snapshots.some((each) => each.name === name)) throw new Error(`snapshot name '${name}' already used`);
   if (!canSnapshot(call, guest)) throw new Error('snapshot feature is not available');
+  call.world.thinPools.assertRoomForSnapshot(guest, name);
   let { description = '' } = call.params;
   if (description !== '' && !description.endsWith('\n')) description += '\n';
   const snapshot: SimulatedSnapshot = {

@@ -36,8 +36,8 @@ function usageRow(call: RouteCall, storage: SimulatedStorage) {
   const settings = { type: storage.type, content: storage.content.join(','), shared: Number(storage.shared) };
   if (storage.offline || call.world.listingError(call.node.name, storage.id))
     return { ...settings, active: 0, enabled: 1, total: 0, used: 0, avail: 0 };
-  const used = call.world.used(call.node.name, storage);
-  const avail = call.world.available(call.node.name, storage);
+  const used = call.world.thinPools.reportedUse(call.node.name, storage);
+  const avail = storage.hasThinPool ? storage.total - used : call.world.available(call.node.name, storage);
   return { ...settings, active: 1, enabled: 1, total: storage.total, used, avail };
 }
 

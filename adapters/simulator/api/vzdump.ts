@@ -216,6 +216,7 @@ async function writeArchive(
   const mode = logModeAndContents(call, guest, run);
   if (mode === 'snapshot' && kind === 'lxc') {
     logFreeze(guest, run);
+    call.world.thinPools.assertRoomForSnapshot(guest, 'vzdump');
     const pool = call.state.storages.get(String(guest.config.rootfs).split(':')[0]!);
     for (const advice of thinPoolAdvice(pool, `snap_vm-${guest.vmid}-disk-0_vzdump`)) run.log(advice);
   }

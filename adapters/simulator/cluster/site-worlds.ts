@@ -28,7 +28,7 @@ export const homeLabWorld = (pve: SimulatedPveVersion): WorldSpec => ({
   networks: [{ bridge: 'vmbr0', dhcp: '192.168.1.100-192.168.1.199/24' }],
   storages: [
     { id: 'local', type: 'dir', content: ['vztmpl', 'iso', 'backup'], path: '/var/lib/vz', total: 94 * GIB },
-    { id: 'local-lvm', type: 'lvmthin', content: ['images', 'rootdir'], total: 350 * GIB },
+    { id: 'local-lvm', type: 'lvmthin', content: ['images', 'rootdir'], total: 350 * GIB, hasThinPool: true },
     { id: 'usb', type: 'dir', content: ['backup'], total: 1800 * GIB, used: 200 * GIB },
   ],
   templates: [{ volid: 'local:vztmpl/debian-12-standard_12.12-1_amd64.tar.zst', size: 126_000_000 }],

@@ -206,6 +206,7 @@ export interface SimulatedStorage {
   path?: string;
   /** The ZFS data set that holds its volumes, if that is not named like the storage. */
   pool?: string;
+  hasThinPool?: true;
   /** Where its server is: `server`, `export` … */
   place?: Readonly<Record<string, string>>;
   /** Its retention, `keep-last=3`. */

@@ -91,6 +91,8 @@ export interface StorageSpec {
   path?: string;
   /** The ZFS data set that holds its volumes, if that is not named like the storage. */
   pool?: string;
+  /** LVM lists this `lvmthin` storage as the thin pool `pve/data`, which can fail. */
+  hasThinPool?: true;
   /** Where its server is: `server`, `export` … */
   place?: Readonly<Record<string, string>>;
 }

@@ -6,6 +6,7 @@ import { Harms } from './harms.ts';
 import { countQuorumVotes, nodesVisibleFrom, type Qdevice, type Votes } from './quorum.ts';
 import { UnfinishedReceives } from './receives.ts';
 import type { ClusterState, NodeState, SimulatedGuest, SimulatedStorage, SimulatedVolume } from './state.ts';
+import { ThinPools } from './thin-pools.ts';
 import type { SimulatedApiVersion, SimulatorClock } from './types.ts';
 import { DaemonWorkers } from './workers.ts';
 
@@ -31,6 +32,7 @@ export class World {
   readonly harms = new Harms();
   readonly workers: DaemonWorkers = new DaemonWorkers(this);
   readonly receives: UnfinishedReceives = new UnfinishedReceives(this);
+  readonly thinPools: ThinPools = new ThinPools(this);
   readonly nextIdFrom: number;
   /** The time zone of every node. */
   readonly zone: string;
@@ -246,15 +248,17 @@ export class World {
   fill(node: string, storageId: string, free = 0): void {
     const storage = this.state.storages.get(storageId);
     if (!storage) throw new Error(`this world has no storage ${storageId}`);
-    this.#filled.delete(storageKey(node, storage));
-    this.#filled.set(storageKey(node, storage), Math.max(0, storage.total - free - this.used(node, storage)));
+    this.thinPools.change(node, () => {
+      this.#filled.delete(storageKey(node, storage));
+      this.#filled.set(storageKey(node, storage), Math.max(0, storage.total - free - this.used(node, storage)));
+    });
   }
 
   /** Takes away what {@link fill} has added. */
   drain(node: string, storageId: string): void {
     const storage = this.state.storages.get(storageId);
     if (!storage) throw new Error(`this world has no storage ${storageId}`);
-    this.#filled.delete(storageKey(node, storage));
+    this.thinPools.change(node, () => this.#filled.delete(storageKey(node, storage)));
   }
 
   dropVolume(volid: string, node?: string): void {

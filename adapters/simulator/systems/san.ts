@@ -72,7 +72,9 @@ export const sanQuestions: FactsQuestions = {
   lvm: {
     answer(program, ...more) {
       const { world, node } = program;
-      // The volume groups behind local storages are not simulated.
+      if (!stateOf(world).isThere && world.thinPools.storageOn(node))
+        return { state: 'ok', facts: world.thinPools.lvmFacts(node) };
+      // The volume groups behind other local storages are not simulated.
       if (stateOf(world).isThere || world.storagesOf(node).some(({ type }) => type.startsWith('lvm')))
         return lvmOnSan.answer(program, ...more);
       scanDisksInVain(world, node);

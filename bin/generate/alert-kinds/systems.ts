@@ -69,11 +69,16 @@ export const STORAGE = {
     ['A flag such as `noout` is set for 25 h while no OSD is down.', 'warning', 'The flag is unset.'],
   ],
   'san-trouble': [
-    ['A volume has no path left, or a thin pool has stopped (SSH).', 'critical', WORKS],
+    ['A volume has no path left (SSH), or a thin pool has stopped.', 'critical', WORKS],
     ['A path, an iSCSI session or a volume is missing for 5 min (SSH).', 'warning', WORKS],
     ['A webhook of Proxmox VE 9.3 reports lost paths.', ['warning', 'critical'], WORKS],
     ['A volume group is missing a disk (SSH).', 'error', WORKS],
-    ['A thin pool’s data or metadata is 80 % full. This is critical at 95 %.', ['warning', 'critical'], 'It has room.'],
+    [
+      'A thin pool’s metadata is 80 % full (critical at 95 %). For data, this applies only to pools that are no storage.',
+      ['warning', 'critical'],
+      'It has room.',
+    ],
+    ['Containers ran on a full or failed thin pool, and may be read-only.', 'error', 'Each has restarted or stopped.'],
     ['A shared volume group is 80 % full (SSH).', 'warning', 'It has room.'],
   ],
   'storage-ok': { reports: 'The end of `storage-full` or `storage-offline`.' },

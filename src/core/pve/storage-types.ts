@@ -12,7 +12,8 @@ export type StorageTrait =
   | 'shared' // Proxmox takes it for shared, whatever its settings say.
   | 'snapshots' // It takes snapshots itself, of any disk.
   | 'subvolumes' // A container's disk can be a subvolume with a quota, and snapshots move along with a disk.
-  | 'thick'; // A disk takes its whole size at once. So does each snapshot, which needs volume chains.
+  | 'thick' // A disk takes its whole size at once. So does each snapshot, which needs volume chains.
+  | 'thin-pool'; // It is a thin pool of LVM. Deleted files keep their space, and a failed one reports 0 bytes used.
 
 const STORAGE_TYPES = new Map<string | undefined, readonly StorageTrait[]>([
   ['btrfs', ['snapshots', 'subvolumes', 'copyable', 'local-folder']],
@@ -23,7 +24,7 @@ const STORAGE_TYPES = new Map<string | undefined, readonly StorageTrait[]>([
   ['iscsi', ['shared']],
   ['iscsidirect', ['shared']],
   ['lvm', ['thick', 'copyable', 'lists-at-once']],
-  ['lvmthin', ['snapshots', 'copyable', 'lists-at-once']],
+  ['lvmthin', ['thin-pool', 'snapshots', 'copyable', 'lists-at-once']],
   ['nfs', ['shared', 'image-files', 'nas', 'network-mount', 'root-reserve']],
   ['pbs', ['shared', 'root-reserve']],
   ['rbd', ['shared', 'snapshots', 'ceph']],

@@ -118,7 +118,7 @@ function endOfTrouble(
   system: MonitoredSystem,
   key: string,
   { subject, node, guest, over, kinds = system.kinds }: PostedTrouble,
-  assessment: Pick<SystemAssessment, 'isHealthy' | 'ended' | 'affected'> | undefined,
+  assessment: Pick<SystemAssessment, 'isHealthy' | 'ended' | 'lineAfterEnd' | 'affected'> | undefined,
   context: SystemContext,
 ): TroubleEnd {
   const isOff = isIgnoredInConfig(system.system, context) || isIgnoredInConfig(key, context);
@@ -126,7 +126,8 @@ function endOfTrouble(
   const except = notCheckedOn(assessment?.affected?.[key]?.filter(absenceIn(context.world)) ?? []);
   const fixed = except ? cardText`${over}${except}` : over;
   const text = assessment?.ended?.[key] ?? (isResolved ? fixed : subject);
-  const words = worded(isOff ? `${subject} is ignored in the config` : text);
+  const line = assessment?.lineAfterEnd?.(key);
+  const words = worded(isOff ? `${subject} is ignored in the config` : text, line ? [line] : []);
   return { kind: kinds.ok, ...endsAs(isResolved), node, guest, ...words, facts: { system: system.system, subject } };
 }
 
@@ -201,7 +202,7 @@ function reportedFormOf(trouble: DetectedTrouble, since: number): SystemTrouble 
 
 function buildReport(
   { system, part, title }: MonitoredSystem,
-  { isHealthy, ended, affected, news, table, advice = [], ...shown }: SystemAssessment,
+  { isHealthy, ended, lineAfterEnd, affected, news, table, advice = [], ...shown }: SystemAssessment,
   troubles: SystemTrouble[],
   context: SystemContext,
 ): SystemReport {

@@ -11,6 +11,8 @@ import { kubernetesSystem } from './kubernetes/index.ts';
 import { networkSystem } from './network/index.ts';
 import type { NetworkMemory } from './network/memory.ts';
 import { sanSystem } from './san/index.ts';
+import { thinPoolState } from './san/lvm.ts';
+import type { SanMemory } from './san/memory.ts';
 import { servicesSystem } from './services/index.ts';
 import { sharesSystem } from './shares/index.ts';
 import { spaceSystem } from './space/index.ts';
@@ -58,6 +60,11 @@ export const systemQueries = (memories: DetectorMemories, context: SystemContext
 export function storageGauges(memories: DetectorMemories): readonly StorageGauge[] {
   const space = memoryOf(memories, spaceSystem)?.own as SpaceMemory | undefined;
   return Object.values(space?.storages ?? {});
+}
+
+export function lastThinPoolState(memories: DetectorMemories, node: string, size: number) {
+  const san = memoryOf(memories, sanSystem);
+  return san?.report ? thinPoolState(san.own as SanMemory, node, size) : {};
 }
 
 export function knownDatastores(memories: DetectorMemories) {

@@ -58,6 +58,8 @@ export interface SystemAssessment extends Omit<SystemReport, 'system' | 'part' |
   isHealthy(key: string): boolean;
   /** By key, other words for the end than `over` or "no longer seen": the thing was removed, or fixed in part. */
   readonly ended?: Readonly<Record<string, CardText>>;
+  /** What is left to do after the end of this key. */
+  lineAfterEnd?(key: string): CardText | undefined;
   /** What its alerts have been about. The end of one names the absent nodes among that. */
   readonly affected?: Readonly<Record<string, readonly string[]>>;
   /** Events that have no lasting state. They are posted as they are. */
@@ -97,10 +99,12 @@ export interface DetectedTrouble
 export interface AlertEnd {
   readonly isHealthy: boolean;
   readonly says?: CardText;
+  readonly line?: CardText;
 }
 
 export function assessEnds(byKey: ReadonlyMap<string, AlertEnd>) {
   const ended: Record<string, CardText> = {};
   for (const [key, { says }] of byKey) if (says) ended[key] = says;
-  return { isHealthy: (key: string) => byKey.get(key)?.isHealthy ?? false, ended };
+  const lineAfterEnd = (key: string) => byKey.get(key)?.line;
+  return { isHealthy: (key: string) => byKey.get(key)?.isHealthy ?? false, ended, lineAfterEnd };
 }

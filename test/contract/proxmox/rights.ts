@@ -23,12 +23,8 @@ interface Entry {
   readonly children?: readonly Entry[];
 }
 
-/** The simulator serves the bot's calls, but for these, and a few that only tests make. */
-const NOT_SIMULATED = ['GET /nodes/{node}/disks/lvmthin'];
-
-export const CALLS = [
-  ...new Set([...simulatorRoutes().map(({ method, path }) => `${method} ${path}`), ...NOT_SIMULATED]),
-];
+/** The simulator serves the bot's calls, and a few that only tests make. */
+export const CALLS = [...new Set(simulatorRoutes().map(({ method, path }) => `${method} ${path}`))];
 
 const withoutNames = (call: string) => call.replaceAll(/\{[^}]*\}/g, '{}');
 

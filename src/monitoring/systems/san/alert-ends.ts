@@ -51,7 +51,8 @@ function endOf(
 function poolEnd(pool: ThinPool, matter: string): AlertEnd {
   if (!isThinPoolActive(pool))
     return { isHealthy: false, says: `Thin pool ${thinPoolName(pool)}, which is not active` };
-  return { isHealthy: matter !== 'stopped' || pool.health === '-' };
+  if (matter !== 'stopped') return { isHealthy: true };
+  return { isHealthy: pool.health === '-', line: 'Check that the guests that ran on it can write again.' };
 }
 
 function seesAll(node: string, uuids: readonly string[], { multipath, lvm }: SanMemory): boolean {

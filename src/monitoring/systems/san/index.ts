@@ -25,14 +25,21 @@ function queries(memory: SanMemory, context: SystemContext): SystemQuery[] {
     !memory.standing[ALERT_KEYS.ofSanNode.of({ node, matter: 'cut-off' })] &&
     !wasRecentlyWithoutLvm(node, memory, context);
   const lvmQueries = queryEachNode('lvm', memory.lvm, context, slowPaceSeconds(limits.pace));
+  const lvmQuery = (node: string, { endpoint, every }: SystemQuery) => {
+    const { good, failed } = memory.lvm[node] ?? {};
+    const isOutdated = ((failed ?? good)?.at ?? Infinity) < (memory.changedAt[node] ?? 0);
+    return { endpoint, every: isOutdated ? limits.pace.systems : every };
+  };
   return [
     ...queryEachNode('multipath', memory.multipath, context),
     ...queryEachNode('iscsi', memory.iscsi, context),
-    ...lvmQueries.filter(({ endpoint }) => mayAskLvm(askedNodeOf(endpoint))),
+    ...lvmQueries
+      .filter(({ endpoint }) => mayAskLvm(askedNodeOf(endpoint)))
+      .map((query) => lvmQuery(askedNodeOf(query.endpoint), query)),
     ...Object.entries(memory.storages)
       .filter(([node]) => !withAgent.has(node) && nodes[node]?.online)
       .filter(([node, storages]) => storages.some(({ thin }) => thin) || memory.lvm[node]?.good?.facts.thin.length)
-      .map(([node]) => ({ endpoint: `/nodes/${node}/disks/lvmthin`, every: limits.pace.health })),
+      .map(([node]) => lvmQuery(node, { endpoint: `/nodes/${node}/disks/lvmthin`, every: limits.pace.health })),
   ];
 }
 
@@ -104,7 +111,17 @@ export const sanSystem: MonitoredSystem<SanMemory> = {
   system: 'san',
   title: 'SAN',
   kinds: { bad: 'san-trouble', ok: 'san-ok' },
-  initialMemory: { multipath: {}, iscsi: {}, lvm: {}, had: {}, storages: {}, levels: {}, standing: {}, forgetful: [] },
+  initialMemory: {
+    multipath: {},
+    iscsi: {},
+    lvm: {},
+    had: {},
+    storages: {},
+    changedAt: {},
+    levels: {},
+    standing: {},
+    forgetful: [],
+  },
   queries,
   readsEndpoint,
   record,

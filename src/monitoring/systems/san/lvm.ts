@@ -1,3 +1,5 @@
+import type { ThinPoolState } from '../../../core/alerts/news.ts';
+import { howToFreeThinPool } from '../../../core/pve/thin-pool-advice.ts';
 import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { countOf, formatBytes, listFirstNames } from '../../../core/text/format.ts';
 import { absenceIn, whoCounts } from '../absent-nodes.ts';
@@ -25,8 +27,10 @@ export function lvmLayoutOf(memory: SanMemory, context: SystemContext): { groups
   const collect = <T extends { size: number }>(thin: boolean, pick: (facts: LvmFacts) => T[]): OnNode<T>[] =>
     answers.flatMap(({ node, at, facts }) =>
       pick(facts).map((item) => {
-        const storages = memory.storages[node] ?? [];
-        const isStorage = storages.some((storage) => storage.thin === thin && storage.size === item.size);
+        const sizes = (memory.storages[node] ?? []).filter((storage) => storage.thin === thin).map(({ size }) => size);
+        // After lvextend, one of the two lists still has the old size.
+        const isResized = (size: number) => thin && size > 0 && pick(facts).every((other) => other.size !== size);
+        const isStorage = sizes.includes(item.size) || sizes.some(isResized);
         return { ...item, node, at, isStorage };
       }),
     );
@@ -146,6 +150,15 @@ const STOPPED_MEANINGS: Readonly<Record<string, string>> = {
   F: 'The pool has failed.',
 };
 
+/** A storage is matched with its pool by size, so all pools of that size must agree. */
+export function thinPoolState({ lvm }: SanMemory, node: string, size: number): ThinPoolState {
+  const { at, facts } = lvm[node]?.good ?? {};
+  const pools = facts?.thin.filter((pool) => pool.size === size) ?? [];
+  if (pools.length === 0) return {};
+  const isStopped = pools.every(({ health }) => Object.hasOwn(STOPPED_MEANINGS, health));
+  return isStopped ? { stoppedAt: at } : { isEmpty: pools.every(({ data }) => data === 0) };
+}
+
 function stoppedPoolTrouble(thinPool: ThinPool): SanTrouble | undefined {
   const { node, health, at } = thinPool;
   if (!Object.hasOwn(STOPPED_MEANINGS, health)) return undefined;
@@ -159,7 +172,7 @@ function stoppedPoolTrouble(thinPool: ThinPool): SanTrouble | undefined {
     means: [`${STOPPED_MEANINGS[health] ?? 'The pool has stopped.'} Guests on it cannot write new data.`],
     next:
       health === 'D'
-        ? { id: 'extend-pool', says: 'make it larger with lvextend.' }
+        ? { id: 'extend-pool', says: howToFreeThinPool(true) }
         : { id: 'repair-pool', says: 'stop its guests, then repair it as man lvmthin says.' },
     commands: ['lvs -a'],
     nodes: [node],
@@ -178,14 +191,14 @@ function fullPoolTrouble(thinPool: ThinPool, part: 'data' | 'metadata', levelOf:
   const pool = thinPoolName(thinPool);
   const isData = part === 'data';
   const caveat = isData ? '' : ', even if Proxmox shows free space';
-  const command = isData ? 'lvextend' : 'lvextend --poolmetadatasize';
+  const freeMetadata = cardText`delete old snapshots, or make it larger with ${asCode('lvextend --poolmetadatasize')}.`;
   return {
     key,
     severity,
     brief: `Thin pool ${part} nearly FULL`,
     title: `Thin pool ${part} nearly FULL: ${pool}`,
     means: [`${Math.floor(used)} % used. At 100 % its guests cannot write${caveat}.`],
-    next: { id: 'free-space', says: cardText`delete old snapshots, or make it larger with ${asCode(command)}.` },
+    next: { id: 'free-space', says: isData ? howToFreeThinPool(used >= 100) : freeMetadata },
     nodes: [node],
     seenAt: at,
     after: (isData && isStorage) || Object.hasOwn(STOPPED_MEANINGS, health) ? 'shown' : 0,

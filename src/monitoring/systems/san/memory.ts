@@ -2,6 +2,7 @@ import { z } from 'zod';
 import type { Observation } from '../../../core/alerts/news.ts';
 import { HOUR, WEEK } from '../../../core/basics/time-units.ts';
 import { num } from '../../../core/pve/answers/fields.ts';
+import { hasTrait } from '../../../core/pve/storage-types.ts';
 import { isWebhookEndpoint, readNotification } from '../../detectors/notification-text.ts';
 import { pathWithoutQuery, strictName, strictText } from '../../detectors/read-answers.ts';
 import { storageRows } from '../../detectors/resources.ts';
@@ -49,16 +50,18 @@ const lvm = z.object({
 export type LvmFacts = z.output<typeof lvm>;
 export type MultipathFacts = z.output<typeof multipath>;
 
+const poolSizes = z.object({ lv_size: num, used: num, metadata_size: num, metadata_used: num });
 const lvmOfApi = z
-  .array(z.object({ vg: strictName, lv: strictName, lv_size: num, used: num, metadata_size: num, metadata_used: num }))
+  .array(poolSizes.extend({ vg: strictName, lv: strictName, lv_state: strictText.optional() }))
   .transform(
     (pools): LvmFacts => ({
       groups: [],
-      thin: pools.map(({ vg, lv, lv_size, used, metadata_size, metadata_used }) => {
+      thin: pools.map(({ vg, lv, lv_state, lv_size, used, metadata_size, metadata_used }) => {
         const pool: LvmFacts['thin'][number] = { group: vg, name: lv, size: lv_size, health: '-' };
         // Proxmox gives zeros for a pool that is not active or has failed. A working one always uses some metadata.
         if (metadata_used > 0 && lv_size > 0) pool.data = (100 * used) / lv_size;
         if (metadata_used > 0 && metadata_size > 0) pool.metadata = (100 * metadata_used) / metadata_size;
+        if (metadata_used === 0 && lv_state === 'a') pool.health = 'F';
         return pool;
       }),
     }),
@@ -74,7 +77,9 @@ export interface SanMemory {
   /** The paths that it had, by node and then by the uuid of a volume or group, or by target. */
   readonly had: Record<string, PeakWayCounts>;
   /** By node, its storages on LVM. */
-  storages: Record<string, { readonly thin: boolean; readonly size: number }[]>;
+  storages: Record<string, { readonly thin: boolean; readonly size: number; readonly state?: string }[]>;
+  /** By node, when the list of storages last showed a change that makes the reading of its thin pools outdated. */
+  readonly changedAt: Record<string, number>;
   /** By key, how grave a filling was at the last assessment. */
   levels: Record<string, 'warning' | 'critical'>;
   /** By key, the subjects of the troubles of the last assessment. */
@@ -108,7 +113,7 @@ export function record(memory: SanMemory, observation: Observation, { at, world 
   const apiNode = THIN_POOLS_PATH.exec(pathWithoutQuery(observation.endpoint))?.[1];
   if (node) trackWayCounts(memory, node, recordAndCountWays(memory, question, observation), observation.at);
   else if (apiNode) recordLvm(memory, lvmOfApi, { ...observation, endpoint: nodeQuestionEndpoint(apiNode, 'lvm') });
-  else recordStorages(memory, observation.data);
+  else recordStorages(memory, observation);
 }
 
 /** A notice holds until polling sees all paths of its volume. Its recovery may never come, as after a reboot. */
@@ -158,13 +163,18 @@ function trackWayCounts(memory: SanMemory, node: string, now: readonly [string, 
   else delete memory.had[node];
 }
 
-function recordStorages(memory: SanMemory, data: unknown): void {
+/** A thin pool that fails reports 0 bytes used. One that fills up, is made larger or is repaired shows here first too. */
+function recordStorages(memory: SanMemory, { data, at }: Observation): void {
   const storages = storageRows(data);
   if (storages.length === 0) return;
+  const before = memory.storages;
   memory.storages = {};
-  for (const { node, plugintype, maxdisk = 0 } of storages) {
+  for (const { node, storage, plugintype, disk, maxdisk = 0 } of storages) {
     if (!plugintype?.startsWith('lvm')) continue;
+    const thin = hasTrait(plugintype, 'thin-pool');
+    const state = [storage, maxdisk, disk === 0, disk === maxdisk].join();
+    if (thin && maxdisk > 0 && before[node]?.every((known) => known.state !== state)) memory.changedAt[node] = at;
     memory.storages[node] ??= [];
-    memory.storages[node].push({ thin: plugintype === 'lvmthin', size: maxdisk });
+    memory.storages[node].push({ thin, size: maxdisk, state });
   }
 }

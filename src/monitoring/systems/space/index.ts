@@ -1,9 +1,11 @@
 import type { Observation } from '../../../core/alerts/news.ts';
+import { GUEST_CONFIG_PATH } from '../../detectors/guest-configs.ts';
 import { pathWithoutQuery } from '../../detectors/read-answers.ts';
 import { parseNodeQuestion } from '../readings.ts';
 import type { MonitoredSystem, SystemAssessment, SystemContext } from '../system.ts';
 import type { SpaceMemory } from './memory.ts';
 import { queries, ZFS_STORAGES_ENDPOINT } from './queries.ts';
+import { recordDisksOfGuest, recordThinPoolStops } from './read-only-guests.ts';
 import { forgetGuestSpaces, recordContainerRootDisks, recordContainerVolumes } from './record-containers.ts';
 import {
   recordDatastoreLevels,
@@ -25,13 +27,14 @@ export const CLUSTER_RESOURCES_PATH = '/cluster/resources';
 export const DATASTORE_USAGE_PATH = '/status/datastore-usage';
 const POOL_LIST_PATH = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/disks\/zfs$/;
 const STORAGE_LIST_PATH = /^\/nodes\/([A-Za-z0-9][\w.-]*)\/storage$/;
-const QUESTIONS = ['volumes', 'filesystems', 'holders'];
+/** `lvm` is recorded by the SAN system, but may show that a thin pool works again, which must be assessed at once. */
+const QUESTIONS = ['volumes', 'filesystems', 'holders', 'lvm'];
 
 function readsEndpoint(endpoint: string): boolean {
   const path = pathWithoutQuery(endpoint);
   return (
     [CLUSTER_RESOURCES_PATH, DATASTORE_USAGE_PATH, pathWithoutQuery(ZFS_STORAGES_ENDPOINT)].includes(path) ||
-    [POOL_LIST_PATH, STORAGE_LIST_PATH, GUEST_FSINFO_PATH].some((pattern) => pattern.test(path)) ||
+    [POOL_LIST_PATH, STORAGE_LIST_PATH, GUEST_FSINFO_PATH, GUEST_CONFIG_PATH].some((pattern) => pattern.test(path)) ||
     QUESTIONS.includes(parseNodeQuestion(endpoint)?.question ?? '')
   );
 }
@@ -41,10 +44,11 @@ function record(memory: SpaceMemory, observation: Observation, context: SystemCo
   const asked = parseNodeQuestion(observation.endpoint);
   const vmid = GUEST_FSINFO_PATH.exec(path)?.[1];
   if (vmid) recordGuestAgentAnswer(memory, Number(vmid), observation, context);
+  else if (GUEST_CONFIG_PATH.test(path)) recordDisksOfGuest(memory, observation);
   else if (asked?.question === 'volumes') recordContainerVolumes(memory, observation, context);
   else if (asked?.question === 'filesystems') recordGuestAgentsOfNode(memory, observation, context);
-  else if (asked) memory.holders[asked.node] = readSpaceHolders(observation);
-  else if (observation.status === 200 && Array.isArray(observation.data))
+  else if (asked?.question === 'holders') memory.holders[asked.node] = readSpaceHolders(observation);
+  else if (!asked && observation.status === 200 && Array.isArray(observation.data))
     recordList(memory, observation, observation.data, context);
 }
 
@@ -64,6 +68,7 @@ function recordList(
   else if (list.length > 0) {
     memory.seenAt = context.at;
     recordStorageLevels(memory, observation, context);
+    recordThinPoolStops(memory, observation, context.world);
     recordNodeRootDisks(memory, observation, context);
     recordContainerRootDisks(memory, observation, context);
     forgetGuestSpaces(memory, context);
@@ -75,11 +80,12 @@ function assess(memory: SpaceMemory, context: SystemContext): SystemAssessment |
   const table = spaceTable(members, memory, context);
   if (!table.rows.length && Object.keys(memory.told).length === 0) return undefined;
   const found = spaceTroublesAndEnds(members, memory, context);
-  const full = found.troubles.length;
+  const full = found.troubles.filter(({ nature }) => nature !== 'data').length;
+  const withRoom = found.troubles.length === 0 ? 'OK' : 'containers may be READ-ONLY';
   return {
     ...found,
     ...describeSpaceGaps(memory, context),
-    state: full === 0 ? 'OK' : `${full} SHORT of space`,
+    state: full === 0 ? withRoom : `${full} SHORT of space`,
     seenAt: memory.seenAt ?? context.at,
     table,
   };
@@ -89,7 +95,17 @@ export const spaceSystem: MonitoredSystem<SpaceMemory> = {
   system: 'space',
   title: 'Space',
   kinds: { bad: 'disk-full', ok: 'disk-ok' },
-  initialMemory: { storages: {}, pools: {}, roots: {}, guests: {}, poolOf: {}, volumes: {}, holders: {}, told: {} },
+  initialMemory: {
+    storages: {},
+    pools: {},
+    roots: {},
+    guests: {},
+    poolOf: {},
+    volumes: {},
+    holders: {},
+    thinStops: {},
+    told: {},
+  },
   queries,
   readsEndpoint,
   record,

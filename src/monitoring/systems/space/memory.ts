@@ -46,6 +46,16 @@ export interface GuestSpace {
   stoppedAt?: number;
 }
 
+/** A thin pool takes no writes, or took none. */
+export interface ThinPoolStop {
+  readonly node: string;
+  readonly storage: string;
+  /** When it was last seen so. */
+  readonly at: number;
+  /** The guests that ran on its node then and have not restarted since, and where their configs place their disks. */
+  readonly guests: Record<number, 'unread' | 'on-it' | 'elsewhere'>;
+}
+
 export interface SpaceMemory {
   /** By id where it is shared, otherwise by node/id. */
   readonly storages: Record<string, StorageGauge>;
@@ -60,6 +70,8 @@ export interface SpaceMemory {
   readonly volumes: ReadingsByNode<true>;
   /** By node, what takes the space there. */
   readonly holders: Record<string, SpaceHolders>;
+  /** By the id of its storage. */
+  readonly thinStops: Record<string, ThinPoolStop>;
   /** By the key of each trouble, the keys of what was too full under it. Only those can prove its end. */
   told: Record<string, readonly string[]>;
   seenAt?: number;

@@ -2,11 +2,13 @@ import { HOUR } from '../../../core/basics/time-units.ts';
 import { contentFilter } from '../../../core/pve/content-types.ts';
 import { mayReserveMatter } from '../../../core/pve/reserved-space.ts';
 import { slowPaceSeconds } from '../../../core/systems/system-paces.ts';
+import { configQuery } from '../../detectors/guest-configs.ts';
 import { tagIgnoringCheck } from '../../detectors/settings-by-tag.ts';
 import { nodeQuestionEndpoint } from '../readings.ts';
 import type { SystemContext, SystemQuery } from '../system.ts';
 import type { SpaceGauge } from './gauge.ts';
 import type { SpaceMemory } from './memory.ts';
+import { guestsOnStoppedPool } from './read-only-guests.ts';
 
 /** Decides what is asked besides the lists that monitoring reads anyway. */
 
@@ -15,7 +17,7 @@ export const ZFS_STORAGES_ENDPOINT = '/storage?type=zfspool';
 export function queries(memory: SpaceMemory, context: SystemContext): SystemQuery[] {
   const { pace } = context.world.limits;
   const hasSeveralPools = Object.values(memory.pools).some((pools) => Object.keys(pools).length > 1);
-  const due = [fullPoolQueries, reserveQueries, containerQueries, holderQueries].flatMap((list) =>
+  const due = [fullPoolQueries, reserveQueries, containerQueries, holderQueries, configQueries].flatMap((list) =>
     list(memory, context),
   );
   // With one pool on each node it is clear where a storage lies.
@@ -60,6 +62,13 @@ function containerQueries(memory: SpaceMemory, { world }: SystemContext): System
     endpoint: nodeQuestionEndpoint(node, 'volumes'),
     every: memory.volumes[node]?.failed ? limits.pace.health : seconds,
   }));
+}
+
+/** Only its config says whether a guest has a disk on a thin pool that has stopped. */
+function configQueries({ thinStops }: SpaceMemory, { world }: SystemContext): SystemQuery[] {
+  return Object.values(thinStops)
+    .flatMap((stop) => guestsOnStoppedPool(stop, world).filter(({ vmid }) => stop.guests[vmid] === 'unread'))
+    .flatMap((guest) => configQuery(guest, world.limits.pace.systems));
 }
 
 const MAX_CONTAINERS_MEASURED = 4;

@@ -3,6 +3,7 @@ import type { Observation } from '../../../core/alerts/news.ts';
 import { maybe, num } from '../../../core/pve/answers/fields.ts';
 import { StoragesAnswer } from '../../../core/pve/answers/for-commands.ts';
 import { StorageConfigRow } from '../../../core/pve/answers/storage.ts';
+import { hasTrait } from '../../../core/pve/storage-types.ts';
 import { readableRows, strictName } from '../../detectors/read-answers.ts';
 import {
   groupRowsByStorage,
@@ -55,6 +56,9 @@ function recordStorage(memory: SpaceMemory, id: string, row: StorageRow, { at, w
   const { storage, node, shared, plugintype = '', content, disk, maxdisk } = row;
   // A storage that says it is available may really be empty.
   if (disk === undefined || disk < 0 || !maxdisk) return;
+  // A thin pool that has failed says the same, so LVM must confirm it.
+  const hasLostFigures = disk === 0 && hasTrait(plugintype, 'thin-pool') && memory.storages[id]?.used;
+  if (hasLostFigures && !world.thinPool?.(node, maxdisk).isEmpty) return;
   const rule = storageFillRule(world, content.includes('backup'));
   const reserved = memory.storages[id]?.reserved;
   // Root may write into the reserve.

@@ -2,6 +2,8 @@ import type { GuestName } from '../../../core/alerts/news.ts';
 import type { FactsToReport } from '../../../core/alerts/news-kinds.ts';
 import type { CardText } from '../../../core/chat/card.ts';
 import { mayHoldDisks } from '../../../core/pve/content-types.ts';
+import { hasTrait } from '../../../core/pve/storage-types.ts';
+import { howToFreeThinPool } from '../../../core/pve/thin-pool-advice.ts';
 import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { formatBytes } from '../../../core/text/format.ts';
 import type { DetectedTrouble, SystemContext } from '../system.ts';
@@ -106,7 +108,9 @@ function describeSharing(member: SpaceMember, worst: SpaceMember): string {
   return `${spaceMemberSubject(member)} shares this space: ${fill}${formatBytes(freeBytesOf(gauge))} free.`;
 }
 
-function nextStepFor({ is }: SpaceMember, isFullNow: boolean): CardText {
+function nextStepFor({ is, gauge }: SpaceMember, isFullNow: boolean): CardText {
+  if (is === 'storage' && hasTrait(gauge.type, 'thin-pool')) return howToFreeThinPool(isFullNow);
+  if (is === 'storage' && hasTrait(gauge.type, 'thick')) return 'remove unused disks and snapshots, or add space.';
   if (is === 'root') return 'free space on it: look at logs, old kernels and forgotten backups first.';
   if (is === 'pool') return cardText`free space on it: ${asCode('zfs list -o space')} shows what takes it.`;
   if (isFullNow) return 'free space on it, before anything else.';
@@ -115,9 +119,12 @@ function nextStepFor({ is }: SpaceMember, isFullNow: boolean): CardText {
 
 /** Says what stops when these are full, by what they are for. */
 function consequenceLines(members: SharedSpace): string[] {
-  const contents = members.filter((member) => member.is === 'storage').flatMap(({ gauge }) => gauge.content.split(','));
+  const storages = members.filter((member) => member.is === 'storage');
+  const contents = storages.flatMap(({ gauge }) => gauge.content.split(','));
   const stops: string[] = [];
-  if (mayHoldDisks(contents)) stops.push('Guests on it cannot write, and may stop.');
+  if (storages.some(({ gauge }) => hasTrait(gauge.type, 'thick')))
+    stops.push('Guests on it keep running, but new disks and snapshots do not fit.');
+  else if (mayHoldDisks(contents)) stops.push('Guests on it cannot write, and may stop.');
   if (contents.includes('backup')) stops.push('Backups to it fail.');
   if (members.some(({ is }) => is === 'root')) stops.push('Tasks and changes of settings on this node may fail.');
   return stops.length > 0 ? [stops.join(' ')] : [];

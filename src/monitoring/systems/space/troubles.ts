@@ -19,6 +19,7 @@ import {
   storagesUnderDisk,
 } from './guest-trouble.ts';
 import type { SpaceMemory } from './memory.ts';
+import { checkVmsLine, readOnlyGuestsKey, readOnlyGuestsTrouble } from './read-only-guests.ts';
 import { fullestFirst, groupBySharedSpace, type SharedSpace, type SpaceMember } from './shared-spaces.ts';
 import { fullSharedSpaceTrouble, spaceMemberResolvedText } from './storage-trouble.ts';
 import { describeGoneStorage } from './words.ts';
@@ -60,7 +61,11 @@ export function spaceTroublesAndEnds(
   memory.told = fullByAlert;
 
   const over = Object.entries(before).filter(([key]) => !fullByAlert[key]);
-  return { troubles, ...assessEnds(new Map(over.map(([key, full]) => [key, endOf(full, members, memory, context)]))) };
+  const ends = new Map(over.map(([key, full]) => [key, endOf(full, members, memory, context)]));
+  const stops = Object.entries(memory.thinStops);
+  for (const [id] of stops) ends.set(readOnlyGuestsKey(id), { isHealthy: true });
+  troubles.push(...stops.flatMap(([id, stop]) => readOnlyGuestsTrouble(id, stop, memory, context)));
+  return { troubles, ...assessEnds(ends) };
 }
 
 type ByNode = ReadonlyMap<string | undefined, readonly SpaceMember[]>;
@@ -132,8 +137,9 @@ function endOf(
     current.push(member);
   }
   if (current.some(({ gauge }) => gauge.alarm)) return { isHealthy: false };
+  const stop = memory.thinStops[ALERT_KEYS.storageSpace.read(firstKey)?.id ?? ''];
   // There is a member for each key, and so for the first.
-  return { isHealthy: true, says: spaceMemberResolvedText(current[0]!) };
+  return { isHealthy: true, says: spaceMemberResolvedText(current[0]!), line: checkVmsLine(stop, context.world) };
 }
 
 function describeGone(key: string): string {

@@ -6,7 +6,7 @@ describe('what was full is no longer measured', () => {
   const DISK = 'space/guest/201/fs:/var/fs:x';
   const guest = (more: object = {}) => ({ 201: { vmid: 201, name: 'erp', status: 'running', tags: [], ...more } });
   function assess(full: string[], guests: object, members: object[] = []) {
-    const memory = { told: { alert: full }, guests: { 201: { disks: {} } }, poolOf: {} };
+    const memory = { told: { alert: full }, thinStops: {}, guests: { 201: { disks: {} } }, poolOf: {} };
     const context = { at: NOW, world: { guests, limits: { systems: { ignore: [] } } } };
     return spaceTroublesAndEnds(members as never, memory as never, context as never);
   }

@@ -1,0 +1,238 @@
+import { describe, expect, test } from 'vitest';
+import { systemQuestionsToAsk } from '../../../../../src/monitoring/detectors/index.ts';
+import { DetectorDriver } from '../../detector-driver.ts';
+import { T0, Timeline } from '../../timeline.ts';
+
+/** The answers have the form of those that were recorded on a real thin pool. */
+
+const GIB = 2 ** 30;
+const ON_POOL = 'local-lvm:vm-1-disk-0,size=8G';
+const ELSEWHERE = 'local:1/vm-1-disk-0.raw,size=8G';
+const READ_ONLY = 'space/read-only/ovh1/local-lvm';
+const STORAGE = 'storage/ovh1/local-lvm';
+const STOPPED = 'san/ovh1/thin/pve/data/stopped';
+const POOLS = '/nodes/ovh1/disks/lvmthin';
+
+interface Guest {
+  readonly type?: 'lxc' | 'qemu';
+  node?: string;
+  status?: string;
+  startedAt?: number;
+  /** Without one, the config cannot be read. */
+  readonly config?: Record<string, string>;
+}
+const container = (config: Guest['config'] = { rootfs: ON_POOL }): Guest => ({ config });
+const vm = (disk = ON_POOL): Guest => ({ type: 'qemu', config: { scsi0: disk } });
+
+class ThinSite {
+  readonly driver = new DetectorDriver();
+  readonly guests: Record<number, Guest>;
+  at = T0;
+  type = 'lvmthin';
+  size = 100 * GIB;
+  used = 50 * GIB;
+
+  constructor(guests: Record<number, Guest> = { 100: container(), 101: container() }) {
+    this.guests = guests;
+    this.driver.sees('/cluster/status', new Timeline().status('ovh1'), this.at);
+    this.fills(50);
+  }
+
+  /** A minute passes, and the storage is then listed with this percentage. */
+  fills(percent = (100 * this.used) / this.size): this {
+    this.at += 60;
+    this.used = Math.floor((this.size * percent) / 100);
+    const storage = {
+      type: 'storage',
+      storage: 'local-lvm',
+      node: 'ovh1',
+      status: 'available',
+      content: 'images,rootdir',
+    };
+    const guests = Object.entries(this.guests).map(([vmid, guest]) => {
+      const { type = 'lxc', node = 'ovh1', status = 'running', startedAt = T0 - 9999 } = guest;
+      return {
+        type,
+        vmid: Number(vmid),
+        name: 'guest',
+        node,
+        status,
+        uptime: status === 'running' ? this.at - startedAt : 0,
+      };
+    });
+    const rows = [{ ...storage, plugintype: this.type, disk: this.used, maxdisk: this.size }, ...guests];
+    this.driver.sees('/cluster/resources', rows, this.at);
+    for (const [vmid, { type = 'lxc', config }] of Object.entries(this.guests)) {
+      const endpoint = `/nodes/ovh1/${type}/${vmid}/config`;
+      if (this.pace(endpoint) === 60) this.driver.sees(endpoint, config, this.at, { status: config ? 200 : 500 });
+    }
+    this.driver.waits(this.at);
+    return this;
+  }
+
+  /** The node program answers. */
+  lvmSays(pool: object, ...others: object[]): this {
+    const usual = { group: 'pve', name: 'data', size: this.size, health: '-', data: 50, metadata: 2 };
+    const thin = [pool, ...others].map((one) => ({ ...usual, ...one }));
+    this.driver.sees('ssh:ovh1/lvm', { groups: [], thin }, this.at);
+    this.driver.waits(this.at);
+    return this;
+  }
+
+  apiSays(pool: object): this {
+    const usual = { vg: 'pve', lv: 'data', lv_state: 'a', lv_size: this.size, used: this.used, metadata_size: 1000 };
+    this.driver.sees(POOLS, [{ ...usual, metadata_used: 20, ...pool }], this.at);
+    this.driver.waits(this.at);
+    return this;
+  }
+
+  pace(endpoint: string): number {
+    const queries = systemQuestionsToAsk(this.driver.memory, this.at).filter((query) => query.endpoint === endpoint);
+    return Math.min(...queries.map(({ every }) => every));
+  }
+
+  last(key: string) {
+    return this.driver.news.findLast(({ incident }) => incident === key);
+  }
+
+  /** The containers that the open error names. */
+  get named(): number[] {
+    const news = this.last(READ_ONLY);
+    return news?.phase === 'ends' ? [] : (news?.guests?.map(({ vmid }) => vmid) ?? []);
+  }
+}
+
+describe('after a thin pool was full', () => {
+  // biome-ignore format: one case on each line
+  test.each<[string, Guest, boolean]>([
+    ['names a container whose root disk is on it', container(), true],
+    ['names a container with only a mount point on it', container({ rootfs: ELSEWHERE, mp0: `${ON_POOL},mp=/srv` }), true],
+    ['names a container whose config cannot be read', {}, true],
+    ['leaves out a container on another storage', container({ rootfs: ELSEWHERE }), false],
+    ['leaves out a container with only an unused disk on it', container({ rootfs: ELSEWHERE, unused0: 'local-lvm:vm-1-disk-0' }), false],
+    ['leaves out a container that was stopped', { ...container(), status: 'stopped' }, false],
+    ['leaves out a container of another node', { ...container(), node: 'ovh2' }, false],
+    ['leaves out a VM', vm(), false],
+  ])('the error %s', (_, guest, isNamed) => {
+    const site = new ThinSite({ 100: container(), 101: guest }).fills(100).fills(60);
+    expect(site.named).toEqual(isNamed ? [100, 101] : [100]);
+  });
+
+  test('the error opens in the poll that resolves the page, and not before the pool has room', () => {
+    const site = new ThinSite().fills(100).fills(99.9);
+    expect([site.last(STORAGE)?.severity, site.last(READ_ONLY)]).toEqual(['critical', undefined]);
+    site.fills(60);
+    expect(site.last(STORAGE)).toMatchObject({ phase: 'ends', lines: [] });
+    expect(site.last(READ_ONLY)).toMatchObject({ phase: 'opens', severity: 'error', at: site.at });
+  });
+
+  test.each<[string, (site: ThinSite, guest: Guest) => unknown, boolean]>([
+    ['restarts', ({ at }, guest) => Object.assign(guest, { startedAt: at + 30 }), true],
+    ['stops', (_, guest) => Object.assign(guest, { status: 'stopped' }), true],
+    ['is destroyed', ({ guests }) => delete guests[101], true],
+    ['is no longer reported', (_, guest) => Object.assign(guest, { status: 'unknown' }), false],
+    ['runs on', () => undefined, false],
+  ])('a container that %s leaves the error: $2', (_, change, leaves) => {
+    const site = new ThinSite().fills(100).fills(60);
+    change(site, site.guests[101]!);
+    expect(site.fills().fills().named).toEqual(leaves ? [100] : [100, 101]);
+  });
+
+  test('the error is resolved with its last container, and nothing is remembered', () => {
+    const site = new ThinSite().fills(100).fills(60);
+    for (const guest of Object.values(site.guests)) guest.startedAt = site.at + 30;
+    expect(site.fills().last(READ_ONLY)).toMatchObject({ phase: 'ends' });
+    expect(site.last(READ_ONLY)?.unseen).toBeUndefined();
+    expect(site.driver.memory.parts['system Space']).toHaveProperty('own.thinStops', {});
+  });
+
+  test('a restart does not count while the pool is still full, and a start then does', () => {
+    const site = new ThinSite({ 100: container(), 101: { ...container(), status: 'stopped' } }).fills(100);
+    for (const guest of Object.values(site.guests)) Object.assign(guest, { status: 'running', startedAt: site.at + 1 });
+    expect(site.fills(100).fills(60).named).toEqual([100, 101]);
+  });
+
+  test('filling again pages again, keeps the error open, and makes it new', () => {
+    const site = new ThinSite().fills(100).fills(60);
+    const first = site.last(READ_ONLY);
+    site.fills(100);
+    expect(site.last(STORAGE)).toMatchObject({ phase: 'opens', severity: 'critical' });
+    expect(site.last(READ_ONLY)).toBe(first);
+    expect(site.fills(60).last(READ_ONLY)?.parts).not.toEqual(first?.parts);
+  });
+
+  test.each([
+    ['on it', ON_POOL, [expect.stringContaining('Check the VMs')]],
+    ['elsewhere', ELSEWHERE, []],
+  ])('with only VMs, one of them %s, the resolution has the advice that fits', (_, disk, lines) => {
+    const site = new ThinSite({ 100: vm(ELSEWHERE), 101: vm(disk) }).fills(100).fills(92).fills(60);
+    expect(site.last(STORAGE)).toMatchObject({ phase: 'ends', lines });
+    expect(site.last(READ_ONLY)).toBeUndefined();
+    expect(site.fills(92).fills(60).last(STORAGE)).toMatchObject({ phase: 'ends', lines: [] });
+  });
+});
+
+describe('what counts as a pool that took no writes', () => {
+  test.each([
+    ['lvmthin', 100, [100, 101]],
+    ['lvmthin', 99.99, []],
+    ['lvm', 100, []],
+    ['zfspool', 100, []],
+  ])('%s at %s percent leaves an error about %j', (type, percent, named) => {
+    expect(Object.assign(new ThinSite(), { type }).fills(percent).fills(60).named).toEqual(named);
+  });
+
+  test.each(['D', 'M', 'F'])('the state %s counts, whatever the storage shows', (health) => {
+    const site = new ThinSite().lvmSays({ health }).fills(50);
+    expect(site.named).toEqual([]);
+    expect(site.lvmSays({}).named).toEqual([100, 101]);
+  });
+
+  test('another pool of the same size does not count', () => {
+    const site = new ThinSite().lvmSays({}, { name: 'other', health: 'D' }).fills(50);
+    expect(site.lvmSays({}, { name: 'other' }).fills(50).named).toEqual([]);
+  });
+});
+
+describe('a thin storage that reports 0 bytes used', () => {
+  const NO_FIGURES = { used: 0, metadata_used: 0 };
+
+  test.each([
+    ['has failed', NO_FIGURES, 'opens', 'critical'],
+    ['is not active', { ...NO_FIGURES, lv_state: '-' }, 'opens', undefined],
+    ['was emptied', { used: 0 }, 'ends', undefined],
+  ])('ends its alert only on the word of LVM, here that the pool %s', (_, pool, phase, stopped) => {
+    const site = new ThinSite().fills(92).apiSays({}).fills(0);
+    expect(site.last(STORAGE)?.phase).toBe('opens');
+    site.apiSays(pool).fills(0);
+    expect([site.last(STORAGE)?.phase, site.last(STOPPED)?.severity]).toEqual([phase, stopped]);
+  });
+
+  test('is believed on thick LVM', () => {
+    expect(Object.assign(new ThinSite(), { type: 'lvm' }).fills(92).fills(0).last(STORAGE)?.phase).toBe('ends');
+  });
+
+  test('has its pool read at once, and then seldom again', () => {
+    const site = new ThinSite().apiSays({});
+    expect(site.fills(60).pace(POOLS)).toBe(900);
+    expect(site.fills(0).pace(POOLS)).toBe(60);
+    expect(site.apiSays(NO_FIGURES).fills(0).pace(POOLS)).toBe(900);
+  });
+});
+
+test.each(['the storage', 'LVM'])('lvextend raises no alert if %s shows it first', (first) => {
+  const site = new ThinSite().fills(96).lvmSays({ data: 96 });
+  const before = site.driver.news.length;
+  if (first === 'LVM') site.lvmSays({ size: 110 * GIB, data: 87.3 });
+  site.size = 110 * GIB;
+  site.fills(87.3).lvmSays({ data: 87.3 }).fills();
+  expect(site.driver.news.slice(before)).toEqual([]);
+});
+
+test.each([
+  ['lvmthin', 93, /Next: delete old snapshots, .*pct fstrim.*Discard.*lvextend/],
+  ['lvmthin', 100, /cannot write.*\nNext: make the pool larger with lvextend.*snapshots.*pct fstrim.*Discard/],
+  ['lvm', 100, /FULL.*\nGuests on it keep running, but new disks and snapshots do not fit.\nNext: remove unused/],
+])('the alert about %s at %s percent says what happens and what helps', (type, percent, text) => {
+  expect(Object.assign(new ThinSite(), { type }).fills(percent).last(STORAGE)?.text).toMatch(text);
+});
