@@ -35,6 +35,7 @@ function jobRow(job: SimulatedBackupJob): ApiRow {
   else row.vmid = job.vmid;
   if (job.exclude) row.exclude = job.exclude;
   if (job.node) row.node = job.node;
+  if (job.excludedPaths) row['exclude-path'] = job.excludedPaths;
   if (job.notesTemplate) row['notes-template'] = job.notesTemplate;
   return { ...row, comment: job.comment, compress: job.compress, 'prune-backups': job.pruneBackups };
 }

@@ -125,14 +125,17 @@ function activateStorage(call: RouteCall, id: string): SimulatedStorage {
   return storage;
 }
 
-/** A backup with `remove=0` is refused when the storage already holds as many as it is to keep (PVE 9.2, source). */
+/**
+ * A backup with `remove=0` is refused when the storage already holds as many as it is to keep, unless it is protected
+ * (PVE 9.2, source).
+ */
 function checkBackupLimit(
   { params, world }: RouteCall,
   { vmid }: SimulatedGuest,
   { id, keep = '' }: SimulatedStorage,
 ): void {
   const limit = [...keep.matchAll(/=(\d+)/g)].reduce((sum, [, count]) => sum + Number(count), 0);
-  if (limit === 0 || keep.includes('keep-all') || params.remove !== '0') return;
+  if (limit === 0 || keep.includes('keep-all') || params.remove !== '0' || params.protected === '1') return;
   const backups = world.volumes.filter((volume) => volume.content === 'backup' && volume.vmid === vmid);
   if (backups.filter((volume) => volume.storage === id && !volume.protected).length < limit) return;
   throw new Error(
@@ -140,9 +143,10 @@ function checkBackupLimit(
   );
 }
 
-const vzdumpDefaults = ({ params, state }: RouteCall) => {
+const vzdumpDefaults = ({ params, state, node }: RouteCall) => {
   const { storage = 'local' } = params;
-  return { storage, 'prune-backups': state.storages.get(storage)?.keep ?? 'keep-all=1' };
+  const excluded = node.excludedPaths && { 'exclude-path': node.excludedPaths.join() };
+  return { storage, 'prune-backups': state.storages.get(storage)?.keep ?? 'keep-all=1', ...excluded };
 };
 
 /** If the task is killed, this never returns and the guest stays locked. */

@@ -240,6 +240,7 @@ export interface SimulatedBackupJob {
   compress?: string;
   pruneBackups?: Record<string, string>;
   notesTemplate?: string;
+  excludedPaths?: string[];
 }
 
 /** All that lives in /etc/pve, shared by the quorate nodes. */
@@ -351,6 +352,8 @@ export interface NodeState {
   isGoingDown?: boolean;
   /** Its pvestatd has hung for over five minutes, so nothing is known of it, its guests and its storages. */
   hasNoReports?: boolean;
+  /** The `exclude-path` of its vzdump.conf. */
+  excludedPaths?: string[];
   /** Health of ZFS pools that are not ONLINE. */
   pools?: Map<string, string>;
   /** ZFS storages whose pools are not imported. */
