@@ -53,14 +53,15 @@ type Marks = Partial<Pick<GuestDetail, 'name' | 'mac' | 'uuid' | 'pveIdentity'>>
  * Compares the configuration in a backup with the guest that has its number now.
  * - `same`: Proxmox's identity, or else the MAC address, proves that it is this guest's.
  * - `likely`: the archive has no MAC address, but the guest's name or the VM's UUID.
- * - `name-only`: the name fits and the MAC address differs, as after a new network card, or a rebuild.
+ * - `name-only`: the name or UUID fits and the MAC address differs, as after a new network card, or a rebuild.
  */
 export function matchArchive({ name, mac, setup }: Marks & { readonly setup: Marks }, guest: Marks) {
   const isSame = hasSameUid(setup, guest);
   if (isSame !== undefined) return isSame ? 'same' : 'other';
-  if (!mac) return name === guest.name || (setup.uuid && setup.uuid === guest.uuid) ? 'likely' : 'other';
+  const isAlike = name === guest.name || (setup.uuid && setup.uuid === guest.uuid);
+  if (!mac) return isAlike ? 'likely' : 'other';
   if (mac.toLowerCase() === guest.mac?.toLowerCase()) return 'same';
-  return name === guest.name ? 'name-only' : 'other';
+  return isAlike ? 'name-only' : 'other';
 }
 
 export const guestTypeOfBackup = (volid: string): GuestType =>
