@@ -14,7 +14,7 @@ const TOPIC_BY_KIND = {
   destroy: 'destroy',
 } as const satisfies Record<string, BindMountTopic>;
 
-/** People take a container for one thing, but Proxmox does nothing to the data in its bind mounts. */
+/** People take a guest for one thing, but Proxmox does nothing to the data in its bind mounts or virtiofs shares. */
 export const bindMountsCheck = defineCheck({
   name: 'bind-mounts',
   kinds: Object.keys(TOPIC_BY_KIND) as (keyof typeof TOPIC_BY_KIND)[],

@@ -5,6 +5,7 @@ import { fail } from '../../src/core/failure.ts';
 import { SEE_BACKUPS_PRIVILEGES } from '../../src/core/operations/privileges.ts';
 import { hasTrait } from '../../src/core/pve/storage-types.ts';
 import { howToFreeThinPool } from '../../src/core/pve/thin-pool-advice.ts';
+import { diskContentType } from '../../src/core/pve/volumes.ts';
 import { asCode, aside, cardText, commandText } from '../../src/core/text/card-text.ts';
 import { findByName } from '../../src/core/text/find-by-name.ts';
 import { formatBytes, formatPercent, linesAtMost } from '../../src/core/text/format.ts';
@@ -106,15 +107,11 @@ async function findStorages(wanted: Wanted, { reader }: ReadContext) {
   });
 }
 
-/** Bind mounts may fill the same pool, and no storage lists them. */
+/** Bind mounts and virtiofs shares may fill the same pool, and no storage lists them. */
 async function bindMountLines({ node: name, storage: found }: NodeStorage, { reader }: ReadContext) {
-  if (!found.content.includes('rootdir')) return [];
   const guests = await reader.guests();
-  return readBindMountWarning(
-    guests.filter((guest) => guest.node === name),
-    'size',
-    reader,
-  );
+  const users = guests.filter(({ node, type }) => node === name && found.content.includes(diskContentType(type)));
+  return readBindMountWarning(users, 'size', reader);
 }
 
 async function unlistedBackupLines({ storage: found }: NodeStorage, { reader, root }: ReadContext) {
