@@ -1,6 +1,8 @@
+import type { Fact } from '../../src/core/chat/card.ts';
+import type { HaService } from '../../src/core/cluster/cluster.ts';
 import { defineCommand, type PlanBody, type PlanContext } from '../../src/core/commands/command.ts';
 import { fail } from '../../src/core/failure.ts';
-import { haSid } from '../../src/core/ha/ha.ts';
+import { type HaSetup, haSid } from '../../src/core/ha/ha.ts';
 import { haStep, removeFromHaByHand, removeFromHaCall, setHaGroupCall } from '../../src/core/operations/ha.ts';
 import { guestLock, haLock } from '../../src/core/plans/lock-names.ts';
 import type { PlannedStep } from '../../src/core/plans/plan.ts';
@@ -72,8 +74,19 @@ async function plan(
     observations: [
       { label: 'State', value: found.status },
       { label: 'Allowed nodes', value: describePreference(rule ?? ANY_NODE) },
+      ...leftRuleFacts(setup, sid, await reader.haServices()),
     ],
     steps,
     locks: [guestLock(reader.name, found.vmid), haLock(reader.name)],
   };
+}
+
+/** `ha add` does not put a guest back into them. A rule's name may reveal a guest that the asker must not see. */
+function leftRuleFacts(setup: HaSetup, sid: string, visible: readonly HaService[]): readonly Fact[] {
+  const names = [currentHaRule(setup, sid) ?? [], setup.guestRules ?? []]
+    .flat()
+    .filter(({ guests }) => guests.includes(sid))
+    .map(({ name, guests }) => (guests.every((id) => visible.some((one) => one.sid === id)) ? name : '(name hidden)'));
+  const label = `Leaves the HA ${setup.kind === 'groups' ? 'group' : 'rule'}${names.length > 1 ? 's' : ''}`;
+  return names.length > 0 ? [{ label, value: names.join(', '), stands: 'in-summary' }] : [];
 }

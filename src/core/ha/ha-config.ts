@@ -68,7 +68,10 @@ function readGroups({ groups, resources }: HaConfig): readonly HaRule[] {
 export function haSetupFrom(config: HaConfig, major: number): HaSetup {
   if (major < 9) return { kind: 'groups', rules: readGroups(config) };
   const [unknown] = config.rules.filter(({ disable, resources }) => !disable && !resources).map(doubtAbout);
-  return { unknown, kind: config.groups.length > 0 ? 'migrating' : 'rules', rules: readNodeRules(config) };
+  const guestRules = config.rules
+    .filter(({ type, disable }) => type === 'resource-affinity' && !disable)
+    .map(({ rule, resources }) => ({ name: rule, guests: splitHaList(resources) }));
+  return { unknown, kind: config.groups.length > 0 ? 'migrating' : 'rules', rules: readNodeRules(config), guestRules };
 }
 
 const byGuest = (rules: readonly HaRule[]): ReadonlyMap<string, HaRule> =>

@@ -39,6 +39,8 @@ export interface HaSetup {
    */
   readonly kind: 'rules' | 'groups' | 'migrating';
   readonly rules: readonly HaRule[];
+  /** The rules in force that keep guests together or apart. */
+  readonly guestRules?: readonly Pick<HaRule, 'name' | 'guests'>[];
   /** What was not understood of a rule that may concern any guest, also a new one. */
   readonly unknown?: string;
 }

@@ -130,3 +130,18 @@ test('a VM whose memory was kept runs on from it, without a start of ours', asyn
     'memory are rolled back',
   );
 });
+
+// biome-ignore format: this is a table
+test.each([
+  ['nothing where they are equal', { tags: ['b', 'a'] }, { tags: ['a', 'b'] }, undefined],
+  ['a protection that ends', { protection: true }, { protection: false }, 'protection (on → off)'],
+  ['each that changes', { onboot: false, tags: ['prod'] }, { onboot: true, tags: [] }, 'start at boot (off → on), tags (prod → none)'],
+  ['all three if the snapshot cannot be read', {}, undefined, 'perhaps protection, start at boot and tags (timeout)'],
+])('of protection, start at boot and tags, a rollback names %s', async (_name, now, saved, value) => {
+  const world = fourNodes();
+  Object.assign(world.guests.find(({ vmid }) => vmid === 103)!, now);
+  if (saved) world.snapshotSetups = { 103: saved };
+  else world.broken = { snapshotSetup: 'timeout' };
+  const { observations } = await planOf('snapshot rollback', { vmid: '103', snapshot: 'before-upgrade', start: 'no' }, world);
+  expect(observations.find(({ label }) => label === 'Also rolled back')?.value).toBe(value);
+});
