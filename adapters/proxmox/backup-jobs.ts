@@ -38,10 +38,10 @@ export function backupJobsFrom(rows: z.output<typeof BackupJobsAnswer>): readonl
 const NO_SETTING =
   /^(?:id|type|enabled|comment|schedule|starttime|dow|next-run|repeat-missed|node|all|pool|vmid|exclude|prune-backups|quiet)$/;
 
-/** A property string such as `fleecing` comes as an object. */
+/** A property string such as `fleecing` comes as an object, and `exclude-path` as a list. */
 function asSetting([key, value]: [string, unknown]): [string, string][] {
   const parts = typeof value === 'object' ? Object.entries(value ?? {}).map((pair) => pair.join('=')) : [asText(value)];
-  const text = parts.join(',');
+  const text = (Array.isArray(value) ? value : parts).join(',');
   return NO_SETTING.test(key) || text === '' ? [] : [[key, text]];
 }
 

@@ -30,7 +30,8 @@ export const whatIsLeftCheck = defineCheck({
         replicaDangers(guest, own, context),
         poolDangers(guest, context),
       ]);
-      const risks = [...(backups.risks ?? []), ...others.flat()].map(({ code, says }) => ({ code, says }));
+      const dangers = [...(backups.risks ?? []), ...others.flat()];
+      const risks = dangers.map(({ code, says, items }) => ({ code, says, ...(items && { items }) }));
       // A vmid is part of a danger's key, and stored approvals have these dangers of their target without one.
       if (guest.vmid === plan.target.vmid) return { observations: [], ...backups, risks };
       return { observations: [], risks: attributeDangersToGuest(guest, risks, true, context) };

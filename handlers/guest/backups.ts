@@ -1,6 +1,7 @@
-import type { BackupJob, GuestDetail, Storage, Volume } from '../../src/core/cluster/cluster.ts';
+import type { BackupJob, ClusterReader, Guest, GuestDetail, Storage, Volume } from '../../src/core/cluster/cluster.ts';
 import { Failed } from '../../src/core/failure.ts';
 import { disksOfCopy } from '../../src/core/pve/copied-disks.ts';
+import { attempt } from '../cluster/reading/attempt.ts';
 import { dataBindMountsOf } from './bind-mounts.ts';
 
 /** Names the disks and mounts that vzdump leaves out, as `mp0 /srv/data`. */
@@ -25,4 +26,15 @@ export async function backupJobsIfPermitted(
     if (error instanceof Failed && error.failure.kind === 'no-privilege') return undefined;
     throw error;
   }
+}
+
+/** Reads the two places that can set `exclude-path`, which applies only to containers. */
+export async function readExclusions({ node, type }: Guest, reader: ClusterReader) {
+  if (type !== 'lxc') return undefined;
+  const readOfNode = async () => {
+    const storage = (await reader.storages(node)).find(takesBackups);
+    return storage ? reader.excludedPaths(node, storage.id) : [];
+  };
+  const [jobs, ofNode] = await Promise.all([attempt(() => reader.backupJobs()), attempt(readOfNode)]);
+  return { jobs, ofNode };
 }

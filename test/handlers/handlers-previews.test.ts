@@ -51,7 +51,7 @@ test.each([
   ['vm reboot', /^win will be offline while it reboots\.$/],
   ['ct migrate', /offline for about 20 s/],
   ['ct resize', /rootfs cannot be undone/],
-  ['ct destroy', /disks of metabase will be deleted/],
+  ['ct destroy', /disks and all snapshots of metabase will be deleted/],
   ['ct recover', /ovh2 must be switched off/],
   ['disk move', /offline for the whole copy/],
   ['disk remove', /cannot be undone/],

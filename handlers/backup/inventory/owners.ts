@@ -63,7 +63,11 @@ export const describeUnknownOwner = ({ storage }: Backup): string =>
 
 /** Whether a backup that is made there now would be unproven. `backups` are the guest's. */
 export async function hasLostChunks(storage: string, backups: readonly Backup[], reader: ClusterReader) {
+  return buildsOnDoubtfulBackup(storage, backups) || (await reader.storagesWithLostChunks?.())?.includes(storage);
+}
+
+export function buildsOnDoubtfulBackup(storage: string, backups: readonly Backup[]): boolean {
   const stored = backups.filter((backup) => backup.storage === storage).sort((a, b) => b.at - a.at);
   const base = stored.find(({ verified }) => verified !== 'failed');
-  return (base ? base.isUnproven : stored.length > 0) || (await reader.storagesWithLostChunks?.())?.includes(storage);
+  return base ? base.isUnproven === true : stored.length > 0;
 }

@@ -1,6 +1,7 @@
 import { maxBackupAge } from '../../../src/core/backups/backup-verdict.ts';
 import { backupShortfalls, type Shortfall } from '../../../src/core/backups/shortfalls.ts';
 import {
+  backupClaim,
   canStartFrom,
   isIntactBackup,
   isUsableBackup,
@@ -9,8 +10,12 @@ import {
 import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { ChangeOf, GuestChange } from '../../../src/core/changes/change.ts';
 import type { CheckContext, CheckFindings } from '../../../src/core/changes/check.ts';
+import type { Fact } from '../../../src/core/chat/card.ts';
+import type { BackupClaim } from '../../../src/core/chat/claims.ts';
 import type { Backup, Guest, GuestDetail } from '../../../src/core/cluster/cluster.ts';
+import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { formatAge } from '../../../src/core/text/format.ts';
+import { awaitLater } from '../../../src/core/waiting/slices.ts';
 import { isOfEarlierGuest, markEarlierGuest } from '../../backup/inventory/earlier-guests.ts';
 import {
   type GuestBackups,
@@ -28,9 +33,10 @@ import {
   MAX_CONFIRMED,
 } from '../../backup/inventory/owners.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
-import { volumesNotBackedUp } from '../../guest/backups.ts';
+import { readExclusions, volumesNotBackedUp } from '../../guest/backups.ts';
 import { whyDisksAreUnseen } from '../../guest/missing-disks.ts';
 import { volumesDeletedWithGuest } from '../../guest/own-disks.ts';
+import { excludedPathFacts } from './excluded-paths.ts';
 
 /** Finds the backup that a deletion relies on, and says what it would not bring back. */
 export async function judgeBackupsLeft(
@@ -40,9 +46,11 @@ export async function judgeBackupsLeft(
 ): Promise<CheckFindings> {
   const change = changes.find(({ kind }) => ['destroy', 'rollback', 'replace', 'delete-backup'].includes(kind));
   if (!change) return {};
+  // These are needed last, and asked for now so that they cost no round trip of their own.
+  void awaitLater(readExclusions(guest, context.everything));
   const detail = await context.reader.guestDetail(guest);
-  if (change.kind === 'delete-backup') return { risks: await judgeOtherBackups(detail, change, context) };
-  if (change.kind === 'replace') return { risks: await judgeSource(detail, change.backup, context) };
+  if (change.kind === 'delete-backup') return judgeOtherBackups(detail, change, context);
+  if (change.kind === 'replace') return judgeSource(detail, change.backup, context);
   return judgeLastBackup(detail, change.kind === 'destroy', context);
 }
 
@@ -58,7 +66,7 @@ async function openAndJudge(backup: Backup, guest: GuestDetail, { reader }: Chec
   ];
 }
 
-async function judgeSource(guest: GuestDetail, volid: string, context: CheckContext): Promise<Shortfall[]> {
+async function judgeSource(guest: GuestDetail, volid: string, context: CheckContext): Promise<CheckFindings> {
   const { reader } = context;
   const [{ backups }, archived] = await Promise.all([
     readGuestBackups(reader, guest),
@@ -67,7 +75,9 @@ async function judgeSource(guest: GuestDetail, volid: string, context: CheckCont
   const source = backups.find((backup) => backup.volid === volid);
   // The check restored-disks names the disks that the archive lists without their data.
   const volumes = guest.volumes.filter(({ key }) => !archived.disks.some((disk) => disk.key === key && !disk.held));
-  return source ? openAndJudge(await confirmOwner(source, guest.node, reader), { ...guest, volumes }, context) : [];
+  if (!source) return {};
+  const risks = await openAndJudge(await confirmOwner(source, guest.node, reader), { ...guest, volumes }, context);
+  return { risks, observations: await excludedPathFacts(guest, [source.storage], context) };
 }
 
 async function judgeLastBackup(guest: GuestDetail, destroys: boolean, context: CheckContext): Promise<CheckFindings> {
@@ -78,9 +88,17 @@ async function judgeLastBackup(guest: GuestDetail, destroys: boolean, context: C
     return newest ? { ...read, backups: await markEarlierGuest(read.backups, newest, guest, context.reader) } : read;
   });
   const read = answerOf(answer);
-  const observations = [{ ...lastBackupFact('Last successful backup', answer, now), stands: 'in-summary' } as const];
   const last = newestUsableBackup(read?.backups ?? []);
-  const found = last ? await openAndJudge(last, guest, context) : [];
+  const fact: Fact = { ...lastBackupFact('Last successful backup', answer, now), stands: 'in-summary' };
+  // An approval also relies on a backup without the system disk, for the data on the other disks.
+  const observations = [last ? { ...fact, claims: [backupClaim(last)] } : fact];
+  if (last) observations.push(...(await excludedPathFacts(guest, [last.storage], context)));
+  const named = namedBackup(guest, context);
+  const isUnread = !read || read.unread.some(({ id }) => id === named?.storage);
+  // A rollback is often urgent, and a storage that does not answer just now has most likely lost nothing.
+  if (named && isUnread && !destroys) return { observations };
+  const found: (Shortfall & PlanDanger)[] = last ? await openAndJudge(last, guest, context) : [];
+  if (named && (last?.at ?? 0) < named.at) found.push(namedBackupDanger(named, isUnread));
   if (!destroys) {
     const unusable = last ? undefined : read?.backups.find((backup) => !isOfAnotherCluster(backup));
     const why = unusable ? backupShortfalls(unusable) : [];
@@ -95,6 +113,18 @@ async function judgeLastBackup(guest: GuestDetail, destroys: boolean, context: C
   if (says) risks.push({ code: 'no-recent-backup', says });
   // Where there is no backup, the danger says so already.
   return read && hasNoBackups(read) ? { risks } : { observations, risks };
+}
+
+/** The backup that the card of the approved plan named. A newer one is as good, but an older one is not. */
+function namedBackup({ vmid }: Guest, { previous }: CheckContext): BackupClaim | undefined {
+  const claims = previous?.observations.flatMap((fact) => fact.claims ?? []) ?? [];
+  return claims.filter((claim) => claim.kind === 'usable-backup').find((claim) => claim.vmid === vmid);
+}
+
+/** With its item, an approval that has accepted the loss of one backup does not cover that of the next. */
+function namedBackupDanger({ at, storage }: BackupClaim, isUnread: boolean): PlanDanger {
+  const state = isUnread ? `cannot be checked, because ${storage} could not be read` : 'is gone or no longer usable';
+  return { code: 'named-backup-gone', says: `The backup that the earlier plan named ${state}.`, items: [String(at)] };
 }
 
 /** A backup counts as recent for one night and two hours of grace, however seldom its job runs. */
@@ -118,14 +148,14 @@ async function judgeOtherBackups(
   detail: GuestDetail,
   change: ChangeOf<'delete-backup'>,
   context: CheckContext,
-): Promise<Shortfall[]> {
+): Promise<CheckFindings> {
   const guest = { ...detail, node: change.node };
   let { backups } = await readGuestBackups(context.reader, guest);
   // If the newest lacks the system disk, that is only presumed of the older ones until they are opened.
   if (!backups.every(canStartFrom))
     backups = await confirmNewestOwners(backups, guest.node, context.reader, MAX_CONFIRMED);
   const deleted = backups.find(({ volid }) => volid === change.backup);
-  if (!deleted) return [];
+  if (!deleted) return {};
   const lacked = (await openAndJudge(deleted, guest, context)).flatMap(({ lacks = [] }) => lacks);
   const isLoss = ({ lacks }: Shortfall) => isIntactBackup(deleted) && !lacks?.every((name) => lacked.includes(name));
   const others = backups.filter((other) => other !== deleted && isUsableBackup(other) && canStartFrom(other));
@@ -140,11 +170,13 @@ async function judgeOtherBackups(
   if (!losses) {
     const doubt = await whyDisksAreUnseen(detail, context);
     const onlyCopy = doubt ? ` ${doubt}, so this backup may be all that is left of it.` : '';
-    return [{ code: 'last-backup', says: `No other usable backup of this guest was found.${onlyCopy}` }];
+    return { risks: [{ code: 'last-backup', says: `No other usable backup of this guest was found.${onlyCopy}` }] };
   }
   const risks = losses.map(after('The best remaining backup has a problem.'));
-  if (others.some(({ at }) => at >= deleted.at)) return risks;
-  return [...risks, { code: 'newest-backup', says: 'This is the guest’s newest backup.' }];
+  if (others.every(({ at }) => at < deleted.at))
+    risks.push({ code: 'newest-backup', says: 'This is the guest’s newest backup.' });
+  const storages = others.map(({ storage }) => storage);
+  return { risks, observations: await excludedPathFacts(detail, storages, context) };
 }
 
 const after = (lead: string) => (one: Shortfall) => ({ ...one, says: `${lead} ${one.says}` });

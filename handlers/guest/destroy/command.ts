@@ -54,7 +54,7 @@ const SHARED = {
       dangers: [
         {
           code: 'destroys-data',
-          says: cardText`The disks of ${guestName(plan.target)} will be ${bold('deleted')}. Only a backup can bring it back.`,
+          says: cardText`The disks and all snapshots of ${guestName(plan.target)} will be ${bold('deleted')}. Only a backup can bring it back.`,
         },
       ],
     }),
@@ -90,7 +90,7 @@ function destroyResult(kind: 'CT' | 'VM', plan: Plan<DestroyIntent>, run: RunRec
   const { id, name } = plan.target;
   let aboutVmid = `The number ${id} is free again.`;
   if (plan.intent.backupsStay)
-    aboutVmid = `The backups are kept. As long as there are any, new guests skip the number ${id}.`;
+    aboutVmid = `The backups are kept. But Proxmox can give the number ${id} to a new guest, whose backup job would prune them. To keep one, protect it in Proxmox.`;
   return resultCard(`${kind} ${id} ${name} is destroyed`, run, [aboutVmid, ...leftReplicaLines(plan)]);
 }
 
@@ -147,6 +147,8 @@ async function planDestroy(
   let backupsStay = 'failed' in backups || !hasNoBackups(backups.value);
   // Only the result shows this, so a first backup meanwhile asks for no new approval.
   if (context.previous) backupsStay = context.previous.intent.backupsStay === true;
+  // The guest's first backup must not void an approval.
+  const hadNone = context.previous && !context.previous.intent.backupsStay;
   const risks: PlanDanger[] = [];
   if (service) risks.push({ code: 'ha-managed', says: 'The guest is removed from HA as well.' });
   risks.push(...replicaDangers(ownJobs, leavesReplicas));
@@ -163,7 +165,7 @@ async function planDestroy(
       volumes: [...detail.volumes.map((volume) => volume.volid), ...strays.deleted].sort(),
       purges: ownJobs.map((job) => job.id),
       leaves: leavesReplicas ? ownJobs.map((job) => job.target) : [],
-      ...(backupsStay ? { backupsStay: true } : {}),
+      ...(backupsStay && !hadNone ? { backupsStay: true } : {}),
     },
     guards: ['guest:stopped', 'unprotected'],
     observations: [

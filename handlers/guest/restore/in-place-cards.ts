@@ -56,6 +56,8 @@ export function restoreInPlaceResult(plan: Plan<InPlaceIntent>, run: RunRecord):
   ];
   if (safety)
     lines.push(`The previous state is saved in ${safety}, which is kept until you remove its protection in Proxmox.`);
+  if (plan.risks.some((danger) => danger.code === 'doubtful-safety-backup'))
+    lines.push('That backup may be damaged, so test it before you rely on it.');
   lines.push(...oldCopiesLines(plan));
   if (code) {
     const verb = start ? 'reboot' : 'start';

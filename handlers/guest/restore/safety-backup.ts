@@ -13,7 +13,7 @@ import {
   pickBackupStorage,
 } from '../../backup/destination/storage.ts';
 import { readGuestBackups } from '../../backup/inventory/guest-backups.ts';
-import { clusterForNotes, hasLostChunks } from '../../backup/inventory/owners.ts';
+import { buildsOnDoubtfulBackup, clusterForNotes } from '../../backup/inventory/owners.ts';
 import { backupJobsIfPermitted, takesBackups, volumesNotBackedUp } from '../backups.ts';
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 
@@ -68,10 +68,15 @@ export async function planSafetyBackup(
   const usual = pickBackupStorage(preferred, jobs, storages, node, what);
   const { backups } = await readGuestBackups(context.reader, detail);
   const ids = [usual.id, ...jobs.map(({ storage }) => storage), source.storage];
-  const candidates = ids.flatMap((id) => storages.filter((storage) => storage.id === id));
-  const isInDoubt = await Promise.all(candidates.map(({ id }) => hasLostChunks(id, backups, everything)));
+  const withLostChunks = (await everything.storagesWithLostChunks?.()) ?? [];
+  const candidates = ids
+    .flatMap((id) => storages.filter((storage) => storage.id === id))
+    .filter((storage) => storage.active && takesBackups(storage) && !withLostChunks.includes(storage.id));
+  const sound = candidates.find(({ id }) => !buildsOnDoubtfulBackup(id, backups));
+  // A source that is intact beside damaged backups has passed since, so only the newer data is at stake.
   const store =
-    candidates.find((storage, index) => storage.active && takesBackups(storage) && !isInDoubt[index]) ??
+    sound ??
+    (isIntactBackup(source) ? candidates[0] : undefined) ??
     fail('conflict', {
       what,
       why: `${describeLostChunks(usual.id)} So the backup that is made first would be no way back`,
@@ -84,13 +89,19 @@ export async function planSafetyBackup(
   const disks = volumes
     .filter(({ volid }) => !/:iso\/|cloudinit/.test(volid) && volid !== 'none')
     .map(({ key }) => key);
+  const risks = store.type === 'pbs' && store.id === source.storage ? unreadSourceDangers(source, context) : [];
   return {
     storage: store.id,
     guards: [guard, ...assertRoomForBackup(store, last, node, what)],
-    risks: store.type === 'pbs' && store.id === source.storage ? unreadSourceDangers(source, context) : [],
+    risks: sound ? risks : [...risks, doubtfulSafetyDanger(store.id)],
     steps: [safetyBackupStep(detail, { storage: store.id, compress, cluster }, disks)],
   };
 }
+
+const doubtfulSafetyDanger = (storage: string): PlanDanger => ({
+  code: 'doubtful-safety-backup',
+  says: `Another backup of this guest on ${storage} was damaged, and the new backup may reuse its chunks. The guest’s current data may then be lost for good.`,
+});
 
 /** A new backup takes over the chunks that the server already lists, so unnoticed damage in the source is in both. */
 function unreadSourceDangers(source: Backup, { previous }: PlanContext): readonly PlanDanger[] {

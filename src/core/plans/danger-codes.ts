@@ -54,6 +54,7 @@ export const PLAN_DANGER_CODES = {
   // Backups
   'no-recent-backup': ['grave', 'No recent usable backup of the destroyed guest is known.'],
   'not-in-backup': ['grave', 'The backup does not hold every disk.'],
+  'named-backup-gone': ['grave', 'The backup that the approved plan named is gone or unusable.'],
   'last-backup': ['grave', 'The guest’s only usable backup is deleted.'],
   'newest-backup': ['serious', 'The guest’s newest backup is deleted.'],
   'damaged-backup': ['grave', 'The backup is damaged, or lacks files.'],
@@ -101,6 +102,7 @@ export const PLAN_DANGER_CODES = {
   'older-copy': ['grave', 'The guest is recovered from a replica that lacks its last changes.'],
   'newer-copy': ['grave', 'Another node may have newer data.'],
   'unread-backup': ['serious', 'The backup was never verified or tested, and the safety backup shares its chunks.'],
+  'doubtful-safety-backup': ['grave', 'The safety backup may reuse damaged chunks.'],
   'uneven-copy': ['grave', 'The disks of the replica were copied at different times.'],
   'kept-off': ['grave', 'The plan concerns a node that must stay off to keep lost changes.'],
   'deleted-later': ['serious', 'Proxmox deletes the replica later, unchecked.'],

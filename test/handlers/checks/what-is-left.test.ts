@@ -1,9 +1,20 @@
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { whatIsLeftCheck } from '../../../handlers/checks/what-is-left.ts';
+import { backupClaim } from '../../../src/core/backups/usable-backups.ts';
 import type { ChangedGuest } from '../../../src/core/changes/change.ts';
 import type { Backup, ReplicationJob, ReplicationState } from '../../../src/core/cluster/cluster.ts';
+import type { Plan } from '../../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
-import { backup, type FakeWorld, job, prunable } from '../../support/commands/fake-cluster-reader.ts';
+import { dangersNotApproved, isAsApproved } from '../../../src/requests/changed-plans/as-approved.ts';
+import { planOf } from '../../support/commands/call-command.ts';
+import {
+  backup,
+  backupJob,
+  type FakeWorld,
+  fourNodes,
+  job,
+  prunable,
+} from '../../support/commands/fake-cluster-reader.ts';
 import {
   aboutCluster,
   all,
@@ -14,10 +25,13 @@ import {
   inContext,
   itsJob,
   plan,
+  planWith,
+  storage,
   world,
 } from '../../support/commands/scenario.ts';
 import { expectFindings, fact, NOTHING, type Row, risk } from './findings.ts';
 import {
+  backUp,
   deleteBackup,
   destroy,
   ROOT_DISK,
@@ -134,3 +148,76 @@ test.each<Row>([
 ])('the check what-is-left %s', (_name, changes, finds, ...given) =>
   expectFindings(whatIsLeftCheck, changes, finds, backups({}, {}), ...given),
 );
+
+const approvedWith = (named: Backup) =>
+  inContext(() => ({ previous: planWith({ observations: [{ label: '', value: '', claims: [backupClaim(named)] }] }) }));
+const only = (...left: Backup[]) => world({ backups: left });
+const storageIsOff = storage('backups', { active: false });
+const elsewhere = { storage: 'usb', volid: 'usb:backup/older' };
+const gone = (index: number, words = 'is gone') => risk('named-backup-gone', null, words, `[${nth(index).at}]`);
+const NOT_RECENT = risk('no-recent-backup', null);
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['holds while that backup is there', destroy(), [LAST], approvedWith(nth(0))],
+  ['holds with a newer one', destroy(), [LAST], approvedWith(nth(1))],
+  ['holds with a newer one that has pruned it', destroy(), [LAST], approvedWith(nth(1)), only(nth(0))],
+  ['meets the danger of a newer one', destroy(), [INCOMPLETE, LAST], approvedWith(nth(1)), backups(SKIPPED, {})],
+  ['holds if a newer one is damaged', rollback(), [fact('a newer one is damaged')], approvedWith(nth(1)), backups(FAILED, {})],
+  ['ends with the only backup, however old', destroy(), [gone(3), NOT_RECENT], approvedWith(nth(3)), only()],
+  ['ends where only an older one is left', destroy(), [gone(0), fact('11 h')], approvedWith(nth(0)), only(backup(103, 11))],
+  ['ends if that backup has failed its test', rollback(), [gone(0), fact()], approvedWith(nth(0)), backups({ failedToUnpack: true }, {})],
+  ['ends for a rollback too', rollback(), [gone(0), fact('none found')], approvedWith(nth(0)), only()],
+  ['ends for a destroy if its storage is off', destroy(), [gone(3, 'could not be read'), NOT_RECENT, fact()], approvedWith(nth(3)), only(), storageIsOff],
+  ['holds for a rollback if its storage is off', rollback(), [fact('could not be read')], approvedWith(nth(0)), only(), storageIsOff],
+  ['holds then whatever an older one lacks', rollback(), [fact('incomplete')], approvedWith(nth(0)), only(nth(1, { ...elsewhere, ...SKIPPED })), storageIsOff],
+  ['holds for a rollback if nothing can be listed', rollback(), [fact('timeout')], approvedWith(nth(0)), world({ broken: { backups: 'timeout' } })],
+  ['ends for a rollback if only another storage is off', rollback(), [gone(0), fact()], approvedWith(nth(0, elsewhere)), only(), storageIsOff],
+  ['does not depend on that of another guest', rollback(), [LAST], approvedWith(backup(110, 1))],
+])('an approval that named a backup %s', (_name, changes, finds, ...given) =>
+  expectFindings(whatIsLeftCheck, changes, finds, backups({}, {}), ...given),
+);
+
+const excluding = (paths: string, vmids = [103], storage = 'backups') =>
+  backupJob(paths, vmids, { storage, settings: { 'exclude-path': paths } });
+const byJob = world({
+  backupJobs: [
+    excluding('/srv/media,/var/cache'),
+    excluding('/of-another', [110]),
+    excluding('/elsewhere', [103], 'usb'),
+  ],
+});
+const byNode = world({ excludedPaths: { ovh1: ['/var/cache'], ovh2: ['/not-here'] } });
+const OF_JOB = fact('Left out of backups: /srv/media, /var/cache (exclude-path of its backup job)');
+const OF_NODE = fact('Left out of backups: /var/cache (exclude-path of ovh1)');
+const ONLY_OF_JOB = fact('Left out of backups: /srv/media (');
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['of the job that made the backup is named before a destroy', destroy(), [LAST, OF_JOB], byJob],
+  ['of the node is named before a rollback', rollback(), [LAST, OF_NODE], byNode],
+  ['of both is named once', destroy(), [LAST, OF_NODE, ONLY_OF_JOB], byJob, byNode],
+  ['is named for the backups that a deletion leaves', deletes(1), [OF_JOB], byJob],
+  ['of the node is lost in an overwrite', [backUp(), overwrite], [fact('Lost for good', ': /var/cache ('), ONLY_OF_JOB], byJob, byNode],
+  ['is not lost where there was nothing to back up first', overwrite, [OF_NODE], byNode],
+  ['is not named without a backup', rollback(), [fact('none found')], byJob, byNode, backups()],
+  ['is not named for a VM', rollback({ vmid: 200 }), [fact('Last successful')], world({ backups: OF_VM, backupJobs: [excluding('/srv', [200])] })],
+  ['is unknown if the node refuses', destroy(), [LAST, OF_JOB, fact('unknown: refused')], byJob, world({ broken: { excludedPaths: 'refused' } })],
+  ['is unknown if the jobs are hidden', destroy(), [LAST, OF_NODE, fact('unknown: refused')], byNode, world({ broken: { backupJobs: 'refused' } })],
+])('the exclude-path %s', (_name, changes, finds, ...given) =>
+  expectFindings(whatIsLeftCheck, changes, finds, backups({}, {}), ...given),
+);
+
+test('the approval of a destroy outlasts the first backup of its guest, but not a last one without the system disk', async () => {
+  const cluster = fourNodes();
+  Object.assign(cluster.guests.find(({ vmid }) => vmid === 200)!, { status: 'stopped' });
+  const planned = (previous?: Plan) => planOf('vm destroy', { vmid: '200' }, cluster, { previous });
+  const withoutBackup = await planned();
+  cluster.backups = [OF_VM[0]!];
+  expect(isAsApproved(await planned(withoutBackup), withoutBackup)).toBe(true);
+
+  cluster.archived = { [OF_VM[0]!.volid]: { setup: parseGuestSetup({ scsi0: `${SYSTEM_DISK},backup=0` }) } };
+  const withDataOnly = await planned();
+  cluster.backups = [];
+  expect(dangersNotApproved(await planned(withDataOnly), withDataOnly)).toMatchObject([{ code: 'named-backup-gone' }]);
+});

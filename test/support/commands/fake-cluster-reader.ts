@@ -87,6 +87,8 @@ export interface FakeWorld {
   /** Those clusters share the storage `backups`. */
   vmidsOfOtherClusters?: readonly number[];
   backupLimit?: number;
+  /** By node: the `exclude-path` of its vzdump.conf. */
+  excludedPaths?: Record<string, readonly string[]>;
   /** Of the storages; undefined: all are kept. */
   backupRule?: BackupRetention;
   /** Files of backups on PBS: by volid, then by path. */
@@ -557,6 +559,7 @@ export function fakeView(world: FakeWorld, sees: (vmid: number) => boolean = () 
     ],
     backupJobs: async () => world.backupJobs,
     storageRetention: async () => world.backupRule ?? 'all',
+    excludedPaths: async (node) => world.excludedPaths?.[node] ?? [],
     backupLimit: async () => world.backupLimit,
     guestCreatedAt: async ({ vmid }) => world.madeAt?.[vmid],
     serverPruneJobs: Array.isArray(world.serverPruneJobs)

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { planSafetyBackup } from '../../../../handlers/guest/restore/safety-backup.ts';
 import { isApiCall, type Plan, planFingerprint } from '../../../../src/core/plans/plan.ts';
 import { goldenPlan, planOf } from '../../../support/commands/call-command.ts';
-import { backup } from '../../../support/commands/fake-cluster-reader.ts';
+import { backup, backupJob } from '../../../support/commands/fake-cluster-reader.ts';
 import { backedUp, refusal, replacing, VOLID } from './in-place-plans.ts';
 
 const sent = ({ steps }: Plan) => steps.map(({ call }) => (isApiCall(call) ? call.params : {}));
@@ -68,4 +68,29 @@ test('a request that 0.10.0 left waiting gains no warning about an unread backup
     const again = await planOf('ct restore', { vmid: '110', overwrite: 'yes' }, world, { previous });
     expect(planFingerprint(again)).toBe(planFingerprint(previous));
   }
+});
+
+function withNewerDamagedBackup() {
+  const world = backedUp();
+  world.backups = [
+    backup(110, 1, { failedToUnpack: true, isUnproven: true }),
+    backup(110, 11, { volid: VOLID, readAt: 1 }),
+  ];
+  return world;
+}
+
+test('after a failed test, an overwrite from a backup that has passed since warns about its safety backup', async () => {
+  const { intent, risks } = await replacing(withNewerDamagedBackup(), { from: VOLID });
+  expect(intent).toMatchObject({ safety: 'backups' });
+  expect(risks.map(({ code }) => code)).toEqual(['replaces-guest', 'doubtful-safety-backup']);
+});
+
+test('a sound storage of another job still comes first for the safety backup', async () => {
+  const world = withNewerDamagedBackup();
+  for (const storages of Object.values(world.storages))
+    storages.push({ ...storages.find(({ id }) => id === 'backups')!, id: 'usb' });
+  world.backupJobs = [backupJob('first', [110]), backupJob('second', [110], { storage: 'usb' })];
+  const { intent, risks } = await replacing(world, { from: VOLID });
+  expect(intent).toMatchObject({ safety: 'usb' });
+  expect(risks.map(({ code }) => code)).toEqual(['replaces-guest']);
 });
