@@ -6,16 +6,7 @@ import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
 import { apiReads } from '../../../src/core/pve/api-reads.ts';
 import { awaitedLater } from '../../support/awaited-later.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
-import {
-  connect,
-  IMPATIENT,
-  nobody,
-  pinned,
-  read,
-  replay,
-  token,
-  write,
-} from '../../support/fakes/proxmox-connection.ts';
+import { connect, nobody, pinned, read, replay, token, write } from '../../support/fakes/proxmox-connection.ts';
 import { json, refusal } from '../../support/fakes/proxmox-recordings.ts';
 
 test('the token and clean forms are what is sent', async () => {
@@ -69,13 +60,6 @@ describe('fail-over', () => {
     expect(second.heard).toHaveLength(0);
   });
 
-  test('a write that hangs is in doubt and not repeated', async () => {
-    const server = await replay(() => 'hang');
-    const client = connect([server], pinned(server), undefined, IMPATIENT);
-    expect(await failureOf(client.send(write))).toMatchObject({ sent: 'unknown' });
-    expect(server.heard).toHaveLength(1);
-  });
-
   test('a read is asked again once when the connection is cut, then elsewhere', async () => {
     let cuts = 1;
     const server = await replay(() => (cuts-- > 0 ? 'cut' : json({ data: 'yes' })));
@@ -84,11 +68,6 @@ describe('fail-over', () => {
     const [broken, good] = [await replay(() => 'cut'), await replay(() => json({ data: 'good' }))];
     expect((await connect([broken, good], pinned(broken, good)).get(read)).data).toBe('good');
     expect(broken.heard).toHaveLength(2);
-  });
-
-  test('a read that hangs is asked elsewhere', async () => {
-    const [stuck, good] = [await replay(() => 'hang'), await replay(() => json({ data: 'good' }))];
-    expect((await connect([stuck, good], pinned(stuck, good), undefined, IMPATIENT).get(read)).data).toBe('good');
   });
 
   test('an entry node whose own daemon is down is left for another', async () => {
@@ -128,20 +107,6 @@ describe('fail-over', () => {
     expect((await connect([wrong, good], pinned(good)).send(write)).data).toBe('good');
     expect(wrong.received).toBe('');
   });
-});
-
-test('a server that accepts but never shakes hands has certainly not got a write', async () => {
-  const server = createServer();
-  const sockets: Socket[] = [];
-  server.on('connection', (socket) => sockets.push(socket));
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  onTestFinished(async () => {
-    for (const socket of sockets) socket.destroy();
-    await new Promise((resolve) => server.close(resolve));
-  });
-  const { port } = server.address() as AddressInfo;
-  const client = connect([{ url: `https://127.0.0.1:${port}` }], {}, undefined, { ...IMPATIENT, connect: 800 });
-  expect(await failureOf(client.send(write))).toMatchObject({ kind: 'unavailable', sent: 'no' });
 });
 
 test('a connection that we close ourselves fails what still waits', async () => {

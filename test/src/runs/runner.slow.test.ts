@@ -83,3 +83,61 @@ describe('a restart in the middle', () => {
     expect(world.writes()).toEqual([CREATE, START, UNPROTECT, DESTROY]);
   });
 });
+
+test('a cluster that left the config while a run was under way stops that run in doubt, not the bot', async () => {
+  const world = await openTestWorld();
+  const { oscar, alice } = world;
+  await oscar.says('ct reboot 120');
+  await oscar.seesRequest('reboot CT 120');
+  world.tasks.hold();
+  await alice.clicks('Approve');
+  await world.slack.waitFor(async () => {
+    const request = await world.request();
+    return (await world.store.steps(request.id))[0]?.upid;
+  }, 'the reboot under way');
+  const { off } = world.config.clusters;
+  delete world.config.clusters['off'];
+  world.config.clusters['other'] = off!;
+  await world.restart();
+  const request = await world.becomes('in-doubt');
+  expect(request.note).toContain('cluster off');
+  expect(request.left.join('\n')).toContain('Rebooting CT 120');
+  expect(world.logged.join('')).not.toContain('BROKEN');
+  world.tasks.release();
+});
+
+test('a request that is over by the time it would start is left alone', async () => {
+  const world = await openTestWorld();
+  const { oscar, alice } = world;
+  await oscar.says('ct stop 120');
+  await oscar.seesRequest('stop CT 120');
+  const { store } = world;
+  const requests = store.requests.bind(store);
+  await alice.clicks('Approve');
+  await oscar.reads('CT 120 staging is stopped');
+  await world.settled();
+  const audit = await store.auditOf((await world.request()).id);
+  // A list that was read a moment too early.
+  store.requests = async (filter) =>
+    (await requests({ ...filter, states: ['done'] })).map((one) => ({ ...one, state: 'approved' as const }));
+  await world.bot.runner.wake();
+  store.requests = requests;
+  await world.settled();
+  expect(await store.auditOf((await world.request()).id)).toEqual(audit);
+  expect((await world.request()).votes).toHaveLength(1);
+});
+
+test('a bug in a command fails the request before anything runs, not the bot', async () => {
+  const world = await openTestWorld();
+  const { oscar, alice } = world;
+  await oscar.says('ct stop 120');
+  await oscar.seesRequest('stop CT 120');
+  const { store } = world;
+  store.reserved = async () => {
+    throw new TypeError('cannot read properties of undefined');
+  };
+  await alice.clicks('Approve');
+  await oscar.reads('FAILED, nothing changed: stop CT 120 staging on ovh4');
+  expect(world.logged.join('')).not.toContain('BROKEN');
+  expect(world.writes()).toEqual([]);
+});
