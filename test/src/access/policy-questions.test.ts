@@ -1,7 +1,14 @@
 import { expect, test } from 'vitest';
-import { tallyVotes } from '../../../src/access/policy-questions.ts';
+import {
+  guestsToSee,
+  overrideVote,
+  requestResource,
+  sceneForAction,
+  tallyVotes,
+  targetResource,
+} from '../../../src/access/policy-questions.ts';
 import type { Vote } from '../../../src/core/plans/request.ts';
-import { vote } from '../requests/samples.ts';
+import { guest, PLAN, sample, vote } from '../requests/samples.ts';
 
 const withCode = { factor: true };
 const approves = (person: string, more: Partial<Vote> = {}) => vote(person, 'approve', more);
@@ -24,4 +31,41 @@ test.each<[string, Vote[], object]>([
   ['nobody proves it for the requester', [vote('nina', 'proof')], { proven: false }],
 ])('in the tally of Alice’s request, %s', (_, votes, tally) => {
   expect(tallyVotes(votes, 'alice', 'f1')).toMatchObject(tally);
+});
+
+test('an override counts only for the plan that it was given for', () => {
+  const votes = [vote('oscar'), vote('alice', 'break-glass', { fingerprint: 'f0' })];
+  expect(['f0', 'f1'].map((fingerprint) => overrideVote({ votes, fingerprint })?.person)).toEqual(['alice', undefined]);
+});
+
+test.each([
+  ['alert.silence', true, false],
+  ['alert.silence', false, true],
+  ['ct.stop', true, true],
+])('for %s, where only the config is read-only (%s), read-only mode holds: %s', (action, maySilence, holds) => {
+  expect(sceneForAction({ readonly: true, maySilence } as never, action).readonly).toBe(holds);
+});
+
+test('policies judge the target of a plan by its own tags, not by those of another guest of the plan', () => {
+  const guests = [guest(110), guest(103, { cluster: 'lab' }), guest(103, { tags: ['prod'], pool: 'data' })];
+  expect(targetResource({ ...PLAN, guests })).toMatchObject({
+    cluster: 'off',
+    vmid: 103,
+    tags: ['prod'],
+    pool: 'data',
+  });
+});
+
+test('a decider has to see every guest of a plan, except the copies that it makes', () => {
+  const guests = [guest(103, { isNew: true }), guest(110), guest(900, { isNew: true }), guest(901, { isNew: true })];
+  expect(guestsToSee({ ...PLAN, guests }).map(({ vmid }) => vmid)).toEqual([103, 110]);
+});
+
+test('a guest that joins a pool is decided on under the rules of both pools', () => {
+  const { guests } = requestResource(sample({}, { guests: [guest(103, { pool: 'dev', joins: 'data' }), guest(110)] }));
+  expect(guests?.map(({ vmid, pool }) => [vmid, pool])).toEqual([
+    [103, 'dev'],
+    [110, undefined],
+    [103, 'data'],
+  ]);
 });

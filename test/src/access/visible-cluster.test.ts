@@ -43,3 +43,67 @@ describe('a node that somebody may not see', () => {
     expect(asked).toEqual(['ovh1']);
   });
 });
+
+describe('a guest that somebody may not see', () => {
+  const VMIDS = [103, 110];
+  const SIDS = ['ct:103', 'ct:110'];
+  const forEach =
+    (more: (vmid: number) => object = () => ({})) =>
+    async () =>
+      VMIDS.map((vmid) => ({ vmid, ...more(vmid) }));
+  const jobs = forEach((guest) => ({ guest }));
+  const reader = {
+    nodes: async () => [{ name: 'ovh1', online: true }],
+    guests: forEach(() => ({ type: 'lxc' })),
+    guestTemplates: async () => [],
+    contents: forEach(),
+    storedBackups: forEach(),
+    knownBackups: async () => ({ backups: await forEach()() }),
+    runningBackups: forEach(),
+    vmidsWithInterfacesOn: async () => VMIDS,
+    replicationJobs: jobs,
+    replicationState: jobs,
+    replicationLog: async (_node: string, id: string) => [id],
+    haServices: async () => SIDS.map((sid) => ({ sid })),
+    haPlacements: async () => SIDS.map((sid) => ({ sid, together: SIDS, apart: SIDS })),
+    haSetup: async () => ({ rules: [{ guests: SIDS }] }),
+    haMaintenanceOrigins: async () => new Map(SIDS.map((sid) => [sid, 'ovh1'])),
+    backupJobs: async () => [{ vmids: VMIDS, exclude: VMIDS }],
+    ...Object.fromEntries(
+      ['guestDetail', 'backups', 'backupGuest', 'backupFiles'].map((read) => [read, async () => 'read']),
+    ),
+  } as unknown as ClusterReader;
+  const scoped = visibleClusterOf(
+    reader,
+    ({ vmid }) => vmid === 103,
+    () => true,
+  );
+
+  test.each<[string, () => unknown]>([
+    ['the contents of a storage', () => scoped.contents('ovh1', 'local')],
+    ['stored backups', () => scoped.storedBackups('ovh1', 'pbs')],
+    ['remembered backups', () => scoped.knownBackups?.('ovh1', 'pbs' as never)],
+    ['running backups', () => scoped.runningBackups('ovh1')],
+    ['backup jobs', () => scoped.backupJobs()],
+    ['interfaces', () => scoped.vmidsWithInterfacesOn('ovh1')],
+    ['replication jobs', () => scoped.replicationJobs()],
+    ['replication states', () => scoped.replicationState('ovh1')],
+    ['replication logs', () => Promise.all(VMIDS.map((vmid) => scoped.replicationLog('ovh1', `${vmid}-0`)))],
+    ['HA services', () => scoped.haServices()],
+    ['HA placements', () => scoped.haPlacements()],
+    ['HA rules', () => scoped.haSetup()],
+    ['guests that wait for the end of maintenance', async () => [...(await scoped.haMaintenanceOrigins())]],
+  ])('is not among %s', async (_, read) => {
+    expect(new Set(JSON.stringify(await read()).match(/\d{3}/g))).toEqual(new Set(['103']));
+  });
+
+  test.each<[string, (vmid: number) => Promise<unknown>]>([
+    ['its settings', (vmid) => scoped.guestDetail({ vmid } as never)],
+    ['its backups', (vmid) => scoped.backups({ vmid } as never)],
+    ['the settings in its archive', (vmid) => scoped.backupGuest('ovh1', `nas:backup/vzdump-lxc-${vmid}-1.tar`)],
+    ['the files in its backup', (vmid) => scoped.backupFiles('ovh1', 'pbs', `pbs:backup/ct/${vmid}/1`, '/')],
+  ])('does not show %s', async (_, read) => {
+    expect(await read(103)).toBe('read');
+    await expect(read(110)).rejects.toMatchObject({ failure: { kind: 'not-found' } });
+  });
+});

@@ -20,3 +20,16 @@ test('the last run of a command is found behind any number of other runs', async
   await ask('other', 3, { state: 'done' });
   expect(await store.requests({ commands: ['node drain'], limit: 2 })).toMatchObject([{ id: 'drain0' }]);
 });
+
+test('a request in a hidden cluster cannot be opened, nor its audit, by its id or by the number of an entry', async () => {
+  const { ask, ofClusterOff } = await openRequestStore();
+  await ask('mine', 1);
+  await ask('theirs', 1, { cluster: 'lab' });
+  const records = ofClusterOff();
+
+  expect((await records.request('mine0')).id).toBe('mine0');
+  await expect(records.request('theirs0')).rejects.toMatchObject({ failure: { kind: 'not-found' } });
+  await expect(records.run('theirs0')).rejects.toMatchObject({ failure: { kind: 'not-found' } });
+  const audits = await Promise.all(['mine0', '1', 'theirs0', '2'].map((id) => records.audit(id)));
+  expect(audits.map((entries) => entries.map(({ id }) => id))).toEqual([['mine0'], ['mine0'], [], []]);
+});

@@ -27,6 +27,11 @@ interface Scenario {
   readonly forbidsUnshown?: boolean;
   readonly isNewPlanRefused?: boolean;
   readonly earlierPlans?: number;
+  /** What other open requests have reserved. */
+  readonly reserved?: readonly string[];
+  readonly clocksAgree?: boolean;
+  /** A run that gives the access which this request ends. */
+  readonly begunGrant?: string;
 }
 
 /** Resolves what became of the request, in a few words. */
@@ -65,13 +70,16 @@ async function check(scenario: Scenario, steps?: number[]): Promise<string> {
   };
   let earlierPlans = scenario.earlierPlans ?? 0;
   const parts = {
-    clock: { now: () => START },
+    clock: {
+      now: () => START,
+      check: { isInDoubt: () => 'clocksAgree' in scenario, agreesWithNodes: async () => scenario.clocksAgree },
+    },
     log: { error: () => said.push('logged') },
     registry: { commands: new Map(scenario.command === null ? [] : [['ct start', command]]) },
     factor: async () => (typeof enrolledAt === 'number' ? { at: enrolledAt } : undefined),
     store: {
       audit: async () => {},
-      reserved: async () => new Set(),
+      reserved: async () => new Set(scenario.reserved),
       auditOf: async () => [{ kind: 'vote' }, { kind: 'request', body: earlierPlans-- > 0 ? { replaces: 'r0' } : {} }],
     },
     people: {
@@ -90,7 +98,8 @@ async function check(scenario: Scenario, steps?: number[]): Promise<string> {
     },
     requests: {
       isApprovalTooOld: () => scenario.isTooOld,
-      cancelFor: async () => undefined,
+      cancelFor: async () => scenario.begunGrant,
+      endWithoutRun: async (_request: unknown, why: string) => said.push(why),
       expireApproval: async () => said.push('expired'),
       sendBack: async (_request: unknown, dropped: Vote[], note: string) =>
         said.push(`without [${dropped.map(({ person }) => person)}] ${note}`),
@@ -102,6 +111,8 @@ async function check(scenario: Scenario, steps?: number[]): Promise<string> {
   };
   const result = await new LastCheck(parts as never).check(request, steps);
   if (result.go) return ['go', ...said].join(': ');
+  if (result.waits !== undefined) return ['waits', result.waits, ...said].join(': ');
+  if (!result.became && !result.failure) return ['ended', ...said].join(': ');
   return [
     result.became ?? `${result.failure?.kind}: ${result.failure && plainFailure(result.failure).why}`,
     ...said,
@@ -164,6 +175,38 @@ test.each<[string, Scenario, RegExp]>([
   ['it was removed since', { ...withFactor, enrolledAt: null }, /^waiting: without \[oscar\] .*second factor/],
   ['it was not used', { enrolledAt: START }, /^waiting: without \[oscar\] .*second factor/],
 ])('whether a run begins or needs a new approval: %s', async (_, scenario, outcome) => expect(await check(scenario)).toMatch(outcome));
+
+const [oldGuest, rebuilt] = ['a', 'b'].map((uid) => [guest(110), guest(103, { pveIdentity: { uid } })]);
+
+// biome-ignore format: this is a table
+test.each<[string, Scenario, RegExp]>([
+  ['one of two guests was made anew', { approved: { guests: oldGuest }, now: { guests: rebuilt } }, /^superseded: .*made anew under this number$/s],
+  ['that is so for a removal that has changed twice', { ...removal, approved: { ...removal.approved, guests: oldGuest }, now: { guests: rebuilt }, earlierPlans: 1 }, /^superseded/],
+  ['a new danger was foreseen', { now: { risks: [{ ...danger('a'), isForeseen: true }] } }, /^go$/],
+  ['a grant of the same access has begun', { ...removal, now: {}, begunGrant: 'r7' }, /^waits: waits for run r7 to stop/],
+  ['only one of two approvers has used a second factor', { ...voted(vote('oscar', 'approve', { factor: true }), vote('nina')), enrolledAt: START, wants: { count: 2 } }, /^waiting: without \[nina\] .*second factor/],
+])('whether a run begins, with several guests, votes or requests: %s', async (_, scenario, outcome) => expect(await check(scenario)).toMatch(outcome));
+
+describe('at a set time, nobody is there to be asked again', () => {
+  const approved = { reserves: ['vmid/103', 'hostname/web'], at: { epochMs: START, zone: 'UTC' } };
+
+  // biome-ignore format: this is a table
+  test.each<[string, Scenario, RegExp]>([
+    ['nothing has changed', { reserved: ['vmid/104'] }, /^go$/],
+    ['another request has reserved one of its names', { reserved: ['hostname/web'] }, /^waits: .*another open request/],
+    ['a node does not answer', { now: failed('timeout') }, /^waits: timeout$/],
+    ['there is no quorum', { now: failed('no quorum', { kind: 'no-quorum' }) }, /^waits: no quorum$/],
+    ['an obstacle will pass', { now: failed('a backup runs', { kind: 'conflict', passesWithin: 60 }) }, /^waits: a backup runs$/],
+    ['an obstacle will stay', { now: failed('protected', { kind: 'conflict' }) }, /^ended: protected$/],
+    ['the plan is another', { now: { risks: [danger('a')] } }, /^ended: the plan has changed since it was approved\na$/m],
+    ['the requester may no longer ask for it', { isDenied: true }, /^ended: it is no longer allowed for alice/],
+    ['the approver may no longer approve', { accounts: { oscar: noRole } }, /^ended: oscar may no longer approve/],
+    ['the approver’s roles are unknown', { accounts: { oscar: unsure } }, /^waits: Slack is silent$/],
+    ['the bot’s clock has jumped', { clocksAgree: false }, /^waits: .*clocks/],
+    ['the nodes confirm that jump', { clocksAgree: true }, /^go$/],
+    ['the time has not come', { approved: { ...approved, at: { epochMs: START + 1, zone: 'UTC' } } }, /^waits: $/],
+  ])('%s', async (_, scenario, outcome) => expect(await check({ approved, ...scenario })).toMatch(outcome));
+});
 
 describe('in the middle of a run, nobody is asked again', () => {
   const approved = {

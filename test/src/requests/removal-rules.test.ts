@@ -1,17 +1,21 @@
 import { expect, test } from 'vitest';
 import { dequeueAccessStep } from '../../../handlers/ssh/grants/queue.ts';
+import { recordStep } from '../../../src/core/operations/record.ts';
 import type { Person } from '../../../src/core/people/person.ts';
-import type { Plan } from '../../../src/core/plans/plan.ts';
-import type { RequestRecord } from '../../../src/core/plans/request.ts';
+import type { PolicyVerdict } from '../../../src/core/people/policy.ts';
+import type { Json, Plan } from '../../../src/core/plans/plan.ts';
+import type { RequestRecord, Vote } from '../../../src/core/plans/request.ts';
+import { GRANT_RECORDS, REMOVAL_RECORDS } from '../../../src/core/store/kept-records.ts';
 import {
   isAdminAloneWithRemoval,
   ownRemovalRefusal,
+  personLosingAccess,
   revokesNonOperator,
   withSecondPerson,
 } from '../../../src/requests/removal-rules.ts';
 import { granted } from '../../support/commands/fake-access.ts';
 import { teamWith } from '../access/team.ts';
-import { PLAN, sample, vote } from './samples.ts';
+import { approvals, PLAN, sample, vote } from './samples.ts';
 
 const steps = [dequeueAccessStep(granted(), { kind: 'grant', grant: granted() }, 'queue')];
 
@@ -50,6 +54,7 @@ test.each([
   ['oscar', 'deny', 'slack:UOSCAR', false],
   ['oscar', 'deny', 'discord:4242', false],
   ['oscar', 'deny', 'vera', true],
+  ['oscar', 'request.see', 'oscar', true],
   ['alice', 'withdraw', 'alice', true],
 ])('%s may %s the removal of %s that Alice has asked for: %s', (person, action, holder, may) => {
   expect(ownRemovalRefusal(action, removalOf(holder), listed(person), people)?.answer).toBe(may ? undefined : 'denied');
@@ -73,4 +78,42 @@ test.each([
     votes,
   );
   expect(needs).toHaveLength(count);
+});
+
+const writes = (shelf: string, value: Json) =>
+  recordStep({ shelf, key: 'vera', value }, null, { name: shelf, says: '' });
+const [readmission, deletion] = [writes(REMOVAL_RECORDS, null), writes(GRANT_RECORDS, null)];
+const lockout = writes(REMOVAL_RECORDS, { accounts: [] });
+const aboutVera = (steps: Plan['steps'], more?: Partial<Plan>): Plan => ({
+  ...PLAN,
+  target: { kind: 'person', id: 'vera', name: 'vera' },
+  steps,
+  ...more,
+});
+
+test.each([
+  ['only deletes records', 'vera', [deletion, deletion]],
+  ['ends access and locks her out', 'vera', [...steps, lockout]],
+  ['readmits her', undefined, [readmission]],
+  ['readmits her among other deletions', undefined, [deletion, readmission]],
+  ['deletes one note and writes another', undefined, [writes('kept', null), writes('kept', {})]],
+])('whose access a plan ends that %s: %s', (_, person, planned) => {
+  expect(personLosingAccess({ plan: aboutVera(planned) })).toBe(person);
+});
+
+const ALLOWED = { answer: 'allowed', needs: [], policies: [], why: '' } as const;
+const warning = { code: 'others-access', says: '' } as const;
+
+// biome-ignore format: this is a table
+test.each<[string, Plan, Partial<PolicyVerdict>, Vote[], Partial<PolicyVerdict>]>([
+  ['a readmission', aboutVera([deletion, readmission]), {}, [], { answer: 'needs', needs: [approvals()] }],
+  ['a readmission that a colleague has only confirmed', aboutVera([readmission]), {}, [vote('alice', 'confirm')], { answer: 'needs', needs: [approvals()] }],
+  ['a readmission that a colleague has approved', aboutVera([readmission]), {}, [vote('oscar', 'confirm'), vote('alice')], ALLOWED],
+  ['a readmission that needs approvals anyway', aboutVera([readmission]), { answer: 'needs', needs: [{ kind: 'second-factor', of: 'approvers' }, approvals(2)] }, [], { needs: [{ kind: 'second-factor', of: 'approvers' }, approvals(2)] }],
+  ['a readmission that needs only a second factor', aboutVera([readmission]), { answer: 'needs', needs: [{ kind: 'second-factor', of: 'approvers' }] }, [], { needs: [{ kind: 'second-factor', of: 'approvers' }, approvals()] }],
+  ['a readmission that the policies deny', aboutVera([readmission]), { answer: 'denied' }, [], { answer: 'denied', needs: [] }],
+  ['the lockout of a higher role, among other dangers', aboutVera([lockout], { risks: [warning, { code: 'higher-role', says: '' }] }), {}, [], { answer: 'needs', needs: [approvals()] }],
+  ['the lockout of anybody else', aboutVera([deletion, lockout], { risks: [warning] }), {}, [], ALLOWED],
+])('whether an operator needs a second person for %s', (_, plan, ofPolicies, votes, verdict) => {
+  expect(withSecondPerson({ ...ALLOWED, ...ofPolicies }, plan, listed('oscar'), votes)).toMatchObject(verdict);
 });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { ChangedGuest } from '../../../../src/core/changes/change.ts';
 import { withUnseenPools } from '../../../../src/requests/plan-facts/unseen-pools.ts';
+import { failed } from '../../runs/scripted.ts';
 import { guest, matching, PLAN } from '../samples.ts';
 
 // biome-ignore format: this is a table
@@ -15,4 +16,13 @@ test.each<[string, Partial<ChangedGuest>, string[], string[] | undefined]>([
   const plan = await withUnseenPools({ ...PLAN, guests: [guest(1, more), guest(2, { pool: 'seen' })] }, pools, reader as never);
   expect(plan.guests?.map((one) => one.mayBeIn)).toEqual([mayBeIn, undefined]);
   expect(plan.observations.map(({ value }) => value)).toEqual(matching(mayBeIn ? [/rules of hidden hold/] : []));
+});
+
+test('while the rights cannot be read, only a plan that changes no guest is made, under the rules of every pool', async () => {
+  const reader = { permissions: () => Promise.reject(failed('timeout')) };
+  const planFor = (...guests: ChangedGuest[]) => withUnseenPools({ ...PLAN, guests }, ['a', 'b'], reader as never);
+  const unchanged = guest(1, { isUnchanged: true });
+
+  expect((await planFor(unchanged)).guests).toMatchObject([{ mayBeIn: ['a', 'b'] }]);
+  await expect(planFor(unchanged, guest(2))).rejects.toMatchObject({ why: 'timeout' });
 });
