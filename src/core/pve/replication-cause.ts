@@ -97,6 +97,19 @@ export function findReplicationCause(log: readonly string[], run: FailedRun): Re
   return { says: quote, quote };
 }
 
+type Codes = readonly KnownCause['code'][];
+const LASTING_CODES: Codes = ['full', 'no-base', 'no-origin', 'exists', 'missing', 'no-memory', 'encrypted'];
+const LASTING_ERROR =
+  /host key verification|permission denied \(|not available on node|replicate feature|unable to replicate/i;
+const PASSING_CODES: Codes = ['no-connection', 'no-quorum', 'slow'];
+const PASSING_ERROR = /got timeout|timed out|not responding|broken pipe|connection (?:\S+ ){0,2}(?:closed|reset)/i;
+
+/** Says whether only a person can fix this, or Proxmox's next try usually works. A lasting error also cuts the connection. */
+export function outlookOf({ code, quote }: ReplicationCause): 'lasts' | 'passes' | 'unknown' {
+  if (LASTING_CODES.includes(code) || LASTING_ERROR.test(quote)) return 'lasts';
+  return PASSING_CODES.includes(code) || PASSING_ERROR.test(quote) ? 'passes' : 'unknown';
+}
+
 /** Quotes why a job has failed on `node`. Its state mostly names only the command, and the cause is in its log (PVE 9.2). */
 export async function readReplicationError(
   reader: Pick<ClusterReader, 'replicationLog'>,

@@ -16,6 +16,7 @@ import {
   replicationIncident,
 } from './job.ts';
 import { describeCopyTime, replicationCauseField, replicationTimePart } from './news.ts';
+import { patienceWith } from './patience.ts';
 
 /** Reports the mail that PVE sends about a failing replication: at failure 1, 2 and 3, then 48, 96 and so on, never at a recovery. */
 
@@ -112,7 +113,10 @@ export function reportReplicationMail(
 
   const { replicationMisses, replicationSeconds } = world.limits;
   const isCopyOld = mail.lastSync !== undefined && mail.at - mail.lastSync >= replicationSeconds;
-  const isSerious = mail.failCount >= replicationMisses || isCopyOld;
+  const patience = patienceWith({ cause: mail.rootCause, failCount: mail.failCount }, world.limits);
+  const isTargetJustBack = mail.at < (job?.heldUntil ?? 0);
+  const isOverdue = mail.failCount >= replicationMisses || (isCopyOld && patience !== 'first-retry');
+  const isSerious = isOverdue || (patience === 'none' && !isTargetJustBack);
   if (isSerious) {
     // A mail may arrive after the next success, and that ends its alert.
     const lastSync = mail.neverSynced ? 0 : Math.min(mail.lastSync ?? mail.at, mail.at - 1);

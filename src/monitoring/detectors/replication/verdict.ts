@@ -21,6 +21,7 @@ import {
   type ReplicationJobMemory,
   skewOfReplicationSource,
 } from './job.ts';
+import { patienceWith } from './patience.ts';
 import { isRunHanging } from './progress.ts';
 
 /** `replicationHealth` says whether a replica is current. This file says how long one that is not may go unreported. */
@@ -29,6 +30,8 @@ import { isRunHanging } from './progress.ts';
 const GRACE_AFTER_TARGET_RETURNS = 10 * MINUTE;
 /** The scheduler looks for due jobs once a minute. */
 const WAIT_FOR_SCHEDULER = 2 * MINUTE;
+/** After a first failure, a job is due again this long after the start of that run. */
+const FIRST_RETRY_AFTER = 5 * MINUTE;
 const MIN_WAIT_FOR_FIRST_RUN = 2 * HOUR;
 /** Changes are at risk while a copy ages, however busy its node is. */
 const LONGEST_WAIT_FOR_PROGRESS = HOUR;
@@ -103,10 +106,10 @@ function isFirstRunMoving(scene: ReplicaScene): boolean {
   return scene.at - running.lastTry < LONGEST_FIRST_RUN;
 }
 
-type Finding = Pick<ReplicaJudgement, 'health' | 'row' | 'isJustReversed'>;
+type Finding = Pick<ReplicaJudgement, 'health' | 'row' | 'cause' | 'isJustReversed'>;
 
 function excusesOf(job: ReplicationJobMemory, found: Finding, scene: ReplicaScene): Excuse[] {
-  const { health, row, isJustReversed } = found;
+  const { health, row, cause, isJustReversed } = found;
   const { world } = scene;
   // The alert of that node tells it, for as long as it lasts.
   if (isReplicationNodeAway(row.target, world)) return [];
@@ -116,7 +119,11 @@ function excusesOf(job: ReplicationJobMemory, found: Finding, scene: ReplicaScen
   if (health === 'failing') {
     const lastSync = lastSyncOfJob(job.row, world);
     if (isJustReversed) excuses.push(excuse('its next try', row.lastTry + skew + replicationSeconds));
-    if (!job.open && row.failCount < replicationMisses)
+    const failure = { cause, failCount: row.failCount, isLogDue: job.logTry !== row.lastTry };
+    const patience = job.open ? 'none' : patienceWith(failure, world.limits);
+    const retryAt = row.lastTry + skew + Math.max(FIRST_RETRY_AFTER, job.row.duration);
+    if (patience === 'first-retry' && !row.running) excuses.push(excuse('its next try', retryAt + WAIT_FOR_SCHEDULER));
+    if (patience !== 'none' && row.failCount < replicationMisses)
       excuses.push(excuse('its next try', (lastSync > 0 ? lastSync + skew : job.since) + replicationSeconds));
     if (!row.running) return excuses;
   }

@@ -90,23 +90,22 @@ describe('a replication job', () => {
   });
 
   test.each([
-    ["storage 'local-zfs' is not available on node 'ovh3'", "storage 'local-zfs' is not available on node 'ovh3'"],
-    ["unable to replicate mountpoint type 'bind'", "unable to replicate mountpoint type 'bind'"],
-    [unreachable, unreachable],
-  ])('whose first run fails with "%s" follows no failover, and says why', (error, cause) => {
+    [
+      "storage 'local-zfs' is not available on node 'ovh3'",
+      'opens',
+      'Next: read its log in Proxmox, under Replication.',
+    ],
+    ["unable to replicate mountpoint type 'bind'", 'opens', 'Next: read its log in Proxmox, under Replication.'],
+    [unreachable, 'note', 'Proxmox will try again by itself.'],
+  ])('whose first run fails with "%s" follows no failover, and says why', (error, phase, next) => {
     const watch = new DetectorDriver();
     watch.sees(LIST, [row({ last_sync: 0, last_try: 0, next_sync: 300 })], NOW);
     expect(watch.sees('/hooks/pve/off', neverSynced('ovh3', 'ovh2', error), NOW + 60)).toMatchObject([
       {
         kind: 'replication-failed',
         severity: 'error',
-        phase: 'note',
-        text: [
-          'Replication FAILED: 103 to ovh3',
-          cause,
-          'The job has never run successfully.',
-          'Proxmox will try again by itself.',
-        ].join('\n'),
+        phase,
+        text: ['Replication FAILED: 103 to ovh3', error, 'The job has never run successfully.', next].join('\n'),
       },
     ]);
   });
