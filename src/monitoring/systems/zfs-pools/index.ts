@@ -1,4 +1,4 @@
-import { DAY } from '../../../core/basics/time-units.ts';
+import { DAY, MINUTE } from '../../../core/basics/time-units.ts';
 import { slowPaceSeconds } from '../../../core/systems/system-paces.ts';
 import type { SystemAdvice } from '../../../core/systems/systems.ts';
 import { asCode, cardText } from '../../../core/text/card-text.ts';
@@ -18,8 +18,22 @@ const SCRUB_OVERDUE_DAYS = 45;
 const isUnhealthy = (pool: PoolOnNode) => poolStateWord(pool) !== 'ONLINE';
 const nameWithNode = ({ name, node }: PoolOnNode) => `${name} on ${node}`;
 
-function queries(memory: PoolsMemory, { world: { nodes, limits } }: SystemContext): SystemQuery[] {
+/** Without SSH, the status of each pool is read at this interval, which grows by as much for every so many nodes. */
+const STATUS_EVERY = 2 * MINUTE;
+const NODES_PER_INTERVAL = 50;
+/** A site that has raised `watch.health` above its default wants its pools left alone, perhaps so that disks can sleep. */
+const DEFAULT_HEALTH_PACE = 15 * MINUTE;
+
+/** It is undefined where the status is read only after each list of pools, at `watch.health`. */
+function statusPace({ nodes, limits: { pace } }: SystemContext['world']): number | undefined {
+  const every = STATUS_EVERY * Math.ceil(Object.keys(nodes).length / NODES_PER_INTERVAL);
+  return every < pace.health && pace.health <= DEFAULT_HEALTH_PACE ? every : undefined;
+}
+
+function queries(memory: PoolsMemory, { world }: SystemContext): SystemQuery[] {
+  const { nodes, limits } = world;
   const withAgent = new Set(limits.withAgent);
+  const paceWithoutSsh = statusPace(world);
   return Object.entries(memory.nodes).flatMap(([node, { good }]) => {
     if (!good?.facts.length || !nodes[node]?.online) return [];
     const unhealthy = good.facts.filter((pool) => isUnhealthy({ ...pool, node, at: good.at }));
@@ -27,8 +41,13 @@ function queries(memory: PoolsMemory, { world: { nodes, limits } }: SystemContex
     const endpoints: string[] = [];
     if (withAgent.has(node)) endpoints.push(nodeQuestionEndpoint(node, 'disks'));
     if (!withAgent.has(node) || memory.unlabelled[node]) endpoints.push(`/nodes/${node}/disks/list?skipsmart=1`);
-    for (const { name } of unhealthy) endpoints.push(`/nodes/${node}/disks/zfs/${encodeURIComponent(name)}`);
-    return endpoints.map((endpoint) => ({ endpoint, every }));
+    // With SSH, the kernel shows the state of the pools every minute.
+    const pace = withAgent.has(node) ? undefined : paceWithoutSsh;
+    const statuses = (pace ? good.facts : unhealthy).map(({ name }) => ({
+      endpoint: `/nodes/${node}/disks/zfs/${encodeURIComponent(name)}`,
+      every: Math.min(every, pace ?? every),
+    }));
+    return [...endpoints.map((endpoint) => ({ endpoint, every })), ...statuses];
   });
 }
 

@@ -45,7 +45,7 @@ test('without SSH Proxmox gives the serial number: daily, and sooner while a poo
   const zfs = driver({ [list]: [{ devpath: '/dev/sdb', wwn: '0x5000b', serial: 'ZC11' }] });
   expect(zfs.asked([])[list]).toBe(86_400);
   expect(zfs.minutes(1, pool('DEGRADED', FAULTED))[1]).toContain('serial ZC11.');
-  expect(zfs.asked([])).toMatchObject({ [list]: 300, '/nodes/ovh1/disks/zfs/tank': 300 });
+  expect(zfs.asked([])).toMatchObject({ [list]: 300, '/nodes/ovh1/disks/zfs/tank': 120 });
 });
 
 test('a pulled disk is named by its serial number, and its alert ends when the new one has its place', () => {

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { DAY } from '../../../../../src/core/basics/time-units.ts';
+import { DAY, MINUTE } from '../../../../../src/core/basics/time-units.ts';
+import { DEFAULT_MONITORING_LIMITS } from '../../../../../src/monitoring/detectors/index.ts';
+import { poolsSystem } from '../../../../../src/monitoring/systems/zfs-pools/index.ts';
 import { headOf } from '../notifying-titles.ts';
 import { StorageDriver } from '../storage-driver.ts';
 import { RECORDED, RecordedPool } from './recorded-pool.ts';
@@ -39,3 +41,29 @@ test.each(['replaced', 'scrub-paused', 'scrub-canceled', 'after-resilver'])(
     expect([0, 44, 46].map(advised)).toEqual([0, 0, 1]);
   },
 );
+
+test.each([
+  ['without SSH', {}, 120],
+  ['with SSH', { withAgent: ['ovh1'] }, undefined],
+  ['with SSH to other nodes only', { withAgent: ['ovh2'] }, 120],
+  ['where watch.health is raised', { health: 16 * MINUTE }, undefined],
+  ['where watch.health is lowered', { health: 5 * MINUTE }, 120],
+  ['where the list of pools is read as often', { health: 2 * MINUTE }, undefined],
+  ['among 50 nodes', { nodes: 50 }, 120],
+  ['among 51 nodes', { nodes: 51 }, 240],
+  ['among 500 nodes', { nodes: 500 }, undefined],
+])('the status of healthy pools has its own pace, or none, %s', (_, site, every) => {
+  const { withAgent, health, nodes } = { withAgent: [], health: 15 * MINUTE, nodes: 3, ...site };
+  const facts = ['rpool', 'tank'].map((name) => ({ name, health: 'ONLINE' }));
+  const memory = { ...poolsSystem.initialMemory, nodes: { ovh1: { good: { at: 0, facts } } } };
+  const world = {
+    nodes: Object.fromEntries(Array.from({ length: nodes }, (_, n) => [`ovh${n + 1}`, { online: true }])),
+    limits: { withAgent, pace: { ...DEFAULT_MONITORING_LIMITS.pace, health } },
+  };
+  const statuses = poolsSystem
+    .queries(memory, { at: 0, world } as never)
+    .filter(({ endpoint }) => /zfs/.test(endpoint));
+  expect(statuses).toEqual(
+    every ? facts.map(({ name }) => ({ endpoint: `/nodes/ovh1/disks/zfs/${name}`, every })) : [],
+  );
+});
