@@ -1,6 +1,7 @@
 import { adviceLines, adviceOf } from '../../core/alerts/advice.ts';
 import { type Incident, withoutAge } from '../../core/alerts/incident.ts';
 import { newestPerMember, openMembers } from '../../core/alerts/members.ts';
+import { isRefusal } from '../../core/alerts/problems.ts';
 import { severityRank } from '../../core/alerts/severity.ts';
 import type { Card, CardText, CommandOffer } from '../../core/chat/card.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
@@ -70,7 +71,8 @@ export function withAllAlerts(card: Card, lead: Incident, alerts: readonly Incid
 
 /** Returns the clusters that do not answer, or at the end those that did not. It is empty if `lead` is about another thing. */
 export function silentClusters(lead: Incident, alerts: readonly Incident[]): string[] {
-  const isSilent = (alert: Incident) => (isOpen(lead) ? openMembers(alert) : alert.news).some(isClusterSilence);
+  const isSilent = (alert: Incident) =>
+    (isOpen(lead) ? openMembers(alert) : alert.news).some((news) => isClusterSilence(news) && !isRefusal(news));
   return isSilent(lead) && !hasEndedWithoutProof(lead) ? clustersOf(alerts.filter(isSilent)) : [];
 }
 

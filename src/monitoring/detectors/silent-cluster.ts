@@ -36,10 +36,10 @@ export interface NoAnswerMemory {
   misses?: number;
   /** This describes the last failure. */
   why?: string;
-  /** The cluster is there, but it refuses the token, or the bot refuses its certificate. */
-  obstacle?: 'token' | RefusedCertificate;
+  /** The cluster is there, but it refuses the token, or the token lacks rights, or the bot refuses its certificate. */
+  obstacle?: 'token' | 'rights' | RefusedCertificate;
   /** The sort of obstacle that the open alert names. */
-  postedObstacle?: 'token' | 'certificate';
+  postedObstacle?: 'token' | 'rights' | 'certificate';
   ha?: HaProgress;
 }
 
@@ -59,6 +59,7 @@ const CERTAIN_AFTER_MISSES = 3;
 /** Some part of HA writes every 10 s. Proxmox, too, takes what is older than these seconds for dead (pve-ha-manager 5.2). */
 const HA_STALE_AFTER = 30;
 const DIGESTS_KEPT = 8;
+const REFUSALS: Readonly<Record<number, 'token' | 'rights'>> = { 401: 'token', 403: 'rights' };
 
 export const noAnswerDetector: Detector<NoAnswerMemory> = {
   name: 'blind',
@@ -117,7 +118,7 @@ function seeAnyAnswer(
   if (failure !== undefined) {
     memory.seenAt ??= at;
     memory.why = failure;
-    memory.obstacle = status === 401 ? 'token' : certificate;
+    memory.obstacle = REFUSALS[status] ?? certificate;
     if (endpoint === '/cluster/status') memory.misses = (memory.misses ?? 0) + 1;
     return [];
   }
@@ -237,11 +238,18 @@ function describeSilence(
   const { cluster, isShutDown } = world;
   const reason = why ? [cardText`${quoted(why)}`] : [];
   const means = 'Until that is fixed, no alert about the cluster is posted, and commands for it fail.';
+  const blind = 'The cluster answers, but Bascule may not read its state. Until that is fixed, it is not monitored.';
   const replaceToken = asCode(`bascule init --replace clusters.${cluster}.token`);
   if (obstacle === 'token')
     return worded(`API token REFUSED by cluster ${cluster}`, [...reason, means], {
       id: 'renew-token',
       says: cardText`check that the token exists and has not expired, and that its user is enabled, in Proxmox, Datacenter → Permissions. For a new token, run ${replaceToken} on the bot’s machine.`,
+      needs: [],
+    });
+  if (obstacle === 'rights')
+    return worded(`API token lacks RIGHTS on cluster ${cluster}`, [...reason, blind], {
+      id: 'renew-token',
+      says: cardText`run ${asCode('bascule doctor')} on the bot’s machine, which names the missing rights. Give them to the token and its user in Proxmox, Datacenter → Permissions.`,
       needs: [],
     });
   if (obstacle) {

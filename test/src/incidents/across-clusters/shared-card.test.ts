@@ -30,3 +30,11 @@ test('one cause in several clusters gives its reminder no age where only an aler
   await site.report(['a'], fine);
   expect(site.titles()).toContain('STILL OPEN: Storage at step 1 (1 of 2 clusters)');
 });
+
+test('several clusters that refuse the token at once are not said to give no answer', async () => {
+  const site = await openMultiClusterAlerting();
+  const advice = { id: 'renew-token', says: 'check its rights.', needs: [] };
+  await site.report(['a', 'b'], silent(site.seconds(), { text: 'API token lacks RIGHTS', advice }));
+  expect(site.titles()).toEqual([expect.stringContaining('API token lacks RIGHTS (2 clusters)')]);
+  expect(JSON.stringify(site.cards())).not.toContain('power');
+});

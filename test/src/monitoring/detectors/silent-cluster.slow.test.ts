@@ -34,6 +34,7 @@ describe('the alert about a cluster that does not answer', () => {
   test.each([
     ['ETIMEDOUT', { status: 0, error: 'connect ETIMEDOUT' }],
     ['API token REFUSED', { status: 401, error: 'invalid token' }],
+    ['API token lacks RIGHTS', { status: 403, error: 'Permission check failed (/, Sys.Audit)' }],
   ])('says “%s” after two minutes, calls it critical after five, and says when it sees again', (words, answer) => {
     const watch = new DetectorDriver();
     watch.sees(STATUS, [{ type: 'node', name: 'ovh1', online: 1 }], NOW);
