@@ -24,7 +24,10 @@ export async function coverNamedSubject(wanted: SilenceOptions, context: PlanCon
   let scope: Scope = {};
   if (wanted.node !== undefined) {
     const read = async () => (await reader.nodes()).map(({ name }) => name);
-    scope = { node: await findName('node', wanted.node, seen?.nodes.map(({ name }) => name) ?? [], read) };
+    // A node that was renamed or removed may have left guests behind.
+    const withGuestsDown = problems.flatMap(({ kind, nodes }) => (kind === 'guest-down' ? nodes : []));
+    const known = [...(seen?.nodes.map(({ name }) => name) ?? []), ...withGuestsDown];
+    scope = { node: await findName('node', wanted.node, known, read) };
   }
   if (wanted.vmid !== undefined) {
     const source = seen && !(await askBriefly(() => reader.guests())) ? seen : reader;

@@ -54,6 +54,8 @@ const LONGEST_EXCUSE = 20 * MINUTE;
 const LIST_LAG = MINUTE;
 /** A node that has booted is listed with its old guests until pvestatd reports, which takes up to this long. */
 const FIRST_REPORT_TAKES = 5 * MINUTE;
+/** A guest that was stopped this shortly before its node went away was stopped for that. */
+const JUST_STOPPED = 5 * MINUTE;
 
 const HA_WANTS_OFF = /^(stopped|disabled|request_stop)$/;
 
@@ -165,6 +167,7 @@ function followDowntime(memory: StoppedGuestsMemory, guest: ListedGuest, down: D
   const [ranAt, bootedAt = 0] = [memory.ran[vmid], memory.bootedAt?.[guest.node]];
   if (ranAt === undefined) delete down.diedWithNode;
   else if (ranAt < bootedAt + FIRST_REPORT_TAKES && bootedAt <= down.since) down.diedWithNode = true;
+  down.isJustStopped = !down.isFromBefore && down.onboot !== false && at - (down.heldAt ?? down.since) < JUST_STOPPED;
   if (holder && down.shouldRun) {
     holder.readEvery = MINUTE;
     down.heldAt = at;

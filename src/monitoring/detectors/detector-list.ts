@@ -6,6 +6,7 @@ import { datastoreMaintenanceDetector } from '../conditions/datastore-maintenanc
 import { stoppedGuestsToAsk } from '../conditions/guest-downtime/polls.ts';
 import { haltedVmsDetector } from '../conditions/halted-vms.ts';
 import { hungReadsDetector } from '../conditions/hung-reads.ts';
+import { leftBehindGuestsDetector } from '../conditions/left-behind-guests.ts';
 import { leftLocksDetector } from '../conditions/left-locks.ts';
 import { missingRightsDetector } from '../conditions/missing-rights.ts';
 import { outgrownSetupDetector } from '../conditions/outgrown-setup.ts';
@@ -62,6 +63,7 @@ export const allDetectors: readonly Detector[] = [
   restoredCopiesDetector,
   leftLocksDetector,
   stoppedGuestsDetector,
+  leftBehindGuestsDetector,
   haltedVmsDetector,
   unresponsiveVmsDetector,
   restartedGuestsDetector,

@@ -57,6 +57,8 @@ export interface DownGuest {
   isInterrupted?: boolean;
   /** It ran until its node lost power or was reset, and nobody has stopped it. */
   diedWithNode?: true;
+  /** When it was last judged, it had only just stopped, and the next boot of its node may start it. */
+  isJustStopped?: boolean;
   /** As last judged. It is absent while that is unknown. */
   shouldRun?: boolean;
   /** Absent until its config was read. */
