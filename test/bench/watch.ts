@@ -11,6 +11,7 @@ import type { ClusterConnection } from '../../src/core/cluster/cluster.ts';
 import { makeLog } from '../../src/core/log.ts';
 import { Poller } from '../../src/monitoring/polling/poller.ts';
 import { calmCluster, NOT_THERE } from '../support/fakes/healthy-cluster.ts';
+import type { Alarm } from './alerts.ts';
 
 /**
  * What watching costs: many clusters of ten nodes and a hundred guests at the default intervals, with the poller, the
@@ -42,7 +43,13 @@ interface Cost {
 const answer = calmCluster({ nodes: NODES, guests: GUESTS, type: 'lxc' });
 
 function config(clusters: number) {
-  const one = { urls: ['https://127.0.0.1:8006'], token: 'bench@pve!watch=x', systems: { ignore: ['setup'] } };
+  // With `readonly`, nothing asks for the rights to recover guests, which these connections could not answer.
+  const one = {
+    urls: ['https://127.0.0.1:8006'],
+    token: 'bench@pve!watch=x',
+    readonly: true,
+    systems: { ignore: ['setup'] },
+  };
   const named = Array.from({ length: clusters }, (_, n) => [`c${n + 1}`, one] as const);
   return configSchema.parse({ clusters: Object.fromEntries(named), people: {} });
 }
@@ -135,18 +142,22 @@ async function main(sizes: readonly number[]): Promise<void> {
     process.stdout.write(line([clusters, cpu.toFixed(3), memory, lag, look, Math.round(answers / MEASURED)]));
 }
 
-async function alerts(): Promise<void> {
-  // Slack's library would count in the memory of the others.
-  const { benchAlerts } = await import('./alerts.ts');
-  const rows = (await benchAlerts()).map(({ what, measured, aim }) => `| ${what} | ${measured} | ${aim} |\n`);
+// These are loaded late, since Slack's library would count in the memory of the others.
+const alerts = async () => printTimes(await (await import('./alerts.ts')).benchAlerts());
+const delays = async () => printTimes(await (await import('./delays.ts')).benchDelays());
+
+function printTimes(times: readonly Alarm[]): void {
+  const rows = times.map(({ what, measured, aim }) => `| ${what} | ${measured} | ${aim} |\n`);
   process.stdout.write(`\n| what | measured | aim |\n| --- | --- | --- |\n${rows.join('')}`);
 }
 
 const [first, one] = process.argv.slice(2);
 if (first === '--one') process.stdout.write(JSON.stringify(await measure(Number(one))));
 else if (first === 'alerts') await alerts();
+else if (first === 'delays') await delays();
 else if (first !== undefined) await main(process.argv.slice(2).map(Number));
 else {
   await main([10, 50, 100]);
   await alerts();
+  await delays();
 }

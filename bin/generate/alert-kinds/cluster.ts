@@ -99,6 +99,7 @@ export const GUESTS = {
       'The guest runs.',
     ],
     ['QEMU has halted a VM for 45 s, usually because its storage is full.', 'error', 'The VM runs.'],
+    ['A renamed or removed node leaves guests behind.', 'error', 'Their configs are moved.'],
   ],
   'guest-unresponsive': [
     [
@@ -222,7 +223,8 @@ export const BACKUPS = {
 
 export const REPLICATION = {
   'replication-failed': [
-    ['A job has failed three times, or for 15 min (`watch.replicationFailing`).', 'error', JOB_SUCCEEDS],
+    ['No retry can fix it, or a timeout outlasts the first retry.', 'error', JOB_SUCCEEDS],
+    ['Otherwise: three failures, or a copy older than 15 min (`watch.replicationFailing`).', 'error', JOB_SUCCEEDS],
   ],
   'replication-overdue': [
     ['A copy is overdue, and no job of its node sends data.', 'warning', JOB_SUCCEEDS],
