@@ -87,6 +87,21 @@ function assertVolumesCanMove(world: World, guest: SimulatedGuest, log: (line: s
   }
 }
 
+/** A CD counts whether it is in the drive now, or was when a snapshot was made (qemu-server 9.2, source). */
+function assertMediaCanMove(world: World, guest: SimulatedGuest, log: (line: string) => void): void {
+  const drives = [guest, ...guest.snapshots].flatMap(({ config }) =>
+    Object.entries(config).flatMap(([key, value]) => (DISK_KEY.test(key) ? String(value).split(',', 1) : [])),
+  );
+  const isLocalImage = (volid: string) =>
+    volid.includes(':iso/') && !world.state.storages.get(volid.split(':')[0] ?? '')?.shared;
+  const medium = drives.find((volid) => volid === 'cdrom' || isLocalImage(volid));
+  if (medium === undefined) return;
+  log(
+    medium === 'cdrom' ? "can't migrate local cdrom drive" : `can't migrate local disk '${medium}': local cdrom image`,
+  );
+  throw new Error("Problem found while scanning volumes - can't migrate VM - check log");
+}
+
 const replicationJobTo = (world: World, guest: SimulatedGuest, target: string): SimulatedReplicationJob | undefined =>
   [...world.state.jobs.values()].find((job) => job.guest === guest.vmid && job.target === target && !job.removeJob);
 
@@ -169,12 +184,16 @@ export async function migrateGuest(
     const local = localDisks(world, guest);
     for (const volid of local) log(`found local volume '${volid}' (in current VM config)`);
     assertVolumesCanMove(world, guest, log);
+    assertMediaCanMove(world, guest, log);
     if (guest.kind === 'qemu' && wasRunning) assertGuestCanStart(world, guest, target, true);
     await run.pass(0.4, 'copying');
     const others = otherLocalVolumes(world, guest, target);
     const job = replicationJobTo(world, guest, target);
     const sent = job ? replicate(world, guest, job, log) : [];
     for (const volid of [...local, ...others]) if (!sent.includes(volid)) moveVolume(world, guest, volid, target, log);
+    // QEMU mirrors only the current data of a running VM, and the old volumes are destroyed with their snapshots.
+    // `onDisk` stands for all disks of a guest, so they stay if any disk was sent.
+    if (guest.kind === 'qemu' && wasRunning && local.length > 0 && sent.length === 0) delete guest.onDisk;
   } catch (error) {
     if (guest.lock === 'migrate') guest.lock = undefined;
     log(`ERROR: migration aborted (duration 00:00:00): ${(error as Error).message}`);

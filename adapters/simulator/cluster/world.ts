@@ -329,6 +329,7 @@ export const haSidOf = (guest: Pick<SimulatedGuest, 'kind' | 'vmid'>): string =>
 
 /** Names a guest's task as Proxmox does: `vzstart` for a container, `qmstart` for a VM. */
 export function simulatedTaskType({ kind }: SimulatedGuest, verb: string): string {
+  if (kind === 'qemu' && verb === 'migrate') return 'qmigrate';
   const prefix = kind === 'lxc' ? 'vz' : 'qm';
   return `${prefix}${verb}`;
 }

@@ -16,7 +16,9 @@ export function insertMedia({ scenario, simulator: { world } }: OutageWorld): vo
     { ...common, volid: image, storage: 'local', content: 'iso', format: 'iso' },
     { ...common, volid: drive, storage: 'local-zfs', content: 'images', format: 'raw', vmid: files },
   );
-  world.guest(mail)!.config['ide2'] = `${image},media=cdrom`;
+  // With the image in a snapshot, Proxmox would never let the VM migrate home.
+  const getsSnapshot = scenario.badMoment?.snapshots.some(({ vmid }) => vmid === mail);
+  if (!getsSnapshot) world.guest(mail)!.config['ide2'] = `${image},media=cdrom`;
   world.guest(files)!.config['ide2'] = `${drive},media=cdrom`;
 }
 
