@@ -4,8 +4,9 @@ import { volumeLabel } from '../../../src/core/pve/guest-label.ts';
 import { hasTrait } from '../../../src/core/pve/storage-types.ts';
 import { isCdOrCloudInit } from '../../../src/core/pve/volumes.ts';
 import { asCode, cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { listFirstNames } from '../../../src/core/text/format.ts';
 import { commandToReplicateNow } from '../../replication/status/job-states.ts';
-import { adviceToEmptyDrive } from '../placement/arrival.ts';
+import { adviceForMedia, adviceToEmptyDrive } from '../placement/arrival.ts';
 import { bytesOfCopies, judgeDiskCopies, keysOfUnknownSize, sizeOfCopy } from '../placement/disk-copies.ts';
 import { checkVolume } from '../placement/storages.ts';
 import {
@@ -64,6 +65,7 @@ export function planDiskMove(guest: GuestDetail, node: string, facts: MigrationF
   against.push(...snapshotObstacles(guest, unreplicated, sourceStorages, facts));
   const move: DiskMove = {
     ...mergeVerdicts([
+      checkMediaInSnapshots(guest, facts, isLocal),
       ...volumes.map((volume) => checkVolume(volume, { ...guest, from: guest.node }, node, facts)),
       ...local.map((volume) => checkMedium(volume, guest)),
       ...[...disks, ...inSnapshots].map((disk) => checkCopyable(disk, guest, sourceStorages)),
@@ -89,6 +91,19 @@ function volumesOf({ volumes, next }: GuestDetail): readonly Volume[] {
 function checkMedium({ key, volid }: Volume, { vmid }: GuestDetail): PlacementVerdict {
   if (!volid.includes(':iso/')) return NO_OBJECTION;
   return obstacleVerdict(`medium:${volid}`, `${volid} is in its drive ${key}`, adviceToEmptyDrive(vmid));
+}
+
+/** Proxmox refuses a local medium in a snapshot just as one in the drive, and emptying the drive does not change that. */
+function checkMediaInSnapshots(
+  { vmid, volumes }: GuestDetail,
+  { inSnapshots }: MigrationFacts,
+  isLocal: (volume: Volume) => boolean,
+): PlacementVerdict {
+  const isLocalMedium = (one: Volume) => one.volid === 'cdrom' || (isLocal(one) && one.volid.includes(':iso/'));
+  const names = [...new Set(inSnapshots.filter(isLocalMedium).map(({ snapshot = '' }) => snapshot))];
+  if (names.length === 0) return NO_OBJECTION;
+  const why = `A local ISO image or CD is in its ${names.length > 1 ? 'snapshots' : 'snapshot'} ${listFirstNames(names, 5)}`;
+  return obstacleVerdict('snapshot-medium', why, adviceForMedia(volumes.some(isLocalMedium) ? [vmid] : [], [vmid]));
 }
 
 /** Proxmox finds all of this out only after it has shut a container down. */

@@ -1,4 +1,5 @@
 import { MIB } from '../../../src/core/basics/byte-units.ts';
+import type { CardText } from '../../../src/core/chat/card.ts';
 import type {
   Guest,
   GuestDetail,
@@ -7,6 +8,7 @@ import type {
   MigrationObstacles,
 } from '../../../src/core/cluster/cluster.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
+import { joinText } from '../../../src/core/text/parts.ts';
 
 /** A guest that is put on a node: by a move, a failover, a restore or its creation. */
 export interface ArrivingGuest {
@@ -64,3 +66,11 @@ export function mappedDeviceLookup(
 
 export const adviceToEmptyDrive = (vmid: number | string | undefined) =>
   vmid ? cardText`take the CD out: ${commandText('set', { vmid, cdrom: 'none' })}` : 'take the CD out in Proxmox';
+
+/** Says how to free the VMs that have a local medium in a drive, and those that have one in snapshots. */
+export function adviceForMedia(inDrive: readonly number[], inSnapshots: readonly number[]): CardText {
+  const steps: CardText[] = inDrive.length > 0 ? [adviceToEmptyDrive(inDrive.join())] : [];
+  const [vmid] = inSnapshots;
+  if (vmid) steps.push(cardText`delete the snapshots that have the CD: ${commandText('snapshot list', { vmid })}`);
+  return joinText(steps, ', and ');
+}

@@ -4,15 +4,15 @@ import { fail } from '../../../src/core/failure.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
 import { describeLongestDowntime, summarizeDowntime } from '../../guest/migration/downtime.ts';
-import { adviceToEmptyDrive } from '../../guest/placement/arrival.ts';
+import { adviceForMedia } from '../../guest/placement/arrival.ts';
 import { HIDDEN_GUESTS_LABEL, type NodeGuests } from '../maintenance/guests.ts';
 import { overcommitDanger } from './capacity.ts';
 import type { DrainMove, StuckGuest } from './placement.ts';
 
-export type StayingGuest = Pick<StuckGuest, 'guest' | 'managed' | 'why' | 'isHeldByCd'>;
+export type StayingGuest = Pick<StuckGuest, 'guest' | 'managed' | 'why' | 'isHeldByCd' | 'hasCdInSnapshot'>;
 
 export const areAllHeldByCds = (stuck: readonly StayingGuest[], { sees }: NodeGuests): boolean =>
-  stuck.every(({ guest, isHeldByCd }) => isHeldByCd && sees(guest));
+  stuck.every(({ guest, isHeldByCd, hasCdInSnapshot }) => (isHeldByCd || hasCdInSnapshot) && sees(guest));
 
 /** Guests with the same reason share a line. `or` is what else can be done, and may be empty if all have a CD. */
 export function refuseStuck(stuck: readonly StayingGuest[], { named, sees }: NodeGuests, what: string, or: CardText) {
@@ -21,8 +21,11 @@ export function refuseStuck(stuck: readonly StayingGuest[], { named, sees }: Nod
   for (const [why, group] of Map.groupBy(visible, ({ why }) => why))
     lines.push(`${named(group.map(({ guest }) => guest))} cannot move. ${why}`);
   if (visible.length < stuck.length) lines.push(`${HIDDEN_GUESTS_LABEL} cannot move`);
-  const withCd = visible.flatMap(({ guest, isHeldByCd }) => (isHeldByCd ? guest.vmid : [])).join();
-  const next = withCd ? cardText`${adviceToEmptyDrive(withCd)}${or && cardText`. Otherwise, ${or}`}` : or;
+  const forMedia = adviceForMedia(
+    visible.flatMap(({ guest, isHeldByCd }) => (isHeldByCd ? guest.vmid : [])),
+    visible.flatMap(({ guest, hasCdInSnapshot }) => (hasCdInSnapshot ? guest.vmid : [])),
+  );
+  const next = forMedia ? cardText`${forMedia}${or && cardText`. Otherwise, ${or}`}` : or;
   return fail('conflict', { what, why: lines.join('\n'), next });
 }
 

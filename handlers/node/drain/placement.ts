@@ -10,6 +10,7 @@ import { haPreferenceFor, haViewOfFacts } from '../../guest/migration/ha.ts';
 import { migratesLive } from '../../guest/migration/live.ts';
 import { assumeNodeEmptied } from '../../guest/migration/read-facts.ts';
 import { isBetterForBackups, migrationTargets } from '../../guest/migration/targets.ts';
+import { obstacleKind } from '../../guest/placement/verdict.ts';
 import { RemainingCapacity } from './capacity.ts';
 
 /** This file decides where each guest of a node goes when that is drained. Nothing is read from the cluster here. */
@@ -39,6 +40,7 @@ export interface DrainMove extends LeavingGuest {
 export interface StuckGuest extends LeavingGuest {
   readonly why: string;
   readonly isHeldByCd?: boolean;
+  readonly hasCdInSnapshot?: boolean;
 }
 
 export interface DrainPlacement {
@@ -103,11 +105,12 @@ function placeInOrder(guests: readonly LeavingGuest[], capacity: RemainingCapaci
         bestOrUpdated(leaving, ranked.filter(fits)) ??
         chosen;
     const [badChoice] = refusalsOf(choicesOfHa);
-    const isHeldByCd = targets.some(({ against }) => against.some(({ code }) => code.startsWith('medium:')));
+    const kinds = targets.flatMap(({ against }) => against.map(obstacleKind));
+    const media = { isHeldByCd: kinds.includes('medium'), hasCdInSnapshot: kinds.includes('snapshot-medium') };
     if (badChoice) {
-      stuck.push({ ...leaving, why: `HA could move it to ${badChoice.node}: ${badChoice.why}`, isHeldByCd });
+      stuck.push({ ...leaving, why: `HA could move it to ${badChoice.node}: ${badChoice.why}`, ...media });
     } else if (!chosen) {
-      stuck.push({ ...leaving, why: whyStuck(targets), isHeldByCd });
+      stuck.push({ ...leaving, why: whyStuck(targets), ...media });
     } else {
       const why = whyThisTarget(chosen, targets, pinned);
       moves.push({ ...leaving, place: chosen, pinned, unsure: choicesOfHa.length > 1, why, tight: !fits(chosen) });

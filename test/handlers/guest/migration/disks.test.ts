@@ -2,6 +2,15 @@ import { expect, test } from 'vitest';
 import type { Storage, Volume } from '../../../../src/core/cluster/cluster.ts';
 import { refusalOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, GIB } from '../../../support/commands/fake-cluster-reader.ts';
+import {
+  disks,
+  type Given,
+  guest,
+  scenarioWith,
+  storage,
+  underHa,
+  world as worldWith,
+} from '../../../support/commands/scenario.ts';
 import { CT, having } from '../placement/configured-guests.ts';
 import { places, possible, why } from './judged-targets.ts';
 
@@ -60,4 +69,41 @@ test.each([
   const mp0 = `${volid},mp=/data,size=1G`;
   expect((await refusalOf('ct migrate', CT, having(103, { mp0 }))).why).toContain(why);
   expect((await refusalOf('ct migrate', CT, having(103, {}, { mp0 }))).why).toContain(why);
+});
+
+const [ISO, ON_CEPH] = ['local:iso/debian.iso', 'ceph:vm-200-disk-0,size=8G'];
+const cdIn = (volids: Record<string, string>): Given => {
+  const volumeOf = ([snapshot, volid]: [string, string]) =>
+    disk({ key: 'ide2', snapshot, volid, storage: volid.includes(':') ? volid.split(':')[0] : undefined });
+  return worldWith({ snapshotVolumes: { 200: Object.entries(volids).map(volumeOf) } });
+};
+const vmOnCeph = (...given: Given[]) =>
+  scenarioWith(storage('ceph', { type: 'rbd', shared: true }), disks(200, { scsi0: ON_CEPH }), ...given).world;
+const DELETE = 'delete the snapshots that have the CD: {root}snapshot list vmid:200';
+
+test.each([
+  ['a shared image', 'ceph:iso/debian.iso'],
+  ['an empty drive', 'none'],
+  ['a cloud-init drive', 'local-zfs:vm-200-cloudinit'],
+])('%s in a snapshot does not hold a VM back', async (_name, volid) => {
+  expect(possible(await places(200, {}, vmOnCeph(cdIn({ a: volid }))))).toHaveLength(3);
+});
+
+// biome-ignore format: this is a table
+test.each<[string, string, string, Given[]]>([
+  ['names only the snapshots with a local image', 'its snapshots a, c', DELETE, [cdIn({ a: ISO, b: 'none', c: ISO })]],
+  ['counts the drive of the node too', 'its snapshot a', DELETE, [cdIn({ a: 'cdrom' })]],
+  ['holds for a stopped VM', 'its snapshot a', DELETE, [cdIn({ a: ISO }), guest(200, { status: 'stopped' })]],
+  ['also empties a loaded drive', 'its snapshot a', `take the CD out: {root}set vmid:200 cdrom:none, and ${DELETE}`, [cdIn({ a: ISO }), disks(200, { scsi0: ON_CEPH, ide2: `${ISO},media=cdrom` })]],
+])('the refusal of a move for a CD in a snapshot %s', async (_name, reason, next, given) => {
+  const refusal = await refusalOf('vm migrate', { vmid: '200', target: 'ovh1' }, vmOnCeph(...given));
+  expect(refusal).toMatchObject({ why: expect.stringContaining(reason), next });
+});
+
+test.each<[string, string, Given[]]>([
+  ['offers down:yes', `${DELETE}. Otherwise, add down:yes, and it is shut down instead`, []],
+  ['does not offer down:yes under HA', DELETE, [underHa(200)]],
+])('a drain that a CD in a snapshot blocks %s', async (_name, next, given) => {
+  const refusal = await refusalOf('node drain', { node: 'ovh3' }, vmOnCeph(cdIn({ a: ISO }), ...given));
+  expect(refusal).toMatchObject({ why: expect.stringContaining('its snapshot a'), next });
 });
