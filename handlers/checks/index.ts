@@ -23,6 +23,7 @@ import { haStateCheck } from './ha-state.ts';
 import { keptOffCheck } from './kept-off.ts';
 import { leavesGatewayCheck } from './leaves-gateway.ts';
 import { lockCheck } from './lock.ts';
+import { mirroredDisksCheck } from './mirrored-disks.ts';
 import { mountPointCheck } from './mount-point.ts';
 import { newerDataCheck } from './newer-data.ts';
 import { nextBootCheck } from './next-boot.ts';
@@ -122,6 +123,7 @@ export const checks: readonly PlanCheck[] = [
   firstCopyCheck,
   disksOfOthersCheck,
   diskSnapshotsCheck,
+  mirroredDisksCheck,
   snapshotsEndCheck,
   protectedDiskCheck,
   mountPointCheck,

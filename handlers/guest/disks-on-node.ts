@@ -1,4 +1,4 @@
-import type { Guest, Snapshot, Storage, Volume } from '../../src/core/cluster/cluster.ts';
+import type { ClusterReader, Guest, Snapshot, Storage, Volume } from '../../src/core/cluster/cluster.ts';
 import type { PlanContext } from '../../src/core/commands/command.ts';
 import { readLocalDisks } from '../../src/core/ha/old-copies.ts';
 import type { ZfsSnapshots } from '../../src/core/node-program/nodes.ts';
@@ -28,7 +28,7 @@ type ZfsReading =
 /** Unless ZFS was seen, `missing` has only the snapshots with an absent volume, which the API shows too. */
 export type DisksOnNode = ZfsReading & { readonly missing: readonly MissingSnapshot[] };
 
-type Context = Pick<PlanContext, 'reader' | 'nodes'>;
+type Context = Pick<PlanContext, 'nodes'> & { readonly reader: ClusterReader };
 
 /** Each snapshot that is compared costs a read of its config, so `concerns` may leave some out. */
 export async function readDisksOnNode(

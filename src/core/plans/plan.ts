@@ -178,7 +178,7 @@ export interface PlanDanger {
   readonly vmid?: number;
   /** What exactly is at stake, such as each backup that goes. One more needs a new approval; one fewer does not. */
   readonly items?: readonly string[];
-  /** It comes only from another request with a set time, whose approval covers it. */
+  /** It needs no new approval, since it comes only from another request with a set time, or from a timer's snapshots. */
   readonly isForeseen?: boolean;
   /** Commands that remove it, shown as buttons while the request waits. */
   readonly offers?: readonly CommandOffer[];

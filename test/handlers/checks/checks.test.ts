@@ -219,6 +219,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
     rule-remove node-reboot node-shutdown node-return maintenance-on maintenance-off download`,
   'leaves-gateway': `${MOVES} recover restore restore-vm`,
   lock: EVERY,
+  'mirrored-disks': 'move move-by-ha',
   'mount-point': 'add-disk attach-disk',
   'newer-data': `${MOVES} start replace rollback job-run job-enable job-remove`,
   'next-boot': 'node-reboot node-update',
