@@ -2,6 +2,8 @@ import type { PlanCheck } from '../../src/core/changes/check.ts';
 import { backupsEndCheck } from './backups-end.ts';
 import { bindMountsCheck } from './bind-mounts.ts';
 import { canRunThereCheck } from './can-run-there.ts';
+import { cephBlocksCheck } from './ceph-blocks.ts';
+import { cephDoubtsCheck } from './ceph-doubts.ts';
 import { diskLimitCheck } from './disk-limit.ts';
 import { diskSnapshotsCheck } from './disk-snapshots.ts';
 import { diskStorageCheck } from './disk-storage.ts';
@@ -76,10 +78,12 @@ export const checks: readonly PlanCheck[] = [
   nodeSpareCheck,
   nodeBusyCheck,
   nodeNeededCheck,
+  cephDoubtsCheck,
   nodeOnlineCheck,
   unplannedGuestsCheck,
   lockCheck,
   storageAnswersCheck,
+  cephBlocksCheck,
   disksThereCheck,
   haStateCheck,
   productionCheck,

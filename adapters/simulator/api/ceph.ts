@@ -1,4 +1,13 @@
-import { cephDisks, cephErrorOn, cephOf, monitorsSeen, setCephFlag } from '../systems/ceph.ts';
+import {
+  cephDaemonsSeen,
+  cephDisks,
+  cephErrorOn,
+  cephMinSize,
+  cephOf,
+  PLACEMENT_GROUPS,
+  reportedCopies,
+  setCephFlag,
+} from '../systems/ceph.ts';
 import {
   type ApiRoute,
   type ApiRow,
@@ -13,7 +22,6 @@ import { nodeParam } from './param-rules.ts';
 /** Ceph as Proxmox shows it. The shapes follow the API descriptions of 8.4 and 9.2, and the texts follow Ceph 16.2. */
 
 const OSD_BYTES = 2 ** 41;
-const PLACEMENT_GROUPS = 128;
 const VERSION = '19.2.3';
 
 const osdsOf = (call: RouteCall) => cephDisks(call.world, call.node.name);
@@ -25,19 +33,33 @@ const healthCheck = (message: string, detail: readonly string[] = [], severity =
   muted: false,
 });
 
-function cephHealth(call: RouteCall, quorum: readonly string[], degraded: number) {
-  const { hosts, flags } = cephOf(call.world);
-  const { down, full } = Object.groupBy(osdsOf(call), ({ state }) => state);
+const hostsWith = (call: RouteCall, kind: 'mon' | 'mgr' | 'mds') => cephDaemonsSeen(call.world, call.node.name, kind);
+
+/** The groups that lack a copy are `degraded`, and those of them below min_size are `inactive` too. */
+function countGroups({ world, node }: RouteCall) {
+  const fewerThan = (wanted: number) => reportedCopies(world, node.name).filter((copies) => copies < wanted).length;
+  return { degraded: fewerThan(cephOf(world).hosts.length), inactive: fewerThan(cephMinSize(world)) };
+}
+
+function cephHealth(call: RouteCall, quorum: readonly string[]) {
+  const { hosts, flags, hanging } = cephOf(call.world);
+  const { degraded, inactive } = countGroups(call);
+  const disksIn = osdsOf(call).filter(({ isIn }) => isIn);
+  const { down, full } = Object.groupBy(disksIn, ({ state }) => state);
+  const slow = disksIn.filter(({ id, state }) => state !== 'down' && hanging.has(`osd.${id}`));
   const monitorsDown = hosts.length - quorum.length;
   const checks: ApiRow = {};
+  if (hostsWith(call, 'mgr').length === 0) checks.MGR_DOWN = healthCheck('no active mgr');
   if (monitorsDown > 0)
     checks.MON_DOWN = healthCheck(`${monitorsDown}/${hosts.length} mons down, quorum ${quorum.join()}`);
   if (flags.size > 0) checks.OSDMAP_FLAGS = healthCheck(`${[...flags].join()} flag(s) set`);
   if (down) {
     const detail = down.map(({ id, host }) => `osd.${id} (root=default,host=${host}) is down`);
     checks.OSD_DOWN = healthCheck(`${down.length} osds down`, detail);
-    checks.PG_DEGRADED = healthCheck(`Degraded data redundancy: ${degraded} pgs degraded`);
   }
+  if (inactive > 0) checks.PG_AVAILABILITY = healthCheck(`Reduced data availability: ${inactive} pgs inactive`);
+  if (degraded > 0) checks.PG_DEGRADED = healthCheck(`Degraded data redundancy: ${degraded} pgs degraded`);
+  if (slow.length > 0) checks.SLOW_OPS = healthCheck(`${slow.length} slow ops, oldest one blocked for 34 sec`);
   if (full) {
     const detail = full.map(({ id }) => `osd.${id} is full`);
     checks.OSD_FULL = healthCheck(`${full.length} full osd(s)`, detail, 'HEALTH_ERR');
@@ -51,16 +73,15 @@ function cephHealth(call: RouteCall, quorum: readonly string[], degraded: number
 
 function cephStatus(call: RouteCall): object {
   const osds = osdsOf(call);
-  const lost = (kind: string) => Number(cephOf(call.world).lostDaemon === kind);
-  const hostsWith = (kind: string) => monitorsSeen(call.world, call.node.name).slice(lost(kind));
-  const quorum = hostsWith('mon');
-  const [manager, ...standbys] = hostsWith('mgr');
+  const quorum = hostsWith(call, 'mon');
+  const [manager = '', ...standbys] = hostsWith(call, 'mgr');
   const down = osds.filter(({ state }) => state === 'down').length;
-  const degraded = Math.min(PLACEMENT_GROUPS, (down * PLACEMENT_GROUPS) / 2);
+  const { degraded, inactive } = countGroups(call);
   const nameRow = (name: string) => ({ name });
   const groupsByState = [
     { state_name: 'active+clean', count: PLACEMENT_GROUPS - degraded },
-    { state_name: 'active+undersized+degraded', count: degraded },
+    { state_name: 'active+undersized+degraded', count: degraded - inactive },
+    { state_name: 'undersized+degraded+peered', count: inactive },
   ];
   const pgmap: ApiRow = {
     num_pgs: PLACEMENT_GROUPS,
@@ -68,36 +89,38 @@ function cephStatus(call: RouteCall): object {
     bytes_used: osds.reduce((sum, { used }) => sum + Math.round((OSD_BYTES * used) / 100), 0),
     bytes_total: osds.length * OSD_BYTES,
   };
-  if (down > 0) {
+  if (degraded > 0) {
     pgmap.degraded_objects = down * 100_000;
     pgmap.degraded_ratio = down / osds.length;
   }
   return {
-    health: cephHealth(call, quorum, degraded),
+    health: cephHealth(call, quorum),
     quorum_names: quorum,
     monmap: { mons: cephOf(call.world).hosts.map(nameRow) },
-    mgrmap: { available: true, active_name: manager, standbys: standbys.map(nameRow) },
-    fsmap: { by_rank: [{ status: 'up:active' }], 'up:standby': hostsWith('mds').length - 1 },
+    mgrmap: { available: manager !== '', active_name: manager, standbys: standbys.map(nameRow) },
+    fsmap: { by_rank: [{ status: 'up:active' }], 'up:standby': Math.max(0, hostsWith(call, 'mds').length - 1) },
     osdmap: {
       num_osds: osds.length,
-      num_up_osds: osds.length - down - lost('osd'),
-      num_in_osds: osds.length - lost('osd'),
+      num_up_osds: osds.length - down,
+      num_in_osds: osds.filter(({ isIn }) => isIn).length,
     },
     pgmap,
   };
 }
 
+/** Proxmox asks `osd df`, which only a manager answers. */
 function osdTree(call: RouteCall): object {
+  if (hostsWith(call, 'mgr').length === 0) throw serverError('got timeout\n');
   const hosts = [...Map.groupBy(osdsOf(call), ({ host }) => host)].map(([name, disks]) => ({
     type: 'host',
     name,
     version: VERSION,
-    children: disks.map(({ id, host, state, used }) => ({
+    children: disks.map(({ id, host, state, isIn, used }) => ({
       type: 'osd',
       id: String(id),
       name: `osd.${id}`,
       host,
-      in: 1,
+      in: Number(isIn),
       ceph_version_short: VERSION,
       status: state === 'down' ? 'down' : 'up',
       percent_used: state === 'down' ? 0 : used,
@@ -111,7 +134,14 @@ function osdTree(call: RouteCall): object {
 function listPools({ world }: RouteCall): object[] {
   const size = cephOf(world).hosts.length;
   return [
-    { pool: 2, pool_name: 'vms', size, min_size: Math.min(2, size), crush_rule_name: 'replicated_rule', bytes_used: 0 },
+    {
+      pool: 2,
+      pool_name: 'vms',
+      size,
+      min_size: cephMinSize(world),
+      crush_rule_name: 'replicated_rule',
+      bytes_used: 0,
+    },
   ];
 }
 

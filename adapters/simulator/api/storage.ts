@@ -166,6 +166,7 @@ function configRow(storage: SimulatedStorage, digest: string): ApiRow {
   const row: ApiRow = { storage: storage.id, type: storage.type, content: storage.content.join(','), digest };
   if (storage.path) row.path = storage.path;
   if (storage.type === 'zfspool') row.pool = datasetOf(storage);
+  if (storage.type === 'rbd') row.pool = 'vms';
   Object.assign(row, storage.place);
   if (storage.shared) row.shared = 1;
   if (storage.nodes) row.nodes = storage.nodes.join(',');

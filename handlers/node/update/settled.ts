@@ -9,7 +9,8 @@ import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 /** An update waits for quorum, HA, replication and Ceph. src/core/operations/node/settled.ts checks them. */
 
 /** Refuses a cluster that is not at rest now. A node that is off already, or a job that fails already, is not waited for. */
-export async function planSettling({ everything }: PlanContext, what: string) {
+export async function planSettling(context: PlanContext, what: string) {
+  const { everything } = context;
   const [listed, configured, guests] = await Promise.all([
     everything.nodes(),
     everything.replicationJobs(),
@@ -40,7 +41,7 @@ export async function planSettling({ everything }: PlanContext, what: string) {
       .toSorted(),
   } as const;
   const ceph = await everything.ceph();
-  const settled: Probe = ceph ? { ...probe, hasCeph: true, cephDaemons: ceph.up } : probe;
+  const settled: Probe = ceph ? { ...probe, hasCeph: true, cephDaemons: await readCephDaemonsToAwait(context) } : probe;
   const hasHa = usesHa(await everything.haServices());
   const parts = { quorum: listed.length > 1, HA: hasHa, replication: probe.jobs.length > 0, Ceph: ceph };
   const awaited = Object.entries(parts).flatMap(([name, exists]) => (exists ? name : []));
@@ -48,4 +49,12 @@ export async function planSettling({ everything }: PlanContext, what: string) {
     settled,
     waiting: awaited.length > 0 ? `Waiting for ${new Intl.ListFormat('en-GB').format(awaited)}` : 'Checking the node',
   };
+}
+
+/** These counts are part of the plan. That Ceph has lost its last manager since, or has one again, voids no approval. */
+export async function readCephDaemonsToAwait({ everything, previous }: PlanContext) {
+  const up = (await everything.ceph())?.up;
+  const probes = previous?.steps.flatMap(({ gate }) => gate?.probes ?? []);
+  const approved = probes?.find((probe) => probe.kind === 'cluster-settled')?.cephDaemons?.mgr;
+  return up && approved !== undefined && (approved === 0 || up.mgr === 0) ? { ...up, mgr: approved } : up;
 }

@@ -175,6 +175,8 @@ export interface PlanContext<I extends Intent = AnyIntent>
   aftermath?(node: string): Promise<OutageAftermath>;
   /** The nodes that must stay off according to an open alert. */
   keepOffOrders(): Promise<readonly KeepOffOrder[]>;
+  /** The storages on which Ceph blocks the disks of guests, according to an open alert. */
+  readonly blockedStorages?: readonly string[];
   /** The ZFS pools of a node that have damaged data according to an open alert. */
   damagedPools?(node: string): Promise<readonly string[]>;
   /** Earlier requests and runs, as `file undo` needs them. It shows only what the asker may see. */

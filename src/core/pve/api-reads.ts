@@ -53,6 +53,7 @@ export const apiReads = {
   ceph: () => read('the state of Ceph', ['cluster', 'ceph', 'status']),
   cephNoout: () => read('the flag noout of Ceph', ['cluster', 'ceph', 'flags', 'noout']),
   cephPools: (node: string) => read('the pools of Ceph', ['nodes', node, 'ceph', 'pool']),
+  cephDisks: (node: string) => read('the disks of Ceph', ['nodes', node, 'ceph', 'osd']),
   cephMap: (node: string) => read('where Ceph keeps its copies', ['nodes', node, 'ceph', 'crush']),
   replicationJobs: () => read('the replication jobs', ['cluster', 'replication']),
   replicationJob: (id: string) => read(`replication job ${id}`, ['cluster', 'replication', id]),

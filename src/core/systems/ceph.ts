@@ -7,8 +7,13 @@ export const MAX_NOOUT_SECONDS = DAY;
 export interface CephSummary {
   /** All copies of all data exist. */
   readonly whole: boolean;
-  /** The nodes whose monitors are in the quorum now. */
+  /** Copies are missing only because disks of this node are dead, so it may go off for their repair. */
+  readonly nodeOfDeadDisks?: string;
+  readonly doubts?: readonly CephDoubt[];
+  /** The monitors that are in the quorum now. Proxmox names each after its node, unless it is told otherwise. */
   readonly agreeing: readonly string[];
+  /** Those of them whose names are not those of nodes. */
+  readonly unplacedMonitors?: readonly string[];
   readonly monitors: number;
   /** The nodes that have OSDs. */
   readonly disksOn: readonly string[];
@@ -20,10 +25,20 @@ export interface CephSummary {
    */
   readonly disksDown?: number;
   readonly health?: 'HEALTH_OK' | 'HEALTH_WARN' | 'HEALTH_ERR' | 'UNKNOWN';
-  /** The names of the checks that cause `HEALTH_ERR`, such as `MDS_ALL_DOWN`. */
+  /** The names of the checks that cause `HEALTH_ERR`, such as `MDS_ALL_DOWN`. Old keys count as a warning. */
   readonly errors?: readonly string[];
   readonly up?: CephDaemonCounts;
 }
+
+/** Beside these checks, clean placement groups prove nothing. */
+export const CEPH_DOUBTS = {
+  MGR_DOWN: 'Ceph has no manager (MGR_DOWN), so it is unknown whether all copies exist',
+  SLOW_OPS: 'Ceph has slow requests (SLOW_OPS), so one of its disks may hang',
+};
+export type CephDoubt = keyof typeof CEPH_DOUBTS;
+
+export const describeUnplacedMonitors = ({ unplacedMonitors: names = [] }: CephSummary): string[] =>
+  names.length > 0 ? [`It is unknown which nodes have these monitors of Ceph: ${names.join(', ')}`] : [];
 
 const DAEMON_NAMES = [
   ['osd', 'OSDs'],

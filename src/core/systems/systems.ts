@@ -46,8 +46,15 @@ export interface SystemTrouble {
     readonly says: string;
     readonly all: readonly { readonly vmid: number; readonly name?: string }[];
   };
+  /** The disks of guests on these storages hang. A report has this only once the alert is open. */
+  readonly blockedStorages?: readonly string[];
   readonly since: number;
+  /** Where one trouble has parts of different ages: by node, when its newest part there began. */
+  readonly newestOn?: Readonly<Record<string, number>>;
 }
+
+export const findBlockedStorages = (reports: readonly SystemReport[] = []): readonly string[] =>
+  reports.flatMap(({ troubles }) => troubles).flatMap(({ blockedStorages = [] }) => blockedStorages);
 
 /** The keys of troubles that explain the troubles of other systems. */
 export const SITE_LINK_CUT = 'network/sites';

@@ -79,7 +79,9 @@ function assessSystem(system: MonitoredSystem, memory: SystemMemory, context: Sy
       endOfTrouble(system, key, told, key in outdated ? endWithOthers(key, told) : assessment, context),
   };
   const news = trackTroubles({ kinds: system.kinds, postsAgainOn: POSTS_AGAIN_ON }, memory.open, tracked, context.at);
-  const reported = troubles.map((trouble) => reportedFormOf(trouble, memory.open[trouble.key]?.since ?? context.at));
+  const reported = troubles.map((trouble) =>
+    reportedFormOf(trouble, memory.open[trouble.key] ?? { since: context.at }),
+  );
   memory.report = assessment && buildReport(system, assessment, reported, context);
   return [...news, ...(assessment?.news ?? [])];
 }
@@ -194,10 +196,23 @@ function troubleWording(trouble: DetectedTrouble): Wording {
 
 const numberAndNameOf = ({ vmid, name }: NonNullable<News['guest']>) => (name ? { vmid, name } : { vmid });
 
-function reportedFormOf(trouble: DetectedTrouble, since: number): SystemTrouble {
-  const { key, severity, title, means, nodes, guest } = trouble;
+function reportedFormOf(trouble: DetectedTrouble, { since, told }: SystemMemory['open'][string]): SystemTrouble {
+  const { key, severity, title, means, nodes, guest, newestOn } = trouble;
+  const blockedStorages = told && trouble.blockedStorages;
   const guests = trouble.guests && { ...trouble.guests, all: trouble.guests.all.map(numberAndNameOf) };
-  return { key, severity, title, means, next: adviceFor(trouble), nodes, since, guest, guests };
+  return {
+    key,
+    severity,
+    title,
+    means,
+    next: adviceFor(trouble),
+    nodes,
+    since,
+    guest,
+    guests,
+    newestOn,
+    blockedStorages,
+  };
 }
 
 function buildReport(

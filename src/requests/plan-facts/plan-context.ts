@@ -25,6 +25,7 @@ import { findOpenScript } from '../../core/plans/script-stop.ts';
 import type { Defaults } from '../../core/site/house-rules.ts';
 import { readStoreDoubt } from '../../core/store/store-doubt.ts';
 import type { SystemReport } from '../../core/systems/systems.ts';
+import { findBlockedStorages } from '../../core/systems/systems.ts';
 import { findZfsCopyReport } from '../../core/systems/zfs-copies.ts';
 import type { OnLongWait } from '../../core/waiting/deadline.ts';
 import { readOutageAftermath } from '../../incidents/aftermath.ts';
@@ -113,6 +114,7 @@ export async function makePlanContext(parts: PlanningParts, views: Views, asking
     heldBack: asking.person.schedule ? views.heldBack(asking.person, asking.place, asking.cluster) : undefined,
     nodes: views.nodes(asking.cluster),
     copies: findZfsCopyReport(parts.systems?.(asking.cluster)),
+    blockedStorages: findBlockedStorages(parts.systems?.(asking.cluster)),
     outage: (node) => readNodeOutage(store, asking.cluster, node),
     aftermath: (node) => readOutageAftermath(store, asking.cluster, node, clock.now()),
     keepOffOrders: async () => (await parts.orders(asking.cluster)).keepOff,

@@ -68,6 +68,7 @@ const samples: { readonly [K in keyof typeof apiReads]: readonly Parameters<(typ
   options: [[]],
   pools: [[]],
   cephPools: [['ovh1']],
+  cephDisks: [['ovh1']],
   cephMap: [['ovh1']],
   resources: [[]],
   nextVmid: [[]],

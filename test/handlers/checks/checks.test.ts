@@ -195,6 +195,8 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'bind-mounts': `${MOVES} recover destroy rollback snapshot back-up join-job resize-disk
     job-add job-run job-enable job-disable job-remove`,
   'can-run-there': `move move-stopped recover create ${RESTORES}`,
+  'ceph-blocks': `shutdown reboot with-node ${MOVES}`,
+  'ceph-doubts': 'node-reboot node-shutdown node-empty',
   'disk-limit': 'resize-disk',
   'disk-snapshots': 'exchange-disk move-disk remove-disk',
   'disk-storage': ARRIVING_DISKS,

@@ -145,6 +145,7 @@ export interface Around {
   readonly asker?: Person;
   /** By node. */
   readonly damagedPools?: Readonly<Record<string, readonly string[]>>;
+  readonly blockedStorages?: readonly string[];
   /** vmids the asker may see. */
   readonly sees?: (vmid: number) => boolean;
   readonly sites?: readonly ClusterSite[];
@@ -230,6 +231,7 @@ export function planContext(world: FakeWorld, around: Around = {}): PlanContext 
     outage: async () => around.outage,
     keepOffOrders: async () => around.keptOff ?? [],
     damagedPools: async (node) => around.damagedPools?.[node] ?? [],
+    blockedStorages: around.blockedStorages,
     underWay: async () => [],
     people: async () => around.people ?? [],
     clusters: [{ name: world.name, reader: fakeView(world, around.sees), nodes: around.nodes ?? fakeNodes([]) }],

@@ -40,7 +40,10 @@ async function probeClusterSettled(
   const reader = cluster.freshReader();
   const reasons = await reasonsClusterIsUnsettled(nodes, reader);
   if (reasons.length > 0) return probeAnswer('absent', reasons.join('; '));
-  const ofCeph = hasCeph ? describeMissingCephDaemons(cephDaemons, await reader.ceph()) : [];
+  const ceph = await reader.ceph();
+  // Packages can be installed without any manager. Before a node goes off, the check `ceph-doubts` waits for one.
+  const wanted = ceph?.doubts?.includes('MGR_DOWN') ? { ...cephDaemons, mgr: undefined } : cephDaemons;
+  const ofCeph = hasCeph ? describeMissingCephDaemons(wanted, ceph) : [];
   if (ofCeph.length > 0) return probeAnswer('absent', ofCeph.join('; '));
   const failing = await failingJobs(jobs, reader);
   if (failing.length > 0) return probeAnswer('absent', `Replication fails: ${failing.join(', ')}`);

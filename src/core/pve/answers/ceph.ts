@@ -47,7 +47,7 @@ export const CephStatusAnswer = z.object({
   quorum_names: maybe(z.array(name)),
   /** Older releases of Ceph list their monitors, and newer ones count them. */
   monmap: maybe(z.object({ mons: daemons, num_mons: maybe(num) })),
-  mgrmap: maybe(z.object({ available: flag, standbys: daemons, num_standbys: maybe(num) })),
+  mgrmap: maybe(z.object({ available: flag, active_name: maybe(name), standbys: daemons, num_standbys: maybe(num) })),
   fsmap: maybe(z.object({ by_rank: z.array(z.object({ status: text })), 'up:standby': num.default(0) })),
 });
 export type CephStatusAnswer = z.output<typeof CephStatusAnswer>;

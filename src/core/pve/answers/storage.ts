@@ -83,3 +83,11 @@ export function backupsFrom(storage: string, rows: readonly StorageContentRow[])
     };
   });
 }
+
+/** The Ceph pools in which a storage keeps the disks of guests. */
+export function cephPoolsOf(storage: StorageConfigRow): string[] {
+  if (storage.type !== 'rbd') return [];
+  const pools = [storage.pool ?? 'rbd'];
+  if (storage['data-pool']) pools.push(storage['data-pool']);
+  return pools;
+}

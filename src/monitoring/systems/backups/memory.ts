@@ -3,7 +3,7 @@ import type { Observation } from '../../../core/alerts/news.ts';
 import type { RemoteStorage } from '../../../core/backups/backups.ts';
 import { newestUsableBackup } from '../../../core/backups/usable-backups.ts';
 import { CephPoolRow } from '../../../core/pve/answers/ceph.ts';
-import { StorageConfigRow } from '../../../core/pve/answers/storage.ts';
+import { cephPoolsOf, StorageConfigRow } from '../../../core/pve/answers/storage.ts';
 import { kubernetesEndpoint, kubernetesFactSchemas } from '../../../core/systems/kubernetes.ts';
 import { archiveRows, judgeArchives } from '../../detectors/backups/archives.ts';
 import { strictName } from '../../detectors/read-answers.ts';
@@ -23,14 +23,6 @@ export type HostBackup = z.output<typeof hostBackup>;
 const unreadPlace = z.object({ unread: strictName });
 /** A server or a datastore that could not be read, with the reason. */
 export type UnreadBackupSource = z.output<typeof unreadPlace>;
-
-/** The Ceph pools in which a storage keeps the disks of guests. */
-function cephPoolsOf(storage: z.output<typeof StorageConfigRow>): string[] {
-  if (storage.type !== 'rbd') return [];
-  const pools = [storage.pool ?? 'rbd'];
-  if (storage['data-pool']) pools.push(storage['data-pool']);
-  return pools;
-}
 
 function asRemoteStorage(row: z.output<typeof StorageConfigRow>): RemoteStorage | undefined {
   const { storage: id, type = '', server, port, fingerprint, datastore, namespace, share } = row;

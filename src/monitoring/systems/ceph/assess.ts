@@ -1,7 +1,8 @@
+import { areCephFiguresFrozen } from '../../../core/systems/ceph-judge.ts';
+import { type CephStatusSummary, countPlacementGroups } from '../../../core/systems/ceph-status.ts';
 import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import { accumulateAffected } from '../affected.ts';
 import type { SystemAssessment, SystemContext } from '../system.ts';
-import { type CephStatusSummary, countPlacementGroups } from './answers.ts';
 import { cephAdvice, cephLines, cephRecoveryLines, describeCephData, isCephDataStateKnown } from './report.ts';
 import type { CephAlertHistory } from './state.ts';
 import { type CephSnapshot, type CephTrouble, cephTroubles } from './troubles.ts';
@@ -81,7 +82,7 @@ function endsWithoutProof(
   { concerned = {}, had }: CephAlertHistory,
   { place, good: { status } }: CephSnapshot,
 ): Record<string, string> {
-  const isReported = status.manager?.active !== false && countPlacementGroups(status, 'not reported') === 0;
+  const isReported = !areCephFiguresFrozen(status) && countPlacementGroups(status, 'not reported') === 0;
   const whyUnproved = (codes: readonly string[]) => {
     const muted = status.muted.filter((code) => codes.includes(code));
     if (muted.length > 0) return `${listFirstNames(muted, 3)} of ${place.name}, which somebody has muted`;

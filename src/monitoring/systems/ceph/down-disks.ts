@@ -1,4 +1,4 @@
-import { type CephStatusSummary, type CephTreeDisk, findCephCheck } from './answers.ts';
+import { type CephStatusSummary, type CephTreeDisk, findCephCheck } from '../../../core/systems/ceph-status.ts';
 
 /**
  * Ceph names a disk that is down only until it marks it out, after ten minutes. From then on only the counts show it.

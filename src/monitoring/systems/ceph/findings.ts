@@ -1,15 +1,13 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { countSpareMonitors, findCephStoppages } from '../../../core/systems/ceph-judge.ts';
+import type { CephStatusSummary, CephTreeDisk } from '../../../core/systems/ceph-status.ts';
 import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { countOf, listFirstNames } from '../../../core/text/format.ts';
 import type { TroubleAdvice } from '../system.ts';
-import { type CephStatusSummary, type CephTreeDisk, countPlacementGroups, findCephCheck } from './answers.ts';
 import type { DownCephDisk } from './down-disks.ts';
 import { type CephIdentity, cephHostNoun } from './identity.ts';
 
-/**
- * Puts Ceph's checks into plain words, the gravest first. Its own verdict misleads: unusable data can be a mere
- * HEALTH_WARN.
- */
+/** Puts Ceph's checks into plain words, the gravest first. src/core/systems/ceph-judge.ts says what they mean. */
 
 export interface CephFinding {
   /** It goes into a title and `system list`, so it holds no figure that changes by the minute. */
@@ -25,6 +23,8 @@ export interface CephFinding {
   readonly codes: readonly string[];
   /** The nodes of Proxmox that it is about. */
   readonly nodes?: readonly string[];
+  /** It may be about other nodes too. */
+  readonly isWider?: boolean;
   /** Disks or monitors are down. */
   readonly isDown?: true;
   /** Its nodes have only just come back. */
@@ -60,13 +60,10 @@ function nameDisksOfCheck({ disks, says }: Check, tree: readonly CephTreeDisk[])
 /** Lists the reasons why guests cannot read or write. */
 export function blockedIoFindings({ status, tree, place }: CephFacts): CephFinding[] {
   const findings: CephFinding[] = [];
-  const unusableData = unusableDataFinding(status, place);
-  if (unusableData) findings.push(unusableData);
-
-  const fullCheck = findCephCheck(status, 'OSD_FULL') ?? findCephCheck(status, 'POOL_FULL');
-  if (fullCheck) findings.push(fullFinding(fullCheck, tree));
-
-  if (findCephCheck(status, 'MDS_ALL_DOWN')) {
+  const { signsOfUnusableData, full, isCephFsDown, isPaused } = findCephStoppages(status);
+  if (signsOfUnusableData > 0) findings.push(unusableDataFinding(signsOfUnusableData, place));
+  if (full) findings.push(fullFinding(full, tree));
+  if (isCephFsDown) {
     findings.push({
       state: 'CephFS is DOWN',
       means: 'No metadata server is active: files on CephFS cannot be read or written.',
@@ -79,7 +76,7 @@ export function blockedIoFindings({ status, tree, place }: CephFacts): CephFindi
       after: 0,
     });
   }
-  if (status.flags.some((flag) => flag.startsWith('pause'))) {
+  if (isPaused) {
     findings.push({
       state: 'PAUSED, no reads or writes',
       means: 'Somebody set the flag pause. Guests with disks on Ceph hang.',
@@ -111,10 +108,7 @@ function fullFinding(check: Check, tree: readonly CephTreeDisk[]): CephFinding {
   return { ...common, state: 'pool FULL, writes stop', next, command: 'ceph df detail' };
 }
 
-function unusableDataFinding(status: CephStatusSummary, place: CephIdentity): CephFinding | undefined {
-  const isStuck = countPlacementGroups(status, 'not usable') > 0;
-  const hasCheck = findCephCheck(status, 'PG_AVAILABILITY') !== undefined;
-  if (!isStuck && !hasCheck) return undefined;
+function unusableDataFinding(signs: number, place: CephIdentity): CephFinding {
   return {
     state: 'some data CANNOT be used',
     means: 'Guests hang when they read or write that data.',
@@ -126,14 +120,12 @@ function unusableDataFinding(status: CephStatusSummary, place: CephIdentity): Ce
     parts: ['unusable data'],
     codes: ['PG_AVAILABILITY'],
     needsNodes: true,
-    // One sign alone also shows for a moment when a disk or a manager restarts.
-    after: isStuck && hasCheck ? 0 : 100,
+    after: signs > 1 ? 0 : 100,
   };
 }
 
 export function lostDataFinding(status: CephStatusSummary): CephFinding | undefined {
-  if (!findCephCheck(status, 'OBJECT_UNFOUND') && countPlacementGroups(status, 'with objects missing') === 0)
-    return undefined;
+  if (!findCephStoppages(status).hasLostObjects) return undefined;
   return {
     state: 'some data may be LOST',
     means: 'No running disk has the newest copy of some objects. Guests that need them hang.',
@@ -179,6 +171,7 @@ export function downDisksFinding(
     parts: disks.map(({ part }) => part),
     codes: ['OSD_DOWN'],
     nodes: place.isExternal ? [] : [...new Set(disks.flatMap(({ host }) => host ?? []))],
+    isWider: disks.some(({ host }) => !host),
     isDown: true,
     wire: true,
   };
@@ -190,7 +183,7 @@ type CheckFinding = Omit<CephFinding, 'parts' | 'codes'> & Partial<Pick<CephFind
 function monitorsDownFinding(_: Check, { status, place }: CephFacts): CheckFinding {
   const { names, quorum, total } = status.monitors;
   const away = names.filter((name) => !quorum.includes(name));
-  const spare = quorum.length - Math.floor(total / 2) - 1;
+  const spare = countSpareMonitors(quorum.length, total);
   const means: string[] = [];
   if (away.length > 0) means.push(`Monitor down: ${listFirstNames(away, 3)}.`);
   if (spare > 0) means.push(`Ceph can lose ${countOf(spare, 'more monitor')}.`);
@@ -246,8 +239,9 @@ const KNOWN_CHECKS: readonly (readonly [RegExp, (check: Check, facts: CephFacts)
   ],
   [
     /^MGR_DOWN$/,
-    (_, { place }) => ({
+    (_, { place, status: { manager } }) => ({
       state: 'no manager',
+      nodes: manager?.name && !place.isExternal ? [manager.name] : undefined,
       means: 'Guests do not need a manager, but without one the figures of Ceph are out of date.',
       next: { id: 'start-manager', says: `start a manager${pointToPage(place, 'Node → Ceph → Monitor')}.` },
       after: 5 * MINUTE,

@@ -7,6 +7,11 @@ export interface CephIdentity {
   readonly isExternal: boolean;
 }
 
+export interface CephStorage {
+  readonly id: string;
+  readonly pools?: readonly string[];
+}
+
 export const PROXMOX_CEPH: CephIdentity = { key: 'ceph', name: 'Ceph', isExternal: false };
 
 export const cephHostNoun = ({ isExternal }: CephIdentity): string => (isExternal ? 'machine' : 'node');

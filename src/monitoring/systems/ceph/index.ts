@@ -20,7 +20,7 @@ export const cephSystem: MonitoredSystem<CephMemory> = {
 };
 
 function assess(memory: CephMemory, context: SystemContext): SystemAssessment | undefined {
-  const { good, failed, tree } = memory;
+  const { good, failed, tree, storages = [] } = memory;
   if (!good) {
     const unread = Object.values(failed).find(({ is }) => is !== 'absent');
     return memory.hasStorage && unread ? assessUnreadCeph(unread.why, unread.at) : undefined;
@@ -28,10 +28,10 @@ function assess(memory: CephMemory, context: SystemContext): SystemAssessment | 
   const failure = failed[good.endpoint];
   const silent = Object.values(failed)
     .filter(({ is }) => is === 'silent')
-    .flatMap((unheard) => cephSilenceTroubles(PROXMOX_CEPH, unheard));
+    .flatMap((unheard) => cephSilenceTroubles(PROXMOX_CEPH, unheard, storages));
   const unanswered = failure && { why: failure.why, silent: silent.slice(0, 1) };
   memory.course ??= {};
-  const snapshot = { place: PROXMOX_CEPH, good, tree: tree?.disks ?? [] };
+  const snapshot = { place: PROXMOX_CEPH, good, tree: tree?.disks ?? [], storages };
   const assessment = assessCeph(snapshot, unanswered, memory.course, context);
   const isTreeCurrent = !failure && tree?.during === diskTreeStamp(good.status);
   if (isTreeCurrent) return { ...assessment, table: cephTable(tree.disks) };

@@ -1,15 +1,21 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
 import type { Table } from '../../../core/chat/card.ts';
+import { areCephFiguresFrozen } from '../../../core/systems/ceph-judge.ts';
+import {
+  type CephStatusSummary,
+  type CephTreeDisk,
+  countPlacementGroups,
+  findCephCheck,
+} from '../../../core/systems/ceph-status.ts';
 import type { SystemAdvice } from '../../../core/systems/systems.ts';
 import { asCode, cardText } from '../../../core/text/card-text.ts';
 import { countOf, formatBytes, formatDuration, formatPercent, listFirstNames } from '../../../core/text/format.ts';
-import { type CephStatusSummary, type CephTreeDisk, countPlacementGroups, findCephCheck } from './answers.ts';
 import { type CephIdentity, cephHostNoun } from './identity.ts';
 
 /** Words what `system show ceph`, `rules check` and `recovery plan` say besides the troubles. */
 
 export const isCephDataStateKnown = (status: CephStatusSummary): boolean =>
-  status.manager?.active !== false && countPlacementGroups(status, 'not reported', 'starting') === 0;
+  !areCephFiguresFrozen(status) && countPlacementGroups(status, 'not reported', 'starting') === 0;
 
 /** True only while nothing blocks reads or writes. */
 export function describeCephData(status: CephStatusSummary): string {

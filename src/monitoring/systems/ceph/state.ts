@@ -1,7 +1,12 @@
 import { HOUR } from '../../../core/basics/time-units.ts';
 import { MAX_NOOUT_SECONDS } from '../../../core/systems/ceph.ts';
+import {
+  type CephStatusSummary,
+  type CephTreeDisk,
+  countPlacementGroups,
+  findCephCheck,
+} from '../../../core/systems/ceph-status.ts';
 import type { AffectedByKey } from '../affected.ts';
-import { type CephStatusSummary, type CephTreeDisk, countPlacementGroups, findCephCheck } from './answers.ts';
 import { type DownCephDisks, trackDownDisks } from './down-disks.ts';
 import type { WaitsByPart } from './when-to-post.ts';
 
@@ -48,6 +53,8 @@ export function nextCephStatus(
     (are) => previous && countPlacementGroups(previous.status, are),
   );
   for (const group of status.groups) if (worst && ['not reported', 'starting'].includes(group.are)) group.are = worst;
+  // Ceph does not say where a manager was that is gone.
+  if (status.manager) status.manager.name ??= previous?.status.manager?.name;
   return {
     at,
     status,

@@ -1,10 +1,17 @@
 import type { Observation } from '../../../core/alerts/news.ts';
 import { HOUR, MINUTE } from '../../../core/basics/time-units.ts';
+import { cephPoolsOf, StorageConfigRow } from '../../../core/pve/answers/storage.ts';
 import { hasTrait } from '../../../core/pve/storage-types.ts';
-import { pathWithoutQuery } from '../../detectors/read-answers.ts';
+import {
+  type CephStatusSummary,
+  type CephTreeDisk,
+  readCephDiskTree,
+  summarizeCephStatus,
+} from '../../../core/systems/ceph-status.ts';
+import { pathWithoutQuery, readableRows } from '../../detectors/read-answers.ts';
 import { UNKNOWN_FORM } from '../readings.ts';
 import type { SystemContext, SystemQuery } from '../system.ts';
-import { type CephStatusSummary, type CephTreeDisk, readCephDiskTree, summarizeCephStatus } from './answers.ts';
+import type { CephStorage } from './identity.ts';
 import { type CephAlertHistory, type LastCephStatus, nextCephStatus } from './state.ts';
 
 /** Decides whom to ask about Ceph, and what a call that fails means. */
@@ -19,6 +26,8 @@ export interface CephMemory {
   tree?: { disks: CephTreeDisk[]; during: string };
   /** A storage is on some Ceph, be it another cluster's. */
   hasStorage?: boolean;
+  /** The storages that keep disks of guests on this Ceph. external/memory.ts asks for their config. */
+  storages?: CephStorage[];
   /** When Proxmox itself last answered. */
   apiAt?: number;
 }
@@ -40,7 +49,7 @@ export const isCephStatusEndpoint = (endpoint: string): boolean =>
   /^\/(cluster|nodes\/[^/]+)\/ceph\/status$/.test(pathWithoutQuery(endpoint));
 
 export const readsEndpoint = (endpoint: string): boolean =>
-  isCephStatusEndpoint(endpoint) || /^\/(cluster\/(status|resources)|nodes\/[^/]+\/ceph\/osd)$/.test(endpoint);
+  isCephStatusEndpoint(endpoint) || /^\/(storage|cluster\/(status|resources)|nodes\/[^/]+\/ceph\/osd)$/.test(endpoint);
 
 /** When this text changes, the tree of disks is out of date. */
 export const diskTreeStamp = ({ osds, checks }: CephStatusSummary): string =>
@@ -90,11 +99,17 @@ export function record(memory: CephMemory, observation: Observation, context: Sy
   if (status !== 200) return;
   if (endpoint === '/cluster/status') memory.apiAt = at;
   else if (endpoint === '/cluster/resources') memory.hasStorage = Array.isArray(data) && data.some(isOnCeph);
+  else if (endpoint === '/storage') memory.storages = ownStorages(data);
   else {
     const disks = readCephDiskTree(data);
     if (disks && memory.good) memory.tree = { disks, during: diskTreeStamp(memory.good.status) };
   }
 }
+
+const ownStorages = (data: unknown): CephStorage[] =>
+  readableRows(StorageConfigRow, data)
+    .filter(({ type, monhost }) => type === 'rbd' && !monhost)
+    .map((row) => ({ id: row.storage, pools: cephPoolsOf(row) }));
 
 const isOnCeph = (row: { readonly plugintype?: unknown } | null): boolean =>
   typeof row?.plugintype === 'string' && hasTrait(row.plugintype, 'ceph');

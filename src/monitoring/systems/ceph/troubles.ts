@@ -1,11 +1,12 @@
 import { MINUTE } from '../../../core/basics/time-units.ts';
+import { blocksGuestDisks } from '../../../core/systems/ceph-judge.ts';
+import { type CephStatusSummary, type CephTreeDisk, findCephCheck } from '../../../core/systems/ceph-status.ts';
 import { cardText, commandText } from '../../../core/text/card-text.ts';
 import { linesAtMost, listFirstNames } from '../../../core/text/format.ts';
 import { nodePart } from '../../../core/text/parts.ts';
 import type { TroubleWithAffected } from '../affected.ts';
 import type { SystemContext } from '../system.ts';
 import { keepOpenBesideWorse } from '../worsened.ts';
-import { type CephStatusSummary, type CephTreeDisk, findCephCheck } from './answers.ts';
 import { trackDownDisks } from './down-disks.ts';
 import {
   blockedIoFindings,
@@ -15,7 +16,7 @@ import {
   downDisksFinding,
   lostDataFinding,
 } from './findings.ts';
-import { type CephIdentity, PROXMOX_CEPH } from './identity.ts';
+import { type CephIdentity, type CephStorage, PROXMOX_CEPH } from './identity.ts';
 import { describeCephData } from './report.ts';
 import { CEPH_FLAGS_FORGOTTEN_AFTER, type CephAlertHistory, type LastCephStatus } from './state.ts';
 import type { CephCallFailure } from './status-queries.ts';
@@ -38,6 +39,7 @@ export interface CephSnapshot {
   readonly place: CephIdentity;
   readonly good: LastCephStatus;
   readonly tree: readonly CephTreeDisk[];
+  readonly storages: readonly CephStorage[];
 }
 
 export type CephSilence = Pick<CephCallFailure, 'since' | 'at' | 'why'>;
@@ -66,7 +68,7 @@ export function cephTroubles(
   const { key, name } = place;
   const blocked = blockedIoFindings({ status: good.status, tree, place });
   const lost = lostDataFinding(good.status);
-  const findingsByKey = warningFindingsByKey(snapshot, history, context);
+  const { findingsByKey, newestOn } = warningFindingsByKey(snapshot, history, context);
   const causes = findingsByKey.flatMap(([, findings]) => findings).filter(({ isDown }) => isDown);
 
   const grave = [...silent];
@@ -77,16 +79,12 @@ export function cephTroubles(
 
   const warnings = findingsByKey.flatMap(([alertKey, findings]) => {
     if (findings.length === 0) return keepOutgrownOpen(alertKey, grave, context);
-    return warningTrouble(alertKey, findings, grave.length > 0, snapshot, context);
+    return { ...warningTrouble(alertKey, findings, grave.length > 0, snapshot, context), newestOn };
   });
   return [...grave, ...warnings, ...forgottenFlagTroubles(snapshot)];
 }
 
-function warningFindingsByKey(
-  { place, good, tree }: CephSnapshot,
-  history: CephAlertHistory,
-  context: SystemContext,
-): [string, CephFinding[]][] {
+function warningFindingsByKey({ place, good, tree }: CephSnapshot, history: CephAlertHistory, context: SystemContext) {
   const { status, at } = good;
   const downDisks = (good.dead ?? trackDownDisks(undefined, undefined, status)).all.map((disk) => ({
     ...disk,
@@ -110,13 +108,25 @@ function warningFindingsByKey(
     const down = disks.filter(({ part }) => parts.has(part));
     const findings: CephFinding[] = checks.filter(({ part }) => parts.has(part));
     if (down.length > 0) findings.unshift(downDisksFinding(down, status, place));
-    return findings.map((finding) => withAbsentNodes(finding, history, context));
+    return place.isExternal ? findings : findings.map((finding) => withAbsentNodes(finding, history, context));
   };
   const { areDisksApart } = history;
-  return [
-    [`${place.key}/disks`, areDisksApart ? findingsOf(downDisks, []) : []],
-    [place.key, findingsOf(areDisksApart ? [] : downDisks, others)],
+  // A monitor or manager that went down with the disks of its node belongs to their alert.
+  const isWithDisks = ({ nodes = [], part }: WaitingPart) =>
+    nodes.length > 0 &&
+    nodes.every((node) => downDisks.some(({ host }) => host === node)) &&
+    waitOfPart(waits, part).since - earliestStart(others) >= UNRELATED_AFTER;
+  const { apart = [], rest = [] } = Object.groupBy(others, (one) =>
+    areDisksApart && isWithDisks(one) ? 'apart' : 'rest',
+  );
+  const findingsByKey: [string, CephFinding[]][] = [
+    [`${place.key}/disks`, areDisksApart ? findingsOf(downDisks, apart) : []],
+    [place.key, findingsOf(areDisksApart ? [] : downDisks, rest)],
   ];
+  const newestOn: Record<string, number> = {};
+  for (const { part, nodes = [] } of [...downDisks, ...others])
+    for (const node of nodes) newestOn[node] = Math.max(newestOn[node] ?? 0, waitOfPart(waits, part).since);
+  return { findingsByKey, newestOn };
 }
 
 /** Nobody can start a disk or a monitor on a node that is away, and it needs no replacing. */
@@ -125,7 +135,10 @@ function withAbsentNodes(
   { awayAt = {} }: CephAlertHistory,
   { world }: SystemContext,
 ): CephFinding {
-  const { nodes = [], next } = finding;
+  const { nodes = [], next, codes } = finding;
+  // A node that has just come back has to catch up.
+  const returned = Object.keys(awayAt).filter((node) => world.nodes[node]?.online);
+  if (codes.includes('PG_DEGRADED') && returned.length > 0) return { ...finding, nodes: returned };
   const { away, there } = Object.groupBy(nodes, (node) => (world.nodes[node]?.online === false ? 'away' : 'there'));
   if (!away && there?.every((node) => node in awayAt))
     return {
@@ -186,6 +199,7 @@ function dataTrouble(
   causes: readonly CephFinding[],
   snapshot: CephSnapshot,
 ): CephTrouble {
+  const { storages, good } = snapshot;
   const trouble: CephTrouble = {
     ...commonFields(findings, snapshot),
     key,
@@ -193,6 +207,7 @@ function dataTrouble(
     means: meaningsOf([...findings, ...causes]),
     severity: 'critical',
     nature: 'data',
+    blockedStorages: storages.filter(({ pools }) => blocksGuestDisks(good.status, pools)).map(({ id }) => id),
   };
   if (!findings[0]?.needsNodes) return trouble;
   // Its next step is to bring back these nodes, which another alert may forbid.
@@ -224,7 +239,7 @@ function warningTrouble(
     means,
     over: isOfDisks ? `${place.name} has its disks again` : `${place.name} is OK again`,
     nodes: nodesOf(findings),
-    isWider: findings.some(({ nodes }) => !nodes),
+    isWider: findings.some(({ nodes, isWider }) => !nodes || isWider),
     excusedFor: areNodesAway ? CEPH_NODE_REBOOT_TIME : undefined,
     nature: mayBeWire ? 'wire' : undefined,
     after: isOnlyShown ? 'shown' : common.after,
@@ -234,6 +249,7 @@ function warningTrouble(
 export function cephSilenceTroubles(
   { key, name, isExternal }: CephIdentity,
   { since, at, why }: CephSilence,
+  storages: readonly CephStorage[],
 ): CephTrouble[] {
   if (at - since < SILENT_AFTER) return [];
   let cause = 'Ceph’s monitors probably have no quorum.';
@@ -256,6 +272,7 @@ export function cephSilenceTroubles(
       },
       commands,
       over: `${name} answers again`,
+      blockedStorages: storages.map(({ id }) => id),
       since,
       seenAt: at,
       after: 0,

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { setCephDaemon } from '../../../../adapters/simulator/systems/ceph.ts';
 import {
   approve,
   approveAndHoldInApt,
@@ -43,8 +44,8 @@ test('noout is unset also if the node does not come back', async () => {
 
 test('node reboot holds noout too, warns of another kernel, and fails where a metadata server stays away', async () => {
   const { world, nooutAtReboots } = await openWithCeph();
-  world.simulator.world.onPowerCommand.push(
-    () => (ceph(world).lostDaemon = nooutAtReboots.length > 1 ? 'mds' : undefined),
+  world.simulator.world.onPowerCommand.push(() =>
+    setCephDaemon(world.simulator.world, 'mds.ovh3', nooutAtReboots.length <= 1),
   );
   packages(world, 'ovh3').kernels.push('6.17.9-1-pve');
   packages(world, 'ovh3').rebootFault = 'old-kernel';

@@ -47,7 +47,10 @@ test('a missing DKMS module and a warning of the boot loader stop the reboot unt
 
 test('an OSD that does not come back ends the run, although all placement groups are clean', async () => {
   const { world } = await openWithCeph();
-  world.simulator.world.onPowerCommand.push(() => (ceph(world).lostDaemon = 'osd'));
+  world.simulator.world.onPowerCommand.push(() => {
+    ceph(world).dead.add('osd.4');
+    ceph(world).out.add('osd.4');
+  });
   await approve(world, 'node update ovh3,ovh2', 'update 2 nodes');
   await failsInTimeAfter(world, 'node update', 'back-ovh3');
   await world.oscar.reads('FAILED', 'only 5 of its 6 OSDs up', 'daemons of Ceph are not back', 'ovh2: not begun');

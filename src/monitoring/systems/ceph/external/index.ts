@@ -88,12 +88,13 @@ function assessCluster(
   const views = Object.entries(cluster.views).filter(([, view]) => isCephViewFresh(view, newest, context));
   const silentNodes = views.filter(([, { state }]) => state === 'silent').map(([node]) => node);
   const why = whyNoStatus(views, memory, context);
+  const onIt = memory.storages.filter(({ id }) => storages.includes(id));
   const troubles = silent
-    ? cephSilenceTroubles(ceph, { ...silent, why: `no answer to ${listFirstNames(silentNodes, 3)}` })
+    ? cephSilenceTroubles(ceph, { ...silent, why: `no answer to ${listFirstNames(silentNodes, 3)}` }, onIt)
     : [];
   const unanswered = why ? { why, silent: troubles } : undefined;
   const assessment = good
-    ? assessCeph({ place: ceph, good, tree: [] }, unanswered, course, context)
+    ? assessCeph({ place: ceph, good, tree: [], storages: onIt }, unanswered, course, context)
     : assessUnreadCeph(why ?? 'not read yet', context.at, troubles);
 
   const storagesLine = `Storages on it: ${listFirstNames(storages, 6)}.`;

@@ -1,14 +1,15 @@
 import { z } from 'zod';
 import type { Observation } from '../../../../core/alerts/news.ts';
 import { maybe } from '../../../../core/pve/answers/fields.ts';
-import { StorageConfigRow } from '../../../../core/pve/answers/storage.ts';
+import { cephPoolsOf, StorageConfigRow } from '../../../../core/pve/answers/storage.ts';
 import { hasTrait } from '../../../../core/pve/storage-types.ts';
+import { summarizeCephStatus } from '../../../../core/systems/ceph-status.ts';
 import { pathWithoutQuery, readableRows, strictName, strictText } from '../../../detectors/read-answers.ts';
 import { storageRows } from '../../../detectors/resources.ts';
 import { isStorageOutOfSight } from '../../../detectors/rights/sight.ts';
 import { NODE_ANSWER_STATUS, nodeQuestionEndpoint, parseNodeQuestion, UNKNOWN_FORM } from '../../readings.ts';
 import type { SystemContext, SystemQuery } from '../../system.ts';
-import { summarizeCephStatus } from '../answers.ts';
+import type { CephStorage } from '../identity.ts';
 import { type CephAlertHistory, type LastCephStatus, nextCephStatus } from '../state.ts';
 import { isCephStatusEndpoint } from '../status-queries.ts';
 
@@ -20,7 +21,7 @@ export interface ExternalCephMemory {
   /** The same ids by the config of the storages, when that was last read. */
   configured: string[];
   /** The storages that have monitors of their own. Where `nodes` is set, only those nodes have the storage. */
-  storages: { readonly id: string; readonly nodes?: string[] | undefined }[];
+  storages: (CephStorage & { readonly nodes?: string[] | undefined })[];
   /** The id of the Ceph that Proxmox runs, since a storage may name its monitors too. */
   ownId?: string | undefined;
   /** Each Ceph is kept under the storage that it was first found by. */
@@ -135,7 +136,7 @@ const enabledOnCeph = (data: unknown) =>
 export const externalCephStorages = (data: unknown): ExternalCephMemory['storages'] =>
   enabledOnCeph(data)
     .filter(({ monhost }) => monhost)
-    .map(({ storage, nodes }) => ({ id: storage, nodes: nodes?.split(',') }));
+    .map((row) => ({ id: row.storage, nodes: row.nodes?.split(','), pools: cephPoolsOf(row) }));
 
 function recordStorageConfig(memory: ExternalCephMemory, data: unknown, { world }: SystemContext): void {
   const listed = externalCephStorages(data);

@@ -7,6 +7,7 @@ import * as schema from '../../../../../src/core/pve/answers/for-commands.ts';
 import { TaskStatus } from '../../../../../src/core/pve/answers/for-commands.ts';
 import { GuestConfigAnswer, startsAtBoot } from '../../../../../src/core/pve/answers/guest-config.ts';
 import { replicationJobFrom, replicationStateFrom } from '../../../../../src/core/pve/replication-jobs.ts';
+import { summarizeCephStatus } from '../../../../../src/core/systems/ceph-status.ts';
 import { readMonitoredBackupJobs } from '../../../../../src/monitoring/detectors/backups/jobs.ts';
 import { readClusterStatus } from '../../../../../src/monitoring/detectors/ha/answers.ts';
 import {
@@ -14,7 +15,6 @@ import {
   readPolledReplicationJobs,
 } from '../../../../../src/monitoring/detectors/replication/job.ts';
 import { guestRows } from '../../../../../src/monitoring/detectors/resources.ts';
-import { summarizeCephStatus } from '../../../../../src/monitoring/systems/ceph/answers.ts';
 
 /** Commands and monitoring read the same answer of Proxmox alike. */
 

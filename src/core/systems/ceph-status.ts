@@ -1,15 +1,17 @@
 import { z } from 'zod';
-import { type CephCheck, CephStatusAnswer } from '../../../core/pve/answers/ceph.ts';
-import { maybe, num } from '../../../core/pve/answers/fields.ts';
-import { strictName, strictText } from '../../detectors/read-answers.ts';
+import { type CephCheck, CephStatusAnswer } from '../pve/answers/ceph.ts';
+import { maybe, num } from '../pve/answers/fields.ts';
 
-/** Reads Ceph's status, as Proxmox or `ceph -s` gives it, and its tree of disks. What these return is stored. */
+/** Reads Ceph's status, as Proxmox or `ceph -s` gives it, and its tree of disks. Monitoring stores what these return. */
 
-export type CephStatusSummary = NonNullable<ReturnType<typeof summarizeCephStatus>>;
+export type CephStatusSummary = NonNullable<ReturnType<typeof summarizeCephAnswer>>;
 
 export function summarizeCephStatus(data: unknown) {
   const answer = CephStatusAnswer.safeParse(data).data;
-  if (!answer) return undefined;
+  return answer && summarizeCephAnswer(answer);
+}
+
+export function summarizeCephAnswer(answer: CephStatusAnswer) {
   const { health, osdmap, pgmap, quorum_names: quorum = [], monmap, mgrmap, fsmap } = answer;
   if (!health?.status || !osdmap || !pgmap.pgs_by_state) return undefined;
   const checks = Object.entries(health.checks).sort(([a], [b]) => (a < b ? -1 : 1));
@@ -25,7 +27,11 @@ export function summarizeCephStatus(data: unknown) {
     /** The placement groups, counted by their state in plain words (`are`). */
     groups: pgmap.pgs_by_state.map(({ state_name, count }) => ({ are: plainGroupState(state_name), count })),
     monitors: { names: monitors, quorum, total: monmap?.num_mons ?? monitors.length },
-    manager: mgrmap && { active: mgrmap.available, spares: mgrmap.standbys?.length ?? mgrmap.num_standbys },
+    manager: mgrmap && {
+      active: mgrmap.available,
+      name: mgrmap.active_name,
+      spares: mgrmap.standbys?.length ?? mgrmap.num_standbys,
+    },
     files: fsmap && { ranks: fsmap.by_rank.map(({ status }) => status), spares: fsmap['up:standby'] },
     space: { used: pgmap.bytes_used, total: pgmap.bytes_total },
     /** How many objects lack a copy. */
@@ -40,7 +46,9 @@ function readCheck(code: string, { severity, summary, detail = [] }: CephCheck) 
     const [, disk, host] = /^(osd\.\d+)(?: \([^)]*\bhost=([^,)]+))?/.exec(message) ?? [];
     return disk ? [{ disk, host }] : [];
   });
-  return { code, isError: severity === 'HEALTH_ERR', says: summary?.message?.slice(0, 200) ?? code, disks };
+  const pools = detail.flatMap(({ message }) => /^pool '([^']+)'/.exec(message)?.[1] ?? []);
+  const says = summary?.message?.slice(0, 200) ?? code;
+  return { code, isError: severity === 'HEALTH_ERR', says, disks, ...(pools.length > 0 && { pools }) };
 }
 
 /** The first pattern that fits names the state: a group that is `stale+active+clean` serves nobody. */
@@ -70,6 +78,7 @@ export interface CephTreeDisk {
   readonly name: string;
   readonly host: string;
   readonly up: boolean;
+  readonly deviceClass?: string;
   /** How full it is, as a fraction. */
   readonly used?: number;
   /** The version of Ceph that it runs. */
@@ -78,12 +87,13 @@ export interface CephTreeDisk {
 }
 
 const branch = z.object({
-  type: maybe(strictText),
-  name: maybe(strictText),
-  status: maybe(strictText),
+  type: maybe(z.string()),
+  name: maybe(z.string()),
+  status: maybe(z.string()),
+  device_class: maybe(z.string()),
   percent_used: maybe(num),
-  version: maybe(strictName),
-  ceph_version_short: maybe(strictName),
+  version: maybe(z.string().min(1)),
+  ceph_version_short: maybe(z.string().min(1)),
   get children() {
     return z.array(branch).optional();
   },
@@ -102,5 +112,7 @@ function disksBelow(item: Branch, host?: Branch): CephTreeDisk[] {
   if (type !== 'osd') return children.flatMap((child) => disksBelow(child, type === 'host' ? item : host));
   if (!name || !host?.name) return [];
   const used = percent === undefined ? undefined : percent / 100;
-  return [{ name, host: host.name, up: status === 'up', used, runs, installed: host.version }];
+  return [
+    { name, host: host.name, up: status === 'up', deviceClass: item.device_class, used, runs, installed: host.version },
+  ];
 }
