@@ -150,3 +150,12 @@
   what: new kind of call
   reason: The manual promised the plan, and the outage alert pointed to it. These are the reads of any cluster's plan, 98 a day.
   changelog: A single host gets its weekly recovery plan
+
+- part: idle-calls
+  releases: [fa1f9fab, 79ee7c8d, 1b71ee9b, 8e9b72b6, 184f87f0, 0.10.0, 0.11.0]
+  id: 'watching: API GET /nodes/{node}/disks/zfs/{id}'
+  what: asks much more
+  reason: >-
+    Without SSH, a failed pool went unreported for up to 15 minutes. This adds half a call a minute for each pool, one at
+    a time on each node, and a site that has raised `watch.health` keeps its pace.
+  changelog: the status of each ZFS pool is read every two minutes
