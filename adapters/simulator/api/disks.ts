@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { GIB } from '../../../src/core/basics/byte-units.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
+import { requireRoomToAllocate } from '../cluster/thick-lvm.ts';
 import {
   type ApiRoute,
   badParameters,
@@ -58,8 +59,10 @@ function allocateVolume(
 ) {
   const { vmid } = guest;
   if (guest.kind === 'lxc') return allocateContainerVolume(call, vmid, { key: '', storage, gib, options: [] });
+  requireRoomToAllocate(call.world, guest.node, storage, gib * GIB);
   const isFile = ['dir', 'nfs', 'btrfs'].includes(storage.type);
-  const nameOf = (n: number) => (isFile ? `${vmid}/vm-${vmid}-disk-${n}.${format}` : `vm-${vmid}-disk-${n}`);
+  const ending = storage.type === 'lvm' && format === 'qcow2' ? '.qcow2' : '';
+  const nameOf = (n: number) => (isFile ? `${vmid}/vm-${vmid}-disk-${n}.${format}` : `vm-${vmid}-disk-${n}${ending}`);
   const taken = new Set(call.world.volumesOn(guest.node, storage.id).map(({ volid }) => volid));
   let number = 0;
   while (taken.has(`${storage.id}:${nameOf(number)}`)) number++;

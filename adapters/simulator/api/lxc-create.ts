@@ -5,6 +5,7 @@ import { setIdentity } from '../cluster/identity.ts';
 import type { SimulatedGuest, SimulatedStorage, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
 import { systemOfTemplate, warnWithoutNesting } from '../cluster/template-system.ts';
+import { requireRoomToAllocate } from '../cluster/thick-lvm.ts';
 import {
   badParameters,
   guestKindLabel,
@@ -271,6 +272,7 @@ export function allocateContainerVolume(
   vmid: number,
   { storage, gib: size }: DiskRequest,
 ): SimulatedVolume {
+  requireRoomToAllocate(call.world, call.node.name, storage, size * GIB);
   let disk = 0;
   const taken = new Set(call.world.volumesOn(call.node.name, storage.id).map((each) => each.volid));
   while (taken.has(volumeName(storage, vmid, disk).volid)) disk++;

@@ -116,8 +116,18 @@ async function restoreFromArchive(
   if (archived['unprivileged'] !== '1' && !isPrivileged && !hasPrivilege(call, '/', 'Sys.Modify'))
     throw new Error('Permission check failed (/, Sys.Modify)');
   const allocated: SimulatedVolume[] = [];
+  const allocate = (disk: DiskRequest) => {
+    try {
+      return allocateContainerVolume(call, guest.vmid, disk);
+    } catch (error) {
+      // The old disks stay on the storage, but the configuration is deleted (pve-container 6.1, source).
+      for (const { volid, node } of allocated) world.dropVolume(volid, node);
+      guest.config = {};
+      throw error;
+    }
+  };
   const diskLines = disksToRestore(call, archived).map((disk) => {
-    const volume = allocateContainerVolume(call, guest.vmid, disk);
+    const volume = allocate(disk);
     allocated.push(volume);
     for (const advice of thinPoolAdvice(call.state.storages.get(volume.storage), volume.volid)) run.log(advice);
     return [disk.key, [volume.volid, ...disk.options, `size=${disk.gib}G`].join(',')] as const;

@@ -73,8 +73,9 @@ function allocateDrive(call: RouteCall, vmid: number, storage: SimulatedStorage,
   const { world } = call;
   const isFile = storage.path !== undefined;
   const format = call.params.format ?? propertyValue(line, 'format') ?? 'raw';
+  const ending = storage.type === 'lvm' && format === 'qcow2' ? '.qcow2' : '';
   const volidOf = (name: string) =>
-    `${storage.id}:${isFile ? `${vmid}/vm-${vmid}-${name}.${format}` : `vm-${vmid}-${name}`}`;
+    `${storage.id}:${isFile ? `${vmid}/vm-${vmid}-${name}.${format}` : `vm-${vmid}-${name}${ending}`}`;
   const taken = new Set(world.volumesOn(call.node.name, storage.id).map(({ volid }) => volid));
   let index = 0;
   while (taken.has(volidOf(`disk-${index}`))) index++;

@@ -5,6 +5,7 @@ import { identityAfterRestore, setIdentity } from '../cluster/identity.ts';
 import { hostDevicesOf } from '../cluster/start-requirements.ts';
 import type { SimulatedGuest, SimulatedVolume } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
+import { requireRoomToAllocate } from '../cluster/thick-lvm.ts';
 import { thinPoolAdvice } from '../cluster/thin-pools.ts';
 import {
   type ApiRoute,
@@ -194,6 +195,7 @@ function allocateDisk(
   const storage = call.state.storages.get(id);
   if (!storage?.content.some((kind) => /images|vm-vol/.test(kind)))
     throw new Error(`Content type 'images' is not available on storage '${id}'`);
+  requireRoomToAllocate(call.world, guest.node, storage, size);
   const volume: SimulatedVolume = {
     volid: `${id}:vm-${guest.vmid}-disk-${index}`,
     storage: id,

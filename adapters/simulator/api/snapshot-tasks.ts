@@ -4,6 +4,7 @@ import { identityIn, noteConfigWrite, setIdentity } from '../cluster/identity.ts
 import { replicatableVolumes, replicationStateOn } from '../cluster/replication.ts';
 import type { SimulatedGuest, SimulatedReplicationJob, SimulatedSnapshot } from '../cluster/state.ts';
 import type { TaskRun } from '../cluster/tasks.ts';
+import { requireRoomToAllocate } from '../cluster/thick-lvm.ts';
 import { haltGuest } from '../cluster/world.ts';
 import type { SimulatedDisk } from '../disks/index.ts';
 import { guestKindLabel, isParamOn, type RouteCall, recordEffect } from './call.ts';
@@ -71,6 +72,14 @@ function recordSnapshotEffect(call: RouteCall, kind: string, guest: SimulatedGue
   recordEffect(call, kind, `${guest.vmid}/${name}`, { node: guest.node, upid: run.upid });
 }
 
+function requireRoomForSnapshot({ world, state }: RouteCall, guest: SimulatedGuest): void {
+  const volumes = disksOf(guest).flatMap(([, volid]) => world.volumeOn(guest.node, volid) ?? []);
+  for (const storage of state.storages.values()) {
+    const bytes = volumes.reduce((sum, volume) => sum + (volume.storage === storage.id ? volume.size : 0), 0);
+    requireRoomToAllocate(world, guest.node, storage, bytes);
+  }
+}
+
 export async function createSnapshot(
   call: RouteCall,
   guest: SimulatedGuest,
@@ -103,6 +112,7 @@ export async function createSnapshot(
       for (const [key, volid] of disksOf(guest)) run.log(`snapshotting 'drive-${key}' (${volid})`);
     await run.pass(0.4, 'prepared');
     if (!snapshot.vmstate) thawAfterSnapshot(guest, run);
+    requireRoomForSnapshot(call, guest);
   } catch (error) {
     guest.snapshots = guest.snapshots.filter((each) => each !== snapshot);
     guest.lock = undefined;
@@ -206,6 +216,16 @@ function prepareZfsRollback(call: RouteCall, guest: SimulatedGuest, wanted: Simu
   if (removed) run.log(`WARN: you shouldn't remove '${wanted.name}' before running the next replication!`);
 }
 
+/** A volume chain has no branches, on any type of storage (pve-storage 9.1, source). */
+function checkNewestInChain({ state }: RouteCall, guest: SimulatedGuest, wanted: SimulatedSnapshot): void {
+  if (guest.snapshots.at(-1) === wanted) return;
+  for (const [, volid] of disksOf(guest)) {
+    const [id = '', name] = volid.split(':');
+    if (volid.endsWith('.qcow2') && Number(state.storages.get(id)?.place?.['snapshot-as-volume-chain']))
+      throw new Error(`can't rollback, '${wanted.name}' is not most recent snapshot on '${name}'`);
+  }
+}
+
 export async function rollBackToSnapshot(
   call: RouteCall,
   guest: SimulatedGuest,
@@ -217,6 +237,7 @@ export async function rollBackToSnapshot(
   await waitForReplication(call, guest, run, `can't lock file '${lockFile}' - got timeout`);
   const wanted = requireSnapshot(guest, name);
   if (guest.template) throw new Error(`you can't rollback if vm is a template`);
+  checkNewestInChain(call, guest, wanted);
   prepareZfsRollback(call, guest, wanted, run);
   if (wanted.snapstate) throw new Error(`unable to rollback to incomplete snapshot (snapstate = ${wanted.snapstate})`);
   checkLock(guest);

@@ -303,14 +303,16 @@ function rootVolume(spec: GuestSpec, kind: SimulatedGuest['kind'], storage: Simu
   const isSubvolume = kind === 'lxc' && zfs;
   const name = `${isSubvolume ? 'subvol' : 'vm'}-${spec.vmid}-disk-0`;
   const isFile = ['dir', 'nfs', 'btrfs'].includes(storage.type);
-  const volid = isFile ? `${storage.id}:${spec.vmid}/${name}.raw` : `${storage.id}:${name}`;
+  const format = spec.format ?? 'raw';
+  const ending = isFile || format === 'qcow2' ? `.${format}` : '';
+  const volid = `${storage.id}:${isFile ? `${spec.vmid}/` : ''}${name}${ending}`;
   return {
     volid,
     storage: storage.id,
     node: storage.shared ? undefined : spec.node,
     vmid: spec.vmid,
     content: kind === 'lxc' ? 'rootdir' : 'images',
-    format: isSubvolume ? 'subvol' : 'raw',
+    format: isSubvolume ? 'subvol' : format,
     size: size * GIB,
     used: Math.min(size, 2) * GIB,
     ctime: 1_795_000_000,

@@ -93,7 +93,7 @@ export interface StorageSpec {
   pool?: string;
   /** LVM lists this `lvmthin` storage as the thin pool `pve/data`, which can fail. */
   hasThinPool?: true;
-  /** Where its server is: `server`, `export` … */
+  /** Further settings: `server`, `export`, `snapshot-as-volume-chain` … */
   place?: Readonly<Record<string, string>>;
 }
 
@@ -108,6 +108,8 @@ export interface TemplateSpec {
 export interface GuestSpec {
   vmid: number;
   kind?: 'lxc' | 'qemu';
+  /** The format of a VM's disk. It is raw by default. */
+  format?: 'qcow2';
   node: string;
   name: string;
   running?: boolean;

@@ -6,6 +6,7 @@ import { Harms } from './harms.ts';
 import { countQuorumVotes, nodesVisibleFrom, type Qdevice, type Votes } from './quorum.ts';
 import { UnfinishedReceives } from './receives.ts';
 import type { ClusterState, NodeState, SimulatedGuest, SimulatedStorage, SimulatedVolume } from './state.ts';
+import { reservedBytes } from './thick-lvm.ts';
 import { ThinPools } from './thin-pools.ts';
 import type { SimulatedApiVersion, SimulatorClock } from './types.ts';
 import { DaemonWorkers } from './workers.ts';
@@ -234,7 +235,9 @@ export class World {
 
   /** Bytes in use on that node's view of a storage. */
   used(node: string, storage: SimulatedStorage): number {
-    const volumes = this.volumesOn(node, storage.id).reduce((total, volume) => total + volume.used, 0);
+    const bytesOf = (volume: SimulatedVolume) =>
+      storage.type === 'lvm' ? reservedBytes(this.state, volume) : volume.used;
+    const volumes = this.volumesOn(node, storage.id).reduce((total, volume) => total + bytesOf(volume), 0);
     return Math.min(usableBytes(storage), storage.used + volumes + (this.#filled.get(storageKey(node, storage)) ?? 0));
   }
 

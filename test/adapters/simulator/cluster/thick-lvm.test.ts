@@ -1,0 +1,53 @@
+import { expect, test } from 'vitest';
+import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts';
+import type { GuestSpec, StorageSpec } from '../../../../adapters/simulator/cluster/types.ts';
+import { GIB } from '../../../../src/core/basics/byte-units.ts';
+import { openTestClient } from '../../../support/fakes/simulator-client.ts';
+
+const CHAINS = { 'snapshot-as-volume-chain': '1' };
+const SNAPSHOTS = '/nodes/ovh1/qemu/300/snapshot';
+
+/** Guest 300 has a disk of 200 GiB on a storage of 500 GiB. */
+async function open(
+  storage: Pick<StorageSpec, 'type' | 'place'>,
+  guest: Partial<GuestSpec> = { kind: 'qemu', format: 'qcow2' },
+) {
+  const spec = demoWorld('9.2');
+  spec.storages!.push({ id: 'san', content: ['images', 'rootdir'], shared: true, total: 500 * GIB, ...storage });
+  spec.guests!.push({ vmid: 300, node: 'ovh1', name: 'erp', storage: 'san', disk: 200, running: false, ...guest });
+  const client = await openTestClient({ world: spec });
+  const ends = async (...call: Parameters<typeof client.call>) => client.ended((await client.call(...call)).data);
+  const usedGib = async () => (await client.call('GET', '/nodes/ovh1/storage/san/status')).data.used / GIB;
+  return { client, ends, usedGib };
+}
+
+test('on thick LVM a snapshot reserves the whole disk again, and one that does not fit fails cleanly', async () => {
+  const { client, ends, usedGib } = await open({ type: 'lvm', place: CHAINS });
+  expect(await usedGib()).toBe(200);
+  expect(await ends('POST', SNAPSHOTS, { snapname: 'v1' })).toBe('OK');
+  expect(await usedGib()).toBe(400);
+  expect(await ends('POST', SNAPSHOTS, { snapname: 'v2' })).toContain('not enough free space');
+  expect((await client.call('GET', SNAPSHOTS)).data).toMatchObject([{ name: 'v1' }, { name: 'current' }]);
+  expect(await ends('DELETE', `${SNAPSHOTS}/v1`)).toBe('OK');
+  expect(await usedGib()).toBe(200);
+});
+
+test.each([
+  [CHAINS, /is not most recent snapshot/],
+  [{}, /^OK$/],
+])('on NFS with %o, a rollback to the older of two snapshots ends with %s', async (place, end) => {
+  const { ends } = await open({ type: 'nfs', place });
+  for (const snapname of ['v1', 'v2']) await ends('POST', SNAPSHOTS, { snapname });
+  expect(await ends('POST', `${SNAPSHOTS}/v1/rollback`)).toMatch(end);
+  expect(await ends('POST', `${SNAPSHOTS}/v2/rollback`)).toBe('OK');
+});
+
+test('a container that does not fit twice on thick LVM loses its configuration in an overwrite, but not its disk', async () => {
+  const { client, ends, usedGib } = await open({ type: 'lvm' }, { disk: 300 });
+  expect(await ends('POST', '/nodes/ovh1/vzdump', { vmid: '300', storage: 'backups' })).toBe('OK');
+  const [backup] = (await client.call('GET', '/nodes/ovh1/storage/backups/content', { vmid: '300' })).data;
+  const restore = { vmid: '300', ostemplate: backup.volid, restore: '1', force: '1', storage: 'san' };
+  expect(await ends('POST', '/nodes/ovh1/lxc', restore)).toContain('not enough free space');
+  expect((await client.call('GET', '/nodes/ovh1/lxc/300/config')).status).toBe(500);
+  expect(await usedGib()).toBe(300);
+});
