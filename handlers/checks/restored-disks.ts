@@ -3,6 +3,7 @@ import { fail } from '../../src/core/failure.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { hasTrait } from '../../src/core/pve/storage-types.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
+import { formatBytes } from '../../src/core/text/format.ts';
 import {
   diskLabel,
   emptyDisksLines,
@@ -20,7 +21,7 @@ export const restoredDisksCheck = defineCheck({
   async inspect(changes, context) {
     const restores = await readPlannedRestores(changes, context);
     for (const restore of restores) if (!restore.isCopy) assertNoNodePaths(restore, context.what);
-    await Promise.all(restores.map((restore) => assertDiskSizesKnown(restore, context)));
+    await Promise.all(restores.map((restore) => assertDisksCanBeMade(restore, context)));
     return { risks: restores.flatMap(missingDataDangers) };
   },
 });
@@ -36,21 +37,31 @@ function assertNoNodePaths({ archived, asRoot, change, present }: PlannedRestore
   fail('no-privilege', { what, why, next: cardText`leave overwrite: out to get a copy without them; or ${asRoot}` });
 }
 
-/** Only a subvolume or a folder needs no size. If a restore fails, Proxmox deletes the container's configuration. */
-async function assertDiskSizesKnown(
-  { archived, change: { given, node, type } }: PlannedRestore,
-  context: CheckContext,
+/**
+ * Proxmox allocates a container's new disks beside its old ones. If that fails, it deletes the configuration and leaves
+ * the old disks behind (pve-container 6.1, source).
+ */
+async function assertDisksCanBeMade(
+  { archived, change: { given, kind, node, type } }: PlannedRestore,
+  { everything, what }: CheckContext,
 ): Promise<void> {
-  const unsized = archived.disks.filter(({ size, storage }) => type === 'lxc' && storage !== undefined && size === 0);
-  for (const { key } of unsized) {
-    const [id] = (given[key] ?? given['storage'] ?? '').split(':');
-    const storage = (await context.everything.storages(node)).find((candidate) => candidate.id === id);
+  const onStorages = archived.disks.filter(({ storage }) => type === 'lxc' && storage !== undefined);
+  for (const [id, disks] of Map.groupBy(onStorages, ({ key }) => (given[key] ?? given['storage'])?.split(':')[0])) {
+    const storage = (await everything.storages(node)).find((candidate) => candidate.id === id);
+    // A subvolume or a folder needs no size.
     if (!storage || hasTrait(storage.type, 'subvolumes') || hasTrait(storage.type, 'image-files')) continue;
-    fail('conflict', {
-      what: context.what,
-      why: `The backup names no size for ${key}, and ${storage.id} (${storage.type}) makes no disk without one`,
-      next: 'choose a storage: on ZFS or in a directory',
-    });
+    const unsized = disks.find(({ size }) => size === 0);
+    if (unsized)
+      fail('conflict', {
+        what,
+        why: `The backup names no size for ${unsized.key}, and ${id} (${storage.type}) makes no disk without one`,
+        next: 'choose a storage: on ZFS or in a directory',
+      });
+    const needs = disks.reduce((sum, { size }) => sum + size, 0);
+    if (!hasTrait(storage.type, 'thick') || storage.free === undefined || needs <= storage.free) continue;
+    const when = kind === 'replace' ? 'before Proxmox deletes the old ones' : 'at once';
+    const why = `The new disks need ${formatBytes(needs)} ${when}, and ${id} (thick LVM) has ${formatBytes(storage.free)} free`;
+    fail('conflict', { what, why, next: 'free space there, or choose another storage:' });
   }
 }
 

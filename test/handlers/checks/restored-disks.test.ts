@@ -40,6 +40,26 @@ test.each<Row>(
   expectFindings(restoredDisksCheck, changes, finds, tank('lvmthin'), ...given),
 );
 
+const thick = (id: string, free?: number) => storage(id, { type: 'lvm', free: free && free * GIB });
+const twoDisks = holds({
+  disks: ['rootfs', 'mp0'].map((key) => ({ key, storage: 'san', size: 150 * GIB, held: true, rest: '' })),
+});
+const onSan = { storage: 'local-zfs', rootfs: 'san:150', mp0: 'san:150,mp=/data' };
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['refuses disks that do not fit beside the old ones', replace({ given: onSan }), refused('conflict', '300 GiB before Proxmox deletes the old', 'san', '200 GiB free')],
+  ['refuses a new container that does not fit', restore({ given: { storage: 'san' } }), refused('conflict', '300 GiB at once')],
+  ['takes disks that just fit', replace({ given: onSan }), NOTHING, thick('san', 300)],
+  ['counts each storage by itself', replace({ given: { ...onSan, mp0: 'vg:150' } }), NOTHING, thick('vg', 150)],
+  ['refuses if only the second storage is too small', replace({ given: { ...onSan, mp0: 'vg:150' } }), refused('conflict', '150 GiB', 'vg'), thick('vg', 149)],
+  ['does not take unknown space for none', replace({ given: onSan }), NOTHING, thick('san')],
+  ['lets a thin pool promise more', replace({ given: onSan }), NOTHING, storage('san', { type: 'lvmthin' })],
+  ['leaves a VM alone, whose old disks are deleted first', replace({ type: 'qemu', given: { storage: 'san' } }), NOTHING],
+])('on thick LVM, the check restored-disks %s', (_name, changes, finds, ...given) =>
+  expectFindings(restoredDisksCheck, changes, finds, thick('san', 200), twoDisks, ...given),
+);
+
 test('the check restored-disks refuses a disk without a size that is itself given to LVM', () =>
   expectFindings(
     restoredDisksCheck,

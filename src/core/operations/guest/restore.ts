@@ -145,10 +145,15 @@ export const REPLACE_GUEST = {
     const config = await fetchGuestConfig(cluster, wanted);
     const killed = taskWasKilled(task.exit) || config?.['lock'] === 'create';
     if (killed) return probeAnswer('partial', `${name} is half restored: its task was killed`, task.upid);
-    const deleted = 'Proxmox deleted its old disks, and then the restore failed';
-    if (!config) return probeAnswer('absent', `${name} is gone: ${deleted}`, task.upid);
+    // If the new disks of a container cannot be allocated, Proxmox deletes only its configuration.
+    const gone = 'the restore failed, and Proxmox deleted its configuration. Its old disks may still be on the storage';
+    if (!config) return probeAnswer('absent', `${name} is gone: ${gone}`, task.upid);
     if (!parseGuestSetup(config).volumes.some(({ storage }) => storage !== undefined))
-      return probeAnswer('absent', `${name} has no disks now: ${deleted}`, task.upid);
+      return probeAnswer(
+        'absent',
+        `${name} has no disks now: Proxmox removed them, and then the restore failed`,
+        task.upid,
+      );
     return probeAnswer(
       'absent',
       `${name} was not touched: the restore failed before Proxmox deleted anything`,

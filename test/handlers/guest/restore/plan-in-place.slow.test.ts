@@ -48,7 +48,7 @@ describe('restore in place', () => {
     await asks({}, ({ simulator }) => simulator.onTask({ type: 'vzrestore' }, { fail, stage: 'unpacking' }));
     await world.becomes('failed', 'ct restore');
     const card = await world.alice.reads('FAILED', 'replace CT 110 metabase');
-    expect(card).toContain('CT 110 is gone: Proxmox deleted its old disks, and then the restore failed');
+    expect(card).toContain('CT 110 is gone: the restore failed, and Proxmox deleted its configuration');
     expect(card).toContain(fail);
     expect(world.guest(110)).toBeUndefined();
     const [line = ''] = /ct restore vmid:110 from:\S+ node:ovh3 overwrite:yes/.exec(card) ?? [];
