@@ -43,7 +43,7 @@ export function storagesOfNode(
       shared: row.shared || hasTrait(type, 'shared'),
       active: report !== undefined,
       disabled: isDisabled || undefined,
-      hasVolumeChains: (type === 'lvm' && row['snapshot-as-volume-chain']) || undefined,
+      hasVolumeChains: row['snapshot-as-volume-chain'] || undefined,
       free: total === undefined || used === undefined ? undefined : Math.max(0, total - used),
       total,
     };

@@ -53,6 +53,7 @@ import { sameAddressCheck } from './same-address.ts';
 import { sharedNumberCheck } from './shared-number.ts';
 import { sizesFitCheck } from './sizes-fit.ts';
 import { sizesForHaCheck } from './sizes-for-ha.ts';
+import { snapshotCostsCheck } from './snapshot-costs.ts';
 import { snapshotsEndCheck } from './snapshots-end.ts';
 import { startsAtBootCheck } from './starts-at-boot.ts';
 import { stoppedBackupCheck } from './stopped-backup.ts';
@@ -104,6 +105,7 @@ export const checks: readonly PlanCheck[] = [
   guestSettingsCheck,
   diskLimitCheck,
   diskStorageCheck,
+  snapshotCostsCheck,
 
   // Whether a guest can run where it is put.
   emptiedNodeCheck,

@@ -104,7 +104,7 @@ async function plan(wanted: Wanted, context: PlanContext): Promise<PlanBody<Crea
     { label: 'Free', value: storage.free },
     ...(found.status === 'running' ? fuseCaution(detail, 'the snapshot') : []),
   ];
-  if (storage.zfs !== false && snapshotRetentionOf(found, context.defaults.snapshots))
+  if ((storage.onlyNewestOn || storage.zfs === 'unknown') && snapshotRetentionOf(found, context.defaults.snapshots))
     observations.push({
       label: 'Schedule',
       value: 'newer snapshots will follow, and a rollback to this one deletes them',

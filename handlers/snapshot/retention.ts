@@ -172,9 +172,11 @@ function preview(plan: Plan<RetentionIntent>): Card {
 
 function result(plan: Plan<RetentionIntent>, run: RunRecord): Card {
   const created = plan.steps.filter(({ probe }) => probe.kind === 'snapshot-exists').length;
+  // What the checks have added is about the time before the run.
+  const facts = plan.observations.filter(({ stands }) => stands === undefined);
   return {
     ...resultCard(`Scheduled snapshots: ${created} created, ${plan.steps.length - created} deleted`, run),
     table: { columns: ['Guest', 'Created', 'Deleted'], rows: plan.intent.table },
-    facts: plan.observations.length > 0 ? plan.observations : undefined,
+    facts: facts.length > 0 ? facts : undefined,
   };
 }

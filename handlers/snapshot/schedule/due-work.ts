@@ -4,12 +4,15 @@ import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { guestLock } from '../../../src/core/plans/lock-names.ts';
 import { guestLabel } from '../../../src/core/pve/guest-label.ts';
 import { SCHEDULED_SNAPSHOT_NAME, type SnapshotClass } from '../../../src/core/site/house-rules.ts';
+import { formatBytes } from '../../../src/core/text/format.ts';
 import { createPacer } from '../../../src/core/waiting/give-way.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import { describeMissingDisks } from '../../guest/missing-disks.ts';
+import { bytesOn, type Qcow2Disk, readThickDisks } from '../../guest/qcow2-disks.ts';
 import { readJobsWithState } from '../../guest/snapshots.ts';
 import {
   planSnapshotUpkeep,
+  SNAPSHOT_CLASSES,
   type SnapshotRetention,
   scheduledClassOf,
   scheduledSnapshotName,
@@ -82,16 +85,48 @@ export async function findSnapshotWork(guests: readonly Guest[], context: Snapsh
   const found: GuestSnapshotWork[] = [];
   const skipped: SkippedSnapshotWork[] = [];
   const pace = createPacer();
+  const keepRoom = createRoomKeeper(guests, context);
   while (waiting.length > 0 && !(areMany && found.length >= MAX_GUESTS_PER_PLAN)) {
     await pace();
     const batch = waiting.splice(0, areMany ? MAX_GUESTS_PER_PLAN - found.length : AT_ONCE);
     const results = await Promise.all(batch.map(({ guest, keep }) => workOf(guest, keep, context)));
     for (const result of results) {
-      if (result.work) found.push(result.work);
       skipped.push(...result.left);
+      const work = result.work && (await keepRoom(result.work, skipped));
+      if (work && work.make.length + work.remove.length > 0) found.push(work);
     }
   }
   return { ...fitIntoOnePlan(found, context), skipped: skipped, unread: waiting.length };
+}
+
+/** Leaves out the snapshots that would leave less than a fifth of a thick LVM storage free, counting guest after guest. */
+function createRoomKeeper(guests: readonly Guest[], { reader, everything, reserved }: SnapshotWorkContext) {
+  let taken: Qcow2Disk[] | undefined;
+  // The free space does not show yet what other plans are about to create.
+  const readPending = () =>
+    guests.flatMap((guest) =>
+      SNAPSHOT_CLASSES.filter((kind) => reserved.has(snapshotClassReservation(reader.name, guest.vmid, kind))).map(() =>
+        readThickDisks(guest, everything),
+      ),
+    );
+  return async (work: GuestSnapshotWork, skipped: SkippedSnapshotWork[]): Promise<GuestSnapshotWork> => {
+    const own = await readThickDisks(work.guest, everything);
+    if (own.length === 0) return work;
+    taken ??= (await Promise.all(readPending())).flat();
+    for (const index of work.make.keys()) {
+      const all: Qcow2Disk[] = [...taken, ...own];
+      const full = own.find(({ place, storage: { free = 0, total = 0 } }) => free - bytesOn(place, all) < total / 5);
+      if (full) {
+        const room =
+          full.storage.free === undefined ? 'whose free space is unknown' : 'and less than a fifth would stay free';
+        const says = `${guestLabel(work.guest)}: a snapshot reserves ${formatBytes(bytesOn(full.place, own))} on ${full.place}, ${room}`;
+        skipped.push({ says, lasting: true });
+        return { ...work, make: work.make.slice(0, index) };
+      }
+      taken = all;
+    }
+    return work;
+  };
 }
 
 const currentHour = ({ clock }: SnapshotWorkContext): number => Math.floor(clock.now() / toMs(HOUR));

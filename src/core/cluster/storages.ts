@@ -7,7 +7,7 @@ export interface Storage {
   readonly active: boolean;
   /** It is switched off, or meant for other nodes. Any other storage that is not active has failed. */
   readonly disabled?: true;
-  /** It is an LVM storage with `snapshot-as-volume-chain`, and so takes qcow2 images. */
+  /** With `snapshot-as-volume-chain`, each snapshot of a qcow2 disk is a volume of its own. LVM then takes qcow2. */
   readonly hasVolumeChains?: true;
   /** Both are in bytes. */
   readonly free?: number;

@@ -46,7 +46,7 @@ export const PLAN_DANGER_CODES = {
   'protection-no-help': ['caution', 'A protected guest is rolled back.'],
   'scheduled-snapshots-lost': ['serious', 'A rollback deletes newer scheduled snapshots.'],
   'not-made-here': ['caution', 'The bot did not make the snapshot that is deleted.'],
-  'little-room': ['caution', 'Less than a tenth of the storage is free.'],
+  'little-room': ['caution', 'Less than a tenth of the storage is or will be free.'],
   'zfs-snapshots-lost': ['serious', 'A live migration deletes ZFS snapshots made outside Proxmox.'],
   'snapshots-stay': ['caution', 'Snapshots remain on the old copy of a moved disk.'],
   'ends-snapshots': ['serious', 'The guest can no longer have snapshots.'],

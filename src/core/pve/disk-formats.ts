@@ -10,7 +10,7 @@ export const lacksOwnSnapshots = ({ type }: Storage): boolean =>
  * Unless it is told otherwise the API makes raw images, and one of those ends the snapshots of its whole VM. The result
  * is empty where there is no choice.
  */
-export function newDiskFormat(guest: GuestType, storage: Storage): { readonly format?: 'qcow2' } {
-  const takesQcow2 = hasTrait(storage.type, 'image-files') || storage.hasVolumeChains;
+export function newDiskFormat(guest: GuestType, { type, hasVolumeChains }: Storage): { readonly format?: 'qcow2' } {
+  const takesQcow2 = hasTrait(type, 'image-files') || (hasTrait(type, 'thick') && hasVolumeChains);
   return guest === 'qemu' && takesQcow2 ? { format: 'qcow2' } : {};
 }

@@ -13,7 +13,8 @@ export type StorageTrait =
   | 'snapshots' // It takes snapshots itself, of any disk.
   | 'subvolumes' // A container's disk can be a subvolume with a quota, and snapshots move along with a disk.
   | 'thick' // A disk takes its whole size at once. So does each snapshot, which needs volume chains.
-  | 'thin-pool'; // It is a thin pool of LVM. Deleted files keep their space, and a failed one reports 0 bytes used.
+  | 'thin-pool' // It is a thin pool of LVM. Deleted files keep their space, and a failed one reports 0 bytes used.
+  | 'zfs'; // It is ZFS, on the node or over iSCSI, and so rolls back only to the newest snapshot.
 
 const STORAGE_TYPES = new Map<string | undefined, readonly StorageTrait[]>([
   ['btrfs', ['snapshots', 'subvolumes', 'copyable', 'local-folder']],
@@ -28,8 +29,8 @@ const STORAGE_TYPES = new Map<string | undefined, readonly StorageTrait[]>([
   ['nfs', ['shared', 'image-files', 'nas', 'network-mount', 'root-reserve']],
   ['pbs', ['shared', 'root-reserve']],
   ['rbd', ['shared', 'snapshots', 'ceph']],
-  ['zfs', ['shared', 'snapshots']],
-  ['zfspool', ['snapshots', 'subvolumes', 'copyable', 'lists-at-once']],
+  ['zfs', ['shared', 'snapshots', 'zfs']],
+  ['zfspool', ['snapshots', 'subvolumes', 'copyable', 'lists-at-once', 'zfs']],
 ]);
 
 export const isKnownStorageType = (type: string): boolean => STORAGE_TYPES.has(type);

@@ -250,6 +250,7 @@ const LOOKS_AT: Readonly<Record<string, string>> = {
   'shared-number': NEW_GUESTS,
   'sizes-fit': SIZES,
   'sizes-for-ha': SIZES,
+  'snapshot-costs': 'snapshot',
   'snapshots-end': ARRIVING_DISKS,
   'starts-at-boot': 'node-reboot',
   'stopped-backup': 'stop-backup',
