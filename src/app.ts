@@ -20,7 +20,7 @@ import { readCaCertificate } from './config/file-permissions.ts';
 import { readDefaults } from './config/load-site-files.ts';
 import type { ClusterConfig, Config } from './config/schema.ts';
 import { readSiteScripts } from './config/site-scripts.ts';
-import type { PbsConnection } from './core/backups/pbs.ts';
+import { type PbsConnection, pbsAddressOf } from './core/backups/pbs.ts';
 import type { Clock } from './core/clock.ts';
 import type { ClusterConnection } from './core/cluster/cluster.ts';
 import type { Command } from './core/commands/command.ts';
@@ -104,11 +104,8 @@ export function connectBackupServers(config: Config, clock: Clock): PbsConnectio
   );
 }
 
-function tlsOptions({ ca, fingerprints, viaProxy }: Pick<ClusterConfig, 'ca' | 'fingerprints' | 'viaProxy'>) {
-  const tls: { fingerprints?: string[]; ca?: string; viaProxy: boolean } = { viaProxy };
-  if (fingerprints) tls.fingerprints = fingerprints;
-  if (ca) tls.ca = readCaCertificate(ca);
-  return tls;
+export function tlsOptions({ ca, certificateNames, fingerprints, viaProxy }: ClusterConfig | Config['pbs'][string]) {
+  return { ca: ca ? readCaCertificate(ca) : undefined, certificateNames, fingerprints, viaProxy };
 }
 
 /** The adapter is loaded at the first read. A CA that cannot be read throws Failed at once. */
@@ -184,7 +181,7 @@ function kubernetesByCluster({ clusters }: Config): ReadonlyMap<string, Kubernet
 function clustersWithKnownBackups({ config, clusters, pbs = [], ssh = [], clock }: AssemblyParts): ClusterConnection[] {
   const servers = pbs.flatMap((connection) => {
     const entry = config.pbs[connection.name];
-    return entry ? [{ url: entry.url, fingerprints: entry.fingerprints, connection }] : [];
+    return entry ? [{ ...pbsAddressOf(entry), connection }] : [];
   });
   return clusters.map((connection) => {
     const nodes = ssh.find(({ cluster }) => cluster === connection.name)?.reader;

@@ -304,7 +304,7 @@ function untrustedCertificateFailure(attempt: ApiAttempt, url: string, code: str
   return failure('unavailable', {
     ...notSent,
     why: `${url} has a certificate for another name or address; nothing was sent`,
-    next: 'write an address from the certificate under urls:, or set fingerprints: instead of ca:',
+    next: 'write a name from the certificate under certificateNames: or urls:, or set fingerprints: instead of ca:',
   });
 }
 

@@ -1,4 +1,10 @@
-import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import {
+  checkServerIdentity,
+  createSecureContext,
+  type PeerCertificate,
+  type SecureContext,
+  type TLSSocket,
+} from 'node:tls';
 import type { buildConnector } from 'undici';
 import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
 import { fail } from '../../src/core/failure.ts';
@@ -13,6 +19,8 @@ export interface TlsTrust {
    * Proxmox renews two weeks before its end.
    */
   readonly ca?: string;
+  /** The certificate at such an address is verified against its name instead, which is never looked up in DNS. */
+  readonly certificateNames?: Readonly<Record<string, string>>;
   /** The connection goes through the proxy of the environment. The checks above hold inside its tunnel too. */
   readonly viaProxy?: boolean;
 }
@@ -55,6 +63,11 @@ function readFingerprint(text: string): string {
   return hex.match(/../g)?.join(':') ?? hex;
 }
 
+/** Node calls this only for a certificate whose chain it has verified. */
+export const nameCheck = (host: string, names: TlsTrust['certificateNames']) => ({
+  checkServerIdentity: (_: string, shown: PeerCertificate) => checkServerIdentity(names?.[host] ?? host, shown),
+});
+
 /** After this time a server has to show its certificate again. */
 const SESSION_LIFETIME_MS = toMs(10 * MINUTE);
 
@@ -80,7 +93,8 @@ export function createTlsConnector(trust: TlsTrust, timeoutMs: number): buildCon
     const address = `${options.hostname}:${options.port}`;
     if ((sessions.get(address)?.until ?? 0) < performance.now()) sessions.delete(address);
     const cached = sessions.get(address);
-    const connect = siteConnector({ ...common, secureContext, session: cached?.session }, trust.viaProxy);
+    const identity = nameCheck(options.hostname, trust.certificateNames);
+    const connect = siteConnector({ ...identity, ...common, secureContext, session: cached?.session }, trust.viaProxy);
     connect(options, (error, opened) => {
       if (error) {
         sessions.delete(address);

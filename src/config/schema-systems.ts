@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { MAX_UNITS_PER_CONTAINER, SYSTEMD_UNIT_NAME } from '../core/systems/systemd-units.ts';
 import { GUEST_CHECKS } from '../core/systems/systems.ts';
 import { parseWebAddress } from '../core/systems/web-probes.ts';
-import { viaProxySetting } from './schema-via-proxy.ts';
+import { viaProxySetting } from './schema-connection.ts';
 import { longDurationSetting } from './syntax/durations.ts';
 import { quantitySetting } from './syntax/quantities.ts';
 import { secretSetting } from './syntax/secret.ts';

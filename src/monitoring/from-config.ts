@@ -1,5 +1,6 @@
 import type { Config } from '../config/schema.ts';
 import type { MonitoringLimits } from '../core/alerts/news.ts';
+import { pbsAddressOf } from '../core/backups/pbs.ts';
 import type { SystemSettings } from '../core/systems/systems.ts';
 import { DEFAULT_MONITORING_LIMITS } from './detectors/index.ts';
 
@@ -22,7 +23,7 @@ export function monitoringLimitsOf(config: Config, cluster: string): MonitoringL
     sites: Object.entries(sites).map(([name, nodes]) => ({ name, nodes })),
     withAgent: Object.keys(shell?.nodes ?? {}),
     copyHosts: Object.fromEntries(Object.entries(shell?.copyHosts ?? {}).map(([name, { host }]) => [name, host])),
-    pbsAddresses: Object.fromEntries(servers.map(([name, { url, fingerprints }]) => [name, { url, fingerprints }])),
+    pbsAddresses: Object.fromEntries(servers.map(([name, server]) => [name, pbsAddressOf(server)])),
     storageFull: watch.storageFull / 100,
     diskFull: watch.diskFull / 100,
     driveWorn: watch.driveWorn,

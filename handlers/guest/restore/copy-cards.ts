@@ -84,19 +84,8 @@ export function copyAddressLine(type: GuestType, { address, gone, network }: Par
 }
 
 export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
-  const {
-    backup,
-    gone,
-    guest,
-    jobs = [],
-    name,
-    needsRawLines,
-    network,
-    node,
-    rawLines = [],
-    start,
-    vmid,
-  } = plan.intent;
+  const { backup, gone, guest, jobs = [], name, network, node, rawLines = [], start, vmid } = plan.intent;
+  const { missingDisk, needsRawLines } = plan.intent;
   const toPutBack = rawLines.filter((line) => !ID_MAP_LINE.test(line));
   const hasIdMap = toPutBack.length < rawLines.length;
 
@@ -130,7 +119,7 @@ export function restoredCopyResult(plan: CopyPlan, run: RunRecord): Card {
   const state = start ? 'runs' : 'is stopped';
   const effect = gone ? 'Restored' : `Copy restored, ${guest} unchanged`;
   let card: Card = { ...resultCard(`${effect}: ${vmid} ${name} ${state} on ${node}`, run, lines), details };
-  if (plan.intent.missingDisk || needsRawLines) card = { ...card, tone: 'warning' };
+  if (missingDisk || needsRawLines) card = { ...card, tone: 'warning' };
   if (toPutBack.length === 0) return card;
   return { ...card, code: [putBackRawLinesCommand(vmid, backup, { withoutIdMap: hasIdMap })] };
 }

@@ -5,9 +5,8 @@ import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import type { DoctorFinding } from '../../core/site/doctor-finding.ts';
 import { readClusterIdentity } from '../init/discover-cluster.ts';
 import {
-  DNS_ADVICE,
   fetchCertificates,
-  findVerifiableUrls,
+  findCertificateNames,
   type ServerCertificate,
   sameFingerprint,
 } from '../init/probe-address.ts';
@@ -16,7 +15,7 @@ import { warningFinding } from './run-and-print.ts';
 /** Proxmox renews a certificate two weeks before its end, and one of ACME 30 days before it (PVE 9.2, source). */
 const RENEWAL_WARNING_MS = toMs(60 * DAY);
 
-type Server = Pick<ClusterConfig, 'urls' | 'ca' | 'fingerprints' | 'viaProxy'>;
+type Server = Pick<ClusterConfig, 'urls' | 'ca' | 'certificateNames' | 'fingerprints' | 'viaProxy'>;
 
 /** A fingerprint in the config is wrong from the next renewal on. Without `cluster`, the server is a Backup Server. */
 export async function renewalFindings(
@@ -40,13 +39,16 @@ export async function renewalFindings(
 
 /** One setting applies to all addresses, so it is advised only after it has verified the certificate of each. */
 async function findRemedy(pinned: readonly ServerCertificate[], server: Server, cluster?: ClusterConnection) {
-  const named = (await findVerifiableUrls(pinned, server.viaProxy))?.join(', ');
-  if (named && cluster) return `write urls: [${named}] and remove fingerprints:. ${DNS_ADVICE}`;
-  if (named) return `write url: ${named} and remove fingerprints:. Its storages in Proxmox must use that name too`;
+  const verified = await findCertificateNames(pinned, server);
+  if (verified) {
+    const pairs = Object.entries(verified.certificateNames ?? {}).map(([host, name]) => `'${host}': '${name}'`);
+    const setting = pairs.length > 0 ? `write certificateNames: { ${pairs.join(', ')} } and ` : '';
+    const storages = cluster ? '' : '. Its storages in Proxmox must use the same address or name';
+    return `${setting}remove fingerprints:${storages}`;
+  }
   const authority = cluster && (await readClusterIdentity(cluster))?.authority;
   const signed = authority ? (await fetchCertificates(server, authority)).filter(({ isKnown }) => isKnown) : [];
   if (pinned.every(({ url }) => signed.some((one) => one.url === url)))
     return 'copy /etc/pve/pve-root-ca.pem of any node beside the config, and write ca: pve-root-ca.pem instead of fingerprints:';
-  const names = [...new Set(pinned.flatMap(({ otherNames }) => otherNames))].join(', ');
-  return `run bascule init after each renewal. To avoid that, this machine must trust the CA of every certificate, and the config must use names that they cover${names && ` (${names})`} and that resolve here. Then run bascule doctor again for the last step`;
+  return 'run bascule init after each renewal. To avoid that, this machine must trust the CA of every certificate. Then run bascule doctor again for the last step';
 }

@@ -4,14 +4,16 @@ import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { isServerOf } from '../../core/backups/pbs.ts';
 import { systemClock } from '../../core/clock.ts';
 import { explainMonitoringGap, findMonitoringGaps, readRightsTable } from '../../core/site/monitoring-rights.ts';
+import { hostnameOf } from '../../core/site/setup-gaps.ts';
 import { type ClusterInDraft, readDraftClusters, withDraftCluster } from './habits/index.ts';
 import { readPastedToken } from './pasted-token.ts';
 import {
   BACKUP_SERVER_PORT,
   fetchServerCertificate,
-  findVerifiableUrl,
+  nameInCertificate,
   parseProxmoxAddress,
   sameFingerprint,
+  withHost,
 } from './probe-address.ts';
 import {
   clustersInDraft,
@@ -35,8 +37,7 @@ export const backupServerStep = (run: InitRun): InitStep => ({
     const url = await askForAddress(prompter);
     const shown = await fetchServerCertificate(url);
     const { fingerprint } = shown;
-    const named = (await findVerifiableUrl(shown)) ?? url;
-    const known = findSameServer(draft, url, fingerprint) ?? findSameServer(draft, named, fingerprint);
+    const known = findSameServer(draft, [url, ...shown.otherNames.map((name) => withHost(url, name))], fingerprint);
     if (known !== undefined)
       return prompter.say(`This is Backup Server ${known}, which the config has already. It is not added again.`);
     const printed = await offerToMakePbsToken(prompter, url, run);
@@ -46,15 +47,18 @@ export const backupServerStep = (run: InitRun): InitStep => ({
     const token = await askForToken(prompter, url, trust, printed);
     const storages = await readStorages(readDraftClusters(run.file, draft));
     const byAddress = storages.filter((storage) => isServerOf(storage, { url, fingerprints: [fingerprint] }));
-    const byName = storages.filter((storage) => isServerOf(storage, { url: named }));
+    const isInUse = (name: string) => storages.some((storage) => isServerOf(storage, { url: withHost(url, name) }));
+    const certified = shown.otherNames.find(isInUse) ?? nameInCertificate(shown);
+    const named = { url, ...(certified && { certificateNames: { [hostnameOf(url)]: certified } }) };
+    const byName = storages.filter((storage) => isServerOf(storage, named));
     // A name outlasts a renewal, but a storage that has another address is recognised only by the fingerprint.
     const keepsStorages = byAddress.every((storage) => byName.includes(storage));
-    const usesName = named !== url && trust.fingerprints?.includes(fingerprint) && keepsStorages;
+    const usesName = certified && trust.fingerprints?.includes(fingerprint) && keepsStorages;
     const users = [...new Set((usesName ? byName : byAddress).map(({ cluster }) => cluster))];
     const cluster = run.meant.name ?? users[0] ?? clustersInDraft(draft)[0]?.name ?? '';
     const name = freeName(nameOfHost(url), Object.keys(draft.get(['pbs']) ?? {}));
     const variable = tokenVariableFor(name, draft, 'PBS_TOKEN');
-    const address = usesName ? { url: named } : { url, ...trust };
+    const address = usesName ? named : { url, ...trust };
     draft.set(['pbs', name], { cluster, ...address, token: draft.secret(variable, token) });
     run.rootScripts?.rememberLogin(url, ['pbs', name]);
     draft.save();
@@ -81,11 +85,11 @@ async function askForAddress(prompter: Prompter): Promise<string> {
   return parseProxmoxAddress(typed, BACKUP_SERVER_PORT);
 }
 
-function findSameServer(draft: ConfigDraft, url: string, fingerprint: string): string | undefined {
+function findSameServer(draft: ConfigDraft, urls: readonly string[], fingerprint: string): string | undefined {
   return Object.keys(draft.get(['pbs']) ?? {}).find((name) => {
     const pins = [draft.get(['pbs', name, 'fingerprints'])].flat();
     if (pins.some((pin) => typeof pin === 'string' && sameFingerprint(pin, fingerprint))) return true;
-    return URL.parse(draft.reveal(draft.get(['pbs', name, 'url'])) ?? '')?.origin === url;
+    return urls.includes(URL.parse(draft.reveal(draft.get(['pbs', name, 'url'])) ?? '')?.origin ?? '');
   });
 }
 

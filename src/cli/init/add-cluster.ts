@@ -1,9 +1,11 @@
+import { isIP } from 'node:net';
 import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { readCaCertificate } from '../../config/file-permissions.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { fail, unlessFailed } from '../../core/failure.ts';
 import { describeUntriedPve } from '../../core/pve/versions.ts';
 import { type DoctorFinding, withRemedy } from '../../core/site/doctor-finding.ts';
+import { hostnameOf } from '../../core/site/setup-gaps.ts';
 import { countOf } from '../../core/text/format.ts';
 import { examineClocks } from '../../health/clocks.ts';
 import { endReadonly } from './changes.ts';
@@ -16,7 +18,6 @@ import {
   verifyTypedAddress,
 } from './discover-cluster.ts';
 import { type ClusterInDraft, readDraftClusters, withDraftCluster } from './habits/index.ts';
-import { DNS_ADVICE } from './probe-address.ts';
 import {
   askForAddress,
   askForProxmoxToken,
@@ -190,13 +191,14 @@ interface NewCluster {
 }
 
 function writeCluster(prompter: Prompter, draft: ConfigDraft, { name, token, changes, found }: NewCluster): void {
-  const { ca, fingerprints } = found.trust;
+  const { ca, certificateNames, fingerprints } = found.trust;
   const settings: Record<string, unknown> = {
     urls: found.urls,
     token: draft.secret(tokenVariableFor(name, draft), token),
   };
   if (ca) settings['ca'] = draft.file(hasCluster(draft) ? `pve-root-ca-${name}.pem` : 'pve-root-ca.pem', ca);
   if (fingerprints) settings['fingerprints'] = fingerprints;
+  if (certificateNames) settings['certificateNames'] = certificateNames;
   if (found.zone) settings['zone'] = found.zone;
   if (!changes) settings['readonly'] = true;
   keepScriptsOnTheirCluster(prompter, draft);
@@ -215,5 +217,7 @@ function describeCluster(prompter: Prompter, name: string, { found, untried, clo
     prompter.say(
       'It knows them by the fingerprints of their certificates. After a renewal, bascule init shows the new one and takes it.',
     );
-  else if (!found.trust.ca) prompter.say(`It uses ${found.urls.join(', ')}. ${DNS_ADVICE}.`);
+  const names = found.urls.map(hostnameOf).filter((host) => !isIP(host));
+  if (names.length > 0 && !found.trust.ca && !found.trust.fingerprints)
+    prompter.say(`It looks up ${names.join(', ')}. If your DNS server is a guest, add each name to /etc/hosts here.`);
 }

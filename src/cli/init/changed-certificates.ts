@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { connectProxmox } from '../../../adapters/proxmox/index.ts';
+import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { readCaCertificate } from '../../config/file-permissions.ts';
 import { readConfig } from '../../config/read.ts';
 import { systemClock } from '../../core/clock.ts';
@@ -9,10 +10,10 @@ import { Failed, unlessFailed } from '../../core/failure.ts';
 import { discoverCluster, readClusterIdentity } from './discover-cluster.ts';
 import { readDraftClusters, withDraftCluster } from './habits/index.ts';
 import {
-  DNS_ADVICE,
   fetchCertificates,
-  findVerifiableUrls,
+  findCertificateNames,
   namesFingerprint,
+  type ProbedServer,
   type ServerCertificate,
   sameFingerprint,
 } from './probe-address.ts';
@@ -21,12 +22,10 @@ import type { ConfigDraft, InitStep, Prompter } from './types.ts';
 
 /** A node may have renewed its certificate, or the cluster its CA. `init` takes the new one once somebody has compared it. */
 
-interface ConfiguredServer {
+interface ConfiguredServer extends ProbedServer {
   readonly setting: readonly ['clusters' | 'pbs', string];
-  readonly urls: readonly string[];
   readonly ca: string | undefined;
   readonly pins: readonly string[] | undefined;
-  readonly viaProxy: boolean;
 }
 
 interface ChangedServer extends ConfiguredServer {
@@ -97,9 +96,10 @@ function configuredServers(file: string): readonly ConfiguredServer[] {
       ...Object.entries(clusters).map(([name, entry]) => ({ ...entry, setting: ['clusters', name] as const })),
       ...Object.entries(pbs).map(([name, entry]) => ({ ...entry, urls: [entry.url], setting: ['pbs', name] as const })),
     ];
-    return entries.map(({ setting, urls, ca, fingerprints, viaProxy }) => ({
+    return entries.map(({ setting, urls, ca, certificateNames, fingerprints, viaProxy }) => ({
       setting,
       urls,
+      certificateNames,
       viaProxy,
       ca: ca === undefined ? undefined : readCaCertificate(ca),
       pins: fingerprints,
@@ -119,18 +119,17 @@ async function compareCertificates(server: ConfiguredServer): Promise<ChangedSer
 }
 
 async function acceptCertificates(prompter: Prompter, draft: ConfigDraft, server: ChangedServer): Promise<void> {
-  const { setting, changed, expected, urls } = server;
+  const { setting, changed, expected, urls, viaProxy } = server;
   const [first] = changed;
   if (!first || !(await confirmNewCertificate(prompter, server, first))) return;
-  const write = (trust: { ca?: string; fingerprints?: readonly string[] }, result: string) => {
-    draft.set([...setting, 'ca'], trust.ca);
-    draft.set([...setting, 'fingerprints'], trust.fingerprints);
+  const write = (trust: TlsTrust, result: string) => {
+    for (const key of ['ca', 'fingerprints', 'certificateNames'] as const) draft.set([...setting, key], trust[key]);
     prompter.say(`The bot now knows ${setting[1]} by ${result}.`);
   };
   const reached = [...expected, ...changed];
   // A node that has no new certificate, or does not answer now, must go on working with the setting that replaces the old.
   const signsAll = async (ca?: string) => {
-    const shown = await fetchCertificates(server, ca);
+    const shown = await fetchCertificates({ urls, viaProxy }, ca);
     return shown.length >= reached.length && shown.every(({ isKnown }) => isKnown);
   };
   if (!server.pins && (await signsAll())) return write({}, 'the CAs of this machine');
@@ -140,13 +139,11 @@ async function acceptCertificates(prompter: Prompter, draft: ConfigDraft, server
   const others = changed.filter(({ fingerprint }) => fingerprint !== first.fingerprint);
   for (const other of others) if (!(await confirmNewCertificate(prompter, server, other))) return;
   const isAllReached = reached.length === urls.length;
-  // A Backup Server keeps its address, by which its storages are recognised. Doctor says how to change both.
-  const mayUseNames = isAllReached && setting[0] === 'clusters';
-  const named = mayUseNames && (await findVerifiableUrls(await fetchSameAgain(server, reached), server.viaProxy));
-  if (named && named.length === urls.length) {
-    draft.set([...setting, 'urls'], named);
-    return write({}, `the CAs of this machine, also after a renewal, at ${named.join(', ')}. ${DNS_ADVICE}`);
-  }
+  // A Backup Server keeps a fingerprint, by which its storages may be recognised. Doctor says how to change that.
+  const mayUseNames = isAllReached && (setting[0] === 'clusters' || !server.pins);
+  const same = mayUseNames ? await fetchSameAgain(server, reached) : [];
+  const verified = same.length === urls.length && (await findCertificateNames(same, server));
+  if (verified) return write(verified, 'the CAs of this machine, also after a renewal');
   const kept = isAllReached ? [] : (server.pins ?? []);
   write({ fingerprints: [...new Set([...kept, ...reached.map(({ fingerprint }) => fingerprint)])] }, 'fingerprints');
   if (!isAllReached) prompter.say('Not all of its addresses answer now. Type the same again when they do.');

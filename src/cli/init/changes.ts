@@ -1,5 +1,4 @@
-import type { TlsTrust } from '../../../adapters/proxmox/tls.ts';
-import { readCaCertificate } from '../../config/file-permissions.ts';
+import { tlsOptions } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import { fail } from '../../core/failure.ts';
@@ -101,11 +100,7 @@ async function replaceToken(
   { file, name, entry, changes, rights }: TokenRequest,
   sources: TokenSources,
 ): Promise<void> {
-  const trust: TlsTrust = {
-    fingerprints: entry.fingerprints,
-    ca: entry.ca ? readCaCertificate(entry.ca) : undefined,
-    viaProxy: entry.viaProxy,
-  };
+  const trust = tlsOptions(entry);
   const url = await firstReachableUrl(entry);
   const replicates = rights?.replicates ?? entry.house.ct.replicateTo.length > 0;
   const needs = rights && commandNeedsOf(rights);

@@ -4,14 +4,16 @@ import { readCaCertificate } from '../../config/file-permissions.ts';
 import type { ClusterConfig } from '../../config/schema.ts';
 import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { ClusterStatusRow } from '../../core/pve/answers/cluster.ts';
+import { hostnameOf } from '../../core/site/setup-gaps.ts';
 import { naturalOrder } from '../../core/text/order.ts';
 import { readableRows } from '../../monitoring/detectors/read-answers.ts';
 import type { ClusterInDraft } from './habits/index.ts';
 import {
   fetchServerCertificate,
-  findVerifiableUrl,
   isLoopbackUrl,
+  nameInCertificate,
   sameFingerprint,
+  trustByNames,
   withHost,
 } from './probe-address.ts';
 import type { Prompter } from './types.ts';
@@ -41,6 +43,8 @@ interface NodeAddresses {
   readonly node: string;
   /** At this address, a public authority has signed the certificate. */
   readonly known?: string;
+  /** It was signed for this name, unless it covers the address itself. */
+  readonly name?: string;
   /** At this address, the cluster's own authority has signed it. */
   readonly signed?: string;
   readonly pinned?: { readonly url: string; readonly fingerprint: string };
@@ -83,6 +87,8 @@ export async function discoverCluster(
 interface VerifiedAddress {
   readonly url: string;
   readonly fingerprint: string;
+  /** The certificate is verified against this name. */
+  readonly name?: string;
 }
 
 /** A member must show the certificate that the cluster names for it. A text says why it has no such address. */
@@ -96,28 +102,30 @@ export async function verifyMemberAddress(
   // Port 443 is that of a proxy in front of the nodes.
   first.port ||= '8006';
   const authority = entry.ca && readCaCertificate(entry.ca);
-  return trustedByConfig(await probeOtherNode(connection, row, first, authority, entry.viaProxy), entry);
+  return trustedByConfig(await probeOtherNode(connection, row, first, authority, entry), entry);
 }
 
 /** `confirmed` is the fingerprint that a person has compared, if any. */
 export async function verifyTypedAddress(url: string, entry: ClusterConfig, confirmed?: string) {
   const authority = entry.ca && readCaCertificate(entry.ca);
-  return trustedByConfig(await probeAddresses([url], url, authority, confirmed, entry.viaProxy), entry);
+  return trustedByConfig(await probeAddresses([url], url, authority, confirmed, entry), entry);
 }
 
 function trustedByConfig(
-  { node, known, signed, pinned, problem }: NodeAddresses,
+  { node, known, name, signed, pinned, problem }: NodeAddresses,
   entry: ClusterConfig,
 ): VerifiedAddress | string {
   const withoutAuthority = entry.fingerprints ? pinned?.url : known;
   const url = entry.ca ? signed : withoutAuthority;
-  if (url && pinned) return { ...pinned, url };
+  if (url && pinned) return { ...pinned, url, name: entry.ca || entry.fingerprints ? undefined : name };
   return problem ?? `${node}: its certificate must be for its address, and from the same CA as the others.`;
 }
 
-export function addAddress(prompter: Prompter, { name, draft }: ClusterInDraft, { url, fingerprint }: VerifiedAddress) {
+export function addAddress(prompter: Prompter, { name, draft }: ClusterInDraft, address: VerifiedAddress) {
+  const { url, fingerprint } = address;
   const { urls, fingerprints } = draft.get(['clusters', name]) as ClusterConfig;
   if (!urls.includes(url)) draft.set(['clusters', name, 'urls'], [...urls, url]);
+  if (address.name) draft.set(['clusters', name, 'certificateNames', hostnameOf(url)], address.name);
   if (fingerprints?.every((pin) => !sameFingerprint(pin, fingerprint)))
     draft.set(['clusters', name, 'fingerprints'], [...fingerprints, fingerprint]);
   prompter.say(`Added ${url} to cluster ${name}. Its certificate is verified.`);
@@ -151,8 +159,9 @@ export async function readClusterIdentity(connection: ClusterConnection): Promis
 function chooseTrust(reached: readonly NodeAddresses[], authority: string | undefined, first: TlsTrust) {
   const urlsBy = (key: 'known' | 'signed') => [...new Set(reached.flatMap((addresses) => addresses[key] ?? []))];
   const pinned = first.fingerprints ? reached.flatMap((addresses) => addresses.pinned ?? []) : [];
+  const names = reached.flatMap(({ known, name }) => (known && name ? [[hostnameOf(known), name]] : []));
   const ways: readonly { readonly urls: readonly string[]; readonly trust: TlsTrust }[] = [
-    { urls: urlsBy('known'), trust: {} },
+    { urls: urlsBy('known'), trust: trustByNames(Object.fromEntries(names)) },
     { urls: urlsBy('signed'), trust: authority === undefined ? {} : { ca: authority } },
     {
       urls: [...new Set(pinned.map(({ url }) => url))],
@@ -179,7 +188,7 @@ async function probeOtherNode(
   { name = 'A node', ip, online }: Pick<ClusterStatusRow, 'name' | 'ip' | 'online'>,
   first: URL,
   authority: string | undefined,
-  viaProxy = false,
+  entry?: ClusterConfig,
 ): Promise<NodeAddresses> {
   const skipped = (problem: string): NodeAddresses => ({ node: name, problem });
   if (!ip) return skipped(`${name}: the cluster names no address.`);
@@ -191,10 +200,10 @@ async function probeOtherNode(
   const certificate = servedCertificate(await readCertificates(connection, name));
   if (!certificate?.fingerprint) return skipped(`${name}: its certificate could not be read.`);
   const urls = [url, ...urlsByName(certificate, name, first.origin)];
-  return probeAddresses(urls, name, authority, certificate.fingerprint, viaProxy);
+  return probeAddresses(urls, name, authority, certificate.fingerprint, entry);
 }
 
-/** Public authorities sign names, and the cluster tells only the address. A wildcard most likely covers the node's name. */
+/** These are tried if the cluster's address for a node does not lead there. A wildcard most likely covers the node's name. */
 function urlsByName(certificate: CertificateInfo | undefined, node: string, base: string): string[] {
   const names = (certificate?.san ?? []).filter((san) => /[a-z].*\./i.test(san));
   return names.map((name) => withHost(base, name.replace('*', node)));
@@ -206,7 +215,7 @@ async function probeAddresses(
   node: string,
   authority: string | undefined,
   expected: string | undefined,
-  viaProxy = false,
+  { viaProxy = false, certificateNames = {} }: Pick<TlsTrust, 'viaProxy' | 'certificateNames'> = {},
 ): Promise<NodeAddresses> {
   let found: NodeAddresses = { node };
   let problem: string | undefined;
@@ -221,7 +230,10 @@ async function probeAddresses(
       const isSigned = authority !== undefined && (await fetchServerCertificate(url, authority, viaProxy)).isKnown;
       // The first address that shows the right certificate stays the pinned one.
       found = { pinned: { url, fingerprint }, ...found };
-      if (isKnown || expected !== undefined) found = { ...found, known: await findVerifiableUrl(shown, viaProxy) };
+      // Anybody can get a certificate for a name of their own. So a new name counts only in the node's own certificate.
+      const configured = Object.values(certificateNames).find((name) => shown.otherNames.includes(name));
+      const name = expected === undefined ? configured : nameInCertificate(shown, node);
+      if (isKnown || name) found = { ...found, known: url, name };
       if (isSigned) found = { ...found, signed: url };
       if (found.known || isSigned) return found;
     } catch (error) {

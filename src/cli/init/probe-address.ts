@@ -1,11 +1,12 @@
 import type { TLSSocket } from 'node:tls';
 import { failOnBadAddress, parseBaseUrl } from '../../../adapters/proxmox/addresses.ts';
-import { createTlsConnector, type TlsTrust } from '../../../adapters/proxmox/tls.ts';
+import { createTlsConnector, nameCheck, type TlsTrust } from '../../../adapters/proxmox/tls.ts';
 import { Failed } from '../../core/failure.ts';
 import { openConnection, siteConnector } from '../../core/network/connectors.ts';
 import { describeConnectionError } from '../../core/network/explain.ts';
 import { HttpClient } from '../../core/network/http.ts';
 import { trustMachineCas } from '../../core/network/machine-cas.ts';
+import { hostnameOf } from '../../core/site/setup-gaps.ts';
 
 /** This file finds out what can be known of a Proxmox server before anybody logs in. */
 
@@ -31,7 +32,6 @@ export function parseProxmoxAddress(text: string, usualPort = PROXMOX_PORT): str
 
 export interface ServerCertificate {
   readonly url: string;
-  readonly ip: string | undefined;
   /** The SHA-256 fingerprint, written as `AA:BB:…`. */
   readonly fingerprint: string;
   /** An authority has signed the certificate for this address, so nobody needs to compare it. */
@@ -50,47 +50,56 @@ export async function fetchServerCertificate(
   url: string,
   authority?: string,
   viaProxy = false,
+  names?: TlsTrust['certificateNames'],
 ): Promise<ServerCertificate> {
   if (authority === undefined) trustMachineCas();
-  const connect = siteConnector({ ca: authority, rejectUnauthorized: false, timeout: TIMEOUT_MS }, viaProxy);
+  const options = { ca: authority, rejectUnauthorized: false, timeout: TIMEOUT_MS };
+  const connect = siteConnector({ ...options, ...nameCheck(hostnameOf(url), names) }, viaProxy);
   const socket = (await openConnection(connect, url).catch((error: NodeJS.ErrnoException) => {
     throw new Error(describeConnectionError(error) ?? describeConnectError(url, error.code ?? error.message));
   })) as TLSSocket;
   const { fingerprint256: fingerprint, valid_to, subjectaltname = '' } = socket.getPeerCertificate();
-  const { authorized: isKnown, authorizationError, remoteAddress: ip } = socket;
+  const { authorized: isKnown, authorizationError } = socket;
   socket.destroy();
   // Node compares the name only after it has verified the chain.
   const isForOtherName = String(authorizationError) === 'ERR_TLS_CERT_ALTNAME_INVALID';
   const otherNames = isForOtherName ? (subjectaltname.match(/(?<=DNS:)[\w*.-]+/g) ?? []) : [];
-  return { url, ip, fingerprint, isKnown, otherNames, until: Date.parse(valid_to) };
+  return { url, fingerprint, isKnown, otherNames, until: Date.parse(valid_to) };
 }
+
+/** A certificate may also cover other nodes and web sites, so the name that begins with `node` is taken first. */
+export const nameInCertificate = ({ otherNames }: ServerCertificate, node?: string): string | undefined =>
+  otherNames.find((name) => name.split('.')[0] === node) ?? otherNames.find((name) => name.includes('.'));
 
 /**
- * Finds an address at which this machine's CAs verify the same certificate, so that it needs no fingerprint. Trust the
- * result only if `shown` is trusted: anybody can get a certificate for a name of their own.
+ * Finds and tries the `certificateNames` with which this machine's CAs verify all these certificates. Trust the result
+ * only if they are trusted: anybody can get a certificate for a name of their own.
  */
-export async function findVerifiableUrl(shown: ServerCertificate, viaProxy = false): Promise<string | undefined> {
-  if (shown.isKnown) return shown.url;
-  const urls = shown.otherNames.filter((name) => !name.includes('*')).map((name) => withHost(shown.url, name));
-  const answers = await fetchCertificates({ urls, viaProxy });
-  const same = answers.filter(({ isKnown, fingerprint }) => isKnown && fingerprint === shown.fingerprint);
-  // Nodes may share one certificate that has the names of all.
-  return (same.find(({ ip }) => ip === shown.ip) ?? same[0])?.url;
+export async function findCertificateNames(shown: readonly ServerCertificate[], server: ProbedServer) {
+  const certificateNames = { ...server.certificateNames };
+  for (const one of shown) {
+    const name = nameInCertificate(one);
+    if (name) certificateNames[hostnameOf(one.url)] = name;
+  }
+  const tried = await fetchCertificates({ ...server, certificateNames });
+  const isVerified = ({ url, fingerprint }: ServerCertificate) =>
+    tried.some((now) => now.isKnown && now.url === url && now.fingerprint === fingerprint);
+  return shown.every(isVerified) ? trustByNames(certificateNames) : undefined;
 }
 
-/** Resolves undefined unless each server has such an address of its own. */
-export async function findVerifiableUrls(shown: readonly ServerCertificate[], viaProxy: boolean) {
-  const found = await Promise.all(shown.map((one) => findVerifiableUrl(one, viaProxy)));
-  const urls = [...new Set(found.filter((url) => url !== undefined))];
-  return urls.length === shown.length ? urls : undefined;
+export const trustByNames = (certificateNames: Record<string, string>): TlsTrust =>
+  Object.keys(certificateNames).length > 0 ? { certificateNames } : {};
+
+export interface ProbedServer extends Pick<TlsTrust, 'certificateNames' | 'viaProxy'> {
+  readonly urls: readonly string[];
 }
 
 /** Leaves out the addresses that do not answer. */
-export async function fetchCertificates(
-  { urls, viaProxy }: { readonly urls: readonly string[]; readonly viaProxy: boolean },
-  ca?: string,
-): Promise<readonly ServerCertificate[]> {
-  const results = await Promise.allSettled(urls.map((url) => fetchServerCertificate(url, ca, viaProxy)));
+export async function fetchCertificates(server: ProbedServer, ca?: string): Promise<readonly ServerCertificate[]> {
+  const { urls, viaProxy, certificateNames } = server;
+  const results = await Promise.allSettled(
+    urls.map((url) => fetchServerCertificate(url, ca, viaProxy, certificateNames)),
+  );
   return results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []));
 }
 
@@ -98,8 +107,6 @@ export function withHost(url: string, host: string): string {
   const hostInUrl = host.includes(':') ? `[${host}]` : host;
   return `https://${hostInUrl}:${new URL(url).port || 443}`;
 }
-
-export const DNS_ADVICE = 'If your DNS server is a guest, add each name to /etc/hosts on this machine';
 
 function describeConnectError(url: string, code: string): string {
   const { hostname, host, port } = new URL(url);

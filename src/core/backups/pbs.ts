@@ -16,16 +16,29 @@ export interface PbsConnection {
   close(): Promise<void>;
 }
 
+/** The settings by which a storage is recognised as one of this server. */
+export interface PbsAddress {
+  readonly url: string;
+  readonly fingerprints?: readonly string[] | undefined;
+  readonly certificateNames?: Readonly<Record<string, string>> | undefined;
+}
+
+export function pbsAddressOf({ url, fingerprints, certificateNames }: PbsAddress): PbsAddress {
+  return { url, fingerprints, certificateNames };
+}
+
 const hexDigitsOf = (fingerprint: string): string => fingerprint.replaceAll(':', '').toLowerCase();
 
 /** The name of the datastore proves nothing: a second server that copies it mostly calls it the same. */
 export function isServerOf(
   storage: Pick<BackupStorage, 'settings'>,
-  { url, fingerprints = [] }: { readonly url: string; readonly fingerprints?: readonly string[] | undefined },
+  { url, fingerprints = [], certificateNames = {} }: PbsAddress,
 ): boolean {
   const { fingerprint } = storage.settings;
   if (fingerprint && fingerprints.map(hexDigitsOf).includes(hexDigitsOf(fingerprint))) return true;
-  return pbsOriginOf(storage) === new URL(url).origin;
+  const { hostname, port } = new URL(url);
+  const hosts = [hostname, ...Object.values(certificateNames)];
+  return hosts.some((server) => pbsOriginOf(storage) === pbsOriginOf({ settings: { server, port: port || '443' } }));
 }
 
 export function pbsOriginOf({ settings }: Pick<BackupStorage, 'settings'>): string | undefined {

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { BackupStorage } from '../../core/backups/backups.ts';
-import { isServerOf, type PbsConnection } from '../../core/backups/pbs.ts';
+import { isServerOf, type PbsAddress, type PbsConnection } from '../../core/backups/pbs.ts';
 import { epochSeconds } from '../../core/pve/answers/fields.ts';
 import { type StorageContentRow, UNFINISHED_BACKUP_SIZE } from '../../core/pve/answers/storage.ts';
 import { mayAudit, parseRightsTable } from '../../core/site/monitoring-rights.ts';
@@ -9,9 +9,7 @@ import { formatPbsSnapshotName } from '../detectors/backup-server/snapshots.ts';
 
 /** Lists the backups of a PBS storage on the server itself, with a token that has the role Audit. */
 
-export interface ConfiguredBackupServer {
-  readonly url: string;
-  readonly fingerprints?: readonly string[] | undefined;
+export interface ConfiguredBackupServer extends PbsAddress {
   readonly connection: Pick<PbsConnection, 'read'>;
 }
 

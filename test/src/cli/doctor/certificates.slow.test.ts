@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { parse } from 'yaml';
 import { systemClock } from '../../../../src/core/clock.ts';
 import { startBackupServer } from '../../../support/fakes/backup-server.ts';
 import { openSimulator } from '../../../support/fakes/local-servers.ts';
@@ -23,34 +24,48 @@ test('the remedy for pinned public certificates outlasts their renewal, for node
   const { site, examined } = await openSite();
   const [simulator, server] = [await openSimulator({ ownAddresses: true }), await startBackupServer()];
   onTestFinished(() => server.close());
-  const hosts = { 'a.example.org': '127.0.0.11', 'b.example.org': '127.0.0.12', 'pbs.example.org': '127.0.0.1' };
-  const acme = openPublicCertificate(Object.keys(hosts), hosts);
-  const examine = async (urls?: string[], url?: string, fingerprints?: string[]) => {
-    const off = { ...site().clusters.off, token: simulator.token('bascule@pve!operate'), urls, fingerprints };
-    const pbs = { main: { cluster: 'off', token: server.token, url, fingerprints } };
-    return (await examined({ ...site(), clusters: { off }, pbs })).complaints.join('\n');
-  };
+  const acme = openPublicCertificate(['*.example.org'], {});
   const url = await acme.serve(server.url);
   const urls = [await acme.serve(simulator.urls[0]!), await acme.serve(simulator.urls[1]!)];
-  const said = await examine(urls, url, [acme.fingerprint()]);
-  const advised = /write urls: \[(.*)\] and remove fingerprints/.exec(said)?.[1]?.split(', ');
-  expect(advised).toEqual(['a.example.org', 'b.example.org'].map(acme.urlOf));
+  const examine = async (ofCluster: object, ofServer: object) => {
+    const token = simulator.token('bascule@pve!operate');
+    const off = { ...site().clusters.off, token, urls, fingerprints: undefined, ...ofCluster };
+    const pbs = { main: { cluster: 'off', token: server.token, url, ...ofServer } };
+    return (await examined({ ...site(), clusters: { off }, pbs })).complaints.join('\n');
+  };
+  const pinned = { fingerprints: [acme.fingerprint()] };
+  const said = await examine(pinned, pinned);
+  const advised = (about: string) =>
+    parse(new RegExp(`${about}: certificates: .* write (.*) and remove fingerprints`).exec(said)![1]!);
+  expect(advised('off')).toEqual({
+    certificateNames: { '127.0.0.11': '*.example.org', '127.0.0.12': '*.example.org' },
+  });
   acme.renew();
-  expect(await examine(advised, /write url: (\S+)/.exec(said)?.[1])).not.toMatch(/FAIL|certificate/);
+  expect(await examine(advised('off'), advised('PBS main'))).not.toMatch(/FAIL|certificate|DNS/);
+});
+
+test('a pinned certificate that is good for its name in urls needs no other setting, and the name no warning', async () => {
+  const { simulator, site, examined } = await openSite();
+  const acme = openPublicCertificate(['pve.example.org'], { 'pve.example.org': '127.0.0.1' });
+  await acme.serve(simulator.urls[0]!);
+  const config = site();
+  Object.assign(config.clusters.off, { urls: [acme.urlOf('pve.example.org')], fingerprints: [acme.fingerprint()] });
+  const said = (await examined(config)).complaints.join('\n');
+  expect(said).toContain('remove fingerprints:');
+  expect(said).not.toMatch(/certificateNames|DNS/);
 });
 
 test.each([
-  ['its name does not resolve', { resolves: false, isPinned: true, isAlone: true }],
-  ['another node has a certificate of the cluster', { resolves: true, isPinned: true, isAlone: false }],
-  ['nobody has accepted it', { resolves: true, isPinned: false, isAlone: false }],
-])('doctor advises no setting for a public certificate if %s', async (_, { resolves, isPinned, isAlone }) => {
+  ['another node has a certificate of the cluster', true],
+  ['nobody has accepted it', false],
+])('doctor advises no setting for a public certificate if %s', async (_, isPinned) => {
   const { simulator, site, examined } = await openSite();
-  const acme = openPublicCertificate(['pve.example.org'], resolves ? { 'pve.example.org': '127.0.0.1' } : {});
+  const acme = openPublicCertificate(['pve.example.org'], {});
   const config = site();
   const { off } = config.clusters;
-  off.urls = [...(isAlone ? [] : [simulator.urls[1]!]), await acme.serve(simulator.urls[0]!)];
+  off.urls = [simulator.urls[1]!, await acme.serve(simulator.urls[0]!)];
   if (isPinned) off.fingerprints.push(acme.fingerprint());
   const said = (await examined(config)).complaints.join('\n');
-  expect(said).not.toMatch(/write (urls|ca):/);
-  expect(/init after each renewal.*pve\.example\.org.*doctor again/.test(said)).toBe(isPinned);
+  expect(said).not.toMatch(/write (certificateNames|ca):/);
+  expect(/init after each renewal.*doctor again/.test(said)).toBe(isPinned);
 });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { PBS_TOKEN_LINES } from '../../../../adapters/proxmox/pbs.ts';
 import { readPastedToken } from '../../../../src/cli/init/pasted-token.ts';
+import { isServerOf, pbsAddressOf } from '../../../../src/core/backups/pbs.ts';
 import { startBackupServer } from '../../../support/fakes/backup-server.ts';
 import { openTerminal } from '../../../support/fakes/terminal.ts';
 import { openLaterInit } from './later-init.ts';
@@ -60,18 +61,25 @@ esac; }; export -f proxmox-backup-manager`;
 
 test.each([
   ['pbs.example.org', false],
-  ['127.0.0.1', true],
-])('a Backup Server with a public certificate gets the address of its storage, %s', async (host, isPinned) => {
+  ['127.0.0.1', false],
+  ['backup.lan', true],
+])('a Backup Server with a public certificate needs no DNS, and keeps its storage at %s', async (host, isPinned) => {
   const { first, put, config, init } = await openLaterInit();
   const server = await startBackupServer();
   onTestFinished(() => server.close());
-  const acme = openPublicCertificate(['pbs.example.org'], { 'pbs.example.org': '127.0.0.1' });
+  const acme = openPublicCertificate(['www.example.org', 'pbs.example.org'], {});
   const url = await acme.serve(server.url);
-  const place = { server: host, port: new URL(url).port, datastore: 'main' };
+  const pin: Record<string, string> = isPinned ? { fingerprint: acme.fingerprint() } : {};
+  const place = { server: host, port: new URL(url).port, datastore: 'main', ...pin };
   Object.assign(first.world.state.storages.get('local')!, { type: 'pbs', content: ['backup'], place });
   const line = `--pbs-address ${url} --pbs-fingerprint ${acme.fingerprint()} --pbs-token-file ${put('token', server.token)}`;
   expect(await init(line)).toContain('These have a storage on it: off');
-  const saved = config().pbs['pbs'];
-  expect([saved?.url, saved?.fingerprints !== undefined]).toEqual([acme.urlOf(host), isPinned]);
+  const saved = config().pbs['pbs']!;
+  expect([saved.url, saved.fingerprints !== undefined, saved.certificateNames === undefined]).toEqual([
+    url,
+    isPinned,
+    isPinned,
+  ]);
+  expect(isServerOf({ settings: place }, pbsAddressOf(saved))).toBe(true);
   expect(await init(line)).toContain('not added again');
 });

@@ -80,7 +80,7 @@ test('after a renewal a script must give the new fingerprint, and until then the
 });
 
 test('a renewed public certificate is compared once, and the next renewal needs nothing', async () => {
-  const acme = openPublicCertificate(['pve.example.org'], { 'pve.example.org': '127.0.0.11' });
+  const acme = openPublicCertificate(['pve.example.org'], {});
   configure({ urls: [await acme.serve(simulator.urls[0]!)], fingerprints: [acme.fingerprint()] });
   acme.renew();
   await person.runs(await changedCertificatesStep(person.file), { fingerprint: 'no' });
@@ -88,4 +88,37 @@ test('a renewed public certificate is compared once, and the next renewal needs 
   await person.runs(await changedCertificatesStep(person.file), { fingerprint: 'yes' });
   acme.renew();
   expect(await askCluster()).toMatch(/^9\.2/);
+});
+
+test('a certificate for another name gets no token until somebody has compared it, and then its name is saved', async () => {
+  const acme = openPublicCertificate(['new.example.org'], {});
+  configure({ urls: [await acme.serve(simulator.urls[0]!)], certificateNames: { '127.0.0.11': 'old.example.org' } });
+  expect(await askCluster()).toContain('for another name or address; nothing was sent');
+  await person.runs(await changedCertificatesStep(person.file), { fingerprint: 'yes' });
+  expect(readConfig(person.file).clusters['off']?.certificateNames).toEqual({ '127.0.0.11': 'new.example.org' });
+  acme.renew();
+  expect(await askCluster()).toMatch(/^9\.2/);
+  expect((await changedCertificatesStep(person.file)).isDone(person.draft())).toBe(true);
+});
+
+test('the right name does not make up for an unknown CA, and init then replaces it by the CA of the cluster', async () => {
+  configure({ urls: [simulator.urls[0]], certificateNames: { '127.0.0.11': 'ovh1' } });
+  expect(await askCluster()).toContain('unknown authority');
+  await person.runs(await changedCertificatesStep(person.file), { fingerprint: 'yes' });
+  expect(readConfig(person.file).clusters['off']?.certificateNames).toBeUndefined();
+  expect(await askCluster()).toMatch(/^9\.2/);
+});
+
+test('the name of one address does not count at another', async () => {
+  const acme = openPublicCertificate(['pve.example.org'], {});
+  configure({ urls: [await acme.serve(simulator.urls[0]!)], certificateNames: { '127.0.0.12': 'pve.example.org' } });
+  expect(await askCluster()).toContain('for another name or address; nothing was sent');
+});
+
+test.each([
+  [{ 'https://127.0.0.11:8006': 'pve.example.org' }, 'must have bare addresses as keys'],
+  [{ '127.0.0.11': 'https://pve.example.org' }, 'must be a name such as'],
+])('certificateNames %j is refused', (certificateNames, why) => {
+  configure({ certificateNames });
+  expect(() => readConfig(person.file)).toThrow(why);
 });

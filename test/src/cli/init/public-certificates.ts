@@ -30,9 +30,9 @@ export function openPublicCertificate(names: string[], hosts: Record<string, str
     fingerprint: () => certificates.node.fingerprint,
     urlOf: (host: string) => `https://${host}:${port}`,
     /** Shows the certificate in front of a simulated server, at its IP address, and resolves the new URL. */
-    async serve(url: string) {
+    async serve(url: string, certificate = certificates.node) {
       const behind = new URL(url);
-      const server = createServer(certificates.node, (socket) => {
+      const server = createServer(certificate, (socket) => {
         const upstream = connect({ host: behind.hostname, port: Number(behind.port), rejectUnauthorized: false });
         // A look at the certificate hangs up after the handshake.
         pipeline(socket, upstream, socket, () => upstream.destroy());

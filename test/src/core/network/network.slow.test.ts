@@ -6,6 +6,7 @@ import { GithubHttp } from '../../../../adapters/github/http.ts';
 import { appTokenProblem } from '../../../../adapters/slack/token-checks.ts';
 import { connectBackupServers } from '../../../../src/app.ts';
 import { missingTokensStep } from '../../../../src/cli/init/changes.ts';
+import { whyNotProxmox } from '../../../../src/cli/init/probe-address.ts';
 import { systemClock } from '../../../../src/core/clock.ts';
 import { requestAnswer } from '../../../../src/core/network/http.ts';
 import { closedPort } from '../../../support/fakes/closed-port.ts';
@@ -15,6 +16,7 @@ import { startProxy } from '../../../support/fakes/proxy.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { listen } from '../../../support/platforms/loopback.ts';
 import { openConversation } from '../../cli/init/conversation.ts';
+import { openPublicCertificate } from '../../cli/init/public-certificates.ts';
 import { connected, openKubernetes } from '../../monitoring/systems/kubernetes/kubernetes-driver.ts';
 
 afterEach(() => vi.unstubAllEnvs());
@@ -106,6 +108,15 @@ test('a cluster with viaProxy is asked through the tunnel, and its fingerprint s
   await misled.oscar.says('ct list');
   await misled.oscar.reads('has another certificate than the config expects');
   expect(misled.simulator.urls.some((url) => proxy.countTo(url) > 0)).toBe(true);
+});
+
+test('a certificate is verified against its name in certificateNames inside the tunnel too', async () => {
+  const proxy = await useProxy();
+  const url = await openPublicCertificate(['pve.example.org'], {}).serve((await openSimulator()).urls[0]!);
+  const problemWith = (name: string) => whyNotProxmox(url, { certificateNames: { '127.0.0.1': name }, viaProxy: true });
+  expect(await problemWith('pve.example.org')).toBeUndefined();
+  expect(await problemWith('other.example.org')).toContain('does not match');
+  expect(proxy.countTo(url)).toBe(2);
 });
 
 test('Kubernetes and a Backup Server use the proxy only with viaProxy', async () => {
