@@ -26,6 +26,12 @@ export const ID_MAP_LINE = /^lxc\.id_?map\b/;
 
 export const displayRawLines = (lines: readonly RawLxcLine[]): readonly string[] => lines.map(maskRawLxcLine);
 
+export function rawLinesIntent({ setup }: ArchivedGuest): Pick<BaseRestoreIntent, 'rawLines' | 'needsRawLines'> {
+  const rawLines = displayRawLines(rawLinesNotRestored(setup));
+  if (rawLines.length === 0) return {};
+  return needsInitLines(setup) ? { rawLines, needsRawLines: true } : { rawLines };
+}
+
 /** Gives a text such as `lxc.idmap (4 lines), lxc.mount.entry`. */
 export function summarizeRawLineKeys(shown: readonly string[]): string {
   const byKey = Map.groupBy(shown, (line) => line.slice(0, line.indexOf(':')));
