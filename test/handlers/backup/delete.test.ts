@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import type { Backup } from '../../../src/core/cluster/cluster.ts';
 import { planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { backup, fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 
@@ -32,4 +33,37 @@ test('backup delete refuses that of an earlier guest with the same number and na
   const world = withBackup();
   world.archived = { [volume]: { mac: 'BC:24:11:99:99:99' } };
   expect((await refusalOf('backup delete', wanted, world)).why).toContain('another guest that had the number 110');
+});
+
+describe('among several backups', () => {
+  const withThree = (marks: Partial<Backup> = {}) => ({
+    ...fourNodes(),
+    backups: [backup(110, 1), backup(110, 11, { volid: volume, ...marks }), backup(110, 35, { protected: true })],
+  });
+
+  test('backup delete deletes the one that was named', async () => {
+    const { steps, risks } = await planOf('backup delete', wanted, withThree());
+    expect(steps.map(({ call }) => call)).toMatchObject([
+      { path: expect.stringContaining(encodeURIComponent(volume)) },
+    ]);
+    expect(risks).toEqual([]);
+  });
+
+  test('backup delete takes no other for one that is gone', async () => {
+    const { why } = await refusalOf('backup delete', { ...wanted, volume: volume.replace('15', '14') }, withThree());
+    expect(why).toContain('has no backup');
+  });
+
+  test.each([
+    ['of another cluster', { owner: 'another-cluster' }, {}, 'another cluster has under the number 110'],
+    [
+      'with another name and network card',
+      {},
+      { name: 'tools', mac: 'BC:24:11:99:99:99' },
+      'had the number 110 before',
+    ],
+  ] as const)('backup delete refuses one %s', async (_, marks, archive, why) => {
+    const world = { ...withThree(marks), archived: { [volume]: archive } };
+    expect((await refusalOf('backup delete', wanted, world)).why).toContain(why);
+  });
 });

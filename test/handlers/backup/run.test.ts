@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { backupLimitFrom } from '../../../adapters/proxmox/backup-jobs.ts';
 import { makeJointPlan } from '../../../src/core/changes/joint-plan.ts';
+import type { BackupJob } from '../../../src/core/cluster/cluster.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import type { MonitoredView } from '../../../src/core/commands/command-contexts.ts';
 import { type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
@@ -128,6 +129,48 @@ test.each([
   [undefined, undefined],
 ])('a storage with the retention %s takes %s backups of a guest', (rule, limit) => {
   expect(backupLimitFrom({ 'prune-backups': rule })).toBe(limit);
+});
+
+function withJobs(job: Partial<BackupJob>, mayPrune = true): FakeWorld {
+  const world = fourNodes();
+  const others = world.permissions['/']!.filter((right) => right !== 'Datastore.Allocate');
+  world.permissions = { '/': mayPrune ? [...others, 'Datastore.Allocate'] : others };
+  world.backupJobs = [backupJob('strict', [110], { keep: { last: 1 } }), backupJob('nightly', [103], job)];
+  return world;
+}
+
+const KEEPS_SEVEN = { keep: { last: 7 } };
+
+// biome-ignore format: this is a table
+test.each<[string, FakeWorld, object, [remove: number, rule?: string]]>([
+  ['by its own rule', withJobs(KEEPS_SEVEN), {}, [1, 'keep-last=7']],
+  ['by the rule of the storage if it has none', withJobs({}), {}, [1, undefined]],
+  ['nothing if it never prunes', withJobs({ ...KEEPS_SEVEN, neverPrunes: true }), {}, [0, undefined]],
+  ['nothing on another storage', withJobs(KEEPS_SEVEN), { storage: 'local' }, [0, undefined]],
+  ['nothing if the token may not pass its rule', withJobs(KEEPS_SEVEN, false), {}, [0, undefined]],
+])('a run of a job prunes %s', async (_, world, options, pruning) => {
+  const params = paramsOf(await planOf('backup run', { vmid: '103', job: 'nightly', ...options }, world));
+  expect([params['remove'], params['prune-backups']]).toEqual(pruning);
+});
+
+test.each([
+  ['a guest that is not in the job', '110', {}, 'It is not in job nightly'],
+  [
+    'a job with a hook script',
+    '103',
+    { settings: { mode: 'snapshot', script: '/root/dump-db' } },
+    'sets script, which',
+  ],
+])('a run of a job is refused for %s', async (_, vmid, job, why) => {
+  expect((await refusalOf('backup run', { vmid, job: 'nightly' }, withJobs(job))).why).toContain(why);
+});
+
+test('a full storage is not pruned where one of the backups under that number is another cluster’s', async () => {
+  const world = { ...withJobs({}), backupLimit: 2, backupRule: { last: 2 } };
+  world.backups = [backup(103, 1), backup(103, 25, { owner: 'another-cluster' }), backup(110, 1)];
+  expect((await refusalOf('backup run', { vmid: '103' }, world)).why).toMatch(
+    /has 2 under its number.*another cluster/,
+  );
 });
 
 const backupOf110Runs = (world: FakeWorld) =>

@@ -2,9 +2,9 @@ import { test } from 'vitest';
 import { disksThereCheck } from '../../../handlers/checks/disks-there.ts';
 import { type FakeWorld, job } from '../../support/commands/fake-cluster-reader.ts';
 import { expectRefusedWithAdvice, type RefusalRow } from '../../support/commands/refusal-cases.ts';
-import { off, world } from '../../support/commands/scenario.ts';
+import { off, unanswered, world } from '../../support/commands/scenario.ts';
 import { expectFindings, NOTHING, type Row, refused } from './findings.ts';
-import { backUp, destroy, recover, replace, start } from './sample-changes.ts';
+import { backUp, destroy, recover, replace, replication, start } from './sample-changes.ts';
 
 /** HA took 110 to ovh1; its replica is on ovh3. */
 const withoutDisks = (world: FakeWorld) => {
@@ -45,3 +45,19 @@ test.each<Row>([
   ['leaves a guest to its recovery', [recover({ vmid: 110 }), start110], NOTHING, onlyOn('ovh3')],
   ['leaves a guest on a node that is off to another check', start110, NOTHING, onlyOn('ovh3'), off('ovh1')],
 ])('the check disks-there %s', (_name, ...row) => expectFindings(disksThereCheck, ...row));
+
+const removesJob = replication({ how: 'remove', does: ['deletes'] });
+const LAST_COPY = refused('unavailable', 'could not be listed', 'replica may be the only copy');
+const twoJobs = (disabled: boolean) =>
+  world({ jobs: [job('117-0', 'ovh2', 'ovh3'), job('103-0', 'ovh1', 'ovh3', { disabled })] });
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['refuses to remove a job', removesJob, LAST_COPY],
+  ['refuses that among other changes', [backUp(), removesJob], LAST_COPY],
+  ['lets a job run', replication(), NOTHING],
+  ['refuses an overwrite, after which replication deletes the replica', replace({ vmid: 103 }), LAST_COPY, twoJobs(false)],
+  ['lets a guest be overwritten whose job is disabled', replace({ vmid: 103 }), NOTHING, twoJobs(true)],
+])('while the disks of a replicated guest cannot be listed, the check disks-there %s', (_name, changes, finds, ...given) =>
+  expectFindings(disksThereCheck, changes, finds, unanswered('disksOf'), ...given),
+);

@@ -15,7 +15,7 @@ import {
   world,
 } from '../../support/commands/scenario.ts';
 import { action, expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
-import { move, recover, replace, replication, rollback } from './sample-changes.ts';
+import { move, recover, replace, replication, rollback, start } from './sample-changes.ts';
 
 function neverRun() {
   const world = fourNodes();
@@ -86,6 +86,13 @@ test.each<Row>([
   ['refuses where HA prefers it', byHa, refused('conflict', 'A move there'), ruled(103, { ovh1: 3, ovh3: 2, ovh2: 1 })],
   ['lets HA move it where that prefers another', byHa, NOTHING, ruled(103, { ovh2: 2, ovh3: 1 })],
   ['refuses where the preferred node is in maintenance', byHa, refused('conflict', 'A move there'), ruled(103, { ovh2: 2, ovh3: 1 }), node('ovh2', { hastate: 'maintenance' })],
+  ['warns before a start if HA may then move it to that node', start(), loses('overwrites-target', 'Once the guest is started'), ruled(103, { ovh3: 2, ovh1: 1 })],
+  ['lets it start while that node is away', start(), NOTHING, ruled(103, { ovh3: 2, ovh1: 1 }), off('ovh3')],
+  ['lets it start where HA leaves it', start(), NOTHING, ruled(103, { ovh1: 2, ovh3: 1 })],
+  ['still warns of a rollback that a start follows', [rollback(), start()], loses('deletes-lost-changes', 'The next replication')],
+  ['warns before a new schedule for an enabled job', replication({ how: 'change' }), loses('overwrites-target', 'This deletes')],
+  ['lets a paused job get a new schedule', replication({ how: 'change' }), NOTHING, paused],
+  ['refuses a move to one target after a run to the other', [run, move({ target: 'ovh4' })], refused('conflict', 'ovh4 may have', 'A move there'), world({ jobs: [job('103-0', 'ovh1', 'ovh3'), job('103-1', 'ovh1', 'ovh4')] })],
   ['warns before a rollback', rollback(), loses('deletes-lost-changes', 'The next replication')],
   ['warns before a restore in place', inPlace, loses('deletes-lost-changes', 'The next replication')],
   ['lets a guest be restored whose job was paused for a lost disk', inPlace, NOTHING, paused],

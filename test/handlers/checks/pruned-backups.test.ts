@@ -21,7 +21,17 @@ import {
 } from '../../support/commands/scenario.ts';
 import { aged, forAll, jobs, keepsOne, kept, strictOnOvh2 } from './backup-scenarios.ts';
 import { action, expectFindings, fact, NOTHING, type Row, refused, risk } from './findings.ts';
-import { create, destroy, joinJob, move, recover, restore, setRetention, setSchedule } from './sample-changes.ts';
+import {
+  backUp,
+  create,
+  destroy,
+  joinJob,
+  move,
+  recover,
+  restore,
+  setRetention,
+  setSchedule,
+} from './sample-changes.ts';
 
 /** 110 metabase on ovh1 has no job, and backups of so many days ago. */
 function withBackups(days: readonly number[], ...jobs: readonly BackupJob[]) {
@@ -612,3 +622,23 @@ test.each<[string, Row[2], ...Given[]]>([
 ])('a plan that prunes %s', (_name, finds, ...given) =>
   expectFindings(prunedBackupsCheck, joinJob(), [risk('deletes-backups', 110), ...finds, approval(110)], jobs(backupJob('nightly', [103], keepsOne)), ...given),
 );
+
+const runKeeps = (count: number) =>
+  backUp({ vmid: 110, prunes: { job: 'nightly', given: { 'prune-backups': `keep-last=${count}` } } });
+const FAILED = { verified: 'failed' } as const;
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['refuses where the last sound backup would go', runKeeps(3), refused('conflict', 'last intact backup of CT 110'), lists(FAILED, FAILED, {})],
+  ['deletes nothing where the rule keeps them all', runKeeps(4), NOTHING, lists(FAILED, FAILED, {})],
+  ['names only the backups beyond the rule', runKeeps(3), [risk('deletes-backups', 110, /\[backups@\d+\]$/), approval(110)], lists({}, FAILED, {})],
+])('a single run of a job %s', (_name, ...row) => expectFindings(prunedBackupsCheck, ...row));
+
+test.each([
+  ['are all its own', {}, []],
+  ['include one of another cluster', { owner: 'another-cluster' }, [110]],
+] as const)('who must approve that young backups make way for new ones, if they %s', async (_, marks, needsAdmin) => {
+  const cluster = withBackups([], nightly({ keep: { last: 7 } }));
+  cluster.backups = [aged(110, 0.4, marks), aged(110, 1.4)];
+  expect(losers(await cover(cluster))).toEqual(needsAdmin);
+});

@@ -47,5 +47,6 @@ test.each<Row>([
   ['passes a restored copy', access(), NOTHING, notes('CT 9 a as of Monday, restored for eli by Bascule')],
   ['passes the person’s own guest', access(), NOTHING, past({ person: 'dana' })],
   ['passes the second of two owners', access(), NOTHING, past({}, { person: 'dana' })],
+  ['warns where the owner and somebody else get access', [access(), { ...access(), givenTo: 'eli' } as PlanChange], ELIS, past({})],
   ['passes an owner who lets somebody in', access(), NOTHING, past({}), askedBy('eli')],
 ])('the check whose-guest %s', (_name, ...row) => expectFindings(whoseGuestCheck, ...row));

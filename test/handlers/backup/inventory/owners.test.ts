@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 import { readGuestBackups } from '../../../../handlers/backup/inventory/guest-backups.ts';
-import { clusterForNotes, confirmOwner, withoutOtherClusters } from '../../../../handlers/backup/inventory/owners.ts';
+import {
+  clusterForNotes,
+  confirmOwner,
+  hasLostChunks,
+  withoutOtherClusters,
+} from '../../../../handlers/backup/inventory/owners.ts';
 import type { Backup } from '../../../../src/core/backups/backups.ts';
 import { answerOf } from '../../../support/commands/call-command.ts';
 import { backup, type FakeWorld, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
@@ -39,4 +44,19 @@ test('notes name the cluster only where another one has the same vmid', async ()
   expect(await clusterForNotes(117, reader)).toBe('off');
   expect(await clusterForNotes(103, reader)).toBeUndefined();
   expect(await clusterForNotes(117, alone)).toBeUndefined();
+});
+
+// biome-ignore format: this is a table
+test.each<[string, boolean, Partial<Backup>[], string[]]>([
+  ['the newest is sound', false, [{}, { isUnproven: true }], ['other']],
+  ['the newest is unproven', true, [{ isUnproven: true }, {}], []],
+  ['the newest has failed, and the one before is sound', false, [{ verified: 'failed' }, {}], []],
+  ['the newest has failed, and the one before is unproven', true, [{ verified: 'failed' }, { isUnproven: true }, {}], []],
+  ['all have failed', true, [{ verified: 'failed' }, { verified: 'failed' }], []],
+  ['only another storage has an unproven one', false, [{ storage: 'other', isUnproven: true }, {}], []],
+  ['the guest has none, but the storage has lost chunks', true, [], ['backups']],
+])('where %s, a new backup may take over damage: %s', async (_, mayTakeOver, marks, withLostChunks) => {
+  const backups = marks.map((one, index) => backup(103, 24 * index, one)).toReversed();
+  const reader = { storagesWithLostChunks: async () => withLostChunks };
+  expect(await hasLostChunks('backups', backups, reader as never)).toBe(mayTakeOver);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { thinPoolAdvice } from '../../../../adapters/simulator/cluster/thin-pools.ts';
-import { blamesArchive } from '../../../../src/core/backups/unpack-failures.ts';
+import { ARCHIVE_DAMAGED, blamesArchive, resultOfUnpacking } from '../../../../src/core/backups/unpack-failures.ts';
 
 const LVM_ADVICE = thinPoolAdvice({ type: 'lvmthin' }, 'vm-100-disk-0');
 const CUT_SHORT = 'tar: Unexpected EOF in archive';
@@ -28,4 +28,19 @@ test.each([
   ['the log names no cause', ["command 'tar xpf -' failed: exit code 2"]],
 ])('the archive is not blamed when %s', (_, log) => {
   expect(blamesArchive([...LVM_ADVICE, ...log])).toBe(false);
+});
+
+const volid = 'pbs:backup/vm/200/2027-01-12T01:30:00Z';
+
+// biome-ignore format: this is a table
+test.each([
+  ['a restore that is done', 'guest-restored', { state: 'done', ours: true }, { volid, passed: true, at: 1 }],
+  ['an overwrite that is done', 'guest-replaced', { state: 'done', ours: true }, { volid, passed: true, at: 1 }],
+  ['a restore that somebody else has done', 'guest-restored', { state: 'done', ours: false }, undefined],
+  ['a restore that failed on its archive', 'guest-restored', { state: 'failed', ours: true, result: ARCHIVE_DAMAGED }, { volid, passed: false, at: 2 }],
+  ['a restore that failed on a full disk', 'guest-restored', { state: 'failed', ours: true }, undefined],
+  ['a step that unpacks no backup', 'guest-exists', { state: 'done', ours: true }, undefined],
+])('what is remembered about the backup after %s', (_, kind, step, result) => {
+  const planned = { call: { method: 'POST', path: '/nodes/ovh1/qemu', params: { archive: volid } }, probe: { kind } };
+  expect(resultOfUnpacking(planned as never, { ...step, startedAt: 1000, endedAt: 2000 } as never, 3000)).toEqual(result);
 });
