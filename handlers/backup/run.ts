@@ -1,4 +1,3 @@
-import type { AlertReader } from '../../src/core/alerts/incident.ts';
 import { isOwnBackup } from '../../src/core/backups/backup-owner.ts';
 import { BACKUP_MODES } from '../../src/core/backups/backups.ts';
 import {
@@ -120,7 +119,7 @@ const NOT_PRUNED = { label: 'Not pruned', value: PRUNING_NEEDS, stands: 'in-summ
 const prunes = ({ call }: PlannedStep<ApiCall>): boolean => call.params['remove'] === 1;
 
 /** Monitoring computes the outcomes anew for each call. The guests of one plan share both readers, and so the answer. */
-const outcomesOnce = cachePerObject((alerts: AlertReader) =>
+const outcomesOnce = cachePerObject(({ alerts }: NonNullable<PlanContext['monitored']>) =>
   cachePerObject((reader: VisibleCluster) => alerts.outcomes(reader.name)),
 );
 
@@ -162,7 +161,7 @@ async function plan(wanted: Wanted, context: PlanContext<RunIntent>): Promise<Pl
     // The limit is needed below. Asking for it here saves a round trip.
     attempt(() => everything.backupLimit(found.node, chosen.id)),
   ]);
-  const outcomes = context.monitored ? await outcomesOnce(context.monitored.alerts)(reader) : [];
+  const outcomes = context.monitored ? await outcomesOnce(context.monitored)(reader) : [];
   const judged = await markEarlierGuests(stored, [detail], everything, outcomes);
   const last = newestUsableBackup(judged);
   const doubtful = findNewerOfUnknownOwner(stored);
@@ -287,10 +286,7 @@ function suspensionDangers(
   const typeOf = (id: string | undefined) => storages.find((candidate) => candidate.id === id)?.type;
   const takesOnlySome = taken.length > 0 && taken.length < volumes.length;
   if (takesOnlySome && taken.every(({ storage }) => hasTrait(typeOf(storage), 'snapshots'))) return [];
-  return [
-    {
-      code: 'suspends',
-      says: 'The container will not respond during the last part of the backup, because one of its disks cannot be snapshotted.',
-    },
-  ];
+  const says =
+    'The container will not respond during the last part of the backup, because one of its disks cannot be snapshotted.';
+  return [{ code: 'suspends', says }];
 }

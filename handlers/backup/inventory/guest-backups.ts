@@ -32,11 +32,8 @@ export async function readGuestBackups(reader: ClusterReader, guest: GuestOnNode
   if (silent.length === 0 || !newestUsableBackup(backups)) return { backups, unread, silent };
   // Nearly every node has a `local` that takes backups. Beside a usable backup, it matters only if a job writes there.
   const jobs = await backupJobsIfPermitted(() => reader.backupJobs());
-  return {
-    backups,
-    unread,
-    silent: silent.filter(({ id }) => jobs?.some((job) => backupJobStorage(job) === id) ?? true),
-  };
+  const written = silent.filter(({ id }) => jobs?.some((job) => backupJobStorage(job) === id) ?? true);
+  return { backups, unread, silent: written };
 }
 
 /**
