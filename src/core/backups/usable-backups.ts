@@ -84,7 +84,8 @@ function findUnproven(chain: readonly ChainLink[], failedVerifications: number[]
     (backup.verified === 'ok' || backup.readAt !== undefined) &&
     // A backup that passed in the very task that found the damage was read in full.
     failedVerifications.every((at) => lastPassedAt(backup) >= at) &&
-    failedReads.every((at) => lastPassedAt(backup) > at);
+    // The bot's own next test may begin in the second in which one has failed.
+    failedReads.every((at) => lastPassedAt(backup) > at || backup.readAt === at);
   let isSound = false;
   for (const backup of chain.toSorted((a, b) => a.at - b.at)) {
     if (backup.verified === 'failed') continue;

@@ -52,6 +52,7 @@ test.each([
   ['the doubt outlives the tested one', [onServer(10), onServer(40)], [failed(20, 30)], []],
   ['an earlier pass proves nothing', [onServer(10)], [passed(10, 15), failed(20, 30)], []],
   ['a later test counts, for later backups too', [onServer(10), onServer(40), onServer(60)], [failed(20, 30), passed(40, 50)], [40, 60]],
+  ['so does one that began in the second of the failure', [onServer(10), onServer(15)], [failed(20, 30), passed(10, 30), passed(15, 29)], [10]],
   ['so does a later verification', [onServer(20), onServer(40, 'ok', 50), onServer(60)], [failed(20, 30)], [40, 60]],
   ['the pass outlives its backup', [onServer(10), onServer(60)], [failed(20, 30), passed(40, 50)], [60]],
   ['an old one does not vouch for what builds on the failed one', [onServer(10), onServer(60)], [failed(20, 30), passed(10, 50)], [10]],
