@@ -56,6 +56,20 @@ export class ChatUser {
     );
   }
 
+  /** Alice asks, and the plan waits during `meanwhile`. If another plan then takes its place, she cancels that. */
+  async approvesAfter(text: string, meanwhile: (request: RequestRecord) => Promise<void>) {
+    const { card, request: asked } = await this.#seeThrough(
+      () => this.#command('alice', text),
+      async (request) => request,
+    );
+    if (!asked) throw new Error(textOf(card));
+    await meanwhile(asked);
+    const earlier = await this.#requestIds();
+    const first = await this.#carryOut(asked, 'alice');
+    const second = (await this.#requests()).find(({ id }) => !earlier.has(id));
+    return { first, second: second && (await this.#cancel(second)) };
+  }
+
   presses({ ref, label }: Button, answers: Record<string, string>): Promise<Outcome> {
     this.#world.tell(`PERSON presses ${label}`);
     return this.#seeThrough(() => this.#click('oscar', ref, answers));
@@ -66,14 +80,13 @@ export class ChatUser {
     decide: Decision = (request) => this.#carryOut(request),
   ): Promise<Outcome> {
     const world = this.#world;
-    const requests = () => world.running.store.requests({ limit: 100 });
-    const earlier = new Set((await requests()).map(({ id }) => id));
+    const earlier = await this.#requestIds();
     this.#answer = undefined;
     await world.finishes(ask());
     let request: RequestRecord | undefined;
     // A plan that is outdated before it runs is replaced by another.
     for (;;) {
-      const next = (await requests()).find(({ id }) => !earlier.has(id));
+      const next = (await this.#requests()).find(({ id }) => !earlier.has(id));
       if (!next) break;
       earlier.add(next.id);
       request = await decide(next);
@@ -81,6 +94,14 @@ export class ChatUser {
     const card = request ? this.#cardOf(request) : this.#answer;
     if (!card) throw new Error('the bot gave no answer');
     return { card, request };
+  }
+
+  #requests() {
+    return this.#world.running.store.requests({ limit: 100 });
+  }
+
+  async #requestIds(): Promise<Set<string>> {
+    return new Set((await this.#requests()).map(({ id }) => id));
   }
 
   #command(name: Name, text: string): Promise<void> {

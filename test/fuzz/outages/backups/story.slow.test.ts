@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { IS_FULL_RUN, SEED } from '../../../support/setup/extent.ts';
 import { ALERT_KINDS } from './failures.ts';
+import { LATE_APPROVAL_RULES } from './late-approvals.ts';
 import { describeScenario, scenarioOf } from './scenario.ts';
 import { playBackups } from './story.ts';
 import { DELETIONS } from './way-back.ts';
@@ -15,6 +16,7 @@ const RULES = [
   ...Object.keys(ALERT_KINDS).flatMap((sort) => [`${sort} is posted`, `${sort} stays open`]),
   ...DELETIONS.flatMap((one) => [`${one} is quiet with a way back`, `${one} warns without a way back`]),
   ...DELETIONS.map((one) => `quiet ${one} leaves a backup`),
+  ...LATE_APPROVAL_RULES,
   'alerts end',
   'backup that only failed verification does not count',
   'damage outlives the deleted backup',

@@ -2,6 +2,7 @@ import { HOUR, MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { ChatUser } from '../chat-user.ts';
 import type { OracleReport } from '../oracle.ts';
 import { excludeDisk, HINDRANCE_EVENTS, TROUBLE_EVENTS } from './events.ts';
+import { approvesLate } from './late-approvals.ts';
 import { Oracle } from './oracle.ts';
 import { Person } from './person.ts';
 import type { Scenario } from './scenario.ts';
@@ -80,7 +81,10 @@ export async function playBackups(scenario: Scenario): Promise<OracleReport> {
     for (const pause of PAUSES) await world.pollsAfter(pause);
     await oracle.checkAllIsWell();
     oracle.checkSkippedFolders();
-    if (!scenario.onlyWatches) await carriesOutDeletions(world, user, oracle);
+    if (!scenario.onlyWatches) {
+      await carriesOutDeletions(world, user, oracle);
+      await approvesLate(world, user, oracle);
+    }
     return oracle;
   } finally {
     if (process.env['BASCULE_STORY']) console.log([JSON.stringify(scenario), ...world.transcript].join('\n'));
