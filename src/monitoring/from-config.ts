@@ -1,6 +1,6 @@
 import type { Config } from '../config/schema.ts';
 import type { MonitoringLimits } from '../core/alerts/news.ts';
-import { pbsAddressOf } from '../core/backups/pbs.ts';
+import { pbsAddressOf } from '../core/backups/pbs-address.ts';
 import type { SystemSettings } from '../core/systems/systems.ts';
 import { DEFAULT_MONITORING_LIMITS } from './detectors/index.ts';
 

@@ -1,5 +1,6 @@
 import type { Observation } from '../alerts/news.ts';
 import type { BackupStorage } from './backups.ts';
+import type { PbsAddress } from './pbs-address.ts';
 
 /** Read-only access to one Proxmox Backup Server. */
 export interface PbsConnection {
@@ -14,17 +15,6 @@ export interface PbsConnection {
    */
   read(endpoint: string, options?: { readonly isSlow: boolean }): Promise<Omit<Observation, 'cluster'>>;
   close(): Promise<void>;
-}
-
-/** The settings by which a storage is recognised as one of this server. */
-export interface PbsAddress {
-  readonly url: string;
-  readonly fingerprints?: readonly string[] | undefined;
-  readonly certificateNames?: Readonly<Record<string, string>> | undefined;
-}
-
-export function pbsAddressOf({ url, fingerprints, certificateNames }: PbsAddress): PbsAddress {
-  return { url, fingerprints, certificateNames };
 }
 
 const hexDigitsOf = (fingerprint: string): string => fingerprint.replaceAll(':', '').toLowerCase();

@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import type { BackupStorage } from '../../core/backups/backups.ts';
-import { isServerOf, type PbsAddress, type PbsConnection } from '../../core/backups/pbs.ts';
+import { isServerOf, type PbsConnection } from '../../core/backups/pbs.ts';
+import type { PbsAddress } from '../../core/backups/pbs-address.ts';
 import { epochSeconds } from '../../core/pve/answers/fields.ts';
 import { type StorageContentRow, UNFINISHED_BACKUP_SIZE } from '../../core/pve/answers/storage.ts';
 import { mayAudit, parseRightsTable } from '../../core/site/monitoring-rights.ts';
