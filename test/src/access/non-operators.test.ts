@@ -15,6 +15,7 @@ test.each<[string, string, boolean, Site?]>([
   ['a name that the config does not have', 'oscar-hub', false],
   ['somebody outside the group of operators', 'vera', true, { roles: GROUP, groups: [] }],
   ['a member of that group', 'vera', false, { roles: GROUP, groups: ['S1'] }],
+  ['a member of that group and of another', 'vera', false, { roles: { ...GROUP, viewer: { slackGroups: ['S1'] } }, groups: ['S1'] }],
   ['somebody whose groups cannot be read', 'vera', false, { roles: GROUP, groups: 'unreadable' }],
   ['a member of a group of viewers', 'vera', true, { roles: { viewer: { slackGroups: ['S1'] } }, groups: ['S1'] }],
   ['somebody who may have the operators’ role on another chat', 'vera', false, { roles: { operator: { discordRoles: ['1'] } } }],

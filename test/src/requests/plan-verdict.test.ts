@@ -1,8 +1,14 @@
 import { describe, expect, test } from 'vitest';
 import type { PolicyNeed } from '../../../src/core/people/policy.ts';
 import type { Vote } from '../../../src/core/plans/request.ts';
-import { acceptsOwnProof, needsSecondFactorFor } from '../../../src/requests/plan-verdict.ts';
+import {
+  acceptsOwnProof,
+  type JudgedRequest,
+  judgeDecision,
+  needsSecondFactorFor,
+} from '../../../src/requests/plan-verdict.ts';
 import { openTestWorld } from '../../support/fakes/test-world.ts';
+import { START } from '../runs/scripted.ts';
 import { approvals, guest, PLACE, sample, vote } from './samples.ts';
 import { alice, MINUTE_OF_START, nightly, planningOf } from './scripted-planning.ts';
 
@@ -68,6 +74,40 @@ describe('a decision', () => {
   });
 });
 
+describe('a decision on a request for a set time', () => {
+  const request = sample({}, { at: { epochMs: START + 3_600_000, zone: 'UTC' } });
+  const verdictOf = (policies: string[]) => ({ answer: policies.length > 0 ? 'denied' : 'allowed', policies });
+
+  /** These policies forbid the decision just now, and `window` forbids the change too. In an hour, none forbids anything. */
+  function answerTo(verb: string, forbidding: string[]) {
+    const judge = {
+      riskOf: () => 'routine',
+      decide: () => verdictOf(['window']),
+      decideAll: ({ context }: { context: { minuteOfDay: number } }) => ({
+        verdict: verdictOf(context.minuteOfDay === MINUTE_OF_START ? forbidding : []),
+      }),
+    };
+    const scene = { person: alice, place: PLACE, now: START, zone: 'Asia/Tokyo', readonly: false };
+    return judgeDecision(verb, request, {}, { commands: new Map(), judge, scene } as never).answer;
+  }
+
+  test.each([
+    ['approve', ['window'], 'allowed'],
+    ['approve', ['office-hours'], 'denied'],
+    ['approve', ['window', 'office-hours'], 'denied'],
+    ['break-glass', [], 'denied'],
+  ])('to %s, where %j forbid it now, is %s', (verb, forbidding, answer) => {
+    expect(answerTo(verb, forbidding)).toBe(answer);
+  });
+});
+
+test('a card names another request only to somebody who sees all its guests', () => {
+  const other = sample({}, { guests: [guest(1), guest(2)] });
+  const mayName = (refuses?: RegExp) =>
+    planningOf({ refuses }).planning.mayName(other, { person: alice, place: PLACE });
+  expect([mayName(), mayName(/^guest.see Guest off\/2/), mayName(/^request.see/)]).toEqual([true, false, false]);
+});
+
 describe('the votes that the policies are told of', () => {
   const factor = { factor: true };
 
@@ -83,6 +123,27 @@ describe('the votes that the policies are told of', () => {
     const { planning, asked } = planningOf({ needs: () => needs });
     await planning.judge(sample(), votes, alice, PLACE);
     expect([asked.at(-1)?.context, asked.length]).toMatchObject([context, questions]);
+  });
+
+  test.each<[string, boolean, Partial<JudgedRequest>, Vote[]]>([
+    ['a routine part of a riskier plan that was approved', true, { isPart: true, risk: 'disruptive' }, [vote('ben')]],
+    ['such a part without an approval', false, { isPart: true, risk: 'disruptive' }, []],
+    ['a part of a routine plan that was approved', false, { isPart: true }, [vote('ben')]],
+    ['a whole plan that was approved', false, { risk: 'disruptive' }, [vote('ben')]],
+  ])('%s counts as confirmed: %s', async (_, confirmed, more, votes) => {
+    const { planning, asked } = planningOf();
+    await planning.judge({ ...sample(), ...more }, votes, alice, PLACE);
+    expect(asked.at(-1)?.context).toMatchObject({ confirmed });
+  });
+
+  test.each([
+    ['replication keep', {}, true],
+    ['replication keep', { isWithoutOutage: true }, false],
+    ['replication disable', {}, false],
+  ])('%s with %j only keeps lost changes: %s', async (command, intent, keepsLostChanges) => {
+    const { planning, asked } = planningOf();
+    await planning.judge(sample({}, { command, intent }), [], alice, PLACE);
+    expect(asked.at(-1)?.context).toMatchObject({ keepsLostChanges });
   });
 
   test.each([

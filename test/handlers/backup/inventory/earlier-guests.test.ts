@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { markEarlierGuests } from '../../../../handlers/backup/inventory/earlier-guests.ts';
+import { markEarlierGuest, markEarlierGuests } from '../../../../handlers/backup/inventory/earlier-guests.ts';
 import { isBackedUp } from '../../../../handlers/backup/inventory/known-backups.ts';
 import { backupRun } from '../../../../handlers/backup/run.ts';
 import type { ShownOutcome } from '../../../../src/core/alerts/outcome.ts';
@@ -37,6 +37,37 @@ test.each<[string, string | undefined, Partial<FakeWorld>, ShownOutcome[], { ope
   const marked = await markEarlierGuests(await reader.storedBackups('ovh1', 'backups'), guests, reader, outcomes);
   const opened = world.asked.filter((method) => method === 'backupGuest').length;
   expect({ opened, earlier: marked.filter(({ owner }) => owner === 'earlier-guest').length }).toEqual(expected);
+});
+
+test('only the backups up to that of an earlier guest count as its own, and none whose notes name today’s guest', async () => {
+  const backups = [
+    backup(103, 1),
+    backup(103, 10, { notes: 'tools' }),
+    backup(103, 34),
+    backup(103, 58, { notes: 'robotoff' }),
+    backup(103, 82, { owner: 'another-cluster' }),
+  ];
+  const { reader } = planContext(worldWith({}, { ...EARLIER, backups }));
+  const marked = await markEarlierGuest(
+    backups,
+    backups[1]!,
+    await reader.guestDetail(await reader.findGuest('103')),
+    reader,
+  );
+  expect(marked.map(({ owner }) => owner ?? 'ours')).toEqual([
+    'ours',
+    'earlier-guest',
+    'earlier-guest',
+    'ours',
+    'another-cluster',
+  ]);
+});
+
+test('a guest that a failed restore has left without name and disks keeps its backups', async () => {
+  const { reader } = planContext(worldWith({}, EARLIER));
+  const backups = await reader.storedBackups('ovh1', 'backups');
+  const emptied = { ...(await reader.guestDetail(await reader.findGuest('103'))), volumes: [] };
+  expect(await markEarlierGuest(backups, backups[0]!, emptied, reader)).toEqual(backups);
 });
 
 test('no card gives a new guest the backups of an earlier one', async () => {
@@ -100,6 +131,17 @@ test.each<[string, boolean, Partial<Backup>[], ShownOutcome[]]>([
   ['no backup', false, [], []],
   ['no backup on purpose', true, [], [{ ...MISSED, isAccepted: true }]],
   ['an overdue backup', false, [{}], [MISSED]],
+  ['an overdue backup on one of two storages', false, [{}], [{ ...MISSED, state: 'good' }, MISSED]],
+  [
+    'good outcomes on two storages',
+    true,
+    [{}],
+    [
+      { ...MISSED, state: 'good' },
+      { ...MISSED, state: 'good' },
+    ],
+  ],
+  ['no backup, and an unknown outcome', false, [], [{ ...MISSED, state: 'unknown' }]],
   ['an overdue neighbour', true, [{}], [{ ...MISSED, guest: { vmid: 110 } }]],
   ['a damaged newest backup', false, [{ verified: 'failed' }, {}], []],
   ['an incomplete backup', false, [{ skipped: ['mysql'] }], []],

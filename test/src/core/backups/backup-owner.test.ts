@@ -3,6 +3,7 @@ import {
   type ForeignGuest,
   guestTypeOfBackup,
   judgeBackupOwners,
+  type OwnGuest,
   possibleTwins,
   writesNamelessNotes,
 } from '../../../../src/core/backups/backup-owner.ts';
@@ -79,4 +80,17 @@ test.each([
   ['nightly', true],
 ])('whether the template %s writes notes without the name: %s', (template, expected) => {
   expect(writesNamelessNotes(template)).toBe(expected);
+});
+
+test('beside a job of our own whose notes name no guest, other notes prove nothing', () => {
+  const backups = [backup('web'), backup('nightly', 2 * DAY), backup('nightly', 3 * DAY)];
+  const ownersOf = (ours: OwnGuest) => judgeBackupOwners(backups, ours, []).map(({ owner }) => owner ?? 'ours');
+  expect(ownersOf(OURS)).toEqual(['ours', 'unknown', 'unknown']);
+  expect(ownersOf({ ...OURS, hasNamelessNotes: true })).toEqual(['ours', 'ours', 'ours']);
+});
+
+test('a VM of another cluster casts no doubt on the backups of our container that have no notes', () => {
+  const backups = [backup(undefined), { volid: 'pbs:backup/vm/100/2026-12-01T02:00:00Z', at: DAY }];
+  const judged = judgeBackupOwners(backups, OURS, [{ vmid: 100, type: 'qemu' }]);
+  expect(judged.map(({ owner }) => owner ?? 'ours')).toEqual(['ours', 'unknown']);
 });

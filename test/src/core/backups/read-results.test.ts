@@ -19,6 +19,13 @@ test('a failure that 0.10.0 has stored is dated once, and ends with a pass', asy
   expect(parts.settings['unpack-failures/lab']).toBe('["pbs:backup/ct/102/a"]');
 });
 
+test('a failure that 0.10.0 has added after a downgrade joins the results that were kept', async () => {
+  const kept = [result('101/a', false, 1), result('102/a', true, 2)];
+  const failures = ['pbs:backup/ct/101/a', 'pbs:backup/ct/103/a'];
+  const parts = site({ 'read-results/lab': JSON.stringify(kept), 'unpack-failures/lab': JSON.stringify(failures) });
+  expect(await loadReadResults(parts, 'lab')).toEqual([...kept, { ...result('103/a', false, 5), isUndated: true }]);
+});
+
 test('an earlier result does not replace a later one', async () => {
   const parts = site();
   for (const one of [result('101/a', false, 9), result('101/a', true, 8)]) await saveReadResults(parts, 'lab', [one]);

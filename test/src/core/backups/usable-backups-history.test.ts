@@ -5,6 +5,7 @@ import {
   backupClaims,
   describeBackupDamage,
   isUsableBackup,
+  mayBeIntactBackup,
   newestUsableBackup,
   verificationsToKeep,
   withSharedDamage,
@@ -86,4 +87,9 @@ test.each([
 test('no card claims that a backup without the system disk is usable', () => {
   const claims = backupClaims([made(10), undefined, made(20, { missingDisk: 'scsi0' })]);
   expect(claims.map(({ at }) => at)).toEqual([10]);
+});
+
+test('a backup that failed to unpack is worth another try, unless the server has found it damaged too', () => {
+  const backups = [made(10), damaged(20, 25), made(30, { lacksChunks: true })];
+  expect(backups.map((one) => mayBeIntactBackup({ ...one, failedToUnpack: true }))).toEqual([true, false, false]);
 });
