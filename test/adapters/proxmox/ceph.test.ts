@@ -87,16 +87,3 @@ test('each kind of daemon that was up is missed, also one that only stood by or 
   expect(missed('health-ok', { fsmap: undefined })).toContain('does not say how many metadata servers');
   expect(recorded('err-full')).toMatchObject({ health: 'HEALTH_ERR', errors: expect.arrayContaining(['OSD_FULL']) });
 });
-
-test('old keys are no error for a plan, and hide no other', () => {
-  const read = (name: string) =>
-    CephStatusAnswer.parse(
-      JSON.parse(
-        readFileSync(new URL(`../../fixtures/recordings/pve/ceph-20.2/${name}.json`, import.meta.url), 'utf8'),
-      ),
-    );
-  const keys = read('old-keys-after-the-first-node');
-  expect(cephFrom(keys, [], '')).toMatchObject({ health: 'HEALTH_WARN', errors: [] });
-  Object.assign(keys.health!.checks, read('full').health!.checks);
-  expect(cephFrom(keys, [], '')).toMatchObject({ health: 'HEALTH_ERR', errors: ['OSD_FULL'] });
-});

@@ -3,6 +3,7 @@ import type { NodeUpdateIntent } from '../../../handlers/node/update/intent.ts';
 import { nodeUpdate } from '../../../handlers/node/update.ts';
 import { planAspects } from '../../../src/access/plan-aspects.ts';
 import { type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
+import type { CephSummary } from '../../../src/core/systems/ceph.ts';
 import { withEarlierFactsPlaced } from '../../../src/requests/cards/earlier-facts.ts';
 import { isAsApproved } from '../../../src/requests/changed-plans/as-approved.ts';
 import { planOf, refusalOf } from '../../support/commands/call-command.ts';
@@ -79,6 +80,23 @@ test('no node is updated while placement groups of Ceph are not clean', async ()
   world.ceph = { whole: false, agreeing: ['ovh1'], monitors: 1, disksOn: [], pools: [] };
   const { why } = await refusalOf('node update', { node: 'ovh4', reboot: 'no' }, world, { nodes });
   expect(why).toBe('Not all placement groups of Ceph are active and clean');
+});
+
+// biome-ignore format: one case on each line
+test.each<[string, Partial<CephSummary>, Partial<CephSummary>, boolean]>([
+  ['the last manager dies', {}, { up: { mgr: 0 }, doubts: ['MGR_DOWN'] }, true],
+  ['a manager is back', { up: { mgr: 0 }, doubts: ['MGR_DOWN'] }, {}, true],
+  ['requests become slow', {}, { doubts: ['SLOW_OPS'] }, true],
+  ['one manager of two dies', {}, { up: { mgr: 1 } }, false],
+  ['an upgrade from 0.11.0 finds the disks behind monitors with other names', { disksOn: [], agreeing: ['a', 'b', 'c'] }, { agreeing: ['a', 'b', 'c'], unplacedMonitors: ['a', 'b', 'c'] }, true],
+])('whether the approval of an update holds when %s', async (_, before, after, holds) => {
+  const planWith = (parts: Partial<CephSummary>, previous?: Plan) => {
+    const usual = { whole: true, agreeing: ['ovh1', 'ovh2', 'ovh3'], monitors: 3, disksOn: ['ovh1'], pools: [] };
+    const ceph = { ...usual, noout: false, up: { mgr: 2 }, ...parts };
+    return planOf('node update', { node: 'ovh1' }, { ...cluster(), ceph }, { nodes, previous });
+  };
+  const approved = await planWith(before);
+  expect(isAsApproved(await planWith(after, approved), approved)).toBe(holds);
 });
 
 test('the card says what becomes of noout, where a node with OSDs reboots', async () => {

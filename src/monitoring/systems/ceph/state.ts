@@ -30,6 +30,8 @@ export interface CephAlertHistory {
   waits?: WaitsByPart;
   /** By node that is away or has only just come back: when it was last seen away. */
   awayAt?: Record<string, number>;
+  /** The nodes that have a dead disk which their absence does not explain. */
+  deadOn?: readonly string[];
   /** By key, the codes of the checks that the alert has been about. */
   concerned?: AffectedByKey;
   /** How many disks and monitors it had at most while some were down. */

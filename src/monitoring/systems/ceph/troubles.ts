@@ -98,7 +98,11 @@ function warningFindingsByKey({ place, good, tree }: CephSnapshot, history: Ceph
   }));
   const waits = trackPartWaits(history.waits, [...downDisks, ...others], at, context);
   history.waits = waits;
-  history.awayAt = trackAwayNodes(history.awayAt, at, context);
+  const awayAt = trackAwayNodes(history.awayAt, at, context);
+  history.awayAt = awayAt;
+  history.deadOn = downDisks.flatMap(({ part, nodes }) =>
+    nodes.filter((node) => (node in awayAt ? history.deadOn?.includes(node) : waitOfPart(waits, part).due <= at)),
+  );
   const earliestStart = (items: readonly WaitingPart[]) =>
     Math.min(...items.map(({ part }) => waitOfPart(waits, part).since));
   if (downDisks.length === 0) delete history.areDisksApart;
@@ -132,10 +136,12 @@ function warningFindingsByKey({ place, good, tree }: CephSnapshot, history: Ceph
 /** Nobody can start a disk or a monitor on a node that is away, and it needs no replacing. */
 function withAbsentNodes(
   finding: CephFinding,
-  { awayAt = {} }: CephAlertHistory,
+  { awayAt = {}, deadOn = [] }: CephAlertHistory,
   { world }: SystemContext,
 ): CephFinding {
   const { nodes = [], next, codes } = finding;
+  // Another step would notify again, and a disk that was dead before its node left still needs its repair.
+  if (codes.includes('OSD_DOWN') && nodes.every((node) => deadOn.includes(node))) return finding;
   // A node that has just come back has to catch up.
   const returned = Object.keys(awayAt).filter((node) => world.nodes[node]?.online);
   if (codes.includes('PG_DEGRADED') && returned.length > 0) return { ...finding, nodes: returned };

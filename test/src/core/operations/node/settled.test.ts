@@ -34,6 +34,8 @@ test.each<Row>([
   ['counts no OSDs where the plan saw no Ceph', { ...withOsds, hasCeph: undefined }, is('done')],
   ['is done with all OSDs of before', withOsds, is('done'), ceph({ up: { osd: 6 } })],
   ['is absent with one fewer', withOsds, is('absent', '5 of its 6'), ceph({ up: { osd: 5 } })],
+  ['waits for a manager that stood by', { ...withOsds, cephDaemons: { mgr: 2 } }, is('absent', '1 of its 2'), ceph({ up: { mgr: 1 } })],
+  ['leaves the loss of all managers to the check before a reboot', { ...withOsds, cephDaemons: { mgr: 2 } }, is('done'), ceph({ up: { mgr: 0 }, doubts: ['MGR_DOWN'] })],
   ['does not take Ceph that was not found for none', withOsds, is('absent', 'unknown')],
 ])('the probe cluster-settled %s', (_name, ...row) => expectProbeAnswer(...row));
 

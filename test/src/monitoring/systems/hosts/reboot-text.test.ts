@@ -46,6 +46,13 @@ test('after a reboot, its disks of Ceph are missing, however long Ceph has had a
   expect(cluster.reboots().lives(9)).toEqual(one('^NOT back after the reboot of a: Ceph'));
 });
 
+test('after a reboot, a disk of Ceph that was dead before is not missed', () => {
+  const cluster = new HostsDriver();
+  cluster.has('ceph', 'osd.1 DOWN');
+  Object.assign(cluster.others[0]!.troubles[0]!, { newestOn: { a: cluster.at, b: Infinity } });
+  expect(cluster.reboots().lives(9)).toEqual(one('^All back'));
+});
+
 test('after a reboot, a service that had failed long before gets no second alert', () => {
   const cluster = new HostsDriver();
   cluster.answers[UNITS] = { failed: ['openipmi.service'] };
