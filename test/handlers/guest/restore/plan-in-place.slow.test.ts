@@ -25,6 +25,14 @@ describe('restore in place', () => {
     await world.oscar.clicks('Approve', `replace ${noun.toUpperCase()} ${vmid}`);
   }
 
+  test('the safety backup is made although the storage holds as many backups as it keeps', async () => {
+    await asks({}, ({ simulator }) => {
+      simulator.world.state.storages.get(backups(110)[0]!.storage)!.keep = 'keep-last=1';
+    });
+    await world.becomes('done');
+    expect(backups(110)).toHaveLength(2);
+  });
+
   test.each([
     ['8.4', 110],
     ['9.2', 110],

@@ -94,3 +94,14 @@ test('a sound storage of another job still comes first for the safety backup', a
   expect(intent).toMatchObject({ safety: 'usb' });
   expect(risks.map(({ code }) => code)).toEqual(['replaces-guest']);
 });
+
+test('the folders that the node excludes are called lost, since the safety backup lacks them too', async () => {
+  const { observations } = await replacing({
+    ...backedUp(),
+    excludedPaths: { ovh1: ['/srv/media'], ovh3: ['/srv/media'] },
+  });
+  expect(observations.find(({ stands }) => stands === 'among-dangers')).toMatchObject({
+    label: expect.stringContaining('Lost for good'),
+    value: expect.stringContaining('/srv/media'),
+  });
+});

@@ -3,7 +3,7 @@ import { matchArchive } from '../../../../src/core/backups/backup-owner.ts';
 import type { Backup } from '../../../../src/core/backups/backups.ts';
 import { backupShortfalls } from '../../../../src/core/backups/shortfalls.ts';
 import { parseCopiedConfig } from '../../../../src/core/pve/archived-guest.ts';
-import { parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
+import { hostnameAndMacIn, parseGuestSetup } from '../../../../src/core/pve/guest-config.ts';
 import { backup } from '../../../support/commands/fake-cluster-reader.ts';
 import { has } from '../../../support/commands/outcomes.ts';
 
@@ -67,4 +67,9 @@ test.each([
   ['another name and no network', 'other', { name: 'x', setup: {} }],
 ])('to a guest, an archive with %s is %s', (_name, match, archived) => {
   expect(matchArchive(archived, GUEST)).toBe(match);
+});
+
+test('a file restore also knows the backup of a retired VM by its UUID', () => {
+  const owner = hostnameAndMacIn('name: old\nnet0: virtio=BC:24:11:00:00:01,bridge=vmbr0\nsmbios1: uuid=u1\n');
+  expect(matchArchive({ ...owner, setup: owner }, { name: 'retired', uuid: 'u1' })).toBe('name-only');
 });
