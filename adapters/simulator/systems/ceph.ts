@@ -36,7 +36,7 @@ export function addCeph(world: World): void {
   cephOf(world).hosts = [...world.nodes.keys()].slice(0, 3);
 }
 
-const lastDisk = (world: World): string => `osd.${cephOf(world).hosts.length * 2 - 1}`;
+const lastDisk = (world: World): string => `osd.${Math.min(3, world.nodes.size) * 2 - 1}`;
 
 export function setCephDisk(world: World, disk: CephDiskState): void {
   cephOf(world).isFull = disk === 'full';
