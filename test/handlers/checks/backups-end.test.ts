@@ -2,6 +2,7 @@ import { test } from 'vitest';
 import { backupsEndCheck } from '../../../handlers/checks/backups-end.ts';
 import { backupJob } from '../../support/commands/fake-cluster-reader.ts';
 import {
+  guest,
   hidden,
   manyGuests,
   preferring,
@@ -12,8 +13,8 @@ import {
   world,
 } from '../../support/commands/scenario.ts';
 import { forAll, jobs } from './backup-scenarios.ts';
-import { expectFindings, NOTHING, type Row, risk } from './findings.ts';
-import { ha, haRule, move, recover } from './sample-changes.ts';
+import { action, expectFindings, fact, NOTHING, type Row, risk } from './findings.ts';
+import { ha, haRule, move, pool, recover } from './sample-changes.ts';
 
 const bound = forAll('bound', { node: 'ovh1' });
 const rule = (priorities: Record<string, number>, strict = true) => haRule({ home: preferring(priorities, strict) });
@@ -144,3 +145,16 @@ test('the check backups-end speaks of two guests with different reasons apart', 
     jobs(bound),
     jobs(backupJob('a', [103], { node: 'ovh1' }), backupJob('b', [110], { node: 'ovh1' })),
   ));
+
+const ofPool = (name: string, more = {}) => backupJob(name, [], { pool: name, ...more });
+const [JOINS, LEAVES] = [action('backup.cover', 'routine', 103), action('backup.remove', 'disruptive', 103)];
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['warns where no job is left', pool(), [...ends('drops out of backup job old.', 'No other job'), LEAVES], jobs(ofPool('old'), ofPool('web', { enabled: false }))],
+  ['names the jobs that take it instead', pool(), [...ends('drops out of backup job old.', 'Job all and web takes it'), JOINS, LEAVES], jobs(forAll('all'), ofPool('old'), ofPool('web'))],
+  ['only states that it joins a further job', pool(), [fact('Joins backup job: web'), JOINS], jobs(forAll('all'), ofPool('web'))],
+  ['says nothing where no job goes by these pools', pool(), NOTHING, jobs(forAll('all'), ofPool('other'))],
+])('for a guest that changes from the pool old to web, the check backups-end %s', (_name, changes, finds, ...given) =>
+  expectFindings(backupsEndCheck, changes, finds, guest(103, { pool: 'old' }), ...given),
+);
