@@ -91,7 +91,7 @@ function trustedOutcomes(parts: IncidentParts, cluster: string): readonly Outcom
   // A replay has only the answers of one event.
   if (!outcomes) return [];
   if (!config.clusters[cluster]?.watch.enabled) return allUnknown('monitoring is switched off');
-  if (isSilent?.(cluster)) return allUnknown('the cluster does not answer');
+  if (isSilent?.(cluster)) return allUnknown('the cluster cannot be read');
   const judged = outcomes(cluster);
   if (!judged) return allUnknown('monitoring has not checked them yet');
   return isOutdated(parts, cluster, judged.checkedAt) ? allUnknown('monitoring has no recent answer') : judged.all;

@@ -11,3 +11,10 @@ test('while a standby is off, guests and replicas await quorum, and backups go b
   const shown = currentOutcomes(parts, 'off', await standbyAlerts.list({}), await standbyAlerts.exceptions('off'));
   expect(shown).toMatchObject([{ awaitsQuorum: true }, { awaitsQuorum: true }, verdict]);
 });
+
+test('a cluster that monitoring cannot read is not called silent, since it may only refuse the token', () => {
+  const config = { clusters: { off: { watch: { enabled: true } } } };
+  const parts = { config, outcomes: () => undefined, isSilent: () => true } as unknown as IncidentParts;
+  const reasons = currentOutcomes(parts, 'off', []).map((outcome) => outcome.state === 'unknown' && outcome.why);
+  expect(new Set(reasons)).toEqual(new Set(['the cluster cannot be read']));
+});
