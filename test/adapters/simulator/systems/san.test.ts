@@ -10,7 +10,8 @@ test.each([
   [60, false],
 ])('a node without LVM has its tools, and a scan every %i minutes is a harm: %s', (minutes, isHarm) => {
   let now = 0;
-  const world = { clock: { now: () => now }, harms: new Harms(), storagesOf: () => [] } as unknown as World;
+  const thinPools = { storageOn: () => undefined };
+  const world = { clock: { now: () => now }, harms: new Harms(), storagesOf: () => [], thinPools } as unknown as World;
   for (; now < toMs(240 * MINUTE); now += toMs(minutes * MINUTE))
     expect(sanQuestions['lvm']?.answer({ world, node: 'pve' } as never, {}, {} as never)).toEqual({
       state: 'ok',
