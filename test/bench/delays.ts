@@ -8,8 +8,8 @@ import type { Alarm } from './alerts.ts';
  */
 
 const POLL = 10;
-/** These seconds shift the start of the bot and each fault, so that it falls differently between the reads. */
-const OFFSETS = [0, 40, 80];
+/** These seconds delay the first poll and each fault, so that it falls differently between the reads. */
+const OFFSETS = [0, 50, 70];
 /** One runs every five minutes, and the other on Proxmox's default schedule. */
 const [FREQUENT_JOB, DEFAULT_JOB] = ['103-0', '104-0'];
 const TIMEOUT = "command 'zfs snapshot rpool/data/subvol-104-disk-0@__replicate__' failed: got timeout";
@@ -56,12 +56,12 @@ class Site {
 }
 
 async function onSite<T>(offset: number, story: (site: Site) => Promise<T>): Promise<T> {
-  // Jobs run at full minutes.
-  const clock = new ManualClock(Math.ceil(Date.now() / 60_000) * 60_000 + offset * 1000);
+  const clock = new ManualClock(Date.now());
   const readOnly = { token: 'bascule@pve!watch', cluster: { readonly: true } };
   const world = await openWorld({ watch: true, automations: [], ...readOnly, simulator: { speed: 1, clock } });
   try {
     world.clock.stands();
+    await clock.advance(offset * 1000);
     world.clock.passes(clock.now() - world.clock.now());
     const site = new Site(world, clock);
     await site.passes(180 + offset);

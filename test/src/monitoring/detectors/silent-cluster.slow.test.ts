@@ -184,7 +184,7 @@ test('a token that may no longer look at the cluster makes the bot blind, and th
   for (const { ugid } of [...world.simulator.world.state.acl]) world.simulator.revoke(ugid, '/');
   await goesOn(world, 200);
   expect(news.filter(({ kind }) => kind === 'cluster-blind')).toHaveLength(1);
-  await world.alice.reads('NO ANSWER from cluster off', 'Sys.Audit');
+  await world.alice.reads('API token lacks RIGHTS on cluster off', 'Sys.Audit');
 });
 
 test('a changed certificate is named in the title, with its whole fingerprint', async () => {
