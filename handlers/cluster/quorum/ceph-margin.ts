@@ -11,10 +11,13 @@ import { nodesThatMayFail } from './votes.ts';
 /** A Ceph that hangs must not keep the votes back. */
 const CEPH_GRACE_MS = 4_000;
 
-/** Only a cluster in which monitoring has found a Ceph of its own is asked. */
+/**
+ * Only a cluster whose own Ceph has ever answered monitoring is asked, which its lines for the recovery plan show.
+ * A leftover ceph.conf beside an external Ceph gives a report too, but never an answer.
+ */
 export async function readCephMargin({ reader, alerts }: ReadContext): Promise<CephMargin | undefined> {
   const systems = answerOf(await attempt(() => alerts.systems(reader.name)));
-  if (!systems?.some(({ system, part }) => system === 'ceph' && !part)) return undefined;
+  if (!systems?.some(({ system, part, recovery }) => system === 'ceph' && !part && recovery)) return undefined;
   const answer = await within(
     CEPH_GRACE_MS,
     outsideDeadline(() => attempt(() => reader.ceph())),

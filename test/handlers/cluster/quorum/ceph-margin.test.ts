@@ -25,15 +25,17 @@ test.each<[string, Partial<CephSummary>, number, string?]>([
   expect(cephMargin({ ...HEALTHY, ...parts })).toEqual({ nodes, why: why && expect.stringContaining(why) });
 });
 
-const report: SystemReport = { system: 'ceph', title: 'Ceph', state: 'OK', seenAt: 0, troubles: [] };
+const report: SystemReport = { system: 'ceph', title: 'Ceph', state: 'OK', seenAt: 0, troubles: [], recovery: [] };
 
 test.each(['quorum', 'cluster status'])('%s promises a spare node only if Ceph has one', async (command) => {
-  const ask = async (ceph: CephSummary | undefined, part?: 'external') => {
-    const alerts = { ...noAlerts, systems: async () => [{ ...report, part }] };
+  const ask = async (ceph: CephSummary | undefined, differences: Partial<SystemReport> = {}) => {
+    const alerts = { ...noAlerts, systems: async () => [{ ...report, ...differences }] };
     return JSON.stringify(await answerOf(command, {}, { ...fourNodes(), ceph }, { alerts }));
   };
   expect(await ask(HEALTHY)).toContain('1 more node');
-  expect(await ask(undefined, 'external')).toContain('1 more node');
+  expect(await ask(undefined, { part: 'external' })).toContain('1 more node');
+  const neverAnswered = { state: 'unknown', recovery: undefined };
+  expect(await ask(undefined, neverAnswered)).toContain('1 more node');
   const short = await ask({ ...HEALTHY, ...monitors(2, 3) });
   expect(short).toMatch(/Ceph may need every node.*"tone":"warning".*every monitor/);
   expect(short).not.toContain('1 more node');
