@@ -31,6 +31,7 @@ export const cephDoubtsCheck = defineCheck({
       fail('conflict', { what, why: describe(awaited), next, passesWithin: WAIT_FOR_CEPH });
     }
     const remarks = describeUnplacedMonitors(ceph).filter(() => !named.some(({ code }) => code === 'monitors'));
+    if (ceph.isLayoutUnknown) remarks.push('Its pools cannot be read, so they were not checked and noout is not set');
     if (awaited.length > 0) remarks.push(`${describe(awaited)}. No node reboots while that lasts`);
     const says = `${describe(named)}. Guests on Ceph could hang while a node is off.`;
     return {

@@ -15,6 +15,8 @@ export interface CephSummary {
   /** Those of them whose names are not those of nodes. */
   readonly unplacedMonitors?: readonly string[];
   readonly monitors: number;
+  /** No node could say how Ceph keeps its copies, so `disksOn` and `pools` are empty. */
+  readonly isLayoutUnknown?: true;
   /** The nodes that have OSDs. */
   readonly disksOn: readonly string[];
   readonly pools: readonly CephPool[];

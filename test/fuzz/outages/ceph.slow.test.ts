@@ -201,4 +201,8 @@ test('monitors with other names than their nodes skip no check, and the plan say
   expect(plan.steps.map(({ name }) => name)).toContain('noout-pve1');
   simulator.world.cephPools = [{ pool_name: 'old', size: 2, min_size: 2, crush_rule_name: 'replicated_rule' }];
   expect(textOf((await user.considers('node reboot pve1')).card)).toContain('Ceph pool old stops');
+  simulator.failNext({ method: 'GET', path: /\/ceph\/pool$/, times: 99 }, { status: 500, reason: 'access denied' });
+  const unchecked = await user.considers('node reboot pve1');
+  expect(unchecked.request?.plan.risks).toMatchObject([{ code: 'ceph-unknown', items: ['monitors'] }]);
+  expect(textOf(unchecked.card)).toContain('pools cannot be read');
 });

@@ -23,6 +23,7 @@ test.each<Row>([
   ['lets it wait only for that which is new', reboot(), refused('conflict', /: Ceph has slow requests/), both, inUpdate('MGR_DOWN')],
   ['lets it go on beside those that were approved', reboot(), [risk('ceph-unknown', null, '[MGR_DOWN,SLOW_OPS]')], both, inUpdate('MGR_DOWN', 'SLOW_OPS')],
   ['says which monitors it cannot place', reboot(), [fact('which nodes have', 'a, b, c')], monitors(['a', 'b', 'c'], 'a', 'b', 'c')],
+  ['says that pools which cannot be read were not checked', reboot(), [fact('pools', 'not checked')], ceph({ isLayoutUnknown: true })],
   ['warns where one of them is all that Ceph has left', reboot(), [risk('ceph-unknown', null, 'a, b', 'Ceph stops', '[monitors]')], monitors(['a', 'b'], 'a', 'b')],
   ['leaves a node with a known monitor to node-needed', reboot(), [fact('which nodes have')], monitors(['ovh1', 'b'], 'b')],
   ['has no doubt about a node whose own monitor is down', reboot(), NOTHING, monitors(['ovh2', 'ovh3'])],
