@@ -12,14 +12,19 @@ export const snapshotCostsCheck = defineCheck({
   name: 'snapshot-costs',
   kinds: ['snapshot'],
   async inspect(changes, context) {
-    const observations = await haltCautions(new Set(changes.map(({ vmid }) => vmid)), context);
+    const vmids = new Set(changes.map(({ vmid }) => vmid));
+    const observations = await haltCautions(vmids, context);
     const risks: PlanDanger[] = [];
     const own = await readReserved(changes, context);
-    const all = own.length > 0 && context.joint ? await readReserved(await context.joint.changes, context) : own;
+    if (own.length === 0) return { risks, observations };
+    const joint: readonly PlanChange[] = (await context.joint?.changes) ?? changes;
+    // Of several guests, only those that no longer fit are refused, so that the others can be offered.
+    const last = joint.findLastIndex((change) => change.kind === 'snapshot' && vmids.has(change.vmid));
+    const [soFar, all] = [await readReserved(joint.slice(0, last + 1), context), await readReserved(joint, context)];
     for (const [place, { free, total = 0 }] of new Map(own.map(({ place, storage }) => [place, storage]))) {
       const room = `${place}, which has ${free === undefined ? 'an unknown amount' : formatBytes(free)} free`;
-      if (free !== undefined && bytesOn(place, own) > free) {
-        const why = `On thick LVM a snapshot reserves whole disks: ${formatBytes(bytesOn(place, own))} on ${room}`;
+      if (free !== undefined && bytesOn(place, soFar) > free) {
+        const why = `On thick LVM a snapshot reserves whole disks: ${formatBytes(bytesOn(place, soFar))} on ${room}`;
         fail('conflict', { what: context.what, why, next: 'delete older snapshots there, or make a backup instead' });
       }
       const value = `${formatBytes(bytesOn(place, all))} on ${room}`;

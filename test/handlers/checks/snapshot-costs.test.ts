@@ -22,6 +22,8 @@ test.each<Row>([
   ['leaves out what a snapshot does not hold', first, [reserves('200 GiB')], vmOnSan(301, leftOut)],
   ['adds up the snapshots of a plan, across nodes', [first, second], [LITTLE_ROOM, reserves('400 GiB on san')], san(450)],
   ['adds up the guests of a request for several', first, [LITTLE_ROOM, reserves('400 GiB on san')], san(450), together],
+  ['lets the first of several guests go on if it fits', first, [LITTLE_ROOM, reserves('400 GiB')], san(399), together],
+  ['refuses the one that no longer fits after it', second, refused('conflict', '400 GiB on san', '399 GiB free'), san(399), together],
   ['counts the local storages of two nodes apart', [first, second], [reserves('200 GiB on san of ovh1'), reserves('200 GiB on san of ovh2')], san(450, { shared: false })],
   ['says so if the free space is unknown', first, [reserves('200 GiB', 'unknown')], san(undefined)],
   ['never stands in the way of a deletion', deletion, NOTHING, san(0)],
