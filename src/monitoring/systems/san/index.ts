@@ -37,10 +37,19 @@ function queries(memory: SanMemory, context: SystemContext): SystemQuery[] {
       .filter(({ endpoint }) => mayAskLvm(askedNodeOf(endpoint)))
       .map((query) => lvmQuery(askedNodeOf(query.endpoint), query)),
     ...Object.entries(memory.storages)
-      .filter(([node]) => !withAgent.has(node) && nodes[node]?.online)
+      .filter(([node]) => (!withAgent.has(node) || mayHaveFailedUnseen(node, memory)) && nodes[node]?.online)
       .filter(([node, storages]) => storages.some(({ thin }) => thin) || memory.lvm[node]?.good?.facts.thin.length)
       .map(([node]) => lvmQuery(node, { endpoint: `/nodes/${node}/disks/lvmthin`, every: limits.pace.health })),
   ];
+}
+
+/** While SSH fails, the API can still show that a pool has failed or was repaired. Of all else it knows less. */
+function mayHaveFailedUnseen(node: string, { lvm, storages }: SanMemory): boolean {
+  if (lvm[node]?.failed?.status !== NODE_ANSWER_STATUS.unreachable) return false;
+  const pools = lvm[node].good?.facts.thin ?? [];
+  const wasEmpty = (size: number) => pools.some((pool) => pool.size === size && pool.data === 0);
+  const hasLostFigures = storages[node]?.some(({ isBlank, size }) => isBlank && !wasEmpty(size));
+  return hasLostFigures || pools.some(({ health }) => health === 'F');
 }
 
 /**

@@ -87,7 +87,9 @@ class ThinSite {
   }
 
   pace(endpoint: string): number {
-    const queries = systemQuestionsToAsk(this.driver.memory, this.at).filter((query) => query.endpoint === endpoint);
+    const queries = systemQuestionsToAsk(this.driver.memory, this.at, this.driver.limits).filter(
+      (query) => query.endpoint === endpoint,
+    );
     return Math.min(...queries.map(({ every }) => every));
   }
 
@@ -217,6 +219,21 @@ describe('a thin storage that reports 0 bytes used', () => {
     expect(site.fills(60).pace(POOLS)).toBe(900);
     expect(site.fills(0).pace(POOLS)).toBe(60);
     expect(site.apiSays(NO_FIGURES).fills(0).pace(POOLS)).toBe(900);
+  });
+
+  // biome-ignore format: one case on each line
+  test.each([
+    ['has lost its figures, and SSH fails', {}, 0, false, true],
+    ['had failed, and SSH fails', { health: 'F', data: undefined }, 50, false, true],
+    ['has lost its figures, and SSH works', {}, 0, true, false],
+    ['was empty before, and SSH fails', { data: 0 }, 0, false, false],
+    ['has its figures, and SSH fails', {}, 50, false, false],
+  ])('on a node with SSH, the API is asked about a pool that %s: $4', (_, pool, percent, worksSsh, isAsked) => {
+    const site = new ThinSite();
+    site.driver.limits = { ...site.driver.limits, withAgent: ['ovh1'] };
+    site.lvmSays(pool).fills(percent);
+    if (!worksSsh) site.driver.sees('ssh:ovh1/lvm', undefined, site.at, { status: 0 });
+    expect(site.pace(POOLS) < Infinity).toBe(isAsked);
   });
 });
 
