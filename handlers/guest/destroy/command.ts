@@ -147,8 +147,6 @@ async function planDestroy(
   let backupsStay = 'failed' in backups || !hasNoBackups(backups.value);
   // Only the result shows this, so a first backup meanwhile asks for no new approval.
   if (context.previous) backupsStay = context.previous.intent.backupsStay === true;
-  // The guest's first backup must not void an approval.
-  const hadNone = context.previous && !context.previous.intent.backupsStay;
   const risks: PlanDanger[] = [];
   if (service) risks.push({ code: 'ha-managed', says: 'The guest is removed from HA as well.' });
   risks.push(...replicaDangers(ownJobs, leavesReplicas));
@@ -165,7 +163,7 @@ async function planDestroy(
       volumes: [...detail.volumes.map((volume) => volume.volid), ...strays.deleted].sort(),
       purges: ownJobs.map((job) => job.id),
       leaves: leavesReplicas ? ownJobs.map((job) => job.target) : [],
-      ...(backupsStay && !hadNone ? { backupsStay: true } : {}),
+      ...(backupsStay ? { backupsStay: true } : {}),
     },
     guards: ['guest:stopped', 'unprotected'],
     observations: [
