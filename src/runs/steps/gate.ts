@@ -13,7 +13,7 @@ interface GateTools {
   readonly journal: RunJournal;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  isCancelled(): Promise<boolean>;
+  isCancelled(evidence: string): Promise<boolean>;
   onWait(line: string): Promise<void>;
 }
 
@@ -31,7 +31,7 @@ export async function waitAtGate({ gate }: PlannedStep, tools: GateTools): Promi
     const lacking = seen.filter(({ state }) => state !== 'done');
     const evidence = lacking.map((answer) => answer.evidence).join('; ');
     throwIfInterrupted(signal);
-    if (lacking.length === 0 || (await tools.isCancelled())) return undefined;
+    if (lacking.length === 0 || (await tools.isCancelled(evidence))) return undefined;
     if (gate.seconds === 0 || lacking.some(({ gaveUp }) => gaveUp !== undefined)) return evidence;
     if (clock.now() >= giveUpAt) return `waited ${formatDuration(gate.seconds)} in vain: ${evidence}`;
     if (evidence !== shown?.evidence || clock.now() - shown.at >= REPEAT_LINE_MS) {

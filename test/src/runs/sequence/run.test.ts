@@ -179,6 +179,13 @@ test.each<[string, Scenario, string, string, RegExp, RegExp[]]>([
   expect(await run(scenario)).toMatchObject({ sent, state, note: expect.stringMatching(note), left: lines });
 });
 
+test('a run that misses its set time at a gate says what it has waited for', async () => {
+  const steps = [step('a', { gate: { probes: [probe], seconds: 3600 } })];
+  const { plan } = requestOf(steps, { at: { epochMs: START, zone: 'UTC' } });
+  const note = 'it could not start within 15 min of its time\nseen absent';
+  expect(await run({ steps, request: { plan } })).toMatchObject({ sent: '', state: 'failed', note });
+});
+
 test.each<[string, Scenario, object]>([
   ['a person', { cancelsAfter: 1 }, { why: 'stopped on request', stoppedBy: 'person' }],
   ['a person during the last step', { cancelsAfter: 2 }, { why: 'stopped on request', stoppedBy: 'person' }],
