@@ -51,10 +51,12 @@ export async function planSettling(context: PlanContext, what: string) {
   };
 }
 
+export const approvedSettling = ({ previous }: PlanContext) =>
+  previous?.steps.flatMap(({ gate }) => gate?.probes ?? []).find((probe) => probe.kind === 'cluster-settled');
+
 /** These counts are part of the plan. That Ceph has lost its last manager since, or has one again, voids no approval. */
-export async function readCephDaemonsToAwait({ everything, previous }: PlanContext) {
-  const up = (await everything.ceph())?.up;
-  const probes = previous?.steps.flatMap(({ gate }) => gate?.probes ?? []);
-  const approved = probes?.find((probe) => probe.kind === 'cluster-settled')?.cephDaemons?.mgr;
+export async function readCephDaemonsToAwait(context: PlanContext) {
+  const up = (await context.everything.ceph())?.up;
+  const approved = approvedSettling(context)?.cephDaemons?.mgr;
   return up && approved !== undefined && (approved === 0 || up.mgr === 0) ? { ...up, mgr: approved } : up;
 }
