@@ -61,7 +61,7 @@ async function assertDisksCanBeMade(
     if (!hasTrait(storage.type, 'thick') || storage.free === undefined || needs <= storage.free) continue;
     const when = kind === 'replace' ? 'before Proxmox deletes the old ones' : 'at once';
     const why = `The new disks need ${formatBytes(needs)} ${when}, and ${id} (thick LVM) has ${formatBytes(storage.free)} free`;
-    fail('conflict', { what, why, next: 'free space there, or choose another storage:' });
+    fail('conflict', { what, why, next: 'free space there, or restore the backup to another storage' });
   }
 }
 

@@ -171,12 +171,14 @@ function cardOf(place: NodeStorage, holders: readonly UsageRow[], context: ReadC
     lines.push(THIN_POOL, cardText`To make room, ${howToFreeThinPool(found.free === 0)}`);
   else if (isTight && isFilledByBackups(found, holders)) lines.push(KEEP_FEWER_BACKUPS);
   else if (isTight && deletable.length === 0) lines.push(holdsDisks(found) ? MOVE_DISK : DELETE_FILES);
+  const mayHaveFailed = hasTrait(found.type, 'thin-pool') && found.free === found.total && holders.length > 0;
+  if (mayHaveFailed) lines.unshift(NO_FIGURES);
   let footer: string | undefined;
   if (found.type === 'zfspool' && !context.nodes.has(name))
     footer = `With SSH access to ${name}, this also shows what snapshots hold, and what disks really use`;
   return {
     title: titleOf(place),
-    tone: isTight ? 'warning' : 'plain',
+    tone: isTight || mayHaveFailed ? 'warning' : 'plain',
     lines,
     table: tableOf(holders),
     code: commands.length > 0 ? [linesAtMost(commands, MAX_COMMANDS, (more) => `# ${more}`).join('\n')] : undefined,
@@ -185,6 +187,7 @@ function cardOf(place: NodeStorage, holders: readonly UsageRow[], context: ReadC
   };
 }
 
+const NO_FIGURES = cardText`This thin pool has disks but reports 0 bytes used, as one does that has failed. See ${asCode('{root}system show san')}.`;
 const THIN_POOL = 'Snapshots and files that guests have deleted take space too, and are not listed.';
 const MOVE_DISK = 'Next: move a guest to another storage, or add space.';
 const DELETE_FILES = 'Next: delete files that you no longer need, or add space.';

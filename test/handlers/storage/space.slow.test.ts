@@ -161,6 +161,19 @@ describe('storage space', () => {
     expect((await ask()).lines).toEqual(['Nothing here is clearly safe to delete.']);
   });
 
+  test.each([
+    ['that has disks and reports nothing used may have failed', 100, [disk(200, 80)], 'warning'],
+    ['without disks is just empty', 100, [], 'plain'],
+    ['with figures works', 90, [disk(200, 80)], 'plain'],
+  ])('a thin pool %s', async (_, free, disks, tone) => {
+    const world = fourNodes();
+    const thin = { type: 'lvmthin', free: free * GIB, total: 100 * GIB };
+    world.storages['ovh3'] = world.storages['ovh3']!.map((one) => (one.id === 'local-zfs' ? { ...one, ...thin } : one));
+    world.contents = { 'ovh3/local-zfs': disks };
+    const card = await answerOf('storage space', { node: 'ovh3', storage: 'local-zfs' }, world);
+    expect([card.tone, JSON.stringify(card.lines).includes('system show san')]).toEqual([tone, tone === 'warning']);
+  });
+
   test('with SSH access, says what snapshots hold and offers to delete the largest', async () => {
     const world = fourNodes();
     const snapshots = [zfsSnapshot('before-upgrade', 900, { used: 3 * GIB }), zfsSnapshot('autodaily1', 20)];
