@@ -2,9 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
-import type { TLSSocket } from 'node:tls';
+import type { PeerCertificate, TLSSocket } from 'node:tls';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { ProxmoxClient, type ProxmoxEvent } from '../../../adapters/proxmox/client.ts';
+import { nameCheck } from '../../../adapters/proxmox/tls.ts';
 import { makeCertificate } from '../../../adapters/simulator/certificate.ts';
 import { Failed } from '../../../src/core/failure.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
@@ -57,6 +58,21 @@ describe('certificates', () => {
   test('a text that is no fingerprint is refused at once', () => {
     expect(() => connect([{ url: 'https://ovh1:8006' }], { fingerprints: ['AA:BB'] })).toThrow(Failed);
   });
+});
+
+test.each([
+  ['192.0.2.11', 'DNS:pve1.example.org', true],
+  ['192.0.2.11', 'DNS:pve2.example.org', false],
+  ['192.0.2.11', 'IP Address:192.0.2.11', false],
+  ['192.0.2.13', 'DNS:pve1.example.org', false],
+  ['192.0.2.13', 'IP Address:192.0.2.13', true],
+])('with certificateNames, %s may show a certificate for %s: %s', (host, subjectaltname, isAccepted) => {
+  const { checkServerIdentity } = nameCheck(host, {
+    '192.0.2.11': 'pve1.example.org',
+    '192.0.2.12': 'pve2.example.org',
+  });
+  const error = checkServerIdentity(host, { subject: {}, subjectaltname } as PeerCertificate);
+  expect(error?.message).toEqual(isAccepted ? undefined : expect.stringContaining('does not match'));
 });
 
 const ours = makeCertificate(['localhost'], ['127.0.0.1']);

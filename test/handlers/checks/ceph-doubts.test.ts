@@ -1,7 +1,7 @@
 import { test } from 'vitest';
 import { cephDoubtsCheck } from '../../../handlers/checks/ceph-doubts.ts';
 import { nodePowerStep } from '../../../src/core/operations/node/power.ts';
-import { all, around, ceph, plan, planWith } from '../../support/commands/scenario.ts';
+import { all, around, ceph, inContext, plan, planWith } from '../../support/commands/scenario.ts';
 import { expectFindings, fact, NOTHING, type Row, refused, risk } from './findings.ts';
 import { empty, powerOff, reboot } from './sample-changes.ts';
 
@@ -10,6 +10,15 @@ const approvedWith = (...items: string[]) =>
 const inUpdate = (...items: string[]) =>
   all(plan({ steps: [{ ...nodePowerStep('ovh1', 'reboot', {}), stage: 'ovh1' }] }), approvedWith(...items));
 const both = ceph({ doubts: ['MGR_DOWN', 'SLOW_OPS'] });
+const beforeItsTurn = inContext(() => ({ earlierStages: [] }) as object);
+const afterAnotherDanger = around({
+  previous: planWith({
+    risks: [
+      { code: 'ceph-error', says: '', items: ['SLOW_OPS'] },
+      { code: 'ceph-unknown', says: '', items: ['MGR_DOWN'] },
+    ],
+  }),
+});
 const monitors = (agreeing: string[], ...unplacedMonitors: string[]) => ceph({ agreeing, unplacedMonitors });
 
 // biome-ignore format: this is a table
@@ -22,6 +31,9 @@ test.each<Row>([
   ['lets an update wait for a new doubt', reboot(), refused('conflict', 'no manager', '"passesWithin":900'), both, inUpdate()],
   ['lets it wait only for that which is new', reboot(), refused('conflict', /: Ceph has slow requests/), both, inUpdate('MGR_DOWN')],
   ['lets it go on beside those that were approved', reboot(), [risk('ceph-unknown', null, '[MGR_DOWN,SLOW_OPS]')], both, inUpdate('MGR_DOWN', 'SLOW_OPS')],
+  ['does not take the items of another danger for approved', reboot(), refused('conflict', /: Ceph has slow requests/), both, inUpdate(), afterAnotherDanger],
+  ['names the doubts of an update that nobody has approved yet', reboot(), [risk('ceph-unknown', null, '[MGR_DOWN,SLOW_OPS]')], both, inUpdate(), around({ previous: undefined })],
+  ['keeps an approved update valid that is planned again beside a new doubt', reboot(), [fact('no manager', 'No node reboots')], both, inUpdate(), beforeItsTurn],
   ['says which monitors it cannot place', reboot(), [fact('which nodes have', 'a, b, c')], monitors(['a', 'b', 'c'], 'a', 'b', 'c')],
   ['says that pools which cannot be read were not checked', reboot(), [fact('pools', 'not checked')], ceph({ isLayoutUnknown: true })],
   ['warns where one of them is all that Ceph has left', reboot(), [risk('ceph-unknown', null, 'a, b', 'Ceph stops', '[monitors]')], monitors(['a', 'b'], 'a', 'b')],

@@ -78,13 +78,14 @@ function targetOf([first]: readonly PlanChange[]): PlanTarget {
   return { kind: 'cluster', id: 'off', name: 'off' };
 }
 
-async function inspect(check: PlanCheck, changes: readonly PlanChange[], given: readonly Given[]) {
+/** Returns the findings with the fields that a row does not show. */
+export async function findingsOf(check: PlanCheck, changes: readonly PlanChange[], given: readonly Given[]) {
   const scenario = scenarioWith(planned({ target: targetOf(changes) }), ...given);
   const context = contextOf(scenario);
   const plan: Plan = planWith(scenario.plan);
   const guests = await readGuestsWithDetail(existingVmids(changes), context.everything);
   const checkContext = await createCheckContext(context, { plan, changes, what: 'Not done' }, guests);
-  return orRefusal(async () => (await runChecks([check], checkContext)).flatMap(listFindings), describeRefusal);
+  return runChecks([check], checkContext);
 }
 
 export async function expectFindings(
@@ -93,5 +94,6 @@ export async function expectFindings(
   finds: readonly Finding[],
   ...given: readonly Given[]
 ): Promise<void> {
-  expect(await inspect(check, [changes].flat(), given)).toEqual(finds);
+  const inspect = async () => (await findingsOf(check, [changes].flat(), given)).flatMap(listFindings);
+  expect(await orRefusal(inspect, describeRefusal)).toEqual(finds);
 }

@@ -81,6 +81,7 @@ const NEEDING = {
 };
 const ATTRACTS = [risk('kept-off', null, /^After this, HA may move guests to ovh3/, 'Do not start or reconnect ovh3')];
 const rule = (priorities: Record<string, number>) => haRule({ home: preferring(priorities) });
+const notUnderstood = placed({ unknown: 'a new rule' });
 
 // biome-ignore format: this is a table
 test.each<Row>([
@@ -99,6 +100,10 @@ test.each<Row>([
   ['repeats it where failback is allowed again', [ha({ vmid: 110 }), ha({ failback: true })], ATTRACTS, ruled(103, { ovh3: 2 }), placed({ failback: false })],
   ['repeats it where a rule that is not understood gets its failback again', ha({ failback: true }), ATTRACTS, ruled(103, {}), placed({ failback: false, unknown: 'a new rule' })],
   ['does not for a preferred node while failback stays off', rule({ ovh1: 1, ovh3: 2 }), NOTHING, ruled(103, { ovh1: 1 }), placed({ failback: false })],
+  ['repeats it for new nodes beside a rule that is not understood', rule({ ovh1: 1, ovh3: 2 }), ATTRACTS, ruled(103, { ovh1: 1 }), notUnderstood],
+  ['repeats it for a guest that joins HA under such a rule', ha({ how: 'add' }), ATTRACTS, ruled(103, {}), notUnderstood],
+  ['repeats it where such a guest may be rebalanced again', [ha(), ha({ rebalance: true })], ATTRACTS, ruled(103, {}), notUnderstood],
+  ['does not for a guest that leaves HA', [rule({ ovh1: 1, ovh3: 2 }), ha({ how: 'remove' })], NOTHING, ruled(103, { ovh1: 1 })],
   ['does not where failback is stopped', ha({ failback: false }), NOTHING, ruled(103, { ovh3: 2 })],
   ['does not for the failback of another guest', ha({ vmid: 110, failback: true }), NOTHING, ruled(103, { ovh3: 2 })],
 ])('the check kept-off %s', (_name, changes, finds, ...given) =>

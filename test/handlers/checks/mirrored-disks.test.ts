@@ -1,9 +1,19 @@
-import { test } from 'vitest';
+import { expect, test } from 'vitest';
 import { mirroredDisksCheck } from '../../../handlers/checks/mirrored-disks.ts';
 import type { ZfsSnapshot } from '../../../src/core/node-program/nodes.ts';
 import { zfsSnapshot } from '../../support/commands/fake-nodes.ts';
-import { disks, failure, guest, hidden, ssh, storage, world } from '../../support/commands/scenario.ts';
-import { expectFindings, fact, NOTHING, type Row, risk } from './findings.ts';
+import {
+  disks,
+  failure,
+  type Given,
+  guest,
+  hidden,
+  itsJob,
+  ssh,
+  storage,
+  world,
+} from '../../support/commands/scenario.ts';
+import { expectFindings, fact, findingsOf, NOTHING, type Row, risk } from './findings.ts';
 import { move } from './sample-changes.ts';
 
 const volumeOf = (disk: number) => ({
@@ -23,6 +33,11 @@ const asVm = [guest(103, { type: 'qemu' }), disks(103, { scsi0: FIRST, scsi1: SE
 const lost = (...words: (string | RegExp)[]) => [risk('zfs-snapshots-lost', 103, ...words)];
 const sanoid = nodeHas(on(1, 'autosnap_daily'));
 const toReplica = move({ target: 'ovh3' });
+const alsoReplicatedTo =
+  (target: string): Given =>
+  ({ world }) => {
+    world.jobs = [...world.jobs, { ...world.jobs[0]!, id: '103-1', target }];
+  };
 const ofProxmox = { name: 'before', description: '', taken: 1, usable: true, memory: false } as never;
 
 // biome-ignore format: this is a table
@@ -34,6 +49,11 @@ test.each<Row>([
   ['lets a stopped VM take them along', move({ running: false }), NOTHING, sanoid],
   ['lets a container take them along', move(), NOTHING, sanoid, guest(103, { type: 'lxc' })],
   ['lets replication take them along', toReplica, NOTHING, sanoid],
+  ['finds that replication among other jobs', toReplica, NOTHING, sanoid, alsoReplicatedTo('ovh4')],
+  ['does not count the replication of another guest', toReplica, lost('(autosnap_daily)'), sanoid, itsJob({ guest: 110 })],
+  ['leaves a shared pool alone', move(), NOTHING, sanoid, storage('local-zfs', { shared: true })],
+  ['does not ask about a disk beside a ZFS pool', move(), NOTHING, ssh({}), storage('local-zfs', { type: 'lvmthin' }), storage('tank')],
+  ['warns of a snapshot of two disks, of which one is mirrored', toReplica, lost('(a)'), nodeHas(on(0, 'a'), on(1, 'a')), disks(103, { scsi0: FIRST, scsi1: `${SECOND},replicate=0` })],
   ['knows that HA moves it to its replica', move({ target: undefined }), NOTHING, sanoid],
   ['warns of a disk that replication leaves out', toReplica, lost('(autosnap_daily)'), sanoid, disks(103, { scsi0: FIRST, scsi1: `${SECOND},replicate=0` })],
   ['does not mind the replicated disk beside it', toReplica, NOTHING, sanoid, disks(103, { scsi0: `${FIRST},replicate=0`, scsi1: SECOND })],
@@ -44,3 +64,13 @@ test.each<Row>([
   ['does not take no answer for no snapshots', move(), [fact('Not checked', 'if it has any')], ssh({ zfsSnapshots: async () => failure() })],
   ['names neither a hidden VM nor its snapshots', move(), lost(/^(?!.*(103|autosnap))/), sanoid, hidden(103)],
 ])('the check mirrored-disks %s', (_name, changes, finds, ...given) => expectFindings(mirroredDisksCheck, changes, finds, ...asVm, ...given));
+
+test.each([
+  [['autosnap_daily', 'zrepl_1'], true],
+  [['autosnap_daily', 'by-hand'], false],
+])('the loss of the snapshots %j leaves an earlier approval valid: %s', async (names, isForeseen) => {
+  const snapshots = nodeHas(...names.map((name) => on(0, name)));
+  expect(await findingsOf(mirroredDisksCheck, [move()], [...asVm, snapshots])).toMatchObject([
+    { risks: [{ isForeseen }] },
+  ]);
+});

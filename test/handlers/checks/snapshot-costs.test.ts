@@ -1,13 +1,13 @@
 import { test } from 'vitest';
 import { snapshotCostsCheck } from '../../../handlers/checks/snapshot-costs.ts';
-import { disks, guest, inContext, storage, unanswered } from '../../support/commands/scenario.ts';
+import { disks, guest, jointly, storage, unanswered } from '../../support/commands/scenario.ts';
 import { san, vmOnSan } from '../snapshot/qcow2-guests.ts';
 import { expectFindings, fact, NOTHING, type Row, refused, risk } from './findings.ts';
-import { snapshot } from './sample-changes.ts';
+import { snapshot, start } from './sample-changes.ts';
 
 const [first, second] = [snapshot({ vmid: 301 }), snapshot({ vmid: 302 })];
 const deletion = snapshot({ vmid: 301, how: 'delete' });
-const together = inContext(() => ({ joint: { changes: Promise.resolve([first, second]) } as never }));
+const together = jointly(first, second);
 const reserves = (...words: string[]) => fact('Reserved for snapshots', ...words);
 const LITTLE_ROOM = risk('little-room', null, 'tenth of san');
 const moreDisks = { scsi1: 'san:vm-301-disk-1.qcow2,size=50G', scsi2: 'local-zfs:vm-301-disk-0,size=9G' };
@@ -24,6 +24,7 @@ test.each<Row>([
   ['adds up the guests of a request for several', first, [LITTLE_ROOM, reserves('400 GiB on san')], san(450), together],
   ['lets the first of several guests go on if it fits', first, [LITTLE_ROOM, reserves('400 GiB')], san(399), together],
   ['refuses the one that no longer fits after it', second, refused('conflict', '400 GiB on san', '399 GiB free'), san(399), together],
+  ['does not refuse the first for what it does after the second', first, [LITTLE_ROOM, reserves('400 GiB')], san(399), jointly(first, second, start({ vmid: 301 }))],
   ['counts the local storages of two nodes apart', [first, second], [reserves('200 GiB on san of ovh1'), reserves('200 GiB on san of ovh2')], san(450, { shared: false })],
   ['says so if the free space is unknown', first, [reserves('200 GiB', 'unknown')], san(undefined)],
   ['never stands in the way of a deletion', deletion, NOTHING, san(0)],

@@ -1,3 +1,4 @@
+import type { PlanChange } from '../../../src/core/changes/change.ts';
 import type {
   HaPlacement,
   HaService,
@@ -176,6 +177,10 @@ export const ssh = (answers: Partial<Omit<NodeReader, 'has'>>): Given =>
 /** Another approved run has these steps left. */
 export const otherRun = (...steps: readonly PlannedStep[]): Given =>
   inContext(() => ({ underWay: async () => [{ ...planWith({ steps }), current: planWith({ steps }) }] }));
+
+/** The plan is part of a request for several guests, with these changes in all. Checks cache by change, hence the copy. */
+export const jointly = (...changes: readonly PlanChange[]): Given =>
+  inContext(() => ({ joint: { changes: Promise.resolve(structuredClone(changes)) } as never }));
 
 export function drained(name: string, cluster = 'off'): Given {
   const record = { shelf: DRAIN_RECORDS, key: `${cluster}/${name}`, value: { cluster, node: name }, run: 'r-0', at: 0 };

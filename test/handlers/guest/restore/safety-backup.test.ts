@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { planSafetyBackup } from '../../../../handlers/guest/restore/safety-backup.ts';
+import type { Storage } from '../../../../src/core/cluster/cluster.ts';
 import { isApiCall, type Plan, planFingerprint } from '../../../../src/core/plans/plan.ts';
-import { goldenPlan, planOf } from '../../../support/commands/call-command.ts';
+import { goldenPlan, planContext, planOf } from '../../../support/commands/call-command.ts';
 import { backup, backupJob } from '../../../support/commands/fake-cluster-reader.ts';
 import { backedUp, refusal, replacing, VOLID } from './in-place-plans.ts';
 
@@ -85,14 +86,22 @@ test('after a failed test, an overwrite from a backup that has passed since warn
   expect(risks.map(({ code }) => code)).toEqual(['replaces-guest', 'doubtful-safety-backup']);
 });
 
-test('a sound storage of another job still comes first for the safety backup', async () => {
+// biome-ignore format: this is a table
+test.each<[string, Partial<Storage>, string[], string, string[]]>([
+  ['is sound', {}, [], 'usb', []],
+  ['is not active', { active: false }, [], 'backups', ['doubtful-safety-backup']],
+  ['takes no backups', { content: ['iso'] }, [], 'backups', ['doubtful-safety-backup']],
+  ['has lost chunks', {}, ['usb'], 'backups', ['doubtful-safety-backup']],
+])('where the safety backup goes after a failed test, if the storage of another job %s', async (_, usb, lost, safety, codes) => {
   const world = withNewerDamagedBackup();
   for (const storages of Object.values(world.storages))
-    storages.push({ ...storages.find(({ id }) => id === 'backups')!, id: 'usb' });
+    storages.push({ ...storages.find(({ id }) => id === 'backups')!, id: 'usb', ...usb });
   world.backupJobs = [backupJob('first', [110]), backupJob('second', [110], { storage: 'usb' })];
-  const { intent, risks } = await replacing(world, { from: VOLID });
-  expect(intent).toMatchObject({ safety: 'usb' });
-  expect(risks.map(({ code }) => code)).toEqual(['replaces-guest']);
+  const context = planContext(world);
+  const everything = { ...context.everything, storagesWithLostChunks: async () => lost };
+  const detail = await everything.guestDetail(await context.reader.findGuest('110'));
+  const { storage, risks } = await planSafetyBackup(detail, backup(110, 11, { volid: VOLID, readAt: 1 }), { ...context, everything } as never, 'Not restored');
+  expect([storage, risks.map(({ code }) => code)]).toEqual([safety, codes]);
 });
 
 test('the folders that the node excludes are called lost, since the safety backup lacks them too', async () => {

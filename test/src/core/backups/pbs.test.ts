@@ -21,3 +21,12 @@ test.each([
 ])('a storage with %s is on that Backup Server: %s', (_, isSo, settings) => {
   expect(isServerOf({ settings }, { url: 'https://[fd00::7]:8007', fingerprints: ['AA:BB', 'CC:DD'] })).toBe(isSo);
 });
+
+test.each([
+  ['192.0.2.7', true],
+  ['pbs.example.org', true],
+  ['other.example.org', false],
+])('a storage on %s is on the Backup Server that has a name in its certificate: %s', (server, isSo) => {
+  const address = { url: 'https://192.0.2.7:8007', certificateNames: { '192.0.2.7': 'pbs.example.org' } };
+  expect(isServerOf({ settings: { server } }, address)).toBe(isSo);
+});

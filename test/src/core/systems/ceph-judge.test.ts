@@ -41,6 +41,10 @@ const groups =
       pgs_by_state: states.map((state_name) => ({ state_name, count: 16 / states.length })),
     });
 const allUp: Edit = (answer) => Object.assign(answer.osdmap!, { num_up_osds: 6 });
+const sets = (parts: object) => (answer: CephStatusAnswer) => Object.assign(answer, parts);
+/** One more metadata server stands by. */
+const ranks = (...states: string[]) =>
+  sets({ fsmap: { by_rank: states.map((status) => ({ status })), 'up:standby': 1 } });
 
 // biome-ignore format: this is a table
 test.each<[string, CephStatusAnswer, object]>([
@@ -55,6 +59,13 @@ test.each<[string, CephStatusAnswer, object]>([
   ['a dead disk that only the counts show', recorded(FROZEN, without('OSD_DOWN')), { whole: false, disksDown: 1 }],
   ['a dead disk that only the check shows', recorded(FROZEN, allUp), { whole: false, disksDown: 1 }],
   ['no manager alone', recorded(FROZEN, without('OSD_DOWN'), allUp), { whole: true, doubts: ['MGR_DOWN'] }],
+  ['no manager that only the check shows', recorded(KEYS, check('MGR_DOWN')), { doubts: ['MGR_DOWN'] }],
+  ['clean groups of which some are not active', recorded(KEYS, groups('active+clean', 'clean+premerge+peered')), { whole: false }],
+  ['monitors that are counted', recorded(KEYS, sets({ monmap: { num_mons: 5 } })), { monitors: 5 }],
+  ['monitors that are listed', recorded(KEYS, sets({ monmap: { mons: [{}, {}] } })), { monitors: 2 }],
+  ['a manager with two standbys', recorded(KEYS, sets({ mgrmap: { available: true, num_standbys: 2 } })), { up: { mgr: 3 } }],
+  ['metadata servers of which two do not serve', recorded(KEYS, ranks('up:active', 'up:replay', 'up:standby-replay', 'up:active(laggy or crashed)')), { up: { mds: 3 } }],
+  ['an answer without daemons', recorded(KEYS, sets({ osdmap: undefined, mgrmap: undefined, fsmap: undefined })), { up: { osd: undefined, mgr: undefined, mds: undefined } }],
   ['a disk that hangs', recorded(HANGS), { whole: true, doubts: ['SLOW_OPS'] }],
   ['slow requests that somebody has muted', recorded(HANGS, muted('SLOW_OPS')), { doubts: [] }],
   ['disks that are out, with nowhere to copy their data', recorded(OUT), { whole: false, disksDown: 0, doubts: [] }],
@@ -74,6 +85,9 @@ test.each<[string, CephStatusAnswer, string[], boolean]>([
   ['a pool is that Ceph does not name', recorded(KEYS, check('POOL_FULL')), ['other'], true],
   ['groups are inactive', recorded('ceph/err-or-warn-two-osds-down-pgs-inactive'), ['vms'], true],
   ['objects are missing', recorded(KEYS, check('OBJECT_UNFOUND')), ['vms'], true],
+  ['only a check says that data is unavailable', recorded(KEYS, check('PG_AVAILABILITY')), ['vms'], true],
+  ['only some groups say that objects are missing', recorded(KEYS, groups('active+clean', 'active+recovery_unfound')), ['vms'], true],
+  ['noout is set', recorded(KEYS, check('OSDMAP_FLAGS', 'noout flag(s) set')), ['vms'], false],
   ['Ceph is paused', recorded(KEYS, check('OSDMAP_FLAGS', 'pauserd,pausewr flag(s) set')), ['vms'], true],
   ['CephFS is down', recorded(KEYS, check('MDS_ALL_DOWN')), ['vms'], false],
   ['copies are missing', recorded(OUT), ['vms'], false],

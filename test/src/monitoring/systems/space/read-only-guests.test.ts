@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { systemQuestionsToAsk } from '../../../../../src/monitoring/detectors/index.ts';
-import { DetectorDriver } from '../../detector-driver.ts';
+import { DetectorDriver, PlainDetectorDriver } from '../../detector-driver.ts';
 import { T0, Timeline } from '../../timeline.ts';
 
 /** The answers have the form of those that were recorded on a real thin pool. */
@@ -25,14 +25,18 @@ const container = (config: Guest['config'] = { rootfs: ON_POOL }): Guest => ({ c
 const vm = (disk = ON_POOL): Guest => ({ type: 'qemu', config: { scsi0: disk } });
 
 class ThinSite {
-  readonly driver = new DetectorDriver();
+  readonly driver: PlainDetectorDriver;
   readonly guests: Record<number, Guest>;
   at = T0;
   type = 'lvmthin';
   size = 100 * GIB;
   used = 50 * GIB;
 
-  constructor(guests: Record<number, Guest> = { 100: container(), 101: container() }) {
+  constructor(
+    guests: Record<number, Guest> = { 100: container(), 101: container() },
+    driver: PlainDetectorDriver = new DetectorDriver(),
+  ) {
+    this.driver = driver;
     this.guests = guests;
     this.driver.sees('/cluster/status', new Timeline().status('ovh1'), this.at);
     this.fills(50);
@@ -146,6 +150,19 @@ describe('after a thin pool was full', () => {
     expect(site.fills().last(READ_ONLY)).toMatchObject({ phase: 'ends' });
     expect(site.last(READ_ONLY)?.unseen).toBeUndefined();
     expect(site.driver.memory.parts['system Space']).toHaveProperty('own.thinStops', {});
+  });
+
+  test('there is no error about a storage that the config ignores', () => {
+    const site = new ThinSite(undefined, new PlainDetectorDriver());
+    const { limits } = site.driver;
+    site.driver.limits = { ...limits, systems: { ...limits.systems, ignore: ['space/storage/ovh1/local-lvm'] } };
+    expect(site.fills(100).fills(60).named).toEqual([]);
+  });
+
+  test('the error opens while the pool is nearly full, if it takes writes again', () => {
+    const site = new ThinSite().fills(100).fills(92);
+    expect([site.last(STORAGE)?.phase === 'ends', site.named]).toEqual([false, [100, 101]]);
+    expect(site.last(READ_ONLY)?.text).toContain('restart them. ');
   });
 
   test('a restart does not count while the pool is still full, and a start then does', () => {
