@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { planSafetyBackup } from '../../../../handlers/guest/restore/safety-backup.ts';
 import type { Storage } from '../../../../src/core/cluster/cluster.ts';
+import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import { isApiCall, type Plan, planFingerprint } from '../../../../src/core/plans/plan.ts';
-import { goldenPlan, planContext, planOf } from '../../../support/commands/call-command.ts';
+import { commandNamed, goldenPlan, planContext, planOf } from '../../../support/commands/call-command.ts';
 import { backup, backupJob } from '../../../support/commands/fake-cluster-reader.ts';
 import { backedUp, refusal, replacing, VOLID } from './in-place-plans.ts';
 
@@ -84,6 +85,16 @@ test('after a failed test, an overwrite from a backup that has passed since warn
   const { intent, risks } = await replacing(withNewerDamagedBackup(), { from: VOLID });
   expect(intent).toMatchObject({ safety: 'backups' });
   expect(risks.map(({ code }) => code)).toEqual(['replaces-guest', 'doubtful-safety-backup']);
+});
+
+test.each([
+  ['a doubtful', true, withNewerDamagedBackup],
+  ['a sound', false, backedUp],
+])('the result of an overwrite with %s safety backup says to test that: %s', async (_, warns, world) => {
+  const plan = await replacing(world(), { from: VOLID });
+  const { result } = commandNamed('ct restore') as ChangeCommand;
+  const { lines = [] } = result(plan, { id: 'r-1', state: 'done', steps: [], left: [] });
+  expect(lines.join().includes('may be damaged')).toBe(warns);
 });
 
 // biome-ignore format: this is a table

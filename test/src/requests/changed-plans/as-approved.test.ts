@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { startStep } from '../../../../src/core/operations/guest/power.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
-import { outgrownTargets } from '../../../../src/requests/changed-plans/as-approved.ts';
+import { isAsApproved, outgrownTargets } from '../../../../src/requests/changed-plans/as-approved.ts';
 import { CT, VM } from '../../runs/scripted.ts';
 import { PLAN } from '../samples.ts';
 
@@ -15,4 +15,17 @@ test.each([
   ['further access that it cannot end', ['103'], removal([first], 'a', 'b')],
 ])('where planning a removal again finds %s, the approved one may leave access in %j', (_, targets, now) => {
   expect(outgrownTargets(now, removal([first], 'a'))).toEqual(targets);
+});
+
+const waitingFor = (parts: object): Plan => {
+  const settled = { kind: 'cluster-settled', node: 'ovh1', jobs: ['103-0'], ...parts };
+  return { ...PLAN, steps: [{ ...first, gate: { probes: [first.probe, settled], seconds: 600 } as never }, second] };
+};
+
+test.each([
+  ['other replication jobs', true, waitingFor({ jobs: ['110-0', '117-0'] })],
+  ['another node', false, waitingFor({ node: 'ovh2' })],
+  ['nothing', false, { ...PLAN, steps: [first, second] }],
+])('a plan that now waits for %s is as approved: %s', (_, isSo, now) => {
+  expect(isAsApproved(now, waitingFor({}))).toBe(isSo);
 });
