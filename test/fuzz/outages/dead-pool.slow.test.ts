@@ -60,7 +60,8 @@ for (const seed of [...(askedFor === undefined ? [0, 1, 5] : []), ...fresh]) {
     const disksOnSpare = () => simulator.world.volumes.filter(({ node }) => node === spare).map(({ volid }) => volid);
     try {
       await world.startBot();
-      await world.minutesPass(1);
+      // What is found in the first minutes of monitoring gets no card of its own.
+      await world.minutesPass(3);
       const before = disksOnSpare();
       await losePool(world, home, failure);
       // Proxmox still lists the storage as available.
