@@ -113,7 +113,7 @@ async function planResize(
     intent: { ...intent, waits, ...diskPlan?.intent },
     guards: diskPlan?.guards ?? [],
     observations: resizeFacts(guest, sizes, before, disk),
-    isReversible: disk && isQuota(guest, disk.storage) && context.nodes.has(guest.node),
+    isReversible: (disk && isQuota(guest, disk.storage) && context.nodes.has(guest.node)) || undefined,
     steps,
   };
 }

@@ -93,7 +93,7 @@ export interface Plan<I extends Intent = AnyIntent> {
   /** A guest was left out whose part may still be to do, so the result is not green. */
   readonly isPartial?: true;
   /** Another request can take back what the run itself cannot undo. It is not part of the fingerprint. */
-  readonly isReversible?: boolean;
+  readonly isReversible?: true;
   /** In a request for several guests: the plan of each, in the order in which they run (members.ts). */
   readonly members?: readonly PlanMember[];
   /** When the run is to begin, if not as soon as it is approved. It is part of the fingerprint. */
