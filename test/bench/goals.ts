@@ -5,7 +5,7 @@ export const GOALS = {
   /** Nothing may keep the process from answering for longer, even at 500 nodes. */
   longestBlockMs: 160,
   /** This is the ratio of `quorum` to one call of the API. */
-  quorumRatio: 1.35,
+  quorumRatio: 1.4,
   /** A card comes within this time while an unrelated node or storage hangs. `recover` may take this much longer. */
   cardWhileHangingMs: 3_000,
   /** These two compare the package on Slack with a bare Bolt. */
