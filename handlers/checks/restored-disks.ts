@@ -54,13 +54,13 @@ async function assertDisksCanBeMade(
     if (unsized)
       fail('conflict', {
         what,
-        why: `The backup names no size for ${unsized.key}, and ${id} (${storage.type}) makes no disk without one`,
+        why: `The backup names no size for ${unsized.key}, and ${storage.id} (${storage.type}) makes no disk without one`,
         next: 'choose a storage: on ZFS or in a directory',
       });
     const needs = disks.reduce((sum, { size }) => sum + size, 0);
     if (!hasTrait(storage.type, 'thick') || storage.free === undefined || needs <= storage.free) continue;
     const when = kind === 'replace' ? 'before Proxmox deletes the old ones' : 'at once';
-    const why = `The new disks need ${formatBytes(needs)} ${when}, and ${id} (thick LVM) has ${formatBytes(storage.free)} free`;
+    const why = `The new disks need ${formatBytes(needs)} ${when}, and ${storage.id} (thick LVM) has ${formatBytes(storage.free)} free`;
     fail('conflict', { what, why, next: 'free space there, or restore the backup to another storage' });
   }
 }

@@ -19,7 +19,7 @@ export async function readQcow2Disks(guest: Guest, reader: ClusterReader): Promi
   const storages = disks.length > 0 ? await unlessFailed(() => reader.storages(guest.node)) : undefined;
   return disks.flatMap(({ storage: id, bytes = 0 }) => {
     const storage = storages?.find((candidate) => candidate.id === id);
-    return storage ? { storage, bytes, place: storage.shared ? storage.id : `${id} of ${guest.node}` } : [];
+    return storage ? { storage, bytes, place: storage.shared ? storage.id : `${storage.id} of ${guest.node}` } : [];
   });
 }
 

@@ -122,7 +122,7 @@ function namedBackup({ vmid }: Guest, { previous }: CheckContext): BackupClaim |
 }
 
 /** With its item, an approval that has accepted the loss of one backup does not cover that of the next. */
-function namedBackupDanger({ at, storage }: BackupClaim, isUnread: boolean): PlanDanger {
+function namedBackupDanger({ at, storage = 'its storage' }: BackupClaim, isUnread: boolean): PlanDanger {
   const state = isUnread ? `cannot be checked, because ${storage} could not be read` : 'is gone or no longer usable';
   return { code: 'named-backup-gone', says: `The backup that the earlier plan named ${state}.`, items: [String(at)] };
 }
