@@ -118,6 +118,8 @@ const KNOWN_MESSAGES: readonly (readonly [RegExp, FailureKind, CardText])[] = [
   [/guest ID \d+ (is already in use|is (not )?below|was used)|unable to get any free VMID/, 'conflict',  'choose another number, or check Next Free VMID Range under Datacenter → Options'],
   // Of a container that is on another node by now, its old node says the same.
   [/(CT|VM) \d+ not running/,                                 'conflict',  'check where it is: it was stopped, moved or destroyed in the meantime'],
+  // Without a word about a lock, it waited for a program or for Ceph.
+  [/(^|failed: )got timeout$/,                                'conflict',  cardText`check whether a storage or Ceph hangs: ${asCode('{root}alert list')}`],
   [/is locked|got (lock (request )?)?timeout|guest migration lock/, 'conflict',  'wait until the other task has ended and try again'],
   [/protection mode enabled/,                                 'conflict',  'first turn off Protection in Proxmox, under Options'],
   [/detected modified configuration|file change by other user/, 'conflict',  'somebody changed it at the same time: ask again'],

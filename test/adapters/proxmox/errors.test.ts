@@ -282,3 +282,12 @@ test.for([
   const server = await replay(() => refusal(500, words));
   expect(await failureOf(connect([server], pinned(server)).send(write))).toMatchObject({ kind, sent });
 });
+
+test.for([
+  ['got timeout', 'a storage or Ceph hangs'],
+  ["command 'zfs list -Hp tank' failed: got timeout", 'a storage or Ceph hangs'],
+  ["can't lock file '/var/lock/qemu-server/lock-200.conf' - got timeout", 'the other task'],
+] as const)('the advice for "%s" is about %s', async ([words, advice]) => {
+  const server = await replay(() => refusal(500, words));
+  expect((await failureOf(connect([server], pinned(server)).get(read))).next).toContain(advice);
+});
