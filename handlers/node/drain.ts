@@ -128,7 +128,7 @@ async function plan(wanted: DrainRequest, context: PlanContext<DrainIntent>): Pr
       ...factPerGuest(stay, guests, ({ why }) => `is off, and stays there: ${why}`, 'are off, and stay there'),
       ...pausedReplicationFacts(guests),
     ],
-    risks: [...drainDangers(moves, stuck, guests), ...quorumDangers],
+    risks: [...drainDangers(moves, stuck, guests, context.previous), ...quorumDangers],
     steps,
     locks: [
       nodeMaintenanceLock(reader.name),

@@ -1,9 +1,15 @@
+import { MINUTE } from '../../../src/core/basics/time-units.ts';
 import type { CardText, Fact } from '../../../src/core/chat/card.ts';
 import type { PlanContext } from '../../../src/core/commands/command.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { PlanDanger } from '../../../src/core/plans/plan.ts';
+import type { Plan, PlanDanger, PlannedStep } from '../../../src/core/plans/plan.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
-import { describeLongestDowntime, summarizeDowntime } from '../../guest/migration/downtime.ts';
+import {
+  describeLongestDowntime,
+  estimateBytesToCopy,
+  secondsToCopy,
+  summarizeDowntime,
+} from '../../guest/migration/downtime.ts';
 import { adviceForMedia } from '../../guest/placement/arrival.ts';
 import { HIDDEN_GUESTS_LABEL, type NodeGuests } from '../maintenance/guests.ts';
 import { overcommitDanger } from './capacity.ts';
@@ -84,10 +90,19 @@ export function describeDrainMove({ guest, place, why, pinned }: DrainMove): str
   return `${text}, and moves it back when ${guest.node} returns`;
 }
 
+/** The steps of a move are the same without a replica, but a container is then offline until all of it is copied. */
+function hasBecomeLong({ guest, place }: DrainMove, approved: Plan | undefined): boolean {
+  const wasShort = ({ probe, beside }: PlannedStep) =>
+    probe.kind === 'guest-moved' && probe.vmid === guest.vmid && probe.target === place.node && beside?.heavy === false;
+  const isLong = secondsToCopy(estimateBytesToCopy(guest, place)) > MINUTE;
+  return guest.type === 'lxc' && !place.replica && isLong && approved?.steps.some(wasShort) === true;
+}
+
 export function drainDangers(
   moves: readonly DrainMove[],
   stuck: readonly StuckGuest[],
   guests: NodeGuests,
+  approved: Plan | undefined,
 ): readonly PlanDanger[] {
   const { named, sees } = guests;
   const risks: PlanDanger[] = [];
@@ -96,6 +111,12 @@ export function drainDangers(
       code: 'guests-down',
       says: `These guests will be offline until the node returns: ${nameStuckGuests(stuck, guests)}.`,
     });
+  const long = moves.filter((move) => hasBecomeLong(move, approved));
+  if (long.length > 0) {
+    const names = named(long.map(({ guest }) => guest));
+    const says = `There is no replica of ${names}, so a move now means ${describeLongestDowntime(long)} offline.`;
+    risks.push({ code: 'replica-gone', says });
+  }
   const overcommitted = new Set(moves.filter(({ tight }) => tight).map(({ place }) => place.node));
   for (const target of overcommitted) risks.push(overcommitDanger(target));
   // The checks know the dangers of a move only where its target is certain.

@@ -36,7 +36,7 @@ export async function withRoundTrip<Body extends Pick<PlanBody<never>, 'steps' |
     ...reboot,
     // In a stage, the way home is checked only once the guests are away.
     steps: [...required, ...home].map((step) => ({ ...step, needs: undefined, stage: name })),
-    risks: drainDangers(moves, [], guests),
+    risks: drainDangers(moves, [], guests, context.previous),
     observations: [
       ...interruptionFacts(moves, guests, 'Offline twice'),
       ...(await balancerFacts(context)),

@@ -51,7 +51,7 @@ export async function planSettling(context: PlanContext, what: string) {
   };
 }
 
-export const approvedSettling = ({ previous }: PlanContext) =>
+const approvedSettling = ({ previous }: PlanContext) =>
   previous?.steps.flatMap(({ gate }) => gate?.probes ?? []).find((probe) => probe.kind === 'cluster-settled');
 
 /** These counts are part of the plan. That Ceph has lost its last manager since, or has one again, voids no approval. */

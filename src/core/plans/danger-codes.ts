@@ -108,7 +108,7 @@ export const PLAN_DANGER_CODES = {
   'kept-off': ['grave', 'The plan concerns a node that must stay off to keep lost changes.'],
   'deleted-later': ['serious', 'Proxmox deletes the replica later, unchecked.'],
   'last-replica': ['serious', 'A replica is deleted, and no other is known to be current.'],
-  'replica-gone': ['serious', 'A container that an approved update moves has lost its replica.'],
+  'replica-gone': ['serious', 'A container that an approved plan moves has lost its replica.'],
   'job-option-lost': ['serious', 'A renewed replication job loses an option.'],
   replicated: ['caution', 'The deletion also reaches the replica.'],
   'replica-stays': ['caution', 'The replica of a destroyed guest remains.'],

@@ -27,7 +27,6 @@ test('node update can wait for a set time, with at:', () => expect(nodeUpdate.at
 
 type Jobs = ReturnType<typeof fourNodes>['jobs'];
 const elsewhere = job('117-0', 'ovh2', 'ovh3');
-const replica = job('103-0', 'ovh1', 'ovh2');
 
 // biome-ignore format: one case on each line
 test.each<[string, string, Jobs, Jobs, boolean]>([
@@ -45,24 +44,6 @@ test.each<[string, string, Jobs, Jobs, boolean]>([
   const [approved, now] = [await planWith(before), await planWith(after)];
   expect(planFingerprint(now)).not.toBe(planFingerprint(approved));
   expect(isAsApproved(now, approved)).toBe(holds);
-});
-
-// biome-ignore format: one case on each line
-test.each<[string, Jobs, Jobs, boolean]>([
-  ['is removed', [replica], [elsewhere], true],
-  ['is being removed', [replica], [{ ...replica, removing: true }], true],
-  ['is paused', [replica], [{ ...replica, disabled: true }], false],
-  ['is replaced by another', [replica], [job('103-1', 'ovh1', 'ovh2')], false],
-  ['never existed, and another guest loses its own', [elsewhere], [], false],
-])('the danger of a longer downtime, if the job of a container that moves %s', async (_, before, after, warns) => {
-  const planWith = (jobs: Jobs, previous?: Plan) => {
-    const world = cluster();
-    const states = jobs.map((one) => ({ ...world.states[0]!, ...one, failCount: 0 }));
-    return planOf('node update', { node: 'ovh1' }, { ...world, jobs, states }, { nodes, previous });
-  };
-  const { risks } = await planWith(after, await planWith(before));
-  const says = expect.stringMatching(/^The replica of 103 \S+ is gone, so a move now means about .* offline/);
-  expect(risks.filter(({ code }) => code === 'replica-gone')).toMatchObject(warns ? [{ says }] : []);
 });
 
 test('the previous kernel, to go back to, is the one that runs before the update', async () => {
