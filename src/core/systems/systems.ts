@@ -46,7 +46,7 @@ export interface SystemTrouble {
     readonly says: string;
     readonly all: readonly { readonly vmid: number; readonly name?: string }[];
   };
-  /** The disks of guests on these storages hang. A report has this only once the alert is open. */
+  /** Guests cannot write to these: a storage of Ceph, or a thin pool as `node/storage`. It is set once the alert is open. */
   readonly blockedStorages?: readonly string[];
   readonly since: number;
   /** Where one trouble has parts of different ages: by node, when its newest part there began. */

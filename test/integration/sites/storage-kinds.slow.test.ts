@@ -16,6 +16,7 @@ const SUMMARIES = [
   'cluster status',
   'alert list',
   'system show space',
+  'show 103',
   ...(IS_FULL_RUN ? ['node list', 'backup list'] : []),
 ];
 

@@ -83,7 +83,7 @@ export function lvmTroubles({ groups, pools }: SanLayout, memory: SanMemory, { w
   return [
     ...groups.flatMap((group) => [incompleteGroupTrouble(group), fullGroupTrouble(group, levelOf)]),
     ...pools.flatMap((pool) => [
-      stoppedPoolTrouble(pool),
+      stoppedPoolTrouble(pool, memory),
       fullPoolTrouble(pool, 'data', levelOf),
       fullPoolTrouble(pool, 'metadata', levelOf),
     ]),
@@ -159,12 +159,14 @@ export function thinPoolState({ lvm }: SanMemory, node: string, size: number): T
   return isStopped ? { stoppedAt: at } : { isEmpty: pools.every(({ data }) => data === 0) };
 }
 
-function stoppedPoolTrouble(thinPool: ThinPool): SanTrouble | undefined {
+function stoppedPoolTrouble(thinPool: ThinPool, memory: SanMemory): SanTrouble | undefined {
   const { node, health, at } = thinPool;
   if (!Object.hasOwn(STOPPED_MEANINGS, health)) return undefined;
   const pool = thinPoolName(thinPool);
+  const storages = memory.storages[node]?.filter(({ thin, size }) => thin && size === thinPool.size);
   return {
     key: `${thinPoolKey(thinPool)}/stopped`,
+    blockedStorages: storages?.map(({ id = '' }) => `${node}/${id}`),
     severity: 'critical',
     nature: 'data',
     brief: 'Thin pool STOPPED',

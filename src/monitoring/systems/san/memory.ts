@@ -77,7 +77,7 @@ export interface SanMemory {
   /** The paths that it had, by node and then by the uuid of a volume or group, or by target. */
   readonly had: Record<string, PeakWayCounts>;
   /** By node, its storages on LVM. */
-  storages: Record<string, Readonly<{ thin: boolean; size: number; isBlank?: boolean; state?: string }>[]>;
+  storages: Record<string, Readonly<{ id?: string; thin: boolean; size: number; isBlank?: boolean; state?: string }>[]>;
   /** By node, when the list of storages last showed a change that makes the reading of its thin pools outdated. */
   readonly changedAt: Record<string, number>;
   /** By key, how grave a filling was at the last assessment. */
@@ -175,6 +175,8 @@ function recordStorages(memory: SanMemory, { data, at }: Observation): void {
     const state = [storage, maxdisk, disk === 0, disk === maxdisk].join();
     if (thin && maxdisk > 0 && before[node]?.every((known) => known.state !== state)) memory.changedAt[node] = at;
     memory.storages[node] ??= [];
-    memory.storages[node].push({ thin, size: maxdisk, isBlank: thin && maxdisk > 0 && disk === 0, state });
+    // A storage whose node is off has no size, but is still the same pool.
+    const size = maxdisk || (before[node]?.find(({ id }) => id === storage)?.size ?? 0);
+    memory.storages[node].push({ id: storage, thin, size, isBlank: thin && maxdisk > 0 && disk === 0, state });
   }
 }

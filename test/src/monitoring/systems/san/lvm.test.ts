@@ -62,6 +62,13 @@ test('thin data is posted once: as a storage where it is one', () => {
   ]);
 });
 
+test('a pool whose storage has no figures, as on a node that is off, is not taken for one without a storage', () => {
+  const san = driver({ ...thin({ data: 85 }), ...storage(850) });
+  const [row] = storage(0)['/cluster/resources'];
+  const away = { '/cluster/resources': [{ ...row, status: 'unknown', disk: undefined, maxdisk: undefined }] };
+  expect(san.titles(2, away)).toEqual([]);
+});
+
 test('without SSH Proxmox is asked for thin pools, seldom', () => {
   const [san, endpoint] = [driver(storage(100)), '/nodes/ovh1/disks/lvmthin'];
   expect([san.asked([])[endpoint], san.asked(['ovh1'])[endpoint]]).toEqual([900, undefined]);

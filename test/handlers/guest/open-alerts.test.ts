@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import { withAlertsOfGuest } from '../../../handlers/guest/open-alerts.ts';
+
+const guest = {
+  vmid: 100,
+  node: 'a',
+  volumes: [
+    { key: 'scsi0', storage: 'system', volid: 'system:vm-100-disk-0' },
+    { key: 'scsi1', storage: 'data', volid: 'data:vm-100-disk-1' },
+    { key: 'unused0', storage: 'old', volid: 'old:vm-100-disk-2' },
+    { key: 'ide2', storage: 'isos', volid: 'isos:iso/debian.iso' },
+  ],
+};
+const full = (storage: string, node?: string) => ({ kind: 'storage-full', node, facts: { storage } });
+
+// biome-ignore format: one case on each line
+test.each<[string, object | undefined, string[], string]>([
+  ['nothing', undefined, [], 'good'],
+  ['a full storage under its second disk', full('data', 'a'), [], 'plain'],
+  ['a full shared storage', full('data'), [], 'plain'],
+  ['a storage that is not available', { ...full('system', 'a'), kind: 'storage-offline' }, [], 'plain'],
+  ['a full storage of the same name on another node', full('data', 'b'), [], 'good'],
+  ['a full storage that holds only an unused disk', full('old', 'a'), [], 'good'],
+  ['a full storage that holds only its CD', full('isos', 'a'), [], 'good'],
+  ['another guest’s backup, which failed on its storage', { ...full('data', 'a'), kind: 'backup-failed' }, [], 'good'],
+  ['an error that names it', { kind: 'san-trouble', guests: [{ vmid: 99 }, { vmid: 100 }] }, [], 'plain'],
+  ['a Ceph that blocks its disks', undefined, ['data'], 'warning'],
+  ['its thin pool, which has stopped', undefined, ['a/data'], 'warning'],
+  ['a stopped thin pool on another node', undefined, ['b/data'], 'good'],
+  ['a stopped thin pool that it does not use', undefined, ['a/other'], 'good'],
+])('the card of a running guest beside %s', async (_, wrong, blockedStorages, tone) => {
+  const news = [{ incident: 'x', phase: 'opens', severity: 'error', ...wrong }];
+  const alerts = {
+    systems: async () => [{ troubles: [{ blockedStorages }] }],
+    list: async () => (wrong ? [{ cluster: 'home', key: 'x', state: 'open', severity: 'error', news }] : []),
+    exceptions: async () => [],
+    orders: async () => ({ keepOff: [] }),
+  };
+  const context = { reader: { name: 'home' }, alerts, root: '/pve ' };
+  const card = await withAlertsOfGuest({ title: 'running', tone: 'good' }, guest as never, context as never);
+  expect(card.tone).toBe(tone);
+});
