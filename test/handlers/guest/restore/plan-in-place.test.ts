@@ -7,7 +7,7 @@ test('a restore with overwrite:yes warns that disks, snapshots and replicas are 
   world.jobs = [job('110-0', 'ovh1', 'ovh3')];
   world.snapshots = { 110: world.snapshots[103]! };
   const says = (await replacing(world)).risks.map((risk) => risk.says).join('\n');
-  expect(says).toContain('Proxmox deletes the guest’s disks and 2 snapshots first.');
+  expect(says).toContain('Proxmox deletes the guest’s disks and 2 snapshots. Data written since');
   expect(says).toContain('The replica on ovh3 is deleted and copied again.');
 });
 
