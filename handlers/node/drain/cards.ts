@@ -40,7 +40,9 @@ export function drainPreview(plan: Plan<DrainIntent>): PlanPreview {
   }
   if (quiet === null) details.push(`Alerts about ${node} are not silenced: switching it off raises one.`);
   else
-    details.push(`Switching ${node} off raises no alert ${quiet}. If it is still off after that, an alert is posted.`);
+    details.push(
+      `Switching ${node} off raises no alert ${quiet}. If it is still off then, one is posted, unless it was shut down cleanly.`,
+    );
   return previewCard(plan, destinationLines(moves), { summary, details });
 }
 
@@ -56,8 +58,8 @@ function destinationLines(moves: DrainIntent['moves']): readonly string[] {
   return more > 0 ? [...lines, `… and ${countOf(more, 'more guest')}, under Details`] : lines;
 }
 
-/** Risks with these codes mean that others depend on the node, although no guest runs there. */
-const STILL_NEEDED = new Set<PlanDangerCode>(['gateway', 'jump-host', 'carries-bot']);
+/** Risks with these codes mean that others depend on the node, or may do so, although no guest runs there. */
+const STILL_NEEDED = new Set<PlanDangerCode>(['gateway', 'jump-host', 'carries-bot', 'ceph-unknown']);
 
 export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOffers {
   const { node } = plan.intent;
@@ -92,7 +94,8 @@ export function drainResult(plan: Plan<DrainIntent>, run: RunRecord): CardWithOf
     cardText`Next: change that, or accept the outage: ${powerCommands}`,
     returnLine,
   ];
-  return { ...resultCard(`Empty, but still NEEDED: ${node}`, run, lines), tone: 'warning', ...factsAndOffers };
+  const needed = dependencies.every(({ code }) => code === 'ceph-unknown') ? 'Ceph may NEED it' : 'still NEEDED';
+  return { ...resultCard(`Empty, but ${needed}: ${node}`, run, lines), tone: 'warning', ...factsAndOffers };
 }
 
 /** HA chooses the target of a pinned guest, so none is named. Earlier plans name their guests only in their first facts. */
