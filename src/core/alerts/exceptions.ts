@@ -152,6 +152,8 @@ function followsFromNode(exception: Exception, problem: Problem): boolean {
   const { kind, needs, news } = problem;
   if (!allowsAbsentNode(exception) || isKind(kind, ...leaves)) return false;
   if (problem.isAbsence) return needs.includes(node) && (isByPerson || isKind(kind, 'cluster-blind', 'quorum-lost'));
+  // Whoever takes a node out for some hours may also stop its part of Ceph while it is on.
+  if (kind === 'ceph-health' && isByPerson && isForHours(exception)) return needs.includes(node);
   if (nodeBackFor > (KINDS[kind].topic === 'replication' ? REPLICATION_RESUMES_WITHIN : SETTLES_WITHIN)) return false;
   return needs.includes(node) || (isKind(kind, ...adds) && news?.severity !== 'critical');
 }

@@ -36,6 +36,20 @@ const old = (storage: string, isSwappedOut?: true): Said => ({
 const NODE_OFF = { node: 'b', allNodes: ['a', 'b'], nodeBackFor: 0 };
 const ASLEEP = { storage: 'pbs', awayWith: [{ storage: 'pbs:main' }] };
 
+const cephOn = (node?: string): Said => ({ kind: 'ceph-health', incident: 'ceph', node });
+// biome-ignore format: one case on each line
+test.each<[string, Partial<Exception>, Said, boolean]>([
+  ['is about that node, which is on', { until: toMs(4 * HOUR) }, cephOn('b'), true],
+  ['is about another node', { until: toMs(4 * HOUR) }, cephOn('a'), false],
+  ['is about several nodes', { until: toMs(4 * HOUR) }, cephOn(), false],
+  ['is about a node that may be off for days, and is on', { until: toMs(7 * DAY) }, cephOn('b'), false],
+  ['is about a node that may be off for days, and is off', { until: toMs(7 * DAY), nodeBackFor: 0 }, cephOn('b'), true],
+  ['is about a node that is back from a shutdown', { source: 'shutdown', until: toMs(HOUR) }, cephOn('b'), false],
+])('the silence of a drain, and an alert of Ceph that %s', (_, more, alert, isCovered) => {
+  const drained = silence({ ...NODE_OFF, kind: 'node-lost', nodeBackFor: HOUR, ...more });
+  expect(applyExceptions([drained], alertOf(alert)) !== undefined).toBe(isCovered);
+});
+
 test.each<[string, Partial<Exception>[], Said, Said]>([
   ['quorum lost with a standby, unless HA resets a node', [NODE_OFF], quorum('no', 'b'), quorum('will', 'b')],
   ['lost quorum, unless another node is missing', [NODE_OFF], quorum('no', 'b'), quorum('no', 'b', 'c')],
