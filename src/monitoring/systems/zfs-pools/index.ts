@@ -144,6 +144,7 @@ export const poolsSystem: MonitoredSystem<PoolsMemory> = {
   system: 'storage',
   title: 'ZFS',
   kinds: { bad: 'zfs-degraded', ok: 'zfs-ok' },
+  seesWithoutQuorum: true,
   initialMemory: { nodes: {}, labels: {}, unlabelled: {} },
   queries,
   readsEndpoint,

@@ -20,6 +20,8 @@ import { assumePoolOnline, recordKernelPools, recordPoolDetail, recordPoolList }
 export const zfsDetector: Detector<ZfsMemory> = {
   name: 'zfs',
   initialMemory: { unwell: {}, roles: {}, damaged: {}, pools: {}, ask: [], labels: {} },
+  // A node reads its pools from its own disks.
+  seesWithoutQuorum: true,
   readsEndpoint: (endpoint) =>
     isWebhookEndpoint(endpoint) ||
     ZFS_POOL_LIST_PATH.test(pathWithoutQuery(endpoint)) ||

@@ -16,6 +16,14 @@ test('of a recorded disk the channel says that data is damaged in a pool that is
 });
 
 describe('a ZFS pool', () => {
+  test('is posted and resolved while its node has no quorum', () => {
+    const watch = new DetectorDriver();
+    watch.sees('/cluster/status', [{ type: 'cluster', name: 'off', quorate: 0 }], NOW);
+    expect(watch.memory.quorate).toEqual({ ovh1: false });
+    expect(listsPool(watch, 'DEGRADED', NOW)).toEqual(['zfs-degraded error opens']);
+    expect(listsPool(watch, 'ONLINE', NOW + 900)).toEqual(['zfs-ok info ends']);
+  });
+
   test('names the disk that failed, once its state is read in full', () => {
     const watch = new DetectorDriver();
     listsPool(watch, 'DEGRADED', NOW);
