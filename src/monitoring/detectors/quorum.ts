@@ -45,6 +45,8 @@ export interface QuorumMemory {
   ha?: { isInUse: boolean; armed: string[] };
   /** It is set while the alert is open. */
   lost?: { startedAt: number; missing?: string[] };
+  /** The last poll in which no node had quorum. It is kept once quorum is back. */
+  lackedAt?: number;
 }
 
 const HA_MAY_RESET = `${GUESTS_WITHOUT_QUORUM}, but nodes with active HA guests reset within 60 s.`;
@@ -129,7 +131,10 @@ function seeNodeWithoutQuorum(memory: QuorumMemory, { at, via }: Observation, wo
   memory.deniedAt = at;
   // The status of HA shows that this node is up, but not whom it reaches.
   if (memory.offlineFor) memory.offlineFor[via] ??= [...memory.members];
-  if (!hadQuorumInThisPoll) memory.since ??= at;
+  if (!hadQuorumInThisPoll) {
+    memory.since ??= at;
+    memory.lackedAt = at;
+  }
   if (!memory.said.includes(via)) memory.said = [...memory.said, via].sort();
   const { since = at, said: withoutQuorum, members, lost } = memory;
   const isMajority = withoutQuorum.filter((node) => members.includes(node)).length > members.length / 2;

@@ -16,7 +16,7 @@ import {
   replicationIncident,
 } from './job.ts';
 import { describeCopyTime, replicationCauseField, replicationTimePart } from './news.ts';
-import { patienceWith } from './patience.ts';
+import { isNodeJustBack, patienceWith } from './patience.ts';
 
 /** Reports the mail that PVE sends about a failing replication: at failure 1, 2 and 3, then 48, 96 and so on, never at a recovery. */
 
@@ -113,10 +113,10 @@ export function reportReplicationMail(
 
   const { replicationMisses, replicationSeconds } = world.limits;
   const isCopyOld = mail.lastSync !== undefined && mail.at - mail.lastSync >= replicationSeconds;
-  const patience = patienceWith({ cause: mail.rootCause, failCount: mail.failCount }, world.limits);
-  const isTargetJustBack = mail.at < (job?.heldUntil ?? 0);
+  const isJustBack = isNodeJustBack(job, mail.at, world);
+  const patience = patienceWith({ cause: mail.rootCause, failCount: mail.failCount, isJustBack }, world.limits);
   const isOverdue = mail.failCount >= replicationMisses || (isCopyOld && patience !== 'first-retry');
-  const isSerious = isOverdue || (patience === 'none' && !isTargetJustBack);
+  const isSerious = isOverdue || patience === 'none';
   if (isSerious) {
     // A mail may arrive after the next success, and that ends its alert.
     const lastSync = mail.neverSynced ? 0 : Math.min(mail.lastSync ?? mail.at, mail.at - 1);

@@ -21,13 +21,11 @@ import {
   type ReplicationJobMemory,
   skewOfReplicationSource,
 } from './job.ts';
-import { patienceWith } from './patience.ts';
+import { GRACE_AFTER_TARGET_RETURNS, isNodeJustBack, patienceWith } from './patience.ts';
 import { isRunHanging } from './progress.ts';
 
 /** `replicationHealth` says whether a replica is current. This file says how long one that is not may go unreported. */
 
-/** A job may need this long to find its target again after that was away. */
-const GRACE_AFTER_TARGET_RETURNS = 10 * MINUTE;
 /** The scheduler looks for due jobs once a minute. */
 const WAIT_FOR_SCHEDULER = 2 * MINUTE;
 /** After a first failure, a job is due again this long after the start of that run. */
@@ -119,7 +117,8 @@ function excusesOf(job: ReplicationJobMemory, found: Finding, scene: ReplicaScen
   if (health === 'failing') {
     const lastSync = lastSyncOfJob(job.row, world);
     if (isJustReversed) excuses.push(excuse('its next try', row.lastTry + skew + replicationSeconds));
-    const failure = { cause, failCount: row.failCount, isLogDue: job.logTry !== row.lastTry };
+    const isJustBack = isNodeJustBack(job, scene.at, world);
+    const failure = { cause, failCount: row.failCount, isLogDue: job.logTry !== row.lastTry, isJustBack };
     const patience = job.open ? 'none' : patienceWith(failure, world.limits);
     const retryAt = row.lastTry + skew + Math.max(FIRST_RETRY_AFTER, job.row.duration);
     if (patience === 'first-retry' && !row.running) excuses.push(excuse('its next try', retryAt + WAIT_FOR_SCHEDULER));

@@ -17,11 +17,20 @@ interface Failure {
   readonly age: number;
   /** `watch.replicationFailing`, in seconds. */
   readonly setting?: number;
+  /** The cluster had no quorum so many minutes before the first failure. */
+  readonly noQuorum?: number;
 }
 
-function driverWith(setting: number | undefined) {
+const quorum = (quorate: number) => [{ type: 'cluster', name: 'off', quorate }];
+
+function driverWith({ setting, noQuorum }: Failure) {
   const watch = new PlainDetectorDriver();
   if (setting) watch.limits = { ...watch.limits, replicationSeconds: setting };
+  if (noQuorum) {
+    watch.sees('/cluster/status', quorum(0), NOW - noQuorum * MINUTE);
+    watch.sees('/cluster/status', quorum(1), NOW - noQuorum * MINUTE + 10);
+    watch.news.length = 0;
+  }
   return watch;
 }
 
@@ -35,7 +44,7 @@ function poll(watch: PlainDetectorDriver, { error, log, age }: Failure, minute: 
 
 /** Proxmox tries at these minutes, and fails each time. */
 function minuteOfAlert(failure: Failure, tries = [0, 5, 15], duration = 4) {
-  const watch = driverWith(failure.setting);
+  const watch = driverWith(failure);
   for (let minute = 0; minute <= 15; minute += 1) {
     const past = tries.filter((tried) => tried <= minute);
     const last_try = NOW + past.at(-1)! * MINUTE - duration;
@@ -60,6 +69,9 @@ describe('a polled replication that keeps failing', () => {
     ['an unknown cause', { error: UNKNOWN, age: 15 }, 0],
     ['an unknown cause, on a short schedule', { error: UNKNOWN, age: 1 }, 14],
     ['an unknown cause on the target', { error: unreachable, log: `error: ${UNKNOWN}`, age: 1 }, 14],
+    ['a lasting cause, just after quorum has returned', { error: NO_BASE, age: 1, noQuorum: 1 }, 9],
+    ['a lasting cause and an old copy, just after that', { error: NO_BASE, age: 15, noQuorum: 1 }, 0],
+    ['a second timeout, just after that', { error: TIMEOUT, age: 1, noQuorum: 1 }, 9],
     ['a lasting cause, with a longer setting', { error: NO_BASE, age: 1, setting: HOUR }, 15],
     ['a lasting cause, with a shorter setting', { error: NO_BASE, age: 1, setting: 4 * MINUTE }, 3],
     ['a timeout, with a shorter setting', { error: TIMEOUT, age: 15, setting: MINUTE }, 0],
@@ -86,7 +98,7 @@ describe('the mail about a failing replication', () => {
   });
 
   function opens(failure: Failure, count: number, heldUntil?: number) {
-    const watch = driverWith(failure.setting);
+    const watch = driverWith(failure);
     const { lastSync, ...body } = mail(failure, count);
     watch.sees(LIST, [row({ last_sync: lastSync, last_try: lastSync })], lastSync + 10);
     const { jobs } = watch.memory.parts['replication'] as { jobs: Record<string, object> };
@@ -97,6 +109,8 @@ describe('the mail about a failing replication', () => {
 
   test.each<[string, Failure, number, boolean]>([
     ['a lasting cause', { error: NO_BASE, age: 1 }, 1, true],
+    ['a lasting cause, just after quorum has returned', { error: NO_BASE, age: 1, noQuorum: 2 }, 1, false],
+    ['a lasting cause, long after that', { error: NO_BASE, age: 1, noQuorum: 10 }, 1, true],
     ['a first timeout', { error: TIMEOUT, age: 15 }, 1, false],
     ['a second timeout', { error: TIMEOUT, age: 6 }, 2, true],
     ['the first exit code of ssh', { error: unreachable, age: 15 }, 1, false],
