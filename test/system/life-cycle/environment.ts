@@ -59,7 +59,7 @@ async function startNode(folder: string, name: string, host: string, pveum: stri
 /** Lays the program out as npm does. test/system/upgrade.test.ts has the real npm and the real releases. */
 function installProgram(): void {
   here(`rm -rf ${PROGRAM}; mkdir -p ${PROGRAM}/node_modules; cd '${join(import.meta.dirname, '../../..')}'
-    cp -r package.json bin src adapters handlers policies ${PROGRAM}
+    cp -r package.json package-lock.json bin src adapters handlers policies ${PROGRAM}
     mkdir /run/cache /run/cache-work
     mount -t overlay -o lowerdir=node_modules,upperdir=/run/cache,workdir=/run/cache-work none ${PROGRAM}/node_modules
     cd ${PROGRAM}; node bin/build.js; rm -r src adapters handlers policies; chmod -R a+rX package.json bin dist
