@@ -91,11 +91,17 @@ export function describeDrainMove({ guest, place, why, pinned }: DrainMove): str
 }
 
 /** The steps of a move are the same without a replica, but a container is then offline until all of it is copied. */
-function hasBecomeLong({ guest, place }: DrainMove, approved: Plan | undefined): boolean {
+function hasBecomeLong(
+  { guest, place }: DrainMove,
+  approved: Plan | undefined,
+  removedJobs: readonly string[],
+): boolean {
   const wasShort = ({ probe, beside }: PlannedStep) =>
     probe.kind === 'guest-moved' && probe.vmid === guest.vmid && probe.target === place.node && beside?.heavy === false;
+  // A volume that is not replicated makes a move heavy even with a replica.
+  const hadReplica = approved?.steps.some(wasShort) || removedJobs.some((id) => id.startsWith(`${guest.vmid}-`));
   const isLong = secondsToCopy(estimateBytesToCopy(guest, place)) > MINUTE;
-  return guest.type === 'lxc' && !place.replica && isLong && approved?.steps.some(wasShort) === true;
+  return guest.type === 'lxc' && !place.replica && isLong && hadReplica;
 }
 
 export function drainDangers(
@@ -103,6 +109,7 @@ export function drainDangers(
   stuck: readonly StuckGuest[],
   guests: NodeGuests,
   approved: Plan | undefined,
+  removedJobs: readonly string[] = [],
 ): readonly PlanDanger[] {
   const { named, sees } = guests;
   const risks: PlanDanger[] = [];
@@ -111,7 +118,7 @@ export function drainDangers(
       code: 'guests-down',
       says: `These guests will be offline until the node returns: ${nameStuckGuests(stuck, guests)}.`,
     });
-  const long = moves.filter((move) => hasBecomeLong(move, approved));
+  const long = moves.filter((move) => hasBecomeLong(move, approved, removedJobs));
   if (long.length > 0) {
     const names = named(long.map(({ guest }) => guest));
     const says = `There is no replica of ${names}, so a move now means ${describeLongestDowntime(long)} offline.`;

@@ -54,6 +54,12 @@ export async function planSettling(context: PlanContext, what: string) {
 const approvedSettling = ({ previous }: PlanContext) =>
   previous?.steps.flatMap(({ gate }) => gate?.probes ?? []).find((probe) => probe.kind === 'cluster-settled');
 
+/** The replication jobs that an approved update waits for, and that have been removed since. */
+export async function readRemovedJobs(context: PlanContext): Promise<readonly string[]> {
+  const jobs = await context.everything.replicationJobs();
+  return approvedSettling(context)?.jobs.filter((id) => !jobs.some((job) => job.id === id && !job.removing)) ?? [];
+}
+
 /** These counts are part of the plan. That Ceph has lost its last manager since, or has one again, voids no approval. */
 export async function readCephDaemonsToAwait(context: PlanContext) {
   const up = (await context.everything.ceph())?.up;

@@ -4,6 +4,7 @@ import type { Plan } from '../../../../src/core/plans/plan.ts';
 import { planOf } from '../../../support/commands/call-command.ts';
 import { fourNodes, job } from '../../../support/commands/fake-cluster-reader.ts';
 import { allowReboots, nodesWithUpdates } from '../../../support/commands/fake-updates.ts';
+import { changeGuest } from '../../checks/danger.ts';
 
 type Jobs = ReturnType<typeof fourNodes>['jobs'];
 const replica = job('103-0', 'ovh1', 'ovh2');
@@ -36,4 +37,22 @@ describe.each(['node drain', 'node reboot', 'node update'])('an approved %s', (c
     const says = 'There is no replica of 103 robotoff, so a move now means about 2 min offline.';
     expect(risks.filter(({ code }) => code === 'replica-gone')).toMatchObject(warns ? [{ says }] : []);
   });
+});
+
+test.each<[string, Jobs, boolean]>([
+  ['is removed', [elsewhere], true],
+  ['is being removed', [{ ...replica, removing: true }], true],
+  ['stays, and that of another guest is removed', [replica], false],
+])('an approved update that copies a volume anyway, if the job of that container %s', async (_, after, warns) => {
+  const volumes = [
+    { key: 'rootfs', storage: 'local-zfs', volid: 'local-zfs:subvol-103-disk-0', size: '8G', replicate: true },
+    { key: 'mp0', storage: 'local-zfs', volid: 'local-zfs:subvol-103-disk-1', size: '2G', replicate: false },
+  ];
+  const planWith = (jobs: Jobs, previous?: Plan) => {
+    const world = twoNodes(jobs, 7.5);
+    changeGuest(world, 103, { volumes });
+    return planOf('node update', { node: 'ovh1' }, world, { nodes: nodesWithUpdates(), previous });
+  };
+  const { risks } = await planWith(after, await planWith([replica, elsewhere]));
+  expect(risks.some(({ code }) => code === 'replica-gone')).toBe(warns);
 });
