@@ -51,3 +51,5 @@
 0.10.0: [job-option-lost]
 
 0.11.0: [cannot-open-backup, damaged-pool, unread-backup]
+
+0.12.0: [doubtful-safety-backup, named-backup-gone, replica-gone, zfs-snapshots-lost]
