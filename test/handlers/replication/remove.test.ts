@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { planOf, refusalOf } from '../../support/commands/call-command.ts';
 import { expectPlan, type Row, typed } from '../../support/commands/command-cases.ts';
 import { fourNodes, job } from '../../support/commands/fake-cluster-reader.ts';
@@ -25,6 +26,15 @@ test.each(['remove', 'renew'])(
     expect(refusal.why).toContain('is not on ovh1. The replica may be the only copy');
   },
 );
+
+test('the only copy stays also on a storage that is named after cloud-init', async () => {
+  const cluster = { ...fourNodes(), disksOn: { 103: ['ovh3'] } };
+  const volumes = parseGuestSetup({ rootfs: 'zfs-cloudinit:subvol-103-disk-0' }).volumes;
+  cluster.guests = cluster.guests.map((one) => (one.vmid === 103 ? { ...one, volumes } : one));
+  for (const [node, storages] of Object.entries(cluster.storages))
+    cluster.storages[node] = storages.map((one) => (one.id === 'local-zfs' ? { ...one, id: 'zfs-cloudinit' } : one));
+  expect((await refusalOf('replication remove', { job: '103-0' }, cluster)).why).toContain('may be the only copy');
+});
 
 test('the copy stays if the storage of the guest’s disk is no longer listed', async () => {
   const cluster = fourNodes();
