@@ -44,6 +44,15 @@ export function refusedByNodeFailure(request: RequestSummary, why: string, next:
   return failure(kind, { what: failureTitle(request), why, next, sent: 'refused' });
 }
 
+export const updateNodeAdvice = (node: string): CardText =>
+  cardText`an admin runs, where the bot is installed: ${asCode(`bascule node update ${node}`)}`;
+
+/** The node has an accepted program of an earlier release, which does not know a part of the request. */
+export function oldProgramFailure(request: RequestSummary): Failure {
+  const why = `the program on ${request.node} is too old for this, and needs bascule node update first`;
+  return { ...refusedByNodeFailure(request, why, updateNodeAdvice(request.node), 'refused'), reason: 'old-program' };
+}
+
 /** The request was sent, and no usable answer came. That leaves the result unknown only if it changes something. */
 export function noAnswerFailure(request: RequestSummary, why: string): Failure {
   if (!request.changes)

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { isRecord } from '../../../src/core/basics/json.ts';
 import { NODE_VERBS, type VerbName } from '../../../src/core/verbs/index.ts';
 import { badInput } from './answer.ts';
 
@@ -17,4 +18,13 @@ export function checkedArgs(verb: VerbName, given: unknown): Record<string, unkn
     if (typeof value === 'string' && !/^\w[\w.:-]*$/.test(value)) badInput(`${name} is not a plain name`);
   }
   return args;
+}
+
+/** Refuses in the words of the real program. It looks inside a field only if some of its inner fields are known. */
+export function refuseUnknownFields(owner: string, given: unknown, known: readonly string[]): void {
+  for (const [name, value] of [given].flat().filter(isRecord).flatMap(Object.entries)) {
+    if (!known.includes(name)) badInput(`${owner} has no field named ${name}`);
+    const inner = known.filter((path) => path.startsWith(`${name}.`)).map((path) => path.slice(name.length + 1));
+    if (inner.length > 0) refuseUnknownFields(name, value, inner);
+  }
 }

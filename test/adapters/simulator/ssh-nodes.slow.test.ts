@@ -8,8 +8,10 @@ import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
 import { checkNodeSetup } from '../../../adapters/ssh/doctor.ts';
 import { type NodeProgramTransport, openSsh } from '../../../adapters/ssh/index.ts';
 import { systemClock } from '../../../src/core/clock.ts';
+import { plainFailure } from '../../../src/core/failure.ts';
 import { failureOf } from '../../support/fakes/failures.ts';
 import { newKey } from '../../support/fakes/ssh-server.ts';
+import { behaveAsReleased } from '../../support/released-program.ts';
 
 /** The simulated nodes over real SSH, asked by the bot's own connection pool. */
 let simulator: Simulator;
@@ -269,9 +271,7 @@ describe('what can go wrong', () => {
     expect((await failureOf(shell.hello('ovh1'))).kind).toBe('no-privilege');
     agent.helper = 'there';
     agent.sha256 = '0'.repeat(64);
-    expect((await failureOf(ask('ct.users', { vmid: 102 }, 'run', 'ovh1'))).why).toContain(
-      'is not the expected program',
-    );
+    expect((await failureOf(ask('ct.users', { vmid: 102 }, 'run', 'ovh1'))).why).toContain('bascule node update');
   });
 
   test('another host key than the pinned one stops everything', async () => {
@@ -280,6 +280,16 @@ describe('what can go wrong', () => {
     simulator.sshd('ovh1').changeHostKey();
     expect(simulator.ssh('ovh1').hostKey).not.toBe(before);
     expect((await failureOf(shell.hello('ovh1'))).why).toContain('another host key');
+  });
+
+  test('a released program does nothing for a field that it does not know, and the failure names the update', async () => {
+    const { program } = simulator.sshd('ovh2');
+    behaveAsReleased(program);
+    expect(await shell.hello('ovh2')).toMatchObject({ version: '1.19.0', isAccepted: true });
+    await ask('ct.users', { vmid: 103 });
+    const failure = plainFailure(await failureOf(ask('ct.users', { vmid: 103, novelty: true })));
+    expect(failure).toMatchObject({ kind: 'refused', sent: 'refused', reason: 'old-program' });
+    expect(failure.next).toContain('bascule node update ovh2');
   });
 
   test('refused sessions are asked for again', async () => {
