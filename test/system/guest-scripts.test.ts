@@ -42,6 +42,16 @@ for (const tools of ['gnu', 'busybox', 'uutils']) {
       );
     });
 
+    test('a key file is set aside without replacing an earlier one', () => {
+      const keys = `${folder}/aside/keys`;
+      for (const text of ['first\n', 'second\n']) {
+        run(scriptIn('Guests/Inside', 'REPLACE'), [keys, `${keys}.next`, '600'], text);
+        run(scriptIn('Access/Homes', 'SET_ASIDE'), [keys, `${keys}2`]);
+      }
+      expect(readdirSync(`${folder}/aside`).sort()).toEqual(['keys.former', 'keys.former.2']);
+      expect(readFileSync(`${keys}.former`, 'utf8')).toBe('first\n');
+    });
+
     test('a site’s script gets its value, and gives back its output and exit code', () => {
       const watch = source('scripts/watch.sh').replace('export PATH=', `export PATH=${folder}/bin:`);
       const lines = ['/bin/sh', '', 'echo "got $1"; exit 3', 'a b'].map(btoa);

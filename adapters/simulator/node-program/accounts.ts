@@ -61,13 +61,27 @@ export function addAccount(inside: RunningContainer, account: NewAccount, now: n
   const takenIds = [...parseRows(passwd), ...parseRows(group)].map((row) => Number(row[2]));
   const id = uid ?? Math.max(above, ...takenIds.filter((takenId) => takenId >= 1000 && takenId < 60_000)) + 1;
   inside.write('/etc/passwd', `${passwd}${name}:x:${id}:${id}:${gecos}:${home}:${shell}\n`);
-  inside.write('/etc/shadow', `${shadow}${name}:*:${Math.floor(now / DAY)}:0:99999:7:::\n`, 0o640);
+  inside.write('/etc/shadow', `${shadow}${name}:*:${Math.floor(now / DAY)}:0::7:::\n`, 0o640);
   inside.write('/etc/group', `${group}${name}:x:${id}:\n`);
   if (home !== NO_HOME && !inside.stat(home)) {
     inside.write(HOME_OWNERS, `${inside.read(HOME_OWNERS) ?? ''}${home} ${id}\n`);
     inside.makeFolder(home, 0o700);
     inside.write(`${home}/.bashrc`, '# ~/.bashrc\n');
   }
+}
+
+/** Simulates `usermod --comment` and `usermod --shell`. */
+export function changeAccount(
+  inside: RunningContainer,
+  name: string,
+  { gecos, shell }: Partial<Pick<ContainerAccount, 'gecos' | 'shell'>>,
+): void {
+  const rows = parseRows(inside.mustRead('/etc/passwd'));
+  for (const row of rows.filter(([user]) => user === name)) {
+    if (gecos !== undefined) row[4] = gecos;
+    if (shell !== undefined) row[6] = shell;
+  }
+  inside.write('/etc/passwd', rows.map((row) => row.join(':')).join('\n'));
 }
 
 /** Simulates `userdel`, or `userdel --remove` if the home is to go too. */

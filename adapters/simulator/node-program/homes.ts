@@ -1,10 +1,22 @@
-import { addAccount, type ContainerAccount, HOME_OWNERS, type NewAccount, NO_HOME, removeAccount } from './accounts.ts';
+import {
+  addAccount,
+  type ContainerAccount,
+  changeAccount,
+  HOME_OWNERS,
+  type NewAccount,
+  NO_HOME,
+  removeAccount,
+  usersOf,
+} from './accounts.ts';
 import { refuse } from './answer.ts';
 import type { RunningContainer } from './running-container.ts';
 
 /** A placeholder keeps the uid of a removed account, and a later account of that name gets uid and home back. */
 
 export const isPlaceholder = ({ name }: ContainerAccount): boolean => /^bascule-former-\d+$/.test(name);
+
+/** The comment of a placeholder whose home no account gets again. */
+const RETIRED = 'retired';
 
 /** Returns the uid of each home by its path. */
 function readHomes(inside: RunningContainer): ReadonlyMap<string, number> {
@@ -23,7 +35,8 @@ export function strayHomes(inside: RunningContainer, users: readonly ContainerAc
 
 export function chooseHome(inside: RunningContainer, name: string, users: readonly ContainerAccount[]) {
   const homes = readHomes(inside);
-  const claims = [...homes.values(), ...users.filter((user) => !isPlaceholder(user)).map(({ uid }) => uid)];
+  const holders = users.filter((user) => !isPlaceholder(user) || user.gecos === RETIRED);
+  const claims = [...homes.values(), ...holders.map(({ uid }) => uid)];
   const usual = `/home/${name}`;
   let path = usual;
   for (let number = 2; inside.stat(path); number += 1) {
@@ -32,6 +45,30 @@ export function chooseHome(inside: RunningContainer, name: string, users: readon
     path = `${usual}.${number}`;
   }
   return { path, uid: undefined, taken: path === usual ? null : usual };
+}
+
+/** Keeps the homes that accounts of this name have left from every later one. */
+export function retireHomes(inside: RunningContainer, name: string, now: number): void {
+  inside.run(() => {
+    for (;;) {
+      const users = usersOf(inside, now);
+      const { uid } = chooseHome(inside, name, users);
+      if (uid === undefined) return;
+      if (!users.some((user) => user.uid === uid)) reserveUid(inside, { uid }, now);
+      changeAccount(inside, `bascule-former-${uid}`, { gecos: RETIRED });
+    }
+  });
+}
+
+export function setKeysAside(inside: RunningContainer, home: string): void {
+  for (const file of [`${home}/.ssh/authorized_keys`, `${home}/.ssh/authorized_keys2`]) {
+    const text = inside.read(file);
+    if (!text) continue;
+    let aside = `${file}.former`;
+    for (let number = 2; inside.stat(aside); number += 1) aside = `${file}.former.${number}`;
+    inside.write(aside, text, 0o600);
+    inside.remove(file);
+  }
 }
 
 export function addAccountWithHome(
@@ -48,14 +85,14 @@ export function addAccountWithHome(
     if (!hasUseradd(inside)) refuse('unavailable', `${inside.label} has no useradd`);
     addAccount(inside, { ...account, home, uid, above }, now);
   });
-  if (uid !== undefined) inside.run(() => inside.remove(`${home}/.ssh/authorized_keys`));
+  if (uid !== undefined) inside.run(() => setKeysAside(inside, home));
 }
 
 /** Only a system that is made of BusyBox lacks it. */
 export const hasUseradd = (inside: RunningContainer): boolean =>
   inside.stat('/usr/sbin/useradd') !== undefined || !inside.stat('/usr/bin/busybox');
 
-export function reserveUid(inside: RunningContainer, { uid }: ContainerAccount, now: number): void {
+export function reserveUid(inside: RunningContainer, { uid }: Pick<ContainerAccount, 'uid'>, now: number): void {
   const placeholder = { name: `bascule-former-${uid}`, uid, gecos: '', home: NO_HOME, shell: '/bin/false' };
   inside.run(() => addAccount(inside, placeholder, now));
 }

@@ -1,6 +1,9 @@
+import { hasOurLock, shellBehindLock } from '../../../src/core/node-program/guest-logins.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
+import { changeAccount } from './accounts.ts';
 import { refuse } from './answer.ts';
 import type { ProgramCall, ProgramVerbs } from './call.ts';
+import { setKeysAside } from './homes.ts';
 import { withBorrowedOptions, withoutBorrowedOptions } from './jump-lines.ts';
 import { localizeExpiry } from './key-expiry.ts';
 import {
@@ -25,12 +28,15 @@ function keysNow(args: VerbArgs<'ct.keys.set'>, call: ProgramCall) {
   if (file.includes('/../')) refuse('refused', 'its home folder has a name that cannot be used');
   for (const path of [user.home, folder, file])
     if (inside.stat(path)?.isSymbolicLink()) refuse('refused', `${path} is a symbolic link`);
-  return { inside, user, folder, file, old: inside.read(file) ?? '', lines: localizeExpiry(inside, args.lines) };
+  // Keys are written so that they work. That takes our lock away, and sets the old file aside.
+  const reopens = args.lines.length > 0 && !args.foreign && hasOurLock(user);
+  const old = reopens ? '' : (inside.read(file) ?? '');
+  return { inside, user, folder, file, old, reopens, lines: localizeExpiry(inside, args.lines) };
 }
 
 function ctKeysSet(args: VerbArgs<'ct.keys.set'>, call: ProgramCall) {
   const { vmid, marker, foreign } = args;
-  const { inside, user, folder, file, old, lines } = keysNow(args, call);
+  const { inside, user, folder, file, old, reopens, lines } = keysNow(args, call);
   const text = foreign ? addOrRemoveMarker(old, marker, foreign, lines) : replaceMarkedLines(old, marker, lines);
   if (foreign === 'adopt' && probeMarkerChange(text, marker, foreign, lines).state !== 'done')
     refuse('changed', 'some of the keys are gone, or have options');
@@ -40,6 +46,10 @@ function ctKeysSet(args: VerbArgs<'ct.keys.set'>, call: ProgramCall) {
   if (text === old) return { ...answer, changed: false };
   if (!inside.stat(user.home)) refuse('refused', `its home folder ${user.home} is missing`);
   inside.run(() => {
+    if (reopens) {
+      setKeysAside(inside, user.home);
+      changeAccount(inside, user.name, { shell: shellBehindLock(user.shell) });
+    }
     inside.makeFolder(folder, 0o700);
     inside.write(file, text, 0o600);
   });
@@ -66,7 +76,8 @@ export const keyVerbs = {
   'ct.keys.set': {
     run: ctKeysSet,
     probe(args, call) {
-      const { old, lines } = keysNow(args, call);
+      const { old, reopens, lines } = keysNow(args, call);
+      if (reopens) return { state: 'absent', evidence: `the account ${args.user} is locked` };
       if (args.foreign) return probeMarkerChange(old, args.marker, args.foreign, lines);
       return linesState(old, args.marker, lines);
     },

@@ -1,8 +1,9 @@
+import { hasOurLock } from '../../../src/core/node-program/guest-logins.ts';
 import type { VerbArgs } from '../../../src/core/verbs/index.ts';
-import { type ContainerAccount, removeAccount, usersOf } from './accounts.ts';
+import { type ContainerAccount, changeAccount, removeAccount, usersOf } from './accounts.ts';
 import { refuse, visibleBytes } from './answer.ts';
 import type { ProgramCall } from './call.ts';
-import { addAccountWithHome, isPlaceholder, reserveUid, strayHomes } from './homes.ts';
+import { addAccountWithHome, hasUseradd, isPlaceholder, reserveUid, retireHomes, strayHomes } from './homes.ts';
 import { expiryInUtc, mustSupportExpiry } from './key-expiry.ts';
 import { keyFacts } from './key-lines.ts';
 import { RunningContainer } from './running-container.ts';
@@ -85,31 +86,52 @@ function mustBeOursOrAdopted(user: ContainerAccount | undefined, { adopt }: Acco
 function ctUserEnsureProbe(args: VerbArgs<'ct.user.ensure'>, call: ProgramCall): object {
   const { inside, user } = findAccount(args, call);
   const hasSudo = inside.stat(sudoFile(args.user)) !== undefined;
-  if (!user) return { state: 'absent', evidence: `no account ${args.user}` };
+  if (!user) return { state: args.lock && !hasSudo ? 'already' : 'absent', evidence: `no account ${args.user}` };
   const hasMarker = user.gecos === gecosOf(args.marker);
   const markerText = hasMarker ? 'with the marker' : 'without the marker';
   const sudoText = hasSudo ? 'with our sudo line' : 'without our sudo line';
-  const evidence = `account ${args.user}, uid ${user.uid}, ${markerText}, ${sudoText}`;
-  if (hasSudo !== args.sudo) return { state: 'partial', evidence };
+  let evidence = `account ${args.user}, uid ${user.uid}, ${markerText}, ${sudoText}`;
+  if (args.lock) evidence += hasOurLock(user) ? ', locked' : ', not locked';
+  if (hasSudo !== args.sudo || (args.lock && !hasOurLock(user))) return { state: 'partial', evidence };
   if (hasMarker) return { state: 'done', evidence };
   return { state: 'already', evidence };
 }
 
 function ctUserEnsure(args: VerbArgs<'ct.user.ensure'>, call: ProgramCall) {
   const { vmid, user: name, marker, sudo } = args;
+  if (args.lock) return ctUserLock(args, call);
   if (sudo && !call.config.sudo) refuse('forbidden', 'this node does not allow sudo for people');
-  const { inside, users, user } = findAccount(args, call);
+  const { inside, user } = findAccount(args, call);
   mustBeOursOrAdopted(user, args);
   if (sudo && !inside.stat('/etc/sudoers.d')) refuse('conflict', `${inside.label} has no sudo`);
   if (!user) {
     mustSupportExpiry(inside);
     const shell = inside.stat('/bin/bash') ? '/bin/bash' : '/bin/sh';
-    addAccountWithHome(inside, { name, gecos: gecosOf(marker), shell }, users, call.program.now());
+    const now = call.program.now();
+    if (args.newHome) retireHomes(inside, name, now);
+    addAccountWithHome(inside, { name, gecos: gecosOf(marker), shell }, usersOf(inside, now), now);
   }
   const changedSudo = setSudo(inside, name, sudo);
   const changed = !user || changedSudo;
   if (changed) call.program.happened('ct.user.ensure', `${vmid}/${name}`);
   return { vmid, user: name, made: !user, sudo, changed };
+}
+
+function ctUserLock(args: VerbArgs<'ct.user.ensure'>, call: ProgramCall) {
+  const { vmid, user: name } = args;
+  if (args.sudo) refuse('bad-input', 'a locked account has no sudo');
+  const { inside, user } = findAccount(args, call);
+  mustBeOursOrAdopted(user, { ...args, adopt: false });
+  const removedSudo = setSudo(inside, name, false);
+  const locks = user !== undefined && !hasOurLock(user);
+  if (locks)
+    inside.run(() => {
+      if (!hasUseradd(inside)) refuse('unavailable', `${inside.label} has no usermod`);
+      changeAccount(inside, name, { shell: `/bascule-locked${user.shell}/nologin` });
+    });
+  const changed = locks || removedSudo;
+  if (changed) call.program.happened('ct.user.ensure', `${vmid}/${name}`);
+  return { vmid, user: name, made: false, sudo: false, changed };
 }
 
 /** Writes or removes our own file in sudoers.d. Returns whether that changed anything. */

@@ -53,6 +53,15 @@ describe('a person', () => {
     expect(await logIn('true')).toContain('Permission denied');
   });
 
+  test('is shut out by the lock whatever keys she has, until new keys are written', async () => {
+    await ct.sh(`echo '${key} by-hand' >> /home/alice/.ssh/authorized_keys`);
+    await machine.ask('ct.user.ensure', { ...ensure, sudo: false, lock: true });
+    expect(await logIn('true')).toContain('Permission denied');
+    await machine.ask('ct.user.ensure', ensure);
+    await machine.ask('ct.keys.set', keys(LATER));
+    expect(await logIn('grep -c . .ssh/authorized_keys')).toMatch(/^1$/m);
+  });
+
   test('gets no key written through a link', async () => {
     await ct.sh('ln -sf /etc/shadow /home/alice/.ssh/authorized_keys');
     expect(await told('accounts/keys-link', 'ct.keys.set', keys(LATER))).toMatchObject({ kind: 'refused' });
@@ -106,6 +115,11 @@ test('the uid of a removed account goes to nobody else, also where all small pro
     await machine.ask('ct.user.ensure', { ...alice, marker, sudo: true });
     await machine.ask('ct.keys.set', { ...alice, marker, lines: [`${LATER} ${key} ${marker}`] });
     expect(await logIn('sudo -n stat -c %U /home/alice')).toMatch(/^alice$/m);
+    await machine.ask('ct.user.ensure', { ...alice, marker, sudo: false, lock: true });
+    expect(await logIn('true')).toContain('Permission denied');
+    await machine.ask('ct.user.ensure', { ...alice, marker, sudo: true });
+    await machine.ask('ct.keys.set', { ...alice, marker, lines: [`${LATER} ${key} ${marker}`] });
+    expect(await logIn('id -un')).toMatch(/^alice$/m);
   } finally {
     await ct.sh('rm /usr/local/bin/*; mv /opt/runuser /usr/sbin/');
   }

@@ -45,6 +45,22 @@ test('once root has allowed the VM, the line on the card logs in through the jum
   });
 });
 
+test('a lock in a VM refuses the login, and new keys end it', async () => {
+  const carol = { vmid, mac: vm.mac, user: 'carol', marker: 'bascule:run-1' };
+  const key = await vm.sh("ssh-keygen -q -t ed25519 -N '' -f /root/carol; cut -d' ' -f1,2 /root/carol.pub");
+  const keys = { ...carol, lines: [`${key.trim()} ${carol.marker}`] };
+  const ssh = 'ssh -n -i /root/carol -o BatchMode=yes -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null';
+  const logIn = () => vm.sh(`${ssh} carol@127.0.0.1 id -un 2>&1 || true`);
+  await machine.allowing({ vms: [vmid] }, async () => {
+    await machine.ask('ct.user.ensure', { ...carol, sudo: false });
+    await machine.ask('ct.keys.set', keys);
+    await machine.ask('ct.user.ensure', { ...carol, sudo: false, lock: true });
+    expect(await logIn()).toContain('Permission denied');
+    await machine.ask('ct.keys.set', keys);
+    expect(await logIn()).toMatch(/^carol\s*$/m);
+  });
+});
+
 test('an agent that is blocked or gone is named, and one that dies in a change leaves it unknown until the probe', async () => {
   const ensure = { vmid, mac: vm.mac, user: 'bob', marker: 'bascule:run-1', sudo: false };
   await machine.allowing({ vms: [vmid] }, async () => {

@@ -21,6 +21,7 @@ export const ROOTFS = `${POOL}/rpool/subvol-${VMID}-disk-0`;
 const programs = [
   '/usr/sbin/sshd',
   '/usr/bin/sudo',
+  '/usr/sbin/cron',
   '/usr/bin/lxc-start',
   '/usr/bin/newuidmap',
   '/usr/bin/perlcritic',

@@ -110,6 +110,19 @@ describe('both agree on accounts', () => {
     await both('ct.users', ids);
   });
 
+  test('that are locked, and reopened by new keys', async () => {
+    const lock = { ...alice, sudo: false, lock: true };
+    await modes('ct.user.ensure', lock, 'probe', 'run');
+    await both('ct.user.ensure', alice);
+    put('home/alice/.ssh/authorized_keys', `${key()} by-hand\n`);
+    await modes('ct.user.ensure', lock, 'probe', 'dry-run', 'run', 'probe', 'run');
+    await both('ct.users', ids);
+    const keys = { ...ids, user: 'alice', marker, lines: [`${key()} ${marker}`] };
+    await modes('ct.keys.set', keys, 'probe', 'dry-run', 'run', 'probe');
+    expect((await both('ct.users', ids)).users.at(-1)).toMatchObject({ shell: '/bin/bash', keys: [{ marker }] });
+    expect(await both('ct.user.ensure', { ...lock, user: 'olga', adopt: true })).toMatchObject({ kind: 'conflict' });
+  });
+
   test('that are not ours, or of the system, or have no sudo to get', async () => {
     const olga = { ...ids, user: 'olga', marker, sudo: false };
     expect(await both('ct.user.ensure', olga)).toMatchObject({ kind: 'conflict' });

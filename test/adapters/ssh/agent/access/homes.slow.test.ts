@@ -1,4 +1,4 @@
-import { chownSync, readdirSync } from 'node:fs';
+import { chownSync, readdirSync, rmSync } from 'node:fs';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { eachTestHasContainer, key, MARKER, MARKER as marker, node, result } from '../container.ts';
 import { eachTestHasNode, expectRefusal } from '../scenario.ts';
@@ -9,8 +9,8 @@ import { makeGuestWithSshd, put, vmid } from './guest-with-sshd.ts';
 describe.runIf(process.getuid?.() === 0)('uids', () => {
   eachTestHasContainer();
   beforeEach(makeGuestWithSshd);
-  async function add(user: string): Promise<string> {
-    await result('ct.user.ensure', { vmid, user, marker: MARKER, sudo: false });
+  async function add(user: string, more = {}): Promise<string> {
+    await result('ct.user.ensure', { vmid, user, marker: MARKER, sudo: false, ...more });
     const fields = node.read('root/etc/passwd').trim().split('\n').at(-1)!.split(':');
     return `${fields[2]} ${fields[5]}`;
   }
@@ -23,6 +23,18 @@ describe.runIf(process.getuid?.() === 0)('uids', () => {
     expect(await add('bob')).toBe('1001 /home/bob');
     expect(await add('alice')).toBe('1000 /home/alice');
     expect(readdirSync(node.inside('home/alice/.ssh'))).toEqual(['authorized_keys.former']);
+  });
+
+  test('and homes of a name that goes to another person are not given out again, to anybody', async () => {
+    const remove = () => result('ct.user.remove', { vmid, user: 'alice', home: 'keep' });
+    await add('alice');
+    await remove();
+    expect(await add('alice', { newHome: true })).toBe('1001 /home/alice.2');
+    await remove();
+    expect(await add('alice')).toBe('1001 /home/alice.2');
+    await remove();
+    rmSync(node.inside('home/alice.2'), { recursive: true });
+    expect(await add('alice')).toBe('1002 /home/alice.2');
   });
 
   test('of homes that an earlier version left or gave away are reported, and not given out', async () => {

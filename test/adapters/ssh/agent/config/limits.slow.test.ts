@@ -106,6 +106,20 @@ test('access to a privileged container can be ended, and not extended', async ()
   expect(node.read('root/etc/passwd')).not.toMatch(/^alice:/m);
 });
 
+test('an account in a privileged container can be locked, and not reopened', async () => {
+  const alice = { vmid, marker, user: 'alice' };
+  const lines = [`${LEASE} ${key()} ${marker}`];
+  await result('ct.user.ensure', { ...alice, sudo: true });
+  await result('ct.keys.set', { ...alice, lines });
+  node.guest(vmid, PRIVILEGED);
+  const calls: Call[] = [
+    ['ct.user.ensure', { ...alice, sudo: false, lock: true }],
+    ['ct.keys.set', { ...alice, lines }],
+  ];
+  expect(await errorsOf(calls, 'run')).toMatchObject([undefined, { next: NAME_IT }]);
+  expect(node.read('root/etc/passwd')).toContain(':/bascule-locked/bin/sh/nologin\n');
+});
+
 const jumpLine = (address: string) =>
   `restrict,port-forwarding,permitopen="10.1.0.103:22",permitopen="${address}:22",${LEASE} ${key()} ${marker}`;
 const setJump = (...lines: string[]): Call => ['jump.keys.set', { user: 'bascule-jump', marker, lines }];

@@ -14,9 +14,12 @@ use Bascule::Guests::Config qw($KIND $NOUN);
 use Bascule::Guests::Inside qw(as_user script_argv);
 use Bascule::Guests::Running qw(must_inside);
 
-our @EXPORT_OK = qw(add_account choose_home is_placeholder read_homes reserve_uid stray_homes);
+our @EXPORT_OK = qw(add_account choose_home is_placeholder read_homes reserve_uid set_keys_aside stray_homes);
 
 my $PLACEHOLDER = 'bascule-former-';
+
+# The comment of a placeholder whose account name has gone to another person. No account gets its home again.
+my $RETIRED = 'retired';
 
 sub is_placeholder {
     my ($user) = @_;
@@ -82,6 +85,7 @@ sub choose_home {
     my %home = map { $_->{path} => $_ } grep { $_->{path} !~ m{/$PLACEHOLDER[0-9]+\z}x } @homes;
     my %claims;
     $claims{ $_->{uid} }++ for values %home, grep { !is_placeholder($_) } @{$users};
+    $claims{ $_->{uid} }++ for grep { is_placeholder($_) && $_->{gecos} eq $RETIRED } @{$users};
     my ($path, $number) = ("$base/$name", 1);
     while (my $old = $home{$path}) {
         return { path => $path, uid => $old->{uid} } if is_given_out($old->{uid}) && $claims{ $old->{uid} } == 1;
@@ -90,17 +94,49 @@ sub choose_home {
     return { path => $path, taken => $number > 1 ? "$base/$name" : undef };
 }
 
-my $RETIRE_KEYS = 'for file; do [ ! -s "$file" ] || mv -T -f -- "$file" "$file.former" || exit; done';
+# Keeps the homes that accounts of this name have left from every later one. Returns the accounts as they are then.
+sub retire_homes {
+    my ($vmid, $name, $users, $homes, $what) = @_;
+    my @users = @{$users};
+    while (defined(my $uid = choose_home($name, \@users, @{$homes})->{uid})) {
+        reserve_uid($vmid, { name => $name, uid => $uid }, @users);
+        must_inside($vmid, ['usermod', '--comment', $RETIRED, '--', "$PLACEHOLDER$uid"], { changes => 1 }, $what);
+        push @users, { name => "$PLACEHOLDER$uid", uid => $uid, gecos => $RETIRED, home => '/nonexistent' };
+    }
+    return \@users;
+}
+
+my $SET_ASIDE = <<'END';
+for file; do
+  [ -s "$file" ] || [ -L "$file" ] || continue
+  aside=$file.former number=1
+  while [ -e "$aside" ]; do number=$((number + 1)); aside=$file.former.$number; done
+  mv -T -f -- "$file" "$aside" || exit
+done
+END
+
+# Keys that were added by hand have ended with the access, and must not work again. Anybody can write our marker, so
+# the whole files are renamed.
+sub set_keys_aside {
+    my ($vmid, $name, $home, $what) = @_;
+    my @files = map { "$home/.ssh/$_" } qw(authorized_keys authorized_keys2);
+    must_inside($vmid, [as_user($name, script_argv('retire', $SET_ASIDE, @files))], { changes => 1 }, $what);
+    return;
+}
+
+# The account has no password that could be changed. If that aged, PAM would refuse its keys and its cron jobs.
+my @NO_AGEING = ('--key', 'PASS_MAX_DAYS=-1', '--inactive', '-1', '--expiredate', '');
 
 sub add_account {
     my ($vmid, $account, $users, $what) = @_;
     my $name = $account->{name};
     my $change = sub { return must_inside($vmid, [@_], { changes => 1 }, $what) };
     my ($base, @homes) = read_homes($vmid);
+    $users = retire_homes($vmid, $name, $users, [$base, @homes], $what) if $account->{new_home};
     my $home = choose_home($name, $users, $base, @homes);
     # The password is '*' because sshd without PAM refuses an account whose password begins with '!'.
     my @add = ('useradd', '--create-home', '--password', q{*}, '--comment', $account->{gecos}, '--shell', $account->{shell},
-        '--home-dir', $home->{path});
+        '--home-dir', $home->{path}, @NO_AGEING);
     if (!defined $home->{uid}) {
         my ($freed) = sort { $b <=> $a } map { $_->{uid} } grep { !$_->{owner} } stray_homes($users, $base, @homes);
         $change->(@add, (defined $freed ? ('--key', 'UID_MIN=' . ($freed + 1)) : ()), '--', $name);
@@ -108,9 +144,7 @@ sub add_account {
     }
     $change->('userdel', '--', $_->{name}) for grep { $_->{uid} == $home->{uid} } @{$users};
     $change->(@add, '--uid', $home->{uid}, '--', $name);
-    # Keys that were added by hand ended with the former account, and must not work again.
-    my @files = map { "$home->{path}/.ssh/$_" } qw(authorized_keys authorized_keys2);
-    $change->(as_user($name, script_argv('retire', $RETIRE_KEYS, @files)));
+    set_keys_aside($vmid, $name, $home->{path}, $what);
     return;
 }
 

@@ -10,6 +10,7 @@ use Digest::SHA ();
 use Fcntl qw(S_ISDIR S_IWGRP S_IWOTH);
 use Time::HiRes ();
 
+use Bascule::Access::AccountLock qw(has_our_lock reopen_account);
 use Bascule::Access::Expiry qw(localize_expiry);
 use Bascule::Access::Jump qw(with_borrowed_options without_borrowed_options);
 use Bascule::Access::KeyLines qw(
@@ -73,12 +74,20 @@ sub must_have_adopted_all {
     return fault('changed', "the keys of $args->{user} in $KIND $args->{vmid} were not changed", "$state->{evidence}: the others are gone, or have options", 'check who has which keys, then ask again');
 }
 
+# Keys are written so that they work, which takes our lock away. No field asks for that, since an account may be locked
+# between the plan of an extension and its approval, and the approved call must stay the same.
+sub reopens {
+    my ($args, $user) = @_;
+    return @{ $args->{lines} } && !$args->{foreign} && has_our_lock($user);
+}
+
 sub ct_keys_probe {
     my ($args) = @_;
     my @lines = wanted_lines($args);
     return markers_state(keys_now($args)->{text}, $args->{marker}, $args->{foreign}, @lines) if $args->{foreign};
-    my $text = keys_now($args)->{text};
-    return lines_state($text, $args->{marker}, localize_expiry($args->{vmid}, 'the keys were not compared', @lines));
+    my $now = keys_now($args);
+    return { state => 'absent', evidence => "the account $args->{user} is locked" } if reopens($args, $now->{user});
+    return lines_state($now->{text}, $args->{marker}, localize_expiry($args->{vmid}, 'the keys were not compared', @lines));
 }
 
 # Everything is done as the user, so any link that they planted leads only where they could write themselves.
@@ -89,6 +98,11 @@ sub ct_keys_set {
     my $now = keys_now($args);
     my $what = "the keys of $name in $KIND $vmid were not changed";
     @lines = localize_expiry($vmid, $what, @lines);
+    if (reopens($args, $now->{user})) {
+        must_be_open_container($vmid, $config);
+        reopen_account($vmid, $now->{user}, $what);
+        $now->{text} = '';
+    }
     must_be_open_container($vmid, $config) if !$args->{foreign} && new_key_lines($now->{text}, $args->{marker}, @lines);
     my $text = $args->{foreign} ? change_markers($now->{text}, $args->{marker}, $args->{foreign}, @lines) : replace_marked_lines($now->{text}, $args->{marker}, @lines);
     must_have_adopted_all($args, $text, @lines) if ($args->{foreign} // '') eq 'adopt';

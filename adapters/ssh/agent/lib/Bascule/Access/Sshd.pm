@@ -8,6 +8,7 @@ use utf8;
 
 use Socket ();
 
+use Bascule::Access::AccountLock qw(own_shell);
 use Bascule::Access::Homes qw(choose_home);
 use Bascule::Answers qw(flag one_line);
 use Bascule::Commands qw(failure_reason ok);
@@ -231,12 +232,13 @@ sub start_obstacles {
     return login_obstacle("its sshd does not listen on port $port or any other, and its service is masked or missing", 'start sshd');
 }
 
-# Describes the account of that name for login_obstacles. One that does not exist yet will have $home.
+# Describes the account of that name for login_obstacles. One that does not exist yet will have $home, and a grant
+# takes our lock away.
 sub account_to_check {
     my ($name, $home, @users) = @_;
     my ($user) = grep { $_->{name} eq $name } @users;
     return { name => $name, home => $home, groups => [$name], shell => '' } if !$user;
-    return { %{$user}, groups => [$user->{group} // $name, @{ $user->{groups} }] };
+    return { %{$user}, shell => own_shell($user), groups => [$user->{group} // $name, @{ $user->{groups} }] };
 }
 
 # This is what ct.users answers about the login of one account.

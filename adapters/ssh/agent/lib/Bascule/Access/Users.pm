@@ -6,13 +6,14 @@ use strict;
 use warnings;
 use utf8;
 
+use Bascule::Access::AccountLock qw(has_our_lock lock_account);
 use Bascule::Access::Expiry qw(expiry_in_utc must_support_expiry);
 use Bascule::Access::Homes qw(add_account is_placeholder read_homes reserve_uid stray_homes);
 use Bascule::Access::KeyLines qw(key_facts);
 use Bascule::Access::Sshd qw(account_to_check login_facts);
 use Bascule::Access::Sudoers qw(sudoers_verdict);
 use Bascule::Access::SudoersFiles qw(read_sudoers);
-use Bascule::Answers qw(fault flag visible);
+use Bascule::Answers qw(bad_input fault flag visible);
 use Bascule::Commands qw($DRY_RUN failure_reason ok);
 use Bascule::Config::Limits qw(must_be_open_container);
 use Bascule::Exporter qw(import);
@@ -187,9 +188,10 @@ sub person_or_fault {
 sub ensure_state {
     my ($args, $user, $there) = @_;
     my $has_sudo = $there->{ sudo_file($args->{user}) } ? 1 : 0;
-    return { state => 'absent', evidence => "no account $args->{user}" } if !$user;
+    return { state => $args->{lock} && !$has_sudo ? 'already' : 'absent', evidence => "no account $args->{user}" } if !$user;
     my $evidence = "account $args->{user}, uid $user->{uid}, " . ($user->{gecos} eq gecos_of($args->{marker}) ? 'with' : 'without') . " the marker, " . ($has_sudo ? 'with' : 'without') . ' our sudo line';
-    return { state => 'partial', evidence => $evidence } if $has_sudo != $args->{sudo};
+    $evidence .= has_our_lock($user) ? ', locked' : ', not locked' if $args->{lock};
+    return { state => 'partial', evidence => $evidence } if $has_sudo != $args->{sudo} || $args->{lock} && !has_our_lock($user);
     return { state => $user->{gecos} eq gecos_of($args->{marker}) ? 'done' : 'already', evidence => $evidence };
 }
 
@@ -202,6 +204,7 @@ sub ct_user_ensure_probe {
 sub ct_user_ensure {
     my ($args, $config) = @_;
     my ($vmid, $name) = @{$args}{qw(vmid user)};
+    return ct_user_lock($args) if $args->{lock};
     my $what = "$name was not set up in $KIND $vmid";
     fault('forbidden', $what, 'this node does not allow sudo for people', "set sudo to true in $CONFIG") if $args->{sudo} && !$config->{sudo};
     must_run($vmid, $args->{mac});
@@ -219,11 +222,29 @@ sub ct_user_ensure {
     if (!$user) {
         must_support_expiry($vmid, $what);
         my $shell = $there->{'/bin/bash'} ? '/bin/bash' : '/bin/sh';
-        add_account($vmid, { name => $name, gecos => gecos_of($args->{marker}), shell => $shell }, \@users, $what);
+        add_account($vmid, { name => $name, gecos => gecos_of($args->{marker}), shell => $shell, new_home => $args->{newHome} }, \@users, $what);
         $made = 1;
     }
     my $sudo = set_sudo($vmid, $name, $args->{sudo}, $there->{ sudo_file($name) }, $what);
     return { vmid => $vmid, user => $name, made => flag($made), sudo => flag($args->{sudo}), changed => flag($made || $sudo) };
+}
+
+# This only ends access: it makes no account, and never locks one that somebody else made.
+sub ct_user_lock {
+    my ($args) = @_;
+    my ($vmid, $name) = @{$args}{qw(vmid user)};
+    my $what = "$name was not locked in $KIND $vmid";
+    bad_input('a locked account has no sudo') if $args->{sudo};
+    must_run($vmid, $args->{mac});
+    my $user = named_user($vmid, $name);
+    if ($user) {
+        person_or_fault($vmid, $user);
+        fault('conflict', $what, 'the account was not made by Bascule', 'lock it by hand') if $user->{gecos} !~ /\Abascule=/x;
+    }
+    my $sudo  = set_sudo($vmid, $name, 0, stat_inside($vmid, sudo_file($name))->{ sudo_file($name) }, $what);
+    my $locks = $user && !has_our_lock($user);
+    lock_account($vmid, $user, $what) if $locks;
+    return { vmid => $vmid, user => $name, made => flag(0), sudo => flag(0), changed => flag($locks || $sudo) };
 }
 
 # Writes or removes our own file in sudoers.d. sudo skips names with a dot, so the half-written file has no effect.
@@ -297,7 +318,7 @@ sub remove_account {
 my %USER = (vmid => [\&a_vmid, 1], mac => [\&a_mac, 0], user => [\&a_user, 1]);
 $VERB{'ct.users'} = { args => { vmid => [\&a_vmid, 1], homes => [\&a_flag, 0], login => [\&a_user, 0] }, vms => 1, run => \&ct_users };
 $VERB{'ct.user.ensure'} = {
-    args => { %USER, marker => [\&a_marker, 1], sudo => [\&a_flag, 1], adopt => [\&a_flag, 0] },
+    args => { %USER, marker => [\&a_marker, 1], sudo => [\&a_flag, 1], adopt => [\&a_flag, 0], lock => [\&a_flag, 0], newHome => [\&a_flag, 0] },
     vms => 1, changes => 'vmid', run => \&ct_user_ensure, probe => \&ct_user_ensure_probe,
 };
 $VERB{'ct.user.remove'} = {
