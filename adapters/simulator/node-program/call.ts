@@ -14,6 +14,7 @@ export interface RestoreRecord {
   readonly path: string;
   readonly overwrite: boolean;
   readonly stamp: string;
+  readonly hideCopy?: boolean | undefined;
   /** The overwritten version was kept under another name. */
   readonly kept: boolean;
   /** The kept version had this mode before it was restricted to root. */

@@ -29,7 +29,7 @@ function fileUndo(args: VerbArgs<'file.undo'>, call: ProgramCall) {
   const record = requireRecord(args, call);
   if (record.isUndone) return { vmid, changed: false, evidence: 'it was undone before' };
   const place = placeOfBytes(vmid, record.path, call);
-  const { restored, kept, undone } = restorePathsOf(place, record);
+  const { restored, kept, undone } = restorePathsOf(place, record, args.hideUndone);
   const shown = (relative: string) => visiblePathInContainer(place, relative);
   const changed = (why: string, next = 'check it inside the container') => fault('changed', NOT_UNDONE, why, next);
   if (call.program.now() - record.at > DAY) refuse('conflict', 'more than 24 hours have passed');

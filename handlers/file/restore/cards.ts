@@ -7,6 +7,7 @@ import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
 import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
 import { fullDateMoment } from '../../cards/full-date.ts';
+import { stemOfCopy } from '../../guest/file-paths.ts';
 import { loadedCopyWarnings } from './copy-beside.ts';
 import { versionOptions } from './offers.ts';
 import { guessedOwnerLines } from './owner.ts';
@@ -14,6 +15,8 @@ import { type FileRestoreIntent, restoredFileNames } from './restorable.ts';
 
 export const VERSION_LABEL = 'Version';
 const NEEDS_RESTART = 'Restart any service that uses this path, so that it reads the restored version.';
+const HIDDEN_COPY =
+  'The copy’s name begins with a dot, so that a service that loads this folder skips it. ls -a shows it.';
 
 const warningLines = ({ guessedOwner, incomplete }: FileRestoreIntent): readonly string[] => [
   ...guessedOwnerLines(guessedOwner),
@@ -52,6 +55,7 @@ export function fileRestoreResult(plan: Plan<FileRestoreIntent>, run: RunRecord)
   const warnings = [...warningLines(intent), ...logs.map(({ says }) => says)];
   const lines = [...warnings];
   if (names && !intent.inPlace) lines.push(`The restored version is at ${names.restored}`, ...readerLines(intent));
+  if (intent.hidesCopies && (intent.replaces || !intent.inPlace)) lines.push(HIDDEN_COPY);
   lines.push(...loadedCopyWarnings(plan));
   if (intent.replaces) lines.push(NEEDS_RESTART);
   const version = plan.observations.find(({ label }) => label === VERSION_LABEL);
@@ -95,9 +99,10 @@ function rootOnlyDetails({ inPlace, owner, rootOnly }: FileRestoreIntent): reado
   return [`Before the copy is used, give it ${owner ?? 'its owner and mode'}.`];
 }
 
-function describePlacement({ path, inPlace, replaces }: FileRestoreIntent): string {
+function describePlacement({ path, inPlace, replaces, hidesCopies }: FileRestoreIntent): string {
+  const stem = stemOfCopy(path, hidesCopies);
   if (!inPlace)
-    return `The current version stays. The restored one is saved beside it as ${path}.restored-<time of approval>`;
+    return `The current version stays. The restored one is saved beside it as ${stem}.restored-<time of approval>`;
   if (!replaces) return `${path} does not exist now, and will be put back.`;
-  return `The current version is kept as ${path}.before-restore-<time of approval>`;
+  return `The current version is kept as ${stem}.before-restore-<time of approval>`;
 }

@@ -152,10 +152,12 @@ type InsideChange =
       readonly kind: 'restore-file';
       readonly path: FilePath;
       readonly inPlace: boolean;
+      /** The name of the version that stays beside the other begins with a dot. */
+      readonly hidesCopy?: boolean;
       readonly from: string | ArchiveSource;
     }
   /** `run` is the id of the restore that is undone. */
-  | { readonly kind: 'undo-file'; readonly run: string }
+  | { readonly kind: 'undo-file'; readonly run: string; readonly hidesCopy?: boolean }
   | { readonly kind: 'run-script' }
   | { readonly kind: 'restart-unit'; readonly unit: string }
   /** As `site`, a domain leads to this guest from now on. As `proxy`, this guest is the proxy and its files change. */

@@ -86,6 +86,7 @@ describe('a path', () => {
     '/etc/gshadow',
     '/etc/shadow.restored-20261121T003152Z',
     '/etc/shadow.before-restore-20261121T003152Z',
+    '/etc/keys.d/.id_rsa.restored-20261121T003152Z',
     '/etc/shadow.undone-20261121T003152Z.bak',
     '/etc/ssl/private/site.crt',
     '/etc/ssl/private',

@@ -82,6 +82,15 @@ describe.each([
     );
   });
 
+  test('gets a copy whose name begins with a dot, which the undo finds', async () => {
+    const asked = restore(vmid, '/etc/app/x.conf', { overwrite: false, hideCopy: true });
+    expect(await machine.ask('file.restore', asked)).toMatchObject({ restored: `/etc/app/.x.conf.restored-${STAMP}` });
+    const { aside } = await machine.ask('file.undo', { vmid, run: asked.run });
+    expect(await machine.sh(`cat ${ct.root}${aside}; rm ${ct.root}/etc/app/.x.conf.undone-${STAMP}`)).toBe(
+      'root then\n',
+    );
+  });
+
   test('gets a copy beside a file of its root disk, for root alone', async () => {
     const { restored } = await machine.ask('file.restore', restore(vmid, '/etc/app/x.conf', { overwrite: false }));
     expect(await machine.sh(`stat -c '%u %a' ${ct.root}${restored}; cat ${ct.root}${restored}`)).toBe(

@@ -48,6 +48,23 @@ describe('on a node that has a twin', () => {
     await restore('/etc/site');
   }
 
+  // biome-ignore format: this is a table
+  test.each([
+    ['a replaced file', 'shop', { overwrite: true, hideCopy: true }, {}, { kept: `/etc/on/.shop.before-restore-${STAMP}` }, '.shop'],
+    ['a saved copy', 'shop', { overwrite: false, hideCopy: true }, {}, { restored: `/etc/on/.shop.restored-${STAMP}` }, '.shop'],
+    ['a name that has a dot already', '.shop', { overwrite: false, hideCopy: true }, {}, { restored: `/etc/on/.shop.restored-${STAMP}` }, '.shop'],
+    ['an undo alone', 'shop', { overwrite: true }, { hideUndone: true }, { kept: `/etc/on/shop.before-restore-${STAMP}` }, '.shop'],
+    ['nothing unasked', 'shop', { overwrite: true }, {}, { kept: `/etc/on/shop.before-restore-${STAMP}` }, 'shop'],
+  ])('the dot that hides a copy is given for %s, and the undo finds the copy', async (_name, name, how, undoing, names, aside) => {
+    put(`etc/on/${name}`, 'old', 's1');
+    put(`etc/on/${name}`, 'now');
+    const asked = { ...undo, path: `/etc/on/${name}`, from: 's1', stamp: STAMP, ...how };
+    expect(await both('file.restore', asked)).toMatchObject(names);
+    expect(await both('file.undo', { ...undo, ...undoing })).toMatchObject({ aside: `/etc/on/${aside}.undone-${STAMP}` });
+    expect(texts(`etc/on/${name}`)).toEqual(['now', 'now']);
+    expect(texts(`etc/on/${aside}.undone-${STAMP}`)).toEqual(['old', 'old']);
+  });
+
   /** Leaves the record as a program before 1.5.0 would have. */
   function olderRecord(state: 'done' | 'undoing'): void {
     real.write(RECORD, JSON.stringify({ ...JSON.parse(real.read(RECORD)), tree: undefined, state }));

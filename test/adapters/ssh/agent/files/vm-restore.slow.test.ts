@@ -57,6 +57,14 @@ test.each<Row>([
   ['a VM that falls silent after the move is in doubt', { 'vm/look.moved': telling({}, 1) }, unpack(), 'in-doubt: /etc/app.conf cannot be read'],
 ])('%s', (_name, given, call, refusal) => expectFailure(call, refusal, given));
 
+test('a copy is hidden in a VM too, and the record keeps that for the undo', async () => {
+  const [verb, args, mode, archive] = unpack();
+  give({ 'vm/look.moved': looking(AFTER_RESTORE) });
+  const { kept } = await resultOf(verb, { ...args, hideCopy: true }, mode, archive);
+  expect(kept).toBe('/etc/.app.conf.before-restore-20261121T003152Z');
+  expect(JSON.parse(node.read(RECORD))).toMatchObject({ hideCopy: 1 });
+});
+
 describe('after a restore', () => {
   beforeEach(async () => {
     await give({ 'vm/look.moved': looking(AFTER_RESTORE) });

@@ -12,7 +12,7 @@ use MIME::Base64 ();
 use Bascule::Answers qw(false fault one_line true);
 use Bascule::Commands qw($DRY_RUN failure_reason);
 use Bascule::Exporter qw(import);
-use Bascule::Fields qw(a_vmid an_id);
+use Bascule::Fields qw(a_flag a_vmid an_id);
 use Bascule::Files::Disks qw(is_full must_fit_storage);
 use Bascule::Files::Entries qw(open_entry);
 use Bascule::Files::Moves qw(
@@ -37,7 +37,7 @@ sub recorded_restore {
     ($path) = $path =~ /\A(.*)\z/xs;
     my $place = place_of({ vmid => $args->{vmid}, path => $path });
     fault('changed', 'nothing was undone', 'the path is on another volume than the restore was made on', 'check it inside the container') if !is_place_of_record($place, $record);
-    return ($record, $place, names_of($place, { run => $args->{run}, stamp => $record->{stamp} }));
+    return ($record, $place, names_of($place, { %{$args}{qw(run hideUndone)}, %{$record}{qw(stamp hideCopy)} }));
 }
 
 sub restored_name {
@@ -164,6 +164,9 @@ sub undo_failed {
     return fault('refused', $what, "$why$said", 'check it inside the container and try again; nothing was changed');
 }
 
-$VERB{'file.undo'} = { args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1] }, changes => 'vmid', run => \&file_undo, probe => \&file_undo_probe };
+$VERB{'file.undo'} = {
+    args => { vmid => [\&a_vmid, 1], run => [\&an_id, 1], hideUndone => [\&a_flag, 0] },
+    changes => 'vmid', run => \&file_undo, probe => \&file_undo_probe,
+};
 
 1;

@@ -214,6 +214,7 @@ sub vm_file_unpack {
     my %record = (%{$args}{qw(vmid run from overwrite stamp)}, %{$file}{qw(sha256 uid gid mode)},
         state => 'begun', at => time, dataset => 'vm', volume => 'vm', point => '', kept => $old ? 1 : 0,
         target => MIME::Base64::encode_base64($place->{relative}, ''));
+    $record{hideCopy} = 1 if $args->{hideCopy};
     @record{qw(kept_ino kept_uid kept_mode)} = @{$old}{qw(ino uid mode)} if $old;
     write_record($args->{vmid}, $args->{run}, \%record);
     clean_in_vm($place) if $seen->{temporary};
@@ -264,7 +265,7 @@ sub recorded_vm_restore {
     fault('not-found', $NOT_UNDONE, 'no restore of this run into a VM is recorded on this node', 'ask the node the VM was on')
       if !$record || $record->{volume} ne 'vm' || !defined $record->{ino};
     my $path = checked_path('the recorded path', '/' . MIME::Base64::decode_base64($record->{target}));
-    return ($record, with_vm_names(vm_place($args->{vmid}, $path), $record));
+    return ($record, with_vm_names(vm_place($args->{vmid}, $path), { %{$record}, hideUndone => $args->{hideUndone} }));
 }
 
 # Tells how far an undo came: none, half (the restored one is aside), moved (modes are left to set), all or unknown.
