@@ -19,10 +19,7 @@ export function setupOfLostGuest({ config }: LostGuest): GuestSetup {
 export const memoryOfLostGuest = (guest: Guest, lost: LostGuest): number =>
   arrivingGuest(guest, setupOfLostGuest(lost), true).memoryTotal ?? 0;
 
-/**
- * Returns a verdict by node. A node program of an earlier release does not report cores and memory; then the last that
- * the cluster listed counts.
- */
+/** Returns a verdict by node. */
 export async function checkCanBeRecoveredOn(
   nodes: readonly string[],
   guest: Guest,

@@ -92,7 +92,7 @@ export function findMissingSnapshots(
 ): readonly MissingSnapshot[] {
   const datasetsOf = ({ volid }: Volume) => {
     const exact = findListedZfsVolume(volid, zfs);
-    // Two storages may name one pool, and old programs name no storage. In doubt, nothing is missing.
+    // Two storages may name one pool. In doubt, nothing is missing.
     return (exact ? [exact] : zfs.volumes.filter(({ volume }) => volume === nameOf(volid))).map(
       ({ dataset }) => dataset,
     );

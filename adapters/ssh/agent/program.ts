@@ -57,6 +57,12 @@ export function nodeProgramSha256(): string {
   return programSha256;
 }
 
+export function nodeProgramVersion(): string {
+  const version = /^our \$VERSION = '([\d.]+)';$/m.exec(nodeProgram())?.[1];
+  if (!version) throw new Error('the node program names no version');
+  return version;
+}
+
 /** Lists every verb that the program knows, sorted. The README describes each. */
 export function nodeVerbs(): readonly string[] {
   const verbs = nodeProgram().match(/(?<=^\$VERB\{')[a-z.]+(?='\} = )/gm);

@@ -45,9 +45,8 @@ export async function planPortComparison(
   return { ports, steps: [{ ...step, goesWith: 'restore' }] };
 }
 
-/** An outdated node program and one that may not do it both name the verb in their refusal. */
+/** A node that does not allow the verb names it in its refusal. */
 function explainFailure(failed: string): string {
-  if (failed.includes('ct.ports'))
-    return 'this needs the new bascule-node (bascule node update), and ct.ports in its verbs';
+  if (failed.includes('ct.ports')) return 'the node must list ct.ports in its verbs';
   return failed.replace(/\.$/, '');
 }

@@ -30,7 +30,7 @@ export const removeSiteCall = (proxy: ProxyLocation, domain: string, marker: str
 /** Such a call has no dry run, since the certificate is not there yet. */
 export const needsCertificate = (call: NodeCall): boolean => call.verb === 'proxy.site' && call.args.https;
 
-/** Programs before 1.7.0 know no aliases, not even an empty list. */
+/** An empty list is left out, as in stored plans, whose approvals depend on it. */
 const nameArgs = (proxy: ProxyLocation, { domain, aliases }: NewSite) => ({
   ...containerArgs(proxy),
   domain,

@@ -21,7 +21,7 @@ export const MAX_ARCHIVE_BYTES = GIB;
 
 export type PackedArchive = VerbAnswer<'file.pack'>;
 
-/** Which other mounts hold the same data. A program from before 1.5.0 does not report it. */
+/** Which other mounts hold the same data. */
 export type MountSharing = Pick<FileVersions, 'bind' | 'sharers'>;
 export type FileVersions = VerbAnswer<'file.versions'>;
 export type FileVersion = FileVersions['versions'][number];

@@ -20,9 +20,7 @@ export function parseZfsVolid(volid: string): { readonly storage: string; readon
 /** Finds the data set of a volume. If the node reports no storages, only a name that occurs once counts. */
 export function findListedZfsVolume(volid: string, { volumes }: ZfsSnapshots): ZfsVolume | undefined {
   const wanted = parseZfsVolid(volid);
-  const matches = volumes.filter(
-    ({ storage, volume }) => volume === wanted?.volume && (storage === undefined || storage === wanted.storage),
-  );
+  const matches = volumes.filter(({ storage, volume }) => volume === wanted?.volume && storage === wanted.storage);
   return matches.length === 1 ? matches[0] : undefined;
 }
 

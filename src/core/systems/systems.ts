@@ -160,8 +160,8 @@ export interface SystemSettings {
 export const STORE_BACKUP_SETTING = 'backed-up';
 
 /**
- * A node's answer to one question. `absent` means that it has no such program or device, and `refused` that its node
- * program is too old for the question.
+ * A node's answer to one question. `absent` means that it has no such program or device, and `refused` that the node
+ * does not allow the question.
  */
 export type NodeAnswer =
   | { readonly state: 'ok'; readonly facts: unknown }

@@ -10,7 +10,7 @@ import type { SystemContext, SystemQuery } from './system.ts';
 /** Keeps what each node last answered to one question of the verb `system.facts`. */
 
 /**
- * The status that an observation gets for each kind of answer. `refused`: the node's program is too old, or may not.
+ * The status that an observation gets for each kind of answer. `refused`: the node does not allow the question.
  */
 export const NODE_ANSWER_STATUS = {
   ok: 200,
@@ -21,8 +21,10 @@ export const NODE_ANSWER_STATUS = {
   unreachable: 0,
 } as const;
 
-export function nodeFailureAsAnswer({ failure }: Failed): Pick<Observation, 'status' | 'error'> {
-  const { kind, why, next, sent } = plainFailure(failure);
+export function nodeFailureAsAnswer({ failure }: Failed): Pick<Observation, 'status' | 'error' | 'isProgramRefused'> {
+  const { kind, why, next, sent, reason } = plainFailure(failure);
+  if (reason === 'refused-program')
+    return { status: NODE_ANSWER_STATUS.unreachable, error: why, isProgramRefused: true };
   // What was never sent, as with a key that cannot be read, was not refused by the node.
   if (kind === 'forbidden' || (kind === 'bad-input' && sent !== 'no'))
     return { status: NODE_ANSWER_STATUS.refused, error: `${why}: ${next}` };

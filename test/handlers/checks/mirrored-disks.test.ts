@@ -23,7 +23,7 @@ const volumeOf = (disk: number) => ({
 const on = (disk: number, name: string, hours = 1) => zfsSnapshot(name, hours, { ...volumeOf(disk), role: '' });
 
 function nodeHas(...snapshots: ZfsSnapshot[]) {
-  const volumes = [0, 1].map((disk) => ({ ...volumeOf(disk), role: '', used: 0 }));
+  const volumes = [0, 1].map((disk) => ({ ...volumeOf(disk), storage: 'local-zfs', role: '', used: 0 }));
   return ssh({ zfsSnapshots: async () => ({ vmid: 103, here: true, volumes, snapshots }) });
 }
 

@@ -175,7 +175,7 @@ describe('while a restore is under way', () => {
     });
     await nina.clicks('Approve', 'restore');
     const run = await world.becomes('in-doubt', 'file restore');
-    expect(run.left.join('\n')).toContain('is not the expected program');
+    expect(run.left.join('\n')).toContain('the program on ovh2 was changed');
     expect(run.left).toContain(`ssh root@ovh2 journalctl -t bascule-node -g ${run.id}`);
     const calls = simulator.sshCalls.filter(({ node }) => node === 'ovh2').map(({ request }) => request);
     const since = calls

@@ -9,9 +9,9 @@ test('ct unlock says what the work behind a lock may have left, and leaves a loc
   expect((await refusal(locked('mounted'), killed(110))).next).toContain('pct unmount 110');
 });
 
-test('an older node program is told how to update and allow it', async () => {
+test('a node that does not allow the verb is told how to allow it', async () => {
   const { next } = await refusal(locked('backup'), { nodes: nodesAllowing('ct.unlock') });
-  expect(next).toContain('bascule node update, then bascule setup node --verbs guest.unlock');
+  expect(next).toContain('bascule setup node --verbs guest.unlock');
 });
 
 test('unlock has the node remove the lock, which needs SSH access', async () => {

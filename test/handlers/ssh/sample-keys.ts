@@ -62,6 +62,8 @@ export const user = (keys: readonly CtKey[], more: Partial<CtUser> = {}): CtUser
   locked: true,
   expired: false,
   sudo: false,
+  ourSudo: false,
+  sudoers: { allows: 'none' },
   groups: [],
   ours: true,
   note: '',

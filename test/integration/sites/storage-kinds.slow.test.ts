@@ -183,16 +183,6 @@ test('a disk that is mounted read-only costs its container the tick, until it is
   await recovers(site, false);
 });
 
-test('with the node program of 0.12.0, the containers of a full directory are named all the same', async () => {
-  const site = await openSite('dir', true);
-  site.world.simulator.nodeProgram(NODE).version = '1.18.0';
-  site.fills(99.6);
-  await site.passes(2);
-  site.fills(50);
-  await site.passes(16, 4);
-  await recovers(site, true);
-});
-
 test('a disk for backups that fills and then sleeps gets one alert each time, and leaves nothing open', async () => {
   const site = await openSite('lvm', true);
   const { simulator, store } = site.world;

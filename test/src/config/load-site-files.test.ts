@@ -23,12 +23,12 @@ test.each<readonly [string, readonly string[], readonly string[]]>([
   [
     'a script that is not UTF-8',
     ['    house: {scripts: {docker: latin.sh}}'],
-    ['clusters.home.house.scripts.docker: latin.sh is not UTF-8, see line 1: save it as UTF-8, not as "ANSI"'],
+    ['clusters.home.house.scripts.docker: latin.sh is not UTF-8: save it as UTF-8, not as "ANSI" or "Unicode"'],
   ],
   [
     'a script with a NUL',
     ['    house: {scripts: {docker: nul.sh}}'],
-    ['clusters.home.house.scripts.docker: nul.sh is not a script: it has a NUL byte'],
+    ['clusters.home.house.scripts.docker: nul.sh is not UTF-8: save it as UTF-8, not as "ANSI" or "Unicode"'],
   ],
   [
     'an empty script',

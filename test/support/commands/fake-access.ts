@@ -85,6 +85,7 @@ export function user(name: string, more: Partial<CtUser> = {}): CtUser {
     expired: false,
     sudoers: { allows: 'none' },
     sudo: false,
+    ourSudo: false,
     groups: [],
     ours: true,
     note: 'bascule=r-1',
@@ -148,7 +149,9 @@ export function accessGranted(more: Partial<Grant> = {}): FakeAccess {
   const there = access();
   const grant = granted(more);
   there.kept = [grantEntry(grant)];
-  there.users[103] = [user('alice-hub', { keys: [key('alice', 'bascule:r-1', grant.until)], sudo: grant.sudo })];
+  there.users[103] = [
+    user('alice-hub', { keys: [key('alice', 'bascule:r-1', grant.until)], sudo: grant.sudo, ourSudo: grant.sudo }),
+  ];
   return there;
 }
 

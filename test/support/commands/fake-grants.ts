@@ -58,6 +58,7 @@ export const handUser = (name: string, keys: readonly CtKey[]): CtUser => ({
   expired: false,
   sudoers: { allows: 'none' },
   sudo: true,
+  ourSudo: false,
   groups: ['sudo'],
   ours: false,
   note: name,

@@ -4,7 +4,6 @@ import { get } from 'node:https';
 import { parseEnv } from 'node:util';
 import { logInOverSsh } from '../../../adapters/ssh/login.ts';
 import { systemClock } from '../../../src/core/clock.ts';
-import { hasHistory, releasedProgram } from '../../compatibility/node-programs/programs.ts';
 import { runInTerminal } from '../../support/fakes/run-in-terminal.ts';
 import { buildEnvironment, HOME, here, PASSWORD, PROGRAM } from './environment.ts';
 
@@ -115,7 +114,7 @@ doesNotMatch(read('bascule.env'), /BASCULE_REPLACED/);
 // Another build arrives, and one node has the program of an earlier release.
 writeFileSync(`${PROGRAM}/dist/build-id`, '0123abcd');
 match(await type('restart'), /It reports version \S+0123abcd/);
-if (hasHistory) pve2.asRoot('cat > /usr/local/sbin/bascule-node', releasedProgram('1.8.0'));
+pve2.asRoot(`sed -i "s/^our .VERSION = .*/our \\$VERSION = '1.8.0';/" /usr/local/sbin/bascule-node`);
 await type('node update', [SUDO]);
 equal(new Set(nodes.map(({ asRoot }) => asRoot('sha256sum /usr/local/sbin/bascule-node'))).size, 1);
 for (const { asRoot } of nodes) match(asRoot('cat /etc/bascule-node.json'), /"vms" *: *\[\s*"?105/);

@@ -19,17 +19,10 @@ import type { FailoverAftermath, HaContext } from './memory.ts';
  * and buttons come from lost-changes-advice.ts.
  */
 
-/** `kept` is a field of `replay --json` that earlier releases printed. */
+/** `kept` names the replication jobs that are disabled for these copies. */
 export function factsOfCopies(copies: readonly EndangeredCopy[]) {
-  const disabled = withSwitchOff(copies, 'replication');
-  const vmidsOf = (some: readonly EndangeredCopy[]) => guestsOfCopies(some).map(({ vmid }) => vmid);
-  const kept = {
-    disabled: disabled.map(({ job }) => job),
-    overwritten: disabled.filter((copy) => !mayHoldChanges(copy)).map(({ job }) => job),
-    staying: vmidsOf(withSwitchOff(copies, 'failback')),
-    homeward: vmidsOf(copies.filter(({ threats }) => threats.includes('failback'))),
-  };
-  return { oldCopies: copies, kept };
+  const disabled = withSwitchOff(copies, 'replication').map(({ job }) => job);
+  return { oldCopies: copies, kept: { disabled } };
 }
 
 export function reportFailoverCleanup(

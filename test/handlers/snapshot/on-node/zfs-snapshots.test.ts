@@ -30,7 +30,13 @@ describe('snapshot rollback with access to the node', () => {
   });
 
   test('a newer one on an unused disk is in the way if the snapshot has that disk', async () => {
-    const disk = { dataset: 'rpool/data/subvol-103-disk-9', volume: 'subvol-103-disk-9', role: '', used: 0 };
+    const disk = {
+      dataset: 'rpool/data/subvol-103-disk-9',
+      storage: 'local-zfs',
+      volume: 'subvol-103-disk-9',
+      role: '',
+      used: 0,
+    };
     const listed = zfsOf([zfsSnapshot('before-upgrade', 5, disk), zfsSnapshot('by-zfs', 2, disk)]);
     const nodes = fakeNodes(['ovh1'], { zfsSnapshots: async () => ({ ...listed, volumes: [disk] }) });
     const { volumes } = parseGuestSetup({ mp0: 'local-zfs:subvol-103-disk-9,mp=/srv' });

@@ -27,21 +27,21 @@ test('a grant makes the account, writes its keys, opens the jump host, and is re
 
 test.each<[string, GrantStepOptions, object]>([
   ['removes a new account, and keeps its home', {}, { home: 'keep' }],
-  ['gives an account of the bot its sudo back', { account: { ours: true, sudo: true } }, { sudo: true }],
-  ['gives none to an account that had none', { account: { ours: true, sudo: false } }, { sudo: false }],
+  ['gives an account of the bot its sudo back', { account: { ours: true, ourSudo: true } }, { sudo: true }],
+  ['gives none to an account that had none', { account: { ours: true, ourSudo: false } }, { sudo: false }],
   [
     'does not take the sudo of a hand-made account for its own',
-    { account: { ours: false, sudo: true } },
+    { account: { ours: false, ourSudo: false } },
     { sudo: false, adopt: true },
   ],
   [
     'returns to the sudo of the earlier grant',
-    { account: { ours: false, sudo: true }, before: granted({ sudo: true }) },
+    { account: { ours: false, ourSudo: true }, before: granted({ sudo: true }) },
     { sudo: true },
   ],
   [
     'does not give the sudo that was granted in an earlier guest with this number',
-    { account: { ours: true, sudo: false }, before: granted({ id: 'r-0', identity: 'other', sudo: true }) },
+    { account: { ours: true, ourSudo: false }, before: granted({ id: 'r-0', identity: 'other', sudo: true }) },
     { sudo: false },
   ],
 ])('undoing a grant %s', (_sentence, options, args) => {

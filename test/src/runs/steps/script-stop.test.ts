@@ -53,13 +53,6 @@ test.each<[string, Scenario, number, number, number]>([
   ['it is not when the bot stops', { signal: AbortSignal.abort() }, 0, 0, 0],
   ['it is not without SSH access', { hasSsh: false }, 0, 0, 0],
   ['a silent node is asked again, and people are told', { answer: failed('no') }, 3, 3, 0],
-  [
-    'a node program that cannot stop scripts is asked once',
-    { answer: failed('no', { reason: 'unknown-mode' }) },
-    1,
-    1,
-    0,
-  ],
   ['a bug is not taken for an answer of the node', { answer: new TypeError('bug') }, 1, 0, 1],
 ])('%s', async (_, scenario, stops, lines, bugs) => {
   expect(await watch(scenario)).toEqual({

@@ -23,7 +23,7 @@ sub import {
     return;
 }
 
-# The bot's set-up scripts load whichever version is installed as a library, and up to 1.11.0 every name was in main.
+# The bot's set-up scripts load the installed program as a library, and find its names in main.
 # A name that two modules define is left out.
 sub share_names_with_main {
     my %definers;
