@@ -55,7 +55,7 @@ function judgeArrival(change: ArrivalChange, context: CheckContext): Promise<Pla
 }
 
 /** Throws where there is an obstacle. The reasons reveal a guest's disks and networks, so only who sees it reads them. */
-function dangersOrRefusal(
+export function dangersOrRefusal(
   { vmid }: ArrivalChange,
   verdict: PlacementVerdict,
   isVisible: boolean,

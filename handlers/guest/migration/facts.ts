@@ -11,6 +11,7 @@ import type { BackupHarm } from '../../backup/losses/harm-by-node.ts';
 import type { EmptiedNode } from '../../node/drain/emptied-nodes.ts';
 import type { NodeEquipment } from '../placement/equipment.ts';
 import type { PlacementVerdict } from '../placement/verdict.ts';
+import type { OutsideSnapshot } from './zfs-snapshots.ts';
 
 /** These types hold what is read of a cluster before a guest moves, and what that means for each node. */
 
@@ -27,6 +28,8 @@ export interface MigrationFacts extends NodeEquipment {
   /** Models of processors by node, where they were asked for. */
   readonly processors: ReadonlyMap<string, string>;
   readonly inSnapshots: readonly Volume[];
+  /** They are read only where a live migration would delete them, and undefined where they cannot be seen. */
+  readonly outsideSnapshots: readonly OutsideSnapshot[] | undefined;
   /** Bytes by volume id, as the storages list the disks that have no size in the configuration. */
   readonly listedSizes: ReadonlyMap<string, number>;
   /** What Proxmox itself has against a move, or undefined when it did not answer. */

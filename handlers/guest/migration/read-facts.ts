@@ -19,8 +19,9 @@ import { addNodeInterfaces } from '../placement/vlans.ts';
 import type { MigrationFacts } from './facts.ts';
 import { needsSameProcessor } from './live.ts';
 import { readOldCloudInitDrives } from './old-cloud-init.ts';
+import { readOutsideSnapshots, type SnapshotContext } from './zfs-snapshots.ts';
 
-type Context = Pick<PlanContext, 'reader' | 'everything' | 'kept' | 'underWay'>;
+type Context = SnapshotContext & Pick<PlanContext, 'kept' | 'underWay'>;
 
 /** Reads what {@link migrationTargets} needs, in two round trips at most: hidden guests count as well. */
 export async function readMigrationFacts(guest: Guest, context: Context): Promise<MigrationFacts> {
@@ -50,14 +51,15 @@ async function readFactsForSettings(listed: Guest, context: Context) {
   const setups = [guest, setupAtNextStart(guest)];
   // Applying pending settings writes the configuration, which gives a guest its identity.
   const needsIdentity = guest.pveIdentity ?? (guest.type === 'lxc' && guest.status !== 'stopped' && guest.next);
-  const [equipped, processors, listedSizes, tooOld, oldDrives] = await Promise.all([
+  const [equipped, processors, listedSizes, tooOld, oldDrives, outsideSnapshots] = await Promise.all([
     addStoredFiles(cluster, setups, reader).then((read) => addNodeInterfaces(read, setups, reader)),
     readProcessorModels(needsSameProcessor(guest) ? up : [], reader),
     readListedSizes(guest, reader),
     nodesTooOldFor(guest.node, needsIdentity ? up : [], reader),
     readOldCloudInitDrives(guest, up, cluster, reader),
+    readOutsideSnapshots(guest, cluster, context),
   ]);
-  return { ...equipped, processors, listedSizes, tooOld, oldDrives };
+  return { ...equipped, processors, listedSizes, tooOld, oldDrives, outsideSnapshots };
 }
 
 /** These facts are read once for a plan, since a drain needs them for each of its guests. */

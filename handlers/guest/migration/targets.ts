@@ -17,6 +17,7 @@ import type { MigrationFacts, MigrationTarget } from './facts.ts';
 import { haObstacles, haPreferenceFor, haSideEffectDangers } from './ha.ts';
 import { checkProcessor, checkVmDevices, migratesLive } from './live.ts';
 import { checkOldCloudInitDrive } from './old-cloud-init.ts';
+import { checkZfsSnapshots } from './zfs-snapshots.ts';
 
 /**
  * This file says where a guest can go, what speaks against each node, and what a move there means. It reads nothing:
@@ -78,6 +79,8 @@ export function judgeMigrationTarget(node: Node, guest: GuestDetail, facts: Migr
     checkStartThere(guest, node, facts),
     ...reportedObstacles(name, facts),
     checkOldCloudInitDrive(name, facts),
+    // It stands last, so that a replica is advised on a node against which nothing else speaks.
+    checkZfsSnapshots(guest, name, facts),
   ]);
   return { ...base, ...disks, ...verdict };
 }

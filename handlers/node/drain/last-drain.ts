@@ -22,6 +22,8 @@ export const nodeReturnOffer = (node: string): CommandOffer => nodeCommandOffer(
 export interface LastDrain {
   /** The id of its newest run. */
   readonly run?: string;
+  /** All its runs, newest first. */
+  readonly runs: readonly RequestRecord[];
   /** Guests that it moved itself. Those that HA moved, HA brings back. */
   readonly moved: readonly { readonly vmid: number; readonly to: string }[];
   /** Guests that it shut down. */
@@ -33,7 +35,10 @@ export interface LastDrain {
 /** A drain that failed or was stopped, and the next one within this time, emptied the node together. */
 const SAME_WORK_MS = toMs(DAY);
 
-export async function readLastDrain(node: string, { reader, records }: PlanContext): Promise<LastDrain> {
+export async function readLastDrain(
+  node: string,
+  { reader, records }: Pick<PlanContext, 'reader' | 'records'>,
+): Promise<LastDrain> {
   const filter = { cluster: reader.name, commands: [...EMPTYING_COMMANDS, 'node return'], endedSince: 0, limit: 500 };
   const ended = await records.requests({ ...filter, states: ['done', 'failed', 'in-doubt'] });
   const newestFirst = ended
@@ -69,6 +74,7 @@ export async function readLastDrain(node: string, { reader, records }: PlanConte
   const lastMoves = new Map(oldestMovesFirst.map((move) => [move.vmid, move]));
   return {
     run: drains[0]?.id,
+    runs: drains,
     moved: [...lastMoves.values()],
     down: [...new Set(effects.flatMap(({ down }) => down))],
     maintenance: drains.some(({ startedAt = 0 }, index) => startedAt > returnedAt && effects[index]?.maintenance),
@@ -102,7 +108,7 @@ const isSameWork = ({ state, startedAt = 0 }: RequestRecord, later: RequestRecor
   state !== 'done' && (later.startedAt ?? 0) - startedAt < SAME_WORK_MS;
 
 /** A move that failed may have brought the guest there all the same: where it is now decides. */
-function effectsOfDrain({ plan }: RequestRecord, stepRecords: readonly StepRecord[]): Omit<LastDrain, 'run'> {
+function effectsOfDrain({ plan }: RequestRecord, stepRecords: readonly StepRecord[]): Omit<LastDrain, 'run' | 'runs'> {
   const rows = new Map(stepRecords.map((row) => [row.name, row]));
   const changesWhere = (counts: (step: PlannedStep, row: StepRecord) => boolean) =>
     plan.steps.flatMap((step) => {

@@ -1,4 +1,5 @@
 import { MINUTE } from '../../../src/core/basics/time-units.ts';
+import type { CardText } from '../../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
 import { haSid } from '../../../src/core/ha/ha.ts';
 import { haChoicesFor, haMovesBecause, haMoveTo, haPlacementOf } from '../../../src/core/ha/ha-moves.ts';
@@ -41,6 +42,8 @@ export interface StuckGuest extends LeavingGuest {
   readonly why: string;
   readonly isHeldByCd?: boolean;
   readonly hasCdInSnapshot?: boolean;
+  /** What to do if nothing but its ZFS snapshots keeps it from a node. */
+  readonly toKeepSnapshots?: CardText;
 }
 
 export interface DrainPlacement {
@@ -108,9 +111,10 @@ function placeInOrder(guests: readonly LeavingGuest[], capacity: RemainingCapaci
     const kinds = targets.flatMap(({ against }) => against.map(obstacleKind));
     const media = { isHeldByCd: kinds.includes('medium'), hasCdInSnapshot: kinds.includes('snapshot-medium') };
     if (badChoice) {
-      stuck.push({ ...leaving, why: `HA could move it to ${badChoice.node}: ${badChoice.why}`, ...media });
+      const why = `HA could move it to ${badChoice.node}: ${badChoice.why}`;
+      stuck.push({ ...leaving, why, ...media, toKeepSnapshots: adviceForSnapshots(choicesOfHa) });
     } else if (!chosen) {
-      stuck.push({ ...leaving, why: whyStuck(targets), ...media });
+      stuck.push({ ...leaving, why: whyStuck(targets), ...media, toKeepSnapshots: adviceForSnapshots(targets) });
     } else {
       const why = whyThisTarget(chosen, targets, pinned);
       moves.push({ ...leaving, place: chosen, pinned, unsure: choicesOfHa.length > 1, why, tight: !fits(chosen) });
@@ -208,6 +212,9 @@ function isKeptTogether(leaving: LeavingGuest, other: LeavingGuest): boolean {
 function refusalsOf(targets: readonly MigrationTarget[]): readonly { readonly node: string; readonly why: string }[] {
   return targets.flatMap(({ node, against }) => against.slice(0, 1).map(({ why }) => ({ node, why })));
 }
+
+const adviceForSnapshots = (targets: readonly MigrationTarget[]): CardText | undefined =>
+  targets.map(({ against }) => against[0]).find((obstacle) => obstacle?.code === 'zfs-snapshots')?.next;
 
 function whyStuck(targets: readonly MigrationTarget[]): string {
   const couldMoveAlone = targets.some(({ against }) => against.length === 0);

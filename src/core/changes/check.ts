@@ -32,6 +32,7 @@ export interface CheckFindings {
   readonly guards?: readonly PlanGuard[];
   readonly risks?: readonly PlanDanger[];
   readonly unshownRisks?: Plan['unshownRisks'];
+  readonly withoutZfsSnapshots?: Plan['withoutZfsSnapshots'];
   readonly observations?: readonly Fact[];
   readonly notes?: readonly string[];
   /** Policies are also asked about these. The guest counts as changed from then on, even if no step names it. */

@@ -65,6 +65,8 @@ export interface Plan<I extends Intent = AnyIntent> {
    * of the fingerprint.
    */
   readonly unshownRisks?: readonly PlanDangerCode[];
+  /** The VMs that move live, and were seen to have no ZFS snapshots to keep. It is not part of the fingerprint. */
+  readonly withoutZfsSnapshots?: readonly number[];
   /** What checks want to say before and after the run that is not a danger. It is not part of the fingerprint. */
   readonly notes?: readonly string[];
   /** The command's own guess of how long the run takes. Read it with `expectedSecondsOf`. It is not part of the fingerprint. */
@@ -180,7 +182,7 @@ export interface PlanDanger {
   readonly vmid?: number;
   /** What exactly is at stake, such as each backup that goes. One more needs a new approval; one fewer does not. */
   readonly items?: readonly string[];
-  /** It needs no new approval, since it comes only from another request with a set time, or from a timer's snapshots. */
+  /** It needs no new approval, since it comes only from another request with a set time. */
   readonly isForeseen?: boolean;
   /** Commands that remove it, shown as buttons while the request waits. */
   readonly offers?: readonly CommandOffer[];

@@ -2,10 +2,8 @@ import type { Card, CardFact, CardText, Tone } from '../../core/chat/card.ts';
 import { LINE_PIECE } from '../../core/chat/card-limits.ts';
 import type { PlanPreview } from '../../core/commands/command.ts';
 import { type Danger, rankOf, worstFirst } from '../../core/plans/dangers.ts';
-import type { Plan } from '../../core/plans/plan.ts';
 import { type RequestRecord, requesterReason } from '../../core/plans/request.ts';
 import { cardText, cardTextAsString, DANGER_MARK, mapCardTextWords } from '../../core/text/card-text.ts';
-import { listAtMost } from '../../core/text/format.ts';
 import { quoted } from '../../core/text/parts.ts';
 import { truncate } from '../../core/text/untrusted.ts';
 
@@ -40,7 +38,7 @@ export function contentOfPlan(request: RequestRecord, preview: PlanPreview, isAl
   });
   const dangers = [
     ...(preview.dangers ?? []).map(forReader),
-    ...withOneSnapshotWarning(plan),
+    ...plan.risks,
     ...warnings.map((fact) => ({ code: fact.code ?? 'caution', says: factLine(fact) })),
   ].map((danger) => ({ ...danger, isExpected: expected.includes(danger.code) }));
   const isNoDanger = (line: CardText) =>
@@ -62,20 +60,6 @@ export function contentOfPlan(request: RequestRecord, preview: PlanPreview, isAl
     details: [...otherFacts.filter((fact) => !deciding.includes(fact)).map(factLine), ...details],
     hasReason: deciding.some(isReason),
   };
-}
-
-const MOST_VMS_NAMED = 30;
-
-/** Each VM has a danger of its own, which is what people approve. On the card, those of all nodes share one sentence. */
-function withOneSnapshotWarning({ risks, guests = [] }: Plan): readonly Danger[] {
-  const lost = risks.filter(({ code }) => code === 'zfs-snapshots-lost');
-  if (lost.length < 2) return risks;
-  const visible = guests.filter(({ vmid, isHidden }) => !isHidden && lost.some((danger) => danger.vmid === vmid));
-  const names = visible.map(({ vmid, name }) => `${vmid} ${name}`.trim());
-  const hidden = visible.length < lost.length ? 'guests that you may not see' : '';
-  const which = [listAtMost(names, MOST_VMS_NAMED), hidden].filter(Boolean).join(', and ');
-  const says = `Live migration deletes the ZFS snapshots made outside Proxmox of these VMs: ${which}. To keep them, replicate their disks or shut them down first.`;
-  return risks.map((danger) => (lost.includes(danger) ? { ...danger, says } : danger));
 }
 
 export function layOutPlan(

@@ -7,7 +7,8 @@ import { ManualClock, startSimulator } from '../../../adapters/simulator/index.t
 import { cephOf, setCephDaemon } from '../../../adapters/simulator/systems/ceph.ts';
 import { packagesOf } from '../../../adapters/simulator/systems/packages.ts';
 import { nodeProgramSha256 } from '../../../adapters/ssh/agent/program.ts';
-import { HOUR, MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
+import { DAY, HOUR, MINUTE, toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
+import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
 import { openTestNode } from '../../adapters/ssh/agent/test-node.ts';
 import { textOf } from '../../fuzz/outages/channel.ts';
 import { ChatUser } from '../../fuzz/outages/chat-user.ts';
@@ -173,6 +174,47 @@ test.each([
     expect(world.places()).toEqual(before);
   },
 );
+
+/** 101 is a running VM on pve2, without a replica. The update that would delete its history is refused. */
+async function openWithSanoid() {
+  const world = await UpdateWorld.open({ ...TWO_NODES, spec: { ...TWO_NODES.spec, replication: [] } });
+  const vm = world.simulator.world.state.guests.get(101)!;
+  const history = [2, 1].map((days) => ({ name: `autosnap_${days}_daily`, at: toSeconds(BEGINNING) - days * DAY }));
+  vm.onDisk = [...history];
+  const { request, card } = await world.user.types('node update all');
+  expect(request).toBeUndefined();
+  return { world, vm, history, refusal: textOf(card) };
+}
+
+test('the monthly update keeps the snapshots of sanoid with the replica that its refusal names, and one approval', async () => {
+  const { world, vm, history, refusal } = await openWithSanoid();
+  const [advised = ''] = /replication add vmid:101 target:\w+/.exec(refusal) ?? [];
+  expect((await world.user.types(advised)).request?.state).toBe('done');
+  await world.minutesPass(2);
+  const before = world.places();
+
+  const { request, card: plan } = await world.user.types('node update all');
+  expect(request, textOf(plan)).toBeDefined();
+  const { state, votes, card } = await world.endOf(request!.id);
+  expect([state, votes.filter(({ kind }) => kind === 'approve').length], card).toEqual(['done', 1]);
+  expect([vm.onDisk, world.places(), world.calls()]).toEqual([history, before, []]);
+});
+
+test('without a replica, down:yes stops only the VM with such snapshots, and later ones stop nothing', async () => {
+  const { world, vm, history, refusal } = await openWithSanoid();
+  expect(refusal).toContain('add down:yes');
+  const before = world.places();
+
+  const { request } = await world.user.types('node update all down:yes at:09:45');
+  await world.minutesPass(1);
+  const other = world.simulator.world.state.guests.get(100)!;
+  other.onDisk = [{ name: 'autosnap_first_hourly', at: toSeconds(world.simulator.world.clock.now()) }];
+  const { state, plan, card } = await world.endOf(request!.id);
+  expect(state, card).toBe('done');
+  const moved = changesOfPlan(plan).flatMap((change) => (change.kind === 'move' ? change.vmid : []));
+  expect([moved.includes(100), moved.includes(101)]).toEqual([true, false]);
+  expect([vm.onDisk, world.places()]).toEqual([history, before]);
+});
 
 test('an update goes on when stopped guests come and go in the middle of it', async () => {
   const world = await UpdateWorld.open(ONE_HOST);

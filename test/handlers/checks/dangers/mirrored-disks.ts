@@ -10,5 +10,5 @@ export const danger: Danger = {
     const zfsSnapshots = async () => zfsOf([zfsSnapshot('by-hand', 1, { role: 'scsi0' })], guest.vmid);
     return { nodes: { ...(around?.nodes ?? fakeNodes([guest.node])), has: () => true, zfsSnapshots } };
   },
-  said: /deletes its ZFS snapshots made outside Proxmox \(by-hand\)/,
+  said: /would delete its ZFS snapshots made outside Proxmox \(by-hand\)/,
 };

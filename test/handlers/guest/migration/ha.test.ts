@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { readMigrationFacts } from '../../../../handlers/guest/migration/read-facts.ts';
 import { migrationTargets } from '../../../../handlers/guest/migration/targets.ts';
+import { planContext } from '../../../support/commands/call-command.ts';
 import { anywhere, fakeView, fourNodes } from '../../../support/commands/fake-cluster-reader.ts';
-import { kept, places, possible, risks, underWay, why } from './judged-targets.ts';
+import { places, possible, risks, why } from './judged-targets.ts';
 
 describe('where HA lets a guest go', () => {
   const under = (more: Partial<ReturnType<typeof anywhere>> = {}) => {
@@ -49,7 +50,7 @@ describe('where HA lets a guest go', () => {
     const view = fakeView(world);
     const guest = await view.guestDetail(await view.findGuest('103'));
     const reader = fakeView(world, (vmid) => vmid === 103);
-    const all = migrationTargets(guest, await readMigrationFacts(guest, { reader, everything: view, kept, underWay }));
+    const all = migrationTargets(guest, await readMigrationFacts(guest, { ...planContext(world), reader }));
     expect(why(all, 'ovh2')).toEqual(['An HA rule keeps it apart from another guest, which is on ovh2']);
   });
 

@@ -71,25 +71,3 @@ test('bold reaches every chat, and its words stay text', () => {
   expect(renderEmbedMessage(card).embeds[0]!.description).toBe('It is **\\*off\\*** now');
   expect(render(card).lines).toEqual([['It is', { says: ' *off* ', isBold: true }, 'now']]);
 });
-
-/** Returns the lines about snapshots on the card of a drain that moves these VMs. VM 9 loses none. */
-function snapshotLines(vmids: readonly number[], hidden: readonly number[]): readonly string[] {
-  const guests = [...vmids, 9].map((vmid) => ({
-    vmid,
-    name: `vm${vmid}`,
-    isHidden: hidden.includes(vmid),
-    actions: [],
-  }));
-  const risks = vmids.map((vmid) => ({ code: 'zfs-snapshots-lost' as const, vmid, says: 'Its own snapshots.' }));
-  const card = waitingCard({ ...planOf('node drain'), risks, guests: guests as never });
-  return aboveButtons(card).flatMap((lines) => lines.filter((line) => line.includes('snapshots')));
-}
-
-test.each([
-  ['one VM keeps its own', [1], [], 'Its own snapshots.'],
-  ['several share one', [1, 2, 3], [], 'VMs: 1 vm1, 2 vm2, 3 vm3. To keep'],
-  ['hidden ones are neither named nor counted', [1, 2, 3], [1, 2], 'VMs: 3 vm3, and guests that you may not see. To'],
-  ['all may be hidden', [1, 2], [1, 2], 'VMs: guests that you may not see. To'],
-])('the sentence about lost ZFS snapshots in each chat: %s', (_, vmids, hidden, words) => {
-  expect(snapshotLines(vmids, hidden)).toEqual(Array(3).fill(expect.stringContaining(words)));
-});
