@@ -1,7 +1,7 @@
-import { cpSync, mkdirSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { DatabaseSync } from 'node:sqlite';
 import { expect, onTestFinished, test } from 'vitest';
-import { openRestoreRequests } from '../files-world.ts';
+import { OLD, openRestoreRequests } from '../files-world.ts';
 
 const [FOLDER, DATABASE] = ['/opt/app', '/opt/app/app.db'];
 
@@ -28,32 +28,37 @@ async function openWipedDatabase() {
   return { ...site, rows };
 }
 
-test('the button of the plan brings all rows of a real database back', async () => {
-  const { world, restore, ends, rows } = await openWipedDatabase();
-  const { id, card } = await restore(DATABASE, 'overwrite:yes');
-  expect(card).toContain('app.db-wal lies beside it now');
-  await world.oscar.clicks('Restore the whole folder', id);
+test('a real database is not replaced under its log, and the button of the refusal brings all rows back', async () => {
+  const { world, ends, rows } = await openWipedDatabase();
+  await world.oscar.says(`file restore 103 ${DATABASE} from:${OLD} overwrite:yes`);
+  await world.oscar.reads('app.db-wal lies beside it now');
+  expect(rows()).toBe(10);
+  await world.oscar.clicks('Restore the whole folder');
   await world.nina.clicks('Approve', `${FOLDER} of`);
   await ends((await world.request('file restore')).id);
   expect(rows()).toBe(1000);
 });
 
-test('the file alone is undone by the log, which its result and its undo say, and comes back with its own log', async () => {
+test('with its log moved away the file comes back, then its own log, which an undo must not meet either', async () => {
   const { world, live, asks, restore, ends, rows } = await openWipedDatabase();
+  const log = live(`${DATABASE}-wal`);
+  renameSync(log, `${log}.newer`);
   const { id } = await restore(DATABASE, 'overwrite:yes');
   await world.nina.clicks('Approve', id);
   await ends(id);
-  expect(rows()).toBe(10);
-  await world.oscar.reads('Replaced', 'lies beside it now');
-  const undo = await asks(`file undo id:${id}`);
-  expect(undo.card).toContain('app.db-wal lies beside it');
-  await world.bot.requests.cancel(undo.id, 'oscar');
-
-  rmSync(live(`${DATABASE}-wal`));
   expect(rows()).toBe(500);
-  const log = await restore(`${DATABASE}-wal`);
-  expect(log.card).toContain('fits only the database of its version');
-  await world.oscar.runsIt(log.id);
-  await ends(log.id);
+  const ownLog = await restore(`${DATABASE}-wal`);
+  expect(ownLog.card).toContain('fits only the database of its version');
+  await world.oscar.runsIt(ownLog.id);
+  await ends(ownLog.id);
   expect(rows()).toBe(1000);
+
+  await world.oscar.says(`file undo id:${id}`);
+  await world.oscar.reads('lies beside it now', 'and ask again');
+  rmSync(log);
+  const undo = await asks(`file undo id:${id}`);
+  await world.oscar.runsIt(undo.id);
+  await ends(undo.id);
+  renameSync(`${log}.newer`, log);
+  expect(rows()).toBe(10);
 });

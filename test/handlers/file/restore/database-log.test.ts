@@ -44,8 +44,7 @@ const fromDump = { backups: [VZDUMP], typed: { from: VZDUMP_NAME } };
 const backupFiles = { [onServer(24).volid]: { [PATH]: { text: 'x'.repeat(512) }, [`${PATH}-wal`]: { text: 'log' } } };
 
 test.each<[string, Scenario, string]>([
-  ['a current write-ahead log', logIn(['live']), `${PATH}-wal lies beside it now`],
-  ['a current journal', logIn(['live'], {}, '-journal'), `${PATH}-journal lies beside it now`],
+  ['a current log beside a copy', logIn(['live'], { typed: { overwrite: 'no' } }), `${PATH}-wal lies beside it now`],
   ['a log in the snapshot', logIn(['old']), SAVED],
   ['a log in a snapshot that must be opened', logIn(['old'], { listing: { unopened: [unopened('old', 5)] } }), SAVED],
   ['a log in the replica', logIn(['ovh3:old'], { typed: { from: 'ovh3:old' } }), SAVED],
@@ -60,6 +59,13 @@ test.each<[string, Scenario, string]>([
   expect(await dangerOf(scenario)).toMatchObject({
     says: expect.stringContaining(says),
     offers: [{ command: 'file restore', options: { path: '/srv/app', from: 'old', ...scenario.typed } }],
+  });
+});
+
+test.each(['-wal', '-journal'])('a database is not replaced under its current %s', async (suffix) => {
+  await expect(planRestore(logIn(['live'], {}, suffix))).rejects.toMatchObject({
+    failure: { why: expect.stringContaining(`${PATH}${suffix} lies beside it now`) },
+    offers: [{ command: 'file restore', options: { path: '/srv/app', from: 'old', overwrite: 'yes' } }],
   });
 });
 
@@ -80,4 +86,8 @@ test('where the folder cannot be restored, the files come back one by one', asyn
       says: expect.stringMatching(/Then move .* and then its log/),
       offers: [],
     });
+  await expect(planRestore(logIn(['live'], mounted({ mountpoint: '/srv/app' })))).rejects.toMatchObject({
+    failure: { next: `stop its program first. Then move ${PATH}-wal away, and restore the file` },
+    offers: [],
+  });
 });
