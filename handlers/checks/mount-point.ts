@@ -4,7 +4,9 @@ import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { FileFacts } from '../../src/core/node-program/nodes.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
-import { type Attempt, attempt } from '../cluster/reading/attempt.ts';
+import { cardText } from '../../src/core/text/card-text.ts';
+import { type Attempt, answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { refuseForObstacle, stoppedContainerObstacle } from '../file/restore/obstacles.ts';
 import { refusalTitleFor } from './changes/guests.ts';
 
 /** Proxmox mounts a new disk over whatever is at its path, at once and without a word (pve-container 6.1, source). */
@@ -23,7 +25,7 @@ const SYSTEM_FOLDER = /^\/(bin|etc|lib|lib64|sbin|usr|usr\/(bin|lib|sbin|share)|
 const CHOOSE_ANOTHER = 'choose a new folder as path:, and move the data there afterwards';
 
 async function checkPath(
-  { path, vmid }: ChangeOf<'add-disk' | 'attach-disk'>,
+  { kind, path, vmid }: ChangeOf<'add-disk' | 'attach-disk'>,
   context: CheckContext,
 ): Promise<readonly PlanDanger[]> {
   const guest = context.configured(vmid);
@@ -36,6 +38,12 @@ async function checkPath(
   if (SYSTEM_FOLDER.test(path)) refuse(`${path} holds the guest’s system, and the new disk would hide that`);
   const seen = await lookAtPath(guest, path, context);
   if ('failed' in seen) {
+    // A disk that is attached again may hold the data without which the container should not start.
+    if (kind === 'add-disk' && (await canLookOnceItRuns(guest, path, context))) {
+      const { next, offers } = stoppedContainerObstacle(guest);
+      const why = `The container is stopped, and only while it runs can Bascule see whether the new disk would hide files at ${path}`;
+      refuseForObstacle({ why, next: cardText`${next}, and ask again`, offers }, refusalTitleFor(guest, context));
+    }
     const says = `Whether ${path} is empty is not known: ${seen.failed}. The new disk hides all that is there, also from backups.`;
     return [{ code: 'mount-point-unknown', says, vmid }];
   }
@@ -43,6 +51,13 @@ async function checkPath(
   if (seen.value.type !== 'directory') refuse(`${path} exists, and is not a folder`);
   if (seen.value.entries !== 0) refuse(`${path} is not empty, and the new disk would hide what is in it`);
   return [];
+}
+
+/** Outside ZFS, the node reaches the files of a container only while that runs. */
+async function canLookOnceItRuns(guest: GuestDetail, path: string, { nodes }: CheckContext): Promise<boolean> {
+  const { node, status, template, vmid } = guest;
+  if (status !== 'stopped' || template || !nodes.has(node)) return false;
+  return answerOf(await attempt(() => nodes.versions(node, vmid, { path })))?.stopped === true;
 }
 
 /** The value is undefined where the node saw that nothing is at the path. */

@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { test } from 'vitest';
 import { mountPointCheck } from '../../../handlers/checks/mount-point.ts';
 import { fail } from '../../../src/core/failure.ts';
-import type { FileFacts } from '../../../src/core/node-program/nodes.ts';
+import type { FileFacts, FileVersions } from '../../../src/core/node-program/nodes.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { disks, failure, guest, off, ssh } from '../../support/commands/scenario.ts';
 import { expectFindings, NOTHING, type Row, refused, risk } from './findings.ts';
@@ -13,6 +13,9 @@ const nothingThere = ssh({
   stat: async () => fail('not-found', { what: 'w', why: 'none', next: '', reason: 'no-such-path' }),
 });
 const mountedAt = (path: string) => disks(103, { rootfs: ROOT_DISK, mp3: `${UNUSED_DISK},mp=${path}` });
+const stopped = guest(103, { status: 'stopped' });
+const outOfReach = (isStopped: boolean) =>
+  ssh({ stat: async () => failure('conflict'), versions: async () => ({ stopped: isStopped }) as FileVersions });
 const HIDES = refused('conflict', 'Disk mp3 is mounted');
 const SYSTEM = [
   '/bin',
@@ -44,6 +47,10 @@ test.each<Row>([
   ['takes a name that only begins like that of another', addDisk(), NOTHING, mountedAt('/srv/data2')],
   ...SYSTEM.map((path): Row => [`refuses ${path} without a look`, addDisk({ path }), refused('conflict', 'holds the guest’s system')]),
   ...['/var/lib/mysql', '/srv/etc'].map((path): Row => [`takes ${path}`, addDisk({ path }), NOTHING]),
+  ['refuses a stopped container whose files can be seen once it runs', addDisk(), refused('conflict', 'ct start vmid:103'), stopped, outOfReach(true)],
+  ['only warns where a start would not help', addDisk(), [risk('mount-point-unknown', 103)], stopped, outOfReach(false)],
+  ['only warns for a template, which cannot start', addDisk(), [risk('mount-point-unknown', 103)], guest(103, { status: 'stopped', template: true }), outOfReach(true)],
+  ['does not have a container started without the disk that it gets back', attachDisk(), [risk('mount-point-unknown', 103)], stopped, outOfReach(true)],
   ['does not take a failed look for an empty folder', addDisk(), [risk('mount-point-unknown', 103, 'timeout')], ssh({ stat: async () => failure('not-found') })],
 ])('the check mount-point %s', (_name, changes, finds, ...given) =>
   expectFindings(mountPointCheck, changes, finds, nothingThere, ...given),

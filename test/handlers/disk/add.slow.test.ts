@@ -35,6 +35,19 @@ describe.each(PVE_VERSIONS)('on Proxmox VE %s', (pve) => {
   });
 });
 
+test('a stopped container outside ZFS gets no disk until it runs, and its path can be checked', async () => {
+  const world = await openWithStorages('9.2', { ssh: true });
+  const container = world.guest(120)!;
+  Object.assign(container.config, { rootfs: 'fast:vm-120-disk-0,size=8G' });
+  container.running = false;
+  await world.oscar.says('disk add 120 10G /srv/new');
+  await world.oscar.reads('only while it runs');
+  await world.oscar.clicks('Start 120');
+  await world.oscar.runsIt('start CT 120');
+  await world.becomes('done', 'ct start');
+  expect(await run(world, 'disk add 120 10G /srv/new', 'add a disk to CT 120')).not.toContain('not known');
+});
+
 test('a VM without hotplug is said to need a restart', async () => {
   const world = await openWithStorages('9.2');
   configOf(world, 200)['hotplug'] = '0';
