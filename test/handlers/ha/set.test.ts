@@ -43,3 +43,19 @@ test.each([
   const plan = await planOf('ha set', { vmid: '103', ...options }, world);
   expect(calls(plan)).toEqual([[expect.stringContaining('PUT /cluster/ha/resources/'), params]]);
 });
+
+// biome-ignore format: this is a table
+test.each<[string, boolean, Record<string, string>, string, boolean]>([
+  ['keeps a strict rule strict', true, { nodes: 'ovh3,ovh1' }, 'ovh3, then ovh1, nowhere else', false],
+  ['says what that means for one node', true, { nodes: 'ovh1' }, 'ovh1, nowhere else', true],
+  ['loosens it with strict:no', true, { nodes: 'ovh1', strict: 'no' }, 'ovh1, then any other', false],
+  ['drops it for any node', true, { nodes: 'any' }, 'any node', false],
+  ['keeps a loose rule loose', false, { nodes: 'ovh1' }, 'ovh1, then any other', false],
+])('on shared storage, ha set with nodes: %s', async (_, strict, options, home, isAlone) => {
+  const world = managed();
+  world.homes = world.homes!.map((one) => ({ ...one, strict }));
+  for (const storages of Object.values(world.storages)) for (const one of storages) Object.assign(one, { shared: true });
+  const plan = await planOf('ha set', { vmid: '103', ...options }, world);
+  expect(plan.intent).toMatchObject({ home });
+  expect(plan.observations.some(({ value }) => value.includes('cannot leave it for a drain'))).toBe(isAlone);
+});
