@@ -78,3 +78,30 @@ test.each([
   expect(site.news[0]?.text).toMatch(/another cluster.*Otherwise, unlock it/);
   expect(JSON.stringify(site.news)).not.toMatch(/start it|(ct|vm) start/);
 });
+
+test.each(['qmrestore', 'qmigrate', 'qmrollback'])(
+  'the alert about a crashed guest is left alone during its %s, until that has stood still for 20 minutes',
+  (type) => {
+    const site = running({ type: 'qemu' });
+    site.is('stopped');
+    expect(site.passes(30)).toHaveLength(1);
+    const { log } = site.task(type);
+    site.passes(30, (minute) => minute % 10 || log.push(`progress ${minute}%`));
+    site.passes(15);
+    expect(site.news).toHaveLength(1);
+    site.passes(10);
+    expect(site.news.slice(1)).toMatchObject([{ advice: { id: 'stop-task' } }]);
+  },
+);
+
+test('a repair that begins late gets its own time, although the guest has long been down', () => {
+  const site = running();
+  const backup = site.task('vzdump');
+  site.is('stopped', 'backup');
+  site.passes(18);
+  site.ends(backup, 'job errors');
+  site.task('vzmigrate');
+  site.is('stopped', 'migrate');
+  expect(site.passes(19)).toEqual([]);
+  expect(site.passes(3)).toHaveLength(1);
+});
