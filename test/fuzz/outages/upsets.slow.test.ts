@@ -14,11 +14,14 @@ const GIVEN_UP = 354_772_889;
 const ONLY_MOVED = 354_772_923;
 /** In this one an earlier result is drawn again before monitoring has seen the last recovered guest run. */
 const JUST_RECOVERED = 354_772_922;
+/** In these the bot crashes just after it has ended a receive, and just after it has moved a config. */
+const STEP_HAS_WORKED = [152_076_371, 725_673_011];
 
 const askedFor = process.env['BASCULE_OUTAGES'];
 const fresh = Array.from({ length: Number(askedFor ?? (IS_FULL_RUN ? 40 : 0)) }, (_, index) => SEED + index);
 
-const seeds = new Set([...(askedFor === undefined ? [...SAMPLE, GIVEN_UP, ONLY_MOVED, JUST_RECOVERED] : []), ...fresh]);
+const known = [...SAMPLE, GIVEN_UP, ONLY_MOVED, JUST_RECOVERED, ...STEP_HAS_WORKED];
+const seeds = new Set([...(askedFor === undefined ? known : []), ...fresh]);
 
 for (const scenario of [...seeds].map(upsetScenarioOf)) {
   test(`no guest runs twice, and no change is deleted unasked, with ${describeScenario(scenario)}`, async () => {
