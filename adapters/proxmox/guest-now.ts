@@ -48,6 +48,11 @@ function currentValues(settings: GuestSettings): Record<string, string> {
   return values;
 }
 
+export async function findNodeOfGuest(cluster: ProbedCluster, vmid: number): Promise<string | undefined> {
+  const rows = await cluster.read(apiReads.resources(), ResourcesAnswer);
+  return rows.filter(isGuestResource).find((row) => row.vmid === vmid)?.node;
+}
+
 /** Every destroy leaves a task on its node, also that of somebody at a shell. */
 export async function wasGuestDestroyed(
   cluster: ProbedCluster,

@@ -1,7 +1,14 @@
 import type { Clock } from '../../src/core/clock.ts';
 import type { ClusterConnection } from '../../src/core/cluster/cluster.ts';
 import { ProxmoxClient, type ProxmoxClientOptions } from './client.ts';
-import { findLastStart, findOutdatedInList, hasLeftBackupLock, readGuestNow, wasGuestDestroyed } from './guest-now.ts';
+import {
+  findLastStart,
+  findNodeOfGuest,
+  findOutdatedInList,
+  hasLeftBackupLock,
+  readGuestNow,
+  wasGuestDestroyed,
+} from './guest-now.ts';
 import { answersAnywhere } from './hanging-entry.ts';
 import { probedCluster } from './probe.ts';
 import { RawReader } from './raw-reader.ts';
@@ -36,6 +43,7 @@ export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
     writer: new ProxmoxWriter(client, options.clock, { ...DEFAULT_TASK_POLLING, ...options.patience }),
     guestLookup: {
       find: (expected) => readGuestNow(probed, expected),
+      nodeOf: (vmid) => findNodeOfGuest(probed, vmid),
       findOutdatedInList: (vmids) => findOutdatedInList(probed, vmids),
       hasLeftBackupLock: (spot) => hasLeftBackupLock(probed, spot),
       lastStart: (spot, since) => findLastStart(probed, spot, { intentAt: since, now: options.clock.now() }),

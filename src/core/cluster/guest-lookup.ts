@@ -19,6 +19,8 @@ export interface CurrentGuest extends GuestLocation, Pick<Guest, 'name' | 'statu
 export interface GuestLookup {
   /** Searches the expected node first, and then the whole cluster. */
   find(expected: GuestLocation): Promise<CurrentGuest | undefined>;
+  /** The node that has the guest's config, even if that node is off. */
+  nodeOf(vmid: number): Promise<string | undefined>;
   /** Whether a guest with this vmid was destroyed on that node after `since`, which is in epoch milliseconds. */
   wasDestroyed(location: GuestLocation, since: number): Promise<boolean>;
   /** The UPID of the guest's newest start on that node after `since`, unless that start failed. */

@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { canonicalJson, type Json } from '../basics/json.ts';
 import type { CausedChange, ChangedGuest } from '../changes/change.ts';
 import type { CommandOffer, Fact } from '../chat/card.ts';
+import type { GuestLocation } from '../cluster/guest-lookup.ts';
 import type { PlanDangerCode } from './danger-codes.ts';
 import type { Effect } from './effects.ts';
 import { type Lock, targetLock } from './lock-names.ts';
@@ -336,6 +337,11 @@ export interface UndoCall {
   readonly needsMarker: boolean;
   /** The call is made only if the step's task was killed and has left its guest locked. It stands first. */
   readonly ifLocked?: true;
+  /**
+   * The call is made only if the guest belongs to `home`, and was not started on `elsewhere` during the run. If not, the
+   * step `stays`.
+   */
+  readonly ifAtHome?: { readonly home: GuestLocation; readonly elsewhere: string };
   /** This probe must come true before the next undo call is made. */
   readonly settle?: PlannedStep['settle'];
 }
@@ -389,12 +395,13 @@ function approvedPartOfStep(step: PlannedStep) {
     stage,
     gate,
     onlyIf,
-    undo: (undo ?? []).map(({ call, probe, needsMarker, settle, ifLocked }) => ({
+    undo: (undo ?? []).map(({ call, probe, needsMarker, settle, ifLocked, ifAtHome }) => ({
       call,
       probe,
       needsMarker,
       settle,
       ifLocked,
+      ifAtHome,
     })),
   };
 }

@@ -58,7 +58,9 @@ test('a guest that fails to start is given back, and the others start, also acro
   expect(starts(world)).toEqual([101, 102, 103]);
   expect(runningOn(world, 'pve1')).toEqual([102, 103]);
   expect(world.guest(101)?.node).toBe('pve2');
-  await world.oscar.reads('FAILED, 2 of 3 done', '✗ 101', 'Replication 101-0 stays disabled', 'Retry 101');
+  await world.oscar.reads('FAILED, 2 of 3 done', '✗ 101', 'Enabling replication job 101-0', 'Retry 101');
+  const isDisabled = (id: string) => world.simulator.world.state.jobs.get(id)?.disable === true;
+  expect(['101-0', '102-0'].map(isDisabled)).toEqual([false, true]);
 });
 
 test.each([

@@ -79,15 +79,15 @@ describe('the plan to recover a guest', () => {
   });
 });
 
-test('a start that fails gives the guest back to its node, and its replication stays disabled', async () => {
+test('a start that fails gives the guest back to its node, and its replication is enabled again', async () => {
   const world = await openWithReplica();
   world.guest(104)!.startFails = 'no such device';
   await world.simulator.unplug('ovh2');
   await approveRecovery(world);
   await world.becomes('failed', 'ct recover');
-  expect(await world.oscar.reads('Replication 104-0 stays disabled')).toContain('startup for container');
+  expect(await world.oscar.reads('startup for container')).not.toContain('stays disabled');
   expect(place(world)).toEqual({ node: 'ovh2', running: false });
-  expect(disabled(world)).toBe(true);
+  expect(disabled(world)).toBe(false);
 });
 
 const starts = (world: World) => world.simulator.effects.all.filter(({ kind, id }) => kind === 'start' && id === '104');
@@ -141,17 +141,39 @@ test('its node, only cut off, is there again while the bot waits for a lost answ
 });
 
 // biome-ignore format: this is a table
-test.each<[string, (world: World) => Promise<void> | void, string, string]>([
-  ['its node is back', (world) => world.simulator.plug('ovh2'), 'ovh2 is back', 'Replication 104-0 stays disabled'],
-  ['its node answers', bootCutOff, 'ovh2 still runs', 'Replication 104-0 stays disabled'],
-  ['nobody knows what its node did', (world) => world.clock.passes(10 * 60_000), 'the bot was away for 10 min', 'ovh2 may have been on meanwhile'],
-])('a restarted bot gives the guest back, and does not start it, if %s', async (_, meanwhile, why, also) => {
+test.each<[string, (world: World) => Promise<void> | void, string]>([
+  ['its node is back', (world) => world.simulator.plug('ovh2'), 'ovh2 is back'],
+  ['its node answers', bootCutOff, 'ovh2 still runs'],
+  ['nobody knows what its node did', (world) => world.clock.passes(10 * 60_000), 'the bot was away for 10 min'],
+])('a restarted bot gives the guest back with its replication, and does not start it, if %s', async (_, meanwhile, why) => {
   const world = await openWithOvh2Off();
   await diesBeforeTheStart(world, () => meanwhile(world));
   await world.becomes('failed', 'ct recover');
-  await world.oscar.reads(`not done, ${why}`, also);
+  await world.oscar.reads(`not done, ${why}`);
   expect(starts(world)).toEqual([]);
-  expect(world.guest(104)!.node).toBe('ovh2');
+  expect([world.guest(104)!.node, disabled(world)]).toEqual(['ovh2', false]);
+});
+
+const movesByHand = ({ simulator, guest }: World, node: string) => simulator.world.reassign(guest(104)!, node);
+
+async function runsAndIsMovedBack(world: World): Promise<void> {
+  const upid = world.simulator.tasks.start({ node: 'ovh1', type: 'vzstart', id: '104' }, async () => {});
+  await expect.poll(() => world.simulator.tasks.find(upid)?.status).not.toBe('running');
+  movesByHand(world, 'ovh2');
+}
+
+test.each<[string, (world: World) => Promise<void> | void]>([
+  ['somebody has moved the guest to a third node', (world) => movesByHand(world, 'ovh4')],
+  ['the guest has run elsewhere, and was moved back by hand', runsAndIsMovedBack],
+])('a recovery that is given up leaves replication disabled if %s', async (_, meanwhile) => {
+  const world = await openWithOvh2Off();
+  await diesBeforeTheStart(world, async () => {
+    await meanwhile(world);
+    await world.simulator.plug('ovh2');
+  });
+  await world.becomes('failed', 'ct recover');
+  await world.oscar.reads('Replication 104-0 stays disabled');
+  expect(disabled(world)).toBe(true);
 });
 
 test('a bot that ends while the guest starts: the next one goes on, and nothing is done twice', async () => {

@@ -6,7 +6,7 @@ import { countMissedEndangeredJobs } from './aftermath.ts';
 import { recheckAllDisks, seeMissingVolume } from './disk-checks.ts';
 import { unfinishedFailoverOf } from './failover.ts';
 import { type HaContext, sidOfVmid } from './memory.ts';
-import { findMissedOutage, forgetRemovedJobs } from './missed-outage.ts';
+import { findMissedOutage, forgetRemovedJobs, noteJobsDisabledByOutage } from './missed-outage.ts';
 import { namesMissingDisk } from './missing-disks.ts';
 
 /** Remembers the replication jobs and their last syncs, from which the data loss of a failover is worked out. */
@@ -31,6 +31,7 @@ export function seeConfiguredReplicas(context: HaContext, data: unknown): void {
   }
   countMissedEndangeredJobs(memory);
   forgetRemovedJobs(memory);
+  noteJobsDisabledByOutage(context);
 }
 
 /** A job that is being removed deletes its copy, also if it is disabled (pve-guest-common 6.0). */
@@ -72,6 +73,7 @@ export function seeReplicaStates(context: HaContext, node: string, data: unknown
       stored?.lastSync === lastSync && stored.due === due && stored.source === source && stored.target === target;
     if (!isUnchanged || stored.isPast) memory.replicas[id] = { guest, target, source, lastSync, due };
   }
+  noteJobsDisabledByOutage(context);
 }
 
 /** Returns when the run after the last successful one begins, or has begun. */

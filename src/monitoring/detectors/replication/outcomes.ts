@@ -19,6 +19,7 @@ const VERDICT_LASTS = 10 * MINUTE;
 
 const UNREAD: Verdict = { state: 'unknown', why: 'its node has not reported the state of its job' };
 const RELIED_ON: Verdict = { state: 'unknown', why: 'its job is disabled, although HA relies on it' };
+const LEFT_DISABLED: Verdict = { state: 'bad', why: 'its job was disabled during an outage, and is still off' };
 
 export function replicaOutcomes(memory: ReplicationMemory, world: DetectorWorld, at: number): Outcome[] {
   if (!memory.begun) return [{ question: 'replica', state: 'unknown', why: 'the replication jobs were not read' }];
@@ -32,15 +33,22 @@ export function replicaOutcomes(memory: ReplicationMemory, world: DetectorWorld,
   return outcomes;
 }
 
+/** A job that somebody has paused promises nothing. But HA may rely on it, or an outage may have left it so. */
+function outcomeOfDisabledJob({ row }: ReplicationJobMemory, world: DetectorWorld): Outcome | undefined {
+  const guest = guestOfReplicationJob(row, world);
+  const about = { question: 'replica', guest, node: row.source, subject: row.target } as const;
+  if (world.guests[guest.vmid]?.hastate === 'started') return { ...RELIED_ON, ...about };
+  const node = world.outageThatDisabled?.(row.id);
+  if (node === undefined) return undefined;
+  const alsoCoveredBy = [ALERT_KEYS.node.of({ node }), `failover/${node}`];
+  return { ...LEFT_DISABLED, ...about, alertKey: replicationIncident(row.id), alsoCoveredBy };
+}
+
 function outcomeOfJob(job: ReplicationJobMemory, world: DetectorWorld, at: number): Outcome | undefined {
   const { row, seenAt = 0, verdict = UNREAD } = job;
   if (row.remove_job !== undefined) return undefined;
+  if (row.disable) return outcomeOfDisabledJob(job, world);
   const guest = guestOfReplicationJob(row, world);
-  // A disabled job promises nothing, but HA would start the guest from whatever it has left.
-  if (row.disable)
-    return world.guests[guest.vmid]?.hastate === 'started'
-      ? { ...RELIED_ON, question: 'replica', guest, node: row.source, subject: row.target }
-      : undefined;
   const isOutdated = at - seenAt > VERDICT_LASTS;
   if (isOutdated && !(guest.vmid in world.guests)) return undefined;
   const lastSync = lastSyncOfJob(row, world);

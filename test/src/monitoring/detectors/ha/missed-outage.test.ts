@@ -1,7 +1,11 @@
 import { expect, test } from 'vitest';
 import type { DetectorWorld } from '../../../../../src/core/alerts/news.ts';
 import type { HaContext, HaMemory } from '../../../../../src/monitoring/detectors/ha/memory.ts';
-import { jobsDisabledSinceOutage, noteEnabledJobs } from '../../../../../src/monitoring/detectors/ha/missed-outage.ts';
+import {
+  jobsDisabledSinceOutage,
+  noteEnabledJobs,
+  noteJobsDisabledByOutage,
+} from '../../../../../src/monitoring/detectors/ha/missed-outage.ts';
 import { T0 } from '../../timeline.ts';
 
 const JOB = '103-0';
@@ -61,4 +65,31 @@ test.each<[string, (site: Site) => unknown]>([
   const site = new Site().loses('a').disables();
   happens(site);
   expect(jobsDisabledSinceOutage(site.memory, site.guests, 'a')).toEqual([{ id: JOB, mayEnable: false }]);
+});
+
+// biome-ignore format: this is a table
+test.each<[string, object, string | undefined]>([
+  ['while its node is away', { open: {} }, 'a'],
+  ['just after its node has returned', { backAt: T0 - 599 }, 'a'],
+  ['later', { backAt: T0 - 600 }, undefined],
+])('a job that is found disabled %s is put down to the outage, or not', (_, node, blamed) => {
+  const { memory } = new Site().loses('a').disables();
+  Object.assign(memory.nodes['a']!, node);
+  noteJobsDisabledByOutage({ memory, at: T0 });
+  expect(memory.disabledByOutage?.[JOB]).toBe(blamed);
+});
+
+test.each<[string, (memory: HaMemory) => unknown]>([
+  ['enabled', ({ jobs }) => delete jobs[JOB]!.disabled],
+  ['removed', ({ jobs }) => delete jobs[JOB]],
+])('such a job is remembered over later outages, until it is %s', (_, happens) => {
+  const site = new Site().loses('a', { backSince: 1 }).disables();
+  const { memory } = site;
+  noteJobsDisabledByOutage({ memory, at: T0 });
+  site.loses('a', { backSince: 9000 });
+  noteJobsDisabledByOutage({ memory, at: T0 });
+  expect(memory.disabledByOutage).toEqual({ [JOB]: 'a' });
+  happens(memory);
+  noteJobsDisabledByOutage({ memory, at: T0 });
+  expect(memory.disabledByOutage).toBeUndefined();
 });

@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
 import { MINUTE } from '../../../../../src/core/basics/time-units.ts';
+import { memoryOf } from '../../../../../src/monitoring/detectors/detector-list.ts';
+import { haDetector } from '../../../../../src/monitoring/detectors/ha/index.ts';
 import { jobOf, NINE, Node } from './replicating-node.ts';
 
 test('the disabled job of a guest under HA takes the tick away', () => {
@@ -11,6 +13,17 @@ test('the disabled job of a guest under HA takes the tick away', () => {
     NINE,
   );
   expect(node.states(NINE)).toEqual(['unknown']);
+});
+
+test('a job that an outage has left disabled is bad, and one that is paused later is not', () => {
+  const node = new Node();
+  node.looks([jobOf(100, { disable: 1 })], NINE);
+  memoryOf(node.memory.parts, haDetector).disabledByOutage = { '100-0': 'ovh2' };
+  node.looks([jobOf(100, { disable: 1 })], NINE + MINUTE);
+  expect(node.states(NINE + MINUTE)).toEqual(['bad']);
+  node.looks([jobOf(100)], NINE + 2 * MINUTE);
+  node.looks([jobOf(100, { disable: 1 })], NINE + 3 * MINUTE);
+  expect(node.states(NINE + 3 * MINUTE)).toEqual([]);
 });
 
 test('a replica is unknown until its node has reported it, and when that is long ago; a disabled job promises nothing', () => {
