@@ -99,6 +99,7 @@ function listResources(call: RouteCall): ApiRow[] {
   if (isWanted('storage')) {
     for (const storage of call.state.storages.values()) {
       if (!hasPrivilege(call, `/storage/${storage.id}`, 'Datastore.Audit')) continue;
+      if (storage.isDisabled) continue;
       for (const node of storage.nodes ?? nodes.map(({ name }) => name)) rows.push(storageRow(call, node, storage));
     }
   }

@@ -34,6 +34,7 @@ const maySeeStorage = (call: RouteCall, id: string) =>
 
 function usageRow(call: RouteCall, storage: SimulatedStorage) {
   const settings = { type: storage.type, content: storage.content.join(','), shared: Number(storage.shared) };
+  if (storage.isDisabled) return { ...settings, active: 0, enabled: 0, total: 0, used: 0, avail: 0 };
   if (storage.offline || call.world.listingError(call.node.name, storage.id))
     return { ...settings, active: 0, enabled: 1, total: 0, used: 0, avail: 0 };
   const used = call.world.thinPools.reportedUse(call.node.name, storage);
@@ -41,7 +42,11 @@ function usageRow(call: RouteCall, storage: SimulatedStorage) {
   return { ...settings, active: 1, enabled: 1, total: storage.total, used, avail };
 }
 
-function matchesFilters(storage: SimulatedStorage, { storage: id, content, target }: RouteCall['params']): boolean {
+function matchesFilters(
+  storage: SimulatedStorage,
+  { storage: id, content, target, enabled }: RouteCall['params'],
+): boolean {
+  if (enabled === '1' && storage.isDisabled) return false;
   if (id !== undefined && storage.id !== id) return false;
   const allowed = [...storage.content, ...storage.content.map(genericContentType)];
   if (content !== undefined && !splitList(content).some((type) => allowed.includes(type))) return false;
@@ -59,8 +64,11 @@ function listStorages(call: RouteCall): ApiRow[] {
   });
 }
 
-const requestedStorage = (call: RouteCall): SimulatedStorage =>
-  requireStorageOnNode(call, call.params.storage as string);
+function requestedStorage(call: RouteCall): SimulatedStorage {
+  const storage = requireStorageOnNode(call, call.params.storage as string);
+  if (storage.isDisabled) throw serverError(`storage '${storage.id}' is disabled`);
+  return storage;
+}
 
 /**
  * A backup needs rights on its guest, and a snippet the right to manage the storage. Lists leave out what the caller
@@ -169,6 +177,7 @@ function configRow(storage: SimulatedStorage, digest: string): ApiRow {
   if (storage.type === 'rbd') row.pool = 'vms';
   Object.assign(row, storage.place);
   if (storage.shared) row.shared = 1;
+  if (storage.isDisabled) row.disable = 1;
   if (storage.nodes) row.nodes = storage.nodes.join(',');
   return row;
 }

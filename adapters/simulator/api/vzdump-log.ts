@@ -12,7 +12,12 @@ import { canSnapshot } from './snapshot-tasks.ts';
 const ONLINE_AGAIN = 'INFO: guest is online again after <1 seconds';
 
 /** Returns the mode that is really used. For a snapshot vzdump has looked at the disks before, and logs them first. */
-export function logModeAndContents(call: RouteCall, guest: SimulatedGuest, run: TaskRun): string {
+export function logModeAndContents(
+  call: RouteCall,
+  guest: SimulatedGuest,
+  storage: SimulatedStorage,
+  run: TaskRun,
+): string {
   let mode = call.params.mode ?? 'snapshot';
   if (!guest.running) mode = 'stop';
   if (mode === 'snapshot') {
@@ -28,11 +33,31 @@ export function logModeAndContents(call: RouteCall, guest: SimulatedGuest, run: 
   if (mode !== 'snapshot') logContents(guest, run);
   if (guest.running && mode === 'stop') run.log('INFO: stopping virtual guest');
   if (mode === 'suspend') {
+    if (guest.kind === 'lxc' && storage.type === 'nfs' && !call.node.tmpdir) copyToShare(guest, storage, run);
     run.log('INFO: suspending guest');
     run.log('INFO: resuming guest');
     run.log(ONLINE_AGAIN);
   }
   return mode;
+}
+
+/** Without a `tmpdir`, vzdump makes its temporary folder beside the archives. The name stands for one with a time. */
+export const temporaryFolder = ({ kind, vmid }: SimulatedGuest, { id, path = `/mnt/pve/${id}` }: SimulatedStorage) =>
+  `${path}/dump/vzdump-${kind}-${vmid}-2027_01_04-22_26_47.tmp`;
+
+function copyToShare(guest: SimulatedGuest, storage: SimulatedStorage, run: TaskRun): void {
+  run.log(
+    'INFO: temporary directory is on NFS, disabling xattr and acl support, consider configuring a local tmpdir via /etc/vzdump.conf',
+  );
+  if (!storage.squashesRoot) return;
+  const folder = temporaryFolder(guest, storage);
+  run.log(`ERROR: rsync: [generator] chown "${folder}/." failed: Operation not permitted (1)`);
+  run.log(
+    'ERROR: rsync error: some files/attrs were not transferred (see previous errors) (code 23) at main.c(1394) [sender=3.5.0]',
+  );
+  throw new Error(
+    `command 'rsync --stats -h --numeric-ids -aH --delete /proc/7811/root//./ ${folder}' failed: exit code 23`,
+  );
 }
 
 /** `rootfs` gets -1, so that it comes before every mount point. */

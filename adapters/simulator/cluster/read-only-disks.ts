@@ -4,8 +4,8 @@ import type { ClusterState, SimulatedGuest, SimulatedStorage } from './state.ts'
 import type { SimulatorClock } from './types.ts';
 
 /**
- * The ext4 of a container goes read-only when its storage fails writes: a stopped thin pool, a full directory, or thick
- * LVM whose device is gone (recorded with Linux 7.2). Only a restart undoes that, and no answer of Proxmox shows it.
+ * The ext4 of a container goes read-only when its storage fails writes: a stopped thin pool, a full directory, a
+ * read-only or stale share, or thick LVM whose device is gone (recorded with Linux 7.2). Only a restart undoes that, and no answer of Proxmox shows it.
  */
 
 interface DiskHost {
@@ -28,6 +28,9 @@ export class ReadOnlyDisks {
   /** The read-only disks of each container, by their keys in its config, and when that run of it began. */
   readonly #harmed = new Map<SimulatedGuest, Map<string, number | undefined>>();
 
+  /** The `node/storage` of SAN volumes whose multipath has stopped queueing. */
+  readonly #cutOff = new Set<string>();
+
   constructor(world: DiskHost) {
     this.#world = world;
   }
@@ -41,6 +44,10 @@ export class ReadOnlyDisks {
       if (!this.#failsWrites(node, storage)) this.#stoppedAt.delete(key);
       else if (!this.#stoppedAt.has(key)) this.#stoppedAt.set(key, this.#world.clock.now());
     }
+  }
+
+  setCutOff(node: string, storage: SimulatedStorage, isCutOff: boolean): void {
+    this.change(storage, () => this.#cutOff[isCutOff ? 'add' : 'delete'](`${node}/${storage.id}`));
   }
 
   /** Does what an error of the file system does, or `mount -o remount`. */
@@ -59,6 +66,8 @@ export class ReadOnlyDisks {
   }
 
   #failsWrites(node: string, storage: SimulatedStorage): boolean {
+    if (storage.takesNoWrites || storage.mountState === 'stale' || this.#cutOff.has(`${node}/${storage.id}`))
+      return true;
     if (storage.hasThinPool) return this.#world.thinPools.isStopped(node, storage);
     if (hasTrait(storage.type, 'thick')) return storage.offline === true;
     return hasTrait(storage.type, 'image-files') && this.#world.used(node, storage) >= FULL_FROM * storage.total;

@@ -32,6 +32,9 @@ export function assertGuestCanStart(world: World, guest: SimulatedGuest, node: s
   // A node cannot execute the init of a container that is made for another processor.
   if (guest.kind === 'lxc' && (guest.config.arch === 'arm64') !== (architecture === 'aarch64'))
     throw new Error(`startup for container '${guest.vmid}' failed`);
+  // ext4 cannot replay its journal on a share that is exported read-only.
+  const rootStorage = world.state.storages.get(String(guest.config.rootfs).replace(/:.*/s, ''));
+  if (rootStorage?.takesNoWrites) throw new Error(`startup for container '${guest.vmid}' failed`);
   const scriptKeys = isLiveMigration ? /^hookscript$/ : /^(hookscript|cicustom)$/;
   const exists = (volid: string) =>
     world.volumes.some((volume) => volume.volid === volid && (volume.node ?? node) === node);

@@ -219,6 +219,14 @@ export interface SimulatedStorage {
   offlineSince?: number;
   /** The bytes of `total` that only root may use. */
   reserved?: number;
+  /** It is exported read-only. Proxmox and `stat -f` go on calling it healthy. */
+  takesNoWrites?: boolean;
+  /** Its export was replaced. */
+  mountState?: 'stale' | 'ok';
+  /** Root counts as the user nobody on it, and may write to `dump/`. */
+  squashesRoot?: boolean;
+  /** It is switched off in Proxmox. */
+  isDisabled?: boolean;
   /** Its Backup Server refuses new backups with this error. */
   writeError?: string;
 }
@@ -354,6 +362,8 @@ export interface NodeState {
   isGoingDown?: boolean;
   /** Its pvestatd has hung for over five minutes, so nothing is known of it, its guests and its storages. */
   hasNoReports?: boolean;
+  /** The `tmpdir` of its vzdump.conf. */
+  tmpdir?: string;
   /** The `exclude-path` of its vzdump.conf. */
   excludedPaths?: string[];
   /** Health of ZFS pools that are not ONLINE. */

@@ -7,28 +7,39 @@ import type { FactsQuestion, FactsQuestions } from './question.ts';
 
 const PORTALS = ['10.20.1.10', '10.20.2.10'];
 
-const stateOf = cachePerObject((_: World) => ({ isThere: false, cut: new Set<string>() }));
+const stateOf = cachePerObject((_: World) => ({ isThere: false, queues: true, cut: new Set<string>() }));
 
-export function addSan(world: World): void {
-  stateOf(world).isThere = true;
+/** Without `queues`, multipath has a limited `no_path_retry`, and fails writes while it has no path. */
+export function addSan(world: World, { queues = true } = {}): void {
+  Object.assign(stateOf(world), { isThere: true, queues });
 }
 
 export function setSanPath(world: World, node: string, path: 0 | 1, up: boolean): void {
   const { cut } = stateOf(world);
   if (up) cut.delete(`${node}/${path}`);
   else cut.add(`${node}/${path}`);
+  if (stateOf(world).queues) return;
+  const isCutOff = PORTALS.every((_, index) => cut.has(`${node}/${index}`));
+  for (const storage of world.storagesOf(node).filter(({ type }) => type === 'lvm'))
+    world.readOnlyDisks.setCutOff(node, storage, isCutOff);
 }
 
 /** `facts` returns undefined where the real question would hang. */
-const sanQuestion = (facts: (up: boolean[]) => object | undefined): FactsQuestion => ({
+const sanQuestion = (facts: (up: boolean[], queues: boolean) => object | undefined): FactsQuestion => ({
   answer({ world, node }) {
-    const { isThere, cut } = stateOf(world);
+    const { isThere, cut, queues } = stateOf(world);
     if (!isThere) return { state: 'absent', why: 'there is no SAN' };
-    const found = facts(PORTALS.map((_, path) => !cut.has(`${node}/${path}`)));
+    const found = facts(
+      PORTALS.map((_, path) => !cut.has(`${node}/${path}`)),
+      queues,
+    );
     if (!found) return { state: 'hangs', why: 'no answer within 20 s' };
     return { state: 'ok', facts: found };
   },
 });
+
+/** A lost session is FAILED at first, and FREE once the kernel has given it up. */
+const lostSession = (queues: boolean): string => (queues ? 'FAILED' : 'FREE');
 
 const VOLUME_GROUP = {
   name: 'san',
@@ -39,7 +50,10 @@ const VOLUME_GROUP = {
   autoactivated: 0,
 };
 
-const lvmOnSan = sanQuestion((up) => (up.includes(true) ? { groups: [VOLUME_GROUP], thin: [] } : undefined));
+const lvmOnSan = sanQuestion((up, queues) => {
+  if (up.includes(true)) return { groups: [VOLUME_GROUP], thin: [] };
+  return queues ? undefined : { groups: [], thin: [] };
+});
 
 /** By node, the ten-minute periods in which LVM's tools have scanned its disks in vain. */
 const scansOf = cachePerObject((_: World) => new Map<string, Set<number>>());
@@ -54,19 +68,24 @@ function scanDisksInVain(world: World, node: string): void {
 }
 
 export const sanQuestions: FactsQuestions = {
-  multipath: sanQuestion((up) => {
+  multipath: sanQuestion((up, queues) => {
+    const whileLimited = up.includes(true) ? '12 chk' : 'off';
     const paths = up.map((isUp, path) => ({
       dev: `sd${'cd'[path]}`,
       kernel: isUp ? 'active' : 'failed',
       check: isUp ? 'ready' : 'faulty',
     }));
-    return { maps: [{ name: 'san-vms', uuid: '36001405a1b2c3d4e5f60718293a4b5c6', queueing: 'on', paths }] };
+    return {
+      maps: [
+        { name: 'san-vms', uuid: '36001405a1b2c3d4e5f60718293a4b5c6', queueing: queues ? 'on' : whileLimited, paths },
+      ],
+    };
   }),
-  iscsi: sanQuestion((up) => ({
+  iscsi: sanQuestion((up, queues) => ({
     sessions: PORTALS.map((portal, path) => ({
       target: 'iqn.2020-01.org.example:san',
       portal,
-      state: up[path] ? 'LOGGED_IN' : 'FAILED',
+      state: up[path] ? 'LOGGED_IN' : lostSession(queues),
     })),
   })),
   lvm: {
