@@ -5,6 +5,17 @@ import { mounted, nodeWith } from '../storage-node.ts';
 const titles = (question: string, { facts }: { facts: unknown }) =>
   new StorageDriver('', {}).titles(6, { [`ssh:ovh1/${question}`]: facts });
 
+test('a share without guests is not asked about writes, and one with writable disks refuses none', async () => {
+  const answer = await nodeWith({
+    stat: 'exit 0',
+    '/proc/self/mountinfo': mounted('/mnt/pve/dumps') + mounted('/mnt/pve/nas'),
+    '/etc/pve/storage.cfg': 'nfs: nas\n\tserver nas\n\texport /a\n',
+    '/etc/pve/lxc/101.conf': 'rootfs: nas:101/a.raw\nmp0: nas:101/missing.raw,mp=/x\n',
+    '/mnt/pve/nas/images/101/a.raw': '',
+  })('shares');
+  expect(answer.facts.mounts.map(({ unwritable }: { unwritable?: number[] }) => unwritable)).toEqual([undefined, []]);
+});
+
 test('each mount has its state, its storages and the guests that use it now', async () => {
   const answer = await nodeWith({
     stat: `case "$5" in *nas) why='Stale file handle';; *win) why='Host is down';; '/srv/à la carte') exit 0;; esac

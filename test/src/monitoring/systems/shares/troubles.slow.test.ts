@@ -113,3 +113,27 @@ test('a share that hangs is one incident, also after Proxmox has noticed', async
   await world.oscar.reads('Resolved: Share backups works again');
   expect(await storageAlerts(world)).toEqual(['resolved: share-trouble, share-ok']);
 });
+
+test.each([
+  ['a running guest', [103], ['critical: Share “nas” READ-ONLY on ovh2']],
+  ['only a stopped guest', [104], []],
+  ['no guest', [], []],
+])('a share that refuses the writes of %s', (_, unwritable, titles) => {
+  expect(driver().titles(3, at2('ok', { guests: [103, 104], unwritable }))).toEqual(titles);
+});
+
+test('a share that refuses writes is not called well when its guests stop, since they could not start again', () => {
+  const shares = driver();
+  shares.minutes(3, at2('ok', { guests: [103], unwritable: [103] }));
+  const rows = listed('available')['/cluster/resources'].map((row) =>
+    'vmid' in row ? { ...row, status: 'stopped' } : row,
+  );
+  expect(shares.titles(3, { '/cluster/resources': rows })).toEqual([]);
+  expect(shares.titles(1, at2('ok', { guests: [103], unwritable: [] }))).toEqual(['info: Share nas works again']);
+});
+
+test('under running guests, a stale share is unmounted only after they have stopped', () => {
+  expect(driver().minutes(3, at2('stale', { guests: [103] }))[0]).toContain(
+    'Next: stop these guests, unmount it on ovh2',
+  );
+});
