@@ -24,7 +24,7 @@ export interface ProxmoxTimeouts {
 
 export const DEFAULT_PROXMOX_TIMEOUTS: ProxmoxTimeouts = { connect: 5_000, local: 10_000, read: 35_000, write: 65_000 };
 
-const MAX_ANSWER_BYTES = 64 * MIB;
+export const MAX_ANSWER_BYTES = 64 * MIB;
 
 export interface WireOptions {
   readonly tls: TlsTrust;

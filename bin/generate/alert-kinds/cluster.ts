@@ -189,6 +189,11 @@ export const BACKUPS = {
   'backup-not-covered': [['A guest is in no backup job. New guests get a day.', 'warning', 'It is in a job.']],
   'system-disk-left-out': [
     ['A backup or replica lacks the disk that its guest starts from.', 'warning', 'The newest one has that disk.'],
+    [
+      'Only Proxmox’s default leaves a mount point out of backups. Nobody is mentioned.',
+      'warning',
+      'It is in a backup, or has `backup=0`.',
+    ],
   ],
   'backup-verify-failed': [['A verify job on a Backup Server failed.', 'error', 'The backups verify or are gone.']],
   'backup-sync-failed': [['A sync job on a Backup Server failed.', ['warning', 'error'], JOB_SUCCEEDS]],
@@ -207,6 +212,7 @@ export const BACKUPS = {
   ],
   'system-backup-missing': [
     ['Something [other than a guest](#other-backups) has no recent backup.', 'notice', 'It has one.'],
+    ['vzdump has left out a container’s ACLs and attributes.', 'notice', 'A backup has them.'],
   ],
   'backup-succeeded': { reports: 'A backup job succeeded.' },
   'backup-succeeded-with-warnings': { reports: 'A backup job succeeded with warnings.' },

@@ -33,6 +33,7 @@ export const STORAGE = {
       ['warning', 'critical'],
       WORKS,
     ],
+    ['A running guest’s disk file on it refuses writes (SSH).', 'critical', WORKS],
   ],
   'zfs-degraded': [
     ['A pool is suspended or unusable, or data is damaged.', 'critical', 'The pool is healthy.'],

@@ -1,5 +1,12 @@
 import { isAccepted } from '../../../src/core/alerts/accepted.ts';
-import { type ShownOutcome, type Verdict, withoutSystemDisk } from '../../../src/core/alerts/outcome.ts';
+import type { Exception } from '../../../src/core/alerts/exception-record.ts';
+import {
+  lacksDisk,
+  type ShownOutcome,
+  type Verdict,
+  withoutMountPoints,
+  withoutSystemDisk,
+} from '../../../src/core/alerts/outcome.ts';
 import { isOwnBackup } from '../../../src/core/backups/backup-owner.ts';
 import {
   type BackupExcuse,
@@ -16,7 +23,7 @@ import type { Backup, BackupJob, Guest, GuestDetail } from '../../../src/core/cl
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
 import { scheduledRunsWithin } from '../../../src/core/pve/calendar-event.ts';
-import { disksOfCopy } from '../../../src/core/pve/copied-disks.ts';
+import { disksOfCopy, forgottenMountPoints } from '../../../src/core/pve/copied-disks.ts';
 import { inSlices, mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
 import type { BackupInventory } from './all-backups.ts';
@@ -48,6 +55,8 @@ export interface GuestBackupState {
   readonly flaw: BackupFlaw | undefined;
   /** Its newest or next backup lacks this system disk, and nobody has said that this is intended. */
   readonly missingDisk?: string | undefined;
+  /** Only Proxmox's default leaves these mount points out of its backups, and nobody has accepted that. */
+  readonly missingMounts?: readonly string[];
   /** No enabled job backs it up. */
   readonly uncovered: boolean;
   /** What it lacks on purpose. That makes it neither overdue nor uncovered. */
@@ -72,6 +81,10 @@ export async function readBackupStates(
     readCreationTimes(guests, inventory, context),
   ]);
   const disks = new Map(details.map((detail) => [detail.vmid, disksOfCopy('backup', detail).missingDisk]));
+  const vmids = new Set((await context.reader.guests()).map(({ vmid }) => vmid));
+  const forgottenKeys = (detail: GuestDetail) =>
+    forgottenMountPoints(detail, (vmid) => vmids.has(vmid)).map(({ key }) => key);
+  const mounts = new Map(details.map((detail) => [detail.vmid, forgottenKeys(detail)]));
   const monitored = Map.groupBy(
     outcomes.filter(({ question }) => question === 'backup'),
     ({ guest }) => guest?.vmid,
@@ -80,9 +93,14 @@ export async function readBackupStates(
     slice.map((guest) => {
       const seen = monitored.get(guest.vmid) ?? [];
       const ages = seen.map(
-        (one): ShownOutcome => (one.missingDisk ? { ...one, state: 'good', isAccepted: false } : one),
+        (one): ShownOutcome => (lacksDisk(one) ? { ...one, state: 'good', isAccepted: false } : one),
       );
-      const state = stateOf(guest, inventory, ages, createdAt.get(guest.vmid), context);
+      const byAge = stateOf(guest, inventory, ages, createdAt.get(guest.vmid), context);
+      const state = judgeMountPoints(
+        byAge,
+        [...(mounts.get(guest.vmid) ?? []), ...seen.flatMap((one) => one.missingMounts ?? [])],
+        exceptions,
+      );
       const missingDisk = [state.last, ...seen].find((one) => one?.missingDisk)?.missingDisk ?? disks.get(guest.vmid);
       if (!missingDisk || !state.last) return state;
       const lack = { ...withoutSystemDisk('backup', guest, missingDisk), subject: state.last.storage };
@@ -91,6 +109,19 @@ export async function readBackupStates(
       return { ...state, ...judged, last: { ...state.last, missingDisk } };
     }),
   );
+}
+
+/** The config has the mount points that the next backup will lack, and monitoring those that the last one lacked. */
+function judgeMountPoints(
+  state: GuestBackupState,
+  keys: readonly string[],
+  exceptions: readonly Exception[],
+): GuestBackupState {
+  if (keys.length === 0 || !state.last || state.uncovered) return state;
+  const missingMounts = [...new Set(keys)];
+  const lack = { ...withoutMountPoints(state.guest, missingMounts), subject: state.last.storage };
+  if (isAccepted(exceptions, lack)) return { ...state, accepted: [...state.accepted, { ...lack, isAccepted: true }] };
+  return { ...state, missingMounts };
 }
 
 function stateOf(

@@ -108,6 +108,8 @@ type BackupFacts = FailureFacts & {
   /** The run wrote to a datastore that has lost chunks, so its backups do not count yet. */
   isUnproven?: boolean;
   unfinished?: boolean;
+  /** The guests of the job that its run never came to, and that its log does not name. */
+  notReached?: readonly number[];
   logIncomplete?: boolean;
   noJobToJoin?: boolean;
   /** These guests have no job either, but the alert leaves them out while they have an exception. */

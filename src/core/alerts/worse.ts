@@ -32,7 +32,7 @@ export function isWorse(reach: Reach, problem: Problem, seen: Seen): boolean {
   if (!follows && hasOtherCause(seen, problem)) return true;
   if (problem.isAbsence) return absence !== undefined && isWorseAbsence(exception, problem, absence, seen);
   if (follows) return false;
-  if (alerts && (isOtherGuest(states, problem) || isOtherStorage(states, problem))) return true;
+  if (alerts && (isOtherGuest(states, problem) || isOtherPart(states, problem))) return true;
   // Neither one alert nor the absence of a node says anything about other faults.
   if ((alerts || isOnItsNode) && isNewFault(states, problem)) return true;
   if (problem.isRefusal) return !alerts && problem.kind === 'storage-offline';
@@ -98,8 +98,9 @@ function isWorseAbsence(exception: Exception, problem: Problem, absence: Absence
 const isOtherGuest = (seen: readonly AcceptedState[], { vmid, isOfGuest }: Problem) =>
   vmid !== undefined && isOfGuest && !seen.some((state) => hasGuests(state, [{ vmid }]));
 
-const isOtherStorage = (seen: readonly AcceptedState[], { oldOn = [] }: Problem) =>
-  oldOn.some((storage) => !seen.some(({ parts }) => parts.includes(storage)));
+/** Whether it is about a storage or a mount point that the card did not name. */
+const isOtherPart = (seen: readonly AcceptedState[], { oldOn = [], mounts = [] }: Problem) =>
+  [...oldOn, ...mounts].some((part) => !seen.some(({ parts }) => parts.includes(part)));
 
 /** An outcome has no exact kind, and a failover goes through several. For these, any state with their key counts. */
 function isNewFault(seen: readonly AcceptedState[], problem: Problem): boolean {

@@ -52,3 +52,12 @@ export const diskForDefaults = (setup: Setup): Volume | undefined =>
 
 export const describeMissingSystemDisk = (copy: CopyKind, disk: string): string =>
   `The ${copy} lacks the system disk ${disk}, so the guest cannot start from it.`;
+
+/**
+ * The mount points that are in no backup although nobody has decided that. One that belongs to another guest is judged
+ * by that guest's config.
+ */
+export const forgottenMountPoints = ({ volumes, vmid }: Setup, isGuest: (vmid: number) => boolean): readonly Volume[] =>
+  volumes.filter(
+    ({ isLeftOutByDefault, owner }) => isLeftOutByDefault && (owner === undefined || owner === vmid || !isGuest(owner)),
+  );

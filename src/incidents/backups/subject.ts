@@ -7,7 +7,7 @@ import { stated } from '../../core/text/stated.ts';
 import { followsFromFailedBackups } from '../grouping/causes.ts';
 import { isFailedBackup } from '../kinds.ts';
 import type { AlertCardContext, AlertSubject } from '../subjects/subject.ts';
-import { failedJobLines, withoutBackedUpGuests, withRetryOnceUnlocked } from './failed-backups.ts';
+import { backedUpVmids, failedJobLines, withoutBackedUpGuests, withRetryOnceUnlocked } from './failed-backups.ts';
 
 export const BACKUP_ALERTS: AlertSubject = {
   findCause(known, news) {
@@ -17,6 +17,9 @@ export const BACKUP_ALERTS: AlertSubject = {
       .find((incident) => followsFromFailedBackups(news, openMembers(incident)));
   },
   observationOf: ({ facts }) => facts?.exempt?.map(({ vmid }) => vmid).join(),
+  // That one guest is backed up again must not replace the same note about another.
+  topicOf: (news) => (news.phase === 'note' ? backedUpVmids(news).join() : undefined),
+  staysInHistory: (news) => news.phase === 'note' && backedUpVmids(news).length > 0,
   shownMembers(members, { news }, scene) {
     // An old backup is no side effect of another guest's missing job.
     const lacksJob = news.some(({ kind }) => kind === 'backup-not-covered');

@@ -57,7 +57,8 @@ export function incidentOffers(
     command.endsWith(' restore') && orders.restored?.some(({ vmid }) => String(vmid) === options['vmid']);
   const unlocks = unlockOffers(withoutBackedUpGuests(open, incident.news), scene);
   const fixes = offersToFix(incident, judge, scene.requests).filter((offer) => !restoresAgain(offer));
-  const isLocked = ({ options }: CommandOffer) => unlocks.some((one) => one.options['vmid'] === options['vmid']);
+  const isLocked = ({ options }: CommandOffer) =>
+    unlocks.some((one) => options['vmid']?.split(',').includes(one.options['vmid'] ?? ''));
   const offers = [
     ...distinctOffers([...unlocks, ...offersFromDetectors(open)]),
     ...(scene.siteOffers?.(open) ?? []),

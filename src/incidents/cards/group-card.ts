@@ -4,12 +4,14 @@ import type { Incident } from '../../core/alerts/incident.ts';
 import { guestsWithProblem } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
+import { MISSING_MOUNTS_KEY } from '../../core/alerts/outcome.ts';
 import { asText } from '../../core/basics/json.ts';
 import type { Card, CardText, Table } from '../../core/chat/card.ts';
 import { describeSubject } from '../../core/cluster/hung-reads.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
 import { listFirstNames } from '../../core/text/format.ts';
 import { vmidAndName } from '../../core/text/parts.ts';
+import { causeOfError } from '../../monitoring/detectors/backups/missed-guests.ts';
 import { ENDING_LABELS, incidentEnding } from '../grouping/ending.ts';
 import { isSystemNews } from '../grouping/system-groups.ts';
 import { isFailedBackup } from '../kinds.ts';
@@ -33,13 +35,22 @@ export function groupCard(
   // Each node runs its own part of a backup job, and may report the same error.
   const openRows = [...new Map(open.flatMap(problemRows).map((row) => [row.join(), row])).values()];
   const endedRows = ended.map((news) => [rowName(news), news.unseen ? 'no longer seen' : 'OK again']);
-  const table = membersTable([...openRows, ...endedRows]);
+  const sharedError = open.every(({ kind }) => isFailedBackup(kind)) ? sharedReason(openRows) : undefined;
+  const shownRows = sharedError ? openRows.map(([name]) => [name, 'failed']) : openRows;
+  const table = membersTable([...shownRows, ...endedRows]);
   if (state === 'resolved' || open.length === 0) return { title: endedGroupTitle(members), lines: [], table };
 
   const steps = nextSteps(open);
-  const lines = [...commonReasonLines(openRows.map(([, reason]) => reason)), ...steps.lines];
+  const reasons = sharedError ? [sharedError] : commonReasonLines(openRows.map(([, reason]) => reason));
+  const lines = [...reasons, ...steps.lines];
   const okAgainCount = ended.filter(({ unseen }) => !unseen).length;
   return { title: openTitle(open, okAgainCount), lines, table, code: steps.code };
+}
+
+/** A cause that all rows have stands once, above the table. */
+function sharedReason(rows: readonly (readonly string[])[]): string | undefined {
+  const reasons = rows.map(([, reason = '']) => reason);
+  return new Set(reasons.map(causeOfError)).size === 1 ? reasons[0] : undefined;
 }
 
 function commonReasonLines(reasons: readonly string[]): string[] {
@@ -89,7 +100,8 @@ function listSubjects(members: readonly News[]): string {
 
 const isRootCause = ({ kind }: News): boolean => KINDS[kind].topic === 'storage';
 
-export function problemLabel({ kind, facts }: News): string {
+export function problemLabel({ kind, facts, incident }: News): string {
+  if (incident === MISSING_MOUNTS_KEY) return 'Mount point NOT BACKED UP';
   if (kind === 'storage-full' && Number(facts?.percent) >= 99.5) return 'Storage FULL';
   return KINDS[kind].label;
 }
@@ -112,6 +124,7 @@ function subjectNames(news: News): readonly string[] {
   if (node && ALERT_KEYS.runningBackup.read(incident)) return [`backup on ${node}`];
   // The end of an alert about all guests names none of them.
   if (incident === 'backup-age') return ['age of backups'];
+  if (incident === MISSING_MOUNTS_KEY) return ['mount points in backups'];
   if (incident === 'backup-coverage') return ['backup coverage'];
   return [datastoreTask(news)?.target ?? facts?.jobName ?? jobId ?? ALERT_KEYS.any.read(incident)?.subject ?? incident];
 }

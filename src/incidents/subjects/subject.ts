@@ -38,6 +38,8 @@ export interface AlertSubject {
   findCause?(known: readonly Incident[], news: News): Incident | undefined;
   /** What tells news apart whose words are the same. */
   observationOf?(news: News): string | undefined;
+  /** What keeps news from replacing earlier ones of the same kind and key. */
+  topicOf?(news: News): string | undefined;
   staysInHistory?(news: News): boolean;
 
   /** Takes the place of the general body. */

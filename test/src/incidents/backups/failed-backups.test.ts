@@ -80,7 +80,7 @@ test('what failed on one node stays on the card when the job fails on the next o
   expect(shown(one)).toEqual({
     title: 'Backup FAILED: 103 nutrition, 104 mongodb, 117 wiki',
     rows: ['103 nutrition', '104 mongodb', '117 wiki'],
-    buttons: ['Retry 103', 'Retry 104', 'Retry 117'],
+    buttons: ['Retry all 3', 'Retry 103', 'Retry 104', 'Retry 117'],
   });
 });
 
@@ -90,7 +90,7 @@ test('a guest that was backed up since is no longer named, and its button is gon
     title: 'Backup FAILED: 104 mongodb',
     lines: [
       'Backed up again: 103 nutrition',
-      `104 mongodb: ${FULL}`,
+      FULL,
       'Storage: backups',
       'Next: free space on the backup storage, then retry.',
     ],
@@ -106,7 +106,7 @@ test('while the storage is full nothing is retried: what fills it comes first', 
     buttons: ['Show what fills backups'],
   });
   const [later] = told(onOvh2, storage(), storage({ kind: 'storage-ok', severity: 'info', phase: 'ends', text: 'ok' }));
-  expect(shown(later).buttons).toEqual(['Retry 103', 'Retry 104']);
+  expect(shown(later).buttons).toEqual(['Retry all 2', 'Retry 103', 'Retry 104']);
 });
 
 test('lost data has a card of its own, also while a disk is full', () => {
@@ -163,7 +163,7 @@ test('Retry asks for the mode of the run that failed', () => {
 
 test.each([
   [true, ['Unlock 117', 'Retry 103']],
-  [false, ['Retry 103', 'Retry 117']],
+  [false, ['Retry all 2', 'Retry 103', 'Retry 117']],
 ])('Retry comes into sight only when the lock is gone; still locked: %s', (isLocked, labels) => {
   const guests = [
     { vmid: 103, result: 'failed', error: 'timeout' },
@@ -178,14 +178,35 @@ const notFound = { vmid: 105, result: 'failed', error: "unable to find VM '105'"
 
 test('a destroyed guest has one row, although every node misses it', () => {
   const members = [onOvh1, onOvh2].map((news) => ({ ...news, guests: [notFound] }));
-  expect(groupCard({ state: 'open' }, members).table?.rows).toEqual([['105', notFound.error]]);
+  const { lines, table } = groupCard({ state: 'open' }, members);
+  expect([lines?.[0], table?.rows]).toEqual([notFound.error, [['105', 'failed']]]);
 });
 
 test.each([
-  ['retry-backup', ['Retry 105', 'Retry 117']],
+  ['retry-backup', ['Retry all 2', 'Retry 105', 'Retry 117']],
   ['edit-backup-job', ['Retry 117']],
-  ['test-new-backup', ['Back up 105', 'Back up 117']],
+  ['test-new-backup', ['Back up all 2', 'Back up 105', 'Back up 117']],
 ])('the advice %s comes with the buttons %j', (id, labels) => {
   const news = { ...onOvh1, guests: [notFound, ...onOvh1.guests!], advice: { id, says: '', needs: [] } };
   expect(failedBackupOffers([news]).map(({ label }) => label)).toEqual(labels);
+});
+
+test('guests that are backed up one after the other all stay off the card', () => {
+  const [one] = told(onOvh2, onOvh1, good(103), good(117));
+  expect(shown(one)).toMatchObject({ title: 'Backup FAILED: 104 mongodb', buttons: ['Retry 104'] });
+});
+
+test('one button retries the guests that a job never came to, without those that are backed up since', () => {
+  const early = { ...onOvh2, guests: [], facts: { storage: 'backups', notReached: [103, 104, 105] } };
+  const [first] = incidentOffers(told(early, good(104))[0]!, scenario, () => true);
+  expect(first).toMatchObject({ label: 'Retry all 2', options: { vmid: '103,105', storage: 'backups' } });
+});
+
+test('a button asks for no more guests than one request takes', () => {
+  const many = failed(
+    'ovh2',
+    Array.from({ length: 120 }, (_, index) => [100 + index, 'guest'] as const),
+  );
+  const [first] = failedBackupOffers([many]);
+  expect([first?.label, first?.options['vmid']?.split(',').length]).toEqual(['Retry the first 100', 100]);
 });

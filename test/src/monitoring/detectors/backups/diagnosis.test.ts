@@ -110,3 +110,24 @@ test.each([
 test('a guest that has only moved away during the run is not called destroyed', () => {
   expect(nightlyJob().fails("unable to find VM '101'").text).not.toMatch(/no longer|remove/);
 });
+
+// These lines are from a real NFS server.
+const DUMP = '/mnt/pve/backups/dump/vzdump-lxc-101-2027_01_04-22_26_47';
+
+test.each([
+  [
+    'refuses the temporary folder',
+    'root may write',
+    `unable to create temporary directory '${DUMP}.tmp' at /usr/share/perl5/PVE/VZDump.pm line 1048.`,
+    [],
+  ],
+  ['refuses the archive', 'not read-only', TAR, [`INFO: /bin/bash: line 1: ${DUMP}.tar.dat: Read-only file system`]],
+  [
+    'squashes root',
+    'tmpdir: /var/tmp',
+    "command 'rsync --stats' failed: exit code 23",
+    [`ERROR: rsync: [generator] chown "${DUMP}.tmp/." failed: Operation not permitted (1)`],
+  ],
+])('a share that %s gets the advice that worked', (_, said, error, above) => {
+  expect(nightlyJob().fails(error, ...above).text).toContain(said);
+});
