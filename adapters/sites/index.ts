@@ -1,5 +1,5 @@
 import { connect, isIP, type Socket } from 'node:net';
-import { connect as connectTls, type TLSSocket } from 'node:tls';
+import { checkServerIdentity, connect as connectTls, type TLSSocket } from 'node:tls';
 import { toMs } from '../../src/core/basics/time-units.ts';
 import { trustMachineCas } from '../../src/core/network/machine-cas.ts';
 import {
@@ -29,7 +29,7 @@ export function probeAddress(text: string, timeoutMs = TIMEOUT_MS): Promise<Answ
   if (!address) throw new Error('the config let through an address that cannot be read');
   const { promise, resolve } = Promise.withResolvers<Answer>();
   const socket = open(address).unref();
-  let tlsFacts: Pick<Answer, 'certificate' | 'untrusted'> = {};
+  let tlsFacts: TlsFacts = {};
   let head = '';
   const timer = setTimeout(() => end({ failure: 'silent' }), timeoutMs).unref();
   const end = (outcome: Outcome) => {
@@ -41,7 +41,7 @@ export function probeAddress(text: string, timeoutMs = TIMEOUT_MS): Promise<Answ
   socket.on('close', () => end({ failure: 'closed' }));
   socket.once(address.protocol === 'https' ? 'secureConnect' : 'connect', () => {
     if (address.protocol === 'tcp') return end({});
-    if (address.protocol === 'https') tlsFacts = certificateOf(socket as TLSSocket);
+    if (address.protocol === 'https') tlsFacts = certificateOf(socket as TLSSocket, address.host);
     socket.write(requestFor(address));
   });
   socket.on('data', (bytes: Buffer) => {
@@ -65,11 +65,16 @@ function open({ protocol, host, port }: WebAddress): Socket {
 const requestFor = ({ path, shown }: WebAddress): string =>
   `GET ${path} HTTP/1.1\r\nHost: ${new URL(shown).host}\r\nUser-Agent: bascule\r\nConnection: close\r\n\r\n`;
 
-function certificateOf(socket: TLSSocket): Pick<Answer, 'certificate' | 'untrusted'> {
-  const { valid_from, valid_to } = socket.getPeerCertificate();
+type TlsFacts = Pick<Answer, 'certificate' | 'untrusted' | 'otherName'>;
+
+function certificateOf(socket: TLSSocket, host: string): TlsFacts {
+  const served = socket.getPeerCertificate();
+  const { valid_from, valid_to } = served;
   const [starts, ends] = [valid_from, valid_to].map((time) => new Date(time).toJSON());
-  let facts: Pick<Answer, 'certificate' | 'untrusted'> = {};
+  let facts: TlsFacts = {};
   if (starts && ends) facts = { certificate: { starts, ends } };
+  // Node compares the name only where it trusts the issuer.
+  if (facts.certificate && !isIP(host) && checkServerIdentity(host, served)) facts = { ...facts, otherName: true };
   if (!socket.authorized) facts = { ...facts, untrusted: String(socket.authorizationError).slice(0, 60) };
   return facts;
 }

@@ -39,6 +39,7 @@ describe.skipIf(missing.length > 0)('the sites of a real nginx', () => {
   /** Its file holds the key too, as some people have it. */
   function certificate(name: string, days: number): void {
     const made = ['-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-subj', `/CN=${name}`];
+    made.push('-addext', `subjectAltName=DNS:${name === 'shared' ? '*' : name}.example.org`);
     const pem = execFileSync('openssl', ['req', ...made, '-days', String(days), '-keyout', '-'], { stdio: 'pipe' });
     node.write(`${name}.pem`, String(pem));
   }
@@ -132,6 +133,7 @@ describe.skipIf(missing.length > 0)('the sites of a real nginx', () => {
       ...['login 401 open', 'circle 302', 'endless 200', 'huge 200', 'drips silent open', 'hangs silent open'],
       ...['dead 502 refused', '*.wild 200', 'wiki 200', 'plain 200'],
     ]);
+    expect(sites.filter(({ otherName }) => otherName).map(({ name }) => short(name))).toEqual(['*.wild']);
     expect(skipped.map(({ why }) => why)).toEqual(['pattern', 'listen']);
     expect(requested.filter((one) => !one.endsWith(' /'))).toEqual([]);
     expect(JSON.stringify(answer)).not.toMatch(/secret|PRIVATE|MII/);

@@ -8,7 +8,7 @@ import { improvementText } from '../../../src/core/systems/systems.ts';
 import { asCode, cardText, cardTextAsString, cardTimeNear, untyped } from '../../../src/core/text/card-text.ts';
 import { countOf, formatAge, linesAtMost, listAtMost } from '../../../src/core/text/format.ts';
 import { joinText } from '../../../src/core/text/parts.ts';
-import { GRADE_TONES, type SystemStatus, statusLine } from './grades.ts';
+import { GRADE_TONES, needsAttention, type SystemStatus, statusLine } from './grades.ts';
 import { SYSTEM_DESCRIPTIONS } from './names.ts';
 
 /** The card of `system show`: the gravest trouble in full, some more by name, then the state of the rest. */
@@ -68,10 +68,12 @@ export function systemCard(statuses: readonly SystemStatus[], visible: Visible, 
     gravest?.next.shell?.map(cardTextAsString) ?? [],
     ...reports.map((report) => report.commands ?? []),
   ];
-  const separator = worst.says.startsWith('OK') ? ' ' : ', ';
+  const flaw = needsAttention(worst.grade) ? undefined : worst.report.flaw;
+  const says = flaw ?? (isJoint ? 'OK' : worst.says);
+  const separator = says.startsWith('OK') ? ' ' : ', ';
   return {
-    title: `${title}${separator}${isJoint ? 'OK' : worst.says}: cluster ${context.reader.name}`,
-    tone: GRADE_TONES[worst.grade],
+    title: `${title}${separator}${says}: cluster ${context.reader.name}`,
+    tone: flaw ? 'warning' : GRADE_TONES[worst.grade],
     nodes: troubles.flatMap(({ nodes = [] }) => nodes),
     lines,
     table: withTable?.table && shortenTable(withTable.table),

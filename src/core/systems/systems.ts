@@ -83,6 +83,8 @@ export interface SystemReport {
   readonly title: string;
   /** It has at most 30 characters, to fit a phone: `1 of 6 disks DOWN`. */
   readonly state: string;
+  /** It is no alert and no summary shows it. But the system’s own card has no tick, and this in place of an OK. */
+  readonly flaw?: string;
   /** The time of the oldest answer on which the current state rests. */
   readonly seenAt: number;
   /** The most severe comes first. */

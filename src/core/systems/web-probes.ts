@@ -50,6 +50,8 @@ const visit = z.object({
    */
   failure: z.enum(['refused', 'silent', 'closed', 'unreachable', 'unresolved', 'handshake']).optional(),
   certificate: z.object({ starts: time, ends: time }).optional().catch(undefined),
+  /** The certificate is not for the site's host name. A site that is called by an IP address never has this. */
+  otherName: z.boolean().optional(),
 });
 export type WebVisit = z.output<typeof visit>;
 

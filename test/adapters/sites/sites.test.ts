@@ -52,6 +52,17 @@ test('a self-signed certificate is read, and the site is up', async () => {
   expect(certificate).toMatchObject({ starts: validFromDate.toJSON(), ends: validToDate.toJSON() });
 });
 
+test.each([
+  ['its host name', 'localhost', 'localhost', undefined],
+  ['another name, although it is not trusted anyway', 'shop.example.org', 'localhost', true],
+  ['another name, where the site is called by its IP address', 'shop.example.org', '127.0.0.1', undefined],
+])('a certificate for %s', async (_, name, host, otherName) => {
+  const server = createTls(makeCertificate([name], []), saying('HTTP/1.1 200 OK\r\n'));
+  const address = (await place(server)).replace('127.0.0.1', host);
+  const answer = await probeAddress(`https://${address}`);
+  expect([answer.status, answer.otherName]).toEqual([200, otherName]);
+});
+
 test('a port is open or refuses, and https to plain http fails in the handshake', async () => {
   const server = createServer(saying('HTTP/1.1 400 Bad Request\r\n\r\n'));
   const address = await place(server);

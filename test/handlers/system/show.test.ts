@@ -2,7 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { translateShellHabit } from '../../../handlers/shell-habits.ts';
 import type { Card } from '../../../src/core/chat/card.ts';
 import { cardTextAsString } from '../../../src/core/text/card-text.ts';
-import { commandNamed, parse } from '../../support/commands/call-command.ts';
+import { answerOf, commandNamed, parse } from '../../support/commands/call-command.ts';
+import { fourNodes } from '../../support/commands/fake-cluster-reader.ts';
 import { report, seeing, trouble } from '../../support/commands/fake-systems.ts';
 import { show } from './sample-reports.ts';
 
@@ -21,6 +22,15 @@ describe('system show', () => {
     expect(linesOf(card).join('\n')).toMatch(/^Ceph disk DOWN: osd.1, since \d\d:\d\d CET\nSome data.*\nNext: check/);
     expect(card).toMatchObject({ code: ['ceph osd tree'], footer: 'Ceph checked 20 s ago' });
     expect(card.details?.at(-1)).toMatch(/systems.ignore.*ceph\/osd.1$/);
+  });
+
+  test('has no tick for a flaw that is no alert, while the list of systems keeps its own', async () => {
+    const around = seeing([report({ flaw: 'certificate for ANOTHER NAME' })]);
+    expect(await show('ceph', around)).toMatchObject({
+      title: 'Ceph, certificate for ANOTHER NAME: cluster off',
+      tone: 'warning',
+    });
+    expect(await answerOf('system list', {}, fourNodes(), around)).toMatchObject({ tone: 'good' });
   });
 
   test('takes the words that people have for a system, and refuses others', () => {

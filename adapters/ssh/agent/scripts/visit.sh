@@ -1,16 +1,18 @@
 # Runs inside the proxy, so that no connection begins in the node's own network. Arguments: the seconds that a site may
 # take, and those after which no further one is begun. Each line of the input is one job, and gets one line of output:
 #   file ID PATH                                       -> ID - - CERTIFICATE
-#   http|https ID ADDRESS PORT HOST [UPSTREAM PORT]    -> ID RESULT REACH CERTIFICATE
+#   http|https ID ADDRESS PORT HOST [UPSTREAM PORT]    -> ID RESULT REACH CERTIFICATE [other-name]
 patience=$1 last=$2 at_once=20
 
 # Keeps the beginning of the first certificate, which holds its dates, and stops at the status line: no body is read.
+# OpenSSL's error 62 says that the certificate is not for the host.
 scan() {
   local line lines=0 part=before
-  certificate='' result=''
+  certificate='' result='' mismatch=''
   while ((lines++ < 500)) && IFS= read -r -n 200 line; do
     case $part:$line in
       before:-----BEGIN\ CERTIFICATE-----*) part=inside ;;
+      before:verify\ error:num=62:*) mismatch=' other-name' ;;
       inside:-----END*) part=after ;;
       inside:*) ((${#certificate} > 1600)) || certificate+=${line//[^A-Za-z0-9+\/]/} ;;
       *HTTP/1.[01]\ [1-5][0-9][0-9]*) line=${line#*HTTP/1.? } && result=${line:0:3} && return ;;
@@ -25,7 +27,7 @@ connect() {
   fi
   local address=$2
   [[ $address != *:* ]] || address=[$address]
-  exec timeout "$patience" openssl s_client -connect "$address:$3" -servername "$4" -no-CAfile -no-CApath -ign_eof
+  exec timeout "$patience" openssl s_client -connect "$address:$3" -servername "$4" -verify_hostname "$4" -no-CAfile -no-CApath -ign_eof
 }
 
 reach() {
@@ -50,7 +52,7 @@ visit() {
   fi
   # nginx asks for a password by itself, also while nothing is behind it.
   [[ -z $6 || ($result == [1-4]?? && $result != 401) ]] || reached=$(reach "$6" "$7")
-  echo "$2 $result $reached $certificate"
+  echo "$2 $result $reached $certificate$mismatch"
 }
 
 running=0

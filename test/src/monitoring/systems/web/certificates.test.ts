@@ -42,3 +42,14 @@ test('a certificate that lives for six days is quiet once it was seen renewed', 
   };
   expect([4, 5, 6].map(serves)).toEqual([1, 1, 0]);
 });
+
+test('a certificate for another name is a flaw of the report and no alert, until the right one is served', () => {
+  const web = new SitesDriver();
+  web.sites['shop'] = { certificate: certificate(80), otherName: true };
+  expect(web.minutes(5)).toEqual([]);
+  expect(web.report).toMatchObject({ state: 'OK, 3 up', flaw: 'certificate for ANOTHER NAME', troubles: [] });
+  expect(JSON.stringify(web.report.lines)).toContain('shop serves a certificate that is not for its host name');
+  web.sites['shop'] = { certificate: certificate(80) };
+  web.minutes(2);
+  expect(web.report.flaw).toBeUndefined();
+});

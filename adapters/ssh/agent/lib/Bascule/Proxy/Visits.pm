@@ -1,8 +1,8 @@
 package Bascule::Proxy::Visits;
 
 # Question sites: does each site of the proxy answer, and which certificate does it serve.
-# A site is requested from inside the proxy, at the proxy's own address. No name is resolved, and only status and dates
-# leave the proxy.
+# A site is requested from inside the proxy, at the proxy's own address. No name is resolved, and only status, dates and
+# whether the certificate is for its name leave the proxy.
 
 use strict;
 use warnings;
@@ -57,7 +57,7 @@ sub iso_time {
     return sprintf '%s-%s-%sT%s:%s:%sZ', unpack 'A4 (A2)5', $digits;
 }
 
-# Returns {result, reach, validity} by the index of a site or the path of a file. Those for which time ran out are missing.
+# Returns {result, reach, validity, mismatch} by the index of a site or the path of a file. Those for which time ran out are missing.
 sub check_sites {
     my ($vmid, $sites, $began) = @_;
     my %files = map { $_ => 1 } map { @{ $_->{files} } } @{$sites};
@@ -73,9 +73,9 @@ sub check_sites {
     my $said = inside($vmid, ['bash', '-c', $VISIT, 'visit', $SITE_WAIT, $last], { stdin => join('', map { "$_\n" } @jobs), wait => $last + $SITE_WAIT + 4 });
     unreadable('the proxy has no bash') if ($said->{code} // 0) == 127;
     my %visits;
-    while ($said->{out} =~ /^(\S+)[ ]([1-5][0-9]{2}|refused|silent|closed|unasked|-)[ ](open|refused|unreachable|-)[ ](\S*)$/gmx) {
-        my ($id, $result, $reach, $certificate) = ($1, $2, $3, $4);
-        $visits{$id} = { result => $result, reach => $reach, validity => scalar validity($certificate) };
+    while ($said->{out} =~ /^(\S+)[ ]([1-5][0-9]{2}|refused|silent|closed|unasked|-)[ ](open|refused|unreachable|-)[ ](\S*)([ ]other-name)?$/gmx) {
+        my ($id, $result, $reach, $certificate, $mismatch) = ($1, $2, $3, $4, $5);
+        $visits{$id} = { result => $result, reach => $reach, validity => scalar validity($certificate), mismatch => $mismatch };
     }
     return \%visits;
 }
@@ -87,11 +87,13 @@ sub site_answer {
     $answer{upstream} = { %{ $site->{upstream} }, ($reach // '-') eq '-' ? () : (reach => $reach) } if $site->{upstream};
     return \%answer if !defined $result || $result eq 'unasked' || $result eq '-';
     my ($file_ends) = sort map { $visits->{$_} && $visits->{$_}{validity} ? $visits->{$_}{validity}{ends} : () } @{ $site->{files} };
+    my $is_for_other_name = $served && $visit->{mismatch} && $site->{host} !~ /\A[0-9.]+\z|:/x;
     return {
         %answer,
         $result =~ /\A[0-9]/x ? (status => $result + 0) : (failure => $result),
-        $served    ? (certificate => $served)    : (),
-        $file_ends ? (fileEnds    => $file_ends) : (),
+        $served            ? (certificate => $served)    : (),
+        $file_ends         ? (fileEnds    => $file_ends) : (),
+        $is_for_other_name ? (otherName   => true())     : (),
     };
 }
 
