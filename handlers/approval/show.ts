@@ -1,12 +1,15 @@
 import type { Card, CardText, Fact, Tone } from '../../src/core/chat/card.ts';
 import { LONGEST_CARD_LINE } from '../../src/core/chat/card-limits.ts';
-import { defineCommand } from '../../src/core/commands/command.ts';
+import { defineCommand, type ReadContext } from '../../src/core/commands/command.ts';
 import { membersOfPlan } from '../../src/core/plans/members.ts';
 import { titleInSentence } from '../../src/core/plans/plan-title.ts';
-import type { RequestState } from '../../src/core/plans/request.ts';
+import { typedNotes } from '../../src/core/plans/private-options.ts';
+import type { RequestRecord, RequestState } from '../../src/core/plans/request.ts';
 import { asCode, cardText, withRoot } from '../../src/core/text/card-text.ts';
+import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
 import { describeDangers } from '../../src/core/text/say-once.ts';
 import { requestFacts, voteLines } from '../cards/requests.ts';
+import { mayReadNotes } from '../guest/bot-notes.ts';
 import { defineOption, optional, requestIdOption, wholeNumber } from '../options/index.ts';
 import { describeEffect, splitIntoCardParts } from './plan-text/effects.ts';
 
@@ -32,7 +35,8 @@ export const approvalShow = defineCommand({
   risk: 'read',
   private: true,
   needsCluster: false,
-  async answer({ id, part: wanted = 1 }, { records, clock, zone, root }) {
+  async answer({ id, part: wanted = 1 }, context) {
+    const { records, clock, zone, root } = context;
     const found = await records.request(id);
     const { plan } = found;
     const asParagraph = (lines: readonly string[]) =>
@@ -49,6 +53,7 @@ export const approvalShow = defineCommand({
       return plan.members ? [asParagraph(heading), ...steps] : steps;
     });
     if (areFindingsLong) paragraphs.unshift(asParagraph(findings));
+    paragraphs.unshift(...notesParagraphs(found, context));
     const parts = splitIntoCardParts(paragraphs.join('\n\n'));
     const shown = Math.min(wanted, parts.length);
     const more: CardText[] = [];
@@ -71,6 +76,14 @@ export const approvalShow = defineCommand({
     return { ...card, lines: [...risks, ...lines], facts: [...facts, ...plan.observations] };
   },
 });
+
+function notesParagraphs(request: RequestRecord, context: ReadContext): readonly string[] {
+  const notes = typedNotes(request);
+  if (notes === undefined) return [];
+  if (request.requester !== context.asker.id && !mayReadNotes(context))
+    return ['The notes are shown only to operators and admins.'];
+  return [`Notes as typed:\n${maskSecrets(notes)}`];
+}
 
 function toneOf(state: RequestState): Tone {
   if (state === 'in-doubt' || state === 'failed') return 'bad';

@@ -1,5 +1,6 @@
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { CardFact, CardText } from '../../src/core/chat/card.ts';
+import { optionsWithNotesAs } from '../../src/core/plans/private-options.ts';
 import {
   CLOSED_AS_UNKNOWN,
   isClosedAsUnknown,
@@ -17,7 +18,7 @@ import { maskOptions } from '../../src/core/store/audited-options.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
 import { formatAge, formatIsoDateTime } from '../../src/core/text/format.ts';
 import { formatCommandLine } from '../../src/core/text/format-command-line.ts';
-import { quoted } from '../../src/core/text/parts.ts';
+import { quoted, verbatim } from '../../src/core/text/parts.ts';
 
 const REQUEST_STATES: Readonly<Record<RequestState, string>> = {
   ...REQUEST_STATE_LABELS,
@@ -40,7 +41,7 @@ export function voteLines(request: RequestRecord, zone: string): readonly CardTe
   } as const;
   return request.votes.map((vote) => {
     const outdated = vote.fingerprint === request.fingerprint ? '' : ' (an older plan: does not count)';
-    const reason = vote.reason ? cardText`: ${quoted(vote.reason)}` : '';
+    const reason = vote.reason ? cardText`: ${verbatim(vote.reason)}` : '';
     return cardText`${formatIsoDateTime(vote.at, zone)} ${vote.person} ${verbs[vote.kind]}${outdated}${reason}`;
   });
 }
@@ -57,10 +58,11 @@ export function requestFacts(request: RequestRecord, zone: string, now: number):
   ];
   if (request.plan.at) facts.push({ label: 'Set for', value: formatSetTime(request.plan.at) });
   const reason = requesterReason(request);
-  if (reason !== '') facts.push({ label: 'Reason', value: [quoted(asOneLine(reason))] });
+  if (reason !== '') facts.push({ label: 'Reason', value: [verbatim(asOneLine(reason))] });
+  const options = maskOptions(optionsWithNotesAs(request, '…'), ['notes']);
   facts.push(
     { label: 'Risk', value: [request.risk, ...request.plan.risks.map((danger) => danger.code)].join(', ') },
-    { label: 'Typed', value: [quoted(formatCommandLine(request.command, maskOptions(request.options, ['notes'])))] },
+    { label: 'Typed', value: [verbatim(formatCommandLine(request.command, options))] },
   );
   const secondsLeft = toSeconds(request.expiresAt - now);
   if (request.state === 'waiting' && secondsLeft > 0)

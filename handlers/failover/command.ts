@@ -15,7 +15,7 @@ import type { RunRecord } from '../../src/core/plans/request.ts';
 import { GUEST_NOUN, GUEST_WORD } from '../../src/core/pve/type-words.ts';
 import { describeUncheckedReceive, uncheckedReceiveLines } from '../../src/core/pve/unfinished-receive.ts';
 import { cardText } from '../../src/core/text/card-text.ts';
-import { quoted } from '../../src/core/text/parts.ts';
+import { verbatim } from '../../src/core/text/parts.ts';
 import { sayOnce } from '../../src/core/text/say-once.ts';
 import { previewCard, resultCard } from '../cards/change-cards.ts';
 import { recoverByHand } from '../operations/by-hand/guests.ts';
@@ -102,7 +102,7 @@ function preview(plan: Plan<RecoverIntent>): PlanPreview {
   const ofHa = previewHolds(holds);
   const age = plan.observations.find(({ label }) => label === `Disks on ${to}`);
   const card = previewCard(plan, [...lines, ...ofHa.lines], {
-    summary: noDisksOn ? undefined : cardText`Why ${from} is off: ${quoted(proof)}`,
+    summary: noDisksOn ? undefined : cardText`Why ${from} is off: ${verbatim(proof)}`,
     dangers: [...dangers, ...ofHa.dangers],
     facts: plan.observations.filter((fact) => fact !== age && fact.value !== proof),
     details: jobs.length > 0 ? [paused, ...unchecked] : unchecked,

@@ -3,7 +3,7 @@ import { type CardWithOffers, defineCommand, type ReadContext } from '../../src/
 import type { SystemReport } from '../../src/core/systems/systems.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { countOf, listFirstNames } from '../../src/core/text/format.ts';
-import { quoted } from '../../src/core/text/parts.ts';
+import { verbatim } from '../../src/core/text/parts.ts';
 import { answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
 import { checkGuestRulesWithObstacles, type GuestRulesReport } from './breaches/all-guests.ts';
@@ -168,7 +168,7 @@ function exceptionLines({ guest, breaches, excepted }: CheckedGuest): readonly C
   for (const { breach, exception } of excepted) {
     const end = exception.until === undefined ? '' : `, until ${exception.until}`;
     lines.push(
-      cardText`Exception for ${guest.vmid} ${guest.name}${end}: ${breach.says}. Reason: ${quoted(exception.reason)}`,
+      cardText`Exception for ${guest.vmid} ${guest.name}${end}: ${breach.says}. Reason: ${verbatim(exception.reason)}`,
     );
   }
   return lines;

@@ -1,6 +1,6 @@
 import type { CardText, CardTextPart } from '../core/chat/card.ts';
 import type { Command } from '../core/commands/command.ts';
-import { asCode, cardTextParts } from '../core/text/card-text.ts';
+import { asCode, cardTextParts, ROOT_PLACEHOLDER } from '../core/text/card-text.ts';
 import { isQuote, joinText, splitAtQuotes } from '../core/text/parts.ts';
 
 /**
@@ -30,8 +30,8 @@ const PROGRAMS =
   proxmox-backup-manager ceph apt ssh-keygen systemctl journalctl smartctl timedatectl`.replace(/\s+/g, '|');
 /** A program counts only where a sentence introduces a line to type. */
 const START = new RegExp(
-  String.raw`\{root\}|(?<![^\s(])/|(?<=(?::|\b(?:[Rr]un|[Tt]ype|with|then|check|see)) )(${PROGRAMS})(?= [a-z-])`,
-  'g',
+  String.raw`${ROOT_PLACEHOLDER}|(?<![^\s(])/|(?<=(?::|\b(?:[Rr]un|[Tt]ype|with|then|check|see)) )(${PROGRAMS})(?= [a-z-])`,
+  'gu',
 );
 
 function splitAtCommands(text: string, root: string, find: FindCommand): CardTextPart[] {

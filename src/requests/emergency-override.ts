@@ -12,7 +12,7 @@ import type { Store } from '../core/store/store.ts';
 import { asCode, cardText, untyped } from '../core/text/card-text.ts';
 import { NOT_ALLOWED } from '../core/text/common-words.ts';
 import { formatDateAndTime } from '../core/text/format.ts';
-import { quoted } from '../core/text/parts.ts';
+import { verbatim } from '../core/text/parts.ts';
 import { nextTimeOfDay } from '../incidents/daylight-saving.ts';
 import { clusterAlertRoutes } from '../incidents/routes.ts';
 import type { Outbox } from '../messages/outbox.ts';
@@ -157,7 +157,7 @@ export class EmergencyOverride {
       title: `EMERGENCY OVERRIDE by ${name}: ${titleForApprovers(request.plan)}`,
       tone: 'bad',
       lines: [
-        cardText`The request runs without approval. Reason: ${reason && quoted(reason)}`,
+        cardText`The request runs without approval. Reason: ${reason && verbatim(reason)}`,
         cardText`If that is wrong, stop it: ${asCode(`{root}run cancel id:${request.id}`)}`,
         'Somebody else will be asked to review it in the morning.',
       ],
@@ -174,11 +174,11 @@ export class EmergencyOverride {
     const subject = `emergency override by ${people.nameOf(by)}, ${titleInSentence(request.plan)}`;
     let stateLine = `The request is ${describeRequestState(request)}`;
     if (request.note) stateLine += `: ${request.note.split('\n')[0]!}`;
-    const lines = [cardText`Reason: ${reason && quoted(reason)}`, untyped(stateLine)];
+    const lines = [cardText`Reason: ${reason && verbatim(reason)}`, untyped(stateLine)];
     const details = [`${time}, with ${lacked || 'fewer approvals than it needs'}`];
     const footer = `${request.id} · ${request.cluster}`;
     if (signed) {
-      const signedLine = cardText`Reviewed by ${people.nameOf(signed.by)}${signed.note ? quoted(`: ${signed.note}`) : ''}`;
+      const signedLine = cardText`Reviewed by ${people.nameOf(signed.by)}${signed.note ? verbatim(`: ${signed.note}`) : ''}`;
       return { title: `Reviewed: ${subject}`, tone: 'good', lines: [...lines, signedLine], details, footer };
     }
     return {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { DAY, toMs } from '../../src/core/basics/time-units.ts';
 import type { World } from '../support/fakes/bot-world.ts';
 import { openTestWorld } from '../support/fakes/test-world.ts';
 
@@ -34,4 +35,36 @@ test('when Proxmox refuses the last step, the earlier ones are undone', async ()
   await world.oscar.clicks('Approve', 'and pool of CT 117');
   await world.alice.reads('FAILED, undone');
   expect([world.guest(117)?.config, poolOf(world, 117), world.writes().length]).toEqual([before, 'web', 7]);
+});
+
+test('notes reach only operators and admins, and never the channel', async () => {
+  const world = await openTestWorld();
+  await world.alice.says('set 117 onboot:no pool:data notes:"Login: admin / Tulip4711"');
+  await world.oscar.clicks('Show the notes');
+  await world.oscar.reads('Notes as typed', 'Tulip4711');
+  await world.vera.clicks('Show the notes');
+  await world.vera.reads('shown only to operators and admins');
+  await world.oscar.clicks('Approve');
+  await world.becomes('done');
+
+  await world.oscar.says('readonly on reason:audit');
+  await world.oscar.says('show 117');
+  await world.oscar.reads('117', 'Note: Login: admin / Tulip4711');
+  const { id } = await world.request('set');
+  await world.vera.says('show 117');
+  await world.vera.reads('CT 117', 'Size:');
+  await world.vera.says(`run show ${id}`);
+  await world.vera.reads('Typed:');
+  expect(world.vera.sees().join()).not.toContain('Tulip4711');
+});
+
+test('the card of an expired request does not give its notes to whoever presses its button', async () => {
+  const world = await openTestWorld();
+  await world.alice.says('set 117 notes:"Login: admin / Tulip4711"');
+  await world.becomes('waiting');
+  world.clock.passes(toMs(2 * DAY));
+  await world.becomes('expired');
+  await world.vera.clicks('Ask again');
+  await world.vera.reads('NOT ALLOWED');
+  expect(world.vera.sees().join()).not.toMatch(/Tulip4711|Correct it/);
 });

@@ -4,19 +4,14 @@ import { keysPendingAfter } from '../../../src/core/operations/guest/settings.ts
 import type { Plan } from '../../../src/core/plans/plan.ts';
 import type { RunRecord } from '../../../src/core/plans/request.ts';
 import { GUEST_NOUN } from '../../../src/core/pve/type-words.ts';
-import { cardText } from '../../../src/core/text/card-text.ts';
-import { listAtMost } from '../../../src/core/text/format.ts';
-import { maskSecrets } from '../../../src/core/text/mask-secrets.ts';
-import { quoted } from '../../../src/core/text/parts.ts';
-import { truncate, visibleLine } from '../../../src/core/text/untrusted.ts';
+import { countOf, listAtMost } from '../../../src/core/text/format.ts';
+import { truncate } from '../../../src/core/text/untrusted.ts';
 import { previewCard, resultCard } from '../../cards/change-cards.ts';
 import { describeSettingChange, notesOfSettings } from '../settings/changes.ts';
 import type { SettingChange } from '../settings/row.ts';
 import { rowOfSetting } from '../settings/table.ts';
 import type { SetIntent } from './part.ts';
 
-/** Longer notes stand whole among the details. */
-const NOTES_IN_SUMMARY = 60;
 const MOST_NAMES = 5;
 const MOST_TAGS = 6;
 const MOST_SITE_BUTTONS = 3;
@@ -53,8 +48,9 @@ function changeLines(intent: SetIntent): CardText[] {
   if (tags?.added.length) lines.push(`Tags added: ${listAtMost(tags.added, MOST_TAGS)}`);
   if (tags?.removed.length) lines.push(`Tags removed: ${listAtMost(tags.removed, MOST_TAGS)}`);
   if (notes) {
-    const text = truncate(visibleLine(maskSecrets(notes.text).replaceAll(/\s+/g, ' ')), NOTES_IN_SUMMARY);
-    lines.push(cardText`${notes.appends ? 'Added to the notes' : 'Notes'}: ${text ? quoted(text) : 'none'}`);
+    // The text may hold a password. `approval show` has it for those who may read notes.
+    const size = notes.text === '' ? 'none' : `${countOf(notes.text.split('\n').length, 'line')}, not shown here`;
+    lines.push(`${notes.appends ? 'Added to the notes' : 'Notes'}: ${size}`);
   }
   lines.push(...changedRows(intent).map(describeSettingChange));
   if (addresses)
@@ -70,10 +66,7 @@ function changeLines(intent: SetIntent): CardText[] {
 }
 
 export function setPreview(plan: Plan<SetIntent>): PlanPreview {
-  const { notes, pool, settings = [] } = plan.intent;
-  const details: CardText[] = [];
-  if (notes && notes.text.length > NOTES_IN_SUMMARY)
-    details.push(cardText`Notes: ${quoted(visibleLine(maskSecrets(notes.text)))}`);
+  const { pool, settings = [] } = plan.intent;
   const remarks = notesOfSettings(settings);
   const waiting = settings.filter(({ waits }) => waits);
   remarks.unshift(...restartLines(waiting, plan.intent));
@@ -81,8 +74,8 @@ export function setPreview(plan: Plan<SetIntent>): PlanPreview {
   if (pool) remarks.push('Anyone with rights on a pool in Proxmox has the same rights on its guests.');
   const lines = changeLines(plan.intent);
   // Among several changes, none may seem to be the only one.
-  if (lines.length > 1) return previewCard(plan, [...lines, ...remarks], { details });
-  return previewCard(plan, remarks, { summary: lines[0], details });
+  if (lines.length > 1) return previewCard(plan, [...lines, ...remarks]);
+  return previewCard(plan, remarks, { summary: lines[0] });
 }
 
 function restartLines(waiting: readonly SettingChange[], { docker }: SetIntent): readonly string[] {

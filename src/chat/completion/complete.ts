@@ -10,6 +10,7 @@ import type { CompletionChoice, CompletionQuery } from '../../core/chat/chat.ts'
 import { hasElapsed } from '../../core/clock.ts';
 import type { ClusterReader, Guest, VisibleCluster } from '../../core/cluster/cluster.ts';
 import { ALL_CLUSTERS, type Command, type CommandOption, shownCommandName } from '../../core/commands/command.ts';
+import type { RiskLevel } from '../../core/commands/risk-level.ts';
 import { shortUnitName } from '../../core/node-program/node-allowances.ts';
 import type { Person } from '../../core/people/person.ts';
 import { describeRequestState, OPEN_REQUEST_STATES } from '../../core/plans/request.ts';
@@ -247,15 +248,16 @@ const choicesFromCluster: Readonly<
     const units = rules.flatMap(({ restart, log }) => [...restart, ...log]).map(shortUnitName);
     return [...new Set(units)].map(plainChoice);
   },
-  // The names in a folder count as its contents for the policies. The versions of a known path do not.
+  // The names in a folder count as its contents for the policies.
   path: async (lookup) => {
-    const container = await readableContainer(lookup, 'file.contents');
+    const container = await readableContainer(lookup, READ_CONTENTS);
     if (!container) return [];
     return lookup.files.names(container, lookup.query.typed);
   },
   version: async (lookup) => {
     const { files, parts, person, query, reader } = lookup;
-    const container = await readableContainer(lookup, 'file.versions');
+    // Its versions prove that a file exists, which a viewer must not learn of one in a closed folder.
+    const container = await readableContainer(lookup, READ_CONTENTS, ['file.restore', 'routine']);
     if (!container) return [];
     const { zone } = parts.planning.scene(person, query.place, reader.name);
     return files.versions(container, query, zone);
@@ -297,9 +299,13 @@ const chosenNode = async ({ options }: CompletionQuery, reader: VisibleCluster):
   options['node'] ?? (await reader.nodes()).find(({ online }) => online)?.name;
 
 /** The container that was typed, if the bot has SSH access to its node and the policies allow the person this action. */
+type ActionWithRisk = readonly [action: string, risk: RiskLevel];
+const READ_CONTENTS: ActionWithRisk = ['file.contents', 'read'];
+
+/** Finds the typed container, if the policies do not deny the person all of these actions there. */
 async function readableContainer(
   { parts, person, query, reader }: ClusterLookup,
-  action: string,
+  ...actions: readonly ActionWithRisk[]
 ): Promise<ReadableContainer | undefined> {
   const typedGuest = query.options['vmid'];
   if (typedGuest === undefined) return undefined;
@@ -307,7 +313,10 @@ async function readableContainer(
   const guest = await reader.findGuest(typedGuest, 'lxc');
   const nodes = planning.nodes(reader.name);
   const scene = planning.scene(person, query.place, reader.name);
-  const isAllowed = judge.allows(policyQuestion(scene, action, 'read', guestResource(reader.name, guest)));
+  const resource = guestResource(reader.name, guest);
+  const isAllowed = actions.some(
+    ([action, risk]) => judge.decide(policyQuestion(scene, action, risk, resource)).answer !== 'denied',
+  );
   if (!nodes.has(guest.node) || !isAllowed) return undefined;
   return { cluster: reader.name, nodes, guest };
 }

@@ -139,6 +139,8 @@ export interface CardUntyped extends CardWords {
 /** Text from outside, such as an error or a line of a log. It may name any guest. */
 export interface CardQuote extends CardWords {
   readonly isQuoted: true;
+  /** A person wrote all of it, so a `{root}` in it is no placeholder. */
+  readonly isVerbatim?: true;
 }
 
 /** How long something had lasted when the text was written. The text is whole without it. */

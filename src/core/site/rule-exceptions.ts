@@ -17,6 +17,10 @@ export const exceptionTag = (rule: GuestRule): string => `except-${rule}`;
 const linePattern = (rule: GuestRule): RegExp =>
   new RegExp(`^[ \\t*-]*${exceptionTag(rule)}(?: until (\\d{4}-\\d{2}-\\d{2}))?:[ \\t]*(\\S.*)$`, 'im');
 
+/** Proxmox shows notes as Markdown, where `<dana>` would vanish and an image would load. `a_b` is no markup. */
+const MARKUP = /[\\`*~[\]<>]|&(?=#?\w+;)|(?<![\p{L}\p{N}])_|_(?![\p{L}\p{N}])/gu;
+const ESCAPED = /\\([\\`*~[\]<>&_])/g;
+
 /** Returns the exception, or why its tag does not count, or undefined where there is no tag. `today` reads `2027-03-31`. */
 export function readRuleException(
   { tags, description }: Pick<GuestDetail, 'tags' | 'description'>,
@@ -28,7 +32,7 @@ export function readRuleException(
   const [, until, reason] = linePattern(rule).exec(description) ?? [];
   if (reason === undefined) return { invalid: `it has the tag ${tag}, but its notes give no reason` };
   if (until !== undefined && until < today) return { invalid: `its exception ended on ${until}` };
-  return { reason: reason.trim(), until };
+  return { reason: reason.trim().replace(ESCAPED, '$1'), until };
 }
 
 /** Returns the notes without the old line of that rule, and with the new one at their end. */
@@ -41,6 +45,6 @@ export function notesWithException(description: string, rule: GuestRule, excepti
   if (!exception) return kept;
   const { reason, until } = exception;
   const end = until === undefined ? '' : ` until ${until}`;
-  const added = `${exceptionTag(rule)}${end}: ${reason}`;
+  const added = `${exceptionTag(rule)}${end}: ${reason.replace(MARKUP, '\\$&')}`;
   return kept === '' ? added : `${kept}\n\n${added}`;
 }

@@ -38,7 +38,19 @@ export function commandText(command: string, given: Record<string, string | numb
  * Texts name commands as `{root}ct list`. What people type before it differs by platform, and most texts are written
  * where nobody knows yet who will read them, so it is put in where a card leaves the bot.
  */
-export const withRoot = (text: string, root: string): string => text.replaceAll('{root}', root);
+export const withRoot = (text: string, root: string): string =>
+  text.includes('{root}') ? text.replace(QUOTE_OR_ROOT, (found) => (found === '{root}' ? root : found)) : text;
+
+/** The placeholder begins a word, and a command follows it. Anywhere else, as in a path, it is somebody's own text. */
+export const ROOT_PLACEHOLDER = String.raw`(?<![\p{L}\p{N}/._-])\{root\}(?=[a-z0-9])`;
+const QUOTE_OR_ROOT = new RegExp(`“[^“”]*”|${ROOT_PLACEHOLDER}`, 'gu');
+
+/** Does the same for a text with parts, and leaves what people have typed as it is. */
+export const partsWithRoot = (text: CardText, root: string): readonly CardTextPart[] =>
+  cardTextParts(text).map((part) => {
+    if (typeof part === 'string') return withRoot(part, root);
+    return 'says' in part && !('isVerbatim' in part) ? { ...part, says: withRoot(part.says, root) } : part;
+  });
 
 /** A line to type, in chat or in a shell. Unlike {@link commandText}, it stays on the card whatever the set-up allows. */
 export const asCode = (says: string): readonly CardCode[] => [{ says, isCode: true }];

@@ -40,6 +40,9 @@ export function nodePart(names: string | readonly string[], says?: string): Card
 /** Marks the words of people or other programs, and masks their secrets. */
 export const quoted = (words: string): CardQuote => ({ says: maskSecrets(words), isQuoted: true });
 
+/** Marks what a person has typed, such as a reason. Unlike a stored note of the bot, it holds no placeholder. */
+export const verbatim = (words: string): CardQuote => ({ ...quoted(words), isVerbatim: true });
+
 /** Marks people's words where only a string can stand, as in a failure or a stored note. */
 export const inQuotes = (words: string): string => `“${maskSecrets(words).replace(/[“”]/g, '"').replace(/\s+/g, ' ')}”`;
 

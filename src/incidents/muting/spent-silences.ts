@@ -10,7 +10,7 @@ import { lengthOfProblem } from '../../core/alerts/worse.ts';
 import { MINUTE, toMs, toSeconds } from '../../core/basics/time-units.ts';
 import { formatStamp, type Json, parseStamp } from '../../core/plans/plan.ts';
 import { cardText } from '../../core/text/card-text.ts';
-import { quoted } from '../../core/text/parts.ts';
+import { verbatim } from '../../core/text/parts.ts';
 import type { IncidentParts } from '../parts.ts';
 
 /** The run that has written a record reads it back, so it stays as it is for this long. */
@@ -31,7 +31,7 @@ export function newsOfClosings(
     return alerts.flatMap((key) => {
       const news = members.filter(({ incident }) => incident === key);
       if (!news[0] || !isAboutPastEvent({ news }) || news.some(({ at = 0 }) => toMs(at) > since)) return [];
-      const says = cardText`Closed by ${nameOf(by)}${reason && quoted(`: ${reason}`)}`;
+      const says = cardText`Closed by ${nameOf(by)}${reason && verbatim(`: ${reason}`)}`;
       return closingNews(news[0], 'by-hand', says, toSeconds(clock.now()));
     });
   });

@@ -3,6 +3,7 @@ import type { Card, CardButton } from '../../core/chat/card.ts';
 import type { CardWithOffers } from '../../core/commands/command.ts';
 import { hasUndoSteps } from '../../core/plans/plan.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
+import { mayBeRepeated, typedNotes } from '../../core/plans/private-options.ts';
 import { isClosedAsUnknown, type RequestRecord, type RunRecord } from '../../core/plans/request.ts';
 import {
   isScriptCall,
@@ -12,7 +13,6 @@ import {
 } from '../../core/plans/script-stop.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { APPROVAL_NEEDED, CANCEL_REQUEST } from '../../core/text/common-words.ts';
-import { holdsSecret } from '../../core/text/format-command-line.ts';
 import { linesOfNote } from '../refusal-cards.ts';
 import { jointResultCard } from '../several-guests/joint-result-card.ts';
 import { listGuestsByState, readMemberResults } from '../several-guests/member-results.ts';
@@ -41,6 +41,8 @@ export function requestCard(request: RequestRecord, scene: RequestCardContext): 
     case 'waiting': {
       const preview = request.plan.members ? undefined : scene.command?.preview(request.plan);
       const offers = [...risks, preview].flatMap((part) => part?.offers ?? []);
+      if (typedNotes(request) !== undefined)
+        offers.push({ label: 'Show the notes', command: 'approval show', options: { id: request.id } });
       return { ...waitingRequestCard(request, scene), offers };
     }
     case 'approved':
@@ -228,7 +230,12 @@ function neverRanCard(request: RequestRecord, scene: RequestCardContext): CardWi
   lines.push(...whatIsLeft(request));
   const { line } = repeatOf(request);
   const command = scene.root + line;
-  if (state === 'expired' && command.length <= MAX_COMMAND_LENGTH && !holdsSecret(line) && !hasOutlivedItsEnd(request))
+  if (
+    state === 'expired' &&
+    command.length <= MAX_COMMAND_LENGTH &&
+    mayBeRepeated(request, line) &&
+    !hasOutlivedItsEnd(request)
+  )
     lines.push(cardText`Next: if it is still needed, ${asCode(command)}`);
   return {
     title: `${result}: ${titleInSentence(plan)}`,

@@ -7,11 +7,11 @@ import { splitLeftovers } from '../../core/plans/leftover-lines.ts';
 import { wasLeftAlone } from '../../core/plans/own-work.ts';
 import { optionsForAnybody } from '../../core/plans/people-of-plan.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
+import { mayBeRepeated } from '../../core/plans/private-options.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { asCode, cardText } from '../../core/text/card-text.ts';
 import { listAtMost } from '../../core/text/format.ts';
-import { holdsSecret } from '../../core/text/format-command-line.ts';
 import { capitalizeUnlessName, linesOfNote } from '../refusal-cards.ts';
 import { type RequestCardContext, requestFooter } from './plan-card.ts';
 import { begunStepLines, isUndoStep, stepWarningLines } from './step-lines.ts';
@@ -62,7 +62,7 @@ export function failedRunCard(request: RequestRecord, scene: RequestCardContext)
   const offersRest = isUnfinished || (!progress && stops.some(({ body }) => body['stoppedBy'] !== 'person'));
   const lead = isUnfinished ? 'Next: fix the cause, then go on with the rest' : 'To go on with the rest';
   const typed = formatCommandLine(command, options);
-  if (offersRest && !holdsSecret(typed)) lines.push(cardText`${lead}: ${asCode(scene.root + typed)}`);
+  if (offersRest && mayBeRepeated(request, typed)) lines.push(cardText`${lead}: ${asCode(scene.root + typed)}`);
   if (commands.length > 0) lines.push('To check or clear it by hand:');
   return {
     title: `${resultInWords(aftermath, isStopped)}: ${titleInSentence(request.plan)}`,

@@ -1,5 +1,6 @@
 import type { CommandOffer } from '../../core/chat/card.ts';
 import { optionsForAnybody } from '../../core/plans/people-of-plan.ts';
+import { optionsWithNotesAs } from '../../core/plans/private-options.ts';
 import { isClosedAsUnknown, type RequestRecord } from '../../core/plans/request.ts';
 import { memberGuests, sameRequestFor } from '../../core/plans/some-guests.ts';
 import { formatCommandLine } from '../../core/text/format-command-line.ts';
@@ -34,7 +35,9 @@ export function offersToAskAgain(request: RequestRecord): CommandOffer[] {
   if (options['seen'] && request.command.endsWith(' recover')) options['seen'] = '';
   const again = { label: 'Ask again', command, options };
   if (!plan.at) return [again];
-  const otherTime = { label: 'Ask for another time', command, options: { ...options, at: '' } };
+  // Anybody in the channel can open this form, so it asks anew for notes too.
+  const inForm = { ...optionsWithNotesAs(again, ''), at: '' };
+  const otherTime = { label: 'Ask for another time', command, options: inForm };
   if (endedAt < plan.at.epochMs) return [again, otherTime];
   const { at: _, ...withoutTime } = options;
   return [{ label: 'Ask again for now', command, options: withoutTime }, otherTime];

@@ -4,7 +4,7 @@ import type { PlanPreview } from '../../core/commands/command.ts';
 import { type Danger, rankOf, worstFirst } from '../../core/plans/dangers.ts';
 import { type RequestRecord, requesterReason } from '../../core/plans/request.ts';
 import { cardText, cardTextAsString, DANGER_MARK, mapCardTextWords } from '../../core/text/card-text.ts';
-import { quoted } from '../../core/text/parts.ts';
+import { verbatim } from '../../core/text/parts.ts';
 import { truncate } from '../../core/text/untrusted.ts';
 
 /** Every plan has this one layout: what will happen, what can hurt, what else decides, and the rest under Details. */
@@ -54,7 +54,7 @@ export function contentOfPlan(request: RequestRecord, preview: PlanPreview, isAl
     dangers,
     lines: [
       ...lines.filter(isNoDanger),
-      ...deciding.map((fact) => factLine(isReason(fact) ? { ...fact, value: [quoted(reason)] } : fact)),
+      ...deciding.map((fact) => factLine(isReason(fact) ? { ...fact, value: [verbatim(reason)] } : fact)),
       ...(plan.notes ?? []),
     ],
     details: [...otherFacts.filter((fact) => !deciding.includes(fact)).map(factLine), ...details],
@@ -81,7 +81,7 @@ export function layOutPlan(
       ...(content.row ? [content.row] : []),
       ...content.lines,
       ...rivals,
-      ...(reason === '' || content.hasReason ? [] : [cardText`Reason: ${quoted(reason)}`]),
+      ...(reason === '' || content.hasReason ? [] : [cardText`Reason: ${verbatim(reason)}`]),
     ],
     details: [...notes.map(({ says }) => says), ...content.details],
   };

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { CardText } from '../../core/chat/card.ts';
 import type { ChangeCommand, PlanPreview } from '../../core/commands/command.ts';
+import { typedNotes } from '../../core/plans/private-options.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { maskSecrets } from '../../core/text/mask-secrets.ts';
 import { quoteWord } from '../../core/text/quote-word.ts';
@@ -13,11 +14,12 @@ const ONESELF = /(?<![^,;\s])@?(?:me|myself)(?![^,;\s])/gi;
  * its own, and the subjects of the command are not repeated where the title names them. Nor is what every preview states.
  */
 export function typedOptionLines(
-  { actor, cluster, options, place, plan, requester }: RequestRecord,
+  request: RequestRecord,
   command: Partial<Pick<ChangeCommand, 'options' | 'positional'>> | undefined,
   nameOf: (person: string) => string,
   previews: readonly Pick<PlanPreview, 'states'>[],
 ): readonly CardText[] {
+  const { actor, cluster, options, place, plan, requester } = request;
   // Nobody typed the options of a schedule.
   if (actor.platform === 'bot') return [];
   const withNames = (people: string) =>
@@ -27,6 +29,7 @@ export function typedOptionLines(
   const shown = Object.entries(options).flatMap(([name, typed]) => {
     // The bot adds the cluster by itself, and names it in the title wherever there are several.
     if (name === 'reason' || (name === 'cluster' && typed === cluster)) return [];
+    if (name === 'notes' && typedNotes(request) !== undefined) return [];
     // The card lists the guests itself.
     if (name === 'vmid' && plan.members) return [];
     if (name === 'at' && plan.at) return [];
@@ -41,7 +44,7 @@ export function typedOptionLines(
     return [`${name}:${quoteWord(maskSecrets(value))}`];
   });
   // Masked as one line, an option with a name like `token` would hide all that follow it.
-  return shown.length > 0 ? [['Options: ', { says: shown.join(' '), isQuoted: true }]] : [];
+  return shown.length > 0 ? [['Options: ', { says: shown.join(' '), isQuoted: true, isVerbatim: true }]] : [];
 }
 
 function isStatedAs(stated: unknown, typed: string, read: unknown): boolean {

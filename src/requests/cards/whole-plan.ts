@@ -6,7 +6,7 @@ import {
   lengthOfLines,
 } from '../../core/chat/card-limits.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
-import { asCode, cardText, cardTextAsString, withRoot } from '../../core/text/card-text.ts';
+import { asCode, cardText, cardTextAsString, partsWithRoot, withRoot } from '../../core/text/card-text.ts';
 import { layOutTable } from '../../core/text/table.ts';
 import { moreItemsNote, truncate, visibleBlock, visibleLine } from '../../core/text/untrusted.ts';
 
@@ -35,7 +35,7 @@ export function fitPlanToCard(
   { fingerprint, id, note, plan }: RequestRecord,
   root: string,
 ): PlanText & Pick<Card, 'files' | 'wholePlan'> {
-  const toLine = (line: CardText) => visibleLine(withRoot(cardTextAsString(line), root));
+  const toLine = (line: CardText) => visibleLine(cardTextAsString(partsWithRoot(line, root)));
   const lines = text.lines.map(toLine);
   const details = text.details.map(toLine);
   const table = text.table ? layOutTable(text.table) : [];

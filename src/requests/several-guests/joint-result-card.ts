@@ -6,13 +6,13 @@ import { splitLeftovers } from '../../core/plans/leftover-lines.ts';
 import { optionsForAnybody } from '../../core/plans/people-of-plan.ts';
 import { titleInSentence } from '../../core/plans/plan-title.ts';
 import { awaitedBoots } from '../../core/plans/power-results.ts';
+import { mayBeRepeated } from '../../core/plans/private-options.ts';
 import type { RequestRecord } from '../../core/plans/request.ts';
 import { runsSiteScript } from '../../core/plans/script-stop.ts';
 import { optionsWithoutSetTime } from '../../core/plans/set-time.ts';
 import { sameRequestFor } from '../../core/plans/some-guests.ts';
 import { asCode, cardText, cardTextAsString } from '../../core/text/card-text.ts';
 import { countOf } from '../../core/text/format.ts';
-import { holdsSecret } from '../../core/text/format-command-line.ts';
 import { hasOwnCommand, sayOnce } from '../../core/text/say-once.ts';
 import { truncate } from '../../core/text/untrusted.ts';
 import { isJointRecovery } from '../../runs/queue.ts';
@@ -208,7 +208,7 @@ function waysToGoOn(joint: RequestRecord, guests: readonly MemberResult[], root:
     const condition = joint.plan.steps.some(({ whileOff }) => whileOff) ? ', only while their node is off' : '';
     const line = cardText`To go on with the rest${condition}: ${asCode(`${root}${offer.line}`)}`;
     offers.push(offer);
-    if (cardTextAsString(line).length <= LONGEST_CARD_LINE && !holdsSecret(offer.line)) lines.push(line);
+    if (cardTextAsString(line).length <= LONGEST_CARD_LINE && mayBeRepeated(offer, offer.line)) lines.push(line);
   }
   const retried = failed[0] && failed.length === 1 ? failed[0].vmid : countOf(failed.length, 'guest');
   if (failed.length > 0) offers.push({ ...sameRequestFor(failed, typed), label: `Retry ${retried}` });

@@ -88,10 +88,15 @@ test('show names settings that differ from their defaults or are pending, and De
   expect(details).toEqual(settingRowsFor('qemu').map(([, { label }]) => expect.stringContaining(label)));
 });
 
-test('show gives the whole notes only to those who may use set', async () => {
-  const { world } = scenarioWith(guest(103, { description: 'Wiki\nAsk before a reboot' }));
-  expect(JSON.stringify(await answerOf('ct show', { vmid: '103' }, world))).toContain('Ask before');
-  expect(JSON.stringify(await answerOf('ct show', { vmid: '103' }, world, { menu: [] }))).not.toContain('Ask before');
+test.each([
+  ['an operator', {}, true],
+  ['an operator in read-only mode', { menu: [] }, true],
+  ['whoever may change them', { may: () => false }, true],
+  ['a viewer', { menu: [], may: () => false }, false],
+])('whether show gives the notes to %s', async (_who, around, isShown) => {
+  const { world } = scenarioWith(guest(103, { description: 'admin / Tulip\nAsk before a reboot' }));
+  const card = JSON.stringify(await answerOf('ct show', { vmid: '103' }, world, around));
+  expect([card.includes('Tulip'), card.includes('Ask before')]).toEqual([isShown, isShown]);
 });
 
 test('one part that cannot be read does not hide the rest, and says so', async () => {

@@ -9,17 +9,14 @@ const notes = (description: string, edit: string) => all(guest(103, { descriptio
 
 // biome-ignore format: this is a table
 test.each<Row>([
-  ['writes the first notes without a danger', { sent: [{ description: 'a' }], dangers: [], preview: { summary: /^Notes: .?a/ } }, notes('', 'a')],
+  ['writes the first notes without a danger', { sent: [{ description: 'a' }], dangers: [], preview: { summary: 'Notes: 1 line, not shown here' } }, notes('', 'a')],
   ['counts the deleted lines that have text', { risks: [{ says: /2 lines/ }], preview: { summary: 'Notes: none' } }, notes('one\n  \n\ntwo', 'none')],
   ['adds what is only part of a line', { sent: [{ description: 'abc\n\nb' }], preview: { summary: /^Added/ } }, notes('abc', '+b')],
   ['does not add a line twice', UNCHANGED, notes('a\nb\nc', '+b')],
   ['takes notes of 8192 characters', PLANNED, notes('x'.repeat(8189), '+y')],
   ['refuses one more', { refused: 'bad-input' }, notes('x'.repeat(8190), '+y')],
   ['refuses a line of the bot', { refused: 'bad-input' }, notes('', 'bascule:r-2')],
-  ['shows notes on one line', { preview: { summary: /a b/ } }, notes('', 'a\n\nb')],
-  ['shows 60 characters once', { preview: { summary: /x{60}/, details: undefined } }, notes('', 'x'.repeat(60))],
-  ['shows longer notes whole in the details', { preview: { summary: /…/, details: [/x{61}/] } }, notes('', 'x'.repeat(61))],
-  ['does so beside another change too', { preview: { details: [/x{61}/] } }, notes('', 'x'.repeat(61)), typed({ onboot: 'no' })],
+  ['only counts the lines of new notes', { preview: { summary: 'Notes: 3 lines, not shown here', details: undefined } }, notes('', 'a\n\nb')],
 ])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, ...given));
 
 describe('notes', () => {

@@ -8,8 +8,8 @@ test('notes and reasons that look like placeholders are stored as typed', async 
     await world.alice.runsIt(words);
     await world.becomes('done');
   }
-  await runs('set 120 notes:"+logs to {run}"', 'logs to {run}');
-  await runs('set 120 notes:"+since {stamp}"', 'since {stamp}');
+  await runs('set 120 notes:"+logs to {run}"', 'Added to the notes');
+  await runs('set 120 notes:"+since {stamp}"', 'Added to the notes');
   expect(world.guest(120)?.config['description']).toContain('logs to {run}\n\nsince {stamp}');
 
   await runs('alert silence guest:120 for:1h reason:"{run} of {job}"', '{run} of {job}');

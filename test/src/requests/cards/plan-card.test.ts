@@ -27,6 +27,10 @@ test.each<[string, Partial<RequestRecord>, string]>([
   expect(draw(request).lines).toContain(line);
 });
 
+test.each(['{root}', '{root}destroy 103', 'in /srv/{root}x'])('the reason %s stays as it was typed', (reason) => {
+  expect(draw({ options: { reason } }).lines).toContain(`Reason: ${reason}`);
+});
+
 test('the footer that a start reads back stays whole when a name looks like a command', () => {
   expect(draw({}, 'Al /quorum').footer).toMatch(/^2sjvpvxb · \S+ · asked by Al \/quorum$/);
 });
