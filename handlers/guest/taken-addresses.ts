@@ -29,7 +29,7 @@ export interface TakenAddresses {
   readonly unreadInterfaces: readonly string[];
   /** The settings of the guests that were read. */
   readonly guests: readonly NetworkedGuest[];
-  /** It is read only for a new guest whose address does not follow from its vmid. */
+  /** It is read only where a guest gets a new address. */
   readonly routed?: RoutedAddresses;
 }
 

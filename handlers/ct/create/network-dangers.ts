@@ -60,7 +60,7 @@ export async function findNetworkDangers(
     const says = `The interfaces of ${name} cannot be read: it may already use ${ips.join(' or ')}.`;
     risks.push({ code: `addresses-unread:${name}`, says });
   }
-  risks.push(...oldRouteDangers(ips, taken));
+  risks.push(...oldRouteDangers(ips, taken, context));
   const usesRange = families.some(({ rule }) => rule.kind === 'range');
   if (usesRange && !(await tokenHasPrivilege(context, 'VM.Audit', '/vms'))) {
     const says = `The bot's token does not see all guests: one of the others may already use ${ips.join(' or ')}.`;
@@ -69,7 +69,11 @@ export async function findNetworkDangers(
   return { risks, observations: fits.flatMap((fit) => fit.observations) };
 }
 
-function oldRouteDangers(ips: readonly string[], { routed }: TakenAddresses): readonly PlanDanger[] {
+function oldRouteDangers(
+  ips: readonly string[],
+  { routed }: TakenAddresses,
+  { previous }: PlanContext,
+): readonly PlanDanger[] {
   if (!routed) return [];
   const sentences = ips.flatMap((ip) => {
     const found: string[] = [];
@@ -78,7 +82,10 @@ function oldRouteDangers(ips: readonly string[], { routed }: TakenAddresses): re
       found.push(`A web site of another container still leads to ${ip}, and would show this one.`);
     return found;
   });
-  if (routed.isProxyUnread) sentences.push(`The web sites cannot be read: an old one may lead to ${ips.join(' or ')}.`);
+  // A proxy that was read for the approval, and has only fallen silent since, is no reason to ask people again.
+  const wasClear = previous?.risks.every(({ code }) => code !== 'address-still-routed');
+  if (routed.isProxyUnread && !wasClear)
+    sentences.push(`The web sites cannot be read: an old one may lead to ${ips.join(' or ')}.`);
   return sentences.length > 0 ? [{ code: 'address-still-routed', says: sentences.join(' ') }] : [];
 }
 

@@ -16,7 +16,7 @@ import { formatDuration } from '../../../src/core/text/format.ts';
 import { bold } from '../../../src/core/text/parts.ts';
 import { dangersOf, previewCard, resultCard } from '../../cards/change-cards.ts';
 import { ctOption, optional, targetOption, vmOption } from '../../options/index.ts';
-import { publishedSitesFacts } from '../../proxy/sites/published.ts';
+import { readPublishedSites } from '../../proxy/sites/published.ts';
 import { type MigrationIntent, planMigration } from './plan.ts';
 
 /** `ct migrate` and `vm migrate` differ only in their downtime (downtime.ts). targets.ts chooses the node. */
@@ -53,7 +53,11 @@ export function migrateCommand(type: GuestType): ChangeCommand<MoveOptions, Migr
     version: 1,
     async plan(wanted, context) {
       const plan = await planMigration(type, wanted, context);
-      const sites = await publishedSitesFacts(await context.reader.findGuest(wanted.vmid, type), context, 'migrate');
+      const { facts: sites } = await readPublishedSites(
+        await context.reader.findGuest(wanted.vmid, type),
+        context,
+        'migrate',
+      );
       return { ...plan, observations: [...(plan.observations ?? []), ...sites] };
     },
     preview: (plan) => preview(type, plan),

@@ -215,7 +215,11 @@ describe('file versions', () => {
     ]);
     expect(text(card)).toContain('Not checked: ovh1 cannot be reached');
     expect(text(card)).not.toContain('There is no current version.');
-    expect((await show({ from: 'ovh3:gone' }, { nodes }, world)).code?.at(-1)).toContain('timeout 30;');
+    // The modes of its folders cannot be read, so it takes the second click.
+    expect((await show({ from: 'ovh3:gone' }, { nodes }, world)).code).toBeUndefined();
+    expect((await show({ from: 'ovh3:gone', reveal: 'first-lines' }, { nodes }, world)).code?.at(-1)).toContain(
+      'timeout 30;',
+    );
     const two = {
       ...nodes,
       zfsSnapshots: async () => ({

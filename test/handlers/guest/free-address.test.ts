@@ -26,11 +26,13 @@ const viaJump = (more: Partial<Grant> = {}) =>
   fakeGrant(103, { jump: { node: 'ovh1', account: 'jump', address: '10.1.0.50' }, ...more });
 const jumpLeadsThere = records(grantEntry(viaJump()));
 const proxy = house({ proxy: { vmid: 103 } as Defaults['proxy'] });
-const siteLeadsThere = all(
-  world({ backupJobs: [] }),
-  proxy,
-  ssh({ webSites: async () => ({ sites: [{ address: '10.1.0.50' }] }) as unknown as WebSites }),
-);
+const siteLeadsTo = (address: string) =>
+  all(
+    world({ backupJobs: [] }),
+    proxy,
+    ssh({ webSites: async () => ({ sites: [{ address }] }) as unknown as WebSites }),
+  );
+const siteLeadsThere = siteLeadsTo('10.1.0.50');
 const nodeHasIt = world({ addresses: { ovh2: ['10.1.0.50'] } });
 const silentOvh2 = all(unanswered('guestDetail', 117), unanswered('guestDetailFromConfig', 117));
 
@@ -82,7 +84,10 @@ test.each<Row>([
   ['an old line on the jump host is a danger', TYPED, danger('address-still-routed: The jump host', /container\.$/), jumpLeadsThere],
   ['so is an old web site', TYPED, danger('address-still-routed: A web site', /this one\.$/), siteLeadsThere],
   ['so are unread web sites', TYPED, danger('address-still-routed: The web sites cannot'), proxy],
-  ['they do not matter where it follows the vmid', {}, SAFE, proxy, world({ permissions: { '/': ['VM.Replicate'] } })],
+  ['also where it follows the vmid', {}, danger('address-still-routed: The web sites cannot'), proxy],
+  ['unless they were read for its approval', {}, SAFE, proxy, knewOf()],
+  ['the default number skips the address of a web site', {}, { vmid: 101, ...SAFE }, siteLeadsTo('10.1.0.100')],
+  ['a typed number gets it, with the danger', { vmid: '100' }, { vmid: 100, ...danger('address-still-routed: A web site') }, siteLeadsTo('10.1.0.100')],
   ['a node that is off is one danger', TYPED, danger('addresses-unread:ovh2', 'guests', '10.1.0.50'), off('ovh2')],
   ['one without guests may have it itself', TYPED, danger('addresses-unread:ovh4', 'interfaces'), off('ovh4')],
   ['neither matters with DHCP', DHCP, SAFE, off('ovh2')],

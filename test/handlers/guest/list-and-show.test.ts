@@ -88,7 +88,7 @@ test('show names settings that differ from their defaults or are pending, and De
   expect(details).toEqual(settingRowsFor('qemu').map(([, { label }]) => expect.stringContaining(label)));
 });
 
-test.each([
+test.each<[string, Parameters<typeof answerOf>[3], boolean]>([
   ['an operator', {}, true],
   ['an operator in read-only mode', { menu: [] }, true],
   ['whoever may change them', { may: () => false }, true],
