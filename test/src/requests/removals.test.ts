@@ -22,7 +22,7 @@ async function applyRemovals(open: readonly RequestRecord[], terminalLines?: str
     readmissions: async () => terminalLines,
     store: {
       keptRecords: async () => records,
-      requests: async () => open,
+      requests: async ({ states }: { states: string[] }) => open.filter(({ state }) => states.includes(state)),
       async writeRecord({ key }: { key: string }) {
         records = records.filter((record) => record.key !== key);
         done.push(`${key} is readmitted`);
@@ -44,6 +44,15 @@ test('the requests of removed people end, others lose only their votes, and the 
     sample({ id: 'r3', votes: [vote('nina'), vote('oscar'), vote('vera')] }),
   ];
   expect(await applyRemovals(open)).toEqual(['r2 is cancelled', 'r3 loses oscar,vera']);
+});
+
+test.each([
+  ['waiting', ['r1 is cancelled', 'r2 loses oscar']],
+  ['approved', ['r1 is cancelled', 'r2 loses oscar']],
+  ['running', []],
+] as const)('a removal reaches a request that is %s only if it has not begun', async (state, done) => {
+  const open = [sample({ id: 'r1', state, requester: 'oscar' }), sample({ id: 'r2', state, votes: [vote('oscar')] })];
+  expect(await applyRemovals(open)).toEqual(done);
 });
 
 test.each([
