@@ -1,3 +1,4 @@
+import type { Exception } from '../core/alerts/exception-record.ts';
 import {
   type AlertReader,
   type Escalation,
@@ -27,7 +28,7 @@ import { DailyReport } from './daily-report/daily-report.ts';
 import { isNoteOnCopies, loadAlertsOfNotes } from './failover/alert-copies.ts';
 import { dueReceiveNews, withVerdictOnReceive } from './failover/ended-receive.ts';
 import { isExisting, MonitoringStarted } from './first-card/monitoring-started.ts';
-import { FLAP_WINDOW_MS, groupNewsInSteps } from './grouping/grouping.ts';
+import { FLAP_WINDOW_MS, type GroupedNews, groupNewsInSteps } from './grouping/grouping.ts';
 import { bearsOnResults, KeepOffOrders } from './keep-off-orders.ts';
 import { readAbsences, readExceptions } from './muting/exception-sources.ts';
 import { withRepeats } from './muting/mutes.ts';
@@ -57,6 +58,22 @@ type IncidentsParts = IncidentParts & { readonly testPagers?: Pagers['test'] };
 export interface KnownGuest extends GuestRoutingFacts {
   readonly vmid: number;
   readonly name?: string;
+}
+
+/** What was stored of a cluster when some news came in. `at` is in epoch milliseconds. */
+interface NewsBatch {
+  readonly cluster: string;
+  readonly at: number;
+  readonly baseline: Parameters<typeof isExisting>[2];
+  readonly open: readonly Incident[];
+  readonly resolvedToday: readonly Incident[];
+  /** The alerts that the news may belong to. */
+  readonly known: readonly Incident[];
+}
+
+interface BatchSituation extends NewsBatch {
+  readonly exceptions: readonly Exception[];
+  readonly outage: ReturnType<typeof findOpenOutage>;
 }
 
 /**
@@ -112,51 +129,88 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
   }
 
   async #handleNews(cluster: string, news: readonly News[], at: number): Promise<void> {
+    const batch = await this.#loadBatch(cluster, news, at);
+    const completed = await this.#completeNews(news, batch);
+    const grouped = await runGivingWay(groupNewsInSteps(batch.known, completed, at));
+    const current = await this.#muteAndSave(grouped, batch);
+    await this.#messages.readActivity(cluster, current);
+    await this.#dailyReport.note(cluster, grouped.notes, at);
+    await this.#nights.recordRuns(cluster, news, at);
+    await this.#showChanged(grouped, batch);
+    await this.#postNotes(cluster, grouped.notes, current);
+  }
+
+  async #loadBatch(cluster: string, news: readonly News[], at: number): Promise<NewsBatch> {
     const { store } = this.#parts;
     const baseline = await this.#monitoringStarted.baseline(cluster, at);
     const open = await store.incidents({ cluster, states: ['open'] });
-    const ofDay = await store.incidents({ cluster, states: ['resolved'], since: at - toMs(DAY) });
-    const resolved = ofDay.filter(({ changedAt }) => at - changedAt <= FLAP_WINDOW_MS);
-    const known = [...open, ...resolved, ...(await loadAlertsOfNotes(store, cluster, news, resolved))];
-    const inForce = news.some(({ kind }) => kind === 'backup-not-covered') ? await this.exceptions(cluster) : [];
-    const narrowed = news.map((one) => withoutExemptGuests(one, inForce) ?? one);
-    const withProof = await Promise.all(narrowed.map((one) => withVerdictOnReceive(one, open, store)));
-    const { changed, newsById, notes } = await runGivingWay(groupNewsInSteps(known, withProof, at));
+    const resolvedToday = await store.incidents({ cluster, states: ['resolved'], since: at - toMs(DAY) });
+    const mayReopen = resolvedToday.filter(({ changedAt }) => at - changedAt <= FLAP_WINDOW_MS);
+    const namedByNotes = await loadAlertsOfNotes(store, cluster, news, mayReopen);
+    return { cluster, at, baseline, open, resolvedToday, known: [...open, ...mayReopen, ...namedByNotes] };
+  }
 
+  /** Adds what no detector knows: which guests need no backup job, and whether a run of the bot has ended a receive. */
+  async #completeNews(news: readonly News[], { cluster, open }: NewsBatch): Promise<News[]> {
+    const isAboutMissingJobs = news.some(({ kind }) => kind === 'backup-not-covered');
+    const exceptions = isAboutMissingJobs ? await this.exceptions(cluster) : [];
+    const narrowed = news.map((one) => withoutExemptGuests(one, exceptions) ?? one);
+    return Promise.all(narrowed.map((one) => withVerdictOnReceive(one, open, this.#parts.store)));
+  }
+
+  /** Returns all alerts of the batch as they are stored afterwards. */
+  async #muteAndSave({ changed, newsById }: GroupedNews, batch: NewsBatch): Promise<Incident[]> {
+    const { cluster, at, open, known } = batch;
     const { exceptions } = await this.#readExceptions(cluster, changed.length > 0 ? [...open, ...changed] : [], at);
-    const away = await readAbsences(this.#parts, cluster);
+    const absences = await readAbsences(this.#parts, cluster);
     await this.#messages.readActivity(cluster, open);
-    const outage = findOpenOutage(open);
+    const situation = { ...batch, exceptions, outage: findOpenOutage(open) };
     const current = new Map(known.map((alert) => [alert.id, alert]));
-    for await (const grouped of eachInSlices(changed.map((alert) => withAbsences(alert, away)))) {
-      const before = known.find(({ id }) => id === grouped.id);
-      const incident = !before || (before.heldFor && grouped.state === 'open') ? withRepeats(grouped, ofDay) : grouped;
-      const { change, muted = [] } = before ? judgeNews(before, incident, at) : {};
-      const follows = !before || before.follows ? followOutage(incident, outage, at) : undefined;
-      const isOld = !follows && (!change || at < baseline.until) && isExisting(incident, before, baseline, at);
-      const withAdvice = withThreadAdvice(incident, newsById.get(incident.id) ?? []);
-      const hold = findHold({ ...incident, follows }, { isExisting: isOld, exceptions, at });
-      const isHandled = change && isWorkOfRequest(change, incident, await this.#messages.scene(incident));
-      if (isOld && !before) this.#monitoringStarted.noteExisting(cluster);
-      const after = { ...withAdvice, ...hold, follows, muted };
-      current.set(after.id, await this.#saver.saveChange(before, after, isHandled ? undefined : change, at));
+    for await (const alert of eachInSlices(changed.map((one) => withAbsences(one, absences)))) {
+      const saved = await this.#muteAndSaveOne(alert, newsById.get(alert.id) ?? [], situation);
+      current.set(alert.id, saved);
     }
-    await this.#messages.readActivity(cluster, [...current.values()]);
-    await this.#dailyReport.note(cluster, notes, at);
-    await this.#nights.recordRuns(cluster, news, at);
+    return [...current.values()];
+  }
 
+  async #muteAndSaveOne(grouped: Incident, news: readonly News[], situation: BatchSituation): Promise<Incident> {
+    const { cluster, at, baseline, known, resolvedToday, exceptions, outage } = situation;
+    const before = known.find(({ id }) => id === grouped.id);
+    const isUnposted = !before || (before.heldFor !== undefined && grouped.state === 'open');
+    const incident = isUnposted ? withRepeats(grouped, resolvedToday) : grouped;
+    const { change, muted = [] } = before ? judgeNews(before, incident, at) : {};
+
+    const mayFollowOutage = !before || before.follows;
+    const follows = mayFollowOutage ? followOutage(incident, outage, at) : undefined;
+    // A problem from before monitoring goes on the first card, until it changes after that card's time.
+    const mayBeExisting = !follows && (!change || at < baseline.until);
+    const isOld = mayBeExisting && isExisting(incident, before, baseline, at);
+    const hold = findHold({ ...incident, follows }, { isExisting: isOld, exceptions, at });
+
+    const isWorkOfBot = change && isWorkOfRequest(change, incident, await this.#messages.scene(incident));
+    if (isOld && !before) this.#monitoringStarted.noteExisting(cluster);
+    const after = { ...withThreadAdvice(incident, news), ...hold, follows, muted };
+    return this.#saver.saveChange(before, after, isWorkOfBot ? undefined : change, at);
+  }
+
+  /** An order to keep a node off changes the advice of other alerts too. */
+  async #showChanged({ changed, newsById }: GroupedNews, { cluster, known }: NewsBatch): Promise<void> {
     const alsoAffected = this.#orders.updateAndFindAffected(cluster, known, changed);
     for await (const { id } of eachInSlices([...changed, ...alsoAffected])) {
-      const incident = await store.incident(id);
+      const incident = await this.#parts.store.incident(id);
       if (!incident) continue;
       await this.#messages.show(incident);
       await this.#messages.postInThread(incident, newsById.get(id) ?? []);
     }
     if (changed.some(bearsOnResults)) await this.#parts.redrawRequests?.(cluster);
+  }
+
+  /** Two kinds of note get a message although they open no alert. */
+  async #postNotes(cluster: string, notes: readonly News[], alerts: readonly Incident[]): Promise<void> {
     const stops = notes.filter(({ kind, phase }) => kind === 'guest-down' && phase === 'note');
     if (stops.length > 0) await postStoppedGuests(this.#parts, this.#messages, stops, await this.exceptions(cluster));
     for (const note of notes.filter(({ kind }) => kind === 'host-back'))
-      await postNodeFullyBack(this.#parts, this.#messages, note, [...current.values()], await this.exceptions(cluster));
+      await postNodeFullyBack(this.#parts, this.#messages, note, alerts, await this.exceptions(cluster));
   }
 
   async #readExceptions(cluster: string, alerts: readonly Incident[], at: number) {
