@@ -1,19 +1,11 @@
-import { z } from 'zod';
-import { MINUTE, toMs } from '../../src/core/basics/time-units.ts';
-import { hasElapsed } from '../../src/core/clock.ts';
+import { toMs } from '../../src/core/basics/time-units.ts';
 import { defineSchedule, type LostNode, type ScheduleContext } from '../../src/core/commands/schedule.ts';
 import { unlessFailed } from '../../src/core/failure.ts';
 import { isHaDisarmed } from '../../src/core/ha/ha.ts';
 import { vmidOfService } from '../../src/core/ha/ha-moves.ts';
-import { receiveLock } from '../../src/core/plans/lock-names.ts';
-import { OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
 import { mapWithLimit } from '../../src/core/waiting/slices.ts';
 import { type AbortIntent, hasReceiveToEnd, readLiveTargets } from '../failover/receive.ts';
-
-/** By alert, or by outage and guest, when the bot last asked for the end of a receive. */
-const memorySchema = z.record(z.string(), z.number());
-/** This stands there instead once nothing waits. A node without quorum begins no replication. */
-const SETTLED = -1;
+import { ReceiveAttempts } from '../failover/receive-attempts.ts';
 
 /** A watchdog has reset its node at most so long after HA's last report. HA takes the guests after two minutes. */
 const RESET_BY_MS = toMs(80);
@@ -29,46 +21,40 @@ export const unfinishedReceives = defineSchedule({
   budget: 50,
   onAlert: 'unfinished-receive',
   async run(context) {
-    const { alerts = [], lostNodes = [], clock, cluster, recall, remember, requestCommand, requests } = context;
-    const before = memorySchema.safeParse(await recall()).data ?? {};
+    const { alerts = [], lostNodes = [] } = context;
     const isCurrent = (key: string) =>
       alerts.some(({ id }) => id === key) || lostNodes.some((lost) => key.startsWith(keyOf(lost)));
-    const triedAt = Object.fromEntries(Object.entries(before).filter(([key]) => isCurrent(key)));
-    const locks = (await requests(OPEN_REQUEST_STATES)).flatMap(({ plan }) => plan.locks);
-    const isDue = (key: string, vmid: number, since: number) => {
-      const last = triedAt[key];
-      if (last === SETTLED || locks.includes(receiveLock(cluster, vmid))) return false;
-      // The pauses double, so that a lasting refusal does not fill the audit log.
-      return !last || hasElapsed(Math.min(last - since, toMs(5 * MINUTE)), last, clock.now());
-    };
-    const end = async (key: string, vmid: number, nowOrNever = false) => {
-      await requestCommand('replication abort', { vmid: String(vmid) }, { nowOrNever });
-      triedAt[key] = clock.now();
-    };
+    const attempts = await ReceiveAttempts.recall(context, isCurrent);
 
     for (const { id, news, openedAt } of alerts) {
       const { guest, facts } = news.at(-1) ?? {};
-      if (guest && !facts?.receive && isDue(id, guest.vmid, openedAt)) await end(id, guest.vmid);
+      // With that fact, the bot cannot end the receive, or is ending it already.
+      if (!guest || facts?.receive) continue;
+      if (attempts.isDue(id, guest.vmid, openedAt)) await attempts.end(id, guest.vmid);
     }
-    for (const lost of lostNodes) {
-      const resetAt = toMs(lost.aliveAt) + RESET_BY_MS;
-      if (clock.now() < resetAt || triedAt[keyOf(lost)] === SETTLED) continue;
-      await postEndedReceives(lost, (vmid) => (triedAt[keyOf(lost, vmid)] ?? 0) > 0, context);
-      // What cannot be read now is tried again in a few seconds, and monitoring reports it.
-      const vmids = await unlessFailed(() => readGuestsOfResetNode(lost.node, context));
-      await mapWithLimit(vmids ?? [], async (vmid) => {
-        const key = keyOf(lost, vmid);
-        if (!isDue(key, vmid, resetAt)) return;
-        const waits = await findWaitingReceive(vmid, context);
-        // HA's move changes the plan, so an approval that was asked for before it would be asked for again.
-        if (waits) await end(key, vmid, true);
-        else if (waits === false) triedAt[key] = SETTLED;
-      });
-      if (vmids?.every((vmid) => triedAt[keyOf(lost, vmid)] === SETTLED)) triedAt[keyOf(lost)] = SETTLED;
-    }
-    if (JSON.stringify(triedAt) !== JSON.stringify(before)) await remember(triedAt);
+    for (const lost of lostNodes) await endBeforeHaMoves(lost, attempts, context);
+    await attempts.remember();
   },
 });
+
+async function endBeforeHaMoves(lost: LostNode, attempts: ReceiveAttempts, context: ScheduleContext): Promise<void> {
+  const resetAt = toMs(lost.aliveAt) + RESET_BY_MS;
+  if (context.clock.now() < resetAt || attempts.isSettled(keyOf(lost))) return;
+  await postEndedReceives(lost, (vmid) => attempts.wasTried(keyOf(lost, vmid)), context);
+  // What cannot be read now is tried again in a few seconds, and monitoring reports it.
+  const vmids = await unlessFailed(() => readGuestsOfResetNode(lost.node, context));
+  if (!vmids) return;
+  await mapWithLimit(vmids, async (vmid) => {
+    const key = keyOf(lost, vmid);
+    if (!attempts.isDue(key, vmid, resetAt)) return;
+    const receive = await findWaitingReceive(vmid, context);
+    // HA's move changes the plan, so an approval that was asked for before it would be asked for again.
+    if (receive === 'waits') await attempts.end(key, vmid, { nowOrNever: true });
+    // A node without quorum begins no replication, so none can come later.
+    if (receive === 'none') attempts.settle(key);
+  });
+  if (vmids.every((vmid) => attempts.isSettled(keyOf(lost, vmid)))) attempts.settle(keyOf(lost));
+}
 
 const keyOf = ({ node, aliveAt }: LostNode, vmid?: number): string => `${node}/${aliveAt}/${vmid ?? ''}`;
 
@@ -96,11 +82,11 @@ async function readGuestsOfResetNode(node: string, { reader }: ScheduleContext) 
   return isAway ? own.map(({ sid }) => vmidOfService(sid)) : undefined;
 }
 
-/** It is undefined if a node that could have one gave no answer. */
-async function findWaitingReceive(vmid: number, context: ScheduleContext): Promise<boolean | undefined> {
+/** It is unknown if a node that could have one gave no answer. */
+async function findWaitingReceive(vmid: number, context: ScheduleContext): Promise<'waits' | 'none' | 'unknown'> {
   const targets = await unlessFailed(() => readLiveTargets(vmid, context.reader));
-  const answers = await Promise.all(
-    (targets ?? []).map((to) => unlessFailed(() => hasReceiveToEnd(vmid, to, context))),
-  );
-  return answers.includes(true) || (targets && !answers.includes(undefined) ? false : undefined);
+  if (!targets) return 'unknown';
+  const answers = await Promise.all(targets.map((to) => unlessFailed(() => hasReceiveToEnd(vmid, to, context))));
+  if (answers.includes(true)) return 'waits';
+  return answers.includes(undefined) ? 'unknown' : 'none';
 }

@@ -58,38 +58,61 @@ export type OpenTroubles<T> = Record<string, { since: number; excusedUntil?: num
 export const NODE_START_TIME = 5 * MINUTE;
 
 export function trackTroubles<T extends object>(
-  { kinds, postsAgainOn, hasNoDuration }: TrackingRules<T>,
+  rules: TrackingRules<T>,
   allOpen: OpenTroubles<T>,
   assessment: Assessment<T>,
   at: number,
 ): DetectedNews[] {
-  const news = [...(assessment.notes ?? [])];
-  for (const { key, told, seenAt = at, since = seenAt, after = 0, excusedFor, ...body } of assessment.troubles) {
-    allOpen[key] ??= { since: Math.min(since, seenAt) };
-    const open = allOpen[key];
-    // After the clock was set back, the trouble would wait for hours.
-    open.since = Math.min(open.since, at);
-    if (excusedFor) open.excusedUntil = Math.min(at + NODE_START_TIME, open.since + excusedFor);
-    if (after === 'shown') continue;
-    const isExcused = after >= NODE_START_TIME && seenAt < (open.excusedUntil ?? 0);
-    if (!open.told && (seenAt - open.since < after || isExcused)) continue;
+  const current = assessment.troubles.flatMap((trouble) => followTrouble(rules, allOpen, trouble, at) ?? []);
+  const ends = endTroubles(rules, allOpen, assessment, at);
+  return [...(assessment.notes ?? []), ...current, ...ends];
+}
 
-    const before = open.told && { ...told, ...open.told };
-    const isUnchanged = before && postsAgainOn.every((field) => isSame(before[field] ?? told[field], told[field]));
-    open.told = isUnchanged ? before : told;
-    if (isUnchanged) continue;
-    const startedAt = hasNoDuration ? undefined : open.since;
-    news.push({ kind: kinds.bad, phase: before ? 'goes-on' : 'opens', incident: key, at, startedAt, ...body });
-  }
+/** Returns news if the trouble has just lasted long enough, or has changed since it was posted. */
+function followTrouble<T extends object>(
+  { kinds, postsAgainOn, hasNoDuration }: TrackingRules<T>,
+  allOpen: OpenTroubles<T>,
+  trouble: Trouble<T>,
+  at: number,
+): DetectedNews | undefined {
+  const { key, told, seenAt = at, since = seenAt, after = 0, excusedFor, ...body } = trouble;
+  allOpen[key] ??= { since: Math.min(since, seenAt) };
+  const open = allOpen[key];
+  // After the clock was set back, the trouble would wait for hours.
+  open.since = Math.min(open.since, at);
+  if (excusedFor) open.excusedUntil = Math.min(at + NODE_START_TIME, open.since + excusedFor);
+  if (after === 'shown') return undefined;
+  if (!open.told && !hasLasted(open, after, seenAt)) return undefined;
 
+  const before = open.told && { ...told, ...open.told };
+  const isUnchanged = before && postsAgainOn.every((field) => isSame(before[field] ?? told[field], told[field]));
+  open.told = isUnchanged ? before : told;
+  if (isUnchanged) return undefined;
+  const startedAt = hasNoDuration ? undefined : open.since;
+  return { kind: kinds.bad, phase: before ? 'goes-on' : 'opens', incident: key, at, startedAt, ...body };
+}
+
+function hasLasted({ since, excusedUntil = 0 }: OpenTroubles<unknown>[string], wait: number, seenAt: number): boolean {
+  const isExcused = wait >= NODE_START_TIME && seenAt < excusedUntil;
+  return !isExcused && seenAt - since >= wait;
+}
+
+/** Forgets the troubles that are over, and returns the ends of those that were posted. */
+function endTroubles<T extends object>(
+  { kinds, hasNoDuration }: TrackingRules<T>,
+  allOpen: OpenTroubles<T>,
+  assessment: Assessment<T>,
+  at: number,
+): DetectedNews[] {
+  const ends: DetectedNews[] = [];
   const currentKeys = new Set(assessment.troubles.map(({ key }) => key));
   for (const [key, { since, told }] of Object.entries(allOpen)) {
     if (currentKeys.has(key) || assessment.isUnknown?.(key)) continue;
     const end = told && assessment.endOf(told, { key, since });
-    if (end) news.push({ ...endFields(kinds.ok, key, at, hasNoDuration ? undefined : since), ...end });
+    if (end) ends.push({ ...endFields(kinds.ok, key, at, hasNoDuration ? undefined : since), ...end });
     if (end || !told) delete allOpen[key];
   }
-  return news;
+  return ends;
 }
 
 const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);
