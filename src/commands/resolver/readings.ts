@@ -47,76 +47,112 @@ const TIME_PART = /^(?:until|till?)$|(?:minute|hour|day|week|month|year|night)s?
 
 /** Reads a line by one cue. There are several readings if it names several guests, or leaves a choice. */
 export function readByCue(words: readonly Word[], entry: LexiconEntry, cue: Cue, names: Names): readonly Reading[] {
-  if (!cue.terms.every((term) => words.some((word) => isAmong(word, term) || term.has(word.nearForm ?? '')))) return [];
-  if (words.some((word) => isAmong(word, cue.excluded) || cue.excluded.has(word.label ?? ''))) return [];
+  if (!hasCue(words, cue)) return [];
   const placement = new Placement(words, entry, cue);
   if (!placement.place() || losesNegation(words, placement, entry)) return [];
-  const { free, options } = placement;
+  const { options } = placement;
+
   const guestSlot = entry.slots.find(({ kind }) => kind === 'guest' || kind === 'replication');
   const guest = guestNamed(options[guestSlot?.name ?? ''] ?? '?', names.guests);
-  // `102 wiki on ovh1` says the same three times, but `wiki and ovh1` names two targets.
+  if (guest) dropRepetitionsOfGuest(placement, words, guest);
+  if (guest && guestSlot?.kind === 'replication' && !chooseJob(placement, guestSlot, guest, names)) return [];
+  turnChangesIntoSizes(placement, entry, words, guest);
+  fillDefaults(placement, entry, cue, names);
+  for (const name of missingOptions({ command: entry.command, options })) options[name] = '';
+  const lacksRequest = entry.slots.some(({ kind, name }) => kind === 'request' && options[name] === '');
+  if (lacksRequest && names.listed.request?.length === 0) return [];
+
+  const several = forEachTarget(placement, entry, words);
+  const proposed = several ? undefined : proposeValues(placement, entry, words, guest, names);
+  const leftovers = sortLeftovers(placement, entry, words);
+  if (isTooVague(placement, entry, cue, leftovers.unused)) return [];
+
+  const isNamedInFull = words.some(({ lower }) => lower === entry.command.name);
+  const common = {
+    command: entry.command,
+    unused: leftovers.unused,
+    lackingFilters: leftovers.lackingFilters,
+    isProposal: proposed !== undefined || placement.hasCorrectedName,
+    isGuess: placement.isGuess || namesOtherType(words, guest) || (cue.isWeak && !isNamedInFull),
+    isWeak: cue.isWeak,
+    hasUnknownName: placement.hasUnknownName,
+  };
+  const cost = placement.cost + leftovers.cost + (cue.isWeak ? COSTS.weakCue : 0) + (proposed ? COSTS.proposal : 0);
+  const variants: readonly Variant[] = several ?? proposed ?? [{ options: {} }];
+  const readings = variants.map((variant): Reading => {
+    const all = inOrderOfSlots({ ...options, ...variant.options }, entry);
+    const gaps = Object.values(all).filter((value) => value === '').length;
+    return { ...common, ...variant, options: all, cost: cost + gaps * COSTS.missingValue };
+  });
+  return readings.filter((reading) => reading.cost <= leftovers.explainedCount * ALLOWANCE_PER_WORD);
+}
+
+function hasCue(words: readonly Word[], { terms, excluded }: Cue): boolean {
+  const hasAllTerms = terms.every((term) => words.some((word) => isAmong(word, term) || term.has(word.nearForm ?? '')));
+  return hasAllTerms && !words.some((word) => isAmong(word, excluded) || excluded.has(word.label ?? ''));
+}
+
+/** `102 wiki on ovh1` says the same three times, but `wiki and ovh1` names two targets. */
+function dropRepetitionsOfGuest({ free }: Placement, words: readonly Word[], guest: KnownGuest): void {
   const saysWhere = (word: Word) =>
     /^(?:on|off?|from|at|in|node|host)$/.test(words[words.indexOf(word) - 1]?.lower ?? '');
-  for (const word of free)
-    if (guest && (word.guest === guest || (word.names.node === guest.node && !word.label && saysWhere(word))))
-      free.delete(word);
-  if (guest && guestSlot?.kind === 'replication' && !chooseJob(placement, guestSlot, guest, names)) return [];
-  for (const slot of entry.slots) {
+  for (const word of free) {
+    const isItsNode = word.names.node === guest.node && !word.label && saysWhere(word);
+    if (word.guest === guest || isItsNode) free.delete(word);
+  }
+}
+
+/** `2G more memory` asks for the size that results. */
+function turnChangesIntoSizes(
+  placement: Placement,
+  entry: LexiconEntry,
+  words: readonly Word[],
+  guest: KnownGuest | undefined,
+): void {
+  if (!entry.command.shortFor) return;
+  const { options } = placement;
+  for (const slot of entry.slots.filter(isAmount)) {
     const value = options[slot.name];
-    const isPresentSize = entry.command.shortFor && isAmount(slot) && !words.some(({ label }) => label === slot.name);
-    if (value && isPresentSize) options[slot.name] = resultingSize(slot, value, words, guest);
+    if (!value || words.some(({ label }) => label === slot.name)) continue;
+    options[slot.name] = resultingSize(slot, value, words, guest);
     // In `2G more memory and 4 cores`, the cores may be the total.
     placement.isGuess ||= options[slot.name] !== value && [...placement.taken.keys()].filter(isAmount).length > 1;
   }
-  fillDefaults(placement, entry, cue, names);
-  for (const name of missingOptions({ command: entry.command, options })) options[name] = '';
+}
 
-  const lacksRequest = entry.slots.some(({ kind, name }) => kind === 'request' && options[name] === '');
-  if (lacksRequest && names.listed.request?.length === 0) return [];
-  const several = forEachTarget(placement, entry, words);
-  const proposed = several ? undefined : proposeValues(placement, entry, words, guest, names);
-  const variants: readonly Variant[] = several ?? proposed ?? [{ options: {} }];
+/** Sorts the words that went into no option, and says what they cost. */
+function sortLeftovers(placement: Placement, entry: LexiconEntry, words: readonly Word[]) {
+  const { free } = placement;
+  // These name something by which the command cannot narrow its list.
   const unfiltered = [...free].filter((word) =>
     Object.keys(word.names).some((kind) => entry.lackingFilters.has(`{${kind}}`)),
   );
-  const left = words.filter((word) => free.has(word) && !word.isFiller && !unfiltered.includes(word));
-  const unused = left.filter((word) => !placement.fits(word));
-  // Beside words that it cannot explain, a name alone, an unknown name or a weak cue may mean anything.
-  const hasProse = unused.some(({ label, typed }) => label === undefined && !typed.startsWith('-'));
-  const isVague =
-    (placement.hasUnknownName && hasProse) || cue.terms.length === 0 || (cue.isWeak && entry.command.risk !== 'read');
-  if (isVague && unused.length > 0) return [];
-  let cost = placement.cost + (cue.isWeak ? COSTS.weakCue : 0) + (proposed ? COSTS.proposal : 0);
-  for (const word of left) cost += unused.includes(word) ? costOfUnused(word) : COSTS.fittingWord;
-  cost += unfiltered.length * COSTS.unfilteredName;
-  const passedOver = words.filter((word) => word.isFiller && free.has(word));
-  const explained = words.length - new Set([...unused, ...unfiltered, ...passedOver]).size;
+  const fillers = words.filter((word) => free.has(word) && word.isFiller);
+  const others = words.filter((word) => free.has(word) && !word.isFiller && !unfiltered.includes(word));
+  const unused = others.filter((word) => !placement.fits(word));
+
+  let cost = unfiltered.length * COSTS.unfilteredName;
+  for (const word of others) cost += unused.includes(word) ? costOfUnused(word) : COSTS.fittingWord;
   const asksForFilter = (word: Word) =>
     !namesSomething(word) && isAmong(word, entry.lackingFilters) && (free.has(word) || !isNegation(word));
-  const isProposal = proposed !== undefined || placement.hasCorrectedName;
-  return variants
-    .map(({ options: own, ...notes }) => {
-      const all = { ...options, ...own };
-      const order = entry.slots.map(({ name }) => name).filter((name) => name in all);
-      const gaps = order.filter((name) => all[name] === '').length;
-      const ordered = Object.fromEntries(order.map((name) => [name, all[name]!]));
-      return {
-        command: entry.command,
-        options: ordered,
-        unused,
-        lackingFilters: words.filter((word) => unfiltered.includes(word) || asksForFilter(word)),
-        isProposal,
-        isGuess:
-          placement.isGuess ||
-          namesOtherType(words, guest) ||
-          (cue.isWeak && !words.some(({ lower }) => lower === entry.command.name)),
-        ...notes,
-        isWeak: cue.isWeak,
-        hasUnknownName: placement.hasUnknownName,
-        cost: cost + gaps * COSTS.missingValue,
-      };
-    })
-    .filter((reading) => reading.cost <= explained * ALLOWANCE_PER_WORD);
+  return {
+    unused,
+    lackingFilters: words.filter((word) => unfiltered.includes(word) || asksForFilter(word)),
+    cost,
+    explainedCount: words.length - new Set([...unused, ...unfiltered, ...fillers]).size,
+  };
+}
+
+/** Beside words that it cannot explain, a name alone, an unknown name or a weak cue may mean anything. */
+function isTooVague(placement: Placement, { command }: LexiconEntry, cue: Cue, unused: readonly Word[]): boolean {
+  if (unused.length === 0) return false;
+  if (cue.terms.length === 0 || (cue.isWeak && command.risk !== 'read')) return true;
+  const hasProse = unused.some(({ label, typed }) => label === undefined && !typed.startsWith('-'));
+  return placement.hasUnknownName && hasProse;
+}
+
+function inOrderOfSlots(options: Readonly<Record<string, string>>, { slots }: LexiconEntry): Record<string, string> {
+  return Object.fromEntries(slots.filter(({ name }) => name in options).map(({ name }) => [name, options[name] ?? '']));
 }
 
 /** No default takes the place of a value that was typed, but could not be read. The person is asked for that. */
