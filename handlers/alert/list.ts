@@ -70,7 +70,9 @@ export const alertList = defineCommand({
     if (!isLong) lines.push(...next);
 
     const offers = mayRun('alert silence') ? offersForEach(open, expectedOffersInAnswer) : [];
+    const details = judged.flatMap(({ unchecked }) => unchecked);
     const card = {
+      ...(details.length > 0 && { details }),
       title: titleOf(open, judged),
       tone: toneOf(open, judged),
       lines,

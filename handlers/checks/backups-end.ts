@@ -3,6 +3,7 @@ import { type CheckContext, type CheckFindings, defineCheck } from '../../src/co
 import { disruptive, routine } from '../../src/core/changes/guest-actions.ts';
 import type { BackupJob, Guest } from '../../src/core/cluster/cluster.ts';
 import type { NodePreference } from '../../src/core/ha/ha.ts';
+import { ANY_NODE } from '../../src/core/ha/survival.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { backupJobIncludes } from '../../src/core/pve/backup-jobs.ts';
 import { listAtMost } from '../../src/core/text/format.ts';
@@ -10,7 +11,6 @@ import { backupJobStorage } from '../backup/inventory/storages.ts';
 import { jobsEndedByMove, type StoragesByNode } from '../backup/losses/ended-jobs.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
 import { askEachNode } from '../cluster/reading/per-node.ts';
-import { ANY_NODE } from '../failover/ha-forecast.ts';
 import { possibleDestinations } from './changes/destinations.ts';
 import { type HaChange, preferencesAfter } from './changes/ha-preferences.ts';
 

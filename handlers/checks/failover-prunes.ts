@@ -1,10 +1,11 @@
 import { type CheckContext, defineCheck } from '../../src/core/changes/check.ts';
 import { haAllowsNode } from '../../src/core/ha/ha-moves.ts';
+import { ANY_NODE } from '../../src/core/ha/survival.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { countOf } from '../../src/core/text/format.ts';
 import { backupsLostBy, jobsAfterMove, type Pruning, predictLostBackups } from '../backup/losses/lost-backups.ts';
 import { attempt } from '../cluster/reading/attempt.ts';
-import { ANY_NODE, isSamePreference } from '../failover/ha-forecast.ts';
+import { isSamePreference } from '../failover/ha-forecast.ts';
 import { describePruneRule } from './backups/pruning-text.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
 

@@ -5,18 +5,15 @@ import type { CardText } from '../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../src/core/cluster/cluster.ts';
 import { fail } from '../../src/core/failure.ts';
 import { haSid, type NodePreference } from '../../src/core/ha/ha.ts';
+import { ANY_NODE, mayHaveOldDisks, STARTS_WITH_OLD_DATA } from '../../src/core/ha/survival.ts';
 import type { PlanDanger } from '../../src/core/plans/plan.ts';
 import { cardText, commandText } from '../../src/core/text/card-text.ts';
 import { allInSlices } from '../../src/core/waiting/slices.ts';
 import {
-  ANY_NODE,
   type FailoverFacts,
-  failoverCandidates,
-  forecastFailover,
   isSamePreference,
-  mayHaveOldDisks,
   readGuestWithFailoverFacts,
-  STARTS_WITH_OLD_DATA,
+  survivalOf,
   waitForFirstCopy,
 } from '../failover/ha-forecast.ts';
 import { adviceToEnableJob } from '../replication/status/job-states.ts';
@@ -86,7 +83,7 @@ const allowsOneNode = ({ nodes, strict }: NodePreference = ANY_NODE): boolean =>
 
 /** Under HA a guest that can run on no other node only gains the dangers of fencing. */
 function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what }: CheckContext): void {
-  const others = failoverCandidates(guest, facts).filter(({ node }) => node !== guest.node);
+  const others = survivalOf(guest, facts).standbys();
   if (others.some(({ lacks }) => !lacks)) return;
   const isUp = (node: string) => facts.nodes.some(({ name, online }) => name === node && online);
   // The advice is for the node that lacks least.
@@ -107,10 +104,10 @@ function assertCanRunElsewhere(guest: GuestDetail, facts: FailoverFacts, { what 
 }
 
 function failoverDangers(guest: GuestDetail, home: NodePreference, facts: FailoverFacts): readonly PlanDanger[] {
-  const { wouldNotStart, wouldNotStartLater, risks, unknown } = forecastFailover(guest, home, facts);
+  const { wouldNotStart, wouldNotStartLater, risks, unknown } = survivalOf(guest, facts, home);
   if (unknown)
     return [{ code: 'ha-unknown', says: `It is not known where HA will run the guest, because ${unknown}.` }];
-  const [badTarget] = [...wouldNotStart, ...wouldNotStartLater];
+  const [badTarget] = [...wouldNotStart, ...wouldNotStartLater()];
   if (!badTarget?.lacks) return risks;
   const outcome = mayHaveOldDisks(badTarget.lacks) ? STARTS_WITH_OLD_DATA : 'does not start';
   const says = `HA may move the guest to ${badTarget.node} when a node fails, and there it ${outcome}: ${badTarget.lacks.why}.`;

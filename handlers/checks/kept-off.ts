@@ -5,8 +5,9 @@ import { fail } from '../../src/core/failure.ts';
 import { haSid } from '../../src/core/ha/ha.ts';
 import { haMovesBecause, haMoveTo, readHaView, withHaService, withHaSettings } from '../../src/core/ha/ha-moves.ts';
 import { otherNodeOfJob } from '../../src/core/ha/old-copies.ts';
+import { ANY_NODE } from '../../src/core/ha/survival.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
-import { ANY_NODE, isSamePreference } from '../failover/ha-forecast.ts';
+import { isSamePreference } from '../failover/ha-forecast.ts';
 import { preferencesAfter } from './changes/ha-preferences.ts';
 
 const KINDS = [

@@ -1,49 +1,43 @@
+import type { Outcome } from '../../src/core/alerts/outcome.ts';
+import { cachePerObject } from '../../src/core/basics/cache-per-object.ts';
 import type { CardText } from '../../src/core/chat/card.ts';
-import type { ClusterReader, GuestDetail, Node, ReplicationJob, Volume } from '../../src/core/cluster/cluster.ts';
+import type { ClusterReader, Guest, GuestDetail, ReplicationJob } from '../../src/core/cluster/cluster.ts';
 import { setupAtNextStart } from '../../src/core/cluster/guests.ts';
 import type { HaPlacement, NodePreference } from '../../src/core/ha/ha.ts';
-import {
-  type HaView,
-  haAllowsNode,
-  haChoicesFor,
-  haDoubtAbout,
-  haPlacementOf,
-  nodesAvailableToHa,
-  readHaView,
-} from '../../src/core/ha/ha-moves.ts';
-import type { PlanDanger } from '../../src/core/plans/plan.ts';
-import { whyArchitectureDiffers } from '../../src/core/pve/processors.ts';
-import { isCdOrCloudInit, isUnusedDisk } from '../../src/core/pve/volumes.ts';
+import { type HaView, haPlacementOf, nodesAvailableToHa, readHaView } from '../../src/core/ha/ha-moves.ts';
+import { judgeSurvival, type Survival } from '../../src/core/ha/survival.ts';
 import { asCode, cardText, commandText } from '../../src/core/text/card-text.ts';
-import { allInSlices } from '../../src/core/waiting/slices.ts';
-import { answerOf, attempt } from '../cluster/reading/attempt.ts';
+import { allInSlices, inSlices, mapWithLimit } from '../../src/core/waiting/slices.ts';
+import { type Attempt, answerOf, attempt } from '../cluster/reading/attempt.ts';
 import { type ArrivingGuest, arrivingRestarted, mappedDeviceLookup } from '../guest/placement/arrival.ts';
 import { checkCanRunOn } from '../guest/placement/can-run.ts';
 import { type NodeEquipment, readNodeEquipment } from '../guest/placement/equipment.ts';
 import { addStoredFiles } from '../guest/placement/files.ts';
-import { obstacleKind, type PlacementObstacle } from '../guest/placement/verdict.ts';
+import { adviceToEnableJob } from '../replication/status/job-states.ts';
 
-/**
- * This file forecasts what HA does for a guest whose node fails. HA moves only the configuration and does not check
- * whether the disks are there (pve-ha-manager 5.2, source). Without them the guest does not start, and its node must
- * bring it back.
- */
+/** This file reads the facts for the judge in src/core/ha/survival.ts, and says what mends its verdicts. */
 
 export interface FailoverFacts extends NodeEquipment {
   readonly ha: HaView;
   readonly jobs: readonly ReplicationJob[];
-  /** The ids of the jobs that have copied everything at least once. */
-  readonly synced: ReadonlySet<string>;
+  /** By id, the last sync of the jobs that have copied everything at least once. */
+  readonly synced: ReadonlyMap<string, number>;
   /** Nodes whose replication could not be read: nothing is known of the copies of their guests. */
   readonly unreachable: ReadonlySet<string>;
   /** It says which nodes have the mapped devices, and is set only where the facts were read for one guest. */
   readonly mappedOn?: ArrivingGuest['mappedOn'];
+  /** By vmid, what monitoring has found out about mapped devices and replicas, which would cost a card a round trip. */
+  readonly monitored?: ReadonlyMap<number, Outcome['survival']>;
 }
 
-/** The reader must see everything. `guestNodes` are the nodes of the guests in question. */
-export async function readFailoverFacts(reader: ClusterReader, guestNodes: readonly string[]): Promise<FailoverFacts> {
+/** The reader must see everything. `guestNodes` are the nodes of the guests in question, and `only` those to ask what they have. */
+export async function readFailoverFacts(
+  reader: ClusterReader,
+  guestNodes: readonly string[],
+  only?: readonly string[],
+): Promise<FailoverFacts> {
   const [equipment, ha, jobs, states] = await Promise.all([
-    readNodeEquipment(reader),
+    readNodeEquipment(reader, only),
     readHaView(reader),
     reader.replicationJobs(),
     allInSlices(
@@ -56,7 +50,7 @@ export async function readFailoverFacts(reader: ClusterReader, guestNodes: reado
     ...equipment,
     ha,
     jobs,
-    synced: new Set(jobStates.filter(({ lastSync }) => lastSync > 0).map(({ id }) => id)),
+    synced: new Map(jobStates.filter(({ lastSync }) => lastSync > 0).map(({ id, lastSync }) => [id, lastSync])),
     unreachable: new Set(states.filter(([, answer]) => 'failed' in answer).map(([name]) => name)),
   };
 }
@@ -76,110 +70,99 @@ export async function readGuestWithFailoverFacts(
   return [detail, { ...equipped, mappedOn }];
 }
 
-export interface FailoverCandidate {
-  readonly node: string;
-  /** Why the guest would not start there. It is undefined when nothing that the guest needs is known to be missing. */
-  readonly lacks?: Lack;
-  /** What may keep it from starting there. */
-  readonly risks: readonly PlanDanger[];
+export function withMonitoredFacts(facts: FailoverFacts, outcomes: readonly Outcome[]): FailoverFacts {
+  const entries = outcomes.flatMap(({ guest, survival }) =>
+    guest && survival ? [[guest.vmid, survival] as const] : [],
+  );
+  return { ...facts, monitored: new Map(entries) };
 }
 
-interface Lack extends PlacementObstacle {
-  /** The kind `disk` means that the node has no copy of a disk. */
-  readonly kind: string;
-  /** The disabled replication job that would bring it there. */
-  readonly paused?: string;
-  /** The enabled replication job that has not finished its first copy there. */
-  readonly pending?: string;
+/** For judging the set-up instead of the moment: a node that is off or in maintenance will take guests again. */
+export const withAllNodesUp = (facts: FailoverFacts): FailoverFacts => ({
+  ...facts,
+  nodes: facts.nodes.map((node) => ({ ...node, online: true, hastate: undefined })),
+});
+
+const jobsByGuest = cachePerObject((jobs: readonly ReplicationJob[]) => Map.groupBy(jobs, ({ guest }) => guest));
+
+export const jobsOfGuest = ({ vmid }: GuestDetail, { jobs }: FailoverFacts) => jobsByGuest(jobs).get(vmid) ?? [];
+
+const viewOfNow = cachePerObject(({ ha, nodes }: FailoverFacts) => ({ ...ha, available: nodesAvailableToHa(nodes) }));
+
+/** Asks the judge. With `home`, the guest counts as managed by HA with that rule. */
+export function survivalOf(guest: GuestDetail, facts: FailoverFacts, home?: NodePreference): Survival {
+  const { absentReplicas, unmapped = {} } = facts.monitored?.get(guest.vmid) ?? {};
+  const wasMappedOn: ArrivingGuest['mappedOn'] = (key, node) => {
+    const mapping = setupAtNextStart(guest).devices?.find((device) => device.key === key)?.mapping;
+    const lacking = mapping === undefined ? undefined : unmapped[mapping];
+    return lacking && !lacking.includes(node);
+  };
+  // How much memory is free on the day of a failure, nobody knows today.
+  const starting = { ...arrivingRestarted(guest, false), mappedOn: facts.mappedOn ?? wasMappedOn };
+  return judgeSurvival(
+    guest,
+    {
+      ...facts,
+      ha: viewOfNow(facts),
+      jobs: jobsOfGuest(guest, facts),
+      absentReplicas,
+      canRunOn: (node) => checkCanRunOn(starting, node, facts),
+    },
+    home,
+  );
 }
 
-/** HA does not ask how old the disks are that a disabled job has left. Where there are none, the guest stays down. */
-export const STARTS_WITH_OLD_DATA = 'starts with old data, or not at all';
+/** Judges the set-up of these guests from fresh answers. The answer for one whose config cannot be read says why. */
+export async function readSurvivals(
+  guests: readonly Guest[],
+  reader: ClusterReader,
+  outcomes: readonly Outcome[],
+): Promise<ReadonlyMap<number, Attempt<Survival & { readonly detail: GuestDetail }>>> {
+  const [read, details] = await Promise.all([
+    readFailoverFacts(
+      reader,
+      guests.map(({ node }) => node),
+    ),
+    mapWithLimit(
+      guests,
+      async (guest) => [guest.vmid, await attempt(() => reader.guestDetailFromConfig(guest))] as const,
+    ),
+  ]);
+  const setups = details.flatMap(([, detail]) => answerOf(detail) ?? []);
+  const facts = withAllNodesUp(withMonitoredFacts(await addStoredFiles(read, setups, reader), outcomes));
+  const judge = (detail: Attempt<GuestDetail>) =>
+    'failed' in detail ? detail : { value: { ...survivalOf(detail.value, facts), detail: detail.value } };
+  return new Map(await inSlices(details, (slice) => slice.map(([vmid, detail]) => [vmid, judge(detail)] as const), 10));
+}
 
-/** A job that a failover has reversed looks like a new one, although its target still has the guest's old disks. */
-export const mayHaveOldDisks = ({ paused, pending }: Lack): boolean => (paused ?? pending) !== undefined;
+/** Says what mends a guest that HA may take to a node where it does not start. */
+export function adviceToSurvive(guest: GuestDetail, survival: Survival, { ha }: FailoverFacts): CardText | undefined {
+  const { vmid } = guest;
+  const { node, lacks } = survival.wouldNotStart[0] ?? {};
+  if (node === undefined || !lacks) return undefined;
+  if (lacks.next && ['medium', 'absent-replica'].includes(lacks.kind)) return lacks.next;
+  const unfit = new Set(survival.wouldNotStart.map((standby) => standby.node));
+  const fit = survival.to.filter((name) => !unfit.has(name));
+  if (fit.length > 0) {
+    const placement = haPlacementOf(ha, vmid);
+    const isFixed = placement !== undefined && whyNodesAreFixed(placement) !== undefined;
+    return adviceToRestrictNodes(vmid, [guest.node, ...fit], isFixed);
+  }
+  if (lacks.pending) return waitForFirstCopy(lacks.pending);
+  if (lacks.paused) return adviceToEnableJob(lacks.paused, node);
+  if (lacks.kind === 'disk' && !lacks.next) return commandText('replication add', { vmid, target: node });
+  const mend = lacks.next ?? `give ${node} what it lacks`;
+  return cardText`${mend}, or take it out of HA: ${commandText('ha remove', { vmid })}`;
+}
 
 export const waitForFirstCopy = (job: string): CardText =>
   cardText`wait until ${job} has finished; ${asCode('{root}replication list')} shows whether it runs or fails`;
-
-/** Judges every node as a place for the guest. Its own node comes first. */
-export function failoverCandidates(guest: GuestDetail, facts: FailoverFacts): readonly FailoverCandidate[] {
-  const others = facts.nodes.filter(({ name }) => name !== guest.node);
-  const ownFacts = { ...facts, jobs: facts.jobs.filter((job) => job.guest === guest.vmid) };
-  // How much memory is free on the day of a failure, nobody knows today.
-  const starting = { ...arrivingRestarted(guest, false), mappedOn: facts.mappedOn };
-  return [{ node: guest.node, risks: [] }, ...others.map((node) => judgeCandidate(guest, starting, node, ownFacts))];
-}
-
-function judgeCandidate(
-  guest: GuestDetail,
-  starting: ArrivingGuest,
-  node: Node,
-  facts: FailoverFacts,
-): FailoverCandidate {
-  const disks = starting.setup.volumes.filter((volume) => !isUnusedDisk(volume));
-  const uncopied = disks.map((disk) => missingCopy(disk, guest, node.name, facts)).find((lack) => lack !== undefined);
-  // A replica would not help a node of another architecture.
-  if (uncopied && !whyArchitectureDiffers(facts.nodes, guest.node, node.name))
-    return { node: node.name, lacks: uncopied, risks: [] };
-  const { against, risks } = checkCanRunOn(starting, node, facts);
-  const [first] = against;
-  return { node: node.name, lacks: first && { ...first, kind: obstacleKind(first) }, risks: risks };
-}
-
-function missingCopy(disk: Volume, guest: GuestDetail, node: string, facts: FailoverFacts): Lack | undefined {
-  const { key, volid, storage, owner = guest.vmid } = disk;
-  const isShared = facts.storages.get(guest.node)?.find(({ id }) => id === storage)?.shared;
-  if (storage === undefined || isShared || isCdOrCloudInit(volid)) return undefined;
-  const code = `disk:${key}`;
-  if (owner !== guest.vmid) {
-    const why = `${key} belongs to the number ${owner}, and replication copies only a guest's own disks`;
-    return { kind: 'foreign-disk', code, why, next: 'move that disk to shared storage, or take it out, in Proxmox' };
-  }
-  const job = facts.jobs.find((one) => one.guest === guest.vmid && one.target === node && !one.removing);
-  const next = disk.replicate ? undefined : `in Proxmox, edit ${key} and untick Skip replication`;
-  if (!job || next) return { kind: 'disk', code, why: `${node} has no copy of ${key}`, next };
-  // What a disabled job copied once is old by now, and HA would start it without a question.
-  if (job.disabled) return { kind: 'disk', code, why: `replication ${job.id} to ${node} is disabled`, paused: job.id };
-  if (facts.synced.has(job.id) || facts.unreachable.has(guest.node)) return undefined;
-  return { kind: 'disk', code, why: `replication ${job.id} to ${node} has not finished a copy yet`, pending: job.id };
-}
-
-export const ANY_NODE: NodePreference = { nodes: [], strict: false };
 
 /** Only the order of the priorities counts, and not their numbers. */
 export function isSamePreference(preference: NodePreference, other: NodePreference): boolean {
   const ranks = ({ nodes }: NodePreference) =>
     nodes.map(({ name, priority }) => `${name}:${nodes.filter((node) => node.priority > priority).length}`).sort();
   return preference.strict === other.strict && ranks(preference).join() === ranks(other).join();
-}
-
-export interface FailoverForecast {
-  /** Why HA's choice is not known. `to` then has every node that is up, and is no promise. */
-  readonly unknown?: string;
-  /** HA chooses among these nodes if the guest's own fails now. Without any, it waits until one is back. */
-  readonly to: readonly string[];
-  /** The nodes of `to` on which the guest would not start. */
-  readonly wouldNotStart: readonly FailoverCandidate[];
-  /** The guest may get to these nodes when those of `to` fail as well, and would lack something there. */
-  readonly wouldNotStartLater: readonly FailoverCandidate[];
-  /** What may keep the guest from starting on a node of `to` that lacks nothing; the first such node counts. */
-  readonly risks: readonly PlanDanger[];
-}
-
-/** HA takes the best nodes that are up, whatever they have. */
-export function forecastFailover(guest: GuestDetail, home: NodePreference, facts: FailoverFacts): FailoverForecast {
-  const candidates = failoverCandidates(guest, facts).filter(({ node }) => node !== guest.node);
-  const view = { ...facts.ha, available: nodesAvailableToHa(facts.nodes) };
-  const choices = new Set(haChoicesFor(view, guest.vmid, guest.node, home));
-  const preferred = candidates.filter(({ node }) => choices.has(node));
-  return {
-    unknown: home.unknown ?? (haPlacementOf(view, guest.vmid) && haDoubtAbout(view, guest.vmid)),
-    to: preferred.map(({ node }) => node),
-    wouldNotStart: preferred.filter(({ lacks }) => lacks),
-    wouldNotStartLater: candidates.filter(({ node, lacks }) => lacks && !choices.has(node) && haAllowsNode(home, node)),
-    risks: preferred.find(({ lacks, risks }) => !lacks && risks.length > 0)?.risks ?? [],
-  };
 }
 
 /** Gives a text such as `ovh2, then ovh3, nowhere else`. */

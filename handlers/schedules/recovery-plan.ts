@@ -54,7 +54,7 @@ async function run(context: ScheduleContext): Promise<void> {
   const brief = await hashOverview(context);
   const isDue = ageMs >= toMs(WEEK);
   if (memory && !isDue && memory.brief === brief && now - memory.readAt < toMs(DAY)) return;
-  const state = await readRecoveryState(context, context.systems);
+  const state = await readRecoveryState(context, context.systems, undefined, await context.survivalOutcomes?.());
   // A guest that cannot be read just now has not changed.
   if (memory && ageMs < TOO_OLD_MS && state.members.some(({ unread }) => unread)) return;
   const plan = await buildRecoveryPlan(state);

@@ -57,7 +57,9 @@ export function summarizeCluster(poller: Poller, cluster: string): { pulse: stri
     seen?.guests.map(({ vmid, type, node, status, hastate }) => [vmid, { type, node, status, hastate }]),
   );
   const outcomes = facts.outcomes(cluster);
-  const byGuest = Map.groupBy(outcomes?.all ?? [], ({ state, guest }) => (state === 'good' ? guest?.vmid : undefined));
+  const byGuest = Map.groupBy(outcomes?.all ?? [], ({ state, guest, survival = {} }) =>
+    state === 'good' && !Object.values(survival).some(Boolean) ? guest?.vmid : undefined,
+  );
   const guests = Object.values(memory.world.guests).map(({ vmid, name, node, type, tags, pool, lock }): Guest => {
     const template = nonTemplates.has(vmid) ? undefined : true;
     return {

@@ -71,7 +71,7 @@ function requestedStorage(call: RouteCall): SimulatedStorage {
 }
 
 /**
- * A backup needs rights on its guest, and a snippet the right to manage the storage. Lists leave out what the caller
+ * A backup or a disk needs rights on its guest, and a snippet the right to manage the storage. Lists leave out what the caller
  * may not read.
  */
 function mayReadVolume(call: RouteCall, storage: SimulatedStorage, volume: SimulatedVolume): boolean {
@@ -81,6 +81,8 @@ function mayReadVolume(call: RouteCall, storage: SimulatedStorage, volume: Simul
     const mayWrite = hasPrivilege(call, `/storage/${storage.id}`, 'Datastore.AllocateSpace');
     return volume.vmid !== undefined && hasPrivilege(call, `/vms/${volume.vmid}`, 'VM.Backup') && mayWrite;
   }
+  const isDisk = volume.content === 'images' || volume.content === 'rootdir';
+  if (isDisk && !hasPrivilege(call, `/vms/${volume.vmid ?? ''}`, 'VM.Config.Disk')) return false;
   return hasPrivilege(call, `/storage/${storage.id}`, 'Datastore.Audit');
 }
 

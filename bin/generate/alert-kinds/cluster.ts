@@ -82,6 +82,11 @@ export const HA = {
   'service-relocated-after-start-failure': [['HA moved a guest because it did not start.', 'warning', AFTER_A_DAY]],
   'ha-move-failing': [
     ['HA failed to move a guest three times in a row.', 'warning', 'The guest moves, or HA stops trying for 10 min.'],
+    [
+      'HA may take a guest to a node where it [would not start](what-is-checked.md#guests-that-would-come-back).',
+      'warning',
+      'It would start, or HA no longer moves it.',
+    ],
   ],
   'ha-disarmed': [['HA is disarmed.', 'notice', 'HA is armed.']],
   'ha-armed': { reports: 'The end of `ha-disarmed`.' },

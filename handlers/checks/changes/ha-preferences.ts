@@ -1,7 +1,7 @@
 import type { ChangeOf } from '../../../src/core/changes/change.ts';
 import type { HaSetup } from '../../../src/core/cluster/cluster.ts';
 import type { NodePreference } from '../../../src/core/ha/ha.ts';
-import { ANY_NODE } from '../../failover/ha-forecast.ts';
+import { ANY_NODE } from '../../../src/core/ha/survival.ts';
 
 export type HaChange = ChangeOf<'ha' | 'ha-rule'>;
 

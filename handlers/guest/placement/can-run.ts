@@ -15,7 +15,7 @@ import { checkVlanTags } from './vlans.ts';
  * caller may count in guests that are on their way.
  *
  * How the disks get there is another question. It has one answer for a move (../migration), and one for a guest whose
- * node has failed (handlers/failover/ha-forecast.ts).
+ * node has failed (src/core/ha/survival.ts).
  */
 export function checkCanRunOn(guest: ArrivingGuest, node: Node, equipment: NodeEquipment): PlacementVerdict {
   return mergeVerdicts([

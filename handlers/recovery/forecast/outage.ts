@@ -2,18 +2,13 @@ import type { Node } from '../../../src/core/cluster/cluster.ts';
 import { votesWithout } from '../../../src/core/cluster/membership.ts';
 import { haGaveUp, haServiceFor } from '../../../src/core/ha/ha.ts';
 import { haStartsGuestsOn } from '../../../src/core/ha/ha-moves.ts';
+import { mayHaveOldDisks, type Standby } from '../../../src/core/ha/survival.ts';
 import type { PlanDanger } from '../../../src/core/plans/plan.ts';
 import { diskForDefaults } from '../../../src/core/pve/copied-disks.ts';
 import { whyArchitectureDiffers } from '../../../src/core/pve/processors.ts';
 import { copiedDisks, wereCopiesSearched } from '../../../src/core/systems/zfs-copies.ts';
 import { linesToRestore, linesToStart } from '../../failover/by-hand.ts';
-import {
-  type FailoverCandidate,
-  type FailoverFacts,
-  failoverCandidates,
-  forecastFailover,
-  mayHaveOldDisks,
-} from '../../failover/ha-forecast.ts';
+import { type FailoverFacts, survivalOf } from '../../failover/ha-forecast.ts';
 import { arrivingRestarted } from '../../guest/placement/arrival.ts';
 import { checkCanRunOn } from '../../guest/placement/can-run.ts';
 import type { RecoveryGuest, RecoveryState } from './cluster-state.ts';
@@ -27,6 +22,8 @@ export interface StartedByHa {
   readonly to: readonly string[];
   /** Nodes that HA may choose although it cannot start there. */
   readonly astray: readonly string[];
+  /** Why it cannot start on the first of them. */
+  readonly why?: string | undefined;
   /** A node on which it can. */
   readonly better: string;
   readonly doubts: readonly Pick<PlanDanger, 'says'>[];
@@ -136,14 +133,15 @@ function fateOf(
 ): Fate {
   const { detail, home, copies, jobs, unread } = member;
   const up = holdings.nodes.filter(haStartsGuestsOn).map(nameOf);
-  const all = failoverCandidates(detail, holdings).filter(({ node }) => node !== detail.node && up.includes(node));
+  const survival = survivalOf(detail, holdings, home);
+  const all = survival.standbys().filter(({ node }) => up.includes(node));
   const replicas = holdings.jobs.filter(({ disabled, removing }) => !disabled && !removing).map(({ target }) => target);
   // Of a guest that cannot be read only its replication is known.
   const fit = all.filter(({ node, lacks }) => (unread ? replicas.includes(node) : !lacks)).map(({ node }) => node);
   const best = emptiestFirst(fit, freeMemory)[0];
   const cause = unread ? { why: `its settings cannot be read: ${unread}` } : whyNoNodeFits(all);
   if (home && !disarmed) {
-    const { to, wouldNotStart, risks, unknown } = forecastFailover(detail, home, holdings);
+    const { to, wouldNotStart, risks, unknown } = survival;
     if (unknown) return { kind: 'stuck', member, why: `it is not known whether HA starts it, because ${unknown}` };
     if (haGaveUp(haServiceFor(detail, holdings.ha.services)))
       return { kind: 'stuck', member, why: 'HA gave up on it (state "error"), and does not move it' };
@@ -152,7 +150,8 @@ function fateOf(
     if (unread) return { kind: 'ha', member, to, astray: [], better: first, doubts: risks };
     const mayStartOld = wouldNotStart.some(({ lacks }) => lacks && mayHaveOldDisks(lacks));
     if (best === undefined) return { kind: 'stuck', member, ...cause, astray: true, mayStartOld };
-    return { kind: 'ha', member, to, astray: wouldNotStart.map(({ node }) => node), better: best, doubts: risks };
+    const astray = wouldNotStart.map(({ node }) => node);
+    return { kind: 'ha', member, to, astray, why: survival.fails?.why, better: best, doubts: risks };
   }
   const { vmid, type, node: from } = detail;
   if (best === undefined)
@@ -180,7 +179,7 @@ function fateWithZfsCopy(
   return { ...stuck, why: 'no other node has a replica of its disks, and copies by zfs send are unknown' };
 }
 
-function whyNoNodeFits(others: readonly FailoverCandidate[]): Pick<StuckAfterOutage, 'why' | 'lacksCopy'> {
+function whyNoNodeFits(others: readonly Standby[]): Pick<StuckAfterOutage, 'why' | 'lacksCopy'> {
   if (others.length === 0) return { why: 'no other node is up' };
   const outdated = others.find(({ lacks }) => lacks && mayHaveOldDisks(lacks))?.lacks;
   if (outdated) return { why: outdated.why };

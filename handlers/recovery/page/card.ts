@@ -1,4 +1,5 @@
 import { keepOffText } from '../../../src/core/alerts/keep-off.ts';
+import { mayNotComeBackLines } from '../../../src/core/alerts/survival-text.ts';
 import type { Card, CardText } from '../../../src/core/chat/card.ts';
 import { isSingleNode } from '../../../src/core/cluster/membership.ts';
 import type { ShortLine, ShortNotice } from '../../../src/core/commands/schedule.ts';
@@ -35,15 +36,19 @@ export async function recoveryPlanCard(plan: RecoveryPlan, changes: readonly str
     lines.push(SINGLE_NODE_ADVICE, ...bindMountWarningOfAll(guests, 'recovery'), next);
     return { title: recoveryPlanTitle(plan), tone: 'plain', lines, files };
   }
+  const doubtful = nodes.flatMap(({ byHa }) => byHa).filter(({ why }) => why !== undefined);
+  const mayFail = doubtful.length > 0 ? ` and may fail to start ${doubtful.length}` : '';
+  const reasons = doubtful.map(({ member: { detail }, why = '' }) => ({ guest: detail, why }));
   const whoStarts = usesHa(state)
-    ? `HA starts ${countOf(total('byHa'), 'guest')}, you start ${total('byHand')}`
+    ? `HA starts ${countOf(total('byHa') - doubtful.length, 'guest')}${mayFail}, you start ${total('byHand')}`
     : `you start ${countOf(total('byHand'), 'guest')}`;
   return {
     title: recoveryPlanTitle(plan),
-    tone: total('stuck') > 0 ? 'warning' : 'plain',
+    tone: total('stuck') + doubtful.length > 0 ? 'warning' : 'plain',
     lines: [
       ...lines,
       `If their node fails, ${whoStarts} by hand, ${total('stuck')} must wait for the node or a backup.`,
+      ...mayNotComeBackLines(reasons),
       ...bindMountWarningOfAll(guests, 'recovery'),
       'Before you start a guest elsewhere, make sure that its own node is off: otherwise it runs twice and its data is damaged.',
       'Next: save or print the attached page. It says which lines to type when nothing else works.',

@@ -1,9 +1,15 @@
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { GuestDetail } from '../../../src/core/cluster/cluster.ts';
-import { haChoicesFor, haPlacementOf } from '../../../src/core/ha/ha-moves.ts';
-import { whyArchitectureDiffers } from '../../../src/core/pve/processors.ts';
+import { haPlacementOf } from '../../../src/core/ha/ha-moves.ts';
+import type { Standby } from '../../../src/core/ha/survival.ts';
 import { cardText } from '../../../src/core/text/card-text.ts';
-import { adviceToRestrictNodes, type FailoverFacts, whyNodesAreFixed } from '../../failover/ha-forecast.ts';
+import {
+  adviceToRestrictNodes,
+  type FailoverFacts,
+  survivalOf,
+  whyNodesAreFixed,
+  withAllNodesUp,
+} from '../../failover/ha-forecast.ts';
 
 /** HA chooses a node without looking for the guest's disks. It may choose one of `without`, and only `nodes` have them. */
 export type HaGap = {
@@ -13,16 +19,20 @@ export type HaGap = {
   readonly isFixed: boolean;
 };
 
-/** It judges the cluster with all nodes up, once the guest is also replicated to `target`. */
-export function findHaGap({ vmid, node }: GuestDetail, facts: FailoverFacts, target: string): HaGap | undefined {
+/** Asks the judge about the cluster with all nodes up, once the guest is also replicated to `target`. */
+export function haGapAfterJob(guest: GuestDetail, facts: FailoverFacts, target: string): HaGap | undefined {
+  const { vmid, node } = guest;
   const home = haPlacementOf(facts.ha, vmid);
   if (!home) return undefined;
-  const working = facts.jobs.filter((job) => job.guest === vmid && !job.disabled && !job.removing);
-  const nodes = [...new Set([node, ...working.map((job) => job.target), target])];
-  const choices = haChoicesFor({ ...facts.ha, available: facts.nodes.map(({ name }) => name) }, vmid, node, home);
-  const without = choices.filter((name) => !nodes.includes(name)).sort();
-  const fit = nodes.filter((name) => !whyArchitectureDiffers(facts.nodes, node, name));
-  return without.length > 0 ? { vmid, without, nodes: fit, isFixed: whyNodesAreFixed(home) !== undefined } : undefined;
+  const added = { id: 'new', guest: vmid, target, schedule: '', disabled: false, comment: '', removing: false };
+  const survival = survivalOf(guest, withAllNodesUp({ ...facts, jobs: [...facts.jobs, added] }), home);
+  // What else a node lacks, no replica mends.
+  const lacksReplica = ({ lacks }: Standby) =>
+    lacks?.kind === 'architecture' || (lacks?.kind === 'disk' && !lacks.pending && !lacks.next);
+  const without = survival.wouldNotStart.filter(lacksReplica).map((standby) => standby.node);
+  if (without.length === 0) return undefined;
+  const nodes = [node, ...survival.standbys().flatMap((standby) => (lacksReplica(standby) ? [] : standby.node))];
+  return { vmid, without: without.sort(), nodes, isFixed: whyNodesAreFixed(home) !== undefined };
 }
 
 export function haGapLines(gap: HaGap | undefined): CardText[] {

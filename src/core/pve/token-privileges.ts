@@ -62,7 +62,16 @@ export function mayListBackups(rights: TokenPrivileges, storage: string, vmid?: 
   return [...rights.values()].some((held) => held.has('VM.Backup'));
 }
 
-/** Whether that list leaves out some of the guests that the token sees, as when it may change only one pool. */
+/** Whether Proxmox lists a guest's disks on a storage for this token. To one that only reads, it lists none. */
+export function mayListDisks(rights: TokenPrivileges, storage: string, vmid: number): boolean {
+  const holds = (privilege: string) => hasPrivilegeOnPath(rights, `/storage/${storage}`, privilege);
+  return (
+    holds('Datastore.Allocate') ||
+    (holds('Datastore.Audit') && hasPrivilegeOnPath(rights, `/vms/${vmid}`, 'VM.Config.Disk'))
+  );
+}
+
+/** Whether the list of backups leaves out some of the guests that the token sees, as when it may change only one pool. */
 export function listsOnlySomeBackups(rights: TokenPrivileges, storage: string): boolean {
   if (!mayListBackups(rights, storage) || hasPrivilegeOnPath(rights, `/storage/${storage}`, 'Datastore.Allocate'))
     return false;

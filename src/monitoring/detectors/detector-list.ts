@@ -15,6 +15,7 @@ import { qdeviceDetector } from '../conditions/qdevice.ts';
 import { restoredCopiesDetector } from '../conditions/restored-copies.ts';
 import { runningTwiceDetector, secondCopiesToAsk } from '../conditions/running-twice.ts';
 import { stoppedGuestsDetector } from '../conditions/stopped-guests.ts';
+import { survivalDetector } from '../conditions/survival.ts';
 import { systemDisksDetector } from '../conditions/system-disks.ts';
 import { unfinishedReceivesDetector } from '../conditions/unfinished-receives.ts';
 import { unresponsiveVmsDetector } from '../conditions/unresponsive-vms.ts';
@@ -74,6 +75,7 @@ export const allDetectors: readonly Detector[] = [
   datastoreMaintenanceDetector,
   missingRightsDetector,
   outgrownSetupDetector,
+  survivalDetector,
   certificatesDetector,
   updatesDetector,
   ...systemDetectors.map(withImmediateCephAssessment).map(withCompatibleStorageNews),

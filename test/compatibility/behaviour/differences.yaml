@@ -9,3 +9,19 @@
 #
 # A fault that is known and not yet mended has `openFault: true` in place of `changelog`, and its reason says what is wrong.
 # The test prints it, and fails once it is mended: then delete the row.
+
+- part: idle-calls
+  releases: 0.13.0
+  id:
+    - "* API GET /access/permissions"
+    - "* API GET /cluster/ha/resources"
+    - "* API GET /cluster/ha/rules"
+    - "* API GET /cluster/options"
+    - "* API GET /nodes/{node}/network"
+    - "* API GET /storage"
+    - "* API GET /version"
+  what: asks much more
+  reason: >-
+    The check whether guests would come back reads these once an hour, and none of them touches a disk. The notice that it
+    replaces asked more, so the total has fallen.
+  changelog: monitoring of a cluster reads HA’s rules

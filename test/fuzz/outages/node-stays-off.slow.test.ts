@@ -162,7 +162,9 @@ for (const seed of [...(askedFor === undefined ? [0, 4, 2] : []), ...fresh]) {
       }
       const { open } = await world.alerts();
       expect(open.filter((key) => key.startsWith('node/')).sort()).toEqual(off.map((node) => `node/${node}`).sort());
-      expect(open.filter((key) => !/^(node\/|backup)/.test(key))).toEqual([]);
+      // The guests that make their nodes reset are under HA without a replica.
+      const weak = [...world.simulator.world.state.ha.resources.keys()].map((sid) => `guest/${sid.slice(3)}/failover`);
+      expect(open.filter((key) => !/^(node\/|backup)/.test(key)).sort()).toEqual(weak.sort());
     }));
 }
 

@@ -70,7 +70,7 @@ test.each<Row>([
   ['does not accept a first run as a copy', bad('not copied yet, running now'), state({ running: true, lastSync: 0 })],
   ['quotes a failure', bad(/^failed 2 times: .*broken/), state({ failCount: 2, error: 'broken' })],
   ['says that the target is offline', bad(/once, target offline/), state({ failCount: 1, nextSync: 0 })],
-  ['warns of a bind mount', { lines: [/103/] }, disks(103, { mp0: '/srv,mp=/srv,replicate=0' })],
+  ['warns of a bind mount', { lines: [/103.* may not come back/, /Not replicated.*103/] }, disks(103, { mp0: '/srv,mp=/srv,replicate=0' })],
   ['does not warn of one in a guest without a job', { lines: undefined }, disks(110, { mp0: '/srv,mp=/srv,replicate=0' })],
 ])('replication list %s', (_name, ...row) => expectOutcome(answerTo('replication list'), ...row));
 

@@ -43,6 +43,8 @@ test('replication missing counts copies by syncoid, but not for HA, and names wh
 
 test('replication missing leaves out guests whose disks every node sees, and says why others cannot be copied', async () => {
   const four = onZfs();
+  for (const [node, own] of Object.entries(four.storages))
+    four.storages[node] = own.map((one) => ({ ...one, content: [...one.content, 'rootdir'] }));
   const disk = (storage: string) => [{ key: 'rootfs', storage, volid: `${storage}:x`, replicate: true }];
   four.guests = [
     { ...four.guests[1]!, volumes: disk('backups') },

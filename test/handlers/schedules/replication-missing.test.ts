@@ -41,33 +41,18 @@ test('the schedule lists nobody whose storage cannot be replicated, unless HA co
   await looks(four, NOW, memory);
   expect(await looks(four, MONDAY, memory)).toEqual([]);
   four.services = [ha(117)];
-  expect(await looks(four, MONDAY + 300_000, memory)).toEqual([
-    ['HA without a replica: CT 117 wiki can start only on ovh2'],
+  expect(await looks(four, MONDAY + 7 * 86_400_000, memory)).toEqual([
+    ['1 guest without a known current copy on another node: cluster off'],
   ]);
 });
 
-test('the schedule reads only that guest, its node and its usual target while a notice stands open', async () => {
-  const memory = {};
+test('between its lists, the schedule asks the cluster nothing, and leaves a guest that comes under HA to monitoring', async () => {
+  // Until monitoring had that alert, the memory also held HA's guests.
+  const memory = { value: { week: '2026-46', ha: [], open: {} } };
   const four = onZfs();
-  await looks(four, NOW, memory);
   four.services = [ha(117)];
-  await looks(four, NOW + 300_000, memory);
   const reader = fakeView(four);
-  const [details, storages] = [vi.spyOn(reader, 'guestDetail'), vi.spyOn(reader, 'storages')];
-  await looks(four, NOW + 600_000, memory, reader);
-  expect(details.mock.calls.map(([{ vmid }]) => vmid)).toEqual([117]);
-  expect(new Set(storages.mock.calls.map(([node]) => node))).toEqual(new Set(['ovh2', 'ovh3']));
-});
-
-test('the schedule says at once that a guest came under HA without a copy, and when that has ended', async () => {
-  const memory = {};
-  const four = onZfs();
-  await looks(four, NOW, memory);
-  four.services = [ha(117)];
-  expect(await looks(four, NOW + 300_000, memory)).toEqual([
-    ['HA without a replica: CT 117 wiki can start only on ovh2', 'Replicate 117'],
-  ]);
-  expect(await looks(four, NOW + 600_000, memory)).toEqual([]);
-  four.services = [];
-  expect((await looks(four, NOW + 900_000, memory))[0]?.[0]).toContain('Resolved: 117');
+  const reads = (['haServices', 'replicationJobs', 'guests'] as const).map((name) => vi.spyOn(reader, name));
+  expect(await looks(four, NOW, memory, reader)).toEqual([]);
+  for (const read of reads) expect(read).not.toHaveBeenCalled();
 });

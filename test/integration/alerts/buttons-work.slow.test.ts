@@ -76,7 +76,7 @@ test('no button of the demo’s troubles is refused, with quorum or without', as
   await open();
   await goesOn(20);
   // Like an answer, the first card is not kept up to date, so its button is pressed before anything changes.
-  expect(await pressAllWithoutRefusal()).toEqual(['Add all 5 to a backup job']);
+  expect((await pressAllWithoutRefusal()).toSorted()).toEqual(['Add all 5 to a backup job', 'Replicate 201']);
   const laterCards = () =>
     world.slack.messages(OPS).filter((message) => !world.slack.visibleText(message).includes(MONITORING_STARTED));
   for (const { group, begin } of demoTroubles) if (group !== 'Network') begin(world.simulator);

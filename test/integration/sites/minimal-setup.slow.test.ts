@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import { demoTroubles } from '../../../adapters/simulator/troubles.ts';
-import { replicationMissingWeekly } from '../../../handlers/schedules/replication-missing.ts';
 import { endReceiveLine } from '../../../src/core/pve/unfinished-receive.ts';
 import { BACKUP_FAILED, RUN_IT } from '../../../src/core/text/common-words.ts';
 import { OPS, type World, type WorldOptions } from '../../support/fakes/bot-world.ts';
@@ -197,19 +196,15 @@ test('on 8.4 the line that stops a failback is that of the group, and a reading 
 });
 
 test('with the reading token, a guest without a replica gets the line that adds one, not advice to leave HA', async () => {
-  await open({ token: WATCH.token, automations: [replicationMissingWeekly] });
+  await open({ token: WATCH.token });
   const list = await answerTo(() => world.oscar.says('replication missing'));
   expect(list).toContain('pvesr create-local-job 201-0 ovh3');
   expect(list).not.toContain('token lacks');
-  // Only a guest that comes under HA after the first round is news.
-  const { resources } = world.simulator.world.state.ha;
-  const resource = resources.get('vm:201')!;
-  resources.delete('vm:201');
-  await world.runs('replication-missing');
-  resources.set('vm:201', resource);
-  await world.runs('replication-missing');
-  const notice = await world.oscar.reads('HA without a replica', 'pvesr create-local-job 201-0 ovh3');
-  expect(notice).not.toContain('out of HA');
+  await world.polls();
+  const [alert] = (await world.store.incidents({ states: ['open'] })).filter(({ key }) => key === 'guest/201/failover');
+  const card = await answerTo(() => world.oscar.says(`alert show id:${alert?.id}`));
+  expect(card).toContain('pvesr create-local-job 201-0 ovh1');
+  expect(card).not.toContain('out of HA');
 });
 
 describe('a typed command that the set-up cannot do', () => {

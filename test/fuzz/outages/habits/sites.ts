@@ -49,6 +49,9 @@ export function clusterOfSite({ nodes, habits }: Site, scenario: Scenario): Worl
     guests: usual.guests?.map((guest) => ({ ...guest, node: nodes > 1 ? guest.node : 'pve1', onboot: true })),
     replication: nodes > 1 ? usual.replication : [],
     ha: nodes > 2 ? usual.ha : [],
+    // Only pve2 has the replica.
+    haRules:
+      nodes > 2 ? usual.ha?.map(({ sid }) => ({ name: 'pair', resources: sid, nodes: 'pve1,pve2', strict: true })) : [],
   };
   for (const habit of habits) habit.equip?.(cluster);
   return cluster;

@@ -40,7 +40,7 @@ function cluster(size: number): RecoveryState {
       files: new Map(),
       rights: new Map(),
       jobs,
-      synced: new Set(jobs.map(({ id }) => id)),
+      synced: new Map(jobs.map(({ id }) => [id, 1])),
       unreachable: new Set(),
     },
   };

@@ -3,7 +3,7 @@ import { findGuestsWithoutCopy } from '../../../../handlers/replication/status/m
 import { DAY } from '../../../../src/core/basics/time-units.ts';
 import { findZfsCopyReport } from '../../../../src/core/systems/zfs-copies.ts';
 import { type CommandScenario, contextOf, expectOutcome, type Row } from '../../../support/commands/command-cases.ts';
-import { arm, disks, itsJob, off, underHa, world } from '../../../support/commands/scenario.ts';
+import { arm, disks, itsJob, noBridge, off, storage, underHa, world } from '../../../support/commands/scenario.ts';
 import { ago, broken, HANGING, noJob, noState, otherJob, REQUESTED, state } from '../job-scenario.ts';
 import { seen, sent, unsearched, unsent } from './sample-copies.ts';
 
@@ -12,10 +12,14 @@ const lacks = (state: string, says: string | RegExp, more: object = {}) => [
   { state, says, canAdd: false, isUnsure: undefined, isByChoice: undefined, ...more },
 ];
 
+const takesDisks = (id: string) => storage(id, { content: ['images', 'rootdir', 'iso'] });
+
 async function lackOf103(scenario: CommandScenario) {
   const report = findZfsCopyReport(await scenario.around.alerts?.systems('off'));
-  const rows = await findGuestsWithoutCopy(contextOf(scenario), report, new Set([103]));
-  return rows.map((one) => ({ isUnsure: undefined, isByChoice: undefined, ...one }));
+  const rows = await findGuestsWithoutCopy(contextOf(scenario), report);
+  return rows
+    .filter(({ guest }) => guest.vmid === 103)
+    .map((one) => ({ isUnsure: undefined, isByChoice: undefined, ...one }));
 }
 
 // biome-ignore format: this is a table
@@ -36,6 +40,10 @@ test.each<Row>([
   ['is complete if syncoid sends what is excluded', [], seen(unsent(), sent({}, EXCLUDED))],
   ['is old if that part is', lacks('old', /leaves out/), seen(sent(STALE, EXCLUDED))],
   ['lacks an excluded disk by choice', lacks('old', /but no copy of mp0$/, { isByChoice: true }), seen(unsent(EXCLUDED))],
+  ['lacks an excluded disk that only its config shows', lacks('unfit', /ovh3 has no copy of mp0/), disks(103, { mp0: 'local-zfs:subvol-103-disk-1,mp=/srv,replicate=0' })],
+  ['has that disk if syncoid sends it', [], disks(103, { mp0: 'local-zfs:subvol-103-disk-1,mp=/srv,replicate=0' }), seen(sent({}, { ...EXCLUDED, key: 'mp0' }))],
+  ['does not help on a node without its bridge', lacks('unfit', /ovh3 has no bridge/), noBridge('ovh3')],
+  ['does not help if HA may choose another node', lacks('unfit', /ovh2 has no copy/), underHa(103)],
   ['lacks only the one that nobody sends', lacks('old', /but no copy of mp0$/, { isByChoice: true }), seen(unsent(EXCLUDED), sent({}, EXCLUDED))],
 ])('the copy of a guest with a job %s', (_name, expected, ...given) =>
   expectOutcome(lackOf103, expected, seen(), ...given),
@@ -54,7 +62,8 @@ test.each<Row>([
   ['is old if syncoid is late', lacks('old', /vault/), seen(sent(STALE))],
   ['is missing if syncoid skips a disk', lacks('none', /mp0/), seen(sent(), unsent())],
   ['can then be added under HA', lacks('none', /mp0.* old$/, { canAdd: true }), seen(sent(), unsent()), underHa(103)],
-  ['is not needed on shared storage, even with a local CD', [], disks(103, { scsi0: 'backups:103/a.raw', ide2: 'local:iso/a.iso,media=cdrom' })],
+  ['is not needed on shared storage', [], disks(103, { scsi0: 'backups:103/a.raw' })],
+  ['does not help with a CD that only its node has', lacks('unfit', /lacks local:iso/), disks(103, { scsi0: 'backups:103/a.raw', ide2: 'local:iso/a.iso,media=cdrom' })],
   ['is not needed for a local cloud-init drive', [], disks(103, { scsi0: 'backups:103/a.raw', ide2: 'local:103/vm-103-cloudinit.qcow2,media=cdrom' })],
   ['is not needed for a local disk that is unused', [], disks(103, { scsi0: 'backups:103/a.raw', unused0: 'local:103/b.raw' })],
   ['can be added although its cloud-init drive is not on ZFS', lacks('none', 'no copy', { canAdd: true }), disks(103, { scsi0: 'local-zfs:vm-103-disk-0', ide2: 'local:103/vm-103-cloudinit.qcow2,media=cdrom' })],
@@ -64,5 +73,5 @@ test.each<Row>([
   ['is unknown if the storages are', lacks('unknown', /storages of ovh1/), broken('storages')],
   ['is unknown if the token does not see its storage', lacks('unknown', /storage secret/), disks(103, { rootfs: 'secret:subvol-103-disk-0' })],
 ])('the copy of a guest without a job %s', (_name, expected, ...given) =>
-  expectOutcome(lackOf103, expected, seen(), noJob, ...given),
+  expectOutcome(lackOf103, expected, seen(), noJob, takesDisks('backups'), takesDisks('local'), ...given),
 );

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { MONITORING_STARTED } from '../../../../src/core/text/common-words.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
+import { takeWeakGuestOutOfHa } from '../../../support/fakes/weak-guest.ts';
 import { visibleText } from '../../../support/platforms/slack-text.ts';
 import { runWithAlerts } from '../../monitoring/monitored-world.ts';
 import { open, openNewsWorld } from '../news-world.ts';
@@ -30,6 +31,7 @@ test.each([
   [false, '[This is expected…] [Details]'],
 ])('the cure of an existing problem is its first button if the bot can do it: %s', async (ssh, buttons) => {
   const world = await openTestWorld({ ssh, watch: true, automations: [] });
+  takeWeakGuestOutOfHa(world);
   world.simulator.backups.addRunOfEachJob();
   await world.polls();
   await world.bot.incidents.tick();
@@ -44,6 +46,7 @@ test.each([
 
 test('a job that is added in the first minutes, and only waits for its first run, does not join the card', async () => {
   const world = await openTestWorld({ watch: true, automations: [] });
+  takeWeakGuestOutOfHa(world);
   world.simulator.backups.addRunOfEachJob();
   await world.polls();
   await world.bot.incidents.tick();

@@ -25,9 +25,10 @@ test('the poller asks everything once at the first look, and from then on each t
   expect(second).not.toContain('/cluster/backup');
   expect(second).not.toContain('/nodes/ovh3/replication');
   await goesOn(world, 60);
-  const count = (path: string) => asked(world).filter((one) => one === path).length;
-  expect(count('/nodes/ovh3/replication')).toBe(2);
-  expect(count('/cluster/backup')).toBe(1);
+  const later = asked(world).slice(before);
+  const count = (path: string) => later.filter((one) => one === path).length;
+  expect(count('/nodes/ovh3/replication')).toBe(1);
+  expect(count('/cluster/backup')).toBe(0);
   expect(asked(world).every((path) => !path.includes('undefined'))).toBe(true);
 });
 

@@ -1,0 +1,137 @@
+import { worded } from '../../core/alerts/advice.ts';
+import { ALERT_KEYS } from '../../core/alerts/alert-keys.ts';
+import { type DetectorWorld, endsAs } from '../../core/alerts/news.ts';
+import type { Outcome } from '../../core/alerts/outcome.ts';
+import { SURVIVAL_KIND, SURVIVAL_LABEL, SURVIVAL_NEWS } from '../../core/alerts/survival-text.ts';
+import { DAY, MINUTE } from '../../core/basics/time-units.ts';
+import type { SurvivalCheck, SurvivalVerdict } from '../../core/ha/survival-check.ts';
+import { cardText } from '../../core/text/card-text.ts';
+import { capitalize } from '../../core/text/format.ts';
+import { guestPart } from '../../core/text/parts.ts';
+import type { OpenTroubles, Trouble } from '../systems/tracking.ts';
+import { defineCondition } from './condition.ts';
+
+/** Posts the guests that HA may take to a node where they do not start. src/core/ha/survival.ts judges them. */
+
+/** This is no path of Proxmox: polling/survival-poller.ts makes its answers. */
+export const SURVIVAL_ENDPOINT = 'bascule:survival';
+
+export interface SurvivalAnswer {
+  readonly check: SurvivalCheck;
+  /** A node is away or in maintenance, or has only just returned, so guests are not where they belong. */
+  readonly isUnsettled: boolean;
+}
+
+interface Memory {
+  check?: SurvivalCheck;
+  /** When every verdict was last replaced. */
+  renewedAt?: number;
+  failure?: { why: string; since: number };
+}
+
+/** `isFromBefore` says that the very first check found it. */
+type Told = { readonly vmid: number; readonly why: string; readonly isFromBefore: boolean };
+type MemoryWithAlerts = Memory & { readonly open: OpenTroubles<Told> };
+
+/** HA, its rule and a replication job are set up one after the other, so the next check has to agree. */
+const CONFIRMED_AFTER = 4 * MINUTE;
+/** The earlier verdicts stand in for a check that fails, but not for long. */
+const FAILURE_SHOWN_AFTER = 15 * MINUTE;
+
+export const survivalDetector = defineCondition<Memory, Told>({
+  name: 'survival',
+  kinds: { bad: SURVIVAL_KIND, ok: SURVIVAL_KIND },
+  postsAgainOn: ['why'],
+  hasNoDuration: true,
+  initialMemory: {},
+  readsEndpoint: (endpoint) => endpoint === SURVIVAL_ENDPOINT,
+  readAnswer(memory, { at, status, data, error = '' }, { world, open }) {
+    if (status !== 200) {
+      memory.failure = { why: error, since: Math.min(at, memory.failure?.since ?? at) };
+      return undefined;
+    }
+    const isFirst = memory.check === undefined;
+    const verdicts = takeVerdicts(memory, data as SurvivalAnswer, at);
+    const isUndecided = (vmid: number) => verdicts[vmid]?.isUndecided || verdicts[vmid]?.outcome.state === 'unknown';
+    return {
+      troubles: Object.values(verdicts).flatMap((verdict) => troubleOf(verdict, isFirst, open)),
+      isUnknown: (key) => open[key]?.told !== undefined && isUndecided(open[key].told.vmid),
+      endOf({ vmid }) {
+        const listed = world.guests[vmid];
+        const guest = { vmid, name: listed?.name };
+        let title = cardText`HA can start ${guestPart(guest)} on another node`;
+        if (!listed) title = cardText`${guestPart(guest)} is gone`;
+        else if (!verdicts[vmid]?.isUnderHa) title = cardText`HA no longer moves ${guestPart(guest)}`;
+        return { ...endsAs(listed !== undefined), guest, ...worded(title) };
+      },
+    };
+  },
+});
+
+/**
+ * A drain or an outage moves guests, and their verdicts would change with each move. For a day, they therefore neither
+ * raise an alert nor end one. A guest that has stayed where it was can still be mended.
+ */
+function takeVerdicts(memory: Memory, { check, isUnsettled }: SurvivalAnswer, at: number): SurvivalCheck['verdicts'] {
+  const isHeld = (isUnsettled || check.isHaDisarmed) && Math.abs(at - (memory.renewedAt ?? -Infinity)) < DAY;
+  const before = memory.check?.verdicts ?? {};
+  const verdicts: Record<number, SurvivalVerdict> = isHeld && check.isHaDisarmed ? { ...before } : {};
+  for (const [vmid, fresh] of Object.entries(check.verdicts).map(([key, one]) => [Number(key), one] as const)) {
+    const old = before[vmid];
+    const hasMoved = old !== undefined && old.outcome.node !== fresh.outcome.node;
+    const isNewlyBad = fresh.outcome.state === 'bad' && old?.outcome.state !== 'bad';
+    const keepsOld = (fresh.isUnread && old) || (isHeld && (hasMoved || isNewlyBad || check.isHaDisarmed));
+    const verdict = keepsOld ? old : fresh;
+    if (verdict) verdicts[vmid] = verdict;
+  }
+  memory.check = { ...check, verdicts };
+  if (!isHeld) memory.renewedAt = at;
+  delete memory.failure;
+  return verdicts;
+}
+
+function troubleOf(verdict: SurvivalVerdict, isFirst: boolean, open: Readonly<OpenTroubles<Told>>): Trouble<Told>[] {
+  const { outcome, next, offers, isUndecided } = verdict;
+  if (outcome.state !== 'bad' || !outcome.guest || isUndecided) return [];
+  const { guest, why } = outcome;
+  const key = ALERT_KEYS.survival.of(guest);
+  const isFromBefore = open[key]?.told?.isFromBefore ?? isFirst;
+  const title = cardText`${SURVIVAL_LABEL} ${guestPart(guest)} if its node fails`;
+  // The name of a node keeps its spelling.
+  const line = why.startsWith('replication') || why.startsWith('the ') ? capitalize(why) : why;
+  return [
+    {
+      key,
+      told: { vmid: guest.vmid, why, isFromBefore },
+      after: isFirst ? 0 : CONFIRMED_AFTER,
+      severity: 'warning',
+      ...SURVIVAL_NEWS,
+      guest,
+      offers,
+      facts: { reason: why, isFromBefore: isFromBefore || undefined },
+      ...worded(title, [`${line}.`], next ? { id: 'make-startable', says: next, needs: [] } : undefined),
+    },
+  ];
+}
+
+export function survivalOutcomes(memory: MemoryWithAlerts, world: DetectorWorld, at: number): Outcome[] {
+  const { check, failure, open } = memory;
+  const outcomes = Object.values(check?.verdicts ?? {}).flatMap(({ outcome, isUndecided }): Outcome[] => {
+    if (!outcome.guest || !(outcome.guest.vmid in world.guests)) return [];
+    const alert = open[ALERT_KEYS.survival.of(outcome.guest)];
+    if (outcome.state === 'bad' && alert?.told) return [outcome];
+    if (isUndecided) return [];
+    if (outcome.state !== 'bad') return [outcome];
+    return [{ ...outcome, state: 'excused', by: `a second check (${outcome.why})`, until: at + 5 * MINUTE }];
+  });
+  if (!failure || (check && at - failure.since < FAILURE_SHOWN_AFTER)) return outcomes;
+  const isPromised = Object.keys(world.syncs).length > 0 || Object.values(world.guests).some(({ hastate }) => hastate);
+  const unchecked: Outcome = { question: 'survival', state: 'unknown', why: `not checked: ${failure.why}` };
+  return isPromised ? [...outcomes, unchecked] : outcomes;
+}
+
+/** The guests that may not come back, whether that is a problem or only a remark. */
+export const weakGuestsIn = ({ check }: Memory): number[] =>
+  Object.values(check?.verdicts ?? {}).flatMap(({ outcome: { guest, state, survival } }) =>
+    guest && (state !== 'good' || survival?.remark) ? guest.vmid : [],
+  );

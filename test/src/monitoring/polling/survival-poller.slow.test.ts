@@ -1,0 +1,106 @@
+import { expect, test } from 'vitest';
+import { demoWorld } from '../../../../adapters/simulator/cluster/demo-world.ts';
+import type { WorldSpec } from '../../../../adapters/simulator/cluster/types.ts';
+import { isSurvivalKey } from '../../../../src/core/alerts/survival-text.ts';
+import { MONITORING_STARTED } from '../../../../src/core/text/common-words.ts';
+import { OPS, type World, type WorldOptions } from '../../../support/fakes/bot-world.ts';
+import { finishRun, letTimePass } from '../../../support/fakes/small-site.ts';
+import { openTestWorld } from '../../../support/fakes/test-world.ts';
+
+/** Both guests of ovh2 are under HA. It takes 103 to its replica, but 104 to ovh4, while that replica is on ovh1. */
+async function openSite(options: WorldOptions = {}, edit?: (spec: WorldSpec) => void): Promise<World> {
+  const spec = demoWorld('9.2');
+  spec.ha = ['ct:103', 'ct:104'].map((sid) => ({ sid, state: 'started' }));
+  spec.haRules = [...(spec.haRules ?? []), { name: 'db', nodes: 'ovh2:2,ovh4:1', resources: 'ct:104', strict: true }];
+  spec.backupJobs = spec.backupJobs?.map((job) => ({ ...job, vmid: 'all' }));
+  edit?.(spec);
+  const cluster = { alerts: [{ slack: OPS, mentions: ['S000ONCALL'] }] };
+  const world = await openTestWorld({ automations: [], cluster, simulator: { speed: 1, world: spec }, ...options });
+  world.simulator.backups.addRunOfEachJob();
+  await letTimePass(world, 2);
+  return world;
+}
+
+const alerts = async (world: World) =>
+  (await world.store.incidents({ cluster: 'off' })).filter(({ key }) => isSurvivalKey(key));
+
+async function verdicts(world: World) {
+  const outcomes = (await world.bot.incidents.outcomes('off')).filter(({ question }) => question === 'survival');
+  return Object.fromEntries(outcomes.map(({ guest, state }) => [guest?.vmid, state]));
+}
+
+test('after a power cut, the guest that was said to start runs, and the other does not', async () => {
+  const world = await openSite();
+  await world.oscar.reads(MONITORING_STARTED, 'HA may NOT START 104 mongodb', 'ovh4 has no copy of rootfs');
+  const said = await verdicts(world);
+  expect(said).toMatchObject({ 103: 'good', 104: 'bad' });
+
+  await world.simulator.unplug('ovh2');
+  await letTimePass(world, 10, 0.5);
+
+  expect(world.guest(103)).toMatchObject({ node: 'ovh3', running: true });
+  expect(world.guest(104)).toMatchObject({ node: 'ovh4', running: false });
+  // The outage has its own alert, and changes no verdict.
+  expect(await verdicts(world)).toMatchObject({ 103: 'good', 104: 'bad' });
+  expect(await alerts(world)).toMatchObject([{ state: 'open', news: [{ phase: 'opens' }] }]);
+});
+
+test('a change by Bascule that mends the guest resolves its alert with the next poll', async () => {
+  const world = await openSite({ ssh: true });
+  // By now, the guest is judged only hourly.
+  await letTimePass(world, 70, 35);
+  await world.alice.says('ha set 104 nodes:ovh2,ovh1 strict:yes');
+  await world.oscar.clicks('Approve', 'HA of CT 104');
+  await finishRun(world);
+  await world.polls();
+  expect(await alerts(world)).toMatchObject([{ state: 'resolved' }]);
+});
+
+test('guests that come under HA later share one message, which mentions nobody', async () => {
+  const world = await openSite({}, (spec) => void spec.ha?.pop());
+  await letTimePass(world, 40, 10);
+  const before = world.slack.world.messages.length;
+  const { resources } = world.simulator.world.state.ha;
+  for (const sid of ['ct:101', 'ct:102', 'ct:117']) resources.set(sid, { ...resources.get('ct:103')!, sid });
+  await letTimePass(world, 20, 5);
+
+  const posted = world.slack.world.messages.slice(before);
+  expect(posted.map((one) => world.slack.visibleText(one))).toEqual([
+    expect.stringContaining('HA may NOT START: 101 proxy, 102 off-query, 117 wiki'),
+  ]);
+  expect(JSON.stringify(posted)).not.toContain('S000ONCALL');
+});
+
+test.each([
+  ['bascule@pve!operate', 'bad', 'the replica of rootfs is missing on ovh3'],
+  ['bascule@pve!watch', 'good', 'Not checked for 103 nutrition: whether its replica is still on its target'],
+])('with the token %s, a guest whose nightly replica was deleted is %s', async (token, state, words) => {
+  const world = await openSite({ token }, (spec) => {
+    spec.ha?.pop();
+    spec.replication = spec.replication?.map((job) => ({ ...job, schedule: '02:00' }));
+  });
+  const { volumes } = world.simulator.world;
+  volumes.splice(
+    volumes.findIndex(({ vmid, node }) => vmid === 103 && node === 'ovh3'),
+    1,
+  );
+  // The next listing is due a day later, and no job has run by then.
+  world.clock.passes(25 * 3600_000);
+  await world.polls();
+  world.clock.passes(300_000);
+  await world.polls();
+  expect(await verdicts(world)).toMatchObject({ 103: state });
+  await world.oscar.says('ha list');
+  await world.oscar.reads('HA master', words);
+});
+
+test('a weak guest is judged every five minutes for an hour, and then hourly', async () => {
+  const world = await openSite();
+  const countChecksIn = async (minutes: number) => {
+    world.simulator.requests.length = 0;
+    await letTimePass(world, minutes, 5);
+    return world.simulator.requests.filter(({ path }) => path === '/cluster/ha/resources').length;
+  };
+  expect(await countChecksIn(55)).toBe(11);
+  expect(await countChecksIn(120)).toBe(2);
+});
