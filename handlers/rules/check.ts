@@ -9,7 +9,7 @@ import { readVisibleZfsCopies } from '../replication/status/zfs-copies.ts';
 import { checkGuestRulesWithObstacles, type GuestRulesReport } from './breaches/all-guests.ts';
 import { checkNodeRules, type NodeRulesReport } from './breaches/node-logins.ts';
 import { type CheckedGuest, canFixBreach } from './breaches/of-guest.ts';
-import { describeUnchosenRules, rulesSwitchedOff, withUnchosenRules } from './breaches/unchosen-rules.ts';
+import { describeSkippedRules, rulesSwitchedOff, withUnchosenRules } from './breaches/unchosen-rules.ts';
 import { addressFixCommands } from './report/address-commands.ts';
 import { breachTable, hasBreaches, ruleFixOffers } from './report/cards.ts';
 import { describeLoginFix } from './report/login-commands.ts';
@@ -108,7 +108,7 @@ function cardOf(
     const title = `No house rules chosen${improve}: cluster ${reader.name}`;
     return { title, tone: systems.length > 0 ? 'warning' : 'plain', lines, details, private: true };
   }
-  lines.push(...describeUnchosenRules(context.defaults));
+  lines.push(...describeSkippedRules(context.defaults));
   return {
     title: titleOf(
       [broken.length, checked.length],
