@@ -27,11 +27,37 @@ const MAX_FIRST_LINES = 20_000;
 const PAGE_LINES = 2_000;
 const MAX_LINE_LENGTH = 1_000;
 
+export async function fetchNodeTasks(client: ReadOnlyClient, node: string, filter: TaskFilter): Promise<NodeTasks> {
+  if (!filter.checksReach) return fetchMatchingTasks(client, node, filter);
+  const [found, keptSince] = await Promise.all([
+    fetchMatchingTasks(client, node, filter),
+    findOldestKeptTask(client, node, filter.since),
+  ]);
+  return { ...found, keptSince };
+}
+
+/**
+ * A node lists its ended tasks from two files, and the newer replaces the older at 50,000 bytes (pve-common, source). So
+ * it keeps about 600 to 1,200, and one with clearly fewer has forgotten none.
+ */
+const FEWEST_KEPT = 400;
+const MOST_KEPT = 2_000;
+
+/** Resolves when the oldest task began, if the node may have forgotten tasks that began after `since`. */
+async function findOldestKeptTask(client: ReadOnlyClient, node: string, since: number): Promise<number | undefined> {
+  const read = (filter: TaskFilter, limit: number) =>
+    fetchAnswer(client, apiReads.taskHistory(node, filter, limit), TasksAnswer);
+  // Proxmox takes `until=0` for no limit.
+  if (since > 0 && (await read({ since: 0, until: since }, 1)).length > 0) return undefined;
+  const oldest = await read({ since: 0, skip: FEWEST_KEPT }, MOST_KEPT);
+  return readUpid(oldest.at(-1)?.upid)?.start;
+}
+
 /**
  * Proxmox's own filter for a guest misses the tasks that delete its backups or hand over its disks, since their id is more
  * than its number. So it is only used to look further back than the newest tasks reach.
  */
-export async function fetchNodeTasks(client: ReadOnlyClient, node: string, filter: TaskFilter): Promise<NodeTasks> {
+async function fetchMatchingTasks(client: ReadOnlyClient, node: string, filter: TaskFilter): Promise<NodeTasks> {
   const { vmid } = filter;
   const newest = await fetchTaskPage(client, node, { ...filter, vmid: undefined });
   if (vmid === undefined) return newest;

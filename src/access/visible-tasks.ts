@@ -17,12 +17,12 @@ const WITHHELD = 'The rest of its log is not shown: it may be about guests that 
 export function visibleTaskReads(reader: ClusterReader, viewer: TaskViewer) {
   return {
     async tasks(node, filter) {
-      const [sight, { tasks, cutAt }] = await Promise.all([
+      const [sight, { tasks, ...gaps }] = await Promise.all([
         readSight(reader, viewer, node),
         reader.tasks(node, filter),
       ]);
       const visible = tasks.filter((task) => seesTask(task, sight, viewer));
-      return { tasks: visible.map((task) => withVisibleExit(task, sight)), cutAt };
+      return { tasks: visible.map((task) => withVisibleExit(task, sight)), ...gaps };
     },
     async taskWithLog(upid) {
       const wanted = readUpid(upid);

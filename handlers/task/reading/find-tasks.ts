@@ -39,11 +39,13 @@ export async function findTasks(
       noteGap(node, read.failed);
       return [];
     }
-    const { tasks, cutAt } = read.value;
+    const { tasks, cutAt, keptSince } = read.value;
+    const day = (at: number) => formatDayNear(toMs(at), clock.now(), zone);
     if (!(await tokenHasPrivilege({ everything: reader }, 'Sys.Audit', `/nodes/${node}`)))
       noteGap(node, "without Sys.Audit the bot's token sees only its own");
-    if (cutAt !== undefined)
-      noteGap(node, `there are too many to read those before ${formatDayNear(toMs(cutAt), clock.now(), zone)}`);
+    if (cutAt !== undefined) noteGap(node, `there are too many to read those before ${day(cutAt)}`);
+    else if (keptSince !== undefined)
+      noteGap(node, `Proxmox keeps only about the last thousand, and has none before ${day(keptSince)}`);
     return tasks;
   });
   return {

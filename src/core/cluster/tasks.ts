@@ -20,12 +20,16 @@ export interface TaskFilter {
   readonly user?: string | undefined;
   /** So many of the newest matches are left out. */
   readonly skip?: number | undefined;
+  /** The answer then has `keptSince`, which costs one or two more reads. */
+  readonly checksReach?: true;
 }
 
 export interface NodeTasks {
   readonly tasks: readonly ProxmoxTask[];
   /** The node has more. Those that began before this time, in epoch seconds, were not all read. */
   readonly cutAt?: number | undefined;
+  /** The node may have forgotten the tasks before this time, which lies within the period. */
+  readonly keptSince?: number | undefined;
 }
 
 /** The lines are as Proxmox has them, so they may hold secrets. */
