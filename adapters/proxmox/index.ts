@@ -37,6 +37,7 @@ export function connectProxmox(options: ProxmoxOptions): ClusterConnection {
     reader: (recallGuest) => new ProxmoxReader(client, options.clock, recallGuest),
     observe: (endpoint, lookOptions) => rawReader.look(endpoint, lookOptions),
     observeAllNodes: (endpoint) => rawReader.observeAllNodes(endpoint),
+    balancedAddresses: (which) => rawReader.balancedAddresses(which),
     answersAnywhere: () => answersAnywhere(client),
     gate: client.gate,
     whyLeaveAgentAlone: (node, vmid) => client.whyLeaveAgentAlone(node, vmid),

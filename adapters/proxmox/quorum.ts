@@ -19,8 +19,13 @@ type AskSameNode = (read: ApiRead) => Promise<unknown>;
 export async function withCurrentQuorum(status: unknown, ask: AskSameNode): Promise<unknown> {
   if (!Array.isArray(status) || !mayBeOutdated(status)) return status;
   const [quorum] = rowsWithType(await ask(apiReads.haStatus()), 'quorum');
-  const quorate = HaStatusRow.safeParse(quorum).data?.quorate;
-  if (quorate === undefined) return status;
+  const { quorate, node } = HaStatusRow.safeParse(quorum).data ?? {};
+  const local = rowsWithType(status, 'node')
+    .map((row) => ClusterStatusRow.safeParse(row).data)
+    .find((row) => row?.local);
+  // Behind a load balancer, another node may have answered, from the other side of a split.
+  const isOfOtherNode = node !== undefined && local?.name !== undefined && node !== local.name;
+  if (quorate === undefined || isOfOtherNode) return status;
   return status.map((row) => (row?.type === 'cluster' ? { ...row, quorate: Number(quorate) } : row));
 }
 

@@ -1,8 +1,8 @@
 import type { Observation } from '../../src/core/alerts/news.ts';
 import { toSeconds } from '../../src/core/basics/time-units.ts';
 import type { Clock } from '../../src/core/clock.ts';
-import { ClusterStatusRow } from '../../src/core/pve/answers/cluster.ts';
 import { type ApiRead, apiReads } from '../../src/core/pve/api-reads.ts';
+import { BalancedAddresses, respondentOf } from './balanced-addresses.ts';
 import type { AnswerOrError, ProxmoxClient } from './client.ts';
 import { readParameterErrors, refusalMessage } from './errors.ts';
 import type { ApiResponse } from './http.ts';
@@ -23,6 +23,7 @@ const MAX_NODE_QUESTIONS = 20;
 export class RawReader {
   readonly #client: Pick<ProxmoxClient, 'name' | 'raw' | 'urls' | 'nodeNames' | 'prefer'>;
   readonly #clock: Clock;
+  readonly #balanced = new BalancedAddresses();
   #freeTurns = MAX_NODE_QUESTIONS;
   readonly #waiting: (() => void)[] = [];
 
@@ -38,13 +39,34 @@ export class RawReader {
     const timeoutMs = timeoutOf(endpoint);
     const isSecondOpinion = skip.size > 0;
     const options = { isSlow: timeoutMs > TIMEOUT_MS, mayPreferUrl: !isSecondOpinion };
-    const ask = () => this.#client.raw(parseEndpoint(endpoint), skip, timeoutMs, options);
+    const read = parseEndpoint(endpoint);
+    const ask = () => this.#askMajority(read, () => this.#client.raw(read, skip, timeoutMs, options));
     const asked = await (endpoint.startsWith('/nodes/') ? this.#inTurn(ask) : ask());
     const observation = await this.#toObservation(endpoint, asked);
     // While HA's master is cut off, every node is asked in turn. Commands share the client, and must not end up there.
     if (isSecondOpinion && observation.status === 200 && !deniesQuorum(observation.data))
       this.#client.prefer(asked.url);
     return observation;
+  }
+
+  async #askMajority({ path }: ApiRead, ask: () => Promise<AnswerOrError>): Promise<AnswerOrError> {
+    const first = await ask();
+    const [known, now] = [this.#client.nodeNames.get(first.url), respondentOf(path, first.answer)];
+    if (known && now && now !== known && !this.#balanced.found.has(first.url)) await this.#probe(first.url);
+    return this.#balanced.askMajority(path, first, ask);
+  }
+
+  async #probe(url: string): Promise<void> {
+    await this.#balanced.probe(url, () => this.#askOnly(url, apiReads.clusterStatus()));
+    const [preferred = url] = this.#client.urls;
+    const direct = this.#client.urls.find((other) => !this.#balanced.found.has(other));
+    if (preferred === url && this.#balanced.found.has(url) && direct) this.#client.prefer(direct);
+  }
+
+  async balancedAddresses(which: 'all' | 'suspected'): Promise<ReadonlyMap<string, readonly string[]>> {
+    const urls = this.#client.urls.filter((url) => which === 'all' || this.#balanced.found.has(url));
+    await Promise.all(urls.map((url) => this.#probe(url)));
+    return new Map(this.#balanced.found);
   }
 
   async #inTurn(ask: () => Promise<AnswerOrError>): Promise<AnswerOrError> {
@@ -61,7 +83,8 @@ export class RawReader {
 
   observeAllNodes(endpoint: string): Promise<readonly Observation[]> {
     const read = parseEndpoint(endpoint);
-    const ask = async (url: string) => this.#toObservation(endpoint, await this.#askOnly(url, read));
+    const ask = async (url: string) =>
+      this.#toObservation(endpoint, await this.#askMajority(read, () => this.#askOnly(url, read)));
     return Promise.all(this.#client.urls.map(async (url) => ({ ...(await ask(url)), url })));
   }
 
@@ -75,7 +98,8 @@ export class RawReader {
       return {
         cluster,
         at,
-        via: this.#client.nodeNames.get(url) ?? hostOf(url),
+        // The silence of a load balancer is that of no particular node.
+        via: (this.#balanced.found.has(url) ? undefined : this.#client.nodeNames.get(url)) ?? hostOf(url),
         endpoint,
         status: 0,
         error: error ?? '',
@@ -134,12 +158,6 @@ function contentOf(answer: ApiResponse): Pick<Observation, 'status' | 'data' | '
   return { status, error: 'the answer is not JSON with data: something other than Proxmox VE may be in front of it' };
 }
 
-/** The node that answers marks its own row. */
-function localNode({ status, body }: ApiResponse): string | undefined {
-  const rows = (body as { data?: unknown } | null | undefined)?.data;
-  if (status !== 200 || !Array.isArray(rows)) return undefined;
-  const readable = rows.map((row) => ClusterStatusRow.safeParse(row).data);
-  return readable.find((row) => row?.type === 'node' && row.local)?.name;
-}
+const localNode = (answer: ApiResponse | undefined): string | undefined => respondentOf('/cluster/status', answer);
 
 const hostOf = (url: string): string => new URL(url).host;

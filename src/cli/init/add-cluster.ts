@@ -5,7 +5,7 @@ import type { ClusterConnection } from '../../core/cluster/cluster.ts';
 import { fail, unlessFailed } from '../../core/failure.ts';
 import { describeUntriedPve } from '../../core/pve/versions.ts';
 import { type DoctorFinding, withRemedy } from '../../core/site/doctor-finding.ts';
-import { hostnameOf } from '../../core/site/setup-gaps.ts';
+import { describeBalancedAddress, hostnameOf } from '../../core/site/setup-gaps.ts';
 import { countOf } from '../../core/text/format.ts';
 import { examineClocks } from '../../health/clocks.ts';
 import { endReadonly } from './changes.ts';
@@ -50,6 +50,7 @@ export const clusterStep = (run: InitRun): InitStep => ({
     const moved = await findMovedCluster(configured, url, run);
     if (moved) {
       const trust = moved.entry.fingerprints ? await confirmCertificate(prompter, url, 'pve') : {};
+      refuseIfBalanced(url, await findBalancedAt(url, trust, moved));
       return keepCluster(prompter, moved, run, { url, trust });
     }
     const changes = await askHowMuchBotMayDo(prompter, run.flags);
@@ -62,6 +63,7 @@ export const clusterStep = (run: InitRun): InitStep => ({
       seen = await lookAtCluster(connection, url, trust, changes);
     });
     if (!seen) throw new Error('a token was taken without a look at the nodes');
+    refuseIfBalanced(url, seen.balanced);
     const same = await findSameCluster(configured, seen);
     if (same) return keepCluster(prompter, same, run, { url, trust });
     const name = await chooseName(prompter, draft, seen.found.name, run);
@@ -77,6 +79,7 @@ export const clusterStep = (run: InitRun): InitStep => ({
 });
 
 interface FirstLook {
+  readonly balanced: ReadonlyMap<string, readonly string[]>;
   readonly found: DiscoveredCluster;
   readonly identity: ClusterIdentity | undefined;
   readonly untried: string | undefined;
@@ -91,6 +94,7 @@ async function lookAtCluster(
   changes: boolean,
 ): Promise<FirstLook> {
   return {
+    balanced: await connection.balancedAddresses('all'),
     found: await discoverCluster(connection, url, trust),
     identity: await readClusterIdentity(connection),
     untried: describeUntriedPve(await connection.reader().version()),
@@ -98,6 +102,16 @@ async function lookAtCluster(
     // Clocks that cannot be read now are checked again by doctor, which says why.
     clocks: await examineClocks(connection.reader()).catch(() => []),
   };
+}
+
+function refuseIfBalanced(url: string, balanced: FirstLook['balanced']): void {
+  const nodes = balanced.get(url);
+  if (!nodes) return;
+  fail('bad-input', {
+    what: 'The address was not added',
+    why: describeBalancedAddress(url, nodes),
+    next: 'run init again with the address of one node, or with a floating address that leads to one node at a time',
+  });
 }
 
 /** Behind a proxy, the same address leads to another network. */
@@ -136,6 +150,11 @@ async function findMovedCluster(configured: readonly ClusterInDraft[], url: stri
     if (answer?.status === 0) return cluster;
   }
   return undefined;
+}
+
+function findBalancedAt(url: string, { fingerprints }: TlsTrust, cluster: ClusterInDraft) {
+  const entry = { ...cluster.entry, urls: [url], ...(fingerprints && { fingerprints: [...fingerprints] }) };
+  return withDraftCluster({ ...cluster, entry }, (connection) => connection.balancedAddresses('all'));
 }
 
 const isClusterAuthority = (path: string): boolean => /pve-root-ca[^/\\]*$/.test(path);

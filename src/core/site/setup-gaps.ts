@@ -13,7 +13,12 @@ export interface SetupGap {
   readonly says: string;
 }
 
-export const SETUP_KEYS = { addresses: 'setup/addresses', rights: 'setup/rights', ssh: 'setup/ssh' } as const;
+export const SETUP_KEYS = {
+  addresses: 'setup/addresses',
+  rights: 'setup/rights',
+  ssh: 'setup/ssh',
+  balancer: 'setup/balancer',
+} as const;
 
 interface ClusterSetup {
   readonly readonly: boolean;
@@ -25,7 +30,12 @@ interface ClusterSetup {
 export const hostnameOf = (url: string): string => new URL(url).hostname.replace(/^\[|\]$/g, '');
 
 /** Asks each address which node it leads to. `formerHosts` are addresses that members are known to have had. */
-export async function surveyAddresses(connection: ClusterConnection, formerHosts?: Set<string>) {
+export async function surveyAddresses(
+  connection: ClusterConnection,
+  formerHosts?: Set<string>,
+  probes: 'all' | 'suspected' = 'all',
+) {
+  const balanced = await connection.balancedAddresses(probes);
   const answers = await connection.observeAllNodes('/cluster/status');
   const views = answers.flatMap(({ data }) =>
     Array.isArray(data) ? [data.flatMap((row) => ClusterStatusRow.safeParse(row).data ?? [])] : [],
@@ -40,9 +50,13 @@ export async function surveyAddresses(connection: ClusterConnection, formerHosts
     const owner = members.find(({ ip }) => ip === hostnameOf(url))?.name;
     return { url, node: owner ?? (formerHosts?.has(hostnameOf(url)) ? undefined : via), isAnswering: false };
   });
-  const withoutAddress = members.filter(({ name }) => !addresses.some(({ node }) => node === name));
-  return { members, quorate: withQuorum !== undefined, addresses, withoutAddress };
+  const own = addresses.filter(({ url }) => !balanced.has(url));
+  const withoutAddress = members.filter(({ name }) => !own.some(({ node }) => node === name));
+  return { members, quorate: withQuorum !== undefined, addresses, withoutAddress, balanced };
 }
+
+export const describeBalancedAddress = (url: string, nodes: readonly string[]): string =>
+  `${url} leads to several nodes at once (${listFirstNames(nodes, 3)}), like a load balancer. Bascule has to know which node answers`;
 
 export type AddressSurvey = Awaited<ReturnType<typeof surveyAddresses>>;
 
@@ -53,6 +67,11 @@ export const nodesWithoutLogin = ({ members }: AddressSurvey, { shell }: Cluster
 export async function findSetupGaps(connection: ClusterConnection, survey: AddressSurvey, setup: ClusterSetup) {
   const { members, withoutAddress } = survey;
   const gaps: SetupGap[] = [];
+  for (const [url, nodes] of survey.balanced)
+    gaps.push({
+      key: SETUP_KEYS.balancer,
+      says: `${describeBalancedAddress(url, nodes)}: once the config has the nodes’ own addresses, remove this one from urls`,
+    });
   const [only, second] = members.filter((member) => !withoutAddress.includes(member));
   const unknown = withoutAddress.filter(({ online }) => online).map(({ name }) => name);
   if (only && !second && unknown.length > 0)

@@ -2,6 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { BUNDLED_MAIN } from '../../../support/bundled-main.ts';
+import { openLoadBalancer } from '../../../support/fakes/load-balancer.ts';
 import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { useRealTime } from '../../../support/setup/time.ts';
 import { run } from '../../../system/clean-install.ts';
@@ -161,4 +162,13 @@ test('doctor passes a healthy cluster, fails without a chat, and marks unavailab
   expect(said).toContain('ok    off: quorum: 4 of 4 votes, 3 needed');
   expect([code, said.match(/^FAIL.*$/gm)]).toEqual([1, [expect.stringContaining('no chat platform')]]);
   expect(said).toMatch(/^OFF {3}off: .*ssh grant.* → .*bascule init --ssh$/m);
+});
+
+test('doctor warns of an address that several nodes answer at once', async () => {
+  const { simulator, site, examined } = await openSite();
+  const { url, fingerprint } = await openLoadBalancer(simulator, ['ovh1', 'ovh2']);
+  const config = site();
+  config.clusters.off.urls.push(url);
+  config.clusters.off.fingerprints.push(fingerprint);
+  expect((await examined(config)).complaints.join('\n')).toContain(`${url} leads to several nodes at once`);
 });

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { openLoadBalancer } from '../../../support/fakes/load-balancer.ts';
 import { openSimulator } from '../../../support/fakes/local-servers.ts';
 import { openLaterInit, watch } from './later-init.ts';
 
@@ -64,4 +65,16 @@ test('a cluster with the name of another is given one, and a channel of its own 
   expect(config().clusters['nice']!.alerts).toMatchObject([{ slack: 'C000LYON' }]);
   expect(await init(adding(lyon))).toContain('--slack-channel is missing');
   expect(await init(`${adding(lyon)} --slack-channel ops`)).toMatch(/exit 0$/);
+});
+
+test('init refuses the address of a load balancer, and takes that of a proxy before one node', async () => {
+  const { first, put, config, init } = await openLaterInit();
+  const nodes = ['ovh2', 'ovh3'];
+  const { url, fingerprint } = await openLoadBalancer(first, nodes);
+  const line = `--pve-address ${url} --fingerprint ${fingerprint} --pve-token-file ${put('token', watch(first))}`;
+  expect(await init(line)).toMatch(/leads to several nodes at once \(ovh2, ovh3\)[\s\S]*exit 1$/);
+  expect(config().clusters['off']?.urls).not.toContain(url);
+  nodes.pop();
+  expect(await init(line)).toMatch(/exit 0$/);
+  expect(config().clusters['off']?.urls).toContain(url);
 });
