@@ -44,7 +44,7 @@ export function judgeCopy(place: CopyPlace, facts: CopyFacts, ha: HaView | undef
   if (seen !== 'untouched') return { ...copy, state: 'unknown', doubt: DOUBTS[seen] };
   if (copy.threats.length === 0) return { ...copy, state: 'kept' };
   if (byJobs.length === 0 && doubt) return { ...copy, state: 'unknown', doubt };
-  const isTimeKnown = place.nodeIs === 'joined' && byHa.length === 0;
+  const isTimeKnown = place.nodeIs === 'joined' && byHa.length === 0 && !facts.isHostAway;
   return { ...copy, state: 'to-be-overwritten', dueAt: isTimeKnown ? dueAt : undefined };
 }
 

@@ -23,6 +23,10 @@ const NOTHING_LOST = 282_740_570;
 const BACK_ON_OLD_DISKS = 282_740_500;
 /** In this one HA's rule is not strict, and a guest first fails over to a node without its disks. */
 const LOOSE_RULE = 354_772_901;
+/** In this one a failback is switched off while HA's master is silent. */
+const SILENT_MASTER = 152_076_393;
+/** In this one the node that would overwrite the lost changes fails too. */
+const SENDER_DOWN = 152_076_394;
 
 const SORTS_OF_CLAIM = [
   'copy kept',
@@ -48,7 +52,12 @@ const count = Number(askedFor ?? (IS_FULL_RUN ? 200 : 0));
 if (askedFor === undefined) {
   test('the cards are true in a sample of outages that tests every sort of claim', async () => {
     const met = new Set<string>();
-    const seeds = [...SAMPLE, RUN_UNDER_WAY, NOTHING_LOST, ...(IS_FULL_RUN ? [BACK_ON_OLD_DISKS] : [])];
+    const seeds = [
+      ...SAMPLE,
+      RUN_UNDER_WAY,
+      NOTHING_LOST,
+      ...(IS_FULL_RUN ? [BACK_ON_OLD_DISKS, SILENT_MASTER, SENDER_DOWN] : []),
+    ];
     for (const scenario of seeds.map(scenarioOf)) {
       const { violations, confirmed } = await playOutage(scenario);
       expect.soft(violations, describeScenario(scenario)).toEqual([]);
