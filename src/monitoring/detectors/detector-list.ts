@@ -34,6 +34,7 @@ import { endangeredJobsToAsk } from './ha/aftermath.ts';
 import { failoverConfigsToAsk } from './ha/disk-checks.ts';
 import { failedHaTaskLogsToAsk } from './ha/failed-tasks.ts';
 import { haDetector } from './ha/index.ts';
+import { returnedSendersToAsk } from './ha/late-replication.ts';
 import { diskListsToAsk } from './ha/old-disks.ts';
 import { haConfigToAsk } from './ha/view.ts';
 import { notificationsDetector } from './notifications.ts';
@@ -121,6 +122,7 @@ export function followUpEndpoints(memories: Memories, at: number): string[] {
     ...failedHaTaskLogsToAsk(ha),
     ...diskListsToAsk(ha, at),
     ...endangeredJobsToAsk(ha, at),
+    ...returnedSendersToAsk(ha, at),
     ...backupTasksToAsk(memoryOf(memories, backupRunsDetector), at),
     ...replicationLogsToAsk(memoryOf(memories, replicationDetector)),
     ...secondCopiesToAsk(memoryOf(memories, runningTwiceDetector), at),

@@ -1,6 +1,7 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { IS_FULL_RUN, SEED } from '../../support/setup/extent.ts';
 import { SeededRandom } from '../requests/seeded-random.ts';
+import { textOf } from './channel.ts';
 import { nightScenarioOf } from './scenario.ts';
 import { OutageWorld } from './world.ts';
 
@@ -73,3 +74,22 @@ for (const { seed, returnsAfter, master, ...nodes } of [...(askedFor === undefin
     }
   });
 }
+
+test('a node that returns just before HA’s move and replicates again does not end its outage with “All back”', async () => {
+  const usual = { ...nightScenarioOf(4), home: 'pve1', spare: 'pve2' };
+  const scenario = { ...usual, others: usual.nodes.filter((node) => node !== 'pve1' && node !== 'pve2') };
+  const world = await OutageWorld.open(scenario);
+  onTestFinished(() => world.close());
+  const { simulator } = world;
+  simulator.world.state.ha.manager.master = 'pve2';
+  await world.startBot();
+  await world.passes(40);
+  await simulator.unplug('pve1');
+  await world.passes(105);
+  await simulator.plug('pve1');
+  simulator.replicationRound();
+  const texts = () => world.channel.messages.map(({ card }) => textOf(card));
+  await world.passesUntil(() => texts().some((text) => text.includes('after its outage')), 1200);
+  expect(texts().join('\n')).not.toContain('All back');
+  expect(texts()).toContainEqual(expect.stringMatching(/CHECK the disks of 10\d.*root on pve2: zpool history/s));
+});

@@ -12,6 +12,7 @@ import { wasSeenRunningCutOff } from '../nodes/outage-bounds.ts';
 import { followEndangeredJobs } from './aftermath.ts';
 import { describeDataLoss, estimateDataLoss, findJobOfMove, refineLossByDisk } from './data-loss.ts';
 import { downtimeClaim, downtimeOf } from './downtime.ts';
+import { noteLateReplication } from './late-replication.ts';
 import type { HaContext, HaMemory, HaMove, HaServiceMemory, NodeMemory, RescueJob } from './memory.ts';
 import { guestOfSid } from './memory.ts';
 import { describeWhereDisksAre, findMissingDisks, type MissingDisks } from './missing-disks.ts';
@@ -21,17 +22,13 @@ import { haViewOf } from './view.ts';
 /** Follows the failover of one guest, and reports where it went and what it lost. */
 
 /** Makes the move of a guest whose node went away. */
-export function newFailoverMove(
-  { memory, at }: HaContext,
-  sid: string,
-  from: string,
-  to: string,
-  movedAt: number,
-): HaMove {
+export function newFailoverMove(context: HaContext, sid: string, from: string, to: string, movedAt: number): HaMove {
+  const { memory, at } = context;
   const node = memory.nodes[from] ?? {};
   const lastSeenAt = node.alive ?? node.lastOnline ?? node.open?.startedAt ?? memory.currentAt ?? at;
   const aliveAt = node.open?.diedAt ?? lastSeenAt;
   const vmid = vmidOfService(sid);
+  noteLateReplication(context, vmid, from, to);
   const dataLoss = estimateDataLoss(memory, vmid, from, to, aliveAt);
   const ordered = node.open?.kind === 'node-shutdown' || node.mode === 'shutdown';
   return {

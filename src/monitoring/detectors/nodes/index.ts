@@ -111,6 +111,7 @@ function openOutage(
   const outage: NodeOutageMemory = { ...blankOutage(kind, startedAt), noticedAt: context.at, early: true };
   if (node.missedAt) outage.missedAt = node.missedAt;
   node.open = outage;
+  if (kind === 'node-lost') delete node.disksInDoubt;
   node.wasFoundAway = node.lastOnline === undefined || undefined;
   collectGuestsOfOutage(context, name, outage);
   noteEnabledJobs(context, name, node);
@@ -219,6 +220,8 @@ function followOutage(context: HaContext, name: string, node: NodeMemory, curren
   else delete outage.up;
   if (evidence.isAway) noteAway(node, outage, evidence);
   if (node.state === 'fence' || services.some(({ crm }) => crm === 'fence')) outage.fenceSince ??= at;
+  if (outage.wasAway && node.online && services.some(isBeingFencedOrRecovered))
+    outage.earlyReturn ??= { at, listedAt: {}, begun: [] };
   if (outage.kind === 'node-lost') reclassifyIfPlanned(context, name, node, outage);
 
   const isStarting = awaitsHa && at - (outage.up ?? at) < HA_STARTS_WITHIN;

@@ -1,0 +1,58 @@
+import type { Observation } from '../../../core/alerts/news.ts';
+import { MINUTE } from '../../../core/basics/time-units.ts';
+import { toBotClock } from '../nodes/evidence.ts';
+import { readPolledReplicationJobs } from '../replication/job.ts';
+import type { HaContext, HaMemory } from './memory.ts';
+
+/**
+ * A node that is back while HA is fencing it still has its guests' configs, and runs their replication. If HA moves a
+ * guest during such a run, the receive replaces the disk on which that guest has just started.
+ */
+
+/** Less than the time between two polls, so each of them asks once. */
+const ASK_EVERY = 5;
+
+/** The node lists a job only until its guest has left, so it is asked in each poll until then. */
+export function returnedSendersToAsk({ nodes, replicas, services }: HaMemory, at: number): string[] {
+  return Object.entries(nodes).flatMap(([name, { open, online }]) => {
+    const early = online ? open?.earlyReturn : undefined;
+    if (!early || Math.abs(at - (early.askedAt ?? 0)) < ASK_EVERY) return [];
+    const isSender = Object.values(replicas).some(({ source }) => source === name);
+    const hasGuests = Object.values(services).some(
+      ({ node, crm }) => node === name && /^(fence|recovery)$/.test(crm ?? ''),
+    );
+    return isSender && hasGuests ? `/nodes/${name}/replication` : [];
+  });
+}
+
+/** Takes any answer. A node that has just booted may not give one yet. */
+export function seeJobsOfReturnedNode(memory: HaMemory, { endpoint, status, data, at }: Observation): void {
+  const [, node = ''] = /^\/nodes\/([^/]+)\/replication$/.exec(endpoint) ?? [];
+  const { earlyReturn: early, noticedAt = 0 } = memory.nodes[node]?.open ?? {};
+  if (!early) return;
+  early.askedAt = at;
+  if (status !== 200) return;
+  const jobs = readPolledReplicationJobs(data);
+  const begun = jobs.filter(({ last_try }) => toBotClock(memory, node, last_try) > noticedAt).map(({ id }) => id);
+  early.begun = [...new Set([...early.begun, ...begun])];
+  // The list lacks the jobs of guests that have just left, and so says nothing of the time since the one before.
+  for (const { id } of jobs) early.listedAt[id] = at;
+}
+
+/** Notes a guest that HA moves now, if its job has begun since the return, or may have since it was last listed. */
+export function noteLateReplication({ memory, at }: HaContext, vmid: number, from: string, to: string): void {
+  const node = memory.nodes[from];
+  const early = node?.open?.earlyReturn;
+  if (!node || !early) return;
+  const mayHaveBegun = Object.entries(memory.replicas).some(([id, { guest, source, target, due }]) => {
+    if (guest !== vmid || source !== from || target !== to) return false;
+    if (early.begun.includes(id)) return true;
+    if (due === undefined || memory.jobs[id]?.disabled) return false;
+    // Proxmox starts the jobs that are due at each full minute.
+    const unseenSince = Math.max(early.listedAt[id] ?? early.at, toBotClock(memory, source, due));
+    return Math.ceil(unseenSince / MINUTE) * MINUTE < at;
+  });
+  if (!mayHaveBegun) return;
+  const others = node.disksInDoubt?.filter((disk) => disk.vmid !== vmid) ?? [];
+  node.disksInDoubt = [...others, { vmid, node: to }];
+}
