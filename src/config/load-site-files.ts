@@ -1,5 +1,7 @@
 import type { Defaults, ProxyRules } from '../core/site/house-rules.ts';
+import { OWN_TAG } from '../core/site/house-rules.ts';
 import type { ClusterConfig, Config } from './schema.ts';
+import { DEFAULT_TAGS } from './schema-cluster.ts';
 import { readSiteTemplate } from './site-template.ts';
 import { readTextFile, type TextFile } from './text-file.ts';
 
@@ -31,9 +33,25 @@ export function readDefaults(
         serviceTags: systems.services.flatMap(({ tags }) => tags),
         routes: [...alerts, ...pagers].map(({ tags, pools }) => ({ tags, pools })),
       };
+      const ownTag = findOwnTag({
+        'house.ct.tags': house.ct.tags === DEFAULT_TAGS ? [] : house.ct.tags,
+        'house.snapshots': house.snapshots.flatMap(({ tags }) => tags),
+        'systems.byTag': Object.keys(systems.byTag),
+        'systems.services': alertChoices.serviceTags,
+        alerts: alerts.flatMap(({ tags }) => tags),
+        pagers: pagers.flatMap(({ tags }) => tags),
+      });
       return [
         name,
-        { ...rules, ...proxyRule, ...jumpHost, ...login, alertChoices, scripts: Object.fromEntries(scripts) },
+        {
+          ...rules,
+          ...proxyRule,
+          ...jumpHost,
+          ...login,
+          ...ownTag,
+          alertChoices,
+          scripts: Object.fromEntries(scripts),
+        },
       ];
     }),
   );
@@ -42,4 +60,9 @@ export function readDefaults(
 function readProxyRules(proxy: NonNullable<ClusterConfig['house']['proxy']>): ProxyRules {
   const templates = Object.entries(proxy.templates).map(([name, path]) => [name, readSiteTemplate(path)] as const);
   return { ...proxy, template: readSiteTemplate(proxy.template), templates: Object.fromEntries(templates) };
+}
+
+function findOwnTag(tagsBySetting: Readonly<Record<string, readonly string[]>>): Pick<Defaults, 'ownTagNamedIn'> {
+  const found = Object.entries(tagsBySetting).find(([, tags]) => tags.some((tag) => tag.toLowerCase() === OWN_TAG));
+  return found ? { ownTagNamedIn: found[0] } : {};
 }

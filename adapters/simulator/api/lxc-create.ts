@@ -28,6 +28,7 @@ import { requireBridgeUse } from './networks.ts';
 import { beforeCreation } from './next-id.ts';
 import { parseProperties } from './param-rules.ts';
 import { startGuestAsCaller } from './power.ts';
+import { requireRightsForFirstTags } from './tags.ts';
 
 /**
  * POST /nodes/N/lxc: a new container from a template. Restores and updates share its handling of settings and disks.
@@ -180,6 +181,7 @@ export function startContainerCreation(call: RouteCall): string {
   const keysBesideRootfs = keys.filter((key) => key !== 'rootfs');
   requireConfigRights(call, keysBesideRootfs, pool);
   if (hasParam(call, 'rootfs')) requireConfigRights(call, ['rootfs'], pool);
+  requireRightsForFirstTags(call);
   checkTemplateAccess(call);
   const disks = requestedDisks(call);
 

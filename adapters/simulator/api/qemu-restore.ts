@@ -45,6 +45,7 @@ import {
   requireArchiveAccess,
   requireRestoredBridges,
 } from './restore-archive.ts';
+import { requireRightsForFirstTags } from './tags.ts';
 
 /** POST /nodes/N/qemu with `archive` restores a VM from a backup (qemu-server 9.1, source). */
 
@@ -75,6 +76,7 @@ const DISK_KEY = /^(ide|sata|scsi|virtio|efidisk|tpmstate)\d+$/;
 function createOrRestoreVm(call: RouteCall): string {
   const { archive, pool, storage } = call.params;
   const id = Number(call.params.vmid);
+  requireRightsForFirstTags(call);
   if (archive === undefined) return startVmCreation(call);
   requireQuorumToWrite(call);
   if (storage !== undefined) requirePrivileges(call, `/storage/${storage}`, 'Datastore.AllocateSpace');

@@ -1,10 +1,8 @@
-import type { TagRules } from '../../../src/core/cluster/guests.ts';
 import { fail } from '../../../src/core/failure.ts';
 import { replaceSettingStep } from '../../../src/core/operations/guest/config.ts';
 import { GUEST_RULES } from '../../../src/core/site/house-rules.ts';
 import { exceptionTag } from '../../../src/core/site/rule-exceptions.ts';
 import { cardText, commandText } from '../../../src/core/text/card-text.ts';
-import { tokenHasPrivilege } from '../../operations/token-rights.ts';
 import type { TagEdit } from '../../options/index.ts';
 import type { SetPart, SetScene } from './part.ts';
 
@@ -42,7 +40,6 @@ export async function planTags(
   assertNoException(added, removed, scene);
 
   const tags = [...new Set([...old.filter((tag) => !removed.includes(tag)).map(asStored), ...added])];
-  await assertTokenMayChange([...new Set(old).symmetricDifference(new Set(tags))], rules, scene);
   return {
     intent: { tags: { added, removed } },
     step: replaceSettingStep(guest, 'tags', { before, after: tags.join(';') }),
@@ -61,17 +58,4 @@ function assertNoException(added: readonly string[], removed: readonly string[],
       : cardText`end the exception: ${commandText('rules enforce', options)}`;
     fail('bad-input', { what, why: `The tag ${tag} marks an exception from a house rule`, next });
   }
-}
-
-/** Proxmox asks for Sys.Modify on / here. That allows far more than tags, so the refusal does not suggest granting it. */
-async function assertTokenMayChange(tags: readonly string[], rules: TagRules, { context, what }: SetScene) {
-  const { registered, allowed } = rules;
-  const refused = tags.find((tag) => registered.includes(tag) || (allowed !== undefined && !allowed.includes(tag)));
-  if (refused === undefined || (await tokenHasPrivilege(context, 'Sys.Modify', '/'))) return;
-  const setting = registered.includes(refused) ? 'Registered Tags' : 'User Tag Access';
-  fail('no-privilege', {
-    what,
-    why: `Proxmox lets only its administrators add or remove the tag ${refused}`,
-    next: `an administrator changes it in Proxmox, or allows it under Datacenter → Options → ${setting}`,
-  });
 }

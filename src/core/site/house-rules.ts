@@ -26,7 +26,12 @@ export interface Defaults {
   /** The account with which admins log in to the nodes. By default it is root. */
   readonly adminLogin?: string;
   readonly alertChoices?: AlertChoices;
+  /** A setting in which the site itself has written {@link OWN_TAG}. */
+  readonly ownTagNamedIn?: string;
 }
+
+/** New guests get this tag, unless `house.ct.tags` names others. */
+export const OWN_TAG = 'bascule';
 
 /** How the config chooses guests for alerts by their tags and pools. */
 export interface AlertChoices {
