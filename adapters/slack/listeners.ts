@@ -23,7 +23,7 @@ import type { MovedChannels } from './moved-channels.ts';
 import { BUTTON_ID_PREFIX, homeBlocks } from './render.ts';
 import type { createReplies, ReplyOrigin } from './replies.ts';
 import { listenToShortcuts } from './shortcuts.ts';
-import { fitPlainText, typedText } from './text.ts';
+import { fitPlainText, typedText, withoutOwnMention } from './text.ts';
 
 export interface ListenerParts {
   readonly receiver: ChatListener;
@@ -50,9 +50,9 @@ export function registerListeners(app: App, parts: ListenerParts): void {
 }
 
 function listenToCommands(app: App, { receiver, api, replies, root, log }: ListenerParts): void {
-  app.command(root, async ({ ack, command }) => {
+  app.command(root, async ({ ack, command, context }) => {
     await ack();
-    const text = typedText(command.text ?? '').trim();
+    const text = typedText(withoutOwnMention(command.text ?? '', context.botUserId)).trim();
     const place = slackPlace(command.channel_id);
     const actor = slackActor({ id: command.user_id, name: command.user_name });
     const form = await receiver.form(text, { actor, place });
@@ -233,7 +233,7 @@ function findBlankFields(
 /** Takes commands from direct messages and mentions. Inside a thread, Slack runs no slash commands. */
 function listenToEvents(app: App, { receiver, api, replies, log, channels, nameOf }: ListenerParts): void {
   const runTypedCommand = async (delivery: string, user: string, channel: string, raw: string, thread?: string) => {
-    const text = typedText(raw.replace(/^\s*<@[^<>]+>/, '')).trim();
+    const text = typedText(raw).trim();
     const place = slackPlace(channel, thread);
     const origin: ReplyOrigin = { delivery, user, place };
     const actor = slackActor({ id: user, name: (await nameOf(user)) ?? user });
@@ -242,15 +242,17 @@ function listenToEvents(app: App, { receiver, api, replies, log, channels, nameO
   // A corrected typo comes as a new event with a new id: only channel and time name the message. What was typed once never
   // runs again.
   const messageId = ({ channel, ts }: { readonly channel: string; readonly ts: string }) => `message-${channel}-${ts}`;
-  app.event('app_mention', async ({ event }) => {
+  app.event('app_mention', async ({ context, event }) => {
     const { bot_id, edited, user } = event as typeof event & { readonly bot_id?: string; readonly edited?: object };
     if (!user || bot_id !== undefined || edited !== undefined || isThanks(event.text)) return;
-    await runTypedCommand(messageId(event), user, event.channel, event.text, event.thread_ts);
+    const text = withoutOwnMention(event.text, context.botUserId);
+    await runTypedCommand(messageId(event), user, event.channel, text, event.thread_ts);
   });
-  app.event('message', async ({ event }) => {
+  app.event('message', async ({ context, event }) => {
     if (event.channel_type !== 'im' || event.subtype !== undefined || event.bot_id || isThanks(event.text ?? ''))
       return;
-    await runTypedCommand(messageId(event), event.user, event.channel, event.text ?? '', event.thread_ts);
+    const text = withoutOwnMention(event.text ?? '', context.botUserId);
+    await runTypedCommand(messageId(event), event.user, event.channel, text, event.thread_ts);
   });
   app.event('channel_id_changed', async ({ event }) => channels.noteMove(event.old_channel_id, event.new_channel_id));
   app.event('app_home_opened', async ({ event }) => {

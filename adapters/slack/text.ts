@@ -70,3 +70,10 @@ export function typedText(text: string): string {
     .replace(/<([a-z][a-z+.-]*:[^<>|]*)(?:\|([^<>]*))?>/gi, (_, address: string, label?: string) => label ?? address)
     .replace(/&(amp|lt|gt);/g, (_, name: string) => ({ amp: '&', lt: '<', gt: '>' })[name] ?? '');
 }
+
+/** People address the bot before or after their line. After a greeting it stays as its name, which the parser knows. */
+export function withoutOwnMention(text: string, botUserId = ''): string {
+  const mention = String.raw`<@${botUserId}(?:\|[^<>]*)?>`;
+  const atAnEnd = new RegExp(String.raw`^\s*${mention}[\s,:!]*|\s${mention}\s*$`);
+  return text.replace(atAnEnd, '').replace(new RegExp(mention, 'g'), '@bascule');
+}

@@ -1,6 +1,8 @@
 /** Removes what surrounds a command when somebody speaks to the bot, or copies the command from a terminal. */
 
 const MENTION = /<@[^\s<>]+>|@[a-z][\w.-]*/i;
+/** A chat's own form of it is taken out by its adapter, which knows the bot's id. Any other mention names a person. */
+const BOT_MENTION = /^@(?:bascule|pve|bot)(?![\w.-])[\s,:!]*/i;
 const GREETING = /^(?:(?:hey|hi|hello|ok|okay|please|yo|dear|and|so)\b[\s,!]*)+/i;
 const THANKS =
   /^(?:ok(?:ay)?[\s,]+)?(?:many\s+)?(?:thanks?|thank you|thx|ty|cheers|merci|danke|great|nice|perfect|good (?:bot|job|work|morning|night))\b[^:/]{0,40}$/i;
@@ -10,7 +12,7 @@ const PROMPT = /^(?:\[[^\]\s]+@[^\]]{1,80}\]|[\w.-]{1,64}@[\w.-]{1,64}(?::[^\s#$
 /** A message such as `thanks @bascule!` needs no answer. */
 export const isThanks = (text: string): boolean => THANKS.test(text.replace(MENTION, '').replace(/\s+/g, ' ').trim());
 
-/** Returns the command without code marks, prompt, greeting, mention and the slash command before it. */
+/** Returns the command without code marks, prompt, greeting, the bot's mention and the slash command before it. */
 export function stripCommandSurroundings(text: string, root: string): string {
   let rest = text.trim();
   for (let before = ''; before !== rest; ) {
@@ -21,8 +23,7 @@ export function stripCommandSurroundings(text: string, root: string): string {
       .trim();
     rest = rest.replace(PROMPT, '');
     const afterGreeting = rest.replace(GREETING, '');
-    const mention = MENTION.exec(afterGreeting);
-    if (mention?.index === 0) rest = afterGreeting.slice(mention[0].length).replace(/^[\s,:!]+/, '');
+    if (BOT_MENTION.test(afterGreeting)) rest = afterGreeting.replace(BOT_MENTION, '');
     rest = withoutRoot(rest, root);
   }
   return rest;

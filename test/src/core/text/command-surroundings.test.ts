@@ -15,5 +15,8 @@ test.each([
   ['/pvecm status', 'pvecm status'],
   ['```\npct list\n```', 'pct list'],
   ['hey @bascule, `$ pct list`', 'pct list'],
+  ['@dana needs sudo on wiki', '@dana needs sudo on wiki'],
+  ['@bascule <@U1|dana> needs sudo', '<@U1|dana> needs sudo'],
+  ['@botond needs sudo', '@botond needs sudo'],
   ['ssh who @oscar', 'ssh who @oscar'],
 ])('of %j remains %j', (text, rest) => expect(stripCommandSurroundings(text, '/pve ')).toBe(rest));
