@@ -13,9 +13,11 @@ export interface GuideStep {
   readonly send?: string;
   /** The newest button whose label begins with this is pressed. */
   readonly press?: string;
+  /** Finds the id of the step's own request. With it, only a button of that request is pressed. */
+  readonly findRequest?: () => Promise<string | undefined>;
   /** This switch of the panel is flipped when the step is chosen. */
   readonly flip?: { readonly id: string; readonly on: boolean };
-  /** Says whether the step has really happened. It is asked only once the step before it in its part has. */
+  /** Says whether the step has really happened. A switch that is turned on again counts only after it was off. */
   happened(): boolean | Promise<boolean>;
 }
 
@@ -27,7 +29,13 @@ export interface Guide {
   readonly sites?: readonly { readonly about: string; readonly command: string }[];
 }
 
-export type StepView = Omit<GuideStep, 'happened'> & { readonly done: boolean };
+export type StepView = Omit<GuideStep, 'happened' | 'findRequest'> & {
+  readonly done: boolean;
+  /** A later step of its part is done, so the guide does not wait for this one. */
+  readonly skipped?: true;
+  /** The id of its own request. It is null while there is none. */
+  readonly request?: string | null;
+};
 
 export interface GuideView extends Omit<Guide, 'steps'> {
   readonly steps: readonly StepView[];
@@ -50,21 +58,27 @@ export function trackGuideProgress(
   log: PageLog,
 ): GuideProgress {
   const done = new Set<GuideStep>();
+  const requests = new Map<GuideStep, string | undefined>();
   const read = (): GuideView => ({
-    steps: steps.map((step) => {
-      const { happened: _, ...view } = step;
-      return { ...view, done: done.has(step) };
+    steps: steps.map((step, index) => {
+      const { happened: _, findRequest, ...view } = step;
+      const isSkipped = !done.has(step) && restOfPart(steps, index).some((later) => done.has(later));
+      return {
+        ...view,
+        done: done.has(step),
+        ...(isSkipped && { skipped: true }),
+        ...(findRequest && { request: requests.get(step) ?? null }),
+      };
     }),
     ...notes,
   });
   const check = async () => {
     const doneBefore = done.size;
     try {
-      let previous: GuideStep | undefined;
       for (const step of steps) {
-        const isReachable = step.part !== undefined || previous === undefined || done.has(previous);
+        if (step.findRequest) requests.set(step, await step.findRequest());
+        const isReachable = !step.flip?.on || [...done].some(({ flip }) => flip?.id === step.flip?.id);
         if (isReachable && !done.has(step) && (await step.happened())) done.add(step);
-        previous = step;
       }
     } catch (error) {
       log.warn({ err: error }, 'the guide could not be checked');
@@ -73,4 +87,10 @@ export function trackGuideProgress(
   };
   const timer = setInterval(() => hasListeners() && void check(), POLL_MS).unref();
   return { read, check, stop: () => clearInterval(timer) };
+}
+
+function restOfPart(steps: readonly GuideStep[], index: number): readonly GuideStep[] {
+  const later = steps.slice(index + 1);
+  const nextPart = later.findIndex(({ part }) => part !== undefined);
+  return nextPart < 0 ? later : later.slice(0, nextPart);
 }

@@ -72,6 +72,7 @@ function exchangeKeyForCookie({ guard }: PageContext, key: string, response: Ser
 
 async function sendSession(context: PageContext, token: string, response: ServerResponse): Promise<void> {
   const { people, channels, guide, listener, panel } = context;
+  await guide?.check();
   sendJson(response, 200, {
     token,
     people,

@@ -1,5 +1,6 @@
 import type { Simulator } from '../../adapters/simulator/index.ts';
 import type { GuideStep } from '../../adapters/web/index.ts';
+import { isRecord } from '../core/basics/json.ts';
 import type { AuditEntry } from '../core/plans/request.ts';
 import type { Store } from '../core/store/store.ts';
 import { RUN_IT } from '../core/text/common-words.ts';
@@ -82,7 +83,12 @@ const returnSteps = (world: Simulator['world'], audit: Audit, node: string): rea
     press: `Return ${node} to normal`,
     happened: () => audit.has('request', 'node return'),
   },
-  approvalStep(audit, 'node return', 'Approve the return as Oscar', 'Replication may take five minutes.'),
+  approvalStep(
+    audit,
+    { command: 'node return', options: { node } },
+    'Approve the return as Oscar',
+    'Replication may take five minutes.',
+  ),
 ];
 
 function failedBackupSteps(
@@ -116,16 +122,18 @@ function failedBackupSteps(
   ];
 }
 
-const approvalStep = (audit: Audit, command: string, title: string, about: string): GuideStep => ({
+const approvalStep = (audit: Audit, wanted: Wanted, title: string, about: string): GuideStep => ({
   title,
   about,
   person: 'oscar',
   press: 'Approve',
-  happened: () => audit.has('done', command),
+  findRequest: () => audit.findOpenRequest(wanted),
+  happened: () => audit.has('done', wanted),
 });
 
 function newContainerSteps(audit: Audit): readonly GuideStep[] {
   const command = 'ct create';
+  const own = { command, options: { hostname: 'hello' } };
   return [
     {
       part: 'Create a container',
@@ -133,14 +141,15 @@ function newContainerSteps(audit: Audit): readonly GuideStep[] {
       about: 'Dana is a requester: she can ask, but not approve. The plan includes her login.',
       person: 'dana',
       send: `${command} hello node:ovh1 github:dana`,
-      happened: () => audit.has('request', command),
+      happened: () => audit.has('request', own),
     },
-    approvalStep(audit, command, 'Approve the container as Oscar', 'One approval is enough, and Dana is notified.'),
+    approvalStep(audit, own, 'Approve the container as Oscar', 'One approval is enough, and Dana is notified.'),
   ];
 }
 
 function sshAccessSteps(audit: Audit): readonly GuideStep[] {
   const command = 'ssh grant';
+  const own = { command, vmid: 117, who: 'dana' };
   return [
     {
       part: 'Give SSH access',
@@ -148,9 +157,9 @@ function sshAccessSteps(audit: Audit): readonly GuideStep[] {
       about: 'The keys come from the GitHub account of Dana.',
       person: 'dana',
       send: `${command} me wiki github:dana`,
-      happened: () => audit.has('request', command),
+      happened: () => audit.has('request', own),
     },
-    approvalStep(audit, command, 'Approve the access as Oscar', 'The result shows the ssh command to type.'),
+    approvalStep(audit, own, 'Approve the access as Oscar', 'The result shows the ssh command to type.'),
   ];
 }
 
@@ -174,6 +183,7 @@ const quorumStep = (audit: Audit): GuideStep => ({
 
 function brokenFileSteps(audit: Audit): readonly GuideStep[] {
   const file = 'vmid:103 path:/etc/nginx/nginx.conf';
+  const own = { command: 'file restore', vmid: 103, who: 'dana', options: { path: '/etc/nginx/nginx.conf' } };
   return [
     {
       part: 'Get a file back',
@@ -188,41 +198,37 @@ function brokenFileSteps(audit: Audit): readonly GuideStep[] {
       about: 'The current file is kept beside it.',
       person: 'dana',
       send: `file restore ${file} from:"older 1" overwrite:yes`,
-      happened: () => audit.has('request', 'file restore'),
+      happened: () => audit.has('request', own),
     },
-    approvalStep(audit, 'file restore', 'Approve the restore as Oscar', 'The result has a button to undo it.'),
+    approvalStep(audit, own, 'Approve the restore as Oscar', 'The result has a button to undo it.'),
   ];
 }
 
 function ownScriptSteps({ world }: Simulator, audit: Audit): readonly GuideStep[] {
-  const command = 'script prune-logs';
+  const own = { command: 'script prune-logs', vmid: 102 };
   return [
     {
       part: 'A recipe of your own',
       title: 'Let a log fill the disk of container 102',
       about: 'The config of this site names a script for such an alert.',
       flip: { id: 'container-disk', on: false },
-      happened: async () => world.guest(102)?.filled?.['rootfs'] !== undefined || audit.has('request', command),
+      happened: async () => world.guest(102)?.filled?.['rootfs'] !== undefined || audit.has('request', own),
     },
     {
       title: 'Press Run prune-logs in 102',
       about: 'The plan shows the script, its hash and its arguments.',
       person: 'alice',
       press: 'Run prune-logs',
-      happened: () => audit.has('request', command),
+      happened: () => audit.has('request', own),
     },
-    approvalStep(
-      audit,
-      command,
-      'Approve the script as Oscar',
-      'Its output is on the card, and the alert is resolved.',
-    ),
+    approvalStep(audit, own, 'Approve the script as Oscar', 'Its output is on the card, and the alert is resolved.'),
   ];
 }
 
 /** This node needs no reboot, so the tour goes on within seconds. */
 function updateSteps(audit: Audit): readonly GuideStep[] {
   const command = 'node update';
+  const own = { command, options: { node: 'ovh4' } };
   return [
     {
       part: 'Updates',
@@ -230,14 +236,15 @@ function updateSteps(audit: Audit): readonly GuideStep[] {
       about: 'The plan shows its packages, and that it needs no reboot.',
       person: 'alice',
       send: `${command} ovh4`,
-      happened: () => audit.has('request', command),
+      happened: () => audit.has('request', own),
     },
-    approvalStep(audit, command, 'Approve the update as Oscar', `To update every node in turn, type ${command} all.`),
+    approvalStep(audit, own, 'Approve the update as Oscar', `To update every node in turn, type ${command} all.`),
   ];
 }
 
 function failedNodeSteps({ world }: Simulator, audit: Audit): readonly GuideStep[] {
   const node = 'ovh2';
+  const recovery = { command: 'ct recover', vmid: 104 };
   return [
     {
       part: 'A node fails',
@@ -249,7 +256,8 @@ function failedNodeSteps({ world }: Simulator, audit: Audit): readonly GuideStep
     {
       title: 'Wait until HA has started 103 elsewhere',
       about: 'About 2 minutes, as on a real cluster. The alert says what is lost and what to do.',
-      happened: () => world.guest(103)?.node !== node && world.guest(103)?.running === true,
+      happened: () =>
+        !world.node(node).powered && world.guest(103)?.node !== node && world.guest(103)?.running === true,
     },
     {
       title: `Press Keep lost changes, then ${RUN_IT}`,
@@ -263,9 +271,9 @@ function failedNodeSteps({ world }: Simulator, audit: Audit): readonly GuideStep
       about: 'The plan shows the age of its replica.',
       person: 'alice',
       press: 'Start 104 elsewhere',
-      happened: () => audit.has('request', 'ct recover'),
+      happened: () => audit.has('request', recovery),
     },
-    approvalStep(audit, 'ct recover', 'Approve the start as Oscar', '104 starts from its replica.'),
+    approvalStep(audit, recovery, 'Approve the start as Oscar', '104 starts from its replica.'),
     ...returnSteps(world, audit, node),
   ];
 }
@@ -273,32 +281,58 @@ function failedNodeSteps({ world }: Simulator, audit: Audit): readonly GuideStep
 /** `done` means that a request ran to its end. */
 type Fact = 'read' | 'request' | 'done';
 
+/** A command, or only some uses of it. Visitors make requests of their own, which no step may approve. */
+type Wanted =
+  | string
+  | { readonly command: string; readonly vmid?: number; readonly who?: string; readonly options?: object };
+
 interface Audit {
-  has(fact: Fact, command: string): Promise<boolean>;
+  has(fact: Fact, wanted: Wanted): Promise<boolean>;
+  /** Finds the id of the newest such request that has not ended. */
+  findOpenRequest(wanted: Wanted): Promise<string | undefined>;
+}
+
+function isWanted({ body, who }: AuditEntry, wanted: Wanted): boolean {
+  if (typeof wanted === 'string') return body['command'] === wanted;
+  const { command, vmid = body['vmid'], who: asker = who, options = {} } = wanted;
+  const typed = isRecord(body['options']) ? body['options'] : {};
+  const hasOptions = Object.entries(options).every(([name, value]) => typed[name] === value);
+  return body['command'] === command && body['vmid'] === vmid && who === asker && hasOptions;
 }
 
 const PAGE_SIZE = 200;
 
 export function followAudit(store: Pick<Store, 'auditFrom'>): Audit {
-  const facts: { readonly fact: Fact; readonly asked: AuditEntry['body'] }[] = [];
-  const requests = new Map<string, AuditEntry['body']>();
+  const facts: { readonly fact: Fact; readonly asked: AuditEntry }[] = [];
+  const open = new Map<string, AuditEntry>();
   let lastSeq = 0;
+  const note = (entry: AuditEntry) => {
+    const { id, kind, body } = entry;
+    if (kind === 'read' || kind === 'request') facts.push({ fact: kind, asked: entry });
+    if (kind === 'request') open.set(id, entry);
+    const asked = open.get(id);
+    if (kind !== 'outcome' || !asked) return;
+    if (body['state'] === 'done') facts.push({ fact: 'done', asked });
+    // A run whose result is unknown may still end as done.
+    if (body['state'] !== 'in-doubt') open.delete(id);
+  };
   const readNewEntries = async () => {
     for (;;) {
       const page = await store.auditFrom(lastSeq, PAGE_SIZE);
-      for (const { seq, id, kind, body } of page) {
-        lastSeq = Math.max(lastSeq, seq);
-        if (kind === 'request') requests.set(id, body);
-        if (kind === 'read' || kind === 'request') facts.push({ fact: kind, asked: body });
-        if (kind === 'outcome' && body['state'] === 'done') facts.push({ fact: 'done', asked: requests.get(id) ?? {} });
-      }
+      // Two checks may have read the same page.
+      for (const entry of page.filter(({ seq }) => seq > lastSeq)) note(entry);
+      lastSeq = Math.max(lastSeq, page.at(-1)?.seq ?? 0);
       if (page.length < PAGE_SIZE) return;
     }
   };
   return {
-    async has(fact, command) {
+    async has(fact, wanted) {
       await readNewEntries();
-      return facts.some((entry) => entry.fact === fact && entry.asked['command'] === command);
+      return facts.some((entry) => entry.fact === fact && isWanted(entry.asked, wanted));
+    },
+    async findOpenRequest(wanted) {
+      await readNewEntries();
+      return [...open.values()].findLast((entry) => isWanted(entry, wanted))?.id;
     },
   };
 }

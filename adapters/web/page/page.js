@@ -146,13 +146,22 @@ async function flip(id, on, button) {
   }
 }
 
-function startStep(step) {
+/** The request may be only a moment old, so the bot is asked now. It is null if the step has none. */
+async function currentRequestOf({ title }) {
+  await refresh();
+  return session.guide.steps.find((step) => step.title === title)?.request ?? null;
+}
+
+async function startStep(step) {
   if (step.person && step.person !== person) switchPerson(step.person);
   togglePanel(false);
   if (step.flip)
     return flip(step.flip.id, step.flip.on, byId('plugs').querySelector(`[data-switch="${step.flip.id}"]`));
   if (step.send) return send(step.send);
-  const buttons = [...byId('messages').querySelectorAll('.message:not([hidden]) .action')];
+  const request = step.request === undefined ? undefined : await currentRequestOf(step);
+  // The ref of a request's button begins with the id of that request.
+  const isOwn = (button) => request === undefined || button.dataset.ref.startsWith(`${request}.`);
+  const buttons = [...byId('messages').querySelectorAll('.message:not([hidden]) .action')].filter(isOwn);
   const wanted = step.press && buttons.findLast((button) => button.textContent.startsWith(step.press));
   if (wanted) return wanted.click();
   if (step.press)

@@ -163,9 +163,9 @@ export function createGuide(start) {
       drawnTitles = titles;
       // Whoever is in the middle of a part goes on there.
       const begun = guide.steps.findLastIndex(
-        ({ part, done }, index) => !done && !part && guide.steps[index - 1]?.done,
+        ({ part, done, skipped }, index) => !done && !skipped && !part && guide.steps[index - 1]?.done,
       );
-      const next = begun < 0 ? guide.steps.findIndex(({ done }) => !done) : begun;
+      const next = begun < 0 ? guide.steps.findIndex(({ done, skipped }) => !done && !skipped) : begun;
       for (const [index, { title, about, done }] of guide.steps.entries()) {
         const { item, button } = items[index];
         item.dataset.state = stepState(done, index === next);

@@ -108,6 +108,7 @@ test.concurrent.for(SITES)(
           return running && (seen?.node !== node || seen.status !== 'running');
         });
       let person = 'alice';
+      const shown = async () => JSON.stringify((await cards(person)).map(({ card }) => card));
       for (const [index, step] of steps.entries()) {
         expect(done(), `before: ${step.title}`).toBe(index);
         person = step.person ?? person;
@@ -118,6 +119,11 @@ test.concurrent.for(SITES)(
           for (const job of demo.simulator.world.node('ovh3').replication.values()) job.lastTry -= job.failCount * 300;
         if (step.flip) await deliver('/api/flip', { switch: step.flip.id, on: step.flip.on });
         if (step.send) await deliver('/api/say', { person, channel: 'ops', input: { text: step.send } });
+        if (step.request !== undefined) {
+          const own = async () => ((await openSession(demo.url)).body['guide'] as GuideView).steps[index]?.request;
+          const isOffered = async () => (await shown()).includes(`"ref":"${await own()}.approve.`);
+          await expect.poll(isOffered, { timeout: 60_000, message: `own request of ${step.title}` }).toBe(true);
+        }
         if (step.press)
           await press(
             person,
@@ -126,7 +132,6 @@ test.concurrent.for(SITES)(
           );
         if (step.title.endsWith(RUN_IT)) await press(person, RUN_IT);
         if (step.about.endsWith('and type pve.')) await press(person, RUN_IT, { typed: 'pve' });
-        const shown = async () => JSON.stringify((await cards(person)).map(({ card }) => card));
         await expect.poll(shown, { timeout: 120_000, message: step.title }).toContain(OUTCOMES[site][index]![1] ?? '');
         await expect.poll(done, { timeout: 120_000, message: step.title }).toBe(index + 1);
       }
