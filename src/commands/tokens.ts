@@ -19,7 +19,7 @@ export interface CommandToken {
 
 /** No option has an underscore, but a name with one must be refused as unknown and not pass for a value. */
 const OPTION_NAME = /^([a-z_][a-z0-9_-]{0,31}):(?!\/\/)/i;
-const WINDOWS_DRIVE = /^[a-z]:\\/i;
+const WINDOWS_DRIVE = /^[a-z]:[\\/]/i;
 /** HA writes a guest as `ct:102`. */
 const HA_GUEST_ID = /^(?:ct|vm|lxc|qemu):\d{3,9}(?=[\s.,;!?]|$)/i;
 /** People also write a known option as `vmid=102`, `vmid : 102` or `--vmid 102`, which phones turn into `—vmid 102`. */

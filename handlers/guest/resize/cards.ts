@@ -111,10 +111,10 @@ function partitionLines(plan: Plan<ResizeIntent>): readonly string[] {
 function insideVmLines(plan: Plan<ResizeIntent>): readonly string[] {
   const lines = partitionLines(plan);
   if (lines.length === 0) return [];
+  if (plan.intent.isWindows) return [...lines, 'Windows: Disk Management → Extend Volume.'];
   return [
     ...lines,
     'Linux: find it with lsblk, then growpart, then resize2fs (ext4) or xfs_growfs; with LVM, pvresize and lvextend -r.',
-    'Windows: Disk Management → Extend Volume.',
   ];
 }
 

@@ -1,6 +1,7 @@
+import type { WindowsIntent } from '../windows.ts';
 import type { SizeKey } from './sizes.ts';
 
-export type ResizeIntent = {
+export type ResizeIntent = WindowsIntent & {
   readonly node: string;
   /** Plans of earlier versions do not say it. */
   readonly running?: boolean;

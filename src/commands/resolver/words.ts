@@ -2,6 +2,7 @@ import type { CompletionChoice } from '../../core/chat/chat.ts';
 import type { ListedKind, ValueKind } from '../../core/commands/vocabulary.ts';
 import type { GuestRef } from '../../core/pve/guest-label.ts';
 import { findClosestMatch } from '../../core/text/closest-match.ts';
+import { WINDOWS_PATH } from '../../core/text/windows-path.ts';
 import { isGuestOption, isNumberWithUnit } from '../option-kinds.ts';
 import type { ParsedCommand } from '../parse.ts';
 import { tokenizeCommand } from '../tokens.ts';
@@ -12,6 +13,7 @@ import type { Lexicon } from './lexicon.ts';
 export interface KnownGuest extends GuestRef {
   /** The nodes of its cluster that are online. */
   readonly neighbours: readonly string[];
+  readonly tags?: readonly string[];
   /** Its `cores`, and its `memory` in MiB, where they are known. */
   readonly sizes?: Readonly<Record<string, number | undefined>>;
 }
@@ -86,7 +88,7 @@ export function splitLine(line: string): readonly TypedWord[] {
     const typed = text.slice(from, to);
     const last = words.at(-1);
     const goesOn = last?.label && (FREE_TEXT_LABEL.test(last.label) || isNumberWithUnit(`${last.text} ${typed}`));
-    const endsPath = PATH_WITHOUT_ENDING.test(last?.text ?? '') && REST_OF_PATH.test(typed);
+    const endsPath = goesOnWithPath(last?.text ?? '', typed);
     if (last && (goesOn || endsPath) && !last.isQuoted && !name && !typed.startsWith('--')) {
       words[words.length - 1] = { ...last, typed: `${last.typed} ${typed}`, text: `${last.text} ${typed}` };
       continue;
@@ -104,6 +106,11 @@ export function splitLine(line: string): readonly TypedWord[] {
   }
   const labels = words.flatMap(({ label }) => label ?? []);
   return words.length > MAX_WORDS || text.includes('\n') || new Set(labels).size < labels.length ? [] : words;
+}
+
+function goesOnWithPath(start: string, word: string): boolean {
+  if (!WINDOWS_PATH.test(start)) return PATH_WITHOUT_ENDING.test(start) && REST_OF_PATH.test(word);
+  return !/\.\w{1,4}$/.test(start) && /\\|\.[a-z]\w{0,3}$/i.test(word);
 }
 
 function labelOfNextWord(word: string, previous = ''): string | undefined {
@@ -143,6 +150,7 @@ export function guestNamed<G extends KnownGuest>(text: string, guests: readonly 
 
 const SHAPES: readonly (readonly [ValueKind, RegExp])[] = [
   ['path', /^\/./],
+  ['path', WINDOWS_PATH],
   ['address', /^\d{1,3}(?:\.\d{1,3}){3}(?:\/\d+)?$/],
   ['domain', /^(?:https?:\/\/)?(?:[\w*-]+\.)+(?!conf|txt|ya?ml|json|php|service|log)[a-z]{2,}\/?$/i],
   ['volume', /^(?:rootfs|(?:mp|scsi|virtio|sata|ide|unused)\d+)$/i],
