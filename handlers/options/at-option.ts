@@ -36,6 +36,8 @@ function readSetTime(text: string, now: number, clusterZone: string): SetTimeRea
     .replace(/\b(?:at|on|this) |["'“”]|[.!]$/g, '')
     .replace(/\s+/g, ' ')
     .trim();
+  if (/^(?:every|each|daily|nightly|weekly|monthly)\b/.test(typed))
+    return { problem: 'is no single time: nothing recurs, a request runs once' };
   if (typed === 'now') return { problem: 'is no later time: leave at: out, or give one' };
   const withColon = typed.replace(
     /(?<!in |\S)([01]?\d|2[0-3])h(\d\d)?(?= |$)/,

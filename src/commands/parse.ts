@@ -27,6 +27,8 @@ export interface ParsedCommand {
   readonly reader?: ClusterReader;
   /** What its plan says about how the guests of a node were selected. */
   readonly notes?: readonly string[];
+  /** Another name of the same noun under which it was typed, such as `ssh list`. */
+  readonly typedName?: string;
   /** The words that an alias has no option for, such as the node in `zpool status pve2`. */
   readonly ignored?: string;
 }
@@ -83,8 +85,13 @@ export function parseCommandText(
   if (!alias) return failUnknownCommand(bareWords, registry, root);
   if ('text' in alias) {
     const parsed = parseCommandText([before, alias.text, after].join(' '), registry, () => undefined, root);
+    const typedName = words.slice(0, 2).join(' ').toLowerCase();
+    const isSameNoun =
+      parsed.command.aliases?.includes(typedName) &&
+      parsed.command.name.startsWith(`${words[0]?.toLowerCase() ?? ''} `);
     return {
       ...parsed,
+      ...(isSameNoun && { typedName }),
       options: { ...alias.defaults, ...parsed.options },
       ...(alias.ignored && { ignored: alias.ignored }),
     };

@@ -27,4 +27,14 @@ export function namesSetTime(command: Command, tokens: readonly CommandToken[], 
   return isTimeWord(word) || (option !== undefined && (value !== '' || /^(?:\+?\d|in$|next$)/.test(word)));
 }
 
+const PERIOD =
+  '(?:minute|min|hour|day|night|morning|evening|weekday|weekend|week|month|year|(?:mon|tues|wednes|thurs|fri|satur|sun)day)s?|mon|tue|wed|thu|fri|sat|sun';
+/** `every sunday`, `each 2 weeks`, `on mondays`, and `weekly` where no noun follows, as it does in `the weekly backup`. */
+const RECURRENCE = new RegExp(
+  String.raw`\b(?:every|each) (?:(?:other|first|second|last|\d+) ?)?(?:${PERIOD})\b|\b(?:mon|tues|wednes|thurs|fri|satur|sun|week)days\b|\bonce an? (?:${PERIOD})\b|\b(?:hourly|daily|nightly|weekly|monthly)(?= at | on |$)`,
+  'i',
+);
+
+export const saysHowOften = (text: string): boolean => RECURRENCE.test(text);
+
 export const NO_SET_TIME = 'This command runs as soon as it is allowed, and cannot wait for a set time.';

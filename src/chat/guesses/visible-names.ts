@@ -40,9 +40,9 @@ export async function readVisibleNames(
   const contents = await readClusterContents(viewsOf(clusters, asker, parts), asker, parts);
   const guests = contents.flatMap(({ cluster, guests: all, nodes, templates = [] }) => {
     const neighbours = nodes.filter(({ online }) => online).map(({ name }) => name);
-    return [...all, ...templates].map(({ cores, memoryTotal, name, node, type, vmid }) => {
+    return [...all, ...templates].map(({ cores, memoryTotal, name, node, tags, type, vmid }) => {
       const sizes = { cores, memory: memoryTotal ? memoryTotal / MIB : undefined };
-      return { cluster, name, neighbours, node, sizes, type, vmid };
+      return { cluster, name, neighbours, node, sizes, tags, type, vmid };
     });
   });
   const [guest] = words.flatMap(({ text }) => guestNamed(text, guests) ?? []);

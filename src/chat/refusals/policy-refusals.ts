@@ -3,6 +3,7 @@ import { policyQuestion } from '../../access/policy-questions.ts';
 import { offerAt } from '../../commands/set-time.ts';
 import type { CardText } from '../../core/chat/card.ts';
 import type { Command } from '../../core/commands/command.ts';
+import { shownCommandName } from '../../core/commands/command.ts';
 import type { PolicyVerdict } from '../../core/people/policy.ts';
 import { BUILT_IN_ROLES } from '../../core/people/roles.ts';
 import type { SetTime } from '../../core/plans/plan.ts';
@@ -76,7 +77,7 @@ export async function replyNotAllowed(
   const { ask, at, doubt, parsed, person } = asked;
   const { command, options } = parsed;
   const target = options[command.positional?.[0] ?? ''];
-  let what = `${command.name} ${NOT_ALLOWED}`;
+  let what = `${parsed.typedName ?? shownCommandName(command)} ${NOT_ALLOWED}`;
   if (target !== undefined) what += `: ${target}`;
   if (at) what += `, ${formatSetTime(at)}`;
   const next = windowStart

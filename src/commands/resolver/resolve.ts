@@ -1,14 +1,16 @@
 import type { CardText } from '../../core/chat/card.ts';
 import { type Command, shownCommandName, takesSetTime } from '../../core/commands/command.ts';
 import { isGroupKind } from '../../core/commands/guest-selection.ts';
+import { asCode, cardText } from '../../core/text/card-text.ts';
 import { countTypos } from '../../core/text/closest-match.ts';
 import { formatCommandLine } from '../../core/text/format-command-line.ts';
 import type { ParsedCommand } from '../parse.ts';
-import { isTimeWord, NO_SET_TIME } from '../time-words.ts';
+import { isTimeWord, NO_SET_TIME, saysHowOften } from '../time-words.ts';
 import { readWithColons } from './colons.ts';
 import { CLEAR_LEAD, COSTS, OFFER_MARGIN } from './costs.ts';
 import type { Cue, Lexicon } from './lexicon.ts';
 import { isValue, MAX_READINGS, type Reading, readByCue } from './readings.ts';
+import { withTagPhrase } from './tag-phrase.ts';
 import { findTimePhrase, saysHowLong } from './time-phrase.ts';
 import {
   guestNamed,
@@ -48,14 +50,36 @@ export function readingsOf(resolution: Resolution): readonly Reading[] {
 }
 
 export function resolveText(text: string, lexicon: Lexicon, names: Names): Resolution {
-  const words = splitLine(text);
+  const words = withTagPhrase(splitLine(text), names.guests);
   const exact = words.length > 0 && readWithColons(text, lexicon, names);
   const resolution = exact ? { offers: [exact] } : resolveLine(words, lexicon, names);
   if (exact && exact.command.risk === 'read') return { answer: exact };
   const [best, ...others] = 'offers' in resolution ? resolution.offers : [];
+  if (!exact && asksForRecurrence(words, resolution, lexicon, names)) return { limit: NOTHING_RECURS };
   const ownWords = text.replace(/["“].*["”]|\b(?:because|reason|notes:|description:).*/gi, '');
   const isSure = best && mayPlanAtOnce(best) && !HEDGE.test(ownWords) && !others.some((one) => isRival(one, best));
   return isSure ? { answer: best } : resolution;
+}
+
+const NOTHING_RECURS = cardText`Nothing recurs from the chat: a request runs once, now or at the time in at:. Backups and replication have jobs (${asCode('{root}backup add')}, ${asCode('{root}replication add')}), and snapshots have house.snapshots in the config.`;
+
+/** A change that is offered for `every sunday` must take a schedule. Any other would run only once. */
+function asksForRecurrence(
+  words: readonly TypedWord[],
+  resolution: Resolution,
+  lexicon: Lexicon,
+  names: Names,
+): boolean {
+  const isOwnWord = ({ isQuoted, label, text }: TypedWord) => !isQuoted && !label && !guestNamed(text, names.guests);
+  const own = words.filter(isOwnWord).map(({ text }) => text);
+  if (!saysHowOften(own.join(' '))) return false;
+  const [best] = readingsOf(resolution);
+  if (!best) return !('limit' in resolution) && own.some((word) => lexicon.verbsOfChange.has(word.toLowerCase()));
+  const { slots = [] } = lexicon.entries.find(({ command }) => command === best.command) ?? {};
+  const takesSchedule = slots.some(({ kind }) => kind === 'schedule' || kind === 'retention');
+  // In `reboot wiki, it hangs every night` the words are a part of the reason.
+  const isInReason = saysHowOften(best.options['reason'] ?? '');
+  return best.command.risk !== 'read' && !takesSchedule && !isInReason;
 }
 
 /** No policy lets a plan run before a person has agreed to it, so the plan can be the question. */

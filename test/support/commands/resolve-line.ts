@@ -12,7 +12,8 @@ export const registry = makeRegistry(commands, ['demo'], sharedOptions);
 export const lexicon = makeLexicon(registry, vocabulary);
 
 const nodes = ['ovh1', 'ovh2', 'ovh3', 'ovh4'];
-const guest = (vmid: number, name: string, node: string): KnownGuest => ({
+const guest = (vmid: number, name: string, node: string, ...tags: string[]): KnownGuest => ({
+  tags,
   vmid,
   name,
   node,
@@ -30,8 +31,8 @@ export const names: Names = {
     guest(104, 'mongodb', 'ovh2'),
     guest(106, 'wiki', 'ovh1'),
     guest(115, 'matomo', 'ovh3'),
-    guest(120, 'staging', 'ovh4'),
-    guest(200, 'docker-staging', 'ovh1'),
+    guest(120, 'staging', 'ovh4', 'lab'),
+    guest(200, 'docker-staging', 'ovh1', 'windows', 'lab'),
   ],
   nodes,
   listed: {

@@ -1,0 +1,30 @@
+import type { KnownGuest, TypedWord } from './words.ts';
+
+const KINDS: readonly (readonly [RegExp, readonly KnownGuest['type'][]])[] = [
+  [/^vms$/i, ['qemu']],
+  [/^(?:cts|lxcs|containers)$/i, ['lxc']],
+  [/^(?:guests|machines|servers)$/i, ['lxc', 'qemu']],
+];
+
+/**
+ * Reads `all windows vms` as `tag:windows`, if such guests have that tag. A tag selects both kinds of guest, so where the
+ * other kind has it too, the guests that are meant are listed instead.
+ */
+export function withTagPhrase(words: readonly TypedWord[], guests: readonly KnownGuest[]): readonly TypedWord[] {
+  for (const [at, word] of words.entries()) {
+    const types = KINDS.find(([noun]) => noun.test(words[at + 1]?.text ?? ''))?.[1];
+    const start = /^(?:the|my|our)$/i.test(words[at - 1]?.text ?? '') ? at - 2 : at - 1;
+    if (!types || word.label !== undefined || words[start]?.text.toLowerCase() !== 'all') continue;
+    const tag = word.text.toLowerCase();
+    const tagged = guests.filter(({ tags }) => tags?.some((one) => one.toLowerCase() === tag));
+    const meant = tagged.filter(({ type }) => types.includes(type));
+    if (meant.length === 0) continue;
+    const typed = words.slice(start, at + 2).map((one) => one.typed);
+    const selection =
+      meant.length === tagged.length
+        ? { label: 'tag', text: tag }
+        : { label: 'vmid', text: meant.map(({ vmid }) => vmid).join(',') };
+    return words.toSpliced(start, typed.length, { typed: typed.join(' '), ...selection });
+  }
+  return words;
+}
