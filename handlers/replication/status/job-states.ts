@@ -1,5 +1,5 @@
 import type { ShownOutcome } from '../../../src/core/alerts/outcome.ts';
-import { MINUTE, toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
+import { toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { CardText } from '../../../src/core/chat/card.ts';
 import type { Guest, Node, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { PlanContext, ReadContext } from '../../../src/core/commands/command.ts';
@@ -82,25 +82,6 @@ export function describeJobState(
     case 'ok':
       return { text: 'OK', well: true };
   }
-}
-
-/** Proxmox's scheduler begins a first copy within a minute, and most end within this time. */
-const FIRST_COPY_SECONDS = 10 * MINUTE;
-export const NEW_JOB_TEXT = 'new, first copy pending';
-
-/** Finds the jobs that a request has only just added, and that have neither copied nor failed. They are no problem yet. */
-export async function readNewJobIds(
-  states: ReplicationJobStates['byJob'],
-  { clock, reader, records }: ReadContext,
-): Promise<ReadonlySet<string>> {
-  const waiting = [...states.values()].filter(
-    ({ failCount, lastSync }) => failCount === 0 && !isRealSyncTime(lastSync),
-  );
-  if (waiting.length === 0) return new Set();
-  const endedSince = clock.now() - toMs(FIRST_COPY_SECONDS);
-  const recent = await records.requests({ cluster: reader.name, states: ['done'], endedSince });
-  const added = new Set(recent.flatMap(({ plan }) => plan.reserves));
-  return new Set(waiting.map(({ id }) => id).filter((id) => added.has(`replication/${reader.name}/${id}`)));
 }
 
 /** It is undefined if the replica is as recent as its schedule promises. */

@@ -1,5 +1,6 @@
-import { MINUTE } from '../../../src/core/basics/time-units.ts';
-import type { ClusterReader, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
+import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
+import type { ReplicationJob } from '../../../src/core/cluster/cluster.ts';
+import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { replicationHealth } from '../../../src/core/pve/replication-health.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
 import { answerOf, attempt } from '../../cluster/reading/attempt.ts';
@@ -10,21 +11,27 @@ const FIRST_RUN_WITHIN = 15 * MINUTE;
 /** Each job costs a request. */
 const MAX_ASKED = 30;
 
-/** Returns the jobs that have not run yet because their guest was only just created. */
-export async function findJobsOfNewGuests(
+/** Returns the jobs that have not run yet because a request has only just added them, or their guest is that new. */
+export async function findNewJobs(
   jobs: readonly ReplicationJob[],
-  { byJob }: ReplicationJobStates,
+  { byJob }: Pick<ReplicationJobStates, 'byJob'>,
   now: number,
-  { reader, zone }: { readonly reader: ClusterReader; readonly zone: string },
+  { reader, records, zone }: Pick<ReadContext, 'reader' | 'records' | 'zone'>,
 ): Promise<readonly ReplicationJob[]> {
   const neverRun = jobs.filter((job) => {
     const state = byJob.get(job.id);
     return state !== undefined && replicationHealth({ ...job, ...state }, now, zone) === 'never-synced';
   });
+  if (neverRun.length === 0) return [];
+  const since = Math.floor(now) - FIRST_RUN_WITHIN;
+  const recent = await records.requests({ cluster: reader.name, states: ['done'], endedSince: toMs(since) });
+  // A plan reserves the id of each job that it adds.
+  const reserved = new Set(recent.flatMap(({ plan }) => plan.reserves));
   const found = await mapWithLimit(neverRun.slice(-MAX_ASKED), async (job) => {
+    if (reserved.has(`replication/${reader.name}/${job.id}`)) return [job];
     const guest = (await reader.guests()).find(({ vmid }) => vmid === job.guest);
     if (!guest) return [];
-    const createdAt = answerOf(await attempt(() => reader.guestCreatedAt(guest, Math.floor(now) - FIRST_RUN_WITHIN)));
+    const createdAt = answerOf(await attempt(() => reader.guestCreatedAt(guest, since)));
     return createdAt === undefined ? [] : [job];
   });
   return found.flat();

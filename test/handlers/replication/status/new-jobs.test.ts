@@ -1,5 +1,5 @@
 import { test } from 'vitest';
-import { findJobsOfNewGuests } from '../../../../handlers/replication/status/new-jobs.ts';
+import { findNewJobs } from '../../../../handlers/replication/status/new-jobs.ts';
 import { MINUTE } from '../../../../src/core/basics/time-units.ts';
 import { type CommandScenario, contextOf, expectOutcome, type Row } from '../../../support/commands/command-cases.ts';
 import { answering, guest } from '../../../support/commands/scenario.ts';
@@ -7,8 +7,9 @@ import { ago, noState, otherJob, readStates, state } from '../job-scenario.ts';
 
 const excused = async (scenario: CommandScenario) =>
   (
-    await findJobsOfNewGuests(scenario.world.jobs, await readStates(scenario), ago(0), {
+    await findNewJobs(scenario.world.jobs, await readStates(scenario), ago(0), {
       reader: contextOf(scenario).everything,
+      records: contextOf(scenario).records,
       zone: 'UTC',
     })
   ).map(({ id }) => id);
