@@ -42,8 +42,9 @@ export const withRoot = (text: string, root: string): string =>
   text.includes('{root}') ? text.replace(QUOTE_OR_ROOT, (found) => (found === '{root}' ? root : found)) : text;
 
 /** The placeholder begins a word, and a command follows it. Anywhere else, as in a path, it is somebody's own text. */
-export const ROOT_PLACEHOLDER = String.raw`(?<![\p{L}\p{N}/._-])\{root\}(?=[a-z0-9])`;
-const QUOTE_OR_ROOT = new RegExp(`“[^“”]*”|${ROOT_PLACEHOLDER}`, 'gu');
+export const ROOT_PLACEHOLDER = String.raw`(?<![\p{L}\p{N}/._:-])\{root\}(?=[a-z0-9])`;
+/** So is what stands in quotes, or in the quoted value of an option. */
+const QUOTE_OR_ROOT = new RegExp(String.raw`“[^“”]*”|(?<=[a-z]:)"(?:[^"\\\n]|\\.)*"|${ROOT_PLACEHOLDER}`, 'gu');
 
 /** Does the same for a text with parts, and leaves what people have typed as it is. */
 export const partsWithRoot = (text: CardText, root: string): readonly CardTextPart[] =>

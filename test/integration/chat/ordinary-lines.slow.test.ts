@@ -42,4 +42,23 @@ test('a job that was just added is not called NOT OK, and gets no tick before it
   if (job) Object.assign(job, { lastSync: 0, lastTry: 0 });
   await world.alice.says('replication list 120');
   expect(await world.alice.reads('0 of 1 replication job OK, 1 new')).not.toMatch(/NOT OK|✅ 0 of/);
+  await world.alice.says('cluster status');
+  await world.alice.reads('120-0 is new');
+});
+
+test('{root} in a reason or a file name stays as it was typed', async () => {
+  const world = await openTestWorld({ ssh: true });
+  await world.alice.says('reboot 117 reason:"see {root}docs"');
+  await world.oscar.reads('see {root}docs');
+  const { id } = await world.request('ct reboot');
+  await world.alice.says(`approval show ${id}`);
+  await world.alice.says(`run show ${id}`);
+  await world.alice.reads('Typed:');
+  await world.alice.says('rules except 120 swap reason:{root}docs');
+  await world.alice.reads('notes: {root}docs');
+  await world.alice.says('file versions 117 "/srv/old {root}docs"');
+  await world.alice.reads('/srv/old ');
+  await world.alice.says('readonly on reason:"see {root}docs"');
+  await world.alice.says('alert list');
+  expect(world.alice.sees().filter((card) => card.includes('/pve docs'))).toEqual([]);
 });
