@@ -35,6 +35,23 @@ export function countedRoles(policy: PolicyJson): readonly string[] {
   return [...roles];
 }
 
+/** Whether every count of votes is only compared with a number below `limit`, so that more votes change no answer. */
+export function countsVotesOnlyBelow(policy: PolicyJson, limit: number): boolean {
+  const isCount = (value: unknown) => {
+    const access = attributeAccessOf(value);
+    return access?.attr === 'approvers' || isContextApprovals(access?.left);
+  };
+  const isSmall = (value: unknown) => Number((value as { Value?: unknown } | undefined)?.Value) < limit;
+  let otherUses = 0;
+  walk(policy.conditions, (node) => {
+    if (node['attr'] === 'approvals' || node['attr'] === 'approvers') otherUses += 1;
+    const comparison = ['<', '<=', '>', '>=', '==', '!='].map((operator) => node[operator]).find(Boolean);
+    const { left, right } = (comparison ?? {}) as { left?: unknown; right?: unknown };
+    if (isCount(left) && isSmall(right)) otherUses -= 1;
+  });
+  return otherUses === 0;
+}
+
 function isContextApprovals(expression: unknown): boolean {
   const access = attributeAccessOf(expression);
   return access?.attr === 'approvals' && access.left?.Var === 'context';

@@ -94,7 +94,8 @@ export function preparseSchema(schema: SchemaJson<string>): string {
   return preparseOnce(schema, cedar().preparseSchema);
 }
 
-function preparsePolicySet(policies: readonly Policy[]): string {
+/** Returns the name under which Cedar keeps the policies. */
+export function preparsePolicySet(policies: readonly Policy[]): string {
   // Cedar's whole numbers are larger than JavaScript's, so only a JSON form that is known to be exact replaces a text.
   const entries = policies.map(({ id, text, json, isJsonExact }) => [id, isJsonExact ? json : text] as const);
   return preparseOnce({ staticPolicies: Object.fromEntries(entries) }, cedar().preparsePolicySet);

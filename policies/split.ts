@@ -19,21 +19,29 @@ export function splitPolicies(file: string, text: string): readonly PolicyText[]
   // A lone CR ends a comment too, or the first comment would swallow every rule.
   const source = text.replaceAll(/\r(?!\n)/g, '\n');
   const policies: PolicyText[] = [];
+  const ends = [...source.matchAll(TOKEN)].filter(([token]) => token === ';').map(({ index }) => index + 1);
   let start = 0;
-  for (const token of source.matchAll(TOKEN)) {
-    if (token[0] !== ';') continue;
-    policies.push(policyBetween(file, source, start, token.index + 1));
-    start = token.index + 1;
+  let line = 1;
+  for (const end of [...ends, source.length]) {
+    const raw = source.slice(start, end);
+    const skipped = BLANK_OR_COMMENT.exec(raw)?.[0].length ?? 0;
+    if (skipped < raw.length) policies.push({ file, line: line + lineAt(raw, skipped) - 1, text: raw.slice(skipped) });
+    line += lineAt(raw, raw.length) - 1;
+    start = end;
   }
-  const rest = policyBetween(file, source, start, source.length);
-  if (rest.text !== '') policies.push(rest);
   return policies;
 }
 
-function policyBetween(file: string, source: string, start: number, end: number): PolicyText {
-  const raw = source.slice(start, end);
-  const skipped = BLANK_OR_COMMENT.exec(raw)?.[0].length ?? 0;
-  return { file, line: lineAt(source, start + skipped), text: raw.slice(skipped) };
+/** How deeply the brackets of a policy are nested, outside of its texts and comments. */
+export function bracketDepthOf(policy: string): number {
+  const code = policy.replaceAll(TOKEN, (token) => (/^("|\/\/)/.test(token) ? '' : token));
+  let depth = 0;
+  let deepest = 0;
+  for (const [bracket] of code.matchAll(/[()[\]{}]/g)) {
+    depth += '([{'.includes(bracket) ? 1 : -1;
+    deepest = Math.max(deepest, depth);
+  }
+  return deepest;
 }
 
 /** The line of the character at `index`, counted from 1. */

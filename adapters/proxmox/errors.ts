@@ -6,6 +6,7 @@ import type { RefusedCertificate } from '../../src/core/network/refused-certific
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
 import { capitalize } from '../../src/core/text/format.ts';
 import { maskSecrets } from '../../src/core/text/mask-secrets.ts';
+import { describeTooBigAnswer } from './answer-limits.ts';
 import { isPmxcfsDown } from './error-kinds.ts';
 import type { ApiResponse } from './http.ts';
 import {
@@ -259,6 +260,14 @@ export function unansweredCallFailure(attempt: ApiAttempt, url: string, error: u
     return untrustedCertificateFailure(attempt, url, code);
   if (cause instanceof ProxyError)
     return failure('unavailable', { what: describeAttempt(attempt), why: cause.message, next: cause.next, sent: 'no' });
+  const tooBig = describeTooBigAnswer(error);
+  if (tooBig)
+    return failure(kindWithoutAnswer(attempt, sent), {
+      what: describeAttempt(attempt, sent),
+      why: `${url}: ${tooBig}`,
+      next: 'check in Proxmox why there is so much, and that this address is Proxmox VE itself',
+      sent,
+    });
   const trouble = sent === 'no' ? 'cannot be reached' : 'gave no answer';
   const why = maskAnswer(`${url} ${trouble}: ${describeNetworkError(code, message)}`, attempt);
   return failure(kindWithoutAnswer(attempt, sent), {

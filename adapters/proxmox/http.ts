@@ -1,6 +1,6 @@
 import type { Dispatcher } from 'undici';
-import { parseJson } from '../../src/core/basics/json.ts';
 import { rereadAsUtf8 } from '../../src/core/pve/reread-as-utf8.ts';
+import { parseAnswerWithinLimits } from './answer-limits.ts';
 
 /** This file puts the parameters of a call on the wire, and takes its answer off it. */
 
@@ -40,9 +40,13 @@ export function dispatchApiCall(dispatcher: Dispatcher, call: Dispatcher.Dispatc
         chunks.push(chunk);
       },
       onResponseEnd() {
-        // 401 and 595 to 599 have no JSON, and the caller refuses a 200 without it.
-        const body = parseJson(decoder.decode(Buffer.concat(chunks)));
-        resolve({ status, reason: status === 200 ? reason : rereadAsUtf8(reason), body });
+        try {
+          // 401 and 595 to 599 have no JSON, and the caller refuses a 200 without it.
+          const body = parseAnswerWithinLimits(decoder.decode(Buffer.concat(chunks)), call.path);
+          resolve({ status, reason: status === 200 ? reason : rereadAsUtf8(reason), body });
+        } catch (error) {
+          reject(error);
+        }
       },
       onResponseError: (_, error) => reject(error),
     });

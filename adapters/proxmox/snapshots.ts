@@ -9,21 +9,21 @@ type Row = z.output<typeof SnapshotsAnswer>[number];
 export function snapshotsFrom(rows: readonly Row[]): Snapshots {
   const base = rows.find((row) => row.name === 'current')?.parent;
   const snapshots = rows.filter((row) => row.name !== 'current').map(snapshotFrom);
+  const parents = new Map(snapshots.map(({ name, parent }) => [name, parent]));
   const all = snapshots.toSorted(
     // Of two that were made in one second, the one that descends from the other is the newer.
-    (a, b) =>
-      a.at - b.at || countAncestors(a, snapshots) - countAncestors(b, snapshots) || naturalOrder(a.name, b.name),
+    (a, b) => a.at - b.at || countAncestors(a, parents) - countAncestors(b, parents) || naturalOrder(a.name, b.name),
   );
   return { all, base };
 }
 
 /** The count goes no further than there are snapshots, should the config hold a circle. */
-function countAncestors({ parent }: Snapshot, all: readonly Snapshot[]): number {
+function countAncestors({ parent }: Snapshot, parents: ReadonlyMap<string, string | undefined>): number {
   let name = parent;
   let count = 0;
-  while (name !== undefined && count < all.length) {
+  while (name !== undefined && count < parents.size) {
     count += 1;
-    name = all.find((snapshot) => snapshot.name === name)?.parent;
+    name = parents.get(name);
   }
   return count;
 }

@@ -1,6 +1,6 @@
 import { Agent, type Dispatcher } from 'undici';
-import { MIB } from '../../src/core/basics/byte-units.ts';
 import { parseJson } from '../../src/core/basics/json.ts';
+import { MAX_ANSWER_BYTES } from './answer-limits.ts';
 import { wasConnectionCut } from './error-kinds.ts';
 import type { ApiAttempt } from './errors.ts';
 import { type HangingNodes, subjectOfPath } from './hanging-nodes.ts';
@@ -23,8 +23,6 @@ export interface ProxmoxTimeouts {
 }
 
 export const DEFAULT_PROXMOX_TIMEOUTS: ProxmoxTimeouts = { connect: 5_000, local: 10_000, read: 35_000, write: 65_000 };
-
-export const MAX_ANSWER_BYTES = 64 * MIB;
 
 export interface WireOptions {
   readonly tls: TlsTrust;

@@ -1,6 +1,8 @@
 import { existsSync } from 'node:fs';
 import { type Kysely, sql } from 'kysely';
+import { MIB } from '../../src/core/basics/byte-units.ts';
 import { asText, parseJson } from '../../src/core/basics/json.ts';
+import { whyJsonIsTooBig } from '../../src/core/basics/json-limits.ts';
 import { fail } from '../../src/core/failure.ts';
 import type { StoredEnrolment } from '../../src/core/people/second-factors.ts';
 import { openDatabase } from './database.ts';
@@ -25,6 +27,8 @@ const SKIPPED_TABLES = ['leader', 'members', 'owners', 'schema_version', ENROLME
 const PAGE_SIZE = 5000;
 /** SQLite takes 32,766 values in one statement. */
 const MAX_VALUES_PER_INSERT = 10_000;
+/** Large rows are inserted sooner, so that the size of a backup does not decide how much memory it takes. */
+const MAX_TEXT_PER_INSERT = 8 * MIB;
 
 /** Writes a consistent snapshot, also while the bot works. Resolves to the number of rows. */
 export async function dumpStore(location: StoreLocation, write: (line: string) => Promise<void>): Promise<number> {
@@ -161,6 +165,7 @@ async function insertRows(tx: Kysely<Tables>, reader: AsyncIterator<string>, loc
   let rows = 0;
   let table = '';
   let batch: Row[] = [];
+  let batchText = 0;
   const flush = async () => {
     if (batch.length > 0)
       await tx
@@ -168,6 +173,7 @@ async function insertRows(tx: Kysely<Tables>, reader: AsyncIterator<string>, loc
         .values(batch as never)
         .execute();
     batch = [];
+    batchText = 0;
   };
   for (;;) {
     const { value, done } = await reader.next();
@@ -188,14 +194,18 @@ async function insertRows(tx: Kysely<Tables>, reader: AsyncIterator<string>, loc
     }
     if (typeof line['table'] !== 'string' || !tables.has(line['table']) || typeof row !== 'object')
       return refuse(`line ${rows + 2} is not one of a backup`, 'take another one');
-    if (line['table'] !== table || batch.length * Object.keys(row).length > MAX_VALUES_PER_INSERT) await flush();
+    const isFull = batchText > MAX_TEXT_PER_INSERT || batch.length * Object.keys(row).length > MAX_VALUES_PER_INSERT;
+    if (line['table'] !== table || isFull) await flush();
     table = line['table'];
     batch.push(row);
+    batchText += value.length;
     rows += 1;
   }
 }
 
 function parseLine(line: unknown): Row {
+  const tooBig = whyJsonIsTooBig(String(line));
+  if (tooBig) return refuse(`a record ${tooBig}`, 'give the file that bascule backup wrote');
   const value = parseJson(String(line));
   if (typeof value === 'object' && value !== null) return value as Row;
   return refuse('the file is damaged, or not a backup', 'take another one');

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { fail } from '../core/failure.ts';
+import { decodeText } from '../core/text/decode-text.ts';
 import { describeFileError } from '../core/text/file-problem.ts';
-import { decodeText } from './decode-text.ts';
 import { SECRET_REFERENCE, whySecretFileIsUnsafe } from './file-permissions.ts';
 import { readVariableValue } from './pasted-secrets.ts';
 

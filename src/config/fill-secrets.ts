@@ -1,7 +1,7 @@
 import { accessSync, constants, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { decodeText } from '../core/text/decode-text.ts';
 import { describeFileError } from '../core/text/file-problem.ts';
-import { decodeText } from './decode-text.ts';
 import { SECRET_REFERENCE, whySecretFileIsUnsafe } from './file-permissions.ts';
 import { mayEndInComment, readFileValue, readVariableValue, whyNotAValue } from './pasted-secrets.ts';
 import { UNAVAILABLE_SECRET_PREFIX } from './syntax/secret.ts';

@@ -122,3 +122,14 @@ test.each<[string, string, Record<string, string>, RegExp?]>([
   const said = lint(smallPolicies({ ...others, mine }), {}).map(({ says }) => says);
   expect(said).toEqual(remark ? [expect.stringMatching(remark)] : []);
 });
+
+test.each([60, 300])('a policy with %d alternatives is checked like any other', (count) => {
+  const vmids = Array.from({ length: count }, (_, n) => `resource.vmid == ${100 + n}`).join(' || ');
+  const rule = (id: string) =>
+    `@id("${id}") @says("${'('.repeat(200)}") forbid (principal is Person, action == Action::"ct.start", resource is Guest) when { ${vmids} };`;
+  const remarksOn = (text: string) =>
+    lintPolicies({ preset: 'team', roles: {}, actions: someActions, siteDir: site({ 'rules.cedar': text }) });
+  expect(remarksOn(rule('long'))).toEqual([]);
+  const all = '@id("all") forbid (principal is Person, action == Action::"ct.start", resource);';
+  expect(remarksOn(rule('long') + all)).toMatchObject([{ policy: 'long', says: expect.stringContaining('from all') }]);
+});

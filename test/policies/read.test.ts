@@ -89,3 +89,15 @@ test.each([
   expect(sources).toContain(`0 rules from ${siteDir}`);
   expect(skipped).toMatchObject(states.map((state) => ({ state, says: expect.stringContaining(name) })));
 });
+
+const alternatives = (count: number) => Array.from({ length: count }, (_, n) => `context.weekday != ${n}`).join(' || ');
+const TOO_DEEP = /^a:1: the policy exceeds the limit of 100 levels of brackets, or 300 conditions in a row/;
+
+test.each([
+  ['a file of more than 1 MiB', `${'// filler\n'.repeat(110_000)}`, /^a is larger than the limit of 1 MiB$/],
+  ['a file in UTF-16', [...named('x')].join('\0'), /^a is not UTF-8: save it as UTF-8/],
+  ['101 levels of brackets', named('x', permit(`when { ${'('.repeat(100)}true${')'.repeat(100)} }`)), TOO_DEEP],
+  ['305 alternatives', named('x', permit(`when { ${alternatives(305)} }`)), TOO_DEEP],
+])('%s is refused with its cause', (_, a, fault) => {
+  expect(faultsOf({ a })).toEqual([expect.stringMatching(fault)]);
+});

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expandRoles } from '../../../policies/index.ts';
 import { roleTable } from '../../access/people.ts';
@@ -6,7 +6,7 @@ import { commandsForPolicies, loadJudge } from '../../app.ts';
 import { readConfig } from '../../config/read.ts';
 import type { Config } from '../../config/schema.ts';
 import { fail } from '../../core/failure.ts';
-import { describeFileError } from '../../core/text/file-problem.ts';
+import { readSmallFile } from '../../core/text/read-small-file.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
 import { testPolicies } from './cases.ts';
@@ -28,15 +28,10 @@ export async function runPolicyTests(files: readonly string[], options: OptionVa
 }
 
 function readTestFile(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (error) {
-    return fail('bad-input', {
-      what: 'No test was run',
-      why: describeFileError(file, error),
-      next: 'check the path: bascule policy test FILE',
-    });
-  }
+  const read = readSmallFile(file);
+  if ('text' in read) return read.text;
+  const next = read.isUnreadable ? 'check the path: bascule policy test FILE' : 'correct the file';
+  return fail('bad-input', { what: 'No test was run', why: read.problem, next });
 }
 
 function findTestFiles({ policy }: Config): readonly string[] {

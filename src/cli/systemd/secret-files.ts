@@ -1,9 +1,11 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
-import { decodeText } from '../../config/decode-text.ts';
 import { envFileOf } from '../../config/env-file.ts';
 import { asPlainYaml } from '../../config/pasted-yaml.ts';
+import { whyYamlIsTooBig } from '../../config/yaml-limits.ts';
+import { decodeText } from '../../core/text/decode-text.ts';
+import { MAX_WRITTEN_FILE_BYTES } from '../../core/text/read-small-file.ts';
 import { savedAnswersFileOf } from '../init/saved-answers.ts';
 import { secretReferencesIn } from './named-files.ts';
 
@@ -27,13 +29,11 @@ export const filesNamedAfter = (path: string, ending: RegExp): readonly string[]
     .filter(({ name }) => ending.test(name.slice(basename(path).length)))
     .map(({ name }) => join(dirname(path), name));
 
-const LARGEST_TEXT_BYTES = 2 ** 20;
-
 /** Returns an empty text for a pipe, a device or anything else that the bot could not take for a config or a secret. */
 export function readSmallText(path: string): string {
   try {
     const stat = statSync(path);
-    return stat.isFile() && stat.size <= LARGEST_TEXT_BYTES ? decodeText(readFileSync(path)) : '';
+    return stat.isFile() && stat.size <= MAX_WRITTEN_FILE_BYTES ? decodeText(readFileSync(path)) : '';
   } catch {
     return '';
   }
@@ -42,7 +42,9 @@ export function readSmallText(path: string): string {
 /** The verb itself says what is wrong with a config. */
 export function readLoosely(file: string): Readonly<Record<string, Readonly<Record<string, unknown>> | undefined>> {
   try {
-    return parseDocument(asPlainYaml(readSmallText(file)), { logLevel: 'silent' }).toJS() ?? {};
+    const text = asPlainYaml(readSmallText(file));
+    if (whyYamlIsTooBig(text)) return {};
+    return parseDocument(text, { logLevel: 'silent' }).toJS() ?? {};
   } catch {
     return {};
   }

@@ -38,3 +38,8 @@ export function parseJson(text: string): unknown {
     return undefined;
   }
 }
+
+export function isDeeperThan(value: unknown, levels: number): boolean {
+  if (value === null || typeof value !== 'object') return false;
+  return levels === 0 || Object.values(value).some((inner) => isDeeperThan(inner, levels - 1));
+}

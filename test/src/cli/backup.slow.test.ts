@@ -147,3 +147,13 @@ test('a backup of yesterday does not bring back the phone that was exchanged tod
   expect((await factors.list()).map(({ person }) => person)).toEqual(['alice', 'oscar']);
   await factors.close();
 });
+
+test.each([
+  ['larger than the limit of 64 MiB', () => Buffer.alloc(70 * 2 ** 20)],
+  ['nested deeper than the limit of 100 levels', () => `${'['.repeat(1_000_000)}\n`],
+])('a file with a record that is %s is refused', async (limit, content) => {
+  const file = fresh('big.gz');
+  writeFileSync(file, gzipSync(content(), { level: 1 }));
+  const config = { store: { file: fresh('store.sqlite') }, keys: fresh('keys') };
+  await expect(restoreStore(file, config, quiet)).rejects.toThrow(limit);
+});

@@ -15,3 +15,13 @@ test.each([
 test.each([`\ufeff${PLAIN_CONFIG}`, 'clusters: {}'])('a file saved as UTF-16 is refused with the cause', (text) => {
   expect(saidOf(Buffer.from(text, 'utf16le'))).toContain('save it as UTF-8');
 });
+
+test.each([
+  ['is larger than the limit of 1 MiB', `${PLAIN_CONFIG}${'# filler\n'.repeat(120_000)}`],
+  ['nested deeper than the limit of 100 levels', `people: ${'['.repeat(100_000)}`],
+  ['nested deeper than the limit of 100 levels', `people:\n${'- '.repeat(5000)}x`],
+  ['nested deeper than the limit of 100 levels', 'people: &all { alice: *all }'],
+  ['more than the limit of 300,000 words and signs', `people: [${'1,'.repeat(110_000)}]`],
+])('a config that is far too big is refused: %s', (limit, text) => {
+  expect(saidOf(text)).toContain(limit);
+});
