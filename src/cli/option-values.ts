@@ -55,6 +55,7 @@ export interface OptionValues extends InitValues {
   readonly 'keep-access'?: boolean;
   readonly demo?: boolean;
   readonly all?: boolean;
+  readonly last?: boolean;
   readonly list?: boolean;
   readonly remove?: boolean;
 }

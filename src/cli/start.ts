@@ -7,6 +7,7 @@ import { openPictures } from '../../adapters/pictures/index.ts';
 import { examineStoreDisk } from '../../adapters/store/disk.ts';
 import { openStore } from '../../adapters/store/index.ts';
 import { findLastingFault } from '../../adapters/store/lasting-fault.ts';
+import { cedar } from '../../policies/cedar.ts';
 import { assembleBot, auditSealer, connectBackupServers, connectClusters, loadCommands } from '../app.ts';
 import { type Bot, STANDBY_LINE } from '../bot.ts';
 import { readConfigWithRemarks } from '../config/read.ts';
@@ -185,6 +186,8 @@ export async function start({ config: file, health: port }: OptionValues): Promi
   // Node would hold its compile cache in memory until the bot exits, and write it only then.
   setTimeout(flushCompileCache, CACHE_FLUSH_AFTER_MS).unref();
   await bot.start();
+  // An alert asks the policies for its buttons, and by then an upgrade may have replaced the files of the bot.
+  cedar();
   readyLog.info(
     { clusters: Object.keys(config.clusters), chats: chats.map((chat) => chat.platform), store: store.kind },
     bot.connected ? READY_LINES.connected : READY_LINES.withoutChat,

@@ -8,7 +8,7 @@ import { formatDuration } from '../core/text/format.ts';
 import { isUnknownCaCode } from '../core/text/tls-problem.ts';
 import { basicLoginOf, describeAnswer, requestedWaitMs, saysFailure } from './pagers/answer.ts';
 import type { PagerFormat, PagerMessage, PagerRequest, PagerTarget } from './pagers/services/format.ts';
-import { loadPagerFormat } from './pagers/services/index.ts';
+import { pagerFormatOf } from './pagers/services/index.ts';
 
 export interface PagerResult {
   readonly isTaken: boolean;
@@ -32,7 +32,7 @@ const TIMEOUT = 10;
 
 /** Sends one message in the format of its service. */
 export async function callPager(target: PagerTarget, page: PagerMessage, options?: CallOptions): Promise<PagerResult> {
-  const { buildRequests, isReceipt } = await loadPagerFormat(target);
+  const { buildRequests, isReceipt } = pagerFormatOf(target);
   let result: PagerResult | undefined;
   for (const request of buildRequests(target, page)) {
     result = await sendPagerRequest(target, request, { ...options, isReceipt });

@@ -11,7 +11,7 @@ import type { Notices } from '../messages/notices.ts';
 import { sightOf } from '../messages/places.ts';
 import { leadOf } from './across-clusters/shared-card.ts';
 import { hasSeverityAtLeast } from './kinds.ts';
-import type { PagerResult } from './pager-call.ts';
+import { callPager, type PagerResult } from './pager-call.ts';
 import {
   type LastPagerCall,
   nextPagerCall,
@@ -237,7 +237,6 @@ export class Pagers {
       link: await findLink?.(incident.id),
       at: news?.escalation.at ?? incident.openedAt,
     };
-    const { callPager } = await import('./pager-call.ts');
     return callPager(pager, page, { signal: this.#stop.signal, now: clock.now() });
   }
 }

@@ -1,21 +1,34 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { stringify } from 'yaml';
 import { startSimulator } from '../../adapters/simulator/index.ts';
 import { slackManifest } from '../../adapters/slack/manifest.ts';
 import { commandRegistryFor } from '../../src/cli/setup/registry.ts';
 import { versionWithBuild } from '../../src/cli/systemd/version.ts';
+import { openTwoClusters } from '../bin/two-clusters.ts';
 import { root as repository } from '../integration/manual/pages.ts';
 import { CAN_INSTALL_SERVICE, standInForSystemd } from '../src/cli/systemd/systemd-stand-ins.ts';
+import { ed25519 } from '../support/platforms/github-keys.ts';
 import { startSlack } from '../support/platforms/slack.ts';
 import { IS_FULL_RUN } from '../support/setup/extent.ts';
 import { useRealTime } from '../support/setup/time.ts';
-import { copyRepository, endAll, lendLibraries, npmAlone, readRoot, run } from './clean-install.ts';
+import { copyRepository, endAll, lendLibraries, npmAlone, run } from './clean-install.ts';
 
-/** Releases are installed as a service by their own manuals, and upgraded by today's. A folder stands in for `/`. */
+/** Releases are installed as a service by their own manuals, and upgraded. A folder stands in for `/`. */
 
 useRealTime();
 
@@ -44,7 +57,15 @@ const SET_UPS = [
   { name: '0.4.0', ...GLOBAL, folder: 'root/old', prefix: 'usr' },
 ];
 
-const upgradeLines = () => /^## Upgrade$.*?```sh\n(.*?)\n```/ms.exec(readRoot('docs/operations.md'))![1]!.split('\n');
+/** The manual of 0.13.0 upgrades with these lines, and today's goes back with them. */
+const FIVE_LINES = [
+  'npm ci',
+  'rm -f /usr/local/bin/bascule',
+  'npm install --global --install-links .',
+  '"$(npm prefix --global)/bin/bascule" init --service',
+  'bascule doctor',
+];
+const WITHOUT_NPM_CI = FIVE_LINES.slice(1);
 
 /** This checkout has already done what `npm ci` does. */
 const withOurLibraries = (lines: readonly string[]) =>
@@ -79,7 +100,7 @@ function makeMachine(prefix: string) {
     expect(await ended, out()).toBe(0);
     return out();
   }
-  return { at, type };
+  return { at, type, env, root };
 }
 
 /** Writes what the questions of `init` leave in a folder. */
@@ -104,7 +125,7 @@ async function answerQuestions(folder: string) {
 }
 
 test.for(IS_FULL_RUN ? SET_UPS : SET_UPS.slice(0, 1))(
-  '$name, with npm in $prefix, runs today’s version after the upgrade of the manual',
+  '$name, with npm in $prefix, runs today’s version after the five lines of an earlier manual',
   { timeout: 900_000 },
   async ({ commit, lines, folder, prefix }, { skip }) => {
     skip(!CAN_INSTALL_SERVICE, 'only root can install a service, from a checkout that all may read');
@@ -118,10 +139,7 @@ test.for(IS_FULL_RUN ? SET_UPS : SET_UPS.slice(0, 1))(
 
     copyRepository(at('root/new'), (file) => !file.startsWith('test/'));
     lendLibraries(at('root/new'));
-    const said = await type(
-      'root/new',
-      upgradeLines().filter((line) => line !== 'npm ci'),
-    );
+    const said = await type('root/new', WITHOUT_NPM_CI);
     rmSync(at('root/new'), { recursive: true });
 
     const pid = readFileSync(at('pid'), 'utf8').trim();
@@ -138,5 +156,113 @@ test.for(IS_FULL_RUN ? SET_UPS : SET_UPS.slice(0, 1))(
     slack.clock.freeze();
     slack.user('U000ALICE').says('/pve ct list', { channel: 'C000OPS' });
     await slack.shows('C000OPS', 'mongodb', { as: 'U000ALICE' });
+  },
+);
+
+const LAST_RELEASE = 'd247336b7';
+
+/** What bin/upgrade prints when a step begins, and how long after that it is killed. */
+const KILLS: readonly (readonly [says: string, afterMs: number])[] = [
+  ['== Preparing', 3000],
+  ['== Checking', 300],
+  ['== Making a backup', 1000],
+  ['== Installing', 8000],
+  ['== Restarting', 2500],
+  ['ovh2: logging in', 0],
+];
+
+test.runIf(IS_FULL_RUN)(
+  'bin/upgrade takes the last release and its nodes to today’s version, though it is killed at each step, and there is a way back',
+  { timeout: 1_800_000 },
+  async ({ skip }) => {
+    skip(!CAN_INSTALL_SERVICE, 'only root can install a service, from a checkout that all may read');
+    skip(
+      spawnSync('git', ['cat-file', '-e', LAST_RELEASE], { cwd: repository }).status !== 0,
+      'this clone has no history',
+    );
+    const { at, type, env, root } = makeMachine('usr/local');
+    // As under systemd, the bot does not die with the terminal that has restarted it.
+    execFileSync('sed', ['-i', 's/setpriv/setsid setpriv/', at('bin/systemctl')]);
+    const { home, slack, switchNode, writeConfig, updatedNodes } = await openTwoClusters(root);
+    execFileSync('git', ['archive', '--output', at('old.tar'), LAST_RELEASE, '--', '.', ':!test'], { cwd: repository });
+    execFileSync('tar', ['--extract', '--no-same-permissions', '--file', at('old.tar'), '--directory', at('root/old')]);
+    lendLibraries(at('root/old'));
+    writeConfig(at('root/bot'));
+    await type('root/old', [
+      'npm install --global --install-links .',
+      'cd /root/bot',
+      'bascule init --service || true',
+    ]);
+    const runningVersion = () => /"basculeVersion":"(.*?)"/.exec(readFileSync(at('journal'), 'utf8'))?.[1];
+    const oldVersion = runningVersion();
+    expect(oldVersion).toMatch(/^0\.13\.0\+/);
+
+    slack.clock.freeze();
+    const card = (words: string) => slack.messages('C000OPS').findLast((one) => slack.visibleText(one).includes(words));
+    async function requests() {
+      const store = new DatabaseSync(at('var/lib/bascule/bascule.sqlite'), { readOnly: true, timeout: 5000 });
+      const rows = store.prepare('select command, state from requests order by command').all();
+      store.close();
+      return Object.fromEntries(rows.map(({ command, state }) => [command, state]));
+    }
+    const patiently = { timeout: 60_000, interval: 500 };
+    async function approve(words: string) {
+      await expect.poll(() => card(words) && slack.visibleText(card(words)!), patiently).toContain('Approve');
+      slack.user('U000ALICE').clicks(card(words)!, 'Approve');
+    }
+    const inTwoHours = new Date(Date.now() + 7_200_000).toISOString().slice(11, 16);
+    slack.user('U000OSCAR').says(`/pve node update ovh2 at:${inTwoHours} cluster:home`, { channel: 'C000OPS' });
+    await approve('update node ovh2');
+    slack.user('U000OSCAR').says('/pve ssh grant oscar 103 cluster:home', { channel: 'C000OPS' });
+    const waiting = { 'node update': 'approved', 'ssh grant': 'waiting' };
+    await expect.poll(requests, patiently).toEqual(waiting);
+    await switchNode('ovh4', 'off');
+
+    copyRepository(at('root/new'), (file) => !file.startsWith('test/'));
+    const upgrade = () => run(['bin/upgrade', '--yes'], { cwd: at('root/new'), env });
+    for (const [says, afterMs] of KILLS) {
+      const { out, ended, child } = upgrade();
+      await expect.poll(() => out().includes(says) || child.exitCode !== null, { timeout: 600_000 }).toBe(true);
+      await sleep(afterMs);
+      process.kill(-child.pid!, 'SIGKILL');
+      await ended;
+      expect(out()).toContain(says);
+      await type('root', ['bascule audit verify']);
+      if (!out().includes('== Restarting')) {
+        expect([runningVersion(), updatedNodes()]).toEqual([oldVersion, []]);
+        await type('root', ['systemctl show | grep -x ActiveState=active']);
+      }
+      // The libraries are complete from here on, and fetching them again would only take time.
+      if (says === '== Checking')
+        writeFileSync(at('bin/npm'), '#!/bin/sh\n[ "$1" = ci ] || PATH=${PATH#*:*:*:} exec npm "$@"\n', {
+          mode: 0o755,
+        });
+    }
+    const { out, ended } = upgrade();
+    expect([await ended, runningVersion(), updatedNodes()], out()).toEqual([
+      1,
+      versionWithBuild(),
+      ['ovh1', 'ovh2', 'ovh3', 'pve'],
+    ]);
+    expect(readdirSync(at('usr/local/lib'))).toEqual(['node_modules']);
+    expect(await requests()).toEqual(waiting);
+    console.log(out());
+
+    await switchNode('ovh4', 'on');
+    const [, lineForLater = ''] = /FAILED on ovh4\. .*?: (.*)/.exec(out()) ?? [];
+    await type('root', [lineForLater]);
+    expect(updatedNodes()).toContain('ovh4');
+    await approve('SSH');
+    await expect.poll(requests, patiently).toEqual({ ...waiting, 'ssh grant': 'done' });
+    const keys = readFileSync(join(home.files(103), 'home/oscar-hub/.ssh/authorized_keys'), 'utf8');
+    expect(keys).toContain(ed25519('oscar'));
+
+    await type('root/old', [...WITHOUT_NPM_CI.map((line) => `${line} || true`), 'bascule audit verify']);
+    expect(runningVersion()).toBe(oldVersion);
+    slack.user('U000ALICE').says('/pve ssh list cluster:home', { channel: 'C000OPS' });
+    const seen = () => slack.messages('C000OPS', { as: 'U000ALICE' }).map((one) => slack.visibleText(one));
+    const before = seen().length;
+    await expect.poll(() => seen().slice(before).join('\n'), patiently).toMatch(/oscar.*103|103.*oscar/);
+    expect(await requests()).toEqual({ ...waiting, 'ssh grant': 'done' });
   },
 );

@@ -36,12 +36,15 @@ export function loginsToNodes(entry: ClusterConfig, options: AdminSetting): Logi
   return new Map(hosts.map(([node, address]) => [node, adminLoginTo(address, entry, options)]));
 }
 
+export const nodeNamesIn = (words: readonly string[]): readonly string[] =>
+  words.flatMap((word) => word.toLowerCase().split(/[\s,]+/)).filter((name) => name !== '');
+
 /**
  * All names are checked before the first node is changed. The secrets of the config are not read, so the bot's key
  * cannot be used by mistake.
  */
 export function chooseNodes(words: readonly string[], options: OptionValues): ChosenNodes {
-  const names = words.flatMap((word) => word.toLowerCase().split(/[\s,]+/)).filter((name) => name !== '');
+  const names = nodeNamesIn(words);
   const config = readConfig(options.config, process.env, 'none');
   const named = options.cluster ?? onlyClusterWith(names, config);
   const { name: cluster, entry } = namedOrOnlyCluster(config, named, NOTHING_CHANGED);
@@ -80,10 +83,13 @@ function onlyClusterWith(names: readonly string[], { clusters }: Config): string
   return found.length === 1 ? found[0]?.[0] : undefined;
 }
 
-/** Resolves with the nodes where the script has failed, after saying what to do about them. */
-export async function runOnNodes(cluster: string, logins: LoginsByNode, script: string): Promise<readonly string[]> {
+export function printHowToRead(script: string): void {
   const feedProgram = (command: string) => `${howToPrintScript('setup node --program')} | ${command}`;
   if (withoutProgram(script) !== script) print(describeParts(script, 'add --installer to this command', feedProgram));
+}
+
+/** The logins are those of one cluster, since they share a sudo password. */
+export async function runOnEachNode(logins: LoginsByNode, script: string) {
   const session = new AdminSession();
   const failed: string[] = [];
   let isLoginRefused = false;
@@ -92,6 +98,13 @@ export async function runOnNodes(cluster: string, logins: LoginsByNode, script: 
     if (state !== 'done') failed.push(node);
     isLoginRefused ||= state === 'no-login';
   }
+  return { failed, isLoginRefused };
+}
+
+/** Resolves with the nodes where the script has failed, after saying what to do about them. */
+export async function runOnNodes(cluster: string, logins: LoginsByNode, script: string): Promise<readonly string[]> {
+  printHowToRead(script);
+  const { failed, isLoginRefused } = await runOnEachNode(logins, script);
   if (failed.length > 0) print(`\nFAILED on ${failed.join(', ')}. Fix what stands above, then type the same again.`);
   if (isLoginRefused)
     print(

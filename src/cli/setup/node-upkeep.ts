@@ -1,20 +1,30 @@
 import { NODE_PROGRAM_PATH } from '../../../adapters/ssh/node-paths.ts';
 import { describeKeyRights, withoutProgram } from '../../../adapters/ssh/setup-summary.ts';
 import { nodeRemovalScript, nodeUpdateScript } from '../../../adapters/ssh/setup-upkeep.ts';
+import { readConfig } from '../../config/read.ts';
 import { howToCall } from '../how-to-call.ts';
 import type { OptionValues } from '../option-values.ts';
 import { print } from '../print.ts';
-import { assertNodeIsNamed, chooseNodes, runOnNodes } from './node-logins.ts';
+import { assertNodeIsNamed, chooseNodes, printHowToRead, runOnNodes } from './node-logins.ts';
+import { describeNodesLeft, nodesToUpdate, updateNodes } from './node-update.ts';
 
 /** `bascule node update` and `bascule node remove` run the scripts of adapters/ssh/setup-upkeep.ts as the admin. */
 
 export async function updateNodePrograms(names: readonly string[], options: OptionValues): Promise<number> {
   if (options.installer) return printScript(withoutProgram(nodeUpdateScript()));
   if (options.script) return printScript(nodeUpdateScript());
-  const { cluster, logins, chosen } = chooseNodes(names, options);
+  const clusters = nodesToUpdate(names, readConfig(options.config, process.env, 'none'), options);
+  if (clusters.length === 0) {
+    print('There is nothing to update: the bot has no SSH access to the nodes, so it uses no program there.');
+    return 0;
+  }
   print(`The script replaces ${NODE_PROGRAM_PATH}, and leaves the node's config as it is.\n${describeKeyRights()}`);
-  const failed = await runOnNodes(cluster, chosen.size > 0 ? chosen : logins, nodeUpdateScript());
-  if (failed.length > 0) return 1;
+  printHowToRead(nodeUpdateScript());
+  const left = await updateNodes(clusters);
+  if (left.length > 0) {
+    print(`\n${describeNodesLeft(left, options)}`);
+    return 1;
+  }
   print(`\nThe bot uses the new program without a restart. To check the nodes: ${howToCall('doctor')}`);
   return 0;
 }

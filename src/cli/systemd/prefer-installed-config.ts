@@ -23,7 +23,7 @@ export interface ConfigWish {
 }
 
 /** These verbs cannot do their work without the store. */
-const STORE_VERBS = /^(init|restart|uninstall|doctor|selftest|enrol|backup|restore|audit .*)$/;
+const STORE_VERBS = /^(init|restart|upgrade|uninstall|doctor|selftest|enrol|backup|restore|audit .*)$/;
 
 /** Returns the config to use. For that of the service, it sets the service's variables and names the store. */
 export function chooseConfig(wish: ConfigWish): string {

@@ -2,6 +2,7 @@ import type { Socket } from 'node:net';
 import { buildConnector } from 'undici';
 import { isUnknownCaCode } from '../text/tls-problem.ts';
 import { areMachineCasTrusted, trustMachineCas } from './machine-cas.ts';
+import { openTunnel } from './proxy-client.ts';
 import { findProxy, isSecureTarget, portOfTarget, withoutBrackets } from './proxy-settings.ts';
 
 /** A connector is undici's function that opens a connection. These wrap one, which still checks the certificate. */
@@ -19,7 +20,6 @@ function withProxy(connect: Connector): Connector {
   async function open(options: buildConnector.Options): Promise<Socket> {
     const proxy = findProxy(options);
     if (!proxy) return openWith(connect, options);
-    const { openTunnel } = await import('./proxy-client.ts');
     const tunnel = await openTunnel(proxy, options);
     if (!isSecureTarget(options)) return tunnel;
     try {

@@ -7,6 +7,7 @@
 
 import { Agent, type buildConnector, type Dispatcher, request } from 'undici';
 import { outsideConnector } from './connectors.ts';
+import { forwardRequest } from './proxy-client.ts';
 import { findProxy } from './proxy-settings.ts';
 
 export interface HttpRequest {
@@ -79,7 +80,6 @@ async function send(address: string | URL, options: HttpRequest): Promise<Dispat
   const url = new URL(address);
   const proxy = url.protocol === 'http:' ? findProxy(url) : undefined;
   if (!proxy) return request(url, { ...options, dispatcher: outsideDispatcher });
-  const { forwardRequest } = await import('./proxy-client.ts');
   return forwardRequest(proxy, url, { ...options, method: options.method ?? 'GET' });
 }
 

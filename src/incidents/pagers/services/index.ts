@@ -1,18 +1,27 @@
 import type { PagerService } from '../../../config/schema-pagers.ts';
 import type { PagerFormat, PagerTarget } from './format.ts';
+import { gotifyFormat } from './gotify.ts';
+import { matrixFormat } from './matrix.ts';
+import { mattermostFormat } from './mattermost.ts';
+import { ntfyFormat } from './ntfy.ts';
+import { pagerDutyFormat } from './pagerduty.ts';
+import { teamsFormat } from './teams.ts';
+import { telegramFormat } from './telegram.ts';
+import { webhookFormat } from './webhook.ts';
 
-const FORMATS: Readonly<Record<PagerService, () => Promise<PagerFormat>>> = {
-  ntfy: async () => (await import('./ntfy.ts')).ntfyFormat,
-  gotify: async () => (await import('./gotify.ts')).gotifyFormat,
-  pagerduty: async () => (await import('./pagerduty.ts')).pagerDutyFormat,
-  telegram: async () => (await import('./telegram.ts')).telegramFormat,
-  matrix: async () => (await import('./matrix.ts')).matrixFormat,
-  mattermost: async () => (await import('./mattermost.ts')).mattermostFormat,
-  teams: async () => (await import('./teams.ts')).teamsFormat,
-  webhook: async () => (await import('./webhook.ts')).webhookFormat,
+/** None is loaded late: at the first page, an upgrade may have replaced the files of the running bot. */
+const FORMATS: Readonly<Record<PagerService, PagerFormat>> = {
+  ntfy: ntfyFormat,
+  gotify: gotifyFormat,
+  pagerduty: pagerDutyFormat,
+  telegram: telegramFormat,
+  matrix: matrixFormat,
+  mattermost: mattermostFormat,
+  teams: teamsFormat,
+  webhook: webhookFormat,
 };
 
-export const loadPagerFormat = (target: PagerTarget): Promise<PagerFormat> => FORMATS[pagerServiceOf(target)]();
+export const pagerFormatOf = (target: PagerTarget): PagerFormat => FORMATS[pagerServiceOf(target)];
 
 /**
  * Configs without `service:` are older than the chats, so those are never guessed: an address that looks like one of

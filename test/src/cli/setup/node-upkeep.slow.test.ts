@@ -42,8 +42,22 @@ writeFileSync(
 );
 beforeEach(() => rmSync(calls, { force: true }));
 
-function bascule(line: string, path = join(folder, 'bin')) {
-  const words = [...line.split(' '), '--config', join(folder, 'bascule.yaml')];
+const API = `urls: ['https://pve.invalid:8006'], token: 'bascule@pve!t=1'`;
+writeFileSync(join(folder, 'no-ssh.yaml'), `clusters:\n  api: { ${API} }\n`, { mode: 0o600 });
+writeFileSync(
+  join(folder, 'several.yaml'),
+  `clusters:
+  api: { ${API} }
+  home:
+    { ${API}, shell: { agent: /none, nodes: { pve: { host: home.invalid, ${hostKeys} } }, copyHosts: { nas: { host: nas.invalid, ${hostKeys} } } } }
+  lab:
+    { ${API}, shell: { agent: /none, nodes: { pve: { host: lab.invalid, ${hostKeys} } } } }
+`,
+  { mode: 0o600 },
+);
+
+function bascule(line: string, path = join(folder, 'bin'), config = 'bascule.yaml') {
+  const words = [...line.split(' '), '--config', join(folder, config)];
   const { stdout, stderr, status } = spawnSync(process.execPath, [BUNDLED_MAIN, ...words], {
     encoding: 'utf8',
     env: { ...process.env, PATH: path },
@@ -78,6 +92,7 @@ test('node remove takes another account and a jump host, and says what is left t
 
 test.each([
   ['node remove', 'no node is named'],
+  ['node update ovh1 ovh9', 'the config names no node ovh9'],
   ['node remove ovh1 ovh9', 'the config names no node ovh9'],
 ])('%s touches no node', (line, why) => {
   expect(bascule(line)).toEqual({ said: expect.stringContaining(why), status: 1, calls: '' });
@@ -85,4 +100,16 @@ test.each([
 
 test('a machine without ssh is led to the script', () => {
   expect(bascule('node update', join(folder, 'empty')).said).toContain('add --script');
+});
+
+test.each([
+  ['node update', 'several.yaml', ['home', 'nas', 'lab']],
+  ['node update PVE', 'several.yaml', ['home', 'lab']],
+  ['node update --cluster lab', 'several.yaml', ['lab']],
+  ['node update --cluster api', 'several.yaml', []],
+  ['node update', 'no-ssh.yaml', []],
+])('%s with %s logs in to %j, and succeeds', (line, config, hosts) => {
+  const { said, status, calls } = bascule(line, undefined, config);
+  expect([status, calls.match(/\w+(?=\.invalid)/g) ?? []], said).toEqual([0, hosts]);
+  expect(said.includes('nothing to update')).toBe(hosts.length === 0);
 });

@@ -2,6 +2,7 @@ import { readdirSync, renameSync, rmSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { expect } from 'vitest';
 import { rotateKeyFile } from '../../../../adapters/key-files/rotated.ts';
+import { openEnrolments } from '../../../../adapters/store/enrolments.ts';
 import { installService } from '../../../../src/cli/systemd/install.ts';
 import { planRetirement } from '../../../../src/cli/systemd/retire-originals.ts';
 import { readConfig } from '../../../../src/config/read.ts';
@@ -68,4 +69,17 @@ test('init --service finishes a move that was cut off while it deleted, and spar
   rmSync(at('var/lib/bascule/keys/audit.key'));
   await installService(at('etc/bascule/bascule.yaml'), () => undefined);
   expect(filesIn(home)).toEqual(['bascule.yaml.moved', 'secrets/app', 'var/keys/audit.key']);
+});
+
+test('the second factors of a bot that never ran move too', async () => {
+  const { home, at, put, configText, secretsText, slack, install } = await openMachine();
+  put('root/bot/bascule.yaml', configText());
+  put('root/bot/bascule.env', secretsText());
+  put('root/bot/secrets/app', slack.appToken);
+  const enrolments = openEnrolments({ file: join(home, 'var/bascule.sqlite') });
+  await enrolments.all();
+  await enrolments.close();
+  await install();
+  expect(filesIn(home)).toEqual(['bascule.yaml.moved', 'secrets/app']);
+  expect(filesIn(at('var/lib/bascule'))).toContain('bascule.sqlite.factors');
 });

@@ -36,7 +36,7 @@ const PROGRAMS = {
   systemctl: SYSTEMCTL,
   journalctl: 'cat "$R/journal"',
   useradd: '[ ! -e "$R/useradd-fails" ] || { echo "cannot lock /etc/passwd" >&2; exit 1; }\ntouch "$R/account"',
-  id: `[ -e "$R/account" ] && echo ${SERVICE_ID}`,
+  id: `[ "$*" != -u ] || exec /usr/bin/id -u\n[ -e "$R/account" ] && echo ${SERVICE_ID}`,
 };
 
 /** Makes a folder look like a machine with systemd, and returns the variables with which `bascule` takes it for one. */

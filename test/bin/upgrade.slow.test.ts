@@ -1,0 +1,158 @@
+import { execFileSync } from 'node:child_process';
+import { appendFileSync, chmodSync, cpSync, existsSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test as anyTest, describe, expect, onTestFinished } from 'vitest';
+import { openStore } from '../../adapters/store/index.ts';
+import { root as repository } from '../integration/manual/pages.ts';
+import { CAN_INSTALL_SERVICE, standInForSystemd } from '../src/cli/systemd/systemd-stand-ins.ts';
+import { BUNDLED_MAIN } from '../support/bundled-main.ts';
+import { useRealTime } from '../support/setup/time.ts';
+import { openTempFolder } from '../support/temp-folder.ts';
+import { endAll, run } from '../system/clean-install.ts';
+import { openTwoClusters } from './two-clusters.ts';
+
+/** The script and the command line are real. npm, Docker, systemd and ssh are stand-ins; test/system has the real npm. */
+
+useRealTime();
+const test = anyTest.skipIf(!CAN_INSTALL_SERVICE);
+const ALL_BUT_OVH4 = ['ovh1', 'ovh2', 'ovh3', 'pve'];
+
+/** Each stand-in notes its call, and fails if a file `fail-ITS-FIRST-WORDS` exists. */
+const NPM = `echo "npm $1" >> "$R/calls"
+[ ! -e "$R/fail-$1" ] || exit 1
+case $1 in
+  prefix) echo "$R/usr" ;;
+  install)
+    while [ "$1" != --prefix ]; do shift; done
+    mkdir -p "$2/lib/node_modules" && ln -s '${repository}' "$2/lib/node_modules/bascule" ;;
+esac`;
+
+const DOCKER = `echo "docker $*" >> "$R/calls"
+[ ! -e "$R/fail-$2" ] || exit 1
+case "$*" in
+  'compose ps'*) echo c0ffee ;;
+  'inspect --format {{.Image}}'*) echo sha256:old ;;
+  'inspect --format {{.Config.Image}}'*) echo clone-bascule ;;
+  'image inspect'*) exit 1 ;;
+  'compose exec'*) shift 5; exec node '${BUNDLED_MAIN}' "$@" ;;
+  'compose run'*) shift 5; cd data; container=docker BASCULE_COMPOSE=1 exec node '${BUNDLED_MAIN}' "$@" ;;
+esac`;
+
+async function openClone() {
+  const { folder: root, at, read, put } = openTempFolder();
+  chmodSync(root, 0o755);
+  const systemd = standInForSystemd(root);
+  onTestFinished(() => {
+    execFileSync(at('bin/systemctl'), ['stop']);
+    endAll();
+  });
+  const site = await openTwoClusters(root);
+  for (const [name, script] of Object.entries({ npm: NPM, docker: DOCKER }))
+    put(`bin/${name}`, `#!/bin/sh\nR='${root}'\n${script}\n`, 0o755);
+  for (const name of ['upgrade', 'bascule-compose']) cpSync(join(repository, 'bin', name), at(`clone/bin/${name}`));
+  symlinkSync(join(repository, 'bin/bascule.cjs'), at('clone/bin/bascule.cjs'));
+  const env = { ...systemd, PATH: `${at('usr/bin')}:${dirname(process.execPath)}:${systemd.PATH}` };
+  async function type(line: string, { cwd = 'clone', input = '' } = {}) {
+    put('calls', '');
+    const { out, ended } = run(['sh', '-c', line], { cwd: at(cwd), env, input });
+    return { code: await ended, said: out(), calls: read('calls') };
+  }
+  return { ...site, at, read, put, type };
+}
+
+describe('with systemd', () => {
+  test('it asks once, and restarts the bot before it updates the nodes of both clusters; after a failure, it does neither', async () => {
+    const { at, read, put, type, writeConfig, switchNode, updatedNodes, slack } = await openClone();
+    writeConfig(at('root/bot'));
+    const installed = await type(`node '${repository}/bin/bascule.cjs' init --service`, { cwd: 'root/bot' });
+    expect(installed.said).toContain('The service runs');
+    put('usr/lib/node_modules/bascule/mark', 'the old version');
+    await switchNode('ovh4', 'off');
+
+    const declined = await type('bin/upgrade', { input: 'n\n' });
+    expect(declined.said).toMatch(
+      /as root on:.*ovh4 of cluster home.*pve of cluster lab.*bascule-node.*Upgrade now\?/s,
+    );
+    expect(declined).toMatchObject({ code: 1, calls: 'npm prefix\nnpm ci\n' });
+    expect(existsSync(at('var/backups'))).toBe(false);
+
+    put('fail-install', '');
+    const notInstalled = await type('bin/upgrade --yes');
+    expect(notInstalled).toMatchObject({ code: 1, calls: 'npm prefix\nnpm ci\nnpm install\n' });
+    expect(notInstalled.said).toContain('The bot was NOT upgraded');
+    expect(read('usr/lib/node_modules/bascule/mark')).toBe('the old version');
+    rmSync(at('fail-install'));
+
+    const { botToken } = slack.world;
+    slack.world.botToken = 'xoxb-revoked';
+    const notStarted = await type('bin/upgrade --yes');
+    expect(notStarted.said).toMatch(/No node was touched.*go back:\n.*mv "\S+bascule-upgrade\/old"/);
+    expect([notStarted.code, updatedNodes()]).toEqual([1, []]);
+    expect(read('usr/lib/bascule-upgrade/old/mark')).toBe('the old version');
+    slack.world.botToken = botToken;
+
+    const { said, calls, code } = await type('bin/upgrade', { input: 'y\n' });
+    expect(calls).toMatch(/^(?!.*ssh.*restart).*npm install.*restart bascule.*ssh/s);
+    expect([code, updatedNodes()], said).toEqual([1, ALL_BUT_OVH4]);
+    expect(said.trimEnd()).toMatch(/FAILED on ovh4\. .*bascule.* node update ovh4 --cluster home\n[^\n]*$/);
+    expect(said).not.toMatch(/^(WARN|FAIL) .*(node program|old files)/m);
+    expect(
+      readdirSync(at('var/backups/bascule')).filter((name) => /^before-upgrade-20.*\.gz$/.test(name)),
+    ).toHaveLength(3);
+    expect(readdirSync(at('usr/lib'))).toEqual(['node_modules']);
+  }, 300_000);
+
+  test('a service that runs from the clone keeps its libraries if npm cannot fetch the new ones', async () => {
+    const { at, read, put, type } = await openClone();
+    put('etc/systemd/system/bascule.service', `ExecStart=node ${at('clone/bin/bascule.cjs')} start`);
+    put('clone/node_modules/library', 'old');
+    put('bin/npm', '#!/bin/sh\n[ "$1" = prefix ] || { rm -r node_modules; exit 1; }\n', 0o755);
+    expect((await type('bin/upgrade --yes')).code).toBe(1);
+    expect(read('clone/node_modules/library')).toBe('old');
+  });
+});
+
+describe('with Compose', () => {
+  async function openCompose() {
+    const clone = await openClone();
+    clone.writeConfig(clone.at('clone/data'));
+    await (await openStore({ file: clone.at('clone/data/var/bascule.sqlite') })).close();
+    return clone;
+  }
+
+  test('the ssh of the host updates the nodes once the new container is healthy', async () => {
+    const { at, type, switchNode, updatedNodes } = await openCompose();
+    await switchNode('ovh4', 'off');
+    const { said, calls, code } = await type('bin/upgrade --yes');
+    expect([code, updatedNodes()], said).toEqual([1, ALL_BUT_OVH4]);
+    expect(calls).toMatch(/compose build.*upgrade check.*backup before-upgrade-20.*compose up.*\nssh.*upgrade finish/s);
+    expect(said).toMatch(/FAILED on ovh4\. .*bascule node update --script \| ssh -p \d+ -l root 127\S+ sh\n$/);
+    expect(readdirSync(at('clone/data')).join()).toMatch(/before-upgrade-[\d-]+\.gz/);
+  }, 120_000);
+
+  test('a config that the new version refuses leaves the container, and gives the old image its name back', async () => {
+    const { at, type } = await openCompose();
+    appendFileSync(at('clone/data/bascule.yaml'), 'nonsense: 1\n');
+    const { said, calls, code } = await type('bin/upgrade --yes');
+    expect([code, said]).toEqual([1, expect.stringMatching(/nonsense.*NOT upgraded/s)]);
+    expect(calls).toMatch(/upgrade check\ndocker tag sha256:old clone-bascule\n$/);
+  });
+
+  test('a container that does not start touches no node, and gets the way back', async () => {
+    const { put, type, updatedNodes } = await openCompose();
+    put('fail-up', '');
+    const { said, code } = await type('bin/upgrade --yes');
+    expect([code, updatedNodes()]).toEqual([1, []]);
+    expect(said).toContain('docker tag bascule-before-upgrade clone-bascule && docker compose up -d');
+  });
+
+  test('with PostgreSQL the nodes wait for the last bot, and without an answer nothing happens', async () => {
+    const { at, type, writeConfig } = await openCompose();
+    writeConfig(at('clone/data'), { store: { url: 'postgres://bascule@127.0.0.1:9/bascule' } });
+    const unanswered = await type('bin/upgrade');
+    expect(unanswered.said).toMatch(/The nodes wait.*bin\/upgrade --last.*add --yes/s);
+    expect(unanswered.calls).not.toMatch(/backup|compose up/);
+    expect((await type('bin/bascule-compose upgrade logins')).said).toBe('');
+    expect((await type('bin/bascule-compose upgrade logins --last')).said).toMatch(/^(home ovh. root .*\n){4}lab pve /);
+  });
+});
