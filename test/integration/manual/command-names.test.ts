@@ -29,6 +29,7 @@ const NO_CHAT = new Set([
   'src/cli/doctor/index.ts',
   'src/cli/doctor/sites.ts',
   'src/cli/policy/cases.ts',
+  'src/cli/upgrade.ts',
   'src/cli/verbs.ts',
   'src/config/schema.ts',
   'src/config/schema-scripts.ts',
