@@ -162,7 +162,7 @@ readonly: true
 # automations:
 #   key-drift: { schedule: '*/15 * * * *', budget: 20 }   # budget: requests a day and cluster
 #   snapshots: { enabled: false }
-#   backup-tests: {}                                      # off unless it stands here: restores another guest each night
+#   backup-tests: {}                                      # off unless it stands here: boots each guest from its backup monthly
 
 # How many approvals: team (default), strict or solo; your own *.cedar files make it stricter. See docs/approvals.md.
 #

@@ -1,61 +1,170 @@
-import { z } from 'zod';
+import { DateTime } from 'luxon';
 import { isOwnBackup } from '../../src/core/backups/backup-owner.ts';
+import { secondsForTest } from '../../src/core/backups/restore-tests/duration.ts';
+import {
+  isRecordOf,
+  scheduleMemorySchema,
+  type TestRecord,
+  type TestRefusal,
+} from '../../src/core/backups/restore-tests/records.ts';
+import { BACKUP_TEST, TEST_SCHEDULE } from '../../src/core/backups/restore-tests/verdict.ts';
 import { mayBeIntactBackup } from '../../src/core/backups/usable-backups.ts';
+import { toMs } from '../../src/core/basics/time-units.ts';
 import type { Guest } from '../../src/core/cluster/cluster.ts';
 import { defineSchedule, type ScheduleContext } from '../../src/core/commands/schedule.ts';
-import { fail } from '../../src/core/failure.ts';
-import { OPEN_REQUEST_STATES } from '../../src/core/plans/request.ts';
+import { fail, unlessFailed } from '../../src/core/failure.ts';
+import { OPEN_REQUEST_STATES, RUNNABLE_STATES } from '../../src/core/plans/request.ts';
 import { asCode, cardText } from '../../src/core/text/card-text.ts';
-import { readBackupInventory } from '../backup/inventory/all-backups.ts';
+import { formatAge } from '../../src/core/text/format.ts';
+import { mapWithLimit } from '../../src/core/waiting/slices.ts';
+import { type BackupInventory, readBackupInventory } from '../backup/inventory/all-backups.ts';
+import { backupsByGuest } from '../backup/inventory/backup-state.ts';
+import { nameStorages } from '../backup/inventory/silent-storages.ts';
 import { tokenCannotSeeBackups } from '../backup/inventory/token-rights.ts';
+import { guestsToTest } from '../backup/restore-test/turns.ts';
 
 export const backupTests = defineSchedule({
-  name: 'backup-tests',
-  summary: 'Tests the backup of a different guest each night; off unless the config names it',
+  name: TEST_SCHEDULE,
+  summary: 'Boots each guest from its backup once a month, at night; off unless the config names it',
   schedule: '40 4 * * *',
   budget: 3,
+  hasBudgetPerDate: true,
   optIn: true,
+  isCheck: true,
+  after: [BACKUP_TEST],
   run: (context) => run(context),
 });
 
-/** Guests whose test is refused are passed over, and come again when all others had their turn. */
-const MAX_TRIED = 20;
+/** No test is begun that would run past this hour in the cluster's zone. */
+const END_HOUR = 7;
+/** Each try costs a plan. The next round goes on with the guests that this one has not reached. */
+const MAX_TRIES = 20;
 
-/** This stores when each guest last had its turn, in epoch milliseconds. */
-const turnsSchema = z.record(z.string(), z.number());
+type Candidate = Guest & { readonly testMs: number };
 
-async function run({ requestCommand, clock, reader, recall, remember, requests }: ScheduleContext): Promise<void> {
-  const open = await requests(OPEN_REQUEST_STATES);
-  if (open.some(({ command }) => command === 'backup test')) return;
-  const turns = turnsSchema.safeParse(await recall()).data ?? {};
-  const guests = await reader.guests();
-  const lastTurn = ({ vmid }: Guest) => turns[vmid] ?? 0;
-  // The backups are listed once for all guests: the plan for a guest without a backup would search every node.
-  const { backups, unread, isListed } = await readBackupInventory({ reader });
-  // A backup that is known from another source cannot be restored with this token.
-  const tokenCannotSee = await tokenCannotSeeBackups(reader);
-  if (tokenCannotSee || (backups.length === 0 && unread.length > 0))
-    fail(tokenCannotSee ? 'no-privilege' : 'unavailable', {
-      what: 'No backup was tested',
-      why: unread[0] ?? 'The token of the bot may not read backups',
-      next: cardText`check what the bot can read: ${asCode('{root}backup list')}`,
-    });
-  const backedUp = new Set(
-    backups
-      .filter(mayBeIntactBackup)
-      .filter(isOwnBackup)
-      .filter(({ storage, vmid }) => isListed(storage, vmid) !== false)
-      .map(({ vmid }) => vmid),
-  );
-  const candidates = guests
-    .filter(({ vmid }) => backedUp.has(vmid))
-    .toSorted((a, b) => lastTurn(a) - lastTurn(b) || a.vmid - b.vmid)
-    .slice(0, MAX_TRIED);
-  const newTurns = new Map(guests.map((guest) => [String(guest.vmid), lastTurn(guest)]));
-  for (const { vmid } of candidates) {
-    newTurns.set(String(vmid), clock.now());
-    const { request } = await requestCommand('backup test', { vmid: String(vmid) });
-    if (request) break;
+interface Night {
+  readonly beganAt: number;
+  readonly endsAt: number;
+}
+
+function nightOf({ dueAt, zone }: ScheduleContext): Night {
+  const beganAt = dueAt();
+  const end = DateTime.fromMillis(beganAt, { zone }).set({ hour: END_HOUR }).startOf('hour');
+  return { beganAt, endsAt: (end.toMillis() > beganAt ? end : end.plus({ days: 1 })).toMillis() };
+}
+
+/** Why guests could not be tested, by vmid. */
+class Refusals extends Map<number, TestRefusal> {
+  note({ vmid, name }: Guest, kind: TestRefusal['kind'], why: string, at: number): void {
+    this.set(vmid, { vmid, name, at, kind, why: why.split('\n')[0]?.replace(/\.$/, '') ?? '' });
   }
-  await remember(Object.fromEntries(newTurns));
+}
+
+/** Tests run one after the other. So each round begins at most one, and another follows while the night has more to do. */
+async function run(context: ScheduleContext): Promise<'postponed' | undefined> {
+  const { clock, reader } = context;
+  const night = nightOf(context);
+  if (context.onlyWatches || clock.now() >= night.endsAt) return undefined;
+  const open = (await context.requests(OPEN_REQUEST_STATES)).filter(({ command }) => command === BACKUP_TEST);
+  if (open.some(({ state }) => RUNNABLE_STATES.includes(state))) return 'postponed';
+
+  const now = clock.now();
+  const { since, refusals: earlier } = scheduleMemorySchema.safeParse(await context.recall()).data ?? {
+    since: now,
+    refusals: [],
+  };
+  const refusals = new Refusals();
+  const inventory = await readInventory(context);
+  const testable: Candidate[] = [];
+  for (const guest of await reader.guests()) {
+    const found = findBackupToTest(guest, inventory, night);
+    if ('why' in found) refusals.note(guest, 'listing', found.why, now);
+    else testable.push({ ...guest, testMs: found.testMs });
+  }
+  const due = guestsToTest(testable, await readRecords(testable, context), { now, nightBeganAt: night.beganAt, since });
+
+  // A guest that only waits for its turn is no longer held up by a node that was busy.
+  const earlierOf = new Map(earlier.map((refusal) => [refusal.vmid, refusal]));
+  for (const { guest, isForTonight } of due) {
+    const refusal = earlierOf.get(guest.vmid);
+    if (refusal?.kind === 'lasting' || (refusal?.kind === 'passing' && isForTonight)) refusals.set(guest.vmid, refusal);
+  }
+
+  const tonight = due.filter(({ guest, isForTonight }) => isForTonight && now + guest.testMs <= night.endsAt);
+  const queue = tonight.map(({ guest }) => guest);
+  let isUnfinished = false;
+  if (open[0]) for (const guest of queue) refusals.note(guest, 'passing', `Request ${open[0].id} is still open`, now);
+  else if (await context.hasBudget()) isUnfinished = await beginNextTest(queue, refusals, night, context);
+  await context.remember({ since, refusals: [...refusals.values()] });
+  return isUnfinished ? 'postponed' : undefined;
+}
+
+/** Requests the test of the first guest that is not refused. Resolves whether another round is worth it tonight. */
+async function beginNextTest(queue: readonly Guest[], refusals: Refusals, night: Night, context: ScheduleContext) {
+  const busyNodes = new Map<string, string>();
+  let tries = 0;
+  for (const guest of queue) {
+    const earlier = refusals.get(guest.vmid);
+    if (earlier?.kind === 'lasting' && earlier.at >= night.beganAt) continue;
+    const busy = busyNodes.get(guest.node);
+    if (busy !== undefined) {
+      if (earlier?.kind !== 'lasting') refusals.note(guest, 'passing', busy, context.clock.now());
+      continue;
+    }
+    if (tries === MAX_TRIES) return true;
+    tries += 1;
+    const { request, refused = '', mayPass } = await context.requestCommand(BACKUP_TEST, { vmid: String(guest.vmid) });
+    if (request) {
+      refusals.delete(guest.vmid);
+      return true;
+    }
+    refusals.note(guest, mayPass ? 'passing' : 'lasting', refused, context.clock.now());
+    if (mayPass) busyNodes.set(guest.node, refused);
+  }
+  return busyNodes.size > 0;
+}
+
+/** The backups are listed once for all guests: the plan for a guest without a backup would search every node. */
+async function readInventory({ reader }: ScheduleContext): Promise<BackupInventory> {
+  const inventory = await readBackupInventory({ reader });
+  // A backup that is known from another source cannot be restored with this token.
+  if (!(await tokenCannotSeeBackups(reader))) return inventory;
+  return fail('no-privilege', {
+    what: 'No backup was tested',
+    why: inventory.unread[0] ?? 'The token of the bot may not read backups',
+    next: cardText`check what the bot can read: ${asCode('{root}backup list')}`,
+  });
+}
+
+/** Says how long the test of the guest's newest backup takes, or why no night can have one. */
+function findBackupToTest(
+  { vmid }: Guest,
+  inventory: BackupInventory,
+  night: Night,
+): { testMs: number } | { why: string } {
+  const own = (backupsByGuest(inventory.backups).get(vmid) ?? []).filter(isOwnBackup);
+  if (own.length === 0) return { why: describeNoBackup(inventory) };
+  const listed = own.filter(({ storage }) => inventory.isListed(storage, vmid) !== false);
+  if (listed.length === 0) return { why: 'The bot may not read its backups' };
+  const [newest] = listed.filter(mayBeIntactBackup).sort((a, b) => b.at - a.at);
+  if (!newest) return { why: 'All its backups are damaged' };
+  const seconds = secondsForTest(newest);
+  if (night.beganAt + toMs(seconds) <= night.endsAt) return { testMs: toMs(seconds) };
+  return { why: `Its test would take about ${formatAge(seconds)}, and run past 0${END_HOUR}:00` };
+}
+
+function describeNoBackup({ silent, unread }: BackupInventory): string {
+  if (unread.length > 0) return `No backup was found, but not all storages could be read (${unread[0]})`;
+  return silent.length > 0 ? `No backup was found, but ${nameStorages(silent)} is unreachable` : 'No backup was found';
+}
+
+/** Only its config shows that a guest was rebuilt under the number of a tested one. */
+async function readRecords(guests: readonly Guest[], context: ScheduleContext): Promise<Map<number, TestRecord>> {
+  const stored = new Map((await context.testRecords()).map((record) => [record.vmid, record]));
+  const tested = guests.filter(({ vmid, status }) => stored.has(vmid) && status !== 'unknown');
+  await mapWithLimit(tested, async (guest) => {
+    const detail = await unlessFailed(() => context.reader.guestDetailFromConfig(guest));
+    if (detail && !isRecordOf(stored.get(guest.vmid)!, detail)) stored.delete(guest.vmid);
+  });
+  return stored;
 }

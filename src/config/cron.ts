@@ -15,6 +15,15 @@ export function nextCronTime(pattern: string, zone: string, now: number): number
   return next.getTime();
 }
 
+/** Returns when a pattern was last due, which may be `now`. */
+export function lastCronTime(pattern: string, zone: string, now: number): number {
+  let lookBack = 60_000;
+  while (nextCronTime(pattern, zone, now - lookBack) > now) lookBack *= 2;
+  let last = nextCronTime(pattern, zone, now - lookBack);
+  for (let next = last; next <= now; next = nextCronTime(pattern, zone, last)) last = next;
+  return last;
+}
+
 /** Says why a pattern cannot be used, or returns undefined if it can. */
 export function cronPatternProblem(pattern: string, zone: string): string | undefined {
   try {

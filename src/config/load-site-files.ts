@@ -19,7 +19,7 @@ export function readDefaults(
   config: Pick<Config, 'clusters'> & Partial<Pick<Config, 'pagers'>>,
 ): ReadonlyMap<string, Defaults> {
   return new Map(
-    Object.entries(config.clusters).map(([name, { house, shell, alerts, systems, admin }]) => {
+    Object.entries(config.clusters).map(([name, { house, shell, alerts, systems, admin, watch }]) => {
       const { proxy, ...rules } = house;
       const scripts = Object.entries(house.scripts).map(([script, path]) => [script, readScript(path)] as const);
       const proxyRule = proxy && { proxy: readProxyRules(proxy) };
@@ -50,6 +50,7 @@ export function readDefaults(
           ...login,
           ...ownTag,
           alertChoices,
+          storageFull: watch.storageFull / 100,
           scripts: Object.fromEntries(scripts),
         },
       ];

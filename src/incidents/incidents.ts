@@ -23,6 +23,7 @@ import { placeKey } from '../messages/places.ts';
 import { SharedAlerts } from './across-clusters/shared-alerts.ts';
 import { BackupNightRecorder } from './backup-nights.ts';
 import { withoutExemptGuests } from './backups/exempt-guests.ts';
+import { backupTestsOf } from './backups/restore-tests.ts';
 import { withThreadAdvice } from './cards/thread-cards.ts';
 import { DailyReport } from './daily-report/daily-report.ts';
 import { isNoteOnCopies, loadAlertsOfNotes } from './failover/alert-copies.ts';
@@ -400,6 +401,10 @@ export class Incidents implements Omit<AlertReader, 'systems'> {
 
   async hasAgentAnswered(cluster: string, vmid: number) {
     return this.#parts.hasAgentAnswered?.(cluster, vmid) ?? false;
+  }
+
+  backupTests(cluster: string) {
+    return backupTestsOf(this.#parts, cluster);
   }
 
   backupNights(cluster: string) {

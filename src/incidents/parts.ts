@@ -14,7 +14,8 @@ import type { SharedCauseParts } from './across-clusters/shared-causes.ts';
 import type { AdminLookup, GuestRoutingFacts } from './routes.ts';
 
 export interface IncidentMessagesParts {
-  readonly config: Pick<Config, 'clusters' | 'deadMan' | ChatService> & Partial<Pick<Config, 'scripts' | 'pbs'>>;
+  readonly config: Pick<Config, 'clusters' | 'deadMan' | ChatService> &
+    Partial<Pick<Config, 'scripts' | 'pbs' | 'automations' | 'readonly'>>;
   readonly store: Pick<Store, 'message' | 'saveOffers' | 'requests' | 'incidents' | 'incident'>;
   readonly outbox: Pick<Outbox, 'show' | 'firstTryResult'>;
   readonly clock: { now(): number };

@@ -4,9 +4,8 @@ import { unlessFailed } from '../core/failure.ts';
 import type { NodeReader } from '../core/node-program/nodes.ts';
 import { awaitedBoots, BOOT_WAIT_MINUTES, type PowerResult } from '../core/plans/power-results.ts';
 import type { RequestRecord } from '../core/plans/request.ts';
-import { AGENT_SKIPPED, readAgentsOfNode } from '../core/pve/guest-agent.ts';
+import { askGuestAgent, type SignOfBoot } from '../core/pve/ask-guest-agent.ts';
 import type { AgentQuestion } from '../monitoring/conditions/guest-agents/memory.ts';
-import { agentEndpoint } from '../monitoring/conditions/guest-agents/queries.ts';
 import { knownChanges } from '../runs/queue.ts';
 import type { ResultRechecksParts } from './result-rechecks.ts';
 import { Rounds } from './rounds.ts';
@@ -64,23 +63,13 @@ export class BootChecks extends Rounds<Parts> {
     return said === 'skipped' ? { boot: 'no-answer', wasAgentSkipped: true } : { boot: 'no-answer' };
   }
 
-  /**
-   * Asks what monitoring asks, since an agent may block other questions. On Proxmox VE 8, and around a freeze, only the
-   * node program may ask.
-   */
-  async #askAgent(cluster: string, node: string, vmid: number): Promise<'answers' | 'skipped' | undefined> {
+  /** Asks what monitoring asks, since an agent may block other questions. The node program reads file systems. */
+  async #askAgent(cluster: string, node: string, vmid: number): Promise<SignOfBoot> {
     const { agentQuestion, clusters, nodes } = this.parts;
+    const connection = clusters.get(cluster);
+    if (!connection) return 'unknown';
     const question = (await agentQuestion(cluster, vmid)) ?? 'info';
-    const status = (await clusters.get(cluster)?.observe(agentEndpoint(node, vmid, question)))?.status;
-    if (status === 200) return 'answers';
-    const program = nodes.get(cluster);
-    const isSkipped = status === AGENT_SKIPPED;
-    const mayAskNode = (isSkipped || status === 403) && question !== 'info' && program?.has(node);
-    const byNode = mayAskNode
-      ? (await program?.systemFacts(node, { filesystems: { vmids: [vmid] } }))?.['filesystems']
-      : undefined;
-    const state = byNode?.state === 'ok' ? readAgentsOfNode(byNode.facts)?.[0]?.state : undefined;
-    if (state === 'ok' || state === 'forbidden' || state === 'frozen') return 'answers';
-    return state === 'skipped' || (isSkipped && state !== 'silent') ? 'skipped' : undefined;
+    const program = question === 'info' ? undefined : nodes.get(cluster);
+    return askGuestAgent({ observe: (endpoint) => connection.observe(endpoint), program }, { node, vmid }, question);
   }
 }

@@ -11,11 +11,11 @@ import type { Store } from '../core/store/store.ts';
 export async function readPlansUnderWay(
   store: Store,
   cluster: string,
-  except: string | undefined,
+  except: readonly (string | undefined)[],
   now: number,
 ): Promise<readonly PlanUnderWay[]> {
   const requests = await store.requests({ cluster, states: ['approved', 'running'], dueBy: now });
-  const others = requests.filter(({ id }) => id !== except);
+  const others = requests.filter(({ id }) => !except.includes(id));
   return Promise.all(
     others.map(async (other) => ({ ...other.plan, current: { steps: await readCurrentSteps(other, store) } })),
   );

@@ -29,6 +29,7 @@ import {
   waitingForRunNote,
 } from './queue.ts';
 import type { RunnerParts } from './runner-hooks.ts';
+import { stopScheduledTests } from './scheduled-tests.ts';
 import { PlanRun } from './sequence/run.ts';
 
 const PLAN_WAS_ALTERED =
@@ -102,7 +103,7 @@ export class Runner {
       if (held !== undefined) return held;
       const laneIsFull = fullLaneNote(lane, [...this.#running.values()], clock.now());
       if (laneIsFull !== undefined) return laneIsFull;
-      const earlier = await this.#findEarlier(request);
+      const earlier = (await this.#findEarlier(request)) ?? (await stopScheduledTests(request, this.#parts));
       if (earlier) return waitingForRunNote(request, earlier);
     }
     const holderId = await new RunLocks(store, request).takeToBegin();

@@ -200,7 +200,10 @@ export const BACKUPS = {
       'It is in a backup, or has `backup=0`.',
     ],
   ],
-  'backup-verify-failed': [['A verify job on a Backup Server failed.', 'error', 'The backups verify or are gone.']],
+  'backup-verify-failed': [
+    ['A verify job on a Backup Server failed.', 'error', 'The backups verify or are gone.'],
+    ['A `backup test` failed. This mentions nobody.', 'warning', 'A test of that guest passes.'],
+  ],
   'backup-sync-failed': [['A sync job on a Backup Server failed.', ['warning', 'error'], JOB_SUCCEEDS]],
   'datastore-gc-failed': [
     ['Garbage collection on a Backup Server failed, warned or missed chunks.', ['warning', 'error'], JOB_SUCCEEDS],
@@ -225,7 +228,7 @@ export const BACKUPS = {
   'backup-covered': { reports: 'The end of `backup-not-covered`.' },
   'system-disk-included': { reports: 'The end of `system-disk-left-out`.' },
   'backup-recent': { reports: 'The end of `backup-too-old` or `backup-hangs`.' },
-  'backup-verify-finished': { reports: 'A verify job succeeded.' },
+  'backup-verify-finished': { reports: 'A verify job succeeded, or a failed `backup test` has passed.' },
   'backup-sync-finished': { reports: 'A sync job succeeded.' },
   'datastore-gc-finished': { reports: 'Garbage collection succeeded.' },
   'datastore-prune-finished': { reports: 'A prune job succeeded.' },

@@ -133,6 +133,8 @@ export class HandlerContexts {
       outcomes: async (cluster) => visibleOutcomes(await incidents.outcomes(cluster), await viewer.sight(cluster)),
       orders: (cluster) => incidents.orders(cluster),
       hasAgentAnswered: (cluster, vmid) => incidents.hasAgentAnswered(cluster, vmid),
+      backupTests: async (cluster) =>
+        redactHiddenGuestsInJson(await incidents.backupTests(cluster), await viewer.sight(cluster)),
       backupNights: (cluster) => incidents.backupNights(cluster),
     };
   }

@@ -14,6 +14,7 @@ export const initFlags = {
   cluster: { value: 'NAME', says: 'The cluster that the other options are for, or the name for a new one.' },
   changes: { says: 'Gives the bot a token that may change things, instead of one that only reads.' },
   'backup-rights': { says: 'Lets the reading token see inside backups. It can then also make and delete them.' },
+  'backup-tests': { says: 'Boots each guest from its backup once a month, at night. It needs --changes.' },
   ssh: { says: 'Adds the account of the bot on the nodes.' },
   login: {
     value: 'USER',

@@ -9,6 +9,7 @@ import { backupServerStep } from './add-backup-server.ts';
 import { clusterStep } from './add-cluster.ts';
 import { amendStep, forbidChangesStep } from './amend.ts';
 import { AnswerTrail } from './answer-trail.ts';
+import { backupTestsStep } from './backup-tests.ts';
 import { changedCertificatesStep, newAuthorityStep } from './changed-certificates.ts';
 import { allowChangesStep, missingTokensStep } from './changes.ts';
 import { chatStep } from './chat.ts';
@@ -115,7 +116,11 @@ export async function askQuestions(options: OptionValues): Promise<InitOutcome> 
     options.changes === true && (wasReadOnly() || wasReadOnly('clusters', run.meant.name ?? ''));
   if (options.ssh) steps.push(sshStep(run, hasOnlyWatched));
   else if (options.ssh === undefined) steps.push(widenNodesStep(run, hasOnlyWatched), nodesStep);
-  steps.push(saveLoginStep(run));
+  const mayOfferTests = () => run.canAsk && trail.hasAnswers;
+  steps.push(
+    saveLoginStep(run),
+    backupTestsStep(run, () => answers.configBefore ?? '', mayOfferTests),
+  );
   const isAllDone = steps.every((step) => step.isDone(draft));
   const configured = clustersInDraft(draft).map(({ name }) => name);
   const update = updateSetupStep(run, (name) => configured.includes(name) && name !== stoppedAt);

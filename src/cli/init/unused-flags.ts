@@ -143,6 +143,12 @@ const RULES: Readonly<Partial<Record<FlagName, FlagRule>>> = {
     isSo: (typed, outcome) => clustersOf(outcome).some(({ name }) => name === typed.toLowerCase()),
     counts: 'The config has no cluster of that name. To add one: --pve-address.',
   },
+  'backup-tests': {
+    isSo: (_, { draft }) =>
+      draft.get(['automations', 'backup-tests']) !== undefined &&
+      draft.get(['automations', 'backup-tests', 'enabled']) !== false,
+    counts: 'It counts with --changes, unless the config has switched automations.backup-tests off.',
+  },
   'backup-rights': {
     // The step about the cluster has looked for storages that the token may not list, and found none.
     isSo: (_, { usedFlags }) => usedFlags.has('pve-address'),

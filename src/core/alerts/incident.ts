@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { BackupNights } from '../backups/backup-nights.ts';
+import type { BackupTests } from '../backups/restore-tests/records.ts';
 import { toMs } from '../basics/time-units.ts';
 import type { Card } from '../chat/card.ts';
 import { parseStamp } from '../plans/plan.ts';
@@ -227,6 +228,8 @@ export interface AlertReader {
   hasAgentAnswered(cluster: string, vmid: number): Promise<boolean>;
   /** How the backups of each guest went, as far as monitoring saw it. */
   backupNights(cluster: string): Promise<BackupNights>;
+  /** What the tests of each guest's backup have shown, and why a guest could not be tested. */
+  backupTests(cluster: string): Promise<BackupTests>;
   /**
    * The systems that monitoring has found, without anything about hidden guests. It is undefined before monitoring has
    * checked.

@@ -44,6 +44,8 @@ export interface ReadResult {
   readonly at: number;
   /** Release 0.10.0 kept no times, so `at` is the time of the upgrade. */
   readonly isUndated?: boolean | undefined;
+  /** It is a verification that failed on the Backup Server, and `at` is when that began. */
+  readonly isVerification?: boolean | undefined;
 }
 
 /** What garbage collection has found missing in the datastore behind a storage. */

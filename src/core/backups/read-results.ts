@@ -12,6 +12,7 @@ const StoredResult = z.object({
   passed: z.boolean(),
   at: z.number(),
   isUndated: z.boolean().optional(),
+  isVerification: z.boolean().optional(),
 });
 
 /** Gives `pbs:backup/ct/101`. An archive file shares nothing with others, and has no group. */
@@ -35,7 +36,9 @@ export function mayEndDoubt(pass: ReadResult, results: readonly ReadResult[]): b
   const related = resultsAbout([pass], results);
   const hasPassedBetween = (from: number, to: number) =>
     related.some(({ volid, passed }) => passed && timeInVolid(volid) > from && timeInVolid(volid) < to);
-  return related.some(({ passed, at }) => !passed && at < pass.at && !hasPassedBetween(at, timeInVolid(pass.volid)));
+  // One verification reads several backups, and gives them all its time.
+  const precedes = ({ at, isVerification }: ReadResult) => (isVerification ? at <= pass.at : at < pass.at);
+  return related.some((one) => !one.passed && precedes(one) && !hasPassedBetween(one.at, timeInVolid(pass.volid)));
 }
 
 export type ReadResultParts = {

@@ -9,6 +9,7 @@ import type { NodeReader, NodeWriter } from '../node-program/nodes.ts';
 import type { ApiCall, Effect, NodeCall, PlannedStep } from '../plans/plan.ts';
 import type { ProbeOfKind, Probes, TimedTrace } from '../plans/probe.ts';
 import type { ApiRead } from '../pve/api-reads.ts';
+import type { SignOfBoot } from '../pve/ask-guest-agent.ts';
 import type { Store } from '../store/store.ts';
 
 /**
@@ -92,6 +93,7 @@ export interface ProbedRun {
   readonly api: Pick<ClusterWriter, 'probe'>;
   readonly nodes: Pick<NodeReader, 'systemFacts' | 'dryRun'>;
   readonly store: Pick<Store, 'keptRecord'>;
+  readonly askAgent: (vm: { readonly node: string; readonly vmid: number }) => Promise<SignOfBoot>;
   readonly nodeWriterFor: (call: NodeCall) => Pick<NodeWriter, 'probe'>;
 }
 

@@ -25,6 +25,8 @@ export interface Defaults {
   readonly botJumpHost?: string;
   /** The account with which admins log in to the nodes. By default it is root. */
   readonly adminLogin?: string;
+  /** The used fraction at which a storage raises its alert. */
+  readonly storageFull?: number;
   readonly alertChoices?: AlertChoices;
   /** A setting in which the site itself has written {@link OWN_TAG}. */
   readonly ownTagNamedIn?: string;

@@ -3,6 +3,8 @@ import { isProblem } from '../../core/alerts/accepted.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { backupCalendarPicture, lastBackupNights } from '../../core/backups/backup-calendar.ts';
 import { wereUnitsListed } from '../../core/backups/backup-test-script.ts';
+import { testStandings } from '../../core/backups/restore-tests/summary.ts';
+import { judgeTest } from '../../core/backups/restore-tests/verdict.ts';
 import { MINUTE, toMs } from '../../core/basics/time-units.ts';
 import type { Card } from '../../core/chat/card.ts';
 import type { ChatPlace } from '../../core/chat/chat.ts';
@@ -14,6 +16,7 @@ import type { KeyedQueue } from '../../core/waiting/keyed-queue.ts';
 import { eachInSlices } from '../../core/waiting/slices.ts';
 import { placeKey, sightAt } from '../../messages/places.ts';
 import type { BackupNightRecorder } from '../backup-nights.ts';
+import { backupTestsOf } from '../backups/restore-tests.ts';
 import { nextTimeOfDay } from '../daylight-saving.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { readExceptions } from '../muting/exception-sources.ts';
@@ -192,6 +195,7 @@ export class DailyReport {
       vitals: vitals?.(cluster),
       keepOff: (await this.#orders.of(cluster)).keepOff,
       tests: await this.#backupTests(cluster, notes.since),
+      boots: isWeeklyReportDay(now, zone) ? await this.#boots(cluster) : undefined,
       systems: this.#parts.systems?.(cluster),
       backups: isWeeklyReportDay(now, zone) ? await this.#calendar(cluster, now) : undefined,
     };
@@ -207,14 +211,25 @@ export class DailyReport {
   async #backupTests(cluster: string, since: number): Promise<readonly BackupTestResult[]> {
     const tests = { cluster, since, commands: ['backup test'], limit: 1000 };
     const ended = await this.#parts.store.requests({ ...tests, states: ['done', 'failed'] });
-    const results = ended.map(async ({ id, createdAt, endedAt = createdAt, plan, state }) => ({
-      guest: `${plan.target.id} ${plan.target.name}`,
-      passed: state === 'done',
-      checked: (await this.#parts.store.steps(id)).some(({ result }) => wereUnitsListed(result)),
-      isOnlyUnpacked: Reflect.get(plan.intent, 'start') === false,
-      at: endedAt,
-    }));
-    return Promise.all(results);
+    const results: BackupTestResult[] = [];
+    for (const { id, createdAt, endedAt = createdAt, plan } of ended) {
+      const steps = await this.#parts.store.steps(id);
+      const verdict = judgeTest(plan, steps);
+      if (verdict.state === 'unfinished' || (verdict.state === 'failed' && (await this.#parts.store.stopAsked(id))))
+        continue;
+      results.push({
+        guest: `${plan.target.id} ${plan.target.name}`,
+        proof: verdict.state === 'passed' ? verdict.proof : undefined,
+        checked: steps.some(({ result }) => wereUnitsListed(result)),
+        at: endedAt,
+      });
+    }
+    return results;
+  }
+
+  async #boots(cluster: string): Promise<DailyReportFacts['boots']> {
+    const tests = await backupTestsOf(this.#parts, cluster);
+    return { isScheduled: tests.isScheduled, standings: testStandings(this.#parts.guests?.(cluster) ?? [], tests) };
   }
 
   async #post([first, ...others]: readonly ReportPart[]): Promise<void> {
@@ -246,7 +261,7 @@ export class DailyReport {
 /** A channel for some guests gets only those facts of which it is known whom they are about. */
 function visibleFacts(whole: DailyReportFacts, sight: GuestVisibility): DailyReportFacts {
   if (!sight.isLimited) return whole;
-  const { backups: _calendar, tests: _tests, vitals: _oldestCopies, notes, ...facts } = whole;
+  const { backups: _calendar, boots: _boots, tests: _tests, vitals: _oldestCopies, notes, ...facts } = whole;
   const problems = facts.incidents.filter((alert) => isProblem(alert, facts.exceptions ?? [], facts.keepOff ?? []));
   const backedUp = notes.backedUp.filter((vmid) => !sight.hides(vmid));
   return {

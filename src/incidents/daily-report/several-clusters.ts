@@ -32,7 +32,7 @@ export function sharedReportCard(scenes: readonly [DailyReportFacts, ...DailyRep
   const reports = scenes.map((scene) => ({ ...reportSections(scene), scene }));
   const silent = reports.filter(isSilent);
   const answering = reports.filter((report) => !isSilent(report));
-  const doubtful = answering.filter(({ outcomes, failedTests }) => outcomes.tone !== 'good' || failedTests > 0);
+  const doubtful = answering.filter(({ outcomes }) => outcomes.tone !== 'good');
   const healthy = answering.filter((one) => one.open.length + one.unproven.length === 0 && !doubtful.includes(one));
   // Alerts that share a card have one cause.
   const openCount = new Set(reports.flatMap(({ open }) => open.map(cardIdOf))).size;

@@ -3,6 +3,7 @@ import { backupCoverageDetector } from '../conditions/backup-coverage.ts';
 import { certificatesDetector } from '../conditions/certificates.ts';
 import { corosyncLinksDetector } from '../conditions/corosync-links.ts';
 import { datastoreMaintenanceDetector } from '../conditions/datastore-maintenance.ts';
+import { failedBackupTestsDetector } from '../conditions/failed-backup-tests.ts';
 import { forgottenMountsDetector } from '../conditions/forgotten-mounts.ts';
 import { stoppedGuestsToAsk } from '../conditions/guest-downtime/polls.ts';
 import { haltedVmsDetector } from '../conditions/halted-vms.ts';
@@ -54,6 +55,7 @@ export const allDetectors: readonly Detector[] = [
   backupRunsDetector,
   exemptGuestsDetector,
   backupCoverageDetector,
+  failedBackupTestsDetector,
   replicationDetector,
   systemDisksDetector,
   forgottenMountsDetector,

@@ -1,3 +1,4 @@
+import type { Json } from '../../core/basics/json.ts';
 import { toMs } from '../../core/basics/time-units.ts';
 import type { Clock } from '../../core/clock.ts';
 import type { Plan, PlannedStep } from '../../core/plans/plan.ts';
@@ -15,6 +16,8 @@ interface GateTools {
   readonly signal: AbortSignal;
   isCancelled(evidence: string): Promise<boolean>;
   onWait(line: string): Promise<void>;
+  /** It gets the result of the probe with which the wait has ended. */
+  onResult(result: Json): Promise<void>;
 }
 
 /**
@@ -31,9 +34,13 @@ export async function waitAtGate({ gate }: PlannedStep, tools: GateTools): Promi
     const lacking = seen.filter(({ state }) => state !== 'done');
     const evidence = lacking.map((answer) => answer.evidence).join('; ');
     throwIfInterrupted(signal);
-    if (lacking.length === 0 || (await tools.isCancelled(evidence))) return undefined;
+    if (lacking.length > 0 && (await tools.isCancelled(evidence))) return undefined;
+    const isTimeUp = clock.now() >= giveUpAt;
+    const result = seen.find((answer) => answer.result !== undefined)?.result;
+    if (result !== undefined && (lacking.length === 0 || isTimeUp)) await tools.onResult(result);
+    if (lacking.length === 0) return undefined;
     if (gate.seconds === 0 || lacking.some(({ gaveUp }) => gaveUp !== undefined)) return evidence;
-    if (clock.now() >= giveUpAt) return `waited ${formatDuration(gate.seconds)} in vain: ${evidence}`;
+    if (isTimeUp) return `waited ${formatDuration(gate.seconds)} in vain: ${evidence}`;
     if (evidence !== shown?.evidence || clock.now() - shown.at >= REPEAT_LINE_MS) {
       shown = { evidence, at: clock.now() };
       await tools.onWait(`waiting: ${evidence}`);

@@ -153,7 +153,8 @@ export class RunJournal {
   /** Ends the step as failed without sending its call. */
   async refuse(n: number, { name, says }: PlannedStep, note: string, stoppedBy?: StoppedBy): Promise<void> {
     const endedAt = this.#parts.clock.now();
-    await this.write({ ...this.#pendingRow(n, name, says), state: 'failed', note, endedAt }, 'result', stoppedBy);
+    const row = { ...this.#pendingRow(n, name, says), result: this.row(n)?.result };
+    await this.write({ ...row, state: 'failed', note, endedAt }, 'result', stoppedBy);
   }
 
   /** Ends a step that turned out not to be needed. Its row says that no call was sent. */

@@ -3,7 +3,9 @@ import type { CallResult, ClusterConnection, ClusterWriter } from '../../core/cl
 import { fail } from '../../core/failure.ts';
 import type { NodeWriter, SshConnection } from '../../core/node-program/nodes.ts';
 import { definitionOf } from '../../core/operations/index.ts';
+import type { ProbedRun } from '../../core/operations/operation.ts';
 import { canonicalJson, isApiCall, isNodeCall, type NodeCall, type RecordWrite } from '../../core/plans/plan.ts';
+import { askGuestAgent } from '../../core/pve/ask-guest-agent.ts';
 import type { Store } from '../../core/store/store.ts';
 import { nodesWithoutSsh } from '../nodes-without-ssh.ts';
 import { compareUnitsWithOriginal } from '../steps/copy-units.ts';
@@ -17,10 +19,11 @@ export interface RoutingWriterParts {
 
 /** Hands each effect of a run to what can do it: the API of its cluster, the nodes of any cluster, or the bot's own records. */
 export function routingWriter(
-  { writer, reader }: Pick<ClusterConnection, 'writer' | 'reader'>,
+  connection: Pick<ClusterConnection, 'writer' | 'reader' | 'observe'>,
   run: string,
   parts: RoutingWriterParts,
 ): ClusterWriter {
+  const { writer, reader } = connection;
   const nodeWriterFor = (call: NodeCall): NodeWriter => parts.ssh.get(call.cluster)?.writer ?? failWithoutSsh(call);
   const openArchive = ({ cluster, archive }: NodeCall): AsyncIterable<Uint8Array> | undefined => {
     if (!archive) return undefined;
@@ -44,7 +47,13 @@ export function routingWriter(
       if (!probeInRun) return writer.probe(probe, trace);
       const { clock, ssh, store } = parts;
       const nodes = ssh.get(writer.name)?.reader ?? nodesWithoutSsh(writer.name);
-      return probeInRun({ run, api: writer, nodes, store, nodeWriterFor }, probe, { ...trace, now: clock.now() });
+      // `info` touches no file system, which may hang in a VM without a network.
+      const askAgent: ProbedRun['askAgent'] = (vm) =>
+        askGuestAgent({ observe: (endpoint) => connection.observe(endpoint), program: nodes }, vm, 'info');
+      return probeInRun({ run, api: writer, nodes, store, askAgent, nodeWriterFor }, probe, {
+        ...trace,
+        now: clock.now(),
+      });
     },
   };
 }

@@ -41,6 +41,13 @@ describe('among several backups', () => {
     backups: [backup(110, 1), backup(110, 11, { volid: volume, ...marks }), backup(110, 35, { protected: true })],
   });
 
+  test('backup delete refuses a failed backup only while it is the newest', async () => {
+    const world = withThree({ verified: 'failed' });
+    expect((await planOf('backup delete', wanted, world)).steps).toHaveLength(1);
+    world.backups.shift();
+    expect((await refusalOf('backup delete', wanted, world)).why).toContain('take over the damage');
+  });
+
   test('backup delete deletes the one that was named', async () => {
     const { steps, risks } = await planOf('backup delete', wanted, withThree());
     expect(steps.map(({ call }) => call)).toMatchObject([

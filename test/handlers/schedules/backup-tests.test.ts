@@ -23,6 +23,6 @@ test('backup-tests tests a different guest each night, and the daily report has 
   await world.polls();
   await world.bot.incidents.tick();
   expect(await world.oscar.reads('Daily report', 'Backup tests')).toMatch(
-    /Backup tests: 110 metabase starts, services not checked \(.*\), 120 staging unpacks, no start tried/,
+    /Backup tests: 110 metabase boots, services not checked \(.*\), 120 staging unpacks, no start tried/,
   );
 });

@@ -28,6 +28,10 @@ async function after(ms: number): Promise<readonly Notice[]> {
   now += ms;
   notices = [];
   const context: ScheduleContext = {
+    hasBudget: async () => true,
+    dueAt: () => 0,
+    onlyWatches: false,
+    testRecords: async () => [],
     cluster: 'off',
     clock: { now: () => now, wait: async () => {} },
     zone: 'Europe/Paris',

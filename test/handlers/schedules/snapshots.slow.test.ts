@@ -18,6 +18,10 @@ describe('snapshot keep on its schedule', () => {
     const notices: Notice[] = [];
     const open: Plan[] = [];
     const context: ScheduleContext = {
+      hasBudget: async () => true,
+      dueAt: () => 0,
+      onlyWatches: false,
+      testRecords: async () => [],
       cluster: 'off',
       clock: { now: () => NOW, wait: async () => {} },
       zone: PARIS,

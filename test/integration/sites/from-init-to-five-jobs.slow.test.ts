@@ -196,6 +196,7 @@ test.each([
       // The stand-in for pveum changes nothing. test/system/life-cycle has one that does.
       ['Run it as root on', 'yes', () => grantOptionalRights(simulator)],
       ['Run it as root on ovh1, ovh2, ovh3, ovh4?', 'yes', () => expect(login.calls()).toHaveLength(2)],
+      ['Test the backups at night?', ''],
       ['Set up a second factor for', 'n'],
       ['Install the bot as a systemd service', 'n'],
     ];
@@ -275,6 +276,7 @@ test('after init, a rollback, a log, SSH access to a VM and a drain need no seco
     ['Which of these do you allow?', 'all'],
     ['Run it as root on', 'yes'],
     ['Run it as root on pve1, pve2?', 'yes', allowWhatTheScriptAllows],
+    ['Test the backups at night?', ''],
     ['Set up a second factor for', 'n'],
     ['Install the bot as a systemd service', 'n'],
   ]);

@@ -16,7 +16,7 @@ test('of each other run, the steps that it works on now are known', async () => 
     requests: async () => requests,
     steps: async () => [row(3, { name: 'install-ovh1', state: 'intent' })],
   };
-  const plans = await readPlansUnderWay(store as never, 'off', 'r1', 0);
+  const plans = await readPlansUnderWay(store as never, 'off', ['r1'], 0);
   expect(plans.map(({ current }) => current?.steps.map(({ name }) => name))).toEqual([
     ['start'],
     [],

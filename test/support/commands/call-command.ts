@@ -178,6 +178,7 @@ export const noAlerts: AlertReader = {
   systems: async () => [],
   outcomes: async () => [],
   hasAgentAnswered: async () => false,
+  backupTests: async () => ({ isScheduled: false, records: [], refusals: [] }),
   backupNights: async () => ({ last: '', guests: {} }),
 };
 const noBooks: KeptRecords = { entries: async () => [], entry: async () => undefined };

@@ -81,6 +81,7 @@ const installed = await type('init', [
   ['Which of these do you allow', 'all'],
   YES,
   YES,
+  ['Test the backups at night', ''],
   ['as a systemd service', ''],
 ]);
 match(installed, /Now it is checked:\s+((WARN|\?) .*\n)*OFF .*vm create.*\nok +\d+ checks passed.*\n\n/);

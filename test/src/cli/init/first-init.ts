@@ -38,6 +38,7 @@ people:
     await person.answers('Run it as root on', 'no');
     await person.answers('Paste the last line', cluster.token('bascule@pve!operate'));
     await person.answers('Take these?', '');
+    await person.answers('Test the backups at night?', '');
     return person;
   }
 

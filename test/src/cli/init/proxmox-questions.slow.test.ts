@@ -24,6 +24,7 @@ test('a wrong answer is asked again, with a sentence that says what to do', asyn
   await person.answers('Take these?', '');
   await person.answers('Chat wakes nobody at night.', '');
   await person.answers('Who else may approve changes?', 'nobody');
+  await person.answers('Test the backups at night?', '');
   await person.sees('All is well. To start the bot: npm run --silent bascule -- start');
   expect(await person.ended).toBe(0);
   expect(config()).not.toContain('readonly');

@@ -68,6 +68,7 @@ test('init retries and remembers your SSH login, makes one token, asks anew afte
   await second.answers('Run it as root on ovh1, ovh2, ovh3, ovh4?', 'yes');
   await second.answers('Run it as root on', 'skip');
   await second.sees('Skipped: ovh3.');
+  await second.answers('Test the backups at night?', 'n');
   expect(await second.ended, second.said()).toBe(0);
   expect(login.scriptOn('ovh4')).toContain('/etc/bascule-node.json 200 <<');
   expect(cluster().admin).toEqual({ login: 'alice', via: 'alice@gate.invalid' });

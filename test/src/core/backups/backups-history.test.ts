@@ -81,7 +81,10 @@ test.each([
   ['only a newer backup has passed', [failed(20, 30), passed(80, 90)]],
   ['only the first of two failures has an answer', [failed(10, 15), passed(20, 25), failed(40, 50)]],
 ])('a verification is kept if %s', (_, results) => {
-  expect(verificationsToKeep([made(5), verified(60, 70), damaged(65, 70)], results)).toEqual([passed(60, 70)]);
+  expect(verificationsToKeep([made(5), verified(60, 70), damaged(65, 70)], results)).toEqual([
+    { ...failed(65, 70), isVerification: true },
+    passed(60, 70),
+  ]);
 });
 
 test('no card claims that a backup without the system disk is usable', () => {

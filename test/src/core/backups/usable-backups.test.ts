@@ -46,8 +46,20 @@ const passed = (of: number, at: number) => ({ ...failed(of, at), passed: true })
 const undated = (of: number, at: number) => ({ ...failed(of, at), isUndated: true });
 const file = (at: number) => ({ ...made(at), volid: `nas:backup/vzdump-lxc-103-${at}.tar.zst` });
 
+const failedOnServer = (of: number, at: number) => ({ ...failed(of, at), isVerification: true });
+
+test('a failed verification is kept once, with the backups that passed in the same task', () => {
+  const listed = [onServer(10, 'failed', 30), onServer(20, 'ok', 30)];
+  const kept = verificationsToKeep(listed, []);
+  expect(kept).toEqual([failedOnServer(10, 30), passed(20, 30)]);
+  expect(verificationsToKeep(listed, kept)).toEqual([]);
+});
+
 // biome-ignore format: this is a table
 test.each([
+  ['a failed verification outlives its backup', [onServer(20), onServer(40)], [failedOnServer(10, 30)], []],
+  ['a newer backup that passes ends its doubt', [onServer(40), onServer(60)], [failedOnServer(10, 30), passed(40, 50)], [40, 60]],
+  ['so does one that passed in the same verification', [onServer(40)], [failedOnServer(10, 30), passed(20, 30)], [40]],
   ['a failure puts older and newer ones in doubt', [onServer(10, 'ok', 30), onServer(20), onServer(40)], [failed(20, 30)], []],
   ['the doubt outlives the tested one', [onServer(10), onServer(40)], [failed(20, 30)], []],
   ['an earlier pass proves nothing', [onServer(10)], [passed(10, 15), failed(20, 30)], []],
@@ -72,9 +84,9 @@ test.each([
   ['answers a failure', onServer(40, 'ok', 50), [failed(20, 30)], [passed(40, 50)]],
   ['is of the failed backup', onServer(20, 'ok', 60), [failed(20, 30), passed(40, 50)], [passed(20, 60)]],
   ['is too early', onServer(10, 'ok', 25), [failed(20, 30)], []],
-  ['has failed', onServer(40, 'failed', 50), [failed(20, 30)], []],
+  ['has failed', onServer(40, 'failed', 50), [failed(20, 30)], [failedOnServer(40, 50)]],
   ['is kept already', onServer(10, 'ok', 50), [failed(20, 30), passed(10, 50)], []],
   ['follows another answer', onServer(60, 'ok', 70), [failed(20, 30), passed(40, 50)], []],
-])('a verification is kept only if it ends a doubt: it %s', (_, listed, results, kept) => {
+])('a verification is kept only if it begins or ends a doubt: it %s', (_, listed, results, kept) => {
   expect(verificationsToKeep([listed], results)).toEqual(kept);
 });

@@ -38,5 +38,5 @@ test('no receive is ended unasked while changes are held after an older store', 
     clock: { now: () => 0 },
   };
   const schedule = { ...unfinishedReceives, run: () => expect.unreachable() };
-  expect(await runSchedule(schedule, 'off', parts as never)).toBe('ran');
+  expect(await runSchedule(schedule, 'off', parts as never, () => 0)).toBe('ran');
 });

@@ -27,7 +27,7 @@ describe('a gate of two probes, of which the first is open', () => {
     const shown: string[] = [];
     const tools = { journal, clock, signal: context.signal, isCancelled: async () => isCancelled };
     const step = { ...reboot, gate: { probes: [first, probe], seconds } };
-    const said = await waitAtGate(step, { ...tools, onWait: async (line) => void shown.push(line) });
+    const said = await waitAtGate(step, { ...tools, onResult: async () => {}, onWait: async (line) => void shown.push(line) });
     expect([said, clock.elapsedMs / 1000, shown.length]).toEqual([objection && expect.stringMatching(objection), waited, lines]);
   });
 });

@@ -70,18 +70,22 @@ function world(steps: readonly PlannedStep[], filling: PlaceholderValues = FILLI
       probe: (call: NodeCall, run: string) => looked(`lab probe ${run}`, call),
     },
   } as unknown as SshConnection;
-  const writer = routingWriter({ writer: off, reader: () => fakeView(fourNodes()) }, filling.run, {
-    store: {
-      keptRecord: async (name, key) => shelf.get(`${name} ${key}`),
-      writeRecord: async (entry, entries) => {
-        audit.push(...entries);
-        if (entry.value === null) shelf.delete(`${entry.shelf} ${entry.key}`);
-        else shelf.set(`${entry.shelf} ${entry.key}`, entry);
+  const writer = routingWriter(
+    { writer: off, observe: () => expect.unreachable(), reader: () => fakeView(fourNodes()) },
+    filling.run,
+    {
+      store: {
+        keptRecord: async (name, key) => shelf.get(`${name} ${key}`),
+        writeRecord: async (entry, entries) => {
+          audit.push(...entries);
+          if (entry.value === null) shelf.delete(`${entry.shelf} ${entry.key}`);
+          else shelf.set(`${entry.shelf} ${entry.key}`, entry);
+        },
       },
+      ssh: new Map([['lab', lab]]),
+      clock: { now: () => 7, wait: async () => undefined },
     },
-    ssh: new Map([['lab', lab]]),
-    clock: { now: () => 7, wait: async () => undefined },
-  });
+  );
   const plan = { cluster: 'off', steps } as unknown as Plan;
   return { writer: restrictToApprovedPlan(writer, plan, filling), done, shelf, audit };
 }

@@ -1,0 +1,120 @@
+import { isAccepted } from '../../../src/core/alerts/accepted.ts';
+import { ALERT_KEYS } from '../../../src/core/alerts/alert-keys.ts';
+import { openMembers } from '../../../src/core/alerts/members.ts';
+import type { News } from '../../../src/core/alerts/news.ts';
+import { isKind, KINDS } from '../../../src/core/alerts/news-kinds.ts';
+import { exceeds } from '../../../src/core/alerts/severity.ts';
+import { secondsForTest } from '../../../src/core/backups/restore-tests/duration.ts';
+import { MIB } from '../../../src/core/basics/byte-units.ts';
+import { HOUR, toSeconds } from '../../../src/core/basics/time-units.ts';
+import { changesOfPlan } from '../../../src/core/changes/step-changes.ts';
+import type { BackupJob, Guest } from '../../../src/core/cluster/cluster.ts';
+import type { PlanContext } from '../../../src/core/commands/command.ts';
+import { fail } from '../../../src/core/failure.ts';
+import { isNodeMaintenance } from '../../../src/core/plans/locks.ts';
+import { backupJobIncludes } from '../../../src/core/pve/backup-jobs.ts';
+import { formatAge, formatBytes, formatPercent } from '../../../src/core/text/format.ts';
+import { backupJobsIfPermitted } from '../../guest/backups.ts';
+import { freeMemoryOf } from '../../guest/placement/hardware.ts';
+import type { ResolvedCopy } from '../../guest/restore/plan-copy.ts';
+
+/** A test must take nothing that the guests of its node need. Nobody watches a scheduled one, so it keeps a margin. */
+
+const MEMORY_KEPT_FREE = 0.1;
+/** This is what Proxmox gives a guest whose config names no memory. */
+const DEFAULT_MEMORY_MIB = 512;
+const DEFAULT_STORAGE_FULL = 0.9;
+
+/** Says why the copy must not boot on its node. QEMU takes all of its memory, a container about what its original uses. */
+export async function whyMemoryLacks(
+  original: Guest,
+  { archived, copy }: ResolvedCopy,
+  { asker, everything }: PlanContext,
+): Promise<string | undefined> {
+  const node = (await everything.nodes()).find(({ name }) => name === copy.node);
+  if (!node?.memoryTotal) return asker.schedule ? `It is unknown how much memory ${copy.node} has free` : undefined;
+  const limit = (archived.setup.memory ?? DEFAULT_MEMORY_MIB) * MIB;
+  const needs = original.type === 'lxc' && original.memoryUsed ? Math.min(limit, original.memoryUsed) : limit;
+  const free = freeMemoryOf(node);
+  const reserve = asker.schedule ? node.memoryTotal * MEMORY_KEPT_FREE : 0;
+  if (needs + reserve <= free) return undefined;
+  const kept = reserve > 0 ? `, of which ${formatBytes(reserve)} must stay free` : '';
+  return `The copy needs ${formatBytes(needs)} of memory, and ${copy.node} has ${formatBytes(free)} free${kept}`;
+}
+
+/** A job that begins while the copy is there would back it up, and lock it meanwhile. */
+export function assertNoJobTakesCopy(chosen: ResolvedCopy, context: PlanContext, what: string): void {
+  const begins = describeJobThatBegins(chosen.jobs, chosen, context);
+  if (begins) refuseForNow(what, `${begins} and would back up the copy as well`, 'ask again when that job has ended');
+}
+
+function describeJobThatBegins(jobs: readonly BackupJob[], { backup }: ResolvedCopy, { clock }: PlanContext) {
+  const now = toSeconds(clock.now());
+  const job = jobs.find(({ nextRun = 0 }) => nextRun > now && nextRun < now + secondsForTest(backup));
+  return job && `Backup job ${job.id} begins in ${formatAge((job.nextRun ?? now) - now)}`;
+}
+
+/** The schedule tries again in the same night. */
+const refuseForNow = (what: string, why: string, next = 'try again later'): never =>
+  fail('conflict', { what, why, next, passesWithin: HOUR });
+
+export async function assertScheduledTestFits(chosen: ResolvedCopy, context: PlanContext, what: string) {
+  const tooFull = whyStorageGetsTooFull(chosen, context);
+  if (tooFull) fail('conflict', { what, why: tooFull, next: 'free space there' });
+  const busy = (await whyNodeIsBusy(chosen, context)) ?? (await whyNodeIsInTrouble(chosen.copy.node, context));
+  if (busy) refuseForNow(what, busy);
+}
+
+/** Proxmox says how full the disks are only for running containers. Any other disk may be written in full. */
+function whyStorageGetsTooFull({ archived, backup, copy, detail, room }: ResolvedCopy, { defaults }: PlanContext) {
+  const { free, id, total } = room.storage;
+  if (free === undefined || !total) return `It is unknown how much space ${id} of ${copy.node} has free`;
+  const sizes = archived.disks
+    .filter(({ held, storage }) => held && storage)
+    .map(({ key, size }) => (key === 'rootfs' && room.storage.type !== 'lvm' && detail?.disk) || size);
+  const needs = Math.max(
+    backup.size,
+    sizes.reduce((sum, size) => sum + size, 0),
+  );
+  const level = defaults.storageFull ?? DEFAULT_STORAGE_FULL;
+  if ((total - free + needs) / total < level) return undefined;
+  return `The copy needs up to ${formatBytes(needs)} of space, which would fill ${id} of ${copy.node} beyond its warning level of ${formatPercent(level)}`;
+}
+
+async function whyNodeIsBusy(chosen: ResolvedCopy, context: PlanContext): Promise<string | undefined> {
+  const { everything } = context;
+  const { node } = chosen.copy;
+  const [plans, running, guests, jobs = []] = await Promise.all([
+    context.underWay(),
+    everything.runningBackups(node),
+    everything.guests(),
+    backupJobsIfPermitted(() => everything.backupJobs()),
+  ]);
+  if (plans.some(isNodeMaintenance)) return 'A node is being drained, updated or rebooted';
+  if (plans.flatMap(changesOfPlan).some(({ kind }) => kind === 'recover')) return 'A guest is being recovered';
+  if (running.length > 0) return `A backup is running on ${node}`;
+  const own = guests.filter((guest) => guest.node === node);
+  const ofNode = jobs.filter((job) => job.enabled && own.some((guest) => backupJobIncludes(job, guest)));
+  return describeJobThatBegins(ofNode, chosen, context);
+}
+
+async function whyNodeIsInTrouble(node: string, { monitored, reader }: PlanContext): Promise<string | undefined> {
+  if (!monitored) return undefined;
+  const [open, exceptions] = await Promise.all([
+    monitored.alerts.list({ cluster: reader.name, states: ['open'] }),
+    monitored.alerts.exceptions(reader.name),
+  ]);
+  const problems = open.filter((alert) => !isAccepted(exceptions, alert)).flatMap(openMembers);
+  const trouble = problems.find((news) => troublesNode(news, node));
+  return trouble && `An alert about ${node} is open (${trouble.kind})`;
+}
+
+/** A warning of a worn drive or a wrong clock can stand for months, and a test makes it no worse. */
+function troublesNode({ incident, kind, node: about, nodes = [], severity }: News, node: string): boolean {
+  const isError = exceeds(severity, 'warning');
+  if (kind === 'ceph-health') return isError;
+  if (about !== node && !nodes.includes(node)) return false;
+  if (kind === 'host-trouble') return isError || incident === ALERT_KEYS.ofNode.of({ node, matter: 'load' });
+  if (kind === 'drive-trouble') return isError;
+  return KINDS[kind].topic === 'node' || isKind(kind, 'zfs-degraded', 'san-trouble');
+}

@@ -1,0 +1,56 @@
+import { expect, test } from 'vitest';
+import { GIB } from '../../../../src/core/basics/byte-units.ts';
+import type { World } from '../../../support/fakes/bot-world.ts';
+import { MINUTE, openSite, passes, runsEnd, turnClocks, vm } from './site.ts';
+
+const SCHEDULED = { config: { automations: { 'backup-tests': {} } } };
+const HOUR = 60 * MINUTE;
+
+async function scheduleRuns(world: World) {
+  world.bot.schedules.tick();
+  await world.bot.schedules.settled();
+  await runsEnd(world);
+  const { records, refusals } = await world.bot.incidents.backupTests('off');
+  return { tested: records.length, why: refusals[0]?.why };
+}
+
+/** Tests begin at 10:10. */
+const untilNight = (world: World) => passes(world, 18.5 * HOUR);
+
+// biome-ignore format: this is a table
+test.each<[string, (world: World) => void, RegExp]>([
+  ['a tenth of the memory would not stay free', (world) => { world.guest(100)!.config['memory'] = 22_000; }, /must stay free/],
+  ['the storage would pass its warning level', (world) => { world.guest(100)!.config['scsi0'] = 'local-lvm:vm-100-disk-0,size=320G'; }, /warning level of 90/],
+])('a scheduled test does not run where %s, and says so', async (_, arrange, why) => {
+  const world = await openSite([vm(100, 'erp')], SCHEDULED);
+  arrange(world);
+  world.simulator.backups.addRunOfEachJob();
+  await untilNight(world);
+  expect(await scheduleRuns(world)).toEqual({ tested: 0, why: expect.stringMatching(why) });
+});
+
+test('a guest whose test would always run past 07:00 is named', async () => {
+  const world = await openSite([vm(100, 'erp')], SCHEDULED);
+  for (const backup of world.simulator.backups.of(100)) backup.size = 400 * GIB;
+  await untilNight(world);
+  expect(await scheduleRuns(world)).toEqual({ tested: 0, why: expect.stringContaining('past 07:00') });
+});
+
+test('a night that was missed is not made up for by day', async () => {
+  const world = await openSite([vm(100, 'erp')], SCHEDULED);
+  await passes(world, 23 * HOUR);
+  expect(await scheduleRuns(world)).toEqual({ tested: 0, why: undefined });
+});
+
+test('a scheduled test waits for a backup on its node, and runs later that night', async () => {
+  const world = await openSite([vm(100, 'erp')], SCHEDULED);
+  await passes(world, 18 * HOUR);
+  const backup = Promise.withResolvers<void>();
+  world.simulator.tasks.start({ node: 'pve', type: 'vzdump', id: '' }, () => backup.promise);
+  turnClocks(world, 30 * MINUTE);
+  expect(await scheduleRuns(world)).toEqual({ tested: 0, why: 'A backup is running on pve' });
+  backup.resolve();
+  await expect.poll(() => world.simulator.tasks.of('pve').some(({ status }) => status === 'running')).toBe(false);
+  turnClocks(world, 11 * MINUTE);
+  expect(await scheduleRuns(world)).toEqual({ tested: 1, why: undefined });
+});

@@ -1,0 +1,45 @@
+import { expect, test } from 'vitest';
+import { guestsToTest } from '../../../../handlers/backup/restore-test/turns.ts';
+import type { TestRecord } from '../../../../src/core/backups/restore-tests/records.ts';
+
+const DAY = 86_400_000;
+const NOW = 1000 * DAY;
+const tested = (daysAgo: number, failures = 0): Partial<TestRecord> => {
+  const at = NOW - daysAgo * DAY;
+  return {
+    testedAt: at,
+    failure: failures ? { at, count: failures, lacks: 'booted', why: '', backupAt: 0 } : undefined,
+  };
+};
+
+// biome-ignore format: this is a table
+test.each<[string, (Partial<TestRecord> | undefined)[], number[]]>([
+  ['the longest untested come first', [tested(22), undefined, tested(25)], [1, 2, 0]],
+  ['a guest rests for 21 days', [tested(20.9), tested(21)], [1]],
+  ['a first failure is tried again before all others', [undefined, tested(1, 1)], [1, 0]],
+  ['but not in the same night', [tested(0, 1)], []],
+  ['a second failure waits for its turn', [tested(1, 2), tested(21, 2)], [1]],
+  ['a small site has one test a night', [tested(0), undefined], []],
+  ['a second try that fails is not that one', [tested(0, 2), undefined], [1]],
+  ['a guest that is late comes all the same', [tested(0), tested(27), tested(28)], [2]],
+  ['a test without a verdict lets the others go first', [{ unfinished: { at: NOW - DAY, why: '' } }, tested(22)], [1, 0]],
+])('%s', (_, known, tonight) => {
+  const records = new Map(known.flatMap((one, vmid) => (one ? [[vmid, { vmid, name: '', mac: '', ...one }] as const] : [])));
+  const turns = guestsToTest(known.map((_one, vmid) => ({ vmid })), records, { now: NOW, nightBeganAt: NOW, since: NOW });
+  expect(turns.filter(({ isForTonight }) => isForTonight).map(({ guest }) => guest.vmid)).toEqual(tonight);
+});
+
+test.each([1, 28, 29, 57, 90])('with three tests a night, none of %i guests waits for more than 31 days', (count) => {
+  const guests = Array.from({ length: count }, (_, vmid) => ({ vmid }));
+  const records = new Map<number, TestRecord>();
+  const waitOf = (vmid: number, now: number) => (now - (records.get(vmid)?.testedAt ?? NOW)) / DAY;
+  for (let now = NOW; now < NOW + 100 * DAY; now += DAY) {
+    expect(Math.max(...guests.map(({ vmid }) => waitOf(vmid, now)))).toBeLessThanOrEqual(30);
+    for (let budget = 3; budget > 0; budget--) {
+      const next = guestsToTest(guests, records, { now, nightBeganAt: now, since: NOW }).find(
+        (one) => one.isForTonight,
+      );
+      if (next) records.set(next.guest.vmid, { ...next.guest, name: '', mac: '', testedAt: now });
+    }
+  }
+});

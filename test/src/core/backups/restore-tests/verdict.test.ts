@@ -1,0 +1,37 @@
+import { expect, test } from 'vitest';
+import { judgeTest } from '../../../../../src/core/backups/restore-tests/verdict.ts';
+import { startStep, stopStep } from '../../../../../src/core/operations/guest/power.ts';
+import { restoreStep } from '../../../../../src/core/operations/guest/restore.ts';
+import type { PlannedStep } from '../../../../../src/core/plans/plan.ts';
+import type { StepRecord } from '../../../../../src/core/plans/request.ts';
+
+const vm = { node: 'pve', type: 'qemu', vmid: 900, name: 'copy' } as const;
+const restore = restoreStep(vm, 'backup', {});
+const CT = [restore, startStep({ ...vm, type: 'lxc' }), stopStep(vm)];
+const VM = [restore, startStep(vm), stopStep(vm)];
+const AWAITED = VM.with(2, { ...stopStep(vm), gate: { probes: [], seconds: 600 } } as never);
+
+const row = (name: string, state: StepRecord['state'], more: Partial<StepRecord> = {}): StepRecord => ({
+  ...{ name, state, says: '', note: '', sent: 1 },
+  ...more,
+});
+const started = [row('restore', 'undone'), row('start', 'undone')];
+const agent = (says: string) => [...started, row('stop', 'failed', { result: { agent: says } })];
+
+// biome-ignore format: this is a table
+test.each<[string, PlannedStep[], StepRecord[], object]>([
+  ['an agent that answers proves a boot, even if the clean-up fails', AWAITED, agent('answers'), { proof: 'booted' }],
+  ['a silent agent fails the test', AWAITED, agent('silent'), { lacks: 'booted' }],
+  ['an agent that may not be asked proves only a start', AWAITED, agent('refused'), { proof: 'started' }],
+  ['a node that does not answer proves nothing', AWAITED, agent('unknown'), { state: 'unfinished' }],
+  ['nor does a wait that was cut short', AWAITED, started, { state: 'unfinished' }],
+  ['a VM without an agent has only started', VM, started, { proof: 'started' }],
+  ['a container that runs has booted', CT, started, { proof: 'booted' }],
+  ['a backup that was not started has only unpacked', [restore], [row('restore', 'done')], { proof: 'unpacked' }],
+  ['a start may fail', VM, [row('restore', 'undone'), row('start', 'failed')], { lacks: 'started' }],
+  ['so may the restore', VM, [row('restore', 'failed')], { lacks: 'unpacked' }],
+  ['a call that was never sent is no failure', VM, [row('restore', 'failed', { sent: 0 })], { state: 'unfinished' }],
+  ['nor is an unknown result', VM, [row('restore', 'in-doubt')], { state: 'unfinished' }],
+])('%s', (_, steps, rows, verdict) => {
+  expect(judgeTest({ steps }, rows)).toMatchObject(verdict);
+});
