@@ -103,7 +103,7 @@ readonly: true
 #         longest: 90d                           # never allows access with no end
 #         sudo: true                             # people may ask for it; false: nobody gets sudo from the bot
 #         jump: { node: ovh1, host: ovh1.example.org }   # jump host; host is its address for people outside
-#         removedKeys: apply                     # a key removed from GitHub is removed at once; default: ask
+#         removedKeys: ask                       # ask before a key removed from GitHub is removed; default: apply
 #       snapshots:                               # on a schedule; Bascule deletes only snapshots that it made
 #         - { tags: [prod], keep: { hourly: 36h, daily: 5d, monthly: 2mo } }
 #       proxy: { vmid: 101, template: site.conf, addresses: [203.0.113.10] }  # for proxy add: docs/reference/web-sites.md

@@ -28,7 +28,8 @@ export const oldAccessCheck = defineCheck({
     const risks = await Promise.all(changes.filter(stays).map((change) => findDangers(change, valid, context)));
     if (risks.flat().length === 0) return {};
     const copy = changes.find((change) => change.kind === 'create');
-    const note = 'Once the guest runs, the bot checks who can log in, and reports what differs where alerts go.';
+    const note =
+      'Once the guest runs, the bot closes ended access again, and reports what else differs where alerts go.';
     return { risks: risks.flat(), notes: [(copy && (await whyNotChecked(copy, context))) ?? note] };
   },
 });

@@ -180,7 +180,7 @@ class KeyCheck {
     post: (note: string) => Promise<void>,
   ): Promise<string | undefined> {
     const { clock, defaults, reader } = this.#context;
-    const gone = changes.filter(({ removed }) => removed.some(({ refused }) => refused === undefined));
+    const gone = changes.filter(({ grant, removed }) => !grant.adopted && removed.some(({ refused }) => !refused));
     if (defaults.ssh.removedKeys !== 'apply' || gone.length === 0) return this.#noteOf(notice);
     const guests = await reader.guests();
     const running = gone.filter(({ grant }) =>

@@ -108,7 +108,7 @@ const portLines = ({ port }: GrantIntent): readonly string[] =>
 function describeAccountSetup({ account, waits }: GrantIntent): string {
   if (account === 'new') return 'The account is created, without a password.';
   if (waits) return 'The account is created if there is none.';
-  return 'The account exists already. Other keys in it stay.';
+  return 'The account exists already.';
 }
 
 function describePlannedEnd({ at, intent }: Plan<GrantIntent>): string {

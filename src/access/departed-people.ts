@@ -19,6 +19,7 @@ import type { Store } from '../core/store/store.ts';
 import { asCode, cardText } from '../core/text/card-text.ts';
 import { capitalize } from '../core/text/format.ts';
 import { joinText } from '../core/text/parts.ts';
+import type { Membership } from './departures.ts';
 import type { People } from './people.ts';
 
 interface DepartureParts {
@@ -28,6 +29,8 @@ interface DepartureParts {
   readonly kept: Pick<KeptRecords, 'entries'>;
   readonly store?: Pick<Store, 'request'>;
   readonly clock: Pick<Clock, 'now'>;
+  /** It gets the answers about everybody for whom all chats have answered. */
+  readonly onAnswers?: (answers: readonly Membership[]) => Promise<void>;
 }
 
 const queuedSchema = z.object({ kind: z.string(), grant: grantSchema });
@@ -42,15 +45,24 @@ export async function examinePeople(parts: DepartureParts): Promise<DoctorFindin
   ].filter(({ until }) => until === undefined || parseStamp(until) > clock.now());
   const byPerson = Map.groupBy(grants, ({ person }) => people.currentId(person));
   const findings: DoctorFinding[] = [];
-  for (const id of new Set([...byPerson.keys(), ...people.listed.map((person) => person.id)]))
-    findings.push(await examinePerson(id, byPerson.get(id) ?? [], parts));
+  const answers: Membership[] = [];
+  for (const id of new Set([...byPerson.keys(), ...people.listed.map((person) => person.id)])) {
+    const answer = await askChats(id, parts);
+    findings.push(await examinePerson(id, byPerson.get(id) ?? [], answer, parts));
+    if (answer.membership) answers.push(answer.membership);
+  }
+  await parts.onAnswers?.(answers);
   return findings;
 }
 
-async function examinePerson(id: string, grants: readonly Grant[], parts: DepartureParts): Promise<DoctorFinding> {
+async function examinePerson(
+  id: string,
+  grants: readonly Grant[],
+  { left, failure }: ChatAnswers,
+  parts: DepartureParts,
+): Promise<DoctorFinding> {
   const { chats, config, people } = parts;
   const about = `access of ${id}`;
-  const { left, failure } = await askChats(id, parts);
   const entry = config.people[id];
   // Somebody who is taken out of the config, or whose chat was replaced, keeps their grants. No chat can be asked.
   const platforms = Object.keys(people.accountsOf(id)) as Platform[];
@@ -94,12 +106,21 @@ async function wasRemovedWholly(id: string, { kept, store }: DepartureParts): Pr
   return request?.state === 'done' && left?.length === 0 && !unchecked && !unread;
 }
 
-async function askChats(id: string, { chats, people }: DepartureParts) {
+interface ChatAnswers {
+  readonly left: readonly Platform[];
+  readonly failure: PlainFailure | undefined;
+  readonly membership?: Membership;
+}
+
+async function askChats(id: string, { chats, people }: DepartureParts): Promise<ChatAnswers> {
+  const accounts: string[] = [];
   const left: Platform[] = [];
   let failure: PlainFailure | undefined;
   for (const chat of chats) {
     const account = people.accountsOf(id)[chat.platform];
-    if (account === undefined || !chat.hasLeft) continue;
+    if (account === undefined) continue;
+    accounts.push(`${chat.platform}:${account}`);
+    if (!chat.hasLeft) continue;
     try {
       people.noteMembership(chat.platform, account, await chat.hasLeft(account));
     } catch (error) {
@@ -109,5 +130,10 @@ async function askChats(id: string, { chats, people }: DepartureParts) {
     // While a chat cannot be asked, its last answer holds.
     if (people.hasLeft(chat.platform, account)) left.push(chat.platform);
   }
-  return { left, failure };
+  if (failure || accounts.length === 0) return { left, failure };
+  return {
+    left,
+    failure,
+    membership: { person: id, accounts: accounts.join(), hasLeft: left.length === accounts.length },
+  };
 }

@@ -1,7 +1,12 @@
+import { appendFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { demoWorld } from '../../adapters/simulator/cluster/demo-world.ts';
+import { accessEnded } from '../../handlers/schedules/access-ended.ts';
+import type { World } from '../support/fakes/bot-world.ts';
+import { openTestWorld } from '../support/fakes/test-world.ts';
 import { useRealTime } from '../support/setup/time.ts';
 import { openContainerLogins } from './node/container-logins.ts';
-import { openRealNode, type RealNode, reasonToSkip, STAGE_TIMEOUT, VMID } from './node/real-node.ts';
+import { openRealNode, type RealNode, ran, reasonToSkip, STAGE_TIMEOUT, VMID } from './node/real-node.ts';
 
 /** The end of access in a real container, as its own sshd, PAM, sudo and cron see it. */
 
@@ -21,37 +26,60 @@ describe.skipIf(reasonToSkip())('in a real container', () => {
   }
   const marker = 'bascule:run-1';
 
-  test('a lock', async () => {
+  /** The real node program answers for the accounts of the container, and the simulator for all else. */
+  async function openBot(): Promise<World> {
+    const spec = demoWorld('9.2');
+    spec.guests?.push({ vmid: VMID, name: 'site', node: 'ovh1' });
+    const world = await openTestWorld({ ssh: true, automations: [accessEnded], simulator: { speed: 0, world: spec } });
+    appendFileSync(`/etc/pve/lxc/${VMID}.conf`, `net0: ${world.guest(VMID)!.config['net0']}\n`);
+    const program = world.simulator.nodeProgram('ovh1');
+    const simulated = program.answer.bind(program);
+    program.answer = (input) => {
+      const { verb, args } = JSON.parse(input.toString());
+      return verb.startsWith('ct.') && args.vmid === VMID
+        ? ran('/usr/local/sbin/bascule-node', [], input)
+        : simulated(input);
+    };
+    return world;
+  }
+
+  test('her own key opens nothing after the end, her work goes on without sudo, and an extension lets her in again', async () => {
+    const world = await openBot();
     const [desk, laptop] = [logins.newKey('desk'), logins.newKey('laptop')];
-    const dana = { user: 'dana', marker };
-    await ask('ct.user.ensure', { ...dana, sudo: true });
-    await ask('ct.keys.set', { ...dana, lines: [`${desk} ${marker}`] });
-    expect(await logins.ssh('desk', 'dana@ct', 'id -un')).toBe('dana\n');
-    const session = logins.openSession('desk', 'dana');
+    const logIn = (key: string, command: string) => logins.ssh(key, 'alice-hub@ct', command);
+    const tunnel = (key: string) => logins.ssh(key, '-W', '127.0.0.1:22', 'alice-hub@ct');
+    world.github.change('alice-hub', desk);
+    await world.oscar.says(`ssh grant @alice ${VMID} sudo:yes for:1h jump:no`);
+    await world.nina.clicks('Approve', `CT ${VMID}`);
+    await world.becomes('done', 'ssh grant');
+
+    const session = logins.openSession('desk', 'alice-hub');
     expect(await session('/opt/sudo -n id -u')).toBe('0');
     await session(`echo '${laptop}' >> .ssh/authorized_keys; nohup sleep 4242 > /dev/null 2>&1 & echo started`);
-    const crontab = '/var/spool/cron/crontabs/dana';
+    const crontab = '/var/spool/cron/crontabs/alice-hub';
     realNode.inside(
       'sh',
       '-c',
-      `echo '@reboot id -un > /tmp/dump' > ${crontab}; chown dana ${crontab}; chmod 600 ${crontab}`,
+      `umask 077; echo '@reboot id -un > /tmp/dump' > ${crontab}; chown alice-hub ${crontab}`,
     );
-    const tunnel = () => logins.ssh('laptop', '-W', '127.0.0.1:22', 'dana@ct');
-    expect(await tunnel()).toContain('SSH-2.0');
+    expect(await tunnel('laptop')).toContain('SSH-2.0');
+    await world.oscar.says(`ssh extend @alice ${VMID} for:8h`);
+    await world.becomes('waiting', 'ssh extend');
 
-    await ask('ct.keys.set', { ...dana, lines: [] });
-    await ask('ct.user.ensure', { ...dana, sudo: false, lock: true });
-
-    expect(await logins.ssh('laptop', 'dana@ct', 'id -un')).toContain('Permission denied');
-    expect(await tunnel()).toContain('Permission denied');
+    world.clock.passes(61 * 60_000);
+    await world.runs('access-ended');
+    await world.becomes('done', 'ssh revoke');
+    expect(await logIn('laptop', 'true')).toContain('Permission denied');
+    expect(await tunnel('laptop')).toContain('Permission denied');
     expect(await session('/opt/sudo -n id -u')).toContain('a password is required');
-    expect(realNode.inside('ps', '-eo', 'user,args')).toMatch(/dana +sleep 4242/);
+    expect(realNode.inside('pgrep', '-a', '-u', 'alice-hub')).toContain('sleep 4242');
     realNode.inside('/usr/sbin/cron');
-    await expect.poll(() => realNode.inside('sh', '-c', 'cat /tmp/dump || :')).toBe('dana\n');
+    await expect.poll(() => realNode.inside('sh', '-c', 'cat /tmp/dump || :')).toBe('alice-hub\n');
 
-    await ask('ct.keys.set', { ...dana, lines: [`${desk} ${marker}`] });
-    expect(await logins.ssh('desk', 'dana@ct', 'echo $SHELL')).toBe('/bin/bash\n');
-    expect(await logins.ssh('laptop', 'dana@ct', 'id -un')).toContain('Permission denied');
+    await world.nina.clicks('Approve', 'extend sudo');
+    await world.becomes('done', 'ssh extend');
+    expect(await logIn('desk', 'echo $SHELL; /opt/sudo -n id -u')).toBe('/bin/bash\n0\n');
+    expect(await logIn('laptop', 'true')).toContain('Permission denied');
   });
 
   test('a new account inherits no ageing, and another person gets another home under its name', async () => {

@@ -1,3 +1,4 @@
+import { hasOurLock } from '../../../src/core/node-program/guest-logins.ts';
 import type { CtKey, CtUser } from '../../../src/core/node-program/nodes.ts';
 import { parseStamp } from '../../../src/core/plans/plan.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
@@ -51,10 +52,12 @@ export function describeAccount(
   if (!grant && !allowsLogin) return undefined;
   const lines: Line[] = [headline(name, facts)];
   if (grant) lines.push(...grantLines(grant, facts, now, zone));
-  if (user) lines.push(...userLines(user, facts, now, zone));
+  const isLocked = user !== undefined && hasOurLock(user);
+  if (isLocked) lines.push('  locked, since its access has ended: no key works');
+  else if (user) lines.push(...userLines(user, facts, now, zone));
   else if (grant) lines.push(...recordedKeyLines(grant));
   const text = lines.map((line) => (typeof line === 'string' ? line : `! ${line.toCheck}`)).join('\n');
-  const mayLogIn = facts.wasChecked ? allowsLogin && !user.expired : !facts.isForEarlierGuest;
+  const mayLogIn = facts.wasChecked ? allowsLogin && !user.expired && !isLocked : !facts.isForEarlierGuest;
   return { text, mayLogIn, warnings: lines.filter((line) => typeof line !== 'string').length };
 }
 
@@ -91,7 +94,11 @@ function grantLines(grant: Grant, facts: AccountFacts, now: number, zone: string
   if (facts.queuedKind === 'grant') lines.push(`  new access waits until the ${containerOrVm(grant)} runs`);
   if (facts.wasChecked && !facts.user && facts.queuedKind !== 'revoke')
     lines.push({ toCheck: 'the account is missing: somebody removed it' });
-  return [...lines, ...(facts.marks ?? []).map((toCheck) => ({ toCheck })), ...missingKeyLines(grant, facts.user)];
+  return [
+    ...lines,
+    ...(facts.marks ?? []).map((toCheck) => ({ toCheck })),
+    ...(ended ? [] : missingKeyLines(grant, facts.user)),
+  ];
 }
 
 function missingKeyLines(grant: Grant, user: CtUser | undefined): readonly Line[] {

@@ -1,3 +1,4 @@
+import { hasOurLock } from '../../../src/core/node-program/guest-logins.ts';
 import type { CtKey, CtUser } from '../../../src/core/node-program/nodes.ts';
 import { parseStamp } from '../../../src/core/plans/plan.ts';
 import type { Grant } from '../../../src/core/store/kept-records.ts';
@@ -50,7 +51,9 @@ export function compareAccountsWithGrants(
   now: number,
   history: readonly GrantPeriod[] = [],
 ): readonly AccessFinding[] {
-  const findings = users.flatMap((user) =>
+  // No key opens a locked account, and all are set aside when it is reopened.
+  const open = users.filter((user) => !hasOurLock(user));
+  const findings = open.flatMap((user) =>
     user.keys.flatMap((key) => checkKeyLine(vmid, user, key, grants, now, history)),
   );
   for (const grant of grants) {
@@ -119,6 +122,7 @@ function checkGrant(grant: Grant, user: CtUser | undefined, now: number): readon
     return [accessFinding('ended', vmid, `${mark}${left}`, { grant, mark })];
   }
   if (!user) return [accessFinding('lost', vmid, `${label}: the account of ${person} is missing`, { grant })];
+  if (hasOurLock(user)) return [accessFinding('lost', vmid, `${label}: the account of ${person} is locked`, { grant })];
   const troubles = user.troubles.map((why) => accessFinding('unseen', vmid, `${label}: ${why}`, { grant }));
   // A file that sshd would refuse was read all the same. After any other trouble, lines may have gone unread.
   if (troubles.length > 0 && user.reason !== 'strict-modes') return troubles;

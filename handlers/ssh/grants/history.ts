@@ -1,4 +1,5 @@
 import type { CtKey, CtUser } from '../../../src/core/node-program/nodes.ts';
+import { parseStamp } from '../../../src/core/plans/plan.ts';
 import { GRANT_RECORDS, type Grant, grantSchema, type KeptRecords } from '../../../src/core/store/kept-records.ts';
 import { grantMarker } from './key-lines.ts';
 
@@ -23,6 +24,48 @@ export async function readGrantHistory(kept: KeptRecords): Promise<readonly Gran
     replacedAt.set(key, at);
   }
   return periods.reverse();
+}
+
+export const isRecorded = ({ untilMs }: GrantPeriod): boolean => untilMs === Number.POSITIVE_INFINITY;
+
+/** When its time ran out, or its record was replaced or removed. */
+export const endOfPeriod = ({ grant, untilMs }: GrantPeriod): number =>
+  grant.until === undefined ? untilMs : Math.min(untilMs, parseStamp(grant.until));
+
+export const isCurrent = (period: GrantPeriod, now: number): boolean => isRecorded(period) && endOfPeriod(period) > now;
+
+/** The MAC address tells a guest from a copy, and from an earlier guest with its number. */
+export interface GuestPlace {
+  readonly cluster: string;
+  readonly vmid: number;
+  readonly mac: string | undefined;
+}
+
+export const isForGuest = (grant: Grant, { cluster, vmid, mac }: GuestPlace): boolean =>
+  grant.cluster === cluster && grant.vmid === vmid && grant.identity === mac;
+
+/** Finds the last grant of an account. In a copy, which has had none, the marker in its comment or its keys tells. */
+export function findHolderOfAccount(
+  history: readonly GrantPeriod[],
+  place: GuestPlace,
+  user: CtUser,
+): GrantPeriod | undefined {
+  const named = history.filter(({ grant }) => grant.user === user.name);
+  const hasMarker = ({ grant }: GrantPeriod) =>
+    user.note === `bascule=${grant.id}` || user.keys.some((key) => isKeyOfGrant(grant, user, key));
+  return named.findLast(({ grant }) => isForGuest(grant, place)) ?? named.findLast(hasMarker);
+}
+
+/** Lists the periods of the grant that wrote this line. One run may grant several guests, of which this one counts. */
+export function periodsOfKey(
+  history: readonly GrantPeriod[],
+  place: GuestPlace,
+  user: CtUser,
+  key: CtKey,
+): readonly GrantPeriod[] {
+  const all = history.filter(({ grant }) => isKeyOfGrant(grant, user, key));
+  const own = all.filter(({ grant }) => isForGuest(grant, place));
+  return own.length > 0 ? own : all;
 }
 
 /** One run may grant several people with one marker, so the account counts too. The guest does not: it may be a copy. */

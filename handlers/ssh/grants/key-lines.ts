@@ -26,7 +26,10 @@ export interface PlannedGrant extends Omit<Grant, 'until'> {
 }
 
 /** What the calls about one account need to know, also where no grant is recorded for it. */
-export type AccountInGuest = Pick<PlannedGrant, 'cluster' | 'node' | 'vmid' | 'type' | 'identity' | 'id' | 'user'>;
+export type AccountInGuest = Pick<PlannedGrant, 'cluster' | 'node' | 'vmid' | 'type' | 'id' | 'user'> & {
+  /** A copy may have no network card net0. */
+  readonly identity: string | undefined;
+};
 
 /** `bascule:<id>` is the last word of each line in the container, and marks the account in its GECOS field. */
 export const grantMarker = ({ id }: Pick<Grant, 'id'>): string => `bascule:${id}`;

@@ -52,7 +52,8 @@ function describeInContainer(revocation: Revocation, { now, zone, wording }: Lin
   if (revocation.absent) return `${label}: the account ${grant.user} no longer exists${jumpNote}`;
 
   const ended = `${endsJump ? 'keys and jump host access' : 'keys'} ${areRemoved}`;
-  const account = `the account ${grant.user} ${remove ? 'is removed' : 'stays'}`;
+  const stays = revocation.isLocked ? 'is locked' : 'stays';
+  const account = `the account ${grant.user} ${remove ? 'is removed' : stays}`;
   const keptSudo = keptAccount && describeKeptSudo(keptAccount);
   if (keptSudo !== undefined) return `${label}: ${ended}; ${account}, and ${keptSudo}`;
   if (grant.sudo && !remove) return `${label}: ${ended}, sudo too; ${account}`;
@@ -82,6 +83,10 @@ export const deferredRevocationDanger = (revocation: Revocation) => ({
   code: 'stopped' as const,
   says: `The keys in ${revokedGuestLabel(revocation)} stay until the bot can reach it (${revocation.why ?? 'it is out of reach'}).`,
 });
+
+/** A lock ends no session, so somebody who leaves may still be logged in. */
+export const openSessionsLine = (person: string, user: string, vmid: number, guest: string): string =>
+  `${NOT_REMOVED}open sessions and cron jobs of ${user} in ${guest}, which has other keys and so is only locked. Next: {root}ssh revoke person:${person} vmid:${vmid} account:remove`;
 
 /** `ssh import` is no way out: it refuses root, and people whose link is gone. */
 export const handAddedKeyLine = (key: string): string => `${NOT_REMOVED}${key}. Next: delete it from that file by hand`;

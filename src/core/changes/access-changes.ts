@@ -10,10 +10,11 @@ import { GRANT_RECORDS, QUEUED_GRANT_RECORDS } from '../store/kept-records.ts';
 
 type Direction = 'give' | 'end';
 
-/** The fields of a recorded grant that let somebody in. `until` may still be a placeholder. */
+/** The fields of a recorded grant that let somebody in. Its times may still be placeholders, and a new grant has another `from`. */
 const grantSchema = z.object({
   fingerprints: z.array(z.string()),
   sudo: z.boolean(),
+  from: z.string().optional(),
   until: z.string().optional(),
   jump: z.unknown().optional(),
 });
@@ -55,6 +56,7 @@ function accessByGrant(value: unknown, oldValue: unknown): Direction {
   if (!after || !before) return 'give';
   const givesMore =
     after.fingerprints.some((fingerprint) => !before.fingerprints.includes(fingerprint)) ||
+    after.from !== before.from ||
     after.until !== before.until ||
     (after.sudo && !before.sudo) ||
     (after.jump !== undefined && before.jump === undefined);

@@ -95,6 +95,8 @@ export interface Plan<I extends Intent = AnyIntent> {
   readonly cancels?: readonly string[];
   /** A guest was left out whose part may still be to do, so the result is not green. */
   readonly isPartial?: true;
+  /** The schedule that asks reports a failure itself, and only once, so a failed run gets no card. */
+  readonly isReportedBySchedule?: true;
   /** Another request can take back what the run itself cannot undo. It is not part of the fingerprint. */
   readonly isReversible?: true;
   /** In a request for several guests: the plan of each, in the order in which they run (members.ts). */

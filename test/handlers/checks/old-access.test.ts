@@ -34,7 +34,7 @@ const changed = (old: Partial<Grant>, now: Partial<Grant>) =>
     [BEFORE, old],
     [AFTER, now],
   ]);
-const CHECKED = note('checks who can log in');
+const CHECKED = note('closes ended access again');
 const BACK = risk('access-returns', 103, 'come back', '[alice]');
 const LOST = risk('access-lost', 103, '[alice]');
 const [EARLY, LATE] = [{ until: '20270101T000000Z' }, { until: '20270201T000000Z' }];

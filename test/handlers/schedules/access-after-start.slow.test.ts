@@ -1,4 +1,6 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { accessAfterStart } from '../../../handlers/schedules/access-after-start.ts';
 import { queuedGrants } from '../../../handlers/schedules/queued-grants.ts';
@@ -7,13 +9,20 @@ import { accessIn, openSshAccessWorld } from '../../integration/ssh-access/ssh-a
 import { OPS, type World } from '../../support/fakes/bot-world.ts';
 import { ed25519 } from '../../support/platforms/github-keys.ts';
 
-/** A guest gets older disks, and with them the accounts and keys of that time. */
+/**
+ * A guest gets older disks, and with them the accounts and keys of that time. This site has not let the bot close them
+ * again by itself, as it does in access-ended.slow.test.ts.
+ */
 
 let world: World;
+let directory: string;
 const { inside, keysOf } = accessIn(() => world);
 
 beforeAll(async () => {
-  const config = { policy: { preset: 'solo' } };
+  directory = mkdtempSync(join(tmpdir(), 'policy-'));
+  const forbid = 'forbid (principal == Automation::"access-after-start", action == Action::"ssh.revoke", resource);';
+  writeFileSync(join(directory, 'site.cedar'), `@id("site.people-decide")\n${forbid}`);
+  const config = { policy: { preset: 'solo', directory } };
   world = await openSshAccessWorld(
     { config, automations: [accessAfterStart, queuedGrants], token: 'root@pam!root' },
     'ask',
@@ -21,7 +30,10 @@ beforeAll(async () => {
   world.simulator.allowVms('200');
   world.guest(200)!.config.agent = '1';
 });
-afterAll(() => world.close());
+afterAll(async () => {
+  await world.close();
+  rmSync(directory, { recursive: true });
+});
 
 function passes(seconds: number): void {
   world.clock.passes(seconds * 1000);
@@ -116,7 +128,7 @@ test('a copy is checked when it is started later, and keys that GitHub no longer
   const byHand = `${ed25519('other')}\n`;
   writeFileSync(inside(copy, 'home/oscar-hub/.ssh/authorized_keys'), byHand, { flag: 'a' });
   await does('ssh revoke person:oscar');
-  await world.alice.reads('removed, but NOT all of it', `1 other key of oscar-hub in CT ${copy}`);
+  await world.alice.reads('SSH access removed', `CT ${copy}`, 'the account is locked');
   expect([keysOf(copy, 'oscar-hub'), hasSudo(copy, 'oscar-hub')]).toEqual([byHand, false]);
 });
 
@@ -132,7 +144,7 @@ test('a VM whose agent stays silent after a start is reported as not checked, un
   expect(await reported(200)).toContain('Resolved');
 });
 
-test('a revoke that waited for a start says when keys of an earlier grant stay', async () => {
+test('a revoke that waited for a start locks an account that has keys of an earlier grant', async () => {
   await does('ssh grant person:oscar vmid:120');
   await does('snapshot rollback 120 before');
   await does('ct stop 120');
@@ -141,7 +153,8 @@ test('a revoke that waited for a start says when keys of an earlier grant stay',
   await world.runs('queued-grants');
   await world.alice.reads('SSH access removed, but CHECK it', 'other key of oscar-hub in CT 120');
   await world.settled();
-  expect(await reported(120)).toContain('without a grant: oscar');
+  expect(readFileSync(inside(120, 'etc/passwd'), 'utf8')).toContain('/home/oscar-hub:/bascule-locked/');
+  expect(await reported(120)).not.toContain('without a grant: oscar');
 });
 
 test('keys that return with a replacing restore are named, reported and removed', async () => {

@@ -55,16 +55,15 @@ test('who has access on another cluster too is revoked on this one, and the butt
 });
 
 test('a key taken away ends by itself where the house rule says so: once, as the automation, and nothing is added', async () => {
-  const { world, keysOf, grants, byHand, adopted } = await openKeysWorld({}, 'apply');
-  byHand(103, 'alice', [MINE, `${OTHER} olga@home`]);
+  const { world, keysOf, grants, granted } = await openKeysWorld({}, 'apply');
   world.github.change('alice-hub', MINE, OTHER);
-  await adopted(103);
+  await granted(103);
   world.github.change('alice-hub', OTHER, NEW);
   await world.runs('key-drift');
   const done = await world.becomes('done', 'ssh sync');
   expect(done).toMatchObject({ requester: 'automation:key-drift', options: { person: 'alice', only: 'removals' } });
   const [grant] = await grants();
-  expect(keysOf(103)).toBe(`${OTHER} bascule:${grant!.id}\n`);
+  expect(keysOf(103, 'alice-hub').replace(/^\S+ /, '')).toBe(`${OTHER} bascule:${grant!.id}\n`);
   await world.runs('key-drift');
   await world.runs('key-drift');
   expect((await world.store.requests({ limit: 50 })).filter(({ command }) => command === 'ssh sync')).toHaveLength(1);
@@ -77,6 +76,19 @@ test('a key taken away ends by itself where the house rule says so: once, as the
   expect(first!.text).toContain('The removed keys lose their access now');
   const audit = await world.store.auditOf(done.id);
   expect(audit.find(({ kind }) => kind === 'request')?.who).toBe('automation:key-drift');
+});
+
+test('a deleted key stays in an imported grant until somebody decides, also where it leaves another grant', async () => {
+  const { world, keysOf, granted, byHand, adopted } = await openKeysWorld({}, 'apply');
+  byHand(103, 'alice', [MINE]);
+  await adopted(103);
+  await granted(120);
+  world.github.change('alice-hub', NEW);
+  await world.runs('key-drift');
+  await world.becomes('done', 'ssh sync');
+  await world.runs('key-drift');
+  expect([keysOf(103).includes(MINE), keysOf(120, 'alice-hub')]).toEqual([true, '']);
+  await world.alice.reads('GitHub keys CHANGED', 'still opens 103', '[Apply]');
 });
 
 test('nothing is concluded while GitHub is down, and a login that is somebody else’s now is an alarm', async () => {

@@ -46,6 +46,9 @@ async function after(ms: number): Promise<readonly Notice[]> {
     systems,
     requests: async () => [],
     people: async () => [],
+    endedRequests: async () => [],
+    departures: async () => [],
+    isReadOnly: false,
     recall: async () => kept,
     async remember(value) {
       kept = JSON.parse(JSON.stringify(value));

@@ -35,6 +35,9 @@ describe('snapshot keep on its schedule', () => {
       bot: BOT,
       requests: async () => open.map((plan) => ({ plan }) as RequestRecord),
       people: async () => [],
+      endedRequests: async () => [],
+      departures: async () => [],
+      isReadOnly: false,
       recall: async () => undefined,
       remember: async () => {},
       async requestCommand(command, options) {

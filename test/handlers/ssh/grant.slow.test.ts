@@ -112,8 +112,8 @@ describe('ssh grant', () => {
     expect(refusal).toMatchObject({ kind: 'forbidden', why: expect.stringContaining('does not allow sudo') });
   });
 
-  test('lines of others stay and are told; one of the same key outlives the lease, which is told too', async () => {
-    const there = access();
+  test('other lines stay beside a current grant and are told; one of the same key outlives the lease, which is told too', async () => {
+    const there = accessGranted();
     there.users[103] = [user('alice-hub', { keys: [key('stranger'), key('alice')] })];
     const plan = await grant(there);
     expect(dangerCodes(plan)).toEqual(['foreign-lines', 'key-without-lease']);

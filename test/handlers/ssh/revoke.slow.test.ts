@@ -68,12 +68,19 @@ describe('ssh revoke', () => {
     expect(dangerCodes(await revoke(accessGranted()))).toEqual([]);
   });
 
-  test('keeps an account with lines of others, and takes its sudo away', async () => {
+  test('locks an account with lines of others, and takes its sudo away', async () => {
     const there = accessGranted({ sudo: true });
     there.users[103] = [user('alice-hub', { sudo: true, keys: [key('stranger')] })];
     const plan = await revoke(there);
-    expect(verbs(plan)).toEqual(['ovh1 jump.keys.set', 'ovh1 ct.keys.set', 'ovh1 ct.user.ensure']);
+    expect(verbs(plan)).toEqual([
+      'ovh1 jump.keys.set',
+      'ovh1 ct.keys.set',
+      'ovh1 ct.user.ensure',
+      'ovh1 ct.user.ensure',
+    ]);
     expect(nodeCalls(plan)[2]!.args).toMatchObject({ sudo: false });
+    expect(nodeCalls(plan)[2]!.args).not.toHaveProperty('lock');
+    expect(nodeCalls(plan)[3]!.args).toMatchObject({ lock: true });
     expect(dangerCodes(plan)).toEqual(['foreign-lines']);
     expect(verbs(await revoke(there, { account: 'remove' }))).toContain('ovh1 ct.user.remove');
   });

@@ -292,7 +292,7 @@ describe('a schedule', () => {
       await world.oscar.says(`person add person:${who} github:nina-hub`);
     await world.oscar.reads('Nobody here is called bot:key-drift');
     await letIn(103);
-    world.github.change('alice-hub', ed25519('new'));
+    world.github.change('alice-hub', ed25519('alice'), ed25519('new'));
     await world.runs('key-drift');
     await world.vera.clicks('Apply', 'GitHub keys CHANGED');
     await world.vera.seesRefusalOf('ssh sync');

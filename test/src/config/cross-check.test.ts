@@ -49,11 +49,6 @@ test.each<readonly [string, readonly string[], readonly string[]]>([
     ],
   ],
   [
-    'keys removed at once, told nowhere',
-    ['    house: {ssh: {removedKeys: apply}}'],
-    ['clusters.home.house.ssh.removedKeys: apply needs alerts:, where the bot posts what it removed'],
-  ],
-  [
     'a schedule that is none',
     ['automations: {key-drift: {schedule: "hourly"}}'],
     [

@@ -43,7 +43,7 @@ test('durations are seconds, and a first one has sound defaults', () => {
   const { home } = parseSite(...shell).clusters;
   expect(home?.shell).toMatchObject({ user: 'bascule', nodes: { ovh1: { host: '10.0.0.1', port: 22 } } });
   expect(home?.shell?.key).toContain('never shown');
-  expect(home?.house.ssh).toEqual({ lease: 28_800, longest: 7_776_000, sudo: true, removedKeys: 'ask' });
+  expect(home?.house.ssh).toEqual({ lease: 28_800, longest: 7_776_000, sudo: true, removedKeys: 'apply' });
   expect(home?.house.ct.replicateSchedule).toBe('*/5');
   expect(home?.house.snapshots).toEqual([]);
 });
@@ -53,7 +53,7 @@ test('snapshot classes, a jump node, alerts on both platforms and schedules', ()
     ...shell,
     alerts,
     '    house:',
-    '      ssh: {lease: 1d, removedKeys: apply, jump: {node: ovh1, host: gate.example}}',
+    '      ssh: {lease: 1d, removedKeys: ask, jump: {node: ovh1, host: gate.example}}',
     '      snapshots: [{tags: [prod], keep: {hourly: 36h, daily: 5d, monthly: 2m}}]',
     'automations: {key-drift: {schedule: "*/30 * * * *", budget: 5}, snapshots: {enabled: false}}',
   );

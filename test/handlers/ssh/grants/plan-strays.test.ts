@@ -4,7 +4,7 @@ import { has } from '../../../support/commands/outcomes.ts';
 import { ALLOWED_VM, account, EVERYWHERE, ends, expectSshPlan, GRANTED_KEY, type Row } from '../scenario.ts';
 
 const keysStep = 'stray off 103 alice-hub bascule:r-1';
-const then = (name: string) => ({ steps: [keysStep, `${name} stray off 103 alice-hub`] });
+const then = (...names: string[]) => ({ steps: [keysStep, ...names.map((name) => `${name} stray off 103 alice-hub`)] });
 const shared = { users: [account({ keys: [GRANTED_KEY, key('bob', 'bascule:r-9')] })] };
 const settings = {
   103: { ciuser: { now: 'alice-hub' }, sshkeys: { now: encodeURIComponent(`${keyOf('alice').line} bascule:r-1`) } },
@@ -30,9 +30,9 @@ test.each<Row>([
     { risks: ['others-access'], target: { kind: 'person' } },
   ],
   [
-    'leave the account on request, without sudo',
+    'leave the account locked on request, without sudo',
     { typed: { account: 'keep' }, users: [account({ sudo: true })] },
-    { ...then('sudo'), ...ends('stays, without sudo') },
+    { ...then('sudo', 'lock'), ...ends('is locked, without sudo') },
   ],
   [
     'leave an account made by hand, in its groups',
@@ -45,8 +45,18 @@ test.each<Row>([
     { step: { 'account stray off 103 alice-hub': { call: { args: { adopt: true } } } } },
   ],
   [
-    'leave an account with other keys',
+    'leave an account with other keys locked',
     shared,
+    { ...then('lock'), risks: ['foreign-lines'], intent: { left: [] } },
+  ],
+  [
+    'leave an account open that the current grant of somebody else uses, as in a copy',
+    { ...shared, grants: [{ id: 'r-9', person: 'bob', vmid: 117 }] },
+    { steps: [keysStep] },
+  ],
+  [
+    'leave an account open that was made by hand and has other keys',
+    { users: [{ ...shared.users[0]!, ours: false }] },
     { steps: [keysStep], risks: ['foreign-lines'], intent: { left: [has('1 other key')] } },
   ],
   [

@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import { has, refused } from '../../../support/commands/outcomes.ts';
-import { expectSshPlan, NO_LIMIT, type Row } from '../scenario.ts';
+import { expectSshPlan, HAS_ACCESS, NO_LIMIT, queuedRemoval, type Row, stampIn } from '../scenario.ts';
 
 const tooLong = refused('bad-input', 'longer than the config allows: 30 d', 'for:30d');
 
@@ -17,3 +17,19 @@ test.each<Row>([
   ],
   ['a year is refused', { typed: { for: '1y' } }, tooLong],
 ])('%s', (_name, ...row) => expectSshPlan('ssh grant', ...row));
+
+const [IN_A_WEEK, USUAL] = [stampIn(7 * 86_400), { intent: { lease: 28_800 } }];
+const NO_END = { grants: [{ until: undefined }] };
+
+// biome-ignore format: this is a table
+test.each<Row>([
+  ['keeps a later end', { typed: { sudo: 'yes' } }, { intent: { until: IN_A_WEEK, sudo: true } }],
+  ['shortens with for:', { typed: { for: '1h' } }, { intent: { lease: 3600 } }],
+  ['extends an earlier end', { grants: [{ until: stampIn(28_800) }] }, USUAL],
+  ['keeps access with no end', NO_END, { title: has('with no end'), risks: ['no-expiry'] }],
+  ['adds no sudo for longer than the config allows', { ...NO_END, typed: { sudo: 'yes' } }, refused('bad-input', 'new sudo')],
+  ['takes no end from another guest of that number', { grants: [{ until: IN_A_WEEK, identity: 'BC:24:11:00:09:99' }] }, USUAL],
+  ['takes no end from access that is being removed', queuedRemoval(), USUAL],
+])('a second grant %s', (_name, ...row) =>
+  expectSshPlan('ssh grant', ...row, { ...HAS_ACCESS, grants: [{ until: IN_A_WEEK }], config: { lease: 28_800 } }),
+);
