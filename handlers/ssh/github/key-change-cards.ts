@@ -57,17 +57,18 @@ export function keysChangedCard(who: KeyChangeSubject, changes: readonly GrantKe
   if (removed.length > 0) counts.push(`${countOf(removed.length, 'key')} removed`);
   if (added.length > 0) counts.push(`${countOf(added.length, 'key')} ${isOnlyUnused ? 'not used here' : 'added'}`);
 
-  const lines: string[] = [];
-  if (note !== undefined) {
-    lines.push(note);
-  } else if (removed.length > 0) {
-    const stillOpen = changes.filter((change) => change.removed.length > 0).map(({ grant }) => grant);
-    const keysOpen = removed.length === 1 ? 'key still opens' : 'keys still open';
-    lines.push(`The removed ${keysOpen} ${listContainers(stillOpen)}.`);
+  const lines = note === undefined ? [] : [note];
+  // The bot removes no key from an imported grant by itself, so the note is not about those.
+  const undecided = changes.filter(
+    (change) => change.removed.length > 0 && (note === undefined || change.grant.adopted),
+  );
+  if (undecided.length > 0) {
+    const keysOpen = distinctChangedKeys(undecided, 'removed').length === 1 ? 'key still opens' : 'keys still open';
+    lines.push(`The removed ${keysOpen} ${listContainers(undecided.map(({ grant }) => grant))}.`);
   }
   if (removed.some(({ refused }) => refused === undefined)) lines.push(PERHAPS_UNUSED);
   if (added.length > 0) lines.push(`The new ${added.length === 1 ? 'key does' : 'keys do'} not work here yet.`);
-  if (note === undefined || added.length > 0)
+  if (note === undefined || added.length + undecided.length > 0)
     lines.push(`Next: check outside chat that ${who.name} made this change, then apply it.`);
 
   const headline = isOnlyUnused ? 'More keys on GitHub' : 'GitHub keys CHANGED';
