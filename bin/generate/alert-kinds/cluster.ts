@@ -83,7 +83,7 @@ export const HA = {
   'ha-move-failing': [
     ['HA failed to move a guest three times in a row.', 'warning', 'The guest moves, or HA stops trying for 10 min.'],
     [
-      'HA may take a guest to a node where it [would not start](what-is-checked.md#guests-that-would-come-back).',
+      'A guest [may not start](what-is-checked.md#guests-that-would-come-back) where HA would take it. A silence with `kind:` does not cover this.',
       'warning',
       'It would start, or HA no longer moves it.',
     ],

@@ -5,6 +5,7 @@ import type { Outcome } from './outcome.ts';
 import { isKeyOf, type JudgedAlert, type Problem, problemOfOutcome, problemsOfAlert } from './problems.ts';
 import { type Seen, whatWasSeen } from './seen-states.ts';
 import { exceeds } from './severity.ts';
+import { isSurvivalKey } from './survival-text.ts';
 import { isWorse, type Reach, wasToldBefore } from './worse.ts';
 
 export type { AcceptedState, Exception, ExceptionSubject, Expectation };
@@ -122,8 +123,10 @@ function withSameSpace(exception: Exception, { kind, datastore }: Problem): Exce
 
 export function isAbout(subject: ExceptionSubject, problem: Problem): boolean {
   const isAmong = <T>(wanted: T | undefined, ...found: readonly T[]) => wanted === undefined || found.includes(wanted);
+  // A guest that HA may not start only borrows its kind. Whoever names that kind means the moves that fail.
+  const kinds = isSurvivalKey(problem.key) ? [] : kindWithAliases(problem.kind);
   return (
-    isAmong(subject.kind, ...kindWithAliases(problem.kind)) &&
+    isAmong(subject.kind, ...kinds) &&
     isAmong(subject.node, ...problem.nodes) &&
     isAmong(subject.vmid, problem.vmid) &&
     isAmong(subject.storage, ...problem.storages, subject.datastore || subject.job ? problem.server : undefined) &&

@@ -5,7 +5,7 @@ import { guestsWithProblem } from '../../core/alerts/members.ts';
 import type { News } from '../../core/alerts/news.ts';
 import { isKind, KINDS } from '../../core/alerts/news-kinds.ts';
 import { MISSING_MOUNTS_KEY } from '../../core/alerts/outcome.ts';
-import { isSurvivalKey, SURVIVAL_LABEL } from '../../core/alerts/survival-text.ts';
+import { labelOfAlert } from '../../core/alerts/survival-text.ts';
 import { asText } from '../../core/basics/json.ts';
 import type { Card, CardText, Table } from '../../core/chat/card.ts';
 import { describeSubject } from '../../core/cluster/hung-reads.ts';
@@ -103,9 +103,8 @@ const isRootCause = ({ kind }: News): boolean => KINDS[kind].topic === 'storage'
 
 export function problemLabel({ kind, facts, incident }: News): string {
   if (incident === MISSING_MOUNTS_KEY) return 'Mount point NOT BACKED UP';
-  if (isSurvivalKey(incident)) return SURVIVAL_LABEL;
   if (kind === 'storage-full' && Number(facts?.percent) >= 99.5) return 'Storage FULL';
-  return KINDS[kind].label;
+  return labelOfAlert(kind, incident);
 }
 
 function subjectNames(news: News): readonly string[] {

@@ -3,6 +3,7 @@ import { acceptedStates, subjectOfAlert } from '../../../../src/core/alerts/exce
 import type { Absence, AcceptedState } from '../../../../src/core/alerts/exception-record.ts';
 import { applyExceptions, type Exception } from '../../../../src/core/alerts/exceptions.ts';
 import type { News } from '../../../../src/core/alerts/news.ts';
+import { SURVIVAL_KIND } from '../../../../src/core/alerts/survival-text.ts';
 import { DAY, HOUR, MINUTE, toMs } from '../../../../src/core/basics/time-units.ts';
 import { expectedReason } from '../../../../src/incidents/muting/stages.ts';
 import { backup, lived, node } from '../../incidents/grouping/sample-news.ts';
@@ -98,6 +99,22 @@ test.each<[string, Said, Said]>([
   const exceptions = [silence({ ...subject, accepted: acceptedStates(subject, [alertOf(now)], 'regular') })];
   expect(applyExceptions(exceptions, alertOf({ ...now, at: 9000 }))?.verdict).toBe('accepted');
   expect(applyExceptions(exceptions, alertOf(worse))).toBeUndefined();
+});
+
+test('a guest that HA may not start and a move that fails share a kind, but no silence', () => {
+  const move: Said = { kind: 'ha-move-failing', incident: 'ha/ct:1/move', guest: { vmid: 1 } };
+  const weak: Said = { kind: SURVIVAL_KIND, incident: 'guest/1/failover', guest: { vmid: 1 } };
+  const coveredBy = (subject: Partial<Exception>) =>
+    [move, weak].filter((said) => applyExceptions([silence(subject)], alertOf(said)));
+  const buttonOn = (said: Said) => {
+    const subject = subjectOfAlert(alertOf(said), []);
+    return { ...subject, accepted: acceptedStates(subject, [alertOf(said)], 'once') };
+  };
+  expect(coveredBy({ kind: 'ha-move-failing' })).toEqual([move]);
+  expect(coveredBy({ kind: 'ha-move-failing', vmid: 1 })).toEqual([move]);
+  expect(coveredBy(buttonOn(move))).toEqual([move]);
+  expect(coveredBy(buttonOn(weak))).toEqual([weak]);
+  expect(coveredBy({ vmid: 1 })).toEqual([move, weak]);
 });
 
 test('the silence of an earlier release for a ZFS that does not answer still applies, but none for slow disks', () => {
