@@ -36,9 +36,10 @@ export async function backupsSection(state: RecoveryState): Promise<readonly Doc
 function newestBackupRow(member: RecoveryGuest, zone: string): readonly DocumentText[] {
   const { detail, backup, localBackups = [], isBackupUnknown } = member;
   const texts = [...(backup ? [backup] : []), ...localBackups].map((one) => {
-    const { at, storage, attachedTo, isFromLog } = one;
+    const { at, storage, attachedTo, isFromLog, missingMounts = [] } = one;
     const place = attachedTo ? `${storage}, attached to ${attachedTo}` : storage;
-    return [`${formatDateAndTime(toMs(at), zone)} in ${place}`, ...backupCaveats(one, isFromLog)].join(', ');
+    const caveats = [...missingMounts.map((key) => `without ${key}`), ...backupCaveats(one, isFromLog)];
+    return [`${formatDateAndTime(toMs(at), zone)} in ${place}`, ...caveats].join(', ');
   });
   return [`${detail.vmid} ${detail.name}`, texts.join('; ') || [strong(isBackupUnknown ? 'unknown' : 'none found')]];
 }

@@ -126,6 +126,15 @@ test('the list and the recovery plan say what a backup lacks', async () => {
   expect(await pageOf(world)).toMatch(/103 .*incomplete[\s\S]*200 .*without the system disk scsi0/);
 });
 
+test('the recovery plan names a mount point that Proxmox’s default leaves out of backups', async () => {
+  const world = worldWith({});
+  expect(await pageOf(world)).not.toContain('without mp0');
+  const mp0 = { key: 'mp0', volid: 'local-zfs:subvol-103-disk-1', storage: 'local-zfs', replicate: true };
+  const forgotten = { ...mp0, notBackedUp: true, isLeftOutByDefault: true } as const;
+  world.guests = world.guests.map((guest) => (guest.vmid === 103 ? { ...guest, volumes: [forgotten] } : guest));
+  expect(await pageOf(world)).toMatch(/103 .*without mp0/);
+});
+
 test.each<[string, boolean, Partial<Backup>[], ShownOutcome[]]>([
   ['a sound backup', true, [{}], []],
   ['no backup', false, [], []],
