@@ -215,7 +215,8 @@ function serviceId(facts: ByHandFacts): string {
 }
 
 interface HaChange {
-  readonly nodes?: unknown;
+  /** In the order of preference. Nodes of one rank share a list. */
+  readonly nodes?: readonly (readonly string[])[];
   readonly strict?: boolean;
   readonly failback?: boolean;
   readonly rebalance?: boolean;
@@ -229,6 +230,8 @@ function setHaByHand({ nodes, strict, failback, rebalance, state }: HaChange, fa
     !changesNodes && [failback, rebalance, state].filter((value) => value !== undefined).length === 1;
   if (isOneSetting && failback !== undefined) return switchByHand('failback', failback, facts);
   if (isOneSetting && rebalance !== undefined) return switchByHand('rebalance', rebalance, facts);
+  if (strict && nodes?.length && (failback ?? rebalance ?? state) === undefined)
+    return { does: `allow ${vmid} only on ${nodes.flat().join(' and ')}`, inProxmox: HA_PAGE };
   if (!isOneSetting || state === undefined) {
     return { does: `change HA of ${vmid}`, inProxmox: HA_PAGE };
   }

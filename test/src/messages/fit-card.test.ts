@@ -159,6 +159,11 @@ test('a card that cannot be rewritten is shown as it is', async () => {
   expect((await fit({ offers }, setups)).offers).toEqual(offers);
 });
 
+test('the step that restricts a guest under HA names its nodes', async () => {
+  const { lines } = await fit({ offers: [buttonFor('ha set 103 nodes:a,b strict:yes')] });
+  expect(lines).toContain('By hand: allow 103 only on a and b in Proxmox, Datacenter → HA');
+});
+
 test('the line that allows a failback says what the move overwrites', async () => {
   expect((await fit({ offers: [buttonFor('ha set 103 failback:yes')] })).code?.[0]).toContain('overwrites the disks');
   expect((await fit({ offers: [buttonFor('ha set 103 failback:no')] })).code?.[0]).not.toContain('overwrites');
