@@ -1,5 +1,5 @@
 import { MINUTE, toMs } from '../../../src/core/basics/time-units.ts';
-import type { ReplicationJob } from '../../../src/core/cluster/cluster.ts';
+import type { ClusterReader, ReplicationJob } from '../../../src/core/cluster/cluster.ts';
 import type { ReadContext } from '../../../src/core/commands/command.ts';
 import { replicationHealth } from '../../../src/core/pve/replication-health.ts';
 import { mapWithLimit } from '../../../src/core/waiting/slices.ts';
@@ -11,12 +11,18 @@ const FIRST_RUN_WITHIN = 15 * MINUTE;
 /** Each job costs a request. */
 const MAX_ASKED = 30;
 
+interface Sources {
+  readonly reader: ClusterReader;
+  readonly records: Pick<ReadContext['records'], 'requests'>;
+  readonly zone: string;
+}
+
 /** Returns the jobs that have not run yet because a request has only just added them, or their guest is that new. */
 export async function findNewJobs(
   jobs: readonly ReplicationJob[],
   { byJob }: Pick<ReplicationJobStates, 'byJob'>,
   now: number,
-  { reader, records, zone }: Pick<ReadContext, 'reader' | 'records' | 'zone'>,
+  { reader, records, zone }: Sources,
 ): Promise<readonly ReplicationJob[]> {
   const neverRun = jobs.filter((job) => {
     const state = byJob.get(job.id);
