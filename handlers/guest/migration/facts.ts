@@ -9,9 +9,9 @@ import type {
 import type { HaView } from '../../../src/core/ha/ha-moves.ts';
 import type { BackupHarm } from '../../backup/losses/harm-by-node.ts';
 import type { EmptiedNode } from '../../node/drain/emptied-nodes.ts';
+import type { HiddenSnapshot } from '../../snapshot/on-node/zfs-snapshots.ts';
 import type { NodeEquipment } from '../placement/equipment.ts';
 import type { PlacementVerdict } from '../placement/verdict.ts';
-import type { OutsideSnapshot } from './zfs-snapshots.ts';
 
 /** These types hold what is read of a cluster before a guest moves, and what that means for each node. */
 
@@ -41,6 +41,12 @@ export interface MigrationFacts extends NodeEquipment {
   readonly ifStranded?: CardText;
   /** It is read only where a node is to be chosen. */
   readonly backupHarm?: BackupHarm;
+}
+
+/** A snapshot that Proxmox does not know, on a disk that a live migration may mirror. */
+export interface OutsideSnapshot extends HiddenSnapshot {
+  /** A timer has made it since the approval, or while a drain has the VM elsewhere. It must not strand the VM. */
+  readonly isExpendable: boolean;
 }
 
 /** Another node has a volume with the name of the VM's cloud-init drive. */

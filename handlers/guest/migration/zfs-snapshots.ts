@@ -14,19 +14,13 @@ import { readLastDrain } from '../../node/drain/last-drain.ts';
 import { type HiddenSnapshot, hiddenSnapshots } from '../../snapshot/on-node/zfs-snapshots.ts';
 import { type DisksOnNode, readDisksOnNode } from '../disks-on-node.ts';
 import { NO_OBJECTION, obstacleVerdict, type PlacementVerdict } from '../placement/verdict.ts';
-import type { MigrationFacts } from './facts.ts';
+import type { MigrationFacts, OutsideSnapshot } from './facts.ts';
 import { migratesLive } from './live.ts';
 
 /**
  * QEMU mirrors the local disks of a running VM, and Proxmox then destroys the old volumes with all their snapshots. A
  * replicated disk, or that of a stopped guest, is sent with them (qemu-server 9.2 and pve-storage 9.1, source).
  */
-
-/** A snapshot that Proxmox does not know, on a disk that a live migration may mirror. */
-export interface OutsideSnapshot extends HiddenSnapshot {
-  /** A timer has made it since the approval, or while a drain has the VM elsewhere. It must not strand the VM. */
-  readonly isExpendable: boolean;
-}
 
 type Facts = Pick<MigrationFacts, 'jobs' | 'storages'>;
 export type SnapshotContext = Pick<PlanContext, 'reader' | 'everything' | 'nodes' | 'records' | 'clock' | 'approved'>;
