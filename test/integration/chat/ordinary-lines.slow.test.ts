@@ -8,6 +8,12 @@ test('a line that begins with a colleague’s mention is about that colleague', 
   expect(await world.alice.reads('person:nina')).not.toContain('person:me');
 });
 
+test('the bot’s own mention is left out, also after a greeting', async () => {
+  const world = await openTestWorld();
+  await world.alice.says('hey <@U0000000BOT> quorum');
+  await world.alice.reads('Quorum OK');
+});
+
 test('no button offers a guest that does not exist', async () => {
   const world = await openTestWorld();
   await world.alice.says('please bounce nosuchguest');
@@ -57,7 +63,7 @@ test('{root} in a reason or a file name stays as it was typed', async () => {
   await world.alice.says('rules except 120 swap reason:{root}docs');
   await world.alice.reads('notes: {root}docs');
   await world.alice.says('file versions 117 "/srv/old {root}docs"');
-  await world.alice.reads('/srv/old ');
+  await world.alice.reads('old {root}docs');
   await world.alice.says('readonly on reason:"see {root}docs"');
   await world.alice.says('alert list');
   expect(world.alice.sees().filter((card) => card.includes('/pve docs'))).toEqual([]);
