@@ -455,7 +455,7 @@ const right: Readonly<Record<string, Right>> = {
     '$ pct list': 'ct list',
     '`ct show 102`': 'ct show vmid=102',
     '@bascule ct show 102': 'ct show vmid=102',
-    'hey <@U0BASCULE> quorum': 'quorum',
+    'hey @bascule quorum': 'quorum',
     '/PVE ct show 102': 'ct show vmid=102',
     'sudo pct start 115': 'ct start vmid=115',
     'qm status 200': 'vm show vmid=200',

@@ -49,7 +49,7 @@ test.each([
   ['reboot wiki at 10', 'reboot vmid:wiki at:""'],
   ['drain ovh2 at 22:00', '= node drain node:ovh2 at:22:00'],
   ['snapshot wiki at 22:00', 'snapshot create vmid:wiki snapshot:"" at:22:00'],
-  ['reboot wiki every sunday 3am', 'nothing'],
+  ['reboot wiki every sunday 3am', expect.stringContaining('Nothing recurs')],
   ['destroy wiki tomorrow', 'nothing'],
   ['stop wiki at 22:00', expect.stringContaining('cannot wait for a set time')],
   ['restart nginx in wiki at 22:00', expect.stringContaining('cannot wait for a set time')],

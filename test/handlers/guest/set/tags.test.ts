@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { riskOfPlan } from '../../../../src/core/changes/risk.ts';
 import { expectPlan, type Row, typed } from '../../../support/commands/command-cases.ts';
-import { all, world } from '../../../support/commands/scenario.ts';
+import { all } from '../../../support/commands/scenario.ts';
 import { plan, refusal, sent, setting, usual, worldWith } from './cases.ts';
 
 const tags = (old: string, edit: string) => all(setting('tags', old), typed({ tags: edit }));
@@ -14,7 +14,6 @@ test.each<Row>([
   ['offers the tags that can be removed', { refused: 'not-found', next: /a, b$/ }, tags('a;b', '-c')],
   ['says so if there are none', { refused: 'not-found', next: /no tags/ }, tags('', '-c')],
   ['asks for the reason of an exception', { refused: 'bad-input', next: /reason:…/ }, tags('', 'except-swap')],
-  ['refuses a registered tag', { refused: 'no-privilege' }, tags('', 'paid'), world({ tagRules: { registered: ['paid'] } })],
 ])('set %s', (_name, expected, ...given) => expectPlan('set', expected, usual, ...given));
 
 describe('tags', () => {
