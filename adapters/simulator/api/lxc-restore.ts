@@ -134,7 +134,7 @@ async function restoreFromArchive(
   });
   const oldVolids = Object.values(guest.config).map(volidIn);
   for (const volid of oldVolids) if (volid.includes(':')) world.dropVolume(volid, guest.node);
-  Object.assign(guest, { config: {}, snapshots: [], parent: undefined });
+  Object.assign(guest, { config: {}, snapshots: [], parent: undefined, onDisk: undefined });
   try {
     run.log(`restoring '${archive}' now..`);
     const storage = call.state.storages.get(backup.storage);

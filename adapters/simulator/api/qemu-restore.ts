@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { isCdDrive } from '../../../src/core/pve/guest-config.ts';
 import { requireAllChunks } from '../cluster/backups.ts';
 import { nowInSeconds } from '../cluster/clock.ts';
 import { identityAfterRestore, setIdentity } from '../cluster/identity.ts';
@@ -139,7 +140,13 @@ async function restoreFromArchive(
       if (isInBackup) world.dropVolume(volidIn(value), guest.node);
       else unusedVolids.push(volidIn(value));
     }
-    Object.assign(guest, { config: { memory: 128 }, lock: undefined, snapshots: [], parent: undefined });
+    Object.assign(guest, {
+      config: { memory: 128 },
+      lock: undefined,
+      snapshots: [],
+      parent: undefined,
+      onDisk: undefined,
+    });
     const diskLines: Record<string, string> = {};
     for (const [key, line] of archivedDisks) {
       const [oldVolid = '', ...options] = line.split(',');
@@ -219,7 +226,9 @@ function mergeConfig(call: RouteCall, archived: Record<string, string>): Simulat
   const isUnique = isParamOn(call, 'unique');
   const config: SimulatedGuest['config'] = {};
   for (const [key, value] of Object.entries(archived)) {
-    if (/^(digest|lock|parent|unused\d+)$/.test(key) || DISK_KEY.test(key)) continue;
+    if (/^(digest|lock|parent|unused\d+)$/.test(key)) continue;
+    // A CD drive comes back as it was, whether its image still exists or not.
+    if (DISK_KEY.test(key) && !isCdDrive(key, value)) continue;
     if (isNetworkCard(key)) config[key] = isUnique ? withNewMac(value) : value;
     else config[key] = storedConfigValue(key, value);
   }

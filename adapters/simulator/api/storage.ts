@@ -133,18 +133,30 @@ function previewPruning(call: RouteCall): ApiRow[] {
     });
 }
 
-/**
- * A caller who may back up a guest may delete its backups. Only the task looks whether the file is there or
- * protected.
- */
-function deleteBackup(call: RouteCall): string {
+/** A caller who may back up a guest may change and delete its backups. */
+function requestedBackup(call: RouteCall) {
   const storage = requestedStorage(call);
   const { volume: volumeName = '' } = call.params;
   const volid = volumeName.startsWith(`${storage.id}:`) ? volumeName : `${storage.id}:${volumeName}`;
   const owner = /:backup\/(?:vzdump-(?:lxc|qemu)-|(?:ct|vm)\/)(\d+)/.exec(volid)?.[1];
-  if (owner === undefined) throw new ApiError(501, 'Deleting other volumes than backups is not implemented');
+  if (owner === undefined) throw new ApiError(501, 'Changing other volumes than backups is not implemented');
   requirePrivileges(call, `/storage/${storage.id}`, 'Datastore.AllocateSpace');
   requirePrivileges(call, `/vms/${owner}`, 'VM.Backup');
+  return { storage, volid, owner };
+}
+
+function updateBackup(call: RouteCall): null {
+  const { storage, volid } = requestedBackup(call);
+  const volume = call.world.volumesOn(call.node.name, storage.id).find((each) => each.volid === volid);
+  if (!volume) throw serverError(`volume '${volid}' does not exist`);
+  volume.notes = call.params['notes'] ?? volume.notes;
+  if (call.params.protected !== undefined) volume.protected = call.params.protected === '1';
+  return null;
+}
+
+/** Only the task looks whether the file is there or protected. */
+function deleteBackup(call: RouteCall): string {
+  const { storage, volid, owner } = requestedBackup(call);
   const { caller, node: here, tasks, world } = call;
   return tasks.start({ node: here.name, type: 'imgdel', id: `${owner}@${storage.id}`, caller }, async (run) => {
     await run.pass(0.5, 'delete');
@@ -247,6 +259,18 @@ export const storageRoutes: ApiRoute[] = [
     run: describeImage,
     checkRights: requireStorageAudit,
     rules: { node: nodeParam, storage: optionalParam(formatParam('pve-storage-id')), volume: textParam() },
+  },
+  {
+    method: 'PUT',
+    path: '/nodes/{node}/storage/{storage}/content/{volume}',
+    run: updateBackup,
+    rules: {
+      node: nodeParam,
+      storage: optionalParam(formatParam('pve-storage-id')),
+      volume: textParam(),
+      notes: optionalParam(textParam()),
+      protected: flagParam,
+    },
   },
   {
     method: 'DELETE',

@@ -148,6 +148,8 @@ export class SimulatedDisks {
   readonly #facts = new Map<number, Omit<SeedFacts, 'at'>>();
   readonly #copies: { node: string; dataset: string; disk: SimulatedDisk }[] = [];
   readonly #backedUpFolders = new Map<SimulatedVolume, string>();
+  /** The folders of a backup's mount points, by their keys. */
+  readonly #backedUpMounts = new Map<SimulatedVolume, ReadonlyMap<string, string>>();
   readonly #archives = new Map<SimulatedVolume, string>();
   readonly #shared = new Map<string, string>();
   readonly #datasets: { node: string; dataset: string; disk: SimulatedDisk }[] = [];
@@ -332,30 +334,54 @@ export class SimulatedDisks {
     return folder;
   }
 
-  /** A backup keeps the root disk's files once somebody has changed them; until then they are the seed. */
+  /** A backup keeps a disk's files once somebody has changed them; until then they are the seed. */
   backUp(guest: SimulatedGuest, backup: SimulatedVolume): void {
-    const volid = rootVolid(guest);
-    const volume = this.#world.volumes.find(
-      (candidate) => candidate.volid === volid && (candidate.node ?? guest.node) === guest.node,
-    );
-    const root = volume && this.#disks.get(volume);
-    if (root?.isChanged) this.#backedUpFolders.set(backup, this.copied(root.live()));
+    const mounted = new Map<string, string>();
+    for (const [key, volume] of this.#volumesByKey(guest)) {
+      // Unchanged files are written only if the seed of the world's own guests cannot stand in for them later.
+      const disk = this.#disks.get(volume);
+      const isNewContainer = guest.kind === 'lxc' && !this.#initialVolumes.has(volume);
+      if (!disk?.isChanged && !isNewContainer) continue;
+      const folder = this.copied((disk ?? this.#diskOf(volume, guest.node)).live());
+      if (volume.volid === rootVolid(guest)) this.#backedUpFolders.set(backup, folder);
+      else if (/(^|,)backup=1/.test(String(guest.config[key]))) mounted.set(key, folder);
+    }
+    this.#backedUpMounts.set(backup, mounted);
     if (!backup.skipped?.length) return;
     const folder = this.archived(backup);
     for (const path of backup.skipped) rmSync(join(folder, path), { recursive: true, force: true });
     this.#backedUpFolders.set(backup, folder);
   }
 
+  /** Gives a container the files of its backup. A mount point that the backup leaves out is empty. */
   restore(backup: SimulatedVolume, guest: SimulatedGuest): void {
-    const kept = this.#backedUpFolders.get(backup);
-    if (kept !== undefined) this.root(guest).fill(kept);
+    for (const [key, volume] of this.#volumesByKey(guest)) {
+      const disk = this.#diskOf(volume, guest.node);
+      if (key === 'rootfs') disk.fill(this.archived(backup));
+      else if (!/(^|,)backup=1/.test(String(guest.config[key]))) disk.fill(this.newFolder());
+      else disk.fill(this.#backedUpMounts.get(backup)?.get(key) ?? this.#seedOfBackup(backup, false));
+    }
+  }
+
+  /** The root disk of a guest, and the mount points of a container. */
+  #volumesByKey(guest: SimulatedGuest): (readonly [string, SimulatedVolume])[] {
+    return Object.entries(guest.config).flatMap(([key, line]) => {
+      const [volid] = String(line).split(',');
+      if (volid !== rootVolid(guest) && !/^mp\d+$/.test(key)) return [];
+      const volume = this.#world.volumes.find((one) => one.volid === volid && (one.node ?? guest.node) === guest.node);
+      return volume ? [[key, volume] as const] : [];
+    });
+  }
+
+  #seedOfBackup({ vmid = 0, ctime }: SimulatedVolume, isRoot: boolean): string {
+    return this.#seed(this.#factsOf(vmid, true, ctime), ctime, isRoot);
   }
 
   /** The files in a container's backup: those that it kept, or else the seed of its time. */
   archived(backup: SimulatedVolume): string {
     let folder = this.#backedUpFolders.get(backup) ?? this.#archives.get(backup);
     if (folder === undefined) {
-      folder = this.#seed(this.#factsOf(backup.vmid ?? 0, true, backup.ctime), backup.ctime, true);
+      folder = this.#seedOfBackup(backup, true);
       this.#archives.set(backup, folder);
     }
     return folder;
