@@ -3,9 +3,15 @@ import type { Clock } from '../../src/core/clock.ts';
 import type { CallResult, ClusterWriter, ProbeAnswer, StepTrace, TaskResult } from '../../src/core/cluster/cluster.ts';
 import { Failed, fail, failure, unlessFailed } from '../../src/core/failure.ts';
 import { type ApiCall, type Effect, isApiCall, type Probe } from '../../src/core/plans/plan.ts';
-import { BackupConfigAnswer, PermissionsAnswer } from '../../src/core/pve/answers/for-commands.ts';
+import {
+  BackupConfigAnswer,
+  PermissionsAnswer,
+  StorageContentAnswer,
+} from '../../src/core/pve/answers/for-commands.ts';
+import { apiPath } from '../../src/core/pve/api-path.ts';
 import { apiReads } from '../../src/core/pve/api-reads.ts';
 import { parseArchivedConfig, withArchivedNotes } from '../../src/core/pve/archived-guest.ts';
+import { hasMarker } from '../../src/core/pve/guest-config.ts';
 import { readUpid } from '../../src/core/pve/upid.ts';
 import { asCode, cardText, cardTextAsString } from '../../src/core/text/card-text.ts';
 import { changeBackupJobMembers } from './backup-job-members.ts';
@@ -42,7 +48,7 @@ export class ProxmoxWriter implements ClusterWriter {
     if (!isApiCall(call)) throw notAnApiCallError(this.name);
     if (call.members) return changeBackupJobMembers(this.#client, call, call.members);
     if (call.replaces) return replaceGuestSetting(this.#client, call, call.replaces);
-    const { data } = await this.#client.send(await this.#withNotes(call));
+    const { data } = await this.#client.send(await this.#withMarkedBackup(await this.#withNotes(call)));
     if (readUpid(data)) return { upid: data as string };
     if (data === 'OK' && call.path.endsWith('/vzdump')) failAsNotBackedUp(this.name, call);
     if (call.method !== 'PUT' && call.path.startsWith('/nodes/') && !WITHOUT_TASK.test(call.path)) {
@@ -64,6 +70,20 @@ export class ProxmoxWriter implements ClusterWriter {
     });
     const description = withArchivedNotes(asText(call.params['description']), parseArchivedConfig(file).notes);
     return { ...call, params: { ...call.params, description } };
+  }
+
+  async #withMarkedBackup({ markedBackup, ...call }: ApiCall): Promise<ApiCall> {
+    if (!markedBackup) return call;
+    const { node, storage, vmid, marker } = markedBackup;
+    const rows = await fetchAnswer(this.#client, apiReads.backups(node, storage, vmid), StorageContentAnswer);
+    const found = rows.find(({ notes }) => hasMarker(notes, marker));
+    if (found) return { ...call, path: call.path + apiPath(found.volid) };
+    return fail('not-found', {
+      what: `${this.name}: no backup was changed`,
+      why: `${storage} lists no backup of this run`,
+      next: 'check its backups in Proxmox',
+      sent: 'no',
+    });
   }
 
   async followTask(upid: string, onLog?: (line: string, isFromBot?: boolean) => void): Promise<TaskResult> {

@@ -25,7 +25,10 @@ export const backupAdd = defineCommand({
       { ...storageOption, example: 'storage:backups' },
       'Where the backups go; default: the only shared storage for backups',
     ),
-    keep: optional(retentionOption, 'How many of each guest; default: as the storage says, or else 7 daily, 4 weekly'),
+    keep: optional(
+      retentionOption,
+      'How many of each guest; default: as their other job or the storage, or else 7 daily, 4 weekly',
+    ),
     vmid: optional(guestsOption, 'Numbers or names, with commas; default: all guests without a backup job'),
   },
   positional: ['job'],

@@ -1,3 +1,4 @@
+import { hasSafetyMark } from '../../../src/core/backups/safety-backups.ts';
 import { backupClaims, describeBackupDamage, isUsableBackup } from '../../../src/core/backups/usable-backups.ts';
 import { toMs, toSeconds } from '../../../src/core/basics/time-units.ts';
 import type { Table } from '../../../src/core/chat/card.ts';
@@ -35,6 +36,7 @@ function backupNote(backup: Backup, doubtfulDisk: string | undefined): string {
   else if (backup.verified === 'ok') notes.push('verified');
   if (backup.missingDisk) notes.push(`without the system disk ${backup.missingDisk}`);
   else if (doubtfulDisk) notes.push(`may lack the system disk ${doubtfulDisk}`);
+  if (hasSafetyMark(backup)) notes.push('safety backup');
   if (backup.protected) notes.push('protected');
   return notes.join(', ');
 }

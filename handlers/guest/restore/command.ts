@@ -14,7 +14,8 @@ import * as options from '../../options/index.ts';
 import { findGuestOrDestroyed } from '../list-and-show.ts';
 import { withMissingJob, withMissingJobLine } from './backup-jobs.ts';
 import { restoredCopyPreview, restoredCopyResult } from './copy-cards.ts';
-import { afterShutdown, restoreInPlacePreview, restoreInPlaceResult } from './in-place-cards.ts';
+import { overwriteProgress, restoredButNotStartedCard } from './early-ends.ts';
+import { restoreInPlacePreview, restoreInPlaceResult } from './in-place-cards.ts';
 import { type GuestRestoreIntent, isCopyIntent } from './intent.ts';
 import { planRestoreAsCopy } from './plan-copy.ts';
 import { planRestoreInPlace } from './plan-in-place.ts';
@@ -91,7 +92,9 @@ export function restoreCommand(type: GuestType, aliases: NonNullable<ChangeComma
       return withMissingJobLine(restoreInPlaceResult({ ...plan, intent }, run), plan, intent.vmid);
     },
     progress: ({ intent, ...plan }, run) =>
-      isCopyIntent(intent) ? undefined : afterShutdown({ ...plan, intent }, run),
+      isCopyIntent(intent) ? undefined : overwriteProgress({ ...plan, intent }, run),
+    failedResult: ({ intent, ...plan }, run) =>
+      isCopyIntent(intent) ? undefined : restoredButNotStartedCard({ ...plan, intent }, run),
     explainsWarning: ({ intent }, warning) => intent.rawLines !== undefined && SKIPPED_LINES.test(warning),
   });
 }

@@ -43,7 +43,9 @@ export type InPlaceIntent = BaseRestoreIntent &
     readonly back?: boolean;
     /** The guest runs, so the plan begins with its shutdown. */
     readonly shutsDown?: true;
-    /** The storage of the backup that is made first; null where there are no disks to back up. */
+    /** The backup names an ISO image that the node lacks, so the VM is not started. */
+    readonly lacksImage?: true;
+    /** The storage of the safety backup; null where there are no disks to back up. */
     readonly safety?: string | null;
     /** Raw lines that the guest has now and the backup has not. */
     readonly newerLines?: readonly string[];

@@ -81,6 +81,8 @@ export interface BackupStorage {
   readonly shared: boolean;
   /** The backups on this PBS cannot be read without the key of the storage. */
   readonly encrypted: boolean;
+  /** How many protected backups a guest may have there, if the storage sets that. -1 means any number. */
+  readonly maxProtected?: number;
   /** Only these nodes have it, and none if it is disabled. Without a list, all have it. */
   readonly nodes?: readonly string[];
 }

@@ -22,6 +22,8 @@ export interface ApiCall {
   readonly replaces?: GuestLocation & { readonly key: string; readonly value: string };
   /** The writer adds the notes in this backup to `description`. They may hold secrets or `{run}`, so no plan has them. */
   readonly notesFrom?: { readonly node: string; readonly volid: string };
+  /** The writer adds to `path` the backup with this marker in its notes, whose name no plan can know. */
+  readonly markedBackup?: Readonly<{ node: string; storage: string; vmid: number; marker: string }>;
 }
 
 export interface BackupJobMembers {

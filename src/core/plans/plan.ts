@@ -4,7 +4,7 @@ import type { CausedChange, ChangedGuest } from '../changes/change.ts';
 import type { CommandOffer, Fact } from '../chat/card.ts';
 import type { GuestLocation } from '../cluster/guest-lookup.ts';
 import type { PlanDangerCode } from './danger-codes.ts';
-import type { Effect } from './effects.ts';
+import type { ApiCall, Effect } from './effects.ts';
 import { type Lock, targetLock } from './lock-names.ts';
 import type { Probe } from './probe.ts';
 
@@ -139,7 +139,10 @@ export interface PlanBody<I extends Intent = AnyIntent>
     Partial<PlanLists> {
   /** How a check's refusal begins: `CT 103 robotoff was not started`. By default the title is used. */
   readonly refusal?: string;
-  /** Throws a refusal whose advice interrupts a guest. Checks and policies come first, so that none stops for nothing. */
+  /**
+   * Throws a refusal whose advice interrupts a guest or lifts a safeguard. Checks and policies come first, so that nobody
+   * follows it for nothing.
+   */
   readonly refuseLast?: (checked: Plan) => void;
   /** The guests whose policies hold although no step changes them, as those of a silence. */
   readonly unchangedGuests?: readonly ChangedGuest[];
@@ -246,6 +249,11 @@ export interface PlannedStep<E extends Effect = Effect> {
    * result. It only reads and cannot fail the step, so it is not part of the fingerprint.
    */
   readonly observes?: Probe;
+  /**
+   * This call takes back what the step needed only while it ran. It is sent before the step ends, also after a cancel or
+   * a failed task, and may be repeated. If it fails, the result warns with `otherwise`.
+   */
+  readonly afterwards?: { readonly says: string; readonly call: ApiCall; readonly otherwise: string };
   /** The result is green only once the guest agent of this VM has answered. It is not part of the fingerprint. */
   readonly awaitsAgentOf?: number;
   /** It gives SSH access until this stamp, `seconds` away when it was planned. This is not part of the fingerprint. */
@@ -397,6 +405,7 @@ function approvedPartOfStep(step: PlannedStep) {
     stage,
     gate,
     onlyIf,
+    afterwards: step.afterwards?.call,
     undo: (undo ?? []).map(({ call, probe, needsMarker, settle, ifLocked, ifAtHome }) => ({
       call,
       probe,

@@ -132,6 +132,9 @@ export function requesterReason({
   return ownVote?.reason ?? options['reason'] ?? '';
 }
 
+/** How a guest was seen when the run that was to overwrite it ended early. With `another`, its number has a new owner. */
+export type GuestAtEnd = 'running' | 'stopped' | 'locked' | 'no-disks' | 'gone' | 'another';
+
 export interface RunRecord {
   readonly id: string;
   readonly state: RequestState;
@@ -146,6 +149,8 @@ export interface RunRecord {
   readonly over?: true;
   /** A removal ran as approved, although its last check found more access. */
   readonly isOutgrown?: boolean;
+  /** It is undefined if the guest could not be read. */
+  readonly guestAtEnd?: GuestAtEnd | undefined;
   /** The time zone of its cluster, in which its result states times. */
   readonly zone?: string;
   /** The account with which admins log in to the nodes of its cluster. By default it is root. */

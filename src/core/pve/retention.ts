@@ -84,6 +84,17 @@ export function mayKeepMore(keep: BackupRetention, other: BackupRetention): bool
   return keep === 'all' || RETENTION_KINDS.some((kind) => (keep[kind] ?? 0) > (other[kind] ?? 0));
 }
 
+/** Returns one rule with the higher count of each kind. */
+export function combineRetentions(one: BackupRetention, other: BackupRetention): BackupRetention {
+  if (one === 'all' || other === 'all') return 'all';
+  const combined: Partial<Record<RetentionKind, number>> = {};
+  for (const kind of RETENTION_KINDS) {
+    const count = Math.max(one[kind] ?? 0, other[kind] ?? 0);
+    if (count > 0) combined[kind] = count;
+  }
+  return combined;
+}
+
 const PERIODS = { last: 0, hourly: HOUR, daily: DAY, weekly: 7 * DAY, monthly: 30 * DAY, yearly: 365 * DAY };
 
 /** Estimates how many seconds of history a rule keeps, with a backup every `gap` seconds. */

@@ -62,12 +62,22 @@ export function requestCard(request: RequestRecord, scene: RequestCardContext): 
   }
 }
 
+const guestAtEndOf = ({ audit }: RequestCardContext) =>
+  audit?.findLast(({ kind }) => kind === 'outcome')?.body['guestAtEnd'] as RunRecord['guestAtEnd'];
+
 function withProgress(
   card: Card,
   { id, state, left, plan, startedAt }: RequestRecord,
   scene: RequestCardContext,
 ): CardWithOffers {
-  const progress = scene.command?.progress?.(plan, { id, state, steps: scene.steps, left, startedAt });
+  const progress = scene.command?.progress?.(plan, {
+    id,
+    state,
+    steps: scene.steps,
+    left,
+    startedAt,
+    guestAtEnd: guestAtEndOf(scene),
+  });
   if (!progress) return card;
   const { lines = [], code } = card;
   // The last line of a failure with commands to type is their heading.
@@ -172,7 +182,13 @@ function summarizeSteps([first = '', ...others]: readonly string[]): string {
 
 function commandsFailedCard(request: RequestRecord, scene: RequestCardContext): CardWithOffers | undefined {
   const { id, state, left, plan } = request;
-  const card = scene.command?.failedResult?.(plan, { id, state, steps: scene.steps, left });
+  const card = scene.command?.failedResult?.(plan, {
+    id,
+    state,
+    steps: scene.steps,
+    left,
+    guestAtEnd: guestAtEndOf(scene),
+  });
   return card && { ...card, footer: requestFooter(request, scene) };
 }
 

@@ -26,7 +26,8 @@ export function restrictToApprovedPlan(
   signedBy = '',
 ): ClusterWriter {
   const allowed = new Set<string>();
-  for (const step of plan.steps) for (const { call } of [step, ...(step.undo ?? [])]) allowed.add(canonicalJson(call));
+  for (const step of plan.steps)
+    for (const part of [step, step.afterwards, ...(step.undo ?? [])]) if (part) allowed.add(canonicalJson(part.call));
   const isApproved = (call: Effect): boolean =>
     allowed.has(canonicalJson(call)) || (isApiCall(call) && plan.steps.some((step) => isRevertOfStep(call, step)));
   return {

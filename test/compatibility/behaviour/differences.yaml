@@ -25,3 +25,18 @@
     The check whether guests would come back reads these once an hour, and none of them touches a disk. The notice that it
     replaces asked more, so the total has fallen.
   changelog: monitoring of a cluster reads HA’s rules
+- part: commands
+  releases: [0.13.0]
+  id: '* restore vmid:* overwrite:yes'
+  what:
+    - drops POST /nodes/*/vzdump * notes-template={{guestname}} bascule:{run} protected=1 *
+    - adds POST /nodes/*/vzdump * notes-template={{guestname}} safety-backup bascule:{run} protected=1 *
+  reason: The safety backup is still made. It is marked, so that no later restore takes it by default, and holds more.
+  changelog: A safety backup is marked in its notes
+
+- part: commands
+  releases: [0.13.0]
+  id: 'neglected: ct restore vmid:135 from:latest overwrite:yes'
+  what: policies do not see riskCodes=unread-backup *
+  reason: The safety backup now goes to another storage, so it shares no chunks with the unread backup.
+  changelog: no longer rests on unread chunks alone

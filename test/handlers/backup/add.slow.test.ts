@@ -139,3 +139,27 @@ test('of two removals that are approved at once, the second asks again before it
   await world.nina.seesRequest('No backup job is left for 110');
   expect(ids.filter((id) => jobs().has(id))).toHaveLength(1);
 });
+
+test('a second job with another retention is refused, and each way that the refusal names works', async () => {
+  await openWithoutJobs({ ssh: true });
+  await world.oscar.says('backup add nightly vmid:110 keep:"last 3"');
+  await runs('backup add', 'backup job nightly for');
+  const weekly = 'schedule:"sat 05:00" vmid:110';
+  await world.alice.says(`backup add weekly ${weekly} keep:"4 weekly"`);
+  await world.alice.reads('No backup job was created', 'job nightly keeps the last 3');
+
+  await world.alice.clicks('Change retention of nightly');
+  await world.alice.seesRequest('in job nightly');
+  await world.alice.confirms('off');
+  await world.oscar.clicks('Approve', 'in job nightly');
+  await world.alice.reads('nightly now keeps the last 3, 4 weekly');
+
+  await world.oscar.says(`backup add weekly ${weekly}`);
+  await world.alice.clicks('Approve', 'backup job weekly for');
+  await world.alice.reads('job weekly created', 'keeps the last 3, 4 weekly');
+
+  await world.oscar.says(`backup add apart ${weekly} storage:local keep:"2 monthly"`);
+  await world.alice.clicks('Approve', 'backup job apart for');
+  await world.alice.reads('job apart created', 'keeps 2 monthly');
+  expect([...jobs().keys()]).toEqual(['nightly', 'weekly', 'apart']);
+});

@@ -147,19 +147,15 @@ describe('a job that keeps the last three', () => {
   });
 });
 
-test('a storage whose retention has filled is pruned by that rule, with an admin and an approval', async () => {
+test('a storage whose retention has filled takes the backups of a node from an operator, and loses none', async () => {
   const world = await openShop();
   world.simulator.world.state.storages.get('backups')!.keep = 'keep-last=3';
-  const [newest, middle] = [1, 2, 3].map((daysOld) => addBackup(world, 301, daysOld));
-  await world.oscar.says('backup run 301');
-  await world.oscar.reads(NOT_ALLOWED);
-  await world.alice.says('backup run ovh1');
-  await world.alice.reads('retention of the storage (keeps the last 3) will delete 1 backup of', 'With this run');
-  await world.oscar.clicks('Approve');
-  await world.alice.confirms('2 guests');
+  const old = [1, 2, 3].map((daysOld) => addBackup(world, 301, daysOld));
+  await world.oscar.says('backup run ovh1');
+  await world.oscar.runsIt();
   await world.becomes('done');
-  expect(backupsOf(world, 301).map(({ volid }) => volid)).toEqual([newest, middle, expect.any(String)]);
-  expect(backupsOf(world, 302)).toHaveLength(1);
+  expect(backupsOf(world, 301).map(({ volid }) => volid)).toEqual([...old, expect.any(String)]);
+  expect(backupsOf(world, 301).filter((backup) => backup.protected)).toEqual([]);
 });
 
 describe('the settings of a job', () => {

@@ -133,3 +133,47 @@ test('viewers look and make no backups', async () => {
   await world.vera.seesRefusalOf('replication run');
   expect(await world.asItStands()).toEqual(before);
 });
+
+describe('a storage that keeps no more backups of the guest', () => {
+  async function withFullRetention(): Promise<World> {
+    const world = await open();
+    world.simulator.world.state.storages.get('backups')!.keep = 'keep-last=1';
+    world.simulator.backups.add(102, { storage: 'backups' });
+    return world;
+  }
+  const protection = (world: World) => made(world, 102).map((backup) => backup.protected === true);
+
+  test('takes one more from an operator, which is not left protected', async () => {
+    const world = await withFullRetention();
+    await backUp(world);
+    expect(await world.oscar.reads('is backed up to backups')).not.toContain('WARNINGS');
+    expect(protection(world)).toEqual([false, false]);
+  });
+
+  test('gets it unprotected also from a bot that was restarted meanwhile', async () => {
+    const world = await withFullRetention();
+    const runs = () => world.guest(102)?.lock === 'backup';
+    world.tasks.hold(runs);
+    await backUp(world);
+    await world.slack.waitFor(runs, 'the backup to begin');
+    await world.restart(() => world.tasks.release());
+    await world.becomes('done', 'backup run');
+    expect(protection(world)).toEqual([false, false]);
+  });
+
+  test('gets it unprotected also if the task fails once the backup is written', async () => {
+    const world = await withFullRetention();
+    world.simulator.onTask({ type: 'vzdump' }, { fail: 'the hook script failed', stage: 'written' });
+    await backUp(world);
+    await world.becomes('failed', 'backup run');
+    expect(protection(world)).toEqual([false, false]);
+  });
+
+  test('has the result say so if the protection cannot be lifted', async () => {
+    const world = await withFullRetention();
+    world.simulator.failNext({ method: 'PUT', path: /content/ }, { status: 500, reason: 'Operation not permitted' });
+    await backUp(world);
+    await world.oscar.reads('is backed up to backups, with WARNINGS', 'Operation not permitted', 'lift its protection');
+    expect(protection(world)).toEqual([false, true]);
+  });
+});

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { backupLimitFrom } from '../../../adapters/proxmox/backup-jobs.ts';
+import { DAY, toMs } from '../../../src/core/basics/time-units.ts';
 import { makeJointPlan } from '../../../src/core/changes/joint-plan.ts';
 import type { BackupJob } from '../../../src/core/cluster/cluster.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
@@ -7,7 +8,15 @@ import type { MonitoredView } from '../../../src/core/commands/command-contexts.
 import { type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { commandNamed, noAlerts, parse, planContext, planOf, refusalOf } from '../../support/commands/call-command.ts';
-import { backup, backupJob, type FakeWorld, fourNodes, GIB } from '../../support/commands/fake-cluster-reader.ts';
+import {
+  backup,
+  backupJob,
+  type FakeWorld,
+  fourNodes,
+  GIB,
+  NOW,
+  prunable,
+} from '../../support/commands/fake-cluster-reader.ts';
 import {
   asIs,
   expectRefusedWithAdvice,
@@ -103,23 +112,57 @@ describe('backup run', () => {
     backups: [backup(103, 5), backup(103, 29), backup(103, 53, { protected: true })],
   });
 
-  test('prunes only where the storage keeps no more of this guest; protected ones do not count', async () => {
-    expect(paramsOf(await run({}, keepingTwo()))).toMatchObject({ remove: 1 });
-    expect(paramsOf(await run({}, { ...keepingTwo(), backupLimit: 3 }))).toMatchObject({ remove: 0 });
+  const protection = (plan: Plan) => [
+    paramsOf(plan)['remove'],
+    paramsOf(plan)['protected'],
+    plan.steps[0]?.afterwards?.call.params,
+  ];
+  const FOR_A_WHILE = [0, 1, { protected: 0 }];
+  const PLAIN = [0, undefined, undefined];
+  const FOREIGN = [backup(103, 5), backup(103, 29, { owner: 'another-cluster' })];
+
+  // biome-ignore format: this is a table
+  test.each<[string, FakeWorld, Record<string, string>, unknown[]]>([
+    ['the storage keeps no more', keepingTwo(), {}, FOR_A_WHILE],
+    ['there is room, since protected ones do not count', { ...keepingTwo(), backupLimit: 3 }, {}, PLAIN],
+    ['a job keeps more than the storage', keepingTwo({ keep: { last: 3 } }), {}, FOR_A_WHILE],
+    ['another cluster has backups there', { ...keepingTwo(), backups: FOREIGN }, {}, FOR_A_WHILE],
+    ['its job never prunes', keepingTwo({ neverPrunes: true }), { job: 'nightly' }, FOR_A_WHILE],
+    ['its job protects every backup', keepingTwo({ neverPrunes: true, settings: { protected: '1' } }), { job: 'nightly' }, [0, '1', undefined]],
+  ])('deletes nothing, and needs no admin, where %s', async (_, world, options, expected) => {
+    const plan = await run(options, world);
+    expect(protection(plan)).toEqual(expected);
+    expect(plan.guests?.[0]?.actions.map(({ action }) => action)).toEqual(['backup.run']);
   });
 
-  test.each([{ keep: { last: 3 } }, { keep: { monthly: 1 } }, { keep: 'all', enabled: false }, { neverPrunes: true }])(
-    'does not prune by the rule of the storage what a job with %j keeps',
-    async (job) => {
-      const { why } = await refusalOf('backup run', { vmid: '103' }, keepingTwo(job));
-      expect(why).toContain('could delete backups that job nightly keeps');
-    },
-  );
+  test('keeps its approval if the limit is reached by its set time, or is no longer reached', async () => {
+    const withRoom = { ...keepingTwo(), backupLimit: 3 };
+    const previous = await run({}, keepingTwo());
+    expect(planFingerprint(await run({}, withRoom, { previous }))).toBe(planFingerprint(previous));
+    const command = commandNamed('backup run') as ChangeCommand;
+    const later = { ...planContext(withRoom), at: { epochMs: NOW + toMs(DAY), zone: 'UTC' } };
+    expect((await command.plan(parse(command, { vmid: '103' }), later)).steps[0]?.afterwards).toBeDefined();
+  });
 
-  test('does not prune the backups of another cluster', async () => {
-    const backups = [backup(103, 5), backup(103, 29, { owner: 'another-cluster' })];
-    const { why } = await refusalOf('backup run', { vmid: '103' }, { ...keepingTwo(), backups });
-    expect(why).toContain("may include another cluster's");
+  test('is refused where the storage takes neither one more backup nor one more that is protected', async () => {
+    const world = keepingTwo();
+    world.permissions['/'] = world.permissions['/']!.filter((right) => right !== 'Datastore.Allocate');
+    world.backups.push(...[77, 101, 125, 149].map((hours) => backup(103, hours, { protected: true })));
+    expect((await refusalOf('backup run', { vmid: '103' }, world)).why).toContain('only 5 protected backups');
+  });
+
+  // biome-ignore format: this is a table
+  test.each<[string, object, RegExp | undefined]>([
+    ['this morning’s, for which the new one stands in', { keep: { daily: 7 } }, /^the backup of Sun \S+ \(nightly keeps 7 daily/],
+    ['the oldest two', { keep: { last: 2 } }, /^the backup of Sun \S+, the backup of Sat \S+ \(/],
+    ['the new one too', { keep: { daily: 7 }, schedule: '23:00' }, /^this new backup, the backup of Sun/],
+    ['nothing while it has room', { keep: { last: 4 } }, undefined],
+    ['nothing if it is disabled', { keep: { last: 1 }, enabled: false }, undefined],
+    ['nothing if it never prunes', { keep: { last: 1 }, neverPrunes: true }, undefined],
+  ])('names what the next job will prune: %s', async (_, job, expected) => {
+    const world = { ...keepingTwo(job), backups: [prunable(103, 11), prunable(103, 35)] };
+    const fact = (await run({}, world)).observations.find(({ label }) => label === 'Pruned by the next job');
+    expect(fact?.value).toEqual(expected && expect.stringMatching(expected));
   });
 });
 
@@ -163,14 +206,6 @@ test.each([
   ],
 ])('a run of a job is refused for %s', async (_, vmid, job, why) => {
   expect((await refusalOf('backup run', { vmid, job: 'nightly' }, withJobs(job))).why).toContain(why);
-});
-
-test('a full storage is not pruned where one of the backups under that number is another cluster’s', async () => {
-  const world = { ...withJobs({}), backupLimit: 2, backupRule: { last: 2 } };
-  world.backups = [backup(103, 1), backup(103, 25, { owner: 'another-cluster' }), backup(110, 1)];
-  expect((await refusalOf('backup run', { vmid: '103' }, world)).why).toMatch(
-    /has 2 under its number.*another cluster/,
-  );
 });
 
 const backupOf110Runs = (world: FakeWorld) =>

@@ -29,6 +29,7 @@ export const StorageConfigRow = z.object({
   'encryption-key': maybe(text),
   'snapshot-as-volume-chain': maybe(flag),
   saferemove: maybe(flag),
+  'max-protected-backups': maybe(text),
   pool: maybe(name),
   'data-pool': maybe(name),
   monhost: maybe(text),

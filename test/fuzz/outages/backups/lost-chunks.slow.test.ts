@@ -56,7 +56,9 @@ test('after a lost chunk, no guest is replaced on the strength of a backup that 
   expect((await replacing(ledger)).request).toBeUndefined();
   expect((await replacing(mail)).request?.plan.intent).toMatchObject({ safety: STORAGES.share });
   simulator.world.state.backupJobs.delete('nightly-1');
-  expect(textOf((await replacing(mail)).card)).toContain('the backup that is made first would be no way back');
+  expect((await replacing(mail)).request?.plan.intent).toMatchObject({ safety: STORAGES.share });
+  simulator.world.state.storages.delete(STORAGES.share);
+  expect(textOf((await replacing(mail)).card)).toContain('the safety backup would be no way back');
 });
 
 test('a guest stays in doubt when its failed backup is deleted and the bot restarts, until a backup has passed', async () => {
@@ -132,6 +134,7 @@ test.each(['test', 'verification'])(
     if (proof === 'test') expect((await user.types(`backup test ${ledger}`)).request?.state).toBe('done');
     else world.server.jobs.run('once');
     await keepsOnlyANewBackup();
-    expect((await replacing())?.plan.risks).toContainEqual(expect.objectContaining({ code: 'unread-backup' }));
+    // The newest backup counts again, but nobody has read it, so the safety backup goes elsewhere.
+    expect((await replacing())?.plan.intent).toMatchObject({ safety: STORAGES.share });
   },
 );

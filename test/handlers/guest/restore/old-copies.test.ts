@@ -15,6 +15,7 @@ test('a restore over a VM stops its replication, and the result has a button to 
   const { lines, offers } = result(plan, { id: 'r-1', state: 'done', steps: [], left: [] });
   expect(lines).toContain('Replication 200-0 stops until it is renewed: the copy on ovh4 is of the old disks.');
   expect(offers).toEqual([
+    { label: 'Start 200', command: 'vm start', options: { vmid: '200' } },
     { label: 'Renew replication 200-0', command: 'replication renew', options: { job: '200-0' } },
   ]);
 });

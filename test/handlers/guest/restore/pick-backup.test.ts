@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import type { Plan } from '../../../../src/core/plans/plan.ts';
 import { planOf } from '../../../support/commands/call-command.ts';
 import { backup } from '../../../support/commands/fake-cluster-reader.ts';
 import { backedUp, NEWEST, refusal, restoring, sent } from './sample-backups.ts';
@@ -53,4 +54,44 @@ test.each([
   const world = backedUp();
   world.backups = world.backups.map((one) => ({ ...one, ...(one.volid === NEWEST ? newer : older) }));
   expect((await planOf(command, { vmid: '103' }, world)).intent).toMatchObject({ backup: chosen });
+});
+
+function withSafetyBackup(notes: string, traits = { protected: true }) {
+  const world = backedUp();
+  const safety = backup(103, 1, { notes, ...traits });
+  world.backups.unshift(safety);
+  return { world, volid: safety.volid };
+}
+const MARKED = 'robotoff safety-backup bascule:r-1 by alice';
+const factsOf = ({ observations }: Plan) => observations.map(({ label, value }) => `${label}: ${value}`).join('\n');
+
+test.each<Record<string, string>>([{}, { from: 'latest' }, { from: 'today' }])(
+  'a safety backup is passed over with %o, and named',
+  async (options) => {
+    const { world, volid } = withSafetyBackup(MARKED);
+    const plan = await restoring(options, world);
+    expect(sent(plan)['ostemplate']).toBe(NEWEST);
+    expect(factsOf(plan)).toContain(`the safety backup of an earlier restore. To undo that, add from:${volid}`);
+  },
+);
+
+test('a safety backup is called one when it is chosen, by its name or as the only one of that time', async () => {
+  const { world, volid } = withSafetyBackup(MARKED, { protected: false });
+  expect(factsOf(await restoring({ from: volid }, world))).toContain('This is a safety backup');
+  world.backups = world.backups.slice(0, 1);
+  expect(factsOf(await restoring({ from: 'today' }, world))).toContain('This is a safety backup');
+  expect(await refusal({}, world)).toMatchObject({
+    why: expect.stringContaining('only safety backups'),
+    next: expect.stringContaining(volid),
+  });
+});
+
+test.each([
+  ['an overwrite', 'guest-replaced', true],
+  ['backup run', 'backup-made', false],
+])('a protected backup that %s of an earlier release has made is known by its run', async (_, kind, isSafety) => {
+  const { world, volid } = withSafetyBackup('robotoff bascule:r-1 by alice');
+  const records = { request: async (id: string) => id === 'r-1' && { plan: { steps: [{ probe: { kind } }] } } };
+  const plan = await planOf('ct restore', { vmid: '103' }, world, { records: records as never });
+  expect(sent(plan)['ostemplate']).toBe(isSafety ? NEWEST : volid);
 });

@@ -3,6 +3,7 @@ import type { World, WorldOptions } from '../../../support/fakes/bot-world.ts';
 import { openTestWorld } from '../../../support/fakes/test-world.ts';
 import { openTempFolder } from '../../../support/temp-folder.ts';
 import { makeBackup } from '../../backup/backups-world.ts';
+import { agree, overwrite } from './overwrite-world.ts';
 
 /** A container or VM is restored in its place, by the whole bot. */
 
@@ -62,7 +63,7 @@ describe('restore in place', () => {
     expect(world.guest(110)).toBeUndefined();
     const [line = ''] = /ct restore vmid:110 from:\S+ node:ovh3 overwrite:yes/.exec(card) ?? [];
     expect(line).toContain(backups(110)[1]!.volid);
-    await world.alice.says(line);
+    await world.alice.clicks('Restore the safety backup');
     await world.oscar.clicks('Approve', 'with its old number');
     await world.alice.reads('Restored: 110 metabase is stopped');
     expect(world.guest(110)).toMatchObject({ config: { cores: 9, hostname: 'metabase' } });
@@ -142,7 +143,7 @@ describe('restore in place', () => {
     expect(card).toContain('CT 110 was started after its backup was begun, and what it wrote then would be lost');
     expect(world.guest(110)).toMatchObject({ config: { cores: 9 } });
     expect(world.simulator.effects.all.filter(({ kind }) => kind === 'restore')).toEqual([]);
-    expect(card).toContain(`The backup that was made first, ${backups(110)[1]!.volid}`);
+    expect(card).toContain(`The safety backup ${backups(110)[1]!.volid}`);
   });
 
   const tasksOf = (vmid: number) =>
@@ -169,13 +170,36 @@ describe('restore in place', () => {
     expect(world.guest(vmid)!.config.cores).not.toBe(9);
   });
 
-  test('if the shutdown fails, nothing is backed up or deleted, and the card says that the guest runs', async () => {
+  test('if the shutdown fails, nothing is backed up or deleted, and a forced stop leads to the restore', async () => {
     const fail = 'container did not stop';
     await whileRunning(110, ({ simulator }) => simulator.onTask({ type: 'vzshutdown' }, { fail }));
     await world.becomes('failed', 'ct restore');
-    await world.alice.reads('FAILED', 'Nothing was deleted. The guest still runs', 'ct start vmid:110');
+    await world.alice.reads('FAILED', 'Nothing was deleted. The guest still runs', 'ask again with start:yes');
     expect(tasksOf(110).at(-1)).toBe('shutdown');
     expect(world.guest(110)).toMatchObject({ running: true, config: { cores: 9 } });
+    await world.alice.clicks('Force stop');
+    await agree(world, 'ct stop');
+    await overwrite(world, 110, 'start:yes');
+    await world.alice.reads('Restored: 110 metabase runs');
+  });
+
+  test('if the start fails, the card says that the guest is restored, and its button starts it', async () => {
+    await whileRunning(110, ({ simulator }) => simulator.onTask({ type: 'vzstart' }, { fail: 'no bridge vmbr9' }));
+    const card = await world.alice.reads('Restored, but NOT started: 110 metabase', 'no bridge vmbr9');
+    expect(card).toContain(backups(110)[1]!.volid);
+    await world.alice.clicks('Start 110');
+    await agree(world, 'ct start');
+    expect(world.guest(110)).toMatchObject({ running: true, config: { cores: 2 } });
+  });
+
+  test('a VM that has lost its disks in a failed restore comes back from its safety backup', async () => {
+    const fault = { fail: 'command vma extract failed', stage: 'unpacking' };
+    await whileRunning(200, ({ simulator }) => simulator.onTask({ type: 'qmrestore' }, fault));
+    expect(await world.alice.reads('FAILED', 'The guest has no disks')).not.toContain('vm start');
+    await world.alice.clicks('Restore the safety backup');
+    await world.alice.reads('replace VM 200', 'This is a safety backup');
+    await agree(world, 'vm restore');
+    expect(world.guest(200)!.config).toMatchObject({ cores: 9, scsi0: expect.any(String) });
   });
 
   test('if the backup fails after the shutdown, the card says that the guest is off, and its button starts it', async () => {

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { ChangeCommand } from '../../../../src/core/commands/command.ts';
 import type { Plan } from '../../../../src/core/plans/plan.ts';
-import type { RunRecord, StepRecord } from '../../../../src/core/plans/request.ts';
 import { commandNamed, planOf, refusalOf } from '../../../support/commands/call-command.ts';
 import { card, GIB, job } from '../../../support/commands/fake-cluster-reader.ts';
 import { backedUp, refusal, replacing, VOLID } from './in-place-plans.ts';
@@ -11,7 +10,7 @@ test('a restore with overwrite:yes warns that disks, snapshots and replicas are 
   world.jobs = [job('110-0', 'ovh1', 'ovh3')];
   world.snapshots = { 110: world.snapshots[103]! };
   const says = (await replacing(world)).risks.map((risk) => risk.says).join('\n');
-  expect(says).toContain('Proxmox deletes the guest’s disks and 2 snapshots. Data written since');
+  expect(says).toContain('disks with all their snapshots (2 in Proxmox), also any made with ZFS.');
   expect(says).toContain('The replica on ovh3 is deleted and copied again.');
 });
 
@@ -92,8 +91,13 @@ describe.each<[string, Parameters<typeof worldWith>[0], Partial<World>, object, 
     expect(`${why}: ${next}`).toContain(words);
   });
 
+  test('and is protected gets both reasons at once', async () => {
+    const { why } = await refusalWith(worldWith({ ...guest, protection: true }, more), around);
+    expect(why).toContain(words);
+    expect(why).toContain('ct unprotect vmid:110');
+  });
+
   test.each<[string, object, Partial<World>, string]>([
-    ['its protection', { protection: true }, {}, 'protection is on'],
     ['a missing backup', {}, { backups: [] }, 'no backup'],
     ['a bind mount, which a check finds', {}, BIND_MOUNT, 'bind mounts (mp1 /nas)'],
   ])('is refused for %s before anybody stops it', async (_, ofGuest, ofWorld, why) => {
@@ -118,23 +122,23 @@ test('a guest in an unknown state is not overwritten', async () => {
   expect((await refusal(worldWith({ status: 'unknown' }))).why).toContain('does not report whether it runs');
 });
 
-// biome-ignore format: this is a table
-test.each<[string, RunRecord['state'], Record<string, Partial<StepRecord>>, string | undefined]>([
-  ['the shutdown has failed', 'failed', { shutdown: { state: 'failed' } }, 'still runs'],
-  ['its result has stayed unknown', 'failed', { shutdown: { state: 'in-doubt' } }, 'may be off'],
-  ['the backup has failed', 'failed', { shutdown: {}, backup: { state: 'failed' } }, 'is off'],
-  ['the restore was refused before its call', 'failed', { shutdown: {}, backup: {}, replace: { state: 'failed', sent: 0 } }, 'is off'],
-  ['the restore has failed', 'failed', { shutdown: {}, backup: {}, replace: { state: 'failed' } }, undefined],
-  ['the shutdown was never sent', 'failed', { shutdown: { state: 'failed', sent: 0 } }, undefined],
-  ['the run goes on', 'running', { shutdown: {} }, undefined],
-])('the card offers a start only if nothing was deleted: %s', async (_, state, rows, power) => {
-  const steps = Object.entries(rows).map(([name, row]): StepRecord => ({ name, says: name, state: 'done', note: '', sent: 1, ...row }));
-  const command = commandNamed('ct restore') as ChangeCommand;
-  const card = command.progress?.(await replacing(worldWith(RUNS)), { id: 'r-1', state, steps, left: [] });
-  expect(card).toEqual(power && {
-    lines: [expect.stringContaining(`Nothing was deleted. The guest ${power}`), expect.anything()],
-    offers: [{ label: 'Start 110', command: 'ct start', options: { vmid: '110' } }],
-  });
+test('the first refusal names all that must be done, and what stops the guest last', async () => {
+  const volumes = [volume('rootfs', 0), { ...volume('mp0', 1), notBackedUp: true as const }];
+  const world = worldWith({ ...RUNS, protection: true, volumes }, withHa('started'));
+  world.excludedPaths = { ovh1: ['/srv/media'] };
+  Object.assign(world.storages['ovh1']![0]!, { free: GIB });
+  Object.assign(world.storages['ovh1']![2]!, { free: GIB });
+  const reasons = (await refusal(world)).why.split('\n').filter((line) => /^\d/.test(line));
+  expect(reasons).toEqual(
+    [
+      /^1.*restore needs/,
+      /^2.*holds mp0/,
+      /^3.*holds \/srv\/media/,
+      /^4.*backups is .* full/,
+      /^5.*protection/,
+      /^6.*HA/,
+    ].map((pattern) => expect.stringMatching(pattern)),
+  );
 });
 
 test('overwrite:yes is refused for bind mounts, an address that another has now, and options of a copy', async () => {

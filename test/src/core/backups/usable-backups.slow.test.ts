@@ -33,13 +33,16 @@ test('a skipped folder is named on the result, and keeps a restore from replacin
   await world.oscar.runsIt('110 ');
   await world.oscar.reads('with WARNINGS', 'The backup is incomplete', 'ledger');
 
+  // Only a verified backup has its safety backup on the same server.
+  world.simulator.backups.of(110)[0]!.verification = { state: 'ok', upid: '' };
   const guest = world.guest(110)!;
   guest.running = false;
   guest.config.cores = 9;
   await world.alice.says('ct restore vmid:110 overwrite:yes');
   await world.alice.confirms('110');
   await world.oscar.clicks('Approve', 'replace CT 110');
-  await world.alice.reads('FAILED', 'The backup is incomplete', 'ledger');
+  const card = await world.alice.reads('FAILED', 'The backup is incomplete', 'ledger');
+  expect(card).toContain(`The safety backup ${world.simulator.backups.of(110)[1]!.volid}`);
   expect(world.guest(110)?.config.cores).toBe(9);
 });
 

@@ -58,8 +58,9 @@ test.each<Row>([
   ['does not take an unread storage for an empty one', deleted, UNANSWERED, apiFails(CONTENT)],
 ])('the probe backup-gone %s', (_name, ...row) => expectProbeAnswer(...row));
 
-test('the backup before an overwrite prunes nothing, is protected, and names the way back', () => {
+test('the backup before an overwrite prunes nothing, is protected and marked, and is named afterwards', () => {
   const { call, stays } = safetyBackupStep({ ...CT, name: 'robotoff' }, { storage: 'backups', compress: 'zstd' }, []);
-  expect(call.params).toMatchObject({ remove: 0, protected: 1 });
-  expect(stays).toContain('ct restore vmid:103 from:{made} node:ovh1 overwrite:yes');
+  expect(call.params).toMatchObject({ remove: 0, protected: 1, stdexcludes: 0 });
+  expect(call.params['notes-template']).toBe('{{guestname}} safety-backup bascule:{run}');
+  expect(stays).toContain('safety backup {made}');
 });

@@ -79,7 +79,7 @@ async function run(scenario: Scenario) {
     stepEnded() {},
     whyNodeMayBeOn: async () => scenario.nodeMayBeOn,
   };
-  const connection = { writer, guestLookup: { findOutdatedInList: async () => [] } };
+  const connection = { writer, guestLookup: { findOutdatedInList: async () => [], find: async () => undefined } };
   const parts = { store, side, clock: new JumpingClock(), clusters: new Map([['off', connection]]), ssh: new Map() };
   await new PlanRun(parts as never, request as RequestRecord, new AbortController().signal, scenario.cutOff).finish();
   return { ...request, sent: sent.join(' '), audit };
@@ -159,6 +159,7 @@ test.each<[string, Scenario, string, string, RegExp, RegExp[]]>([
   ['its new guest is still its own', { steps: [step('a'), step('b', { own: true })] }, 'a b', 'done', /^$/, []],
   ['it is somebody else’s', { steps: [step('a', { own: true })], probes: { 'guest-gone': sees('already') } }, '', 'failed', /^a: not done/, []],
   ['the bot was away for long', { steps: lifted, rows: [{}, {}], cutOff: 'away' }, '-a', 'failed', /^away, so the rest/, [/^a: done$/, /^b: done$/, /^-a: done$/, /^Not begun: c$/]],
+  ['its card then names the backup that was made', { steps: [backup, destroy], rows: [{ result: 'x' }], cutOff: 'away' }, '', 'failed', /^away/, [/^a: done$/, /backup x stays/, /^Not begun: b$/]],
   ['only the end of a temporary step is left then', { steps: lifted, rows: [{}, {}, {}], cutOff: 'away' }, 'd', 'done', /^$/, []],
   ['a lost call is not sent again then', { steps: [again], rows: [{ state: 'intent' }], cutOff: 'away' }, '', 'in-doubt', /"a"/, [/^a: /]],
   ['a node was just seen off', { steps: [step('a', whileOff)], nodeMayBeOn: 'ovh2 is back' }, 'a', 'done', /^$/, []],

@@ -1,0 +1,47 @@
+import { Failed, failure } from '../../../src/core/failure.ts';
+import { cardText, joinLines } from '../../../src/core/text/card-text.ts';
+
+/**
+ * Collects what people must do before an overwrite. Each fix may need an approval of its own, or stop the guest, so one
+ * refusal names them all.
+ */
+export class Obstacles {
+  readonly #found: Failed[] = [];
+
+  /** Resolves undefined if `find` refuses with a conflict, which is kept for {@link refuse}. */
+  async keep<T>(find: () => T | Promise<T>): Promise<T | undefined> {
+    try {
+      return await find();
+    } catch (error) {
+      this.#found.push(asConflict(error));
+      return undefined;
+    }
+  }
+
+  /** Throws if anything is in the way. The refusals of `lastChecks` stand last. */
+  refuse(what: string, lastChecks: readonly (() => void)[] = []): void {
+    const all = [...this.#found];
+    for (const check of lastChecks) {
+      try {
+        check();
+      } catch (error) {
+        all.push(asConflict(error));
+      }
+    }
+    const [first] = all;
+    if (!first) return;
+    if (all.length === 1) throw first;
+    const lines = all.flatMap(({ failure: { why, next } }, index) => [
+      cardText`${index + 1}. ${why}.`,
+      cardText`→ ${next}`,
+    ]);
+    const next = 'fix all of these, in this order, and ask again';
+    const offers = all.flatMap((one) => one.offers);
+    throw new Failed(failure('conflict', { what, why: joinLines(lines), next }), { offers });
+  }
+}
+
+function asConflict(error: unknown): Failed {
+  if (error instanceof Failed && error.failure.kind === 'conflict') return error;
+  throw error;
+}
