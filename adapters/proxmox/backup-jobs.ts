@@ -58,11 +58,13 @@ export function runningBackupsFrom(rows: z.output<typeof TasksAnswer>, tokenId: 
 
 /**
  * The limit is the sum of all that is to be kept: vzdump refuses one more backup when it may not delete any (PVE 9.2,
- * source). The result is undefined when there is no limit.
+ * source). The result is undefined when there is no limit, as where the node's vzdump.conf protects every backup.
  */
 export function backupLimitFrom({
   'prune-backups': rule = '',
+  protected: protectsAll,
 }: z.output<typeof BackupDefaultsAnswer>): number | undefined {
+  if (protectsAll) return undefined;
   let limit = 0;
   for (const [, kind, digits] of rule.matchAll(/keep-(\w+)=(\d+)/g)) {
     const count = Number(digits);

@@ -6,6 +6,7 @@ import type { BackupJob } from '../../../src/core/cluster/cluster.ts';
 import type { ChangeCommand } from '../../../src/core/commands/command.ts';
 import type { MonitoredView } from '../../../src/core/commands/command-contexts.ts';
 import { type Plan, planFingerprint } from '../../../src/core/plans/plan.ts';
+import { BackupDefaultsAnswer } from '../../../src/core/pve/answers/for-commands.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { commandNamed, noAlerts, parse, planContext, planOf, refusalOf } from '../../support/commands/call-command.ts';
 import {
@@ -172,6 +173,10 @@ test.each([
   [undefined, undefined],
 ])('a storage with the retention %s takes %s backups of a guest', (rule, limit) => {
   expect(backupLimitFrom({ 'prune-backups': rule })).toBe(limit);
+});
+
+test('a node that protects every backup has no limit, so no run lifts a protection that it did not add', () => {
+  expect(backupLimitFrom(BackupDefaultsAnswer.parse({ 'prune-backups': 'keep-last=2', protected: 1 }))).toBeUndefined();
 });
 
 function withJobs(job: Partial<BackupJob>, mayPrune = true): FakeWorld {
