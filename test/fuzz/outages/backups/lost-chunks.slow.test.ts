@@ -79,7 +79,7 @@ test('a guest stays in doubt when its failed backup is deleted and the bot resta
   await world.backsUp();
   expect([await usable(ledger), await usable(mail)]).toEqual([0, 2]);
   const deleting = await user.considers(`backup delete ${ledger} volume:${backups.of(ledger)[1]!.volid}`);
-  expect(textOf(deleting.card)).toContain('new backups take over the damage');
+  expect(textOf(deleting.card)).toContain('the next backup would take over the damage');
 
   world.deletesFailedBackups();
   expect(await usable(ledger)).toBe(0);

@@ -41,8 +41,8 @@ test('a skipped folder is named on the result, and keeps a restore from replacin
   await world.alice.says('ct restore vmid:110 overwrite:yes');
   await world.alice.confirms('110');
   await world.oscar.clicks('Approve', 'replace CT 110');
-  const card = await world.alice.reads('FAILED', 'The backup is incomplete', 'ledger');
-  expect(card).toContain(`The safety backup ${world.simulator.backups.of(110)[1]!.volid}`);
+  const card = await world.alice.reads('FAILED', 'The backup is incomplete', 'ledger', 'Nothing was deleted');
+  expect(card).toContain(world.simulator.backups.of(110)[1]!.volid);
   expect(world.guest(110)?.config.cores).toBe(9);
 });
 
