@@ -150,6 +150,13 @@ export class CedarJudge implements PolicyJudge {
     return this.#labelReaders.filter((policy) => readsLabelChange(policy, before, after)).map(({ id }) => id);
   }
 
+  readsTag(tag: string, action: string, risk: string): boolean {
+    const names = new Set([action, risk, 'changes', 'approve']);
+    return this.#labelReaders.some(
+      (policy) => appliesToAction(policy.json.action, names) && readsLabelChange(policy, { tags: [tag] }, { tags: [] }),
+    );
+  }
+
   policiesEscaped(original: PolicyResource, copy: Relabelling): readonly string[] {
     return policiesEscaped(original, copy, this.#loaded).map(({ id }) => id);
   }

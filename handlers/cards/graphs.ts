@@ -15,7 +15,14 @@ export const graphOption = optional(
 
 export type ShowCommand = Pick<CommandOffer, 'command' | 'options'>;
 
-export function graphOffers({ command, options }: ShowCommand, except?: HistoryPeriod): readonly CommandOffer[] {
+/** The card of the last day has the buttons for the other periods. */
+export const graphsOffer = ({ command, options }: ShowCommand): CommandOffer => ({
+  label: 'Graphs',
+  command,
+  options: { ...options, graph: 'day' },
+});
+
+function otherPeriodOffers({ command, options }: ShowCommand, except: HistoryPeriod): readonly CommandOffer[] {
   return HISTORY_PERIODS.filter((period) => period !== except).map((period) => ({
     label: `Graphs of the last ${period}`,
     command,
@@ -41,7 +48,7 @@ export function graphCard(
   const from = to - PERIOD_SECONDS[period];
   // Proxmox VE 8 answers with 35 hours for a day, and 35 days for a month.
   const samples = history.filter(({ at }) => at >= from);
-  const offers = graphOffers(shown, period);
+  const offers = otherPeriodOffers(shown, period);
   if (samples.every(({ cpu, memoryUsed }) => cpu === undefined && memoryUsed === undefined))
     return { title: `${name}: Proxmox has recorded nothing in the last ${period}`, tone: 'plain', offers };
   const charts = chartsOf(samples);

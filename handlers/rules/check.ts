@@ -82,17 +82,16 @@ function cardOf(
     lines.push(...logins.says);
     code.push(logins.code);
   }
-  // Advice on other systems must not bury the broken rules that the title announces.
+  // Advice on other systems must not bury what the title says about the rules.
   const isWrong = broken.length > 0 || brokenNodes.length > 0;
-  if (!isWrong) lines.push(...advice.lines);
-  else if (systems.length > 0)
+  if (systems.length > 0)
     lines.push(`Press Details for advice on ${countOf(systems.length, 'system')} that could be safer.`);
 
   const details = [
     ...addresses.slice(MOST_ADDRESS_LINES),
     ...obstacleLines(broken),
     ...checked.flatMap(exceptionLines),
-    ...(isWrong ? advice.lines : []),
+    ...advice.lines,
     ...advice.details,
   ];
   if (nodes.hasNoSsh) details.push('Logins to the nodes are not checked: the bot has no SSH access to them.');

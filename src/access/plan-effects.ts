@@ -46,7 +46,11 @@ export function effectsOfPlan(
   return { ofPlan: eachOnce([...byGuest.values(), ofRest].flat()), byGuest };
 }
 
-function effectsOnGuest(change: PlanChange, guest: ChangedGuest, riskCodes: readonly string[]): readonly EffectName[] {
+export function effectsOnGuest(
+  change: PlanChange,
+  guest: ChangedGuest,
+  riskCodes: readonly string[],
+): readonly EffectName[] {
   let { does } = change;
   // Nobody depends yet on a guest that the run creates, such as the copy of a backup test.
   if (guest.isNew) does = does.filter((effect) => effect === 'adds-size' || effect === 'gives-access');

@@ -157,6 +157,7 @@ export function withReadOnlyReason(judge: PolicyJudge, readOnly: ReadOnlyMode): 
     turningMinutes: judge.turningMinutes,
     readsLabels: judge.readsLabels,
     policiesReading: (before, after) => judge.policiesReading(before, after),
+    readsTag: (...question) => judge.readsTag(...question),
     policiesEscaped: (original, copy) => judge.policiesEscaped(original, copy),
     allows: (question) => judge.allows(question),
     ignoresResource: (action) => judge.ignoresResource(action),

@@ -1,5 +1,5 @@
 import { roleTable } from '../access/people.ts';
-import { decisionAspects, type OwnAction, planAspects } from '../access/plan-aspects.ts';
+import { decisionAspects, type OwnAction, type PlanAspect, planAspects } from '../access/plan-aspects.ts';
 import {
   overrideVote,
   type PolicyScene,
@@ -12,6 +12,7 @@ import { atLeastOne, type CommandActions, singleRequestsOf } from '../access/sin
 import type { Config } from '../config/schema.ts';
 import type { ChangedGuest } from '../core/changes/change.ts';
 import { isRiskAbove } from '../core/changes/risk.ts';
+import { isProductionTag } from '../core/cluster/guests.ts';
 import type { PolicyCircumstances, PolicyJudge, PolicyNeed, PolicyVerdict } from '../core/people/policy.ts';
 import { type RequestRecord, requesterReason, type Vote } from '../core/plans/request.ts';
 import { cardTextAsString } from '../core/text/card-text.ts';
@@ -97,8 +98,18 @@ export function judgePlan(request: JudgedRequest, votes: readonly Vote[], judgin
   );
   const labelChanges = sayOnce(changes, singles.length).map(cardTextAsString);
   if (labelChanges.length > 0) verdict = { ...verdict, labelChanges };
+  if (judge.readsLabels && isProductionTagRead(aspects, judge)) verdict = { ...verdict, readsProduction: true };
   if (acceptsOwnProof(request)) return verdict;
   return { ...verdict, needs: verdict.needs.map(withoutProof) };
+}
+
+function isProductionTagRead(aspects: readonly PlanAspect[], judge: PolicyJudge): boolean {
+  const questions = aspects.flatMap(({ action, context, resource }) => {
+    const tags = resource.type === 'Guest' ? resource.tags.filter(isProductionTag) : [];
+    return tags.map((tag) => [tag, action, context.risk] as const);
+  });
+  const distinct = new Map(questions.map((question) => [question.join(' '), question]));
+  return distinct.values().some((question) => judge.readsTag(...question));
 }
 
 /** Asks whether a person may approve, deny, cancel or stop a request. They must be allowed to for each of its guests. */

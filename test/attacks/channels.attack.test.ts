@@ -180,9 +180,10 @@ test('planted secrets reach no channel, pager, log or audit, and no customer lea
   expect(pages).toContain('acmedb');
   expect(sentTo(world, OPS)).toContain('zetapay');
 
-  await world.vera.clicks('Show log', 'Creating CT');
+  const creation = world.simulator.tasks.of('pve1').findLast(({ type, id }) => type === 'vzcreate' && id !== '200');
+  await world.vera.says(`task show id:${creation?.upid}`);
   await world.vera.reads('The log is shown only to those who may read files');
-  await world.oscar.clicks('Show log', 'Creating CT');
+  await world.oscar.says(`task show id:${creation?.upid}`);
   await world.oscar.reads('MARKtask');
   await world.vera.clicks('Show output');
   await world.vera.reads('MARKsetup');

@@ -20,15 +20,23 @@ export const SHOWN_NUMBERS: ReadonlyMap<string, string> = new Map([
 /** The card has these among the options, and in the line of each network card or drive. */
 const SHOWN_ELSEWHERE = new Set(['onboot', 'bridge', 'vlan', 'cdrom']);
 
-/** `show` names the settings that differ from their defaults, and pending changes. Details has every setting. */
-export function showSettings(settings: GuestSettings, guest: Pick<GuestDetail, 'type' | 'devices' | 'rawLines'>) {
+/**
+ * `show` names the settings that differ from their defaults, and pending changes. Details has every setting. `saidAlready`
+ * are the settings that this card shows in other words.
+ */
+export function showSettings(
+  settings: GuestSettings,
+  guest: Pick<GuestDetail, 'type' | 'devices' | 'rawLines'>,
+  saidAlready: readonly string[] = [],
+) {
+  const shownElsewhere = SHOWN_ELSEWHERE.union(new Set(saidAlready));
   const { type, devices = [], rawLines = [] } = guest;
   const lineOf = (key: string) => settings.get(key)?.now ?? '';
   const keys = [...settings.keys()].filter(lineOf).sort(naturalOrder);
   const rows = settingRowsFor(type).flatMap(([name, row]) =>
     (row.owns ? keys.filter((key) => row.owns?.(key, lineOf(key))) : [name]).map((key) => ({
       says: describeSettingLine(row, key, settingValueIn(lineOf(key), row)),
-      isOnCard: !SHOWN_ELSEWHERE.has(name) && settingValueIn(lineOf(key), row) !== settingValueIn('', row),
+      isOnCard: !shownElsewhere.has(name) && settingValueIn(lineOf(key), row) !== settingValueIn('', row),
     })),
   );
   const pending = [...settings].flatMap(([key, setting]) => describePending(key, setting, type));

@@ -1,4 +1,5 @@
 import type { Card, CardFile, Table } from '../../core/chat/card.ts';
+import { MAX_SHORTENED_ROWS } from '../../core/text/table.ts';
 import { displayWidth, isPlainText, visibleBlock, visibleLine } from '../../core/text/untrusted.ts';
 
 /** Discord shows about this many characters of one message, and Slack twice as many. */
@@ -9,7 +10,8 @@ export function withWholeOutput(card: Card, command: string): Card {
   if (card.private || card.files) return card;
   const { code = [], table } = card;
   const blocks = code.map(visibleBlock);
-  if (table) blocks.unshift(tableAsText(table));
+  const isUnderDetails = table?.shortened !== undefined && table.rows.length <= MAX_SHORTENED_ROWS;
+  if (table && !isUnderDetails) blocks.unshift(tableAsText(table));
   const text = blocks.join('\n\n');
   if (text.length <= MAX_SHOWN_LENGTH) return card;
   const file: CardFile = { name: `${command.replaceAll(' ', '-')}.txt`, type: 'text/plain', text: `${text}\n` };

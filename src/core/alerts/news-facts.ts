@@ -164,6 +164,8 @@ type AllOf<U> = (U extends unknown ? (one: U) => void : never) extends (all: inf
 export type ClosedFor = 'by-hand' | 'removed' | 'unmonitored' | 'forgotten';
 
 type CommonFacts = {
+  /** The replication jobs that have changed their direction do not run. */
+  isDisabled?: true;
   closedFor?: ClosedFor;
   /** Monitoring can no longer tell whether the problem lasts, so a person closes it. */
   readonly isUncheckable?: true;

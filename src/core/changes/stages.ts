@@ -41,7 +41,7 @@ export const isStageItem = (item: string): boolean => item.startsWith('on:');
 /** A plan has each danger once, but two nodes may both be a gateway. The approval then covers each by its name. */
 export function mergeDangersOfStages(dangersByNode: ReadonlyMap<string, readonly PlanDanger[]>): readonly PlanDanger[] {
   const merged = new Map<string, PlanDanger>();
-  for (const [node, risks] of dangersByNode) {
+  for (const [node, risks] of withOneQuorumWarning(dangersByNode)) {
     for (const danger of risks) {
       const earlier = merged.get(dangerKey(danger));
       const items = [...new Set([...(earlier?.items ?? []), ...(danger.items ?? []), stageItem(node)])];
@@ -51,4 +51,19 @@ export function mergeDangersOfStages(dangersByNode: ReadonlyMap<string, readonly
     }
   }
   return [...merged.values()];
+}
+
+/** On two nodes, each takes the quorum with it. Warnings that differ only in the node become one, which names all. */
+function withOneQuorumWarning(dangersByNode: ReadonlyMap<string, readonly PlanDanger[]>) {
+  const around = (says: string, node: string) => says.split(` ${node} `);
+  const warnings = [...dangersByNode].flatMap(([node, risks]) =>
+    risks.filter(({ code }) => code === 'quorum').map((danger) => ({ node, danger })),
+  );
+  const reworded = new Map<PlanDanger, PlanDanger>();
+  for (const alike of Map.groupBy(warnings, ({ node, danger }) => around(danger.says, node).join('\n')).values()) {
+    const nodes = alike.map(({ node }) => node).join(' or ');
+    for (const { node, danger } of alike)
+      reworded.set(danger, { ...danger, says: around(danger.says, node).join(` ${nodes} `) });
+  }
+  return [...dangersByNode].map(([node, risks]) => [node, risks.map((one) => reworded.get(one) ?? one)] as const);
 }

@@ -280,6 +280,8 @@ export interface Table {
   readonly rows: readonly (readonly string[])[];
   /** The indexes of the rows that show a problem. In the joined table of several clusters, they come first. */
   readonly problems?: readonly number[];
+  /** The card shows only the rows with these indexes, and then `rest`, which sums up the others. Details has every row. */
+  readonly shortened?: { readonly shown: readonly number[]; readonly rest: readonly string[] };
   readonly claims?: readonly Claim[];
 }
 

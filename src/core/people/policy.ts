@@ -171,6 +171,8 @@ export interface PolicyVerdict {
   readonly unpermitted?: true;
   /** For a plan, these lines name the policies that read a tag, pool or name that it changes. */
   readonly labelChanges?: readonly string[];
+  /** For a plan: a policy for one of its actions goes by the tag that marks one of its guests as production. */
+  readonly readsProduction?: true;
 }
 
 export interface RefusedPart {
@@ -193,6 +195,8 @@ export interface PolicyJudge {
   readonly turningMinutes: readonly number[];
   /** The ids of the policies that read a label in which the two differ. */
   policiesReading(before: GuestLabels, after: GuestLabels): readonly string[];
+  /** Whether a policy for this action, or for approving it, may answer otherwise for a guest with this tag. */
+  readsTag(tag: string, action: string, risk: string): boolean;
   /** The ids of the policies that hold a copy back less than its original. */
   policiesEscaped(original: PolicyResource, copy: Relabelling): readonly string[];
   /** It never throws for a well-formed question. An error in the evaluation becomes a denial that names it. */

@@ -71,17 +71,22 @@ export function tableLines({ columns, rows }: Table, most: number): string[] {
 
 /** No chat has room for more whole rows than this. */
 const MAX_DETAIL_ROWS = 100;
+/** The rows that a card only counts are read nowhere else, so they may fill several pages of Details. */
+export const MAX_SHORTENED_ROWS = 450;
 
-/** Takes the detail columns out of the card's table, and puts the whole rows among its details. */
+/** Takes the detail columns and the counted rows out of the card's table, and puts the whole rows among its details. */
 export function withTableDetails(card: Card): Card {
-  if (!card.table?.detailColumns) return card;
-  const { detailColumns, ...table } = card.table;
+  if (!card.table?.detailColumns && !card.table?.shortened) return card;
+  const { detailColumns = [], shortened, ...table } = card.table;
+  const shown = new Set(shortened?.shown);
+  const rows = shortened ? [...table.rows.filter((_, index) => shown.has(index)), shortened.rest] : table.rows;
+  const wholeRows = tableLines(table, shortened ? MAX_SHORTENED_ROWS : MAX_DETAIL_ROWS);
   const isKept = table.columns.map((column) => !detailColumns.includes(column));
   const shorten = (row: readonly string[]) => row.filter((_, index) => isKept[index]);
   return {
     ...card,
-    table: { ...table, columns: shorten(table.columns), rows: table.rows.map(shorten) },
-    details: [tableHeading(table), ...tableLines(table, MAX_DETAIL_ROWS), ...(card.details ?? [])],
+    table: { ...table, columns: shorten(table.columns), rows: rows.map(shorten) },
+    details: [tableHeading(table), ...wholeRows, ...(card.details ?? [])],
   };
 }
 

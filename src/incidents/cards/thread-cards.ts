@@ -7,6 +7,7 @@ import { isSurvivalKey } from '../../core/alerts/survival-text.ts';
 import type { Card } from '../../core/chat/card.ts';
 import { canonicalJson } from '../../core/plans/plan.ts';
 import { cardTextAsString } from '../../core/text/card-text.ts';
+import { isReversalOfDisabledJob, splitOffRecovery, subjectInOutage } from '../failover/thread.ts';
 import { newsHeadline } from '../grouping/ending.ts';
 import { isNetworkFault } from '../grouping/system-groups.ts';
 import { groupOfKind } from '../kinds.ts';
@@ -29,18 +30,21 @@ export function newsForThread(incident: Incident, news: readonly News[]): readon
   const isFirst = (item: News) => first !== undefined && threadLineHash(item) === threadLineHash(first);
   // The card has the latest forecast for the guests, and an escalation says when the outage has become critical.
   const isStillUnreachable = (item: News) => first !== undefined && [first, item].every(isOnlyUnreachable);
-  return news.filter(
-    (item) =>
-      !isFirst(item) &&
-      !isAboutToRun(item) &&
-      !isStillUnreachable(item) &&
-      !isSaidAgain(incident, item) &&
-      !isRedundantFencingMail(incident, item),
-  );
+  return news
+    .flatMap(splitOffRecovery)
+    .filter(
+      (item) =>
+        !isFirst(item) &&
+        !isReversalOfDisabledJob(item) &&
+        !isAboutToRun(item) &&
+        !isStillUnreachable(item) &&
+        !isSaidAgain(incident, item) &&
+        !isRedundantFencingMail(incident, item),
+    );
 }
 
 const isOnlyUnreachable = ({ kind, facts }: News): boolean =>
-  kind === 'node-lost' && (facts?.state === 'silent' || facts?.state === 'lost') && !facts.recovered;
+  kind === 'node-lost' && (facts?.state === 'silent' || facts?.state === 'lost');
 
 /** The card shows that a guest is starting. The thread gets the outcome, which mostly follows within seconds. */
 const isAboutToRun = ({ kind, endedAt, facts }: News): boolean =>
@@ -79,8 +83,14 @@ export function threadLineHash({ title, lines: _lines, advice: _advice, ...news 
   const { kind, incident, guest, from, to, endedAt, startedAt } = news;
   const hash = (value: unknown) => createHash('sha256').update(canonicalJson(value)).digest('hex').slice(0, 12);
   if (showsOnlyTitle(news)) return hash([incident, cardTextAsString(title)]);
+  const subject = subjectInOutage(news);
+  if (subject) return hash(subject);
   if (!hasTrait(kind, 'failover') && kind !== 'replication-followup-of-failover') return hash(news);
-  return hash([kind, incident, guest?.vmid, from, to, endedAt === undefined, startedAt].map((part) => part ?? null));
+  // A start that HA gives up on takes the place of the line that said that it had failed once.
+  const subjectKind = kind === 'ha-failover-failed' ? 'ha-failover' : kind;
+  return hash(
+    [subjectKind, incident, guest?.vmid, from, to, endedAt === undefined, startedAt].map((part) => part ?? null),
+  );
 }
 
 /** Proxmox sends mails about a fencing, but monitoring reports that itself, with more detail. */

@@ -1,9 +1,8 @@
-import { adviceLines, adviceOf, type Wording } from '../../core/alerts/advice.ts';
+import { adviceOf, type Wording } from '../../core/alerts/advice.ts';
 import type { AdviceLine, Incident } from '../../core/alerts/incident.ts';
 import { applyOrdersToNews, NO_ORDERS, type NodeOrders } from '../../core/alerts/keep-off.ts';
 import type { News } from '../../core/alerts/news.ts';
 import type { CardText } from '../../core/chat/card.ts';
-import { adviceToKeepCopies } from '../../monitoring/detectors/ha/lost-changes-advice.ts';
 import { copiesOfAlert } from '../failover/alert-copies.ts';
 import { nodeOfAlertKey } from '../kinds.ts';
 import { bodyOf } from '../news-text.ts';
@@ -40,9 +39,8 @@ export function currentThreadLines(
   const allowed = applyOrdersToNews(line, ordersFromOtherAlerts(incident, scene.orders));
   // The thread of a resolved alert is never edited again, so no order may be left in it.
   if (incident.state === 'resolved' && (isAboutNode || allowed !== line)) return statements;
-  const copies = copiesOfAlert(incident);
-  if (isAboutNode && copies.length > 0 && givesAdvice(line))
-    return [...statements, ...adviceLines(adviceToKeepCopies(copies))];
+  // Once the node holds lost changes, they decide the next step, and the card has it.
+  if (isAboutNode && copiesOfAlert(incident).length > 0) return statements;
   return [...bodyOf(allowed), ...(allowed.advice?.shell ?? [])];
 }
 

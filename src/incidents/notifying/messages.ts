@@ -11,6 +11,7 @@ import { incidentOffers } from '../cards/buttons.ts';
 import { incidentCard } from '../cards/card.ts';
 import { escalationCard, isEscalationCurrent, outdatedEscalationCard, supersedes } from '../cards/escalation-card.ts';
 import { alertThreadName, newsForThread, threadLineCard, threadLineHash } from '../cards/thread-cards.ts';
+import { withOtherWaitingJobs } from '../failover/thread.ts';
 import type { KeepOffOrders } from '../keep-off-orders.ts';
 import { hasSeverityAtLeast } from '../kinds.ts';
 import { findMessageHold, type MessageFacts } from '../muting/stages.ts';
@@ -310,7 +311,10 @@ export class IncidentMessages {
         const earlier = visible.news.filter(({ at = 0 }) => at < (line.at ?? scene.now));
         const shown = visibleNews(line, earlier, sightAt(this.#parts, incident.cluster, place));
         if (!shown) continue;
-        const card = await this.fit(incident.cluster, threadLineCard(visible, shown, scene));
+        const card = await this.fit(
+          incident.cluster,
+          threadLineCard(visible, withOtherWaitingJobs(visible, shown), scene),
+        );
         await outbox.show(`${incidentCardKey(incident.id, place)}/${threadLineHash(line)}`, thread, card);
       }
     }

@@ -16,6 +16,7 @@ import { type AccessMark, decisionFooter } from '../../messages/decision-footer.
 import { joinContents } from '../several-guests/joint-content.ts';
 import { withEarlierFactsPlaced } from './earlier-facts.ts';
 import { contentOfPlan, layOutPlan } from './plan-layout.ts';
+import { withFittingProductionWarning } from './production-warning.ts';
 import { typedOptionLines } from './typed-options.ts';
 
 export interface RequestCardContext {
@@ -43,7 +44,7 @@ export interface RequestCardContext {
   /** Buttons that would refuse whoever presses them. */
   readonly refusedButtons?: ReadonlySet<ButtonVerb> | undefined;
   /** What the policies say of the request as it stands. */
-  readonly verdict: Pick<PolicyVerdict, 'needs' | 'why' | 'labelChanges'>;
+  readonly verdict: Pick<PolicyVerdict, 'needs' | 'why' | 'labelChanges' | 'readsProduction'>;
   readonly steps: readonly StepRecord[];
   /** What a waiting card says of other runs on its guest. */
   readonly rivals?: readonly string[];
@@ -82,14 +83,18 @@ export function planCard(
   const isAlone = ![...scene.verdict.needs, ...request.votes].some(
     ({ kind }) => kind === 'approvals' || kind === 'approve',
   );
+  const contentOf = (own: Plan, shown: PlanPreview) => {
+    const fitted = withFittingProductionWarning(own, scene.verdict.readsProduction ?? false);
+    return contentOfPlan({ ...request, plan: fitted }, shown, isAlone);
+  };
   // The risks of a joint plan are those of its members, and are shown with them.
-  let content = contentOfPlan({ ...request, plan: plan.members ? { ...plan, risks: [] } : plan }, preview, isAlone);
+  let content = contentOf(plan.members ? { ...plan, risks: [] } : plan, preview);
   let blocks = preview.code;
   let previews = [preview];
   if (plan.members) {
     const members = membersOfPlan(plan).map(({ plan: own }) => {
       const shown = previewOf(own, scene.commandNamed?.(own.command));
-      return { plan: own, shown, ...contentOfPlan({ ...request, plan: own }, shown, isAlone) };
+      return { plan: own, shown, ...contentOf(own, shown) };
     });
     content = joinContents(plan, content, members);
     // All guests get the same script and arguments.

@@ -12,10 +12,14 @@ const STEP_RESULTS: Readonly<Partial<Record<StoredStep['state'], string>>> = {
   'undo-failed': 'undo FAILED',
 };
 
-/** A step with a task or with output gets a message in the thread. Not everybody there may read logs, so it has a button. */
+/**
+ * A task that has failed or warned gets a message in the thread, and so does a step with output. Not everybody there may
+ * read logs, so it has a button.
+ */
 export function stepCard({ id, plan }: RequestRecord, step: StoredStep): CardWithOffers | undefined {
   const output = outputOfStep(step) ?? [];
-  if (step.upid === undefined && output.length === 0) return undefined;
+  const hasTrouble = step.state in STEP_RESULTS || (step.warnings ?? []).length > 0;
+  if (step.upid === undefined ? output.length === 0 : !hasTrouble) return undefined;
   const card: CardWithOffers = {
     title: `${step.says}: ${STEP_RESULTS[step.state] ?? step.state}`,
     tone: step.state === 'done' ? 'plain' : 'bad',

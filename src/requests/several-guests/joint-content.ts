@@ -44,7 +44,13 @@ export function joinContents(
   );
   const titles = titleSaysAll ? [] : sayOnce(ownTitles, members.length, { guest: 'each' });
   let order: readonly CardText[] = members.map(({ plan }, n) => `${n + 1}. ${plan.title}`);
-  if (members.length > MOST_ROWS) order = [areNamesLong ? numberGuests(guests) : names, ...titles];
+  const isLong = members.length > MOST_ROWS;
+  // Where the guests only stand on different nodes, their titles would be a second list that decides nothing.
+  const differOnlyInNode = ownTitles.every(
+    ({ guest, says }) =>
+      fillSlots({ guest, says }, { guest: `${members.length} guests` }) === `${joint.title} on ${guest.node}`,
+  );
+  if (isLong) order = [areNamesLong ? numberGuests(guests) : names, ...(differOnlyInNode ? [] : titles)];
   const goesOn = triesEveryGuest(joint) || isJointRecovery({ plan: joint });
   const onFailure = goesOn ? 'If one fails, the rest still follow.' : 'A failure stops the rest.';
   const heading = members.length > 1 ? [`One after the other, in this order. ${onFailure}`] : [];
@@ -56,7 +62,7 @@ export function joinContents(
   else order = members.length > 1 ? [...heading, ...order] : [];
   const lines = [...order, ...ofSet.lines, ...once(({ summary, lines }) => (hasRows ? lines : [...summary, ...lines]))];
   const details = [...(areNamesLong ? [names] : []), ...ofSet.details, ...once((member) => member.details)];
-  details.push(...(showsRows ? heading : rows));
+  details.push(...(showsRows ? heading : rows), ...(isLong && differOnlyInNode ? titles : []));
   return {
     summary: hasRows ? once(({ summary }) => summary) : [],
     hasReason: members.some(({ hasReason }) => hasReason),

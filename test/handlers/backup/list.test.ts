@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
+import { withTableDetails } from '../../../src/core/text/table.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { backup, backupJob, fourNodes, NOW } from '../../support/commands/fake-cluster-reader.ts';
 
@@ -45,6 +46,16 @@ test('backup list shows the age of each last backup, and counts the guests witho
   const card = await answerOf('backup list', {}, { ...madeHoursAgo(11), backupJobs: [backupJob('nightly', [117])] });
   expect(card.title).toMatch(/guests have no backup job/);
   expect(card.table?.rows.join('\n')).toMatch(/117 .*11 h ago/);
+});
+
+test('backup list shows the problems and counts the rest, with every row under Details', async () => {
+  const world = madeHoursAgo(undefined);
+  const { table, details } = withTableDetails(await answerOf('backup list', {}, world));
+  expect(table?.rows).toEqual([
+    ['103 robotoff', 'none found', 'overdue'],
+    [`${world.guests.length - 1} others`, 'at most 11 h ago'],
+  ]);
+  for (const { vmid, name } of world.guests) expect(details).toContainEqual(expect.stringContaining(`${vmid} ${name}`));
 });
 
 test('backup list says UNKNOWN if a storage does not answer', async () => {

@@ -19,11 +19,15 @@ describe('in chat', () => {
   test('the button of ct show brings a picture that only the asker sees, also when Slack is not ready for it at once', async () => {
     world = await openTestWorld({ automations: [], pictures: true });
     await world.vera.says('ct show 103');
-    await world.vera.reads('CT 103', 'Graphs of the last week');
+    await world.vera.clicks('Graphs', 'CT 103');
+    await world.vera.reads('CT 103 nutrition: the last day');
     world.slack.failNext('chat.postEphemeral', { kind: 'error', error: 'invalid_blocks' });
     await world.vera.clicks('Graphs of the last week');
     await world.vera.reads('CT 103 nutrition: the last week', 'on average', 'Graphs of the last month');
-    expect(picturesFor('U0000VERA')).toEqual([expect.stringMatching(/Processor.*Memory.*Root disk.*Network: in/)]);
+    expect(picturesFor('U0000VERA')).toEqual([
+      expect.stringContaining('last day'),
+      expect.stringMatching(/last week.*Processor.*Memory.*Root disk.*Network: in/),
+    ]);
     expect(world.oscar.sees().join()).not.toContain('the last week');
   });
 

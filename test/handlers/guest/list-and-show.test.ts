@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { settingRowsFor } from '../../../handlers/guest/settings/table.ts';
+import type { CardWithOffers } from '../../../src/core/commands/command.ts';
 import { parseGuestSetup } from '../../../src/core/pve/guest-config.ts';
 import { answerOf } from '../../support/commands/call-command.ts';
 import { fourNodes, withNodesOff } from '../../support/commands/fake-cluster-reader.ts';
@@ -85,7 +86,23 @@ test('show names settings that differ from their defaults or are pending, and De
     label: 'Pending until its next start',
     value: 'args added; CPU type: host → kvm64; net1 mtu none → 1400',
   });
-  expect(details).toEqual(settingRowsFor('qemu').map(([, { label }]) => expect.stringContaining(label)));
+  const labels = ['Size', ...settingRowsFor('qemu').map(([, { label }]) => label)];
+  expect(details).toEqual(labels.map((label) => expect.stringContaining(label)));
+});
+
+test('show names the system and the size once, folds an empty drive, and offers graphs and a snapshot', async () => {
+  const setup = parseGuestSetup({ scsi0: 'local-zfs:vm-200-disk-0', ide2: 'none,media=cdrom' });
+  const { world } = scenarioWith(guest(200, setup));
+  world.settings = { 200: { ostype: { now: 'win11' } } };
+  const { facts = [], details, offers }: CardWithOffers = await answerOf('vm show', { vmid: '200' }, world);
+  expect(facts).toContainEqual({ label: 'OS type', value: 'Windows 11, 2022 or 2025' });
+  expect(facts.map(({ label }) => label).filter((label) => /Size|ide2|scsi0/.test(label))).toEqual(['scsi0']);
+  expect(details).toContain('ide2: none');
+  expect(offers?.map(({ label }) => label)).toEqual(['Graphs', 'Snapshot…']);
+  const ofViewer: CardWithOffers = await answerOf('vm show', { vmid: '200' }, world, { menu: [] });
+  expect(ofViewer.offers?.map(({ label }) => label)).toEqual(['Graphs']);
+  const stopped = await answerOf('ct show', { vmid: '110' }, world);
+  expect(stopped.facts?.map(({ label }) => label)).toContain('Size');
 });
 
 test.each<[string, Parameters<typeof answerOf>[3], boolean]>([

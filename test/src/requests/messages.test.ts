@@ -240,7 +240,7 @@ test.each<[string, Record<string, object>, string[], boolean]>([
 });
 
 test.each<[StoredStep['state'], string]>([
-  ['done', 'done'],
+  ['failed', 'FAILED'],
   ['in-doubt', 'result UNKNOWN'],
   ['undo-failed', 'undo FAILED'],
 ])('the thread shows the start of the note of a step that is %s, and a button for its log', async (state, result) => {
@@ -253,6 +253,15 @@ test.each<[StoredStep['state'], string]>([
     actions: [{ label: 'Show log' }],
     threadName: 'Tidy CT 103',
   });
+});
+
+test('a task that has worked gets a reply only if it has warned', async () => {
+  const upid = 'UPID:ovh1:1';
+  expect(await postsInThread(postedCard, { state: 'done', upid })).toEqual([]);
+  expect(await postsInThread(postedCard, { state: 'undone', upid })).toEqual([]);
+  expect(await postsInThread(postedCard, { state: 'done', upid, warnings: ['no EFI disk'] })).toMatchObject([
+    { card: { title: 'Running it: done', lines: ['OK', 'WARN: no EFI disk'], actions: [{ label: 'Show log' }] } },
+  ]);
 });
 
 /** What of a step reaches the thread below its request's card. */
@@ -273,7 +282,7 @@ const postedCard: PostedMessage = { platform: 'slack', channel: 'C1', message: '
 
 test('the thread gets nothing of a step that has nothing to tell, or below a card that nobody saw', async () => {
   expect(await postsInThread(postedCard, {})).toEqual([]);
-  expect(await postsInThread(undefined, { upid: 'UPID:ovh1:1' })).toEqual([]);
+  expect(await postsInThread(undefined, { state: 'failed', upid: 'UPID:ovh1:1' })).toEqual([]);
 });
 
 test('a card that was begun earlier does not overwrite a later one', async () => {
